@@ -313,6 +313,18 @@ void draw_balancers(drawer& from, std::string& topology) {
   topology.insert(topology.find("[objects]"), draw_balance(from));
 }
 
+/// What real clusters meet once in weeks, or with entries of megabytes.
+void draw_rarities(drawer& from, knobs& to) {
+  const std::string section = "[objects]\n";
+  const std::string scrub = from.one_of<const char*>("scrub interval", {"672h", "672h", "30s"});
+  to.topology.insert(to.topology.find(section) + section.size(),
+                     fmt::format("scrub_interval = \"{}\"\n", scrub));
+  // An entry is logged in pieces from a quarter of a segment on. The log's bound stays.
+  if (to.wal_bytes_max <= 1u << 20)
+    to.wal_segment_bytes =
+        from.one_of<std::uint64_t>("wal segment bytes", {to.wal_segment_bytes, 4u << 10});
+}
+
 }  // namespace
 
 knobs draw_knobs(std::uint64_t seed) {
@@ -338,6 +350,7 @@ knobs draw_knobs(std::uint64_t seed) {
   // exchanges of levels: each is credited with the mean demand of the few that are there.
   if (from.told["last resort"] == "false") drawn.clients.refusals = 6;
   drawn.streams = from.one_of<int>("entries over streams", {0, 1}) == 1;
+  draw_rarities(from, drawn);
   drawn.told = std::move(from.told);
   return drawn;
 }
