@@ -210,8 +210,8 @@ static std::set<std::string> living_buckets(const partition_rows& root) {
 
 std::vector<std::string> check_caches(virtual_cluster& cluster, const former_names& known) {
   std::chrono::milliseconds stale{0};
-  for (const auto& [type, how] : cluster.topology().options.caches)
-    stale = std::max(stale, how.staleness_max);
+  for (const auto type : {cached::bucket, cached::user, cached::policy, cached::object})
+    stale = std::max(stale, cluster.topology().options.caches.find(type)->second.staleness_max);
   cluster.time().run_for(stale + 1s);
   const auto state = state_of(cluster, 0);
   if (!state) return {"no state of the root partition"};

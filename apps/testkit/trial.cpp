@@ -23,6 +23,7 @@
 
 #include <deque>
 #include <exception>
+#include <functional>
 #include <memory>
 #include <random>
 
@@ -42,6 +43,11 @@ constexpr std::uint32_t full_seconds = 60;  // shorter trials promise no number 
 constexpr std::uint64_t operations_min = 200;
 constexpr std::size_t states_max = 50'000;  // of the search for an order, per key
 constexpr std::size_t undecided_max = 3;    // keys of some thirty: a soak allows far less
+
+/// For what mends itself after the faults: copies of pages, replicas that lag, moves.
+constexpr auto time_to_settle = 70s;
+/// Of so many seeds one idles that long anyway: a cluster can also go wrong by being left alone.
+constexpr std::uint64_t rests_every = 13;
 
 /// After these others may lead, and who led may not know.
 bool unseats_leaders(fault what) {
@@ -114,6 +120,7 @@ public:
     fail_all("clocks", check_clocks(*cluster_));
     check_answers();
     check_coherence();
+    if (what_.seed % rests_every == 0) cluster_->time().run_for(time_to_settle);
     check_streams();
     check_rest();
     check_leftovers();
@@ -156,6 +163,10 @@ private:
   void fail_all(const std::string& checker, const std::vector<std::string>& texts) {
     for (const auto& text : texts)
       fail(checker, text);
+  }
+
+  void settle(const std::function<bool()>& is_settled) {
+    cluster_->time().driver().run_until(is_settled, time_to_settle, 2s);
   }
 
   bool prepare() {
@@ -245,9 +256,14 @@ private:
         fail("leaks", fmt::format("{} has {} lines of nobody", name, left));
   }
 
-  /// Every client's connection has one line and one leg, or is a connection of an access node.
   void check_lines() {
-    cluster_->time().run_for(15s);  // the last moves end
+    settle([this] { return stray_lines().empty() && open_moves().empty(); });
+    fail_all("leaks", stray_lines());
+    fail_all("moves", open_moves());
+  }
+
+  /// Every client's connection has one line and one leg, or is a connection of an access node.
+  std::vector<std::string> stray_lines() {
     std::size_t lines = 0, legs = 0, connections = 0, waiting = 0;
     for (const auto& name : cluster_->nodes()) {
       lines += cluster_->lines(name);
@@ -256,19 +272,20 @@ private:
       connections += cluster_->connections(name);
     }
     const auto clients = cluster_->clients()->connected();
-    if (legs != lines || clients != lines + connections - legs || waiting > 0)
-      fail("leaks", fmt::format("{} clients, {} lines, {} legs of {} connections, {} expected",
-                                clients, lines, legs, connections, waiting));
-    check_moves();
+    if (legs == lines && clients == lines + connections - legs && waiting == 0) return {};
+    return {fmt::format("{} clients, {} lines, {} legs of {} connections, {} expected", clients,
+                        lines, legs, connections, waiting)};
   }
 
   /// Every move has ended, at both of its ends.
-  void check_moves() {
+  std::vector<std::string> open_moves() {
+    std::vector<std::string> found;
     for (const auto& name : cluster_->nodes())
       for (const auto* side : {"balancer", "admission"})
         if (const auto open = cluster_->shown(name, fmt::format("dunlin_{}_moving", side));
             open > 0)
-          fail("moves", fmt::format("{} moves of the {} of {} have no end", open, side, name));
+          found.push_back(fmt::format("{} moves of the {} of {} have no end", open, side, name));
+    return found;
   }
 
   void check_answers() {
@@ -335,11 +352,14 @@ private:
     if (cluster_->open_requests() > 0)
       fail("in flight",
            fmt::format("{} requests are without an answer", cluster_->open_requests()));
-    fail_all("replicas", check_states(*cluster_, 10s));
+    settle([this] {
+      return check_pages(*cluster_, whole_copies()).empty() && stray_buckets().empty();
+    });
+    fail_all("replicas", check_states(*cluster_, time_to_settle));
     fail_all("pages", check_pages(*cluster_, whole_copies()));
     fail_all("raft", cluster_->violations());
     look_at_states(true);
-    check_root();
+    fail_all("buckets", stray_buckets());
     check_log_bytes();
     fail_all("ends", cluster_->own_ends());
     fail_all("error lines", cluster_->error_lines());
@@ -355,11 +375,14 @@ private:
     return std::min(options.write_quorum, options.object_replicas - (damaged ? 1 : 0));
   }
 
-  void check_root() {
+  std::vector<std::string> stray_buckets() {
+    std::vector<std::string> found;
     const auto root = any_rows(0);
     for (partition_id id = 1; id <= cluster_->topology().options.partitions; ++id)
       if (const auto rows = any_rows(id); root && rows)
-        fail_all("buckets", check_buckets(*root, *rows));
+        for (auto& text : check_buckets(*root, *rows))
+          found.push_back(std::move(text));
+    return found;
   }
 
   std::optional<partition_rows> any_rows(partition_id id) {
