@@ -1,6 +1,7 @@
 // What clients ask of a virtual cluster: requests in all manners of coming, and commands past S3.
 #include "apps/testkit/virtual_cluster.hpp"
 #include "messages/error.hpp"
+#include "runtime/http/server.hpp"
 
 #include <caf/event_based_actor.hpp>
 
@@ -92,7 +93,10 @@ void virtual_cluster::send_broken(const node_id& through, const std::string& pat
   request.body_failure = failure;
   tell(fmt::format("{} PUT {} through {}, breaks off after {} bytes of {}", request.head.id, path,
                    through, sent, body.size()));
-  submit(through, std::move(request), std::move(done));
+  // A real entry must wait before it knows that its client has fallen silent.
+  const auto silence = clients_ && failure == ec::timed_out ? http::server_options{}.body_timeout
+                                                            : std::chrono::milliseconds{0};
+  submit(through, std::move(request), std::move(done), silence);
 }
 
 void virtual_cluster::submit(const node_id& through, simulation::sim_request request,
@@ -109,8 +113,8 @@ void virtual_cluster::submit(const node_id& through, simulation::sim_request req
   if (clients_)
     return submit_over_stream(
         through, std::move(request),
-        [heard](const simulation::client_answer& came) {
-          heard({came.status, came.body, came.headers, came.took});
+        [heard, begins](const simulation::client_answer& came) {
+          heard({came.status, came.body, came.headers, came.took - begins});
         },
         begins);
   auto soon = [this](std::function<void()> what) { time_.events().after({}, std::move(what)); };

@@ -305,3 +305,16 @@ TEST(ChaosMix, EveryKindStrikesSomebody) {
   EXPECT_TRUE(cluster.violations().empty()) << joined(cluster.violations());
   EXPECT_TRUE(cluster.error_lines().empty()) << joined(cluster.error_lines());
 }
+
+TEST(AnswerTimes, TheSilenceOfAClientIsNotHeldAgainstItsNode) {
+  virtual_cluster cluster{1, knobs{.topology = three_nodes, .streams = true}};
+  cluster.start_all();
+  ASSERT_TRUE(cluster.wait_until_ready(20s));
+  ASSERT_EQ(cluster.call("n1", "PUT", "/work").status, 200);
+  std::optional<virtual_cluster::answer> heard;
+  cluster.send_broken("n1", "/work/half", std::string(1000, 'x'), 500, ec::timed_out,
+                      [&](const auto& it) { heard = it; });
+  ASSERT_TRUE(cluster.time().run_until([&] { return heard.has_value(); }, 30s));
+  EXPECT_THAT(heard->body, HasSubstr("RequestTimeout"));
+  EXPECT_LT(cluster.longest_answer().took.count(), 1000);
+}
