@@ -1,5 +1,6 @@
-/// What the balance driver works out from its own demand and from who answered (docs/testing.md):
-/// utilisation of each access node, how long events take to settle, what clients noticed.
+/// What the balance driver works out from its own demand and from who answered
+/// (docs/performance.md): utilisation of each access node, how long events take to settle, what
+/// clients noticed.
 #pragma once
 
 #include "apps/bench/balance_client.hpp"

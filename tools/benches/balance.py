@@ -1,4 +1,4 @@
-"""How evenly long-lived connections lie, beside HAProxy on the same trace (B1 to B11). What is printed is explained in docs/testing.md."""
+"""How evenly long-lived connections lie, beside HAProxy on the same trace (B1 to B11). What is printed is explained in docs/performance.md."""
 import json
 import os
 import socket
@@ -99,7 +99,7 @@ def drive(system, seed, seconds, compress, load=0.7, connections=1000):
 
 
 def valid(one):
-    """The notes' rule: a run at another load, or of a driver that was held up itself, says nothing."""
+    """A run at another load, or of a driver that was held up itself, says nothing."""
     return 0.67 <= one["mean_util"] <= 0.73 and one["operation_p99_ms"] <= 250
 
 
@@ -272,7 +272,7 @@ def patent(seconds, compress):
 
 def run(seconds, quick=False, only=None):
     install("haproxy", "wrk", "openssl", "python3-boto3")
-    # A tenth of the time, of the same trace, is for seeing that everything runs: its figures are not judged by the notes' rule.
+    # A tenth of the time, of the same trace, is for seeing that everything runs: its figures are not judged.
     length, compress, seeds = (60, 300, SEEDS[:1]) if quick else (300, 60, SEEDS)
     parts = {
         "even": ([(title, unit, target) for title, _, unit, target, _ in TITLES], lambda: even(length, compress, seeds)),

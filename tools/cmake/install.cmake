@@ -14,7 +14,8 @@ install(FILES ${PROJECT_BINARY_DIR}/cluster.toml tools/install/grafana.json DEST
 install(FILES tools/install/dunlin.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME dunlin COMPONENT program)
 install(FILES tools/install/_dunlin DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions COMPONENT program)
 install(FILES tools/install/dunlin@.service DESTINATION lib/systemd/system COMPONENT program)
-install(FILES docs/installing.md docs/metrics.md docs/operating.md docs/topology.md README.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
+install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
+install(FILES README.md DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT program)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright COMPONENT program)
 
 # find_package(dunlin) in other projects: the library hides all that it stands on.

@@ -79,7 +79,7 @@ TEST_F(RaftReplication, FollowersCommitWithoutTheLeadersDiskButItAppliesOnlyWhat
   EXPECT_TRUE(bench.at("a").applied.contains(at));
 }
 
-// raft-notes trap A, figure 8 of the paper: an old entry on a majority is not yet committed.
+// Figure 8 of the Raft paper: an old entry on a majority is not yet committed.
 TEST_F(RaftReplication, AnEntryOfAnOldTermIsNotCommittedByCounting) {
   bench.elect("a");
   bench.cut("b");
@@ -107,7 +107,7 @@ TEST_F(RaftReplication, AnEntryOfAnOldTermIsNotCommittedByCounting) {
   EXPECT_EQ(bench.core("a").commit(), old + 1);
 }
 
-// raft-notes trap B: storage finishes under another leader than the one who is owed the answer.
+// Storage finishes under another leader than the one who is owed the answer.
 TEST_F(RaftReplication, AnAppendStoredAfterALeaderChangeIsNotReportedToTheNewLeader) {
   bench.hold_storage("c");
   bench.core("c").step(letter{kind::append, "a", "c", 1}.log(0, 0).add(1, "x").add(1, "y"));
@@ -132,7 +132,7 @@ TEST_F(RaftReplication, AWriteThatWasCutBeforeItWasStoredProvesNothing) {
   EXPECT_EQ(c.stored_index(), 2u);
 }
 
-// raft-notes trap S: commits must move while a follower is an entry behind a busy leader.
+// Commits must move while a follower is an entry behind a busy leader.
 TEST_F(RaftReplication, PipelinedWritesCommitWhileTheFollowersLagOneBehind) {
   bench.elect("a");
   auto lag = 0;
