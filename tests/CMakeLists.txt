@@ -11,6 +11,10 @@ endforeach()
 add_test(NAME layers COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/check_layers ${PROJECT_SOURCE_DIR})
 add_test(NAME layers_self_test COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/check_layers --self-test)
 
+# What pages and comments cite is there.
+add_test(NAME docs COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/check_docs)
+add_test(NAME docs_self_test COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/check_docs --self-test)
+
 # No mistake that is planted for the tests of the checkers is in what users run.
 if(NOT DUNLIN_PLANTED)
   add_test(NAME no_planted_bugs COMMAND /bin/bash ${PROJECT_SOURCE_DIR}/tools/check_unplanted $<TARGET_FILE:dunlin>)
