@@ -12,7 +12,22 @@ namespace dunlin {
 using writer_pointer = extent_writer_actor::stateful_pointer<extent_writer_state>;
 using reader_pointer = extent_reader_actor::stateful_pointer<extent_reader_state>;
 
-static caf::error not_open() { return make_error(ec::unavailable, "the pages are being opened"); }
+/// An index that failed once refuses for good; a new start finds the pages by their headers.
+static void end_with_index(caf::scheduled_actor* self, ec why) {
+  log::error("storage_node.index_failed", {{"error", to_string(why)}});
+  self->quit(make_error(why, "page index"));
+}
+
+/// Answers with what `work` makes of the open store. Whoever meets a failed index ends the node:
+/// the next write may never come.
+template <class Reply, class Self, class Work>
+static caf::result<Reply> with_store(Self self, Work work) {
+  const auto store = self->state.store.get();
+  if (!store) return make_error(ec::unavailable, "the pages are being opened");
+  caf::result<Reply> reply = work(*store);
+  if (const auto why = store->index_failure()) end_with_index(self, *why);
+  return reply;
+}
 
 static void open(writer_pointer self) {
   auto& state = self->state;
@@ -38,6 +53,23 @@ static void sync_all(writer_pointer self) {
   self->delayed_send(self, state.options.index_lag, caf::tick_atom::value);
 }
 
+static caf::result<accepted> append(writer_pointer self, extents::extent_store& store,
+                                    const store_page& wish) {
+  auto& state = self->state;
+  if (const auto done = store.append(wish.page); !done) return make_error(done.error());
+  auto promise = self->make_response_promise<accepted>();
+  state.waiting.push_back(promise);
+  // With a failed index this turn is the last one: who waits hears why.
+  if (state.waiting.size() >= state.options.batch_pages_max || store.index_failure()) {
+    sync_all(self);
+  } else if (!state.flush_sent) {
+    // It lines up behind what is in the mailbox now: those pages share the sync.
+    state.flush_sent = true;
+    self->send(self, caf::flush_atom::value);
+  }
+  return promise;
+}
+
 static caf::result<v1::FreePagesReply> free_pages(extents::extent_store& store,
                                                   const v1::FreePages& wish) {
   v1::FreePagesReply reply;
@@ -55,27 +87,14 @@ extent_writer_actor::behavior_type extent_writer(writer_pointer self, late_store
   self->state.store = std::move(store);
   if (self->state.options.open) self->send(self, caf::open_atom::value);
   return {
-      [self](const store_page& wish) -> caf::result<accepted> {
-        auto& state = self->state;
-        const auto store = state.store.get();
-        if (!store) return not_open();
-        if (const auto done = store->append(wish.page); !done) return make_error(done.error());
-        auto promise = self->make_response_promise<accepted>();
-        state.waiting.push_back(promise);
-        if (state.waiting.size() >= state.options.batch_pages_max) {
-          sync_all(self);
-        } else if (!state.flush_sent) {
-          // It lines up behind what is in the mailbox now: those pages share the sync.
-          state.flush_sent = true;
-          self->send(self, caf::flush_atom::value);
-        }
-        return promise;
+      [self](const store_page& wish) {
+        return with_store<accepted>(self, [&](auto& store) { return append(self, store, wish); });
       },
-      [self](const v1::FreePages& wish) -> caf::result<v1::FreePagesReply> {
-        const auto store = self->state.store.get();
-        if (!store) return not_open();
-        sync_all(self);
-        return free_pages(*store, wish);
+      [self](const v1::FreePages& wish) {
+        return with_store<v1::FreePagesReply>(self, [&](auto& store) {
+          sync_all(self);
+          return free_pages(store, wish);
+        });
       },
       [self](caf::open_atom) { open(self); },
       [self](caf::flush_atom) {
@@ -85,10 +104,7 @@ extent_writer_actor::behavior_type extent_writer(writer_pointer self, late_store
       [self](caf::tick_atom) {
         self->state.tick_sent = false;
         const auto done = self->state.store.get()->flush();
-        if (done) return;
-        // An index that failed once refuses for good; a new start finds the pages by their headers.
-        log::error("storage_node.index_failed", {{"error", to_string(done.error())}});
-        self->quit(make_error(done.error(), "page index"));
+        if (!done) end_with_index(self, done.error());
       },
   };
 }
@@ -168,6 +184,20 @@ static v1::ListPagesReply digest_ranges_of(extents::extent_store& store, std::ui
   return reply;
 }
 
+static caf::result<v1::ListPagesReply> survey(extents::extent_store& store, const wall_clock& clock,
+                                              const v1::ListPages& wish) {
+  if (!wish.sets().empty()) return compare_sets(store, wish);
+  if (wish.ranges()) return digest_ranges_of(store, wish.replica_set());
+  return list_pages(store, clock, wish);
+}
+
+static caf::result<extents::page_range> range_of(extents::extent_store& store,
+                                                 const read_page& wish) {
+  auto range = store.read(wish.page, wish.offset, wish.length);
+  if (!range) return make_error(range.error());
+  return std::move(*range);
+}
+
 static missing_pages missing_of(extents::extent_store& store, const find_missing& wish) {
   missing_pages missing;
   for (const auto& page : wish.pages)
@@ -177,7 +207,8 @@ static missing_pages missing_of(extents::extent_store& store, const find_missing
 
 static caf::result<checked_page> check(extents::extent_store& store, const check_next& wish) {
   const auto after = wish.after ? *wish.after : store.read_through();
-  if (wish.after)
+  // A bookmark is not worth the index, which a write to a full disk would cost.
+  if (wish.after && !store.status().full)
     if (const auto done = store.set_read_through(after); !done) return make_error(done.error());
   const auto next = store.pages_after(after, 1);
   if (!next) return make_error(next.error());
@@ -196,29 +227,20 @@ extent_reader_actor::behavior_type extent_reader(reader_pointer self, late_store
   self->state.store = std::move(store);
   self->state.clock = clock;
   return {
-      [self](const read_page& wish) -> caf::result<extents::page_range> {
-        const auto store = self->state.store.get();
-        if (!store) return not_open();
-        auto range = store->read(wish.page, wish.offset, wish.length);
-        if (!range) return make_error(range.error());
-        return std::move(*range);
+      [self](const read_page& wish) {
+        return with_store<extents::page_range>(self,
+                                               [&](auto& store) { return range_of(store, wish); });
       },
-      [self](const v1::ListPages& wish) -> caf::result<v1::ListPagesReply> {
-        const auto store = self->state.store.get();
-        if (!store) return not_open();
-        if (!wish.sets().empty()) return compare_sets(*store, wish);
-        if (wish.ranges()) return digest_ranges_of(*store, wish.replica_set());
-        return list_pages(*store, *self->state.clock, wish);
+      [self](const v1::ListPages& wish) {
+        return with_store<v1::ListPagesReply>(
+            self, [&](auto& store) { return survey(store, *self->state.clock, wish); });
       },
-      [self](const find_missing& wish) -> caf::result<missing_pages> {
-        const auto store = self->state.store.get();
-        if (!store) return not_open();
-        return missing_of(*store, wish);
+      [self](const find_missing& wish) {
+        return with_store<missing_pages>(self,
+                                         [&](auto& store) { return missing_of(store, wish); });
       },
-      [self](const check_next& wish) -> caf::result<checked_page> {
-        const auto store = self->state.store.get();
-        if (!store) return not_open();
-        return check(*store, wish);
+      [self](const check_next& wish) {
+        return with_store<checked_page>(self, [&](auto& store) { return check(store, wish); });
       },
   };
 }

@@ -125,3 +125,14 @@ TEST(Repair, DamageFoundWhileNobodyCanHelpIsMendedWhenTheyAreBack) {
   EXPECT_LE(until_whole(cluster, 60s), 15s);
   expect_three_copies(cluster);
 }
+
+TEST(Repair, ScrubbingAFullDiskLeavesItsPagesReadable) {
+  virtual_cluster cluster{1, three_nodes + "\n[objects]\nscrub_interval = \"5s\"\n"};
+  found(cluster);
+  put(cluster, "n1", 1, 20);
+  cluster.time().run_for(3s);
+  cluster.fill_disk("n3", 0);
+  cluster.time().run_for(10s);
+  EXPECT_TRUE(cluster.runs("n3"));
+  expect_three_copies(cluster);
+}

@@ -93,11 +93,17 @@ result<void> extent_store::checkpoint_if_due() {
   });
 }
 
+std::optional<ec> extent_store::index_failure() const {
+  const auto code = index_failed_.load();
+  if (code == 0) return std::nullopt;
+  return static_cast<ec>(code);
+}
+
 result<void> extent_store::flush() {
   {
     const lock held(mutex_);
     auto done = guarded(index_failed_, [&]() -> result<void> {
-      if (index_failed_ != 0) return static_cast<ec>(index_failed_.load());
+      if (const auto why = index_failure()) return *why;
       commit(held);
       return {};
     });

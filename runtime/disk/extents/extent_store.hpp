@@ -102,6 +102,9 @@ public:
   /// this answers why: the store must be opened anew.
   result<void> flush();
 
+  /// Why the index refuses, if it has failed. Touches no disk.
+  std::optional<ec> index_failure() const;
+
   /// `length` bytes at `offset`, or to the page's end if 0 or beyond it. Errors: not_found,
   /// damaged.
   result<page_range> read(const std::string& page, std::uint64_t offset, std::uint64_t length);
