@@ -85,8 +85,8 @@ void check_run(virtual_cluster& cluster, const v1::PageRun& run, std::size_t quo
 
 std::vector<std::string> check_states(virtual_cluster& cluster, std::chrono::seconds limit) {
   std::vector<std::string> wrong;
+  const auto end = cluster.time().now() + limit;
   for (partition_id id = 0; id <= cluster.topology().options.partitions; ++id) {
-    const auto end = cluster.time().now() + limit;
     auto indexes = applied(cluster, id);
     while (!agree(indexes) && cluster.time().now() < end) {
       cluster.time().run_for(std::chrono::milliseconds(100));

@@ -44,9 +44,11 @@ constexpr std::uint64_t operations_min = 200;
 constexpr std::size_t states_max = 50'000;  // of the search for an order, per key
 constexpr std::size_t undecided_max = 3;    // keys of some thirty: a soak allows far less
 
-/// For what mends itself after the faults: copies of pages, replicas that lag, moves.
+/// For all that mends itself after the faults, together: copies of pages, replicas that lag, moves.
 constexpr auto time_to_settle = 70s;
-/// Of so many seeds one idles that long anyway: a cluster can also go wrong by being left alone.
+/// Leaders write entries of their own, so replicas are equal only from time to time.
+constexpr auto time_to_agree = 10s;
+/// Of so many seeds one idles for a minute anyway: a cluster can also go wrong by being left alone.
 constexpr std::uint64_t rests_every = 13;
 
 /// After these others may lead, and who led may not know.
@@ -120,7 +122,8 @@ public:
     fail_all("clocks", check_clocks(*cluster_));
     check_answers();
     check_coherence();
-    if (what_.seed % rests_every == 0) cluster_->time().run_for(time_to_settle);
+    settled_by_ = cluster_->time().now() + time_to_settle;
+    if (what_.seed % rests_every == 0) cluster_->time().run_for(60s);
     check_streams();
     check_rest();
     check_leftovers();
@@ -165,8 +168,13 @@ private:
       fail(checker, text);
   }
 
+  std::chrono::seconds left_to_settle() const {
+    return std::max(0s,
+                    std::chrono::floor<std::chrono::seconds>(settled_by_ - cluster_->time().now()));
+  }
+
   void settle(const std::function<bool()>& is_settled) {
-    cluster_->time().driver().run_until(is_settled, time_to_settle, 2s);
+    cluster_->time().driver().run_until(is_settled, left_to_settle(), 2s);
   }
 
   bool prepare() {
@@ -355,7 +363,7 @@ private:
     settle([this] {
       return check_pages(*cluster_, whole_copies()).empty() && stray_buckets().empty();
     });
-    fail_all("replicas", check_states(*cluster_, time_to_settle));
+    fail_all("replicas", check_states(*cluster_, left_to_settle() + time_to_agree));
     fail_all("pages", check_pages(*cluster_, whole_copies()));
     fail_all("raft", cluster_->violations());
     look_at_states(true);
@@ -465,6 +473,7 @@ private:
   chaos faults_;
   std::mt19937_64 moments_;  // when clients hurry
   tick_watch ticks_;
+  std::chrono::nanoseconds settled_by_{};
   std::size_t actors_ = 0;  // of a cluster at rest
   bool ends_ = true;
   std::deque<std::string> trace_;
