@@ -5,7 +5,7 @@
 #include "runtime/ask.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
-#include "runtime/proxy/proxy_header.hpp"
+#include "runtime/proxy_header/proxy_header.hpp"
 
 #include <caf/actor_cast.hpp>
 

@@ -2,7 +2,7 @@
 /// Copies share one store; any thread.
 #pragma once
 
-#include "runtime/disk/extents/extent_store.hpp"
+#include "runtime/extents/extent_store.hpp"
 
 #include <atomic>
 #include <functional>

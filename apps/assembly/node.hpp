@@ -17,11 +17,11 @@
 #include "messages/node.hpp"
 #include "messages/partition.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/crypto/identity.hpp"
 #include "runtime/disk/disk.hpp"
 #include "runtime/http/client_traffic.hpp"
 #include "runtime/http/exchange.hpp"
 #include "runtime/links/bulk/bulk.hpp"
-#include "runtime/links/identity.hpp"
 #include "runtime/links/wire.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/sockets/stream_port.hpp"
@@ -51,7 +51,7 @@ struct node_ports {
   disk& storage;
   links::wire_port& wires;
   links::bulk_port& bulk;
-  links::identity& identity;
+  crypto::identity& identity;
   http::entry* s3 = nullptr;  ///< null: no S3 here, whatever the roles say
   std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<random_source> random;

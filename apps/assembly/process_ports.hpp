@@ -19,7 +19,7 @@ struct process_ports {
   std::shared_ptr<random_source> random;
   std::unique_ptr<posix_disk> folder;
   std::unique_ptr<disk> storage;  ///< the folder, its calls timed
-  std::shared_ptr<links::identity> identity;
+  std::shared_ptr<crypto::identity> identity;
   std::unique_ptr<links::tls_wire_port> wires;
   std::unique_ptr<links::tls_bulk_port> bulk;
   std::shared_ptr<balance_recorder> recorder;

@@ -6,7 +6,7 @@
 #include "actors/cache_update/cache_subscriber.hpp"
 #include "actors/near_cache/near_cache.hpp"
 #include "runtime/clock.hpp"
-#include "runtime/links/identity.hpp"
+#include "runtime/crypto/identity.hpp"
 #include "runtime/links/links.hpp"
 #include "runtime/links/tls_wire.hpp"
 #include "runtime/observe/metrics.hpp"
@@ -37,7 +37,7 @@ public:
 private:
   std::unique_ptr<metrics> counts_;
   std::unique_ptr<random_source> random_;
-  std::shared_ptr<links::identity> identity_;
+  std::shared_ptr<crypto::identity> identity_;
   std::unique_ptr<links::tls_wire_port> wires_;
   std::unique_ptr<links::node_links> links_;
   std::uint64_t incarnation_ = 0;

@@ -15,7 +15,7 @@
 #include "apps/testkit/virtual_load.hpp"
 #include "apps/testkit/virtual_time.hpp"
 #include "messages/services.hpp"
-#include "runtime/disk/extents/extent_store.hpp"
+#include "runtime/extents/extent_store.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/simulation/sim_disk.hpp"
 #include "runtime/simulation/sim_http.hpp"

@@ -19,7 +19,7 @@ namespace {
 
 using signing_ptr = std::unique_ptr<EVP_MD_CTX, freed_by<&EVP_MD_CTX_free>>;
 
-class bundle_identity final : public links::identity {
+class bundle_identity final : public identity {
 public:
   bundle_identity(certificate_ptr ca, certificate_ptr own, key_ptr key)
       : ca_(std::move(ca)), own_der_(to_der(own.get())), key_(std::move(key)) {}
@@ -152,7 +152,7 @@ result<node_id> certificate_name(std::string_view certificate_der) {
   return name_of(certificate.get());
 }
 
-result<std::shared_ptr<links::identity>> make_identity(const bundle& from) {
+result<std::shared_ptr<identity>> make_identity(const bundle& from) {
   auto ca = certificate_of_pem(from.ca);
   auto own = certificate_of_pem(from.certificate);
   auto key = key_of(from.key);
@@ -161,7 +161,7 @@ result<std::shared_ptr<links::identity>> make_identity(const bundle& from) {
       X509_check_private_key(own.get(), key.get()) == 1 && issued_by(own.get(), ca.get());
   ERR_clear_error();
   if (!fits) return ec::damaged;
-  return std::shared_ptr<links::identity>(
+  return std::shared_ptr<identity>(
       std::make_shared<bundle_identity>(std::move(ca), std::move(own), std::move(key)));
 }
 

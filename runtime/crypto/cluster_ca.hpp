@@ -6,7 +6,7 @@
 #pragma once
 
 #include "messages/vocabulary.hpp"
-#include "runtime/links/identity.hpp"
+#include "runtime/crypto/identity.hpp"
 
 #include <memory>
 #include <string>
@@ -58,6 +58,6 @@ result<bundle> load_bundle(const std::string& folder, const node_id& name);
 result<node_id> certificate_name(std::string_view certificate_der);
 
 /// Signs with the bundle's key, verifies against its CA. ec::damaged if the bundle does not fit.
-result<std::shared_ptr<links::identity>> make_identity(const bundle& from);
+result<std::shared_ptr<identity>> make_identity(const bundle& from);
 
 }  // namespace dunlin::crypto

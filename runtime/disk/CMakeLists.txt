@@ -3,4 +3,3 @@ dunlin_library(disk
   SOURCES posix_disk.cpp renew.cpp timed_disk.cpp
     wal/log_index.cpp wal/record.cpp wal/recovery.cpp wal/ring.cpp wal/wal.cpp wal/writer.cpp
   LINK dunlin::vocabulary dunlin::observe dunlin::planted dunlin::crc32c fmt::fmt)
-add_subdirectory(extents)

@@ -1,7 +1,7 @@
 /// A connection that came through a balancer: how it is let in, and how it is given back (B7, B11,
 /// docs/decisions/0015).
 #include "runtime/http/connection.hpp"
-#include "runtime/proxy/proxy_header.hpp"
+#include "runtime/proxy_header/proxy_header.hpp"
 
 #include <boost/asio/post.hpp>
 

@@ -41,7 +41,7 @@ private:
 struct link_context {
   link_options options;
   wire_port& port;
-  identity& own;
+  crypto::identity& own;
   random_source& random;
   metrics& figures;
   std::shared_ptr<link_table> table;

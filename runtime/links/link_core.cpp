@@ -39,7 +39,8 @@ std::string proof_text(bool by_dialer, const greeting& dialer, const greeting& a
   return out;
 }
 
-link_core::link_core(link_options options, node_id peer, identity& identity, random_source& random)
+link_core::link_core(link_options options, node_id peer, crypto::identity& identity,
+                     random_source& random)
     : options_{std::move(options)}, peer_{std::move(peer)}, identity_{identity}, random_{random} {}
 
 link_core::effects link_core::start(time now) {

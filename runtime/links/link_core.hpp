@@ -5,7 +5,7 @@
 
 #include "messages/vocabulary.hpp"
 #include "runtime/clock.hpp"
-#include "runtime/links/identity.hpp"
+#include "runtime/crypto/identity.hpp"
 #include "runtime/links/link_options.hpp"
 
 #include <chrono>
@@ -85,7 +85,7 @@ public:
   using effects = std::vector<effect>;
 
   /// `identity` and `random` outlive the core.
-  link_core(link_options options, node_id peer, identity& identity, random_source& random);
+  link_core(link_options options, node_id peer, crypto::identity& identity, random_source& random);
 
   /// Of a pair, the smaller name dials.
   bool dials() const { return options_.self < peer_; }
@@ -149,7 +149,7 @@ private:
 
   link_options options_;
   node_id peer_;
-  identity& identity_;
+  crypto::identity& identity_;
   random_source& random_;
 
   std::map<wire_id, candidate> candidates_;

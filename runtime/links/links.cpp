@@ -16,7 +16,7 @@ struct node_links::inside {
 };
 
 node_links::node_links(caf::actor_system& system, link_options options, wire_port& port,
-                       identity& identity, random_source& random, metrics& metrics)
+                       crypto::identity& identity, random_source& random, metrics& metrics)
     : system_{system},
       options_{std::move(options)},
       table_{std::make_shared<link_table>()},

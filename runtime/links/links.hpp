@@ -4,7 +4,7 @@
 
 #include "messages/vocabulary.hpp"
 #include "runtime/clock.hpp"
-#include "runtime/links/identity.hpp"
+#include "runtime/crypto/identity.hpp"
 #include "runtime/links/link_options.hpp"
 #include "runtime/links/link_table.hpp"
 #include "runtime/links/stub.hpp"
@@ -27,8 +27,8 @@ namespace dunlin::links {
 /// stopped before the actor system ends: their threads may take turns of actors.
 class node_links {
 public:
-  node_links(caf::actor_system& system, link_options options, wire_port& port, identity& identity,
-             random_source& random, metrics& metrics);
+  node_links(caf::actor_system& system, link_options options, wire_port& port,
+             crypto::identity& identity, random_source& random, metrics& metrics);
   ~node_links();
   node_links(const node_links&) = delete;
   node_links& operator=(const node_links&) = delete;

@@ -2,11 +2,11 @@
 /// Same refusals as the real one, none of its strength.
 #pragma once
 
-#include "runtime/links/identity.hpp"
+#include "runtime/crypto/identity.hpp"
 
 namespace dunlin::simulation {
 
-class sim_identity final : public links::identity {
+class sim_identity final : public crypto::identity {
 public:
   sim_identity(std::string authority, node_id node)
       : authority_{std::move(authority)}, node_{std::move(node)} {}

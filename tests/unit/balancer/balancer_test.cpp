@@ -2,7 +2,7 @@
 
 #include "messages/error.hpp"
 #include "runtime/crypto/random.hpp"
-#include "runtime/proxy/proxy_header.hpp"
+#include "runtime/proxy_header/proxy_header.hpp"
 #include "tests/support/virtual_system.hpp"
 #include "tests/unit/proxy/line_fixture.hpp"
 

@@ -84,7 +84,7 @@ TEST_F(ClusterCa, RefusesNamesThatAreNoFileOrDnsNames) {
 
 struct Identity : ClusterCa {
   Identity() : ca(cluster_ca::create(folder, "test").value()) {}
-  std::shared_ptr<links::identity> of(const node_id& name) const {
+  std::shared_ptr<crypto::identity> of(const node_id& name) const {
     return make_identity(ca.issue(name).value()).value();
   }
   cluster_ca ca;

@@ -4,7 +4,7 @@
 
 #include "runtime/crypto/random.hpp"
 #include "runtime/http/entry.hpp"
-#include "runtime/proxy/proxy_header.hpp"
+#include "runtime/proxy_header/proxy_header.hpp"
 #include "runtime/simulation/sim_stream.hpp"
 
 #include <boost/asio/co_spawn.hpp>

@@ -1,6 +1,6 @@
 // S3 over TLS, with a certificate of a CA of our own and OpenSSL's own client.
 #include "runtime/crypto/cluster_ca.hpp"
-#include "runtime/proxy/proxy_header.hpp"
+#include "runtime/proxy_header/proxy_header.hpp"
 #include "runtime/sockets/byte_stream.hpp"
 #include "tests/unit/http/server_fixture.hpp"
 

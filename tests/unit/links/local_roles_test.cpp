@@ -21,7 +21,7 @@ struct deaf_port final : links::wire_port {
   void stop() override {}
 };
 
-struct nobody final : links::identity {
+struct nobody final : crypto::identity {
   std::string certificate() const override { return "nobody"; }
   std::string sign(std::string_view) override { return "x"; }
   result<void> verify(std::string_view, const node_id&, std::string_view,

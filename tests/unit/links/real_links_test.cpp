@@ -45,7 +45,7 @@ protected:
   struct node {
     crypto::system_random random;
     std::unique_ptr<tls_wire_port> port;
-    std::shared_ptr<identity> key;
+    std::shared_ptr<crypto::identity> key;
     sharing_config config;
     std::unique_ptr<caf::actor_system> system;
     std::unique_ptr<node_links> links;

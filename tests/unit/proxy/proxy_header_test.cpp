@@ -1,5 +1,5 @@
 // PROXY protocol version 2 (B7): what senders write, what others may send, and lies.
-#include "runtime/proxy/proxy_header.hpp"
+#include "runtime/proxy_header/proxy_header.hpp"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 #include "runtime/crypto/random.hpp"
 #include "runtime/http/entry.hpp"
 #include "runtime/proxy/line_listener.hpp"
-#include "runtime/proxy/proxy_header.hpp"
+#include "runtime/proxy_header/proxy_header.hpp"
 #include "runtime/simulation/sim_http_client.hpp"
 #include "runtime/simulation/sim_stream.hpp"
 

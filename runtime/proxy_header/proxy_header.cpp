@@ -1,4 +1,4 @@
-#include "runtime/proxy/proxy_header.hpp"
+#include "runtime/proxy_header/proxy_header.hpp"
 
 #include "runtime/disk/crc32c.hpp"
 

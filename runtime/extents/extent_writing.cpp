@@ -1,7 +1,7 @@
 // The writer's half of the extent store: append, sync, free.
 #include "messages/page_id.hpp"
-#include "runtime/disk/extents/extent_store.hpp"
-#include "runtime/disk/extents/guarded.hpp"
+#include "runtime/extents/extent_store.hpp"
+#include "runtime/extents/guarded.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 

@@ -1,4 +1,4 @@
-#include "runtime/disk/extents/index_rows.hpp"
+#include "runtime/extents/index_rows.hpp"
 
 #include "messages/page_id.hpp"
 

@@ -1,9 +1,9 @@
 // What the extent store does when it opens: index and extents are brought together again.
 #include "messages/page_id.hpp"
 #include "runtime/disk/crc32c.hpp"
-#include "runtime/disk/extents/extent_store.hpp"
-#include "runtime/disk/extents/guarded.hpp"
 #include "runtime/disk/renew.hpp"
+#include "runtime/extents/extent_store.hpp"
+#include "runtime/extents/guarded.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
 

@@ -1,7 +1,7 @@
-#include "runtime/disk/extents/page_header.hpp"
+#include "runtime/extents/page_header.hpp"
 
 #include "runtime/disk/crc32c.hpp"
-#include "runtime/disk/extents/index_rows.hpp"
+#include "runtime/extents/index_rows.hpp"
 
 #include <gtest/gtest.h>
 

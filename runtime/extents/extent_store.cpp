@@ -1,8 +1,8 @@
-#include "runtime/disk/extents/extent_store.hpp"
+#include "runtime/extents/extent_store.hpp"
 
 #include "messages/page_id.hpp"
 #include "runtime/disk/crc32c.hpp"
-#include "runtime/disk/extents/guarded.hpp"
+#include "runtime/extents/guarded.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 

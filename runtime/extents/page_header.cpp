@@ -1,4 +1,4 @@
-#include "runtime/disk/extents/page_header.hpp"
+#include "runtime/extents/page_header.hpp"
 
 #include "messages/page_id.hpp"
 #include "runtime/disk/crc32c.hpp"

@@ -14,8 +14,8 @@
 #include "messages/vocabulary.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/disk/disk.hpp"
-#include "runtime/disk/extents/index_rows.hpp"
-#include "runtime/disk/extents/page_header.hpp"
+#include "runtime/extents/index_rows.hpp"
+#include "runtime/extents/page_header.hpp"
 #include "runtime/storage/kv_store.hpp"
 
 #include <atomic>

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace dunlin::links {
+namespace dunlin::crypto {
 
 /// Thread safe.
 class identity {
@@ -27,4 +27,4 @@ public:
                               std::string_view bytes, std::string_view signature) const = 0;
 };
 
-}  // namespace dunlin::links
+}  // namespace dunlin::crypto

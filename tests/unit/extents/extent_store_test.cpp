@@ -1,4 +1,4 @@
-#include "runtime/disk/extents/extent_store.hpp"
+#include "runtime/extents/extent_store.hpp"
 
 #include "messages/page_id.hpp"
 #include "tests/support/map_store.hpp"

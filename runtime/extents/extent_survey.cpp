@@ -1,7 +1,7 @@
 // What is asked about many pages at once: lists, digests, and how far a reader of all has come.
 #include "messages/page_id.hpp"
-#include "runtime/disk/extents/extent_store.hpp"
-#include "runtime/disk/extents/guarded.hpp"
+#include "runtime/extents/extent_store.hpp"
+#include "runtime/extents/guarded.hpp"
 
 namespace dunlin::extents {
 

@@ -1,6 +1,6 @@
 // What an extent store finds after a sync that failed and a process that ended (K2).
 #include "messages/page_id.hpp"
-#include "runtime/disk/extents/extent_store.hpp"
+#include "runtime/extents/extent_store.hpp"
 #include "runtime/simulation/sim_disk.hpp"
 #include "tests/support/map_store.hpp"
 #include "tests/support/memory_disk.hpp"

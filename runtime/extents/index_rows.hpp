@@ -3,7 +3,7 @@
 /// Table `extents`: number -> indexed through.
 #pragma once
 
-#include "runtime/disk/extents/page_header.hpp"
+#include "runtime/extents/page_header.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -1,0 +1,2 @@
+# The proxy writes it and the HTTP entry reads it.
+dunlin_library(proxy_header SOURCES proxy_header.cpp LINK dunlin::vocabulary dunlin::crc32c)
