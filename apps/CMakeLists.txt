@@ -1,5 +1,3 @@
-foreach(folder assembly embedded testkit balance_trace balance_model replay fanout soak dunlin bench check)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
+foreach(folder assembly embedded testkit balance_model dunlin check)
+  add_subdirectory(${folder})
 endforeach()

@@ -75,7 +75,7 @@ private:
     double first_offer = 0;
     std::uint32_t attempts = 0;  ///< that the first accept took; 0: nobody took it
     std::optional<double> ended;
-    std::vector<balance_trace::change> demand;
+    std::vector<demand_step> demand;
     double last_move = -1e9;
   };
   struct node {
@@ -174,7 +174,7 @@ private:
     double sum = 0, count = 0;
     for (const auto& [key, one] : lines_)
       for (const auto& seen : one.demand)
-        sum += seen.factor, ++count;
+        sum += seen.demand, ++count;
     for (auto& [key, one] : lines_) {
       if (one.attempts == 0) continue;
       recorded_workload::recorded_client made;

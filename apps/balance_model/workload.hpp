@@ -1,8 +1,6 @@
 /// WORKLOAD of a modelled fleet: clients that come, use more or less, and go.
 #pragma once
 
-#include "apps/balance_trace/trace.hpp"
-
 #include <cstddef>
 #include <vector>
 
@@ -23,18 +21,10 @@ public:
   virtual double demand(std::size_t of, double time) = 0;
 };
 
-/// The trace, scaled so that its mean demand loads `capacity` unit nodes to `load`; network to 0.8
-/// of that and memory to 0.65, so that the processor is what is scarce.
-class trace_workload final : public workload {
-public:
-  trace_workload(const balance_trace::trace& of, double capacity, double load);
-  const std::vector<client>& clients() const override { return clients_; }
-  double demand(std::size_t of, double time) override { return meters_[of].at(time) / unit_; }
-
-private:
-  double unit_;
-  std::vector<client> clients_;
-  std::vector<balance_trace::demand_meter> meters_;
+/// From `at` on, in seconds, a client uses so many unit nodes.
+struct demand_step {
+  double at = 0;
+  double demand = 0;
 };
 
 /// What was recorded: each client's demand as it was seen.
@@ -42,18 +32,21 @@ class recorded_workload final : public workload {
 public:
   struct recorded_client {
     client of;
-    std::vector<balance_trace::change> demand;  ///< from then on, in unit nodes
+    std::vector<demand_step> demand;  ///< by time
   };
   explicit recorded_workload(std::vector<recorded_client> all);
   const std::vector<client>& clients() const override { return clients_; }
   double demand(std::size_t of, double time) override {
-    const auto found = balance_trace::factor_at(demands_[of], time, cursors_[of]);
-    return cursors_[of] == 0 ? 0 : found;
+    const auto& steps = demands_[of];
+    auto& next = cursors_[of];
+    while (next < steps.size() && steps[next].at <= time)
+      ++next;
+    return next == 0 ? 0 : steps[next - 1].demand;
   }
 
 private:
   std::vector<client> clients_;
-  std::vector<std::vector<balance_trace::change>> demands_;
+  std::vector<std::vector<demand_step>> demands_;
   std::vector<std::size_t> cursors_;
 };
 

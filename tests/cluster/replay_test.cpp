@@ -2,9 +2,9 @@
 // the leaders, how old what is served gets, what it takes of messages (X2, docs/replay.md). A
 // failure prints its seed; DUNLIN_SEED=N replays it alone.
 
-#include "apps/replay/model.hpp"
-#include "apps/replay/virtual_run.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tools/measure/replay/model.hpp"
+#include "tools/measure/replay/virtual_run.hpp"
 
 #include <gtest/gtest.h>
 

@@ -68,7 +68,7 @@ function(dunlin_test name)
   target_link_libraries(${name} PRIVATE dunlin_options ${ARG_LINK} GTest::gtest GTest::gmock GTest::gtest_main)
   target_compile_options(${name} PRIVATE ${DUNLIN_TEST_OPTIONS})
   target_precompile_headers(${name} REUSE_FROM dunlin_test_headers)
-  # Large pages: a virtual cluster fills a hundred megabytes within a second (apps/soak/main.cpp).
+  # Large pages: a virtual cluster fills a hundred megabytes within a second (tools/measure/soak/main.cpp).
   gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST PROPERTIES TIMEOUT 170
     ENVIRONMENT "GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.trim_threshold=1073741824:glibc.malloc.mmap_threshold=1073741824")
 endfunction()

@@ -1,6 +1,7 @@
 // Fleets of cores against the targets of balancing (B2 to B10). Figures of one seed each; a print
 // of them: DUNLIN_FIGURES=1.
 #include "apps/balance_model/fleet.hpp"
+#include "tools/measure/balance_trace/trace_workload.hpp"
 
 #include <gtest/gtest.h>
 

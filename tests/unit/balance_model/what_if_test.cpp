@@ -4,6 +4,7 @@
 
 #include "actors/admission/record_files.hpp"
 #include "runtime/topology/balance_change.hpp"
+#include "tools/measure/balance_trace/trace_workload.hpp"
 
 #include <gtest/gtest.h>
 

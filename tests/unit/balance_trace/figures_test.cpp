@@ -1,5 +1,5 @@
 // What the balance driver makes of what clients notice.
-#include "apps/bench/balance_figures.hpp"
+#include "tools/measure/bench/balance_figures.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "apps/balance_trace/trace.hpp"
+#include "tools/measure/balance_trace/trace.hpp"
 
 #include <gtest/gtest.h>
 

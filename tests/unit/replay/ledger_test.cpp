@@ -1,4 +1,4 @@
-#include "apps/replay/ledger.hpp"
+#include "tools/measure/replay/ledger.hpp"
 
 #include <gtest/gtest.h>
 

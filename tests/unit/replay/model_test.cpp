@@ -1,4 +1,4 @@
-#include "apps/replay/model.hpp"
+#include "tools/measure/replay/model.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
-#include "apps/replay/plan.hpp"
-#include "apps/replay/twister.hpp"
+#include "tools/measure/replay/plan.hpp"
+#include "tools/measure/replay/twister.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "apps/replay/trace.hpp"
+#include "tools/measure/replay/trace.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,1 +1,0 @@
-dunlin_library(balance_trace SOURCES trace.cpp)
