@@ -36,6 +36,7 @@ add_subdirectory(messages)
 add_subdirectory(runtime)
 add_subdirectory(actors)
 add_subdirectory(apps)
+add_subdirectory(tests/trials)  # soaks run them, also without the tests
 add_subdirectory(tools/measure)
 if(DUNLIN_TESTS)
   enable_testing()

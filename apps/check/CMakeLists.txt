@@ -1,4 +1,3 @@
-# Judges histories that the trials of real processes (tests/process) write down.
-dunlin_library(verdict SOURCES history.cpp verdict.cpp LINK dunlin::linearizable dunlin::vocabulary Boost::json fmt::fmt)
+# Judges a history that was written down, as the trials of real processes (tests/process) do.
 add_executable(dunlin-check main.cpp)
 target_link_libraries(dunlin-check PRIVATE dunlin::verdict CLI11::CLI11)

@@ -1,6 +1,6 @@
 // What a request may be told while users and policies change, by histories made by hand (Q16,
 // decision 16).
-#include "apps/testkit/access_history.hpp"
+#include "apps/testkit/verdicts/access_history.hpp"
 
 #include <gtest/gtest.h>
 

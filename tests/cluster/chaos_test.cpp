@@ -2,12 +2,12 @@
 // checked at every step; once the faults have stopped, progress and the state that all nodes agree
 // on. A failure prints its seed; docs/testing.md says how to replay it.
 
-#include "apps/testkit/chaos.hpp"
-#include "apps/testkit/object_workload.hpp"
-#include "apps/testkit/quiet_checks.hpp"
-#include "apps/testkit/race_workload.hpp"
-#include "apps/testkit/register_workload.hpp"
+#include "apps/testkit/faults/chaos.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/object_workload.hpp"
+#include "tests/trials/quiet_checks.hpp"
+#include "tests/trials/race_workload.hpp"
+#include "tests/trials/register_workload.hpp"
 
 #include <fmt/format.h>
 

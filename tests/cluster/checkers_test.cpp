@@ -2,8 +2,8 @@
 // hand, each with one thing wrong that is known.
 
 #include "actors/partition/machine/key_codec.hpp"
-#include "apps/testkit/listing_check.hpp"
-#include "apps/testkit/state_checks.hpp"
+#include "apps/testkit/verdicts/listing_check.hpp"
+#include "tests/trials/state_checks.hpp"
 
 #include <gtest/gtest.h>
 

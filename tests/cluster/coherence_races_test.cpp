@@ -3,13 +3,13 @@
 // goes different ways; lookers around every write, and a watch that judges every answer by what was
 // acknowledged. A failure prints its seed; DUNLIN_SEED=N replays it alone, DUNLIN_SEEDS=N runs so
 // many.
-#include "apps/testkit/bucket_workload.hpp"
-#include "apps/testkit/cache_checks.hpp"
-#include "apps/testkit/lookup_workload.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/services.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/bucket_workload.hpp"
+#include "tests/trials/cache_checks.hpp"
+#include "tests/trials/lookup_workload.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -2,10 +2,10 @@
 // anything they ask (docs/decisions/0011). A failure prints its seed; DUNLIN_SEED=N replays it
 // alone.
 
-#include "apps/testkit/bucket_workload.hpp"
-#include "apps/testkit/cache_checks.hpp"
 #include "messages/services.hpp"
 #include "tests/cluster/coherence_fixture.hpp"
+#include "tests/trials/bucket_workload.hpp"
+#include "tests/trials/cache_checks.hpp"
 
 using namespace dunlin;
 using namespace std::chrono_literals;

@@ -1,9 +1,9 @@
 // Disks that hang, that lose what a failed sync left in memory, and logs of unequal segments: what
 // a cluster keeps all the same (Q1). A failure prints its seed; DUNLIN_SEED=N replays it alone.
-#include "apps/testkit/quiet_checks.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
 #include "runtime/disk/wal/wal.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/quiet_checks.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

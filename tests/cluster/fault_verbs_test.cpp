@@ -1,9 +1,9 @@
 // The verbs of a virtual cluster do what they say: each fault does happen, and ends (U4).
-#include "apps/testkit/chaos.hpp"
+#include "apps/testkit/faults/chaos.hpp"
 #include "apps/testkit/knobs.hpp"
-#include "apps/testkit/object_workload.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/object_workload.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

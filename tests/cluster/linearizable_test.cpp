@@ -1,6 +1,6 @@
 // The checker that judges the virtual clusters' histories must itself see right from wrong.
 
-#include "apps/testkit/linearizable.hpp"
+#include "apps/testkit/verdicts/linearizable.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
 // What a cluster makes of a clock that is a year ahead, of nodes of several releases, and of a
 // replica that holds other rows than the others.
-#include "apps/testkit/quiet_checks.hpp"
-#include "apps/testkit/state_checks.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/quiet_checks.hpp"
+#include "tests/trials/state_checks.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,7 +1,7 @@
 // Disks that are replaced, one after the other, while the cluster serves (Q1, K4).
-#include "apps/testkit/quiet_checks.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/quiet_checks.hpp"
 
 #include <gtest/gtest.h>
 

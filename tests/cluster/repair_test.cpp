@@ -1,7 +1,7 @@
 // Copies of pages that a cluster lacks come back, and its status tells of them until then (K4).
-#include "apps/testkit/quiet_checks.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/quiet_checks.hpp"
 
 #include <gtest/gtest.h>
 

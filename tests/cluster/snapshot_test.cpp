@@ -2,10 +2,10 @@
 // docs/decisions/0009), whatever fails meanwhile. A failure prints its seed; DUNLIN_SEED=N replays
 // it alone.
 
-#include "apps/testkit/quiet_checks.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
 #include "runtime/observe/reached.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/quiet_checks.hpp"
 
 #include <gtest/gtest.h>
 

@@ -2,9 +2,9 @@
 // every honest kind goes in the end, and nothing goes that a partition has merely forgotten.
 
 #include "apps/assembly/whole_file.hpp"
-#include "apps/testkit/page_ledger.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/page_ledger.hpp"
 
 #include <gtest/gtest.h>
 

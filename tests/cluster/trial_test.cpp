@@ -1,7 +1,7 @@
 // Trials: everything at once, from a seed (U4). tools/soak runs thousands of fresh ones; these are
 // the fixed ones of every push, and the seeds that have found something. docs/testing.md.
 
-#include "apps/testkit/trial.hpp"
+#include "tests/trials/trial.hpp"
 #include "tests/cluster/topologies.hpp"
 
 #include <gtest/gtest.h>

@@ -1,11 +1,11 @@
 // Users, keys and policies that change under clients of whole clusters (Q4, Q16, decision 16,
 // docs/decisions/0012). A failure prints its seed; DUNLIN_SEED=N replays it alone.
 
-#include "apps/testkit/bucket_policy_workload.hpp"
-#include "apps/testkit/cache_checks.hpp"
-#include "apps/testkit/user_workload.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/bucket_policy_workload.hpp"
+#include "tests/trials/cache_checks.hpp"
+#include "tests/trials/user_workload.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -2,10 +2,10 @@
 // DUNLIN_SEED=N replays it alone.
 
 #include "apps/testkit/virtual_cluster.hpp"
-#include "apps/testkit/client_workload.hpp"
-#include "apps/testkit/object_workload.hpp"
-#include "apps/testkit/quiet_checks.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/client_workload.hpp"
+#include "tests/trials/object_workload.hpp"
+#include "tests/trials/quiet_checks.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "apps/check/history.hpp"
+#include "apps/testkit/verdicts/history.hpp"
 
 #include <gtest/gtest.h>
 

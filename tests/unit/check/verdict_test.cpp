@@ -1,6 +1,6 @@
 // Histories made by hand: what must be found, is found, and nothing else.
 
-#include "apps/check/verdict.hpp"
+#include "apps/testkit/verdicts/verdict.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 # Many trials, each in a process of its own (docs/testing.md).
 dunlin_library(soak
   SOURCES report_json.cpp seed_process.cpp summary.cpp
-  LINK dunlin::testkit Boost::json fmt::fmt)
+  LINK dunlin::trials Boost::json fmt::fmt)
 add_executable(dunlin-soak main.cpp)
 target_link_libraries(dunlin-soak PRIVATE dunlin::soak CLI11::CLI11)

@@ -2,7 +2,7 @@
 /// files.
 #pragma once
 
-#include "apps/testkit/trial.hpp"
+#include "tests/trials/trial.hpp"
 
 #include <boost/json.hpp>
 

@@ -2,7 +2,7 @@
 /// failure of that seed, and no seed inherits what another has left behind.
 #pragma once
 
-#include "apps/testkit/trial.hpp"
+#include "tests/trials/trial.hpp"
 
 #include <sys/types.h>
 
