@@ -24,8 +24,6 @@ using event = balancer_line_event;
 /// often.
 constexpr core::time wait_max{1'000};
 
-void perform_all(self_pointer self, core::effects all);
-
 core::time now(self_pointer self) {
   return std::chrono::duration_cast<core::time>(self->clock().now().time_since_epoch());
 }
@@ -188,11 +186,6 @@ void arm(self_pointer self) {
   self->state.timer.arm(self, at, wake, wait_max);
 }
 
-void perform_all(self_pointer self, core::effects all) {
-  for (auto& one : all)
-    std::visit([&](auto& effect) { perform(self, std::move(effect)); }, one);
-}
-
 void heed(self_pointer self, proxy::line_number line, const event::first_bytes& what) {
   self->state.clients[line] = what.client;
   perform_all(self, self->state.core->on_first_bytes(now(self), line, what.client.again));
@@ -282,6 +275,7 @@ v1::BalancerStatus status(self_pointer self) {
 }
 
 balancer_shell::behavior_type balancer(self_pointer self, balancer_options options) {
+  self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); });
   auto& state = self->state;
   state.options = std::move(options);
   state.core = std::make_unique<core>(core::options{}, state.options.rack, *state.options.random);

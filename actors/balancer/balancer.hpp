@@ -15,6 +15,7 @@
 #include "runtime/balance/settings.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/observe/metrics.hpp"
+#include "runtime/performer.hpp"
 #include "runtime/proxy/line_listener.hpp"
 #include "runtime/wake_timer.hpp"
 
@@ -120,6 +121,7 @@ using balancer_shell =
 struct balancer_state {
   balancer_options options;
   std::unique_ptr<balancer_core> core;
+  performer<balancer_core::effect> effects;
   std::unique_ptr<balancer_metrics> figures;
   std::map<node_id, access_place> places;
   std::map<proxy::line_number, proxy::line_client> clients;  ///< of lines that the core knows

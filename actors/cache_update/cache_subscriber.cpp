@@ -19,8 +19,6 @@ using core = subscription_core;
 /// A pending timer keeps its actor: no wait is longer, so that one that was ended goes soon.
 constexpr core::time wait_max{1000};
 
-void perform_all(self_pointer self, core::effects all);
-
 core::time now(self_pointer self) { return cache_time(self); }
 
 /// Ascending.
@@ -134,13 +132,6 @@ void arm(self_pointer self) {
   self->state.timer.arm(self, now(self), self->state.core->next_wake(), wait_max);
 }
 
-/// In their order: what a proof stands on reaches a near cache before it.
-void perform_all(self_pointer self, core::effects all) {
-  for (auto& one : all)
-    std::visit([&](auto& effect) { perform(self, std::move(effect)); }, one);
-  arm(self);
-}
-
 // ---- for operators ----
 
 v1::SubscriberStatus status(self_pointer self) {
@@ -185,6 +176,8 @@ v1::SubscriberStatus status(self_pointer self) {
 
 cache_subscriber_shell::behavior_type cache_subscriber(self_pointer self,
                                                        cache_subscriber_options options) {
+  self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); },
+                            [self] { arm(self); });
   auto& state = self->state;
   state.options = std::move(options);
   state.core = std::make_unique<core>(state.options.limits, types_of(state.options),

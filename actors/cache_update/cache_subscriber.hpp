@@ -8,6 +8,7 @@
 #include "messages/message_queue.hpp"
 #include "messages/near_cache.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/performer.hpp"
 #include "runtime/wake_timer.hpp"
 
 #include <caf/atom.hpp>
@@ -57,6 +58,7 @@ using cache_subscriber_shell = cache_subscriber_actor::extend<
 struct cache_subscriber_state {
   cache_subscriber_options options;
   std::unique_ptr<subscription_core> core;
+  performer<subscription_core::effect> effects;
   /// When it was last known that all changes of the type in the partition had been heard.
   std::map<std::pair<std::string, partition_id>, subscription_core::time> proven;
   wake_timer timer;

@@ -10,6 +10,7 @@
 #include "messages/storage.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/map_source.hpp"
+#include "runtime/performer.hpp"
 
 #include <caf/actor.hpp>
 #include <caf/atom.hpp>
@@ -108,11 +109,10 @@ struct write_attempt {
 struct object_writer_state {
   shared_context context;
   std::optional<write_core> core;
+  performer<write_core::effect> effects;
   v1::Item item;
   std::string trace_id;
   std::map<std::uint32_t, write_attempt> attempts;
-  std::deque<write_core::effect> effects;
-  bool performing = false;
   bool closed = false;
   std::optional<ec> failure;
   std::optional<caf::typed_response_promise<accepted>> room;
@@ -128,6 +128,7 @@ object_writer_service::behavior_type object_writer(
 struct object_reader_state {
   shared_context context;
   std::optional<read_core> core;
+  performer<read_core::effect> effects;
   std::string trace_id;
   std::optional<caf::typed_response_promise<object_bytes>> waiting;
   std::chrono::nanoseconds heard{};

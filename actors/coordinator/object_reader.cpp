@@ -10,8 +10,6 @@ namespace dunlin {
 using self_pointer = object_reader_service::stateful_pointer<object_reader_state>;
 using core = read_core;
 
-static void perform_all(self_pointer self, const core::effects& effects);
-
 static const coordinator_options& options_of(self_pointer self) {
   return self->state.context->options;
 }
@@ -92,15 +90,9 @@ static void perform(self_pointer self, const core::repair& wish) {
       [](const v1::RepairPagesReply&) {}, [](const caf::error&) {});
 }
 
-/// An answer that comes at once ends in here again; what it leads to is performed first, which is
-/// fine: segments do not depend on each other's order.
-static void perform_all(self_pointer self, const core::effects& effects) {
-  for (const auto& one : effects)
-    std::visit([self](const auto& what) { perform(self, what); }, one);
-}
-
 object_reader_service::behavior_type object_reader(self_pointer self, shared_context context,
                                                    std::vector<resolved_run> runs, open_read wish) {
+  self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); });
   auto& state = self->state;
   auto order = [context](const std::vector<node_id>& nodes,
                          const std::map<node_id, std::uint32_t>& failures) {

@@ -12,8 +12,6 @@ using core = write_core;
 
 static constexpr auto ticket_lifetime = std::chrono::minutes(10);
 
-static void perform_all(self_pointer self, core::effects effects);
-
 static std::chrono::nanoseconds now(self_pointer self) {
   return self->clock().now().time_since_epoch();
 }
@@ -170,21 +168,6 @@ static void perform(self_pointer self, core::close) {
   if (!self->state.failure) self->quit();
 }
 
-/// In order, also when performing an effect leads to more of them.
-static void perform_all(self_pointer self, core::effects effects) {
-  auto& state = self->state;
-  for (auto& one : effects)
-    state.effects.push_back(std::move(one));
-  if (state.performing) return;
-  state.performing = true;
-  while (!state.effects.empty()) {
-    const auto one = std::move(state.effects.front());
-    state.effects.pop_front();
-    std::visit([self](const auto& what) { perform(self, what); }, one);
-  }
-  state.performing = false;
-}
-
 /// Answers true if the request may go on.
 static bool hear(self_pointer self) {
   auto& state = self->state;
@@ -204,6 +187,7 @@ static ec refusal(const object_writer_state& state) {
 
 object_writer_service::behavior_type object_writer(self_pointer self, shared_context context,
                                                    open_write wish) {
+  self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); });
   auto& state = self->state;
   state.core.emplace(context->options.writing, context->map->write_quorum);
   state.context = std::move(context);

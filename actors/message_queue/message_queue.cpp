@@ -19,8 +19,6 @@ core::time now(self_pointer self) {
   return std::chrono::duration_cast<core::time>(self->clock().now().time_since_epoch());
 }
 
-void perform_all(self_pointer self, const core::effects& all);
-
 // ---- the disk ----
 
 void perform(self_pointer self, const core::persist& wish) {
@@ -175,12 +173,6 @@ void arm(self_pointer self) {
   self->state.timer.arm(self, now(self), self->state.core->next_wake());
 }
 
-void perform_all(self_pointer self, const core::effects& all) {
-  for (const auto& one : all)
-    std::visit([&](const auto& effect) { perform(self, effect); }, one);
-  arm(self);
-}
-
 template <class Reply>
 std::pair<core::request_id, caf::typed_response_promise<Reply>> open_request(self_pointer self) {
   const auto id = ++self->state.last_request;
@@ -215,6 +207,8 @@ std::unique_ptr<core> make_core(self_pointer self, message_queue_options& option
 
 message_queue_shell::behavior_type message_queue(self_pointer self, message_queue_options options,
                                                  const wall_clock* clock) {
+  self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); },
+                            [self] { arm(self); });
   auto& state = self->state;
   state.clock = clock;
   state.last_position = options.spool.last_position;

@@ -10,6 +10,7 @@
 #include "messages/message_queue.hpp"
 #include "messages/partition.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/performer.hpp"
 #include "runtime/wake_timer.hpp"
 
 #include <caf/atom.hpp>
@@ -78,6 +79,7 @@ struct message_queue_state {
   message_queue_options options;
   const wall_clock* clock = nullptr;
   std::unique_ptr<queue_core> core;
+  performer<queue_core::effect> effects;
 
   std::map<std::uint64_t, waiting> requests;
   std::uint64_t last_request = 0;

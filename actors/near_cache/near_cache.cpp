@@ -21,7 +21,6 @@ constexpr std::chrono::milliseconds grace{1000};
 /// A pending timer keeps its actor: no wait is longer, so that one that was ended goes soon.
 constexpr core::time wait_max{1000};
 
-void perform_all(self_pointer self, const core::effects& all);
 void start_listing(self_pointer self);
 
 /// After a listing that failed.
@@ -107,9 +106,7 @@ void arm(self_pointer self) {
   state.timer.arm(self, now(self), wake, wait_max);
 }
 
-void perform_all(self_pointer self, const core::effects& all) {
-  for (const auto& one : all)
-    std::visit([&](const auto& effect) { perform(self, effect); }, one);
+void end_turn(self_pointer self) {
   self->state.trace_id.clear();
   arm(self);
 }
@@ -303,6 +300,8 @@ caches_changed change(self_pointer self, const change_caches& wish) {
 }  // namespace
 
 near_cache_shell::behavior_type near_cache(self_pointer self, near_cache_options options) {
+  self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); },
+                            [self] { end_turn(self); });
   DUNLIN_ASSERT(options.type && options.router);
   self->state.core = std::make_unique<core>(options.parameters, now(self));
   self->state.gate = sample_gate{options.samples_a_second};

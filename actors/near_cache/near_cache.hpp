@@ -13,6 +13,7 @@
 #include "messages/coherence.hpp"
 #include "messages/near_cache.hpp"
 #include "messages/partition.hpp"
+#include "runtime/performer.hpp"
 #include "runtime/wake_timer.hpp"
 
 #include <caf/atom.hpp>
@@ -58,6 +59,7 @@ using near_cache_shell =
 struct near_cache_state {
   near_cache_options options;
   std::unique_ptr<near_cache_core> core;
+  performer<near_cache_core::effect> effects;
   struct reader {
     caf::typed_response_promise<cache_answer> promise;
     std::string key;  ///< if somebody watches or samples

@@ -19,8 +19,6 @@ core::time now(self_pointer self) {
   return std::chrono::duration_cast<core::time>(self->clock().now().time_since_epoch());
 }
 
-void perform_all(self_pointer self, const core::effects& all);
-
 void fail(self_pointer self, const node_id& queue, std::uint64_t message, const caf::error& why) {
   auto& core = *self->state.core;
   const auto reason = code_of(why);
@@ -68,9 +66,7 @@ void perform(self_pointer self, const core::announced& news) {
   self->send(options.leader, done);
 }
 
-void perform_all(self_pointer self, const core::effects& all) {
-  for (const auto& one : all)
-    std::visit([&](const auto& effect) { perform(self, effect); }, one);
+void end_turn(self_pointer self) {
   self->state.figures->show(now(self));
   self->state.timer.arm(self, now(self), self->state.core->next_wake());
 }
@@ -100,6 +96,8 @@ void take(self_pointer self, outbox_rows& fresh) {
 }  // namespace
 
 announcer_actor::behavior_type announcer(self_pointer self, announcer_options options) {
+  self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); },
+                            [self] { end_turn(self); });
   auto& state = self->state;
   const auto& how = options.how;
   state.core = std::make_unique<core>(how.limits, how.queues,

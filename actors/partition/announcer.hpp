@@ -11,6 +11,7 @@
 #include "actors/partition/partition_leader.hpp"
 #include "actors/partition/replica_messages.hpp"
 #include "messages/message_queue.hpp"
+#include "runtime/performer.hpp"
 #include "runtime/wake_timer.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -70,6 +71,7 @@ struct announcer_options {
 struct announcer_state {
   announcer_options options;
   std::unique_ptr<announcer_core> core;
+  performer<announcer_core::effect> effects;
   std::map<std::uint64_t, std::vector<v1::TypeUpdates>> rows;  ///< not yet announced, by tick
   std::unique_ptr<announcer_figures> figures;
   wake_timer timer;

@@ -22,8 +22,6 @@ core::time now(self_pointer self) {
   return std::chrono::duration_cast<core::time>(self->clock().now().time_since_epoch());
 }
 
-void perform_all(self_pointer self, core::effects all);
-
 core::verdict judge(const v1::CommandReply& reply) {
   switch (reply.status()) {
     case v1::CommandReply::WRONG_PARTITION: return core::verdict::wrong_partition;
@@ -195,9 +193,7 @@ void perform(self_pointer self, const core::fail& out) {
              task.mapped());
 }
 
-void perform_all(self_pointer self, core::effects all) {
-  for (const auto& one : all)
-    std::visit([&](const auto& effect) { perform(self, effect); }, one);
+void arm(self_pointer self) {
   self->state.timer.arm(self, now(self), self->state.core->next_wake());
 }
 
@@ -232,6 +228,8 @@ router_figures::router_figures(metrics& m)
 partition_router_shell::behavior_type partition_router(self_pointer self,
                                                        partition_router_options options,
                                                        random_source* random, metrics* figures) {
+  self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); },
+                            [self] { arm(self); });
   auto& state = self->state;
   state.core = std::make_unique<core>(options.times, cluster_view{options.self, options.root_nodes},
                                       *random);

@@ -6,6 +6,7 @@
 #include "messages/partition.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/observe/metrics.hpp"
+#include "runtime/performer.hpp"
 #include "runtime/wake_timer.hpp"
 
 #include <caf/atom.hpp>
@@ -50,6 +51,7 @@ struct partition_router_state {
 
   partition_router_options options;
   std::unique_ptr<partition_router_core> core;
+  performer<partition_router_core::effect> effects;
   std::unique_ptr<router_figures> figures;
   std::optional<caf::message> map;  ///< newest: a v1::ClusterMap
   std::uint64_t map_epoch = 0;

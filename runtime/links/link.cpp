@@ -144,11 +144,6 @@ void perform(self_pointer self, const link_core::refused& news) {
   set_status(self);
 }
 
-void perform_all(self_pointer self, const link_core::effects& all) {
-  for (const auto& one : all)
-    std::visit([&](const auto& effect) { perform(self, effect); }, one);
-}
-
 // ---- what the peer says ----
 
 void answer(self_pointer self, std::uint64_t wire, std::uint64_t call, served_answer&& said) {
@@ -306,6 +301,7 @@ void end(self_pointer self, caf::error reason) {
 
 link_actor::behavior_type link(self_pointer self, std::shared_ptr<link_context> shared,
                                node_id peer) {
+  self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); });
   auto& state = self->state;
   state.core = std::make_unique<link_core>(shared->options, peer, shared->own, shared->random);
   state.lane = shared->lanes.find(peer);

@@ -6,6 +6,7 @@
 #include "runtime/links/link_messages.hpp"
 #include "runtime/links/link_table.hpp"
 #include "runtime/links/note_lane.hpp"
+#include "runtime/performer.hpp"
 
 #include <caf/stateful_actor.hpp>
 
@@ -53,6 +54,7 @@ struct link_state {
   std::shared_ptr<link_context> shared;
   node_id peer;
   std::unique_ptr<link_core> core;
+  performer<link_core::effect> effects;
   std::shared_ptr<note_lane> lane;
   link_figures* figures = nullptr;  ///< the lane's
   std::map<std::uint64_t, wire_ptr> wires;
