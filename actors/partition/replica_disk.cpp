@@ -11,10 +11,10 @@
 namespace dunlin {
 
 void replica_turns::on_refused(const log_refused& no) {
-  DUNLIN_ASSERT(!unstored_.empty() && unstored_.front().token == no.token);
+  unstored_.on_refused(no.token);  // sent again when it is time to look for room
   DUNLIN_REACHED("partition.log_full");
   if (!log_full_) log::warn("partition.log_filled", {{"partition", options_.id}});
-  log_full_ = blocked_ = true;  // sent again when it is time to look for room
+  log_full_ = true;
 }
 
 void replica_turns::look_for_room() {
@@ -29,12 +29,12 @@ void replica_turns::look_for_room() {
   leave_to_one_with_room();
   if (!log_full_) return;
   cut_log(true);
-  if (!std::exchange(blocked_, false)) {
+  if (!unstored_.unblock()) {
     // Nothing is under way whose answer would tell that there is room again.
     self_->send(options_.writer, log_append{self_, options_.id, 0, {}, {}, {}});
     return;
   }
-  for (const auto& step : unstored_)
+  for (const auto& step : unstored_.all())
     self_->send(options_.writer, step);
 }
 
@@ -44,10 +44,9 @@ void replica_turns::look_for_room() {
 // stays, says so, and goes on when the disk does.
 void replica_turns::watch_disk() {
   if (planted(bug::hung_leader_stays)) return;
-  const auto oldest = unstored_.empty() || blocked_ ? 0 : unstored_.front().token;
   // Longer than a busy disk takes for a sync, and than others would wait for a silent leader.
   const auto silence_max = std::max(2 * options_.election, std::chrono::milliseconds{2000});
-  const auto changed = disk_.look(oldest, now(), silence_max);
+  const auto changed = disk_.look(unstored_.awaited(), now(), silence_max);
   if (disk_.is_silent()) leave_to_one_with_room();
   if (changed) tell_of_disk();
 }

@@ -177,10 +177,7 @@ void replica_turns::on_fetched(const state_fetched& done) {
   commit();  // it may be opened again
   if (stopped_) return;
   // Confirmed in a former leadership: the state that they wait for will not pass here.
-  for (auto& [id, one] : reads_)
-    one.promise.deliver(make_error(ec::unavailable, "takes a snapshot"));
-  reads_.clear();
-  reads_to_serve_.clear();
+  reads_.fail_all(make_error(ec::unavailable, "takes a snapshot"));
   machine_ = nullptr;
   options_.store = nullptr;
   if (options_.store_changed) options_.store_changed(nullptr);

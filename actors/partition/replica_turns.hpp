@@ -5,6 +5,8 @@
 #include "actors/partition/change_memory.hpp"
 #include "actors/partition/disk_watch.hpp"
 #include "actors/partition/partition_replica.hpp"
+#include "actors/partition/unstored_steps.hpp"
+#include "actors/partition/waiting_reads.hpp"
 
 #include <map>
 #include <string>
@@ -23,13 +25,14 @@ public:
   void stop(const char* step, ec reason, const std::string& detail);
   void end(const caf::error& reason);
 
-  caf::result<v1::CommandReply> on_command(const v1::PartitionCommand& wish);
-  caf::result<v1::QueryReply> on_query(const v1::PartitionQuery& wish);
   void on_message(const v1::RaftMessage& incoming);
-  void on_propose(const propose_round& wish);
   void on_stored(const log_stored& done);
   void on_tick();
   void on_step_aside();
+  // replica_leading.cpp
+  caf::result<v1::CommandReply> on_command(const v1::PartitionCommand& wish);
+  caf::result<v1::QueryReply> on_query(const v1::PartitionQuery& wish);
+  void on_propose(const propose_round& wish);
   // replica_disk.cpp
   void on_refused(const log_refused& no);
   // replica_announcing.cpp
@@ -43,10 +46,6 @@ public:
   v1::ReplicaStatus status() const;
 
 private:
-  struct read {
-    caf::typed_response_promise<v1::QueryReply> promise;
-    v1::PartitionQuery query;
-  };
   struct proposal {
     raft::term_t term;
     std::uint64_t round;
@@ -55,18 +54,22 @@ private:
   void turn();
   void perform(raft::ready work);
   void store(raft::ready& work);
-  void forget_unstored(raft::position through, bool rest);
+  void tell_of_stranger(const node_id& from);
+  void tell_leader();
+  bool full() const { return log_full_ || disk_full_; }
+
+  // replica_applying.cpp
+  void apply_all(const raft::ready& work);
   void apply(const raft::entry& e);
   void configure(const raft::entry& e, const v1::RaftConfiguration& members);
   std::optional<raft::lives> accepted() const;
+  void commit();
+
+  // replica_leading.cpp
+  void follow_role();
   void answer_applied(const raft::entry& e, std::vector<v1::CommandReply> replies);
   void answer_reads(const raft::ready& work);
-  void answer(read& one);
-  void tell_of_stranger(const node_id& from);
-  void follow_role();
-  void tell_leader();
-  void commit();
-  bool full() const { return log_full_ || disk_full_; }
+  void answer(waiting_reads::read& one);
 
   // replica_disk.cpp
   void watch_disk();
@@ -114,11 +117,9 @@ private:
   std::size_t offer_room_ = 0;         // rows that it would take now
   gauge* outbox_rows_ = nullptr;       // of the registry; null: never shown
   std::uint64_t outbox_shown_ = 0;
-  std::map<std::uint64_t, read> reads_;                         // by the core's id
-  std::multimap<raft::index_t, std::uint64_t> reads_to_serve_;  // confirmed, not yet applied so far
+  waiting_reads reads_;
 
-  std::deque<log_append> unstored_;  // given to the log writer, or waiting for room
-  bool blocked_ = false;             // the writer refused unstored_.front()
+  unstored_steps unstored_;
   bool log_full_ = false;
   bool disk_full_ = false;
   disk_watch disk_;
