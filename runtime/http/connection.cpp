@@ -7,6 +7,7 @@
 #include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
 
+#include <algorithm>
 #include <utility>
 
 namespace dunlin::http {
@@ -15,22 +16,21 @@ using namespace std::chrono_literals;
 namespace asio = boost::asio;
 
 connection::connection(std::shared_ptr<connection_host> host, sockets::stream_ptr stream,
-                       std::uint64_t number, origin from)
+                       std::uint64_t number, client_traffic* traffic)
     : host_(std::move(host)),
       stream_(std::move(stream)),
       number_(number),
       options_(host_->options()),
-      from_(from),
-      traffic_(from == origin::client ? options_.traffic.get() : nullptr),
+      account_(traffic),
       peer_(stream_->peer_address()),
       secure_(stream_->secure()),
       received_(options_.header_bytes_max) {}
 
 // Whoever drops it last, on whatever thread: nothing runs on the stream any more.
 connection::~connection() {
-  if (std::exchange(closed_, true)) return;
-  if (handing_) handing_->done(ec::closed);
-  end_account();
+  if (closed_) return;
+  account_.close();
+  host_->gone(number_);
 }
 
 void connection::spawn(task (connection::*work)()) {
@@ -40,83 +40,36 @@ void connection::spawn(task (connection::*work)()) {
 }
 
 void connection::start() {
-  open_ = traffic_ != nullptr;
-  if (open_) ++traffic_->open;
+  account_.open();
   spawn(&connection::serve);
 }
 void connection::start_refused() { spawn(&connection::answer_overload); }
 
 void connection::close_if_idle() {
   asio::post(stream_->executor(), [self = shared_from_this()] {
-    if (self->rest_ != 0) self->leave();
-  });
-}
-
-void connection::close_soon() {
-  stream_->close_soon();
-  asio::post(stream_->executor(), [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->end_pause();
+    if (self->account_.rests()) self->leave();
   });
 }
 
 bool connection::give_way(std::uint64_t rest) {
-  if (!rest_.compare_exchange_strong(rest, given_way)) return false;
+  if (!account_.give_way(rest)) return false;
   asio::post(stream_->executor(), [self = shared_from_this()] { self->leave(); });
   return true;
 }
 
-std::optional<std::uint64_t> connection::resting_since() const {
-  const auto rest = rest_.load();
-  if (rest == 0 || rest == given_way) return std::nullopt;
-  return rest;
-}
-
 void connection::close() {
   if (std::exchange(closed_, true)) return;
-  if (be_busy(false)) tallies_.drops.add(1);
+  if (account_.be_busy(false)) account_.count_drop();
   stream_->close();
-  settle(ec::closed);
-  end_account();
+  account_.close();
+  on_closed();
+  host_->gone(number_);
 }
 
 /// Nothing is open: the other side shall know that it has missed nothing. A cut says the contrary.
 void connection::leave() {
   if (!closed_ && stream_->open()) stream_->shutdown_send();
   close();
-}
-
-void connection::end_account() {
-  rest(0);
-  be_busy(false);
-  if (std::exchange(open_, false)) --traffic_->open;
-  if (leg_) options_.legs->book->closed(*leg_, counts());
-  host_->gone(number_);
-}
-
-void connection::count_in(std::size_t bytes) {
-  tallies_.in.add(bytes);
-  if (traffic_) traffic_->bytes += bytes;
-}
-
-void connection::count_out(std::size_t bytes) {
-  tallies_.out.add(bytes);
-  if (traffic_) traffic_->bytes += bytes;
-}
-
-/// Whether it was.
-bool connection::be_busy(bool yes) {
-  const auto was = in_request_.exchange(yes);
-  if (traffic_ && yes && !was) ++traffic_->in_request;
-  if (traffic_ && !yes && was) --traffic_->in_request;
-  return was;
-}
-
-/// Which rest it was in; 0: none.
-std::uint64_t connection::rest(std::uint64_t now) {
-  const auto was = rest_.exchange(now);
-  if (traffic_ && now != 0 && was == 0) ++traffic_->resting;
-  if (traffic_ && now == 0 && was != 0) --traffic_->resting;
-  return was;
 }
 
 connection::task connection::serve() {
@@ -130,7 +83,6 @@ connection::task connection::serve() {
 }
 
 asio::awaitable<bool> connection::shake_hands() {
-  if (from_ == origin::balancer) co_return co_await open_leg();
   stream_->expires_after(options_.header_timeout);
   const auto shaken = co_await stream_->handshake(true);
   if (shaken) co_return true;
@@ -139,9 +91,19 @@ asio::awaitable<bool> connection::shake_hands() {
   co_return false;
 }
 
+asio::awaitable<bool> connection::give_back() { co_return false; }
+
+/// As read_some of the stream, from what came back; only if there is something.
+std::size_t connection::take_put_back(receive_buffer::room room) {
+  const auto size = std::min(room.size, put_back_.size());
+  std::copy_n(put_back_.data(), size, room.data);
+  put_back_.erase(0, size);
+  return size;
+}
+
 void connection::await_head() {
   if (received_.empty() && put_back_.empty()) {
-    rest(host_->next_rest());
+    account_.rest(host_->next_rest());
     stream_->interrupt_after(options_.idle_timeout);
   } else {
     stream_->interrupt_after(options_.header_timeout);
@@ -169,13 +131,13 @@ std::optional<std::size_t> connection::scan_head(std::size_t& scanned,
 // there.
 // Refusals have names: g++ 12 destroys braced temporaries in co_await expressions twice.
 asio::awaitable<std::optional<std::size_t>> connection::read_head() {
-  if (host_->draining() && received_.empty() && put_back_.empty() && !handing_) {
+  if (host_->draining() && received_.empty() && put_back_.empty() && !wanted_back()) {
     leave();
     co_return std::nullopt;
   }
   await_head();
   for (std::size_t scanned = 0;;) {
-    if (handing_) {
+    if (wanted_back()) {
       const bool given = co_await give_back();
       if (given) co_return std::nullopt;
       await_head();
@@ -194,7 +156,7 @@ asio::awaitable<std::optional<std::size_t>> connection::read_head() {
     waits_ = waiting::head;
     const auto more = co_await stream_->read_some(asio::buffer(room.data, room.size));
     waits_ = waiting::nothing;
-    if (!more && handing_ && stream_->open()) continue;  // interrupted
+    if (!more && wanted_back() && stream_->open()) continue;  // interrupted
     if (!more && *more.error == ec::timed_out && !received_.empty()) {
       const refusal why{408, "RequestTimeout", "The headers did not arrive in time."};
       co_await refuse(why, false);
@@ -204,14 +166,14 @@ asio::awaitable<std::optional<std::size_t>> connection::read_head() {
       leave();
       co_return std::nullopt;
     }
-    const auto rested = rest(0);
-    if (rested == given_way) {
+    const auto rested = account_.rest(0);
+    if (rested == connection_account::given_way) {
       leave();
       co_return std::nullopt;
     }
     if (rested != 0) stream_->interrupt_after(options_.header_timeout);
     received_.filled(more.bytes);
-    count_in(more.bytes);
+    account_.count_in(more.bytes);
   }
 }
 
@@ -244,16 +206,13 @@ connection::task connection::begin_request(std::size_t head_bytes) {
     stream_->expires_never();
   }
   closes_ = !made->keep_alive;
-  began_.reset();
-  if (throttle_ > 0) began_ = now();
   responded_ = continuing_ = reading_ = writing_ = false;
   unsent_ = 0;
-  be_busy(true);
+  account_.be_busy(true);
   const auto serial = ++serial_;
   host_->count_request();
-  tallies_.requests.add(1);
-  if (traffic_) ++traffic_->requests;
-  add_declared_load(request);
+  account_.count_request();
+  on_request(request);
   host_->accept(std::make_shared<live_exchange>(shared_from_this(), serial, std::move(request)));
 }
 
@@ -262,17 +221,17 @@ connection::task connection::go_on() {
   expects_continue_ = false;
   stream_->expires_after(options_.body_timeout);
   co_await stream_->write(asio::buffer(line));
-  count_out(line.size());
+  account_.count_out(line.size());
 }
 
 connection::task connection::refuse(refusal why, bool without_body) {
-  rest(0);
+  account_.rest(0);
   host_->count_refused(why.code);
-  tallies_.drops.add(1);
+  account_.count_drop();
   const auto answer = format_refusal(why, host_->request_id(), options_, without_body);
   stream_->expires_after(options_.body_timeout);
   co_await stream_->write(asio::buffer(answer));
-  count_out(answer.size());
+  account_.count_out(answer.size());
   co_await linger();
 }
 

@@ -48,7 +48,7 @@ void connection::respond_now(std::uint64_t serial, response head, buffer body, w
   }
   responded_ = true;
   closes_ = must_close_after_answer();
-  if (closes_) settle(ec::refused);
+  if (closes_) on_last_request();
   without_body_ = without_body_ || bodiless(head.status);
   unsent_ = without_body_ ? 0 : head.content_length;
   auto text = format_head(head, closes_, options_.name, options_.host_id);
@@ -86,11 +86,11 @@ connection::task connection::send(std::uint64_t serial, std::string head, buffer
     close();
     co_return done(ec::closed);
   }
-  count_out(head.size() + bytes.size());
+  account_.count_out(head.size() + bytes.size());
   if (!reading_) stream_->expires_never();
   unsent_ -= bytes.size();
   if (unsent_ == 0 && current(serial)) {
-    be_busy(false);
+    account_.be_busy(false);
     spawn(&connection::end_request);
   }
   done({});
@@ -122,7 +122,7 @@ connection::task connection::end_request() {
 
 connection::task connection::linger() {
   lingers_ = true;
-  settle(ec::refused);
+  on_last_request();
   stream_->shutdown_send();
   stream_->expires_after(linger_timeout);
   std::string waste(16u << 10, '\0');

@@ -56,7 +56,7 @@ connection::task connection::read_body(std::uint64_t serial, std::size_t size, r
       received_.filled(take_put_back(received_.free()));
       continue;
     }
-    decline_if_starved();
+    on_starving();
     stream_->interrupt_after(options_.body_timeout);
     const auto straight = std::min<std::uint64_t>(body_->straight(), size - filled);
     const auto target =
@@ -67,7 +67,7 @@ connection::task connection::read_body(std::uint64_t serial, std::size_t size, r
     waits_ = waiting::nothing;
     if (!more) failed = *more.error;
     if (failed) break;
-    count_in(more.bytes);
+    account_.count_in(more.bytes);
     if (straight > 0) {
       body_->received_straight(more.bytes);
       filled += more.bytes;
@@ -83,7 +83,7 @@ connection::task connection::read_body(std::uint64_t serial, std::size_t size, r
   }
   if (failed) {
     closes_ = true;  // where the next request starts, nobody knows
-    settle(ec::refused);
+    on_last_request();
     co_return done(*failed);
   }
   bytes.resize(filled);
@@ -110,7 +110,7 @@ asio::awaitable<bool> connection::drain_body() {
       received_.filled(take_put_back(room));
       continue;
     }
-    decline_if_starved();
+    on_starving();
     waits_ = waiting::body;
     const auto more = co_await stream_->read_some(asio::buffer(room.data, room.size));
     waits_ = waiting::nothing;
@@ -119,7 +119,7 @@ asio::awaitable<bool> connection::drain_body() {
       co_return false;
     }
     received_.filled(more.bytes);
-    count_in(more.bytes);
+    account_.count_in(more.bytes);
   }
   co_return true;
 }

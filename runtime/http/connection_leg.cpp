@@ -1,6 +1,5 @@
-/// A connection that came through a balancer: how it is let in, and how it is given back (B7, B11,
-/// docs/decisions/0015).
-#include "runtime/http/connection.hpp"
+#include "runtime/http/connection_leg.hpp"
+
 #include "runtime/proxy_header/proxy_header.hpp"
 
 #include <boost/asio/post.hpp>
@@ -33,10 +32,22 @@ std::optional<double> load_of(const std::string& text) {
 
 }  // namespace
 
+connection_leg::connection_leg(std::shared_ptr<connection_host> host, sockets::stream_ptr stream,
+                               std::uint64_t number)
+    : connection(std::move(host), std::move(stream), number, nullptr) {}
+
+// Whoever drops it last, on whatever thread: nothing runs on the stream any more.
+connection_leg::~connection_leg() {
+  if (closed()) return;
+  if (handing_) handing_->done(ec::closed);
+  account_.close();
+  if (leg_) options_.legs->book->closed(*leg_, counts());
+}
+
 // ---- in ----
 
 /// One deadline for all of it: a header that dribbles in has no more time than one that does not.
-asio::awaitable<bool> connection::open_leg() {
+asio::awaitable<bool> connection_leg::shake_hands() {
   stream_->expires_after(options_.legs->header_timeout);
   const auto shaken = co_await stream_->handshake(true);
   auto header = proxy::parsed{};
@@ -55,7 +66,7 @@ asio::awaitable<bool> connection::open_leg() {
   }
   stream_->expires_never();
   received_.consume(header.size);
-  count_in(received_.view().size());
+  account_.count_in(received_.view().size());
   if (!header.what.source.empty()) peer_ = header.what.source;
   secure_ = header.what.secure;
   if (!host_->admit(number_)) {
@@ -63,48 +74,60 @@ asio::awaitable<bool> connection::open_leg() {
     close();
     co_return false;
   }
-  options_.legs->book->opened(*leg_, weak_from_this(), peer_);
+  options_.legs->book->opened(*leg_, shared(), peer_);
   co_return true;
 }
 
-bool connection::redeem(const proxy::header& header) {
+bool connection_leg::redeem(const proxy::header& header) {
   if (header.local || header.token.empty() || !header.connection) return false;
   leg_ = options_.legs->book->redeem(header.token);
   return leg_ == header.connection;  // else close() gives back what the token stood for
 }
 
-void connection::add_declared_load(const request& of) {
+void connection_leg::on_request(const request& begun) {
+  began_.reset();
+  if (throttle_ > 0) began_ = now();
+  add_declared_load(begun);
+}
+
+void connection_leg::add_declared_load(const request& of) {
   if (!leg_ || !options_.legs->book->honours_declared_load()) return;
   const auto* said = of.find("x-dunlin-load");
   if (said == nullptr) return;
   const auto load = load_of(*said);
-  const auto sum = load ? tallies_.declared.load() + *load : 0;
+  const auto sum = load ? declared_.load() + *load : 0;
   if (!load || !std::isfinite(sum)) return host_->count_absurd_load();
-  tallies_.declared = sum;
+  declared_ = sum;
 }
 
-leg_counts connection::counts() const {
-  return {tallies_.requests.value(), tallies_.in.value(), tallies_.out.value(),
-          tallies_.drops.value(),    tallies_.declared,   in_request_};
+void connection_leg::on_closed() {
+  settle(ec::closed);
+  if (leg_) options_.legs->book->closed(*leg_, counts());
+}
+
+void connection_leg::close_soon() {
+  stream_->close_soon();
+  asio::post(stream_->executor(), [weak = std::weak_ptr(shared())] {
+    if (const auto self = weak.lock()) self->end_pause();
+  });
 }
 
 // ---- out ----
 
-void connection::hand_over(std::uint64_t forwarded, std::chrono::milliseconds within,
-                           std::function<void(result<std::string>)> done) {
+void connection_leg::hand_over(std::uint64_t forwarded, std::chrono::milliseconds within,
+                               std::function<void(result<std::string>)> done) {
   if (host_->stopping()) return done(ec::closed);
-  asio::post(stream_->executor(),
-             [self = shared_from_this(), forwarded, within, done = std::move(done)] {
-               self->begin_hand_over(forwarded, within, done);
-             });
+  asio::post(stream_->executor(), [self = shared(), forwarded, within, done = std::move(done)] {
+    self->begin_hand_over(forwarded, within, done);
+  });
 }
 
-void connection::begin_hand_over(std::uint64_t forwarded, std::chrono::milliseconds within,
-                                 std::function<void(result<std::string>)> done) {
-  if (closed_ || !leg_) return done(ec::closed);
-  if (handing_ || lingers_ || cannot_hand_over(forwarded)) return done(ec::refused);
+void connection_leg::begin_hand_over(std::uint64_t forwarded, std::chrono::milliseconds within,
+                                     std::function<void(result<std::string>)> done) {
+  if (closed() || !leg_) return done(ec::closed);
+  if (handing_ || lingers() || cannot_hand_over(forwarded)) return done(ec::refused);
   handing_ = handing{forwarded, std::move(done)};
-  stream_->call_after(within, [weak = weak_from_this()] {
+  stream_->call_after(within, [weak = std::weak_ptr(shared())] {
     const auto self = weak.lock();
     if (!self) return;
     self->settle(ec::timed_out);
@@ -115,25 +138,25 @@ void connection::begin_hand_over(std::uint64_t forwarded, std::chrono::milliseco
 }
 
 /// What can be known at once; the rest shows when the boundary comes near.
-bool connection::cannot_hand_over(std::uint64_t forwarded) const {
-  const auto in = tallies_.in.value();
+bool connection_leg::cannot_hand_over(std::uint64_t forwarded) const {
+  const auto in = account_.bytes_in();
   if (forwarded < in) return true;  // it has been told lies, or we have
   // A body that is read, or drained behind its answer, and of which no more is on its way.
   if (waits_ == waiting::body && forwarded == in) return true;
   const auto open = forwarded - parsed_bytes();
-  if (!in_request_) return open > unread_bytes_max && waits_ == waiting::head;
-  if (closes_ || expects_continue_) return true;
-  if (body_->done()) return open > unread_bytes_max;
-  const auto left = body_->left();
+  if (!account_.busy()) return open > unread_bytes_max && waits_ == waiting::head;
+  if (may_be_last()) return true;
+  if (present_body().done()) return open > unread_bytes_max;
+  const auto left = present_body().left();
   return left && (*left > open || open - *left > unread_bytes_max);
 }
 
 /// Of what the client has sent: heads and bodies that were taken.
-std::uint64_t connection::parsed_bytes() const {
-  return tallies_.in.value() - received_.view().size() - put_back_.size();
+std::uint64_t connection_leg::parsed_bytes() const {
+  return account_.bytes_in() - received_.view().size() - put_back_.size();
 }
 
-void connection::settle(result<std::string> how) {
+void connection_leg::settle(result<std::string> how) {
   if (!handing_) return;
   const auto done = std::move(handing_->done);
   handing_.reset();
@@ -142,29 +165,29 @@ void connection::settle(result<std::string> how) {
 }
 
 /// Bytes of a request that has begun are missing, and the balancer sends no more.
-void connection::decline_if_starved() {
-  if (handing_ && tallies_.in.value() >= handing_->forwarded) settle(ec::refused);
+void connection_leg::on_starving() {
+  if (handing_ && account_.bytes_in() >= handing_->forwarded) settle(ec::refused);
 }
 
 /// At a boundary: reads what is still on its way, and gives it back. False: it stays here.
-asio::awaitable<bool> connection::give_back() {
-  rest(0);
+asio::awaitable<bool> connection_leg::give_back() {
+  account_.rest(0);
   const auto forwarded = handing_->forwarded;
-  if (forwarded < tallies_.in.value() || forwarded - parsed_bytes() > unread_bytes_max) {
+  if (forwarded < account_.bytes_in() || forwarded - parsed_bytes() > unread_bytes_max) {
     settle(ec::refused);
     co_return false;
   }
   stream_->expires_after(options_.body_timeout);  // call_after ends it sooner
   std::string unread{received_.view()};
   unread += put_back_;
-  while (handing_ && tallies_.in.value() < forwarded) {
+  while (handing_ && account_.bytes_in() < forwarded) {
     const auto before = unread.size();
-    unread.resize(before + static_cast<std::size_t>(forwarded - tallies_.in.value()));
+    unread.resize(before + static_cast<std::size_t>(forwarded - account_.bytes_in()));
     waits_ = waiting::unread;
     const auto more = co_await stream_->read_some(asio::buffer(unread) + before);
     waits_ = waiting::nothing;
     unread.resize(before + more.bytes);
-    count_in(more.bytes);
+    account_.count_in(more.bytes);
     if (!more && handing_) {
       close();
       co_return true;
@@ -174,7 +197,6 @@ asio::awaitable<bool> connection::give_back() {
     put_back_ = unread.substr(received_.view().size());
     co_return false;
   }
-  lingers_ = true;
   stream_->shutdown_send();  // so that the balancer knows where the last answer ends
   settle(std::move(unread));
   co_await linger();
@@ -183,12 +205,12 @@ asio::awaitable<bool> connection::give_back() {
 
 // ---- slower ----
 
-std::chrono::nanoseconds connection::now() const {
+std::chrono::nanoseconds connection_leg::now() const {
   return options_.now ? options_.now() : std::chrono::steady_clock::now().time_since_epoch();
 }
 
 /// After an answer of a throttled leg; true: end_pause() goes on with the next request.
-bool connection::pause() {
+bool connection_leg::pause() {
   const double part = throttle_;
   if (part <= 0 || !began_ || handing_ || host_->draining()) return false;
   if (!stream_->open()) return false;  // its timer would never come, and it would keep itself
@@ -196,23 +218,15 @@ bool connection::pause() {
   const auto wait = std::chrono::duration_cast<std::chrono::milliseconds>(
       std::chrono::duration<double>(busy * part / (1 - part)));
   if (wait.count() <= 0) return false;
-  pausing_ = shared_from_this();  // no coroutine keeps it alive now
-  stream_->call_after(std::min(wait, pause_max), [weak = weak_from_this()] {
+  pausing_ = shared();  // no coroutine keeps it alive now
+  stream_->call_after(std::min(wait, pause_max), [weak = std::weak_ptr(shared())] {
     if (const auto self = weak.lock()) self->end_pause();
   });
   return true;
 }
 
-void connection::end_pause() {
-  if (const auto self = std::exchange(pausing_, nullptr)) self->spawn(&connection::serve);
-}
-
-/// As read_some of the stream, from what came back; only if there is something.
-std::size_t connection::take_put_back(receive_buffer::room room) {
-  const auto size = std::min(room.size, put_back_.size());
-  std::copy_n(put_back_.data(), size, room.data);
-  put_back_.erase(0, size);
-  return size;
+void connection_leg::end_pause() {
+  if (const auto self = std::exchange(pausing_, nullptr)) self->read_on();
 }
 
 }  // namespace dunlin::http

@@ -1,6 +1,6 @@
 #include "runtime/http/entry.hpp"
 
-#include "runtime/http/connection.hpp"
+#include "runtime/http/connection_leg.hpp"
 
 #include <condition_variable>
 #include <map>
@@ -122,7 +122,6 @@ public:
 
 private:
   using connections_by_number = std::map<std::uint64_t, std::weak_ptr<connection>>;
-  using origin = connection::origin;
 
   result<void> listen(const std::shared_ptr<sockets::stream_port>& on, const sockets::endpoint& at,
                       bool wildcard, void (host::*come)(sockets::stream_ptr), std::uint16_t& port) {
@@ -137,8 +136,8 @@ private:
 
   void add(sockets::stream_ptr stream) {
     const auto number = ++numbers_;
-    auto made =
-        std::make_shared<connection>(shared_from_this(), std::move(stream), number, origin::client);
+    auto made = std::make_shared<connection>(shared_from_this(), std::move(stream), number,
+                                             options_.traffic.get());
     if (!seat(number, made)) return made->start_refused();
     made->start();
   }
@@ -146,8 +145,7 @@ private:
   // Until it shows its token, a leg costs nobody a place but another one that shows none.
   void add_leg(sockets::stream_ptr stream) {
     const auto number = ++numbers_;
-    auto made = std::make_shared<connection>(shared_from_this(), std::move(stream), number,
-                                             origin::balancer);
+    auto made = std::make_shared<connection_leg>(shared_from_this(), std::move(stream), number);
     std::shared_ptr<connection> oldest;
     {
       const auto lock = std::scoped_lock{guard_};
