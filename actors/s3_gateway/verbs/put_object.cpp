@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/conditions.hpp"
 #include "actors/s3_gateway/metadata.hpp"
 #include "actors/s3_gateway/object_write.hpp"
+#include "actors/s3_gateway/planted_bugs.hpp"
 #include "actors/s3_gateway/store.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "runtime/observe/planted.hpp"
@@ -30,18 +31,7 @@ task<void> put_object(context& c) {
   record.set_etag(body.etag());
   record.set_owner(c.bucket.owner());
 
-  if (planted(bug::condition_checked_early) && put.has_precondition()) {
-    v1::PartitionQuery query;
-    query.mutable_get_object()->set_bucket_id(c.bucket.id());
-    query.mutable_get_object()->set_key(c.where.key);
-    auto route = to_bucket(c.bucket.id());
-    const auto now = co_await ask(c, std::move(route), std::move(query));
-    const auto& held = now.object();
-    if (now.status() == v1::CommandReply::OK &&
-        judge_read(c.request(), held.etag(), held.modified_ms()) != verdict::go_on)
-      throw error("PreconditionFailed");
-    put.clear_precondition();
-  }
+  if (planted(bug::condition_checked_early)) co_await judge_condition_by_a_read(c, put);
   auto key = c.where.key;
   auto reply = co_await execute_on_object(c, std::move(key), std::move(command));
   expect_ok(reply.status());
