@@ -1,13 +1,13 @@
 # Core: the S3 protocol, free of CAF. Records are Protobuf (decision 25), so it links the protocol.
 dunlin_library(s3_core
   SOURCES
-    access.cpp body.cpp bucket_write.cpp checksum.cpp conditions.cpp context.cpp confirm_limit.cpp ending.cpp error.cpp guard.cpp handle.cpp header_guard.cpp host.cpp listing.cpp metadata.cpp object_write.cpp one_reading.cpp
+    access.cpp body.cpp bucket_write.cpp checksum.cpp conditions.cpp context.cpp confirm_limit.cpp ending.cpp error.cpp guard.cpp handle.cpp header_guard.cpp host.cpp listing.cpp metadata.cpp object_write.cpp one_reading.cpp operations.cpp
     sign_in.cpp sigv4.cpp store.cpp target.cpp times.cpp xml.cpp
     verbs/abort_upload.cpp verbs/bucket_policy.cpp verbs/complete_upload.cpp verbs/create_bucket.cpp verbs/create_upload.cpp
     verbs/delete_bucket.cpp verbs/delete_object.cpp verbs/delete_objects.cpp verbs/get_object.cpp
     verbs/head_bucket.cpp verbs/list_buckets.cpp verbs/list_objects.cpp verbs/list_parts.cpp
     verbs/list_uploads.cpp verbs/put_object.cpp verbs/upload_part.cpp
-  LINK dunlin::vocabulary dunlin::planted dunlin::policy dunlin::protocol dunlin::crypto dunlin::crc32 dunlin::crc32c pugixml::pugixml fmt::fmt ALONE header_guard.cpp verbs/delete_objects.cpp)
+  LINK dunlin::vocabulary dunlin::planted dunlin::policy dunlin::protocol dunlin::crypto dunlin::crc32 dunlin::crc32c pugixml::pugixml fmt::fmt ALONE verbs/delete_objects.cpp)
 
 # Shell: one actor a request.
 dunlin_library(s3_gateway

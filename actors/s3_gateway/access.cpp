@@ -46,12 +46,6 @@ task<void> add_policy(context& c, std::string key, bool sure, gathered& to) {
   }));
 }
 
-/// Nobody could take back a denial that reaches who would have to.
-bool never_denied(const context& c) {
-  using enum operation;
-  return c.root_user && (c.what == get_policy || c.what == put_policy || c.what == delete_policy);
-}
-
 std::vector<bool> judge_each(const context& c, const gathered& on,
                              const std::vector<permission>& wanted) {
   std::vector<bool> out;
@@ -66,54 +60,21 @@ bool all_of(const std::vector<bool>& said) {
 
 }  // namespace
 
-bool on_a_bucket(operation what) {
-  using enum operation;
-  return what != none && what != list_buckets && what != create_bucket;
-}
-
-permission permission_of(operation what, const target& where) {
-  using enum operation;
-  const auto bucket = [&](std::string_view action) {
-    return permission{action, policy::bucket_arn(where.bucket)};
-  };
-  const auto object = [&](std::string_view action) {
-    return permission{action, policy::object_arn(where.bucket, where.key)};
-  };
-  switch (what) {
-    case none: break;
-    case list_buckets: return {"s3:ListAllMyBuckets", policy::bucket_arn("*")};
-    case create_bucket: return bucket("s3:CreateBucket");
-    case head_bucket:
-    case list_objects: return bucket("s3:ListBucket");
-    case delete_bucket: return bucket("s3:DeleteBucket");
-    case get_location: return bucket("s3:GetBucketLocation");
-    case put_policy: return bucket("s3:PutBucketPolicy");
-    case get_policy: return bucket("s3:GetBucketPolicy");
-    case delete_policy: return bucket("s3:DeleteBucketPolicy");
-    case list_uploads: return bucket("s3:ListBucketMultipartUploads");
-    case put_object:
-    case create_upload:
-    case upload_part:
-    case complete_upload: return object("s3:PutObject");
-    case get_object:
-    case head_object: return object("s3:GetObject");
-    case delete_objects:
-    case delete_object: return object("s3:DeleteObject");
-    case list_parts: return object("s3:ListMultipartUploadParts");
-    case abort_upload: return object("s3:AbortMultipartUpload");
-  }
-  throw error("InternalError");
+permission permission_of(const operation& what, const target& where) {
+  if (what.on == scope::service) return {what.action, policy::bucket_arn("*")};
+  if (what.on == scope::bucket) return {what.action, policy::bucket_arn(where.bucket)};
+  return {what.action, policy::object_arn(where.bucket, where.key)};
 }
 
 task<gathered> gather(context& c, bool sure) {
   gathered out;
   if (sure) {
     co_await confirm_user(c);
-    if (on_a_bucket(c.what)) co_await confirm_bucket(c);
+    if (c.what->on_a_bucket()) co_await confirm_bucket(c);
   }
   out.sure = c.signed_in.confirmed;
   out.grounds.root = c.root_user;
-  if (on_a_bucket(c.what)) {
+  if (c.what->on_a_bucket()) {
     out.sure = out.sure && c.bucket_sure;
     out.grounds.owner = c.bucket.owner() == c.user;
     if (!c.bucket.policy().empty()) out.grounds.policies.push_back(bucket_document(c));
@@ -143,8 +104,9 @@ task<std::vector<bool>> may_each(context& c, std::vector<permission> wanted, boo
 }
 
 task<void> authorize(context& c) {
-  if (c.what == operation::delete_objects || never_denied(c)) co_return;
-  const std::vector<permission> wanted(1, permission_of(c.what, c.where));
+  if (c.what->rights == rights_check::by_verb) co_return;
+  if (c.what->rights == rights_check::spares_root && c.root_user) co_return;
+  const std::vector<permission> wanted(1, permission_of(*c.what, c.where));
   const auto said = co_await may_each(c, wanted);
   if (!all_of(said)) throw denied(c, wanted.front());
 }

@@ -17,10 +17,8 @@ struct permission {
   std::string_view action;
   std::string resource;  ///< an ARN
 };
-/// Of all operations but delete_objects, which wants one for each key.
-permission permission_of(operation what, const target& where);
-
-bool on_a_bucket(operation what);
+/// Not of operations whose verb checks the rights.
+permission permission_of(const operation& what, const target& where);
 
 /// Throws AccessDenied unless the user may do context::what. Of delete_objects each key is another
 /// matter: may_each().

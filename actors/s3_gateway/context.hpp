@@ -22,7 +22,7 @@ struct context {
   cache_answer signed_in{};  ///< whose access key it is, with the user
   std::string user{};
   bool root_user = false;
-  operation what{};
+  const operation* what = &no_operation;
   v1::BucketRecord bucket{};  ///< of verbs on a bucket or object
   bool bucket_sure = false;   ///< its leader said so since the request came
   bool body_taken = false;    ///< some of the body's bytes are gone: the request cannot begin anew

@@ -5,7 +5,6 @@
 #include "actors/s3_gateway/ending.hpp"
 #include "actors/s3_gateway/one_reading.hpp"
 #include "actors/s3_gateway/sign_in.hpp"
-#include "actors/s3_gateway/verbs.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <optional>
@@ -14,40 +13,6 @@
 namespace dunlin::s3 {
 
 namespace {
-
-task<void> run(context& c) {
-  using enum operation;
-  switch (c.what) {
-    case none: break;
-    case list_buckets: return s3::list_buckets(c);
-    case create_bucket: return s3::create_bucket(c);
-    case head_bucket: return s3::head_bucket(c);
-    case delete_bucket: return s3::delete_bucket(c);
-    case get_location: return s3::get_location(c);
-    case put_policy: return s3::put_policy(c);
-    case get_policy: return s3::get_policy(c);
-    case delete_policy: return s3::delete_policy(c);
-    case list_objects: return s3::list_objects(c);
-    case list_uploads: return s3::list_uploads(c);
-    case delete_objects: return s3::delete_objects(c);
-    case put_object: return s3::put_object(c);
-    case get_object:
-    case head_object: return s3::get_object(c);
-    case delete_object: return s3::delete_object(c);
-    case create_upload: return s3::create_upload(c);
-    case upload_part: return s3::upload_part(c);
-    case list_parts: return s3::list_parts(c);
-    case complete_upload: return s3::complete_upload(c);
-    case abort_upload: return s3::abort_upload(c);
-  }
-  throw error("InternalError");
-}
-
-bool takes_body(operation what) {
-  using enum operation;
-  return what == create_bucket || what == put_policy || what == delete_objects ||
-         what == put_object || what == upload_part || what == complete_upload;
-}
 
 /// The partition knows nothing of the bucket or upload, which may be since the name means another
 /// bucket than the cache said.
@@ -61,7 +26,7 @@ bool may_be_another_bucket(const failure& what) {
 task<void> run_on_bucket(context& c) {
   std::optional<failure> met;
   try {
-    co_await run(c);
+    co_await c.what->verb(c);
   } catch (const failure& why) {
     if (c.bucket_sure || c.answered || !may_be_another_bucket(why)) throw;
     met = why;
@@ -75,14 +40,7 @@ task<void> run_on_bucket(context& c) {
   }
   DUNLIN_REACHED("gateway.run_again_on_another_bucket");
   co_await authorize(c);
-  co_await run(c);
-}
-
-/// A bucket is deleted by its name, so it had better be the one that was looked at; and what its
-/// policy is, its leader says.
-bool wants_leader(operation what) {
-  using enum operation;
-  return what == delete_bucket || what == put_policy || what == get_policy || what == delete_policy;
+  co_await c.what->verb(c);
 }
 
 task<void> serve(context& c) {
@@ -90,15 +48,15 @@ task<void> serve(context& c) {
   if (host) c.host = read_host(*host, c.world.options().names);
   c.where = parse_target(c.request().target, c.host.bucket);
   co_await authenticate(c);
-  c.what = read_operation(c);
+  c.what = &read_operation(c);
   co_await expect_one_reading(c);
-  if (!takes_body(c.what)) expect_no_body(c);
-  if (!on_a_bucket(c.what)) {
+  if (c.what->body == body_kind::none) expect_no_body(c);
+  if (!c.what->on_a_bucket()) {
     co_await authorize(c);
-    co_await run(c);
+    co_await c.what->verb(c);
     co_return;
   }
-  const bool sure = wants_leader(c.what);
+  const bool sure = c.what->bucket == bucket_source::leader;
   co_await find_bucket(c, sure);
   co_await authorize(c);
   co_await run_on_bucket(c);

@@ -11,7 +11,7 @@ struct outcome {
   int status = 0;    ///< of the head that was sent, or would have been
   std::string code;  ///< S3's word for what went wrong; empty: nothing
   bool cut = false;  ///< failed after the head had gone out
-  operation what = operation::none;
+  const operation* what = &no_operation;
 };
 
 /// Authenticates, guards, runs the verb, answers errors. Never throws.

@@ -10,12 +10,6 @@ namespace dunlin::s3 {
 
 namespace {
 
-using names = std::vector<std::string_view>;
-
-bool contains(const names& all, std::string_view name) {
-  return std::find(all.begin(), all.end(), name) != all.end();
-}
-
 /// x-amz-* headers that change nothing, or nothing in the values given.
 bool harmless(const std::string& name, std::string_view value) {
   static const names always = {"x-amz-date",          "x-amz-content-sha256",
@@ -30,31 +24,26 @@ bool harmless(const std::string& name, std::string_view value) {
 }
 
 /// Checksums of the body at hand are verified; what says more (of a whole multipart object, in a
-/// trailer) is not built. An upload that names its parts' algorithm gets them verified one by one.
-bool checksum_is_kept(operation what, const std::string& name, std::string_view value) {
-  using enum operation;
-  if (name == "x-amz-checksum-algorithm") return what == create_upload && checksum_named(value);
-  if (what != put_object && what != upload_part && what != delete_objects &&
-      what != create_bucket && what != put_policy)
-    return false;
+/// trailer) is not built.
+bool checksum_is_kept(const operation& what, const std::string& name, std::string_view value) {
+  if (what.body != body_kind::document && what.body != body_kind::data) return false;
   if (name == "x-amz-sdk-checksum-algorithm") return checksum_named(value).has_value();
   constexpr std::string_view prefix = "x-amz-checksum-";
   return name.rfind(prefix, 0) == 0 && checksum_named(name.substr(prefix.size()));
 }
 
+/// An upload that names its parts' algorithm gets them verified one by one, if it is a known one.
+bool is_its_own(const operation& what, const std::string& name, std::string_view value) {
+  return contains(what.headers, name) &&
+         (name != "x-amz-checksum-algorithm" || checksum_named(value));
+}
+
 /// Conditions and ranges that a write does not look at would be promises not kept.
-bool condition_is_kept(operation what, const std::string& name) {
-  using enum operation;
-  if (name == "content-range") return what != put_object && what != upload_part;
-  if (name == "if-match")
-    return what != upload_part && what != create_upload && what != abort_upload &&
-           what != delete_objects && what != create_bucket && what != delete_bucket &&
-           what != put_policy && what != delete_policy;
-  if (name == "if-none-match") return condition_is_kept(what, "if-match") && what != delete_object;
-  if (name == "if-modified-since" || name == "if-unmodified-since")
-    return condition_is_kept(what, "if-none-match") && what != put_object &&
-           what != complete_upload;
-  return true;
+bool condition_is_kept(const operation& what, const std::string& name) {
+  static const names conditions = {"if-match", "if-none-match", "if-modified-since",
+                                   "if-unmodified-since"};
+  if (name == "content-range") return what.body != body_kind::data;
+  return what.reads() || !contains(conditions, name);
 }
 
 /// Of these there is one, or nobody knows which is meant. Lists and metadata may come in several
@@ -82,14 +71,14 @@ failure not_implemented(std::string_view kind, const std::string& name) {
   return refused;
 }
 
-void check_headers(operation what, const http::request& request) {
+void check_headers(const operation& what, const http::request& request) {
   std::vector<std::string> seen;
   for (const auto& header : request.headers) {
     const auto name = lower(header.name);
     expect_once(seen, name);
     const auto value = trimmed(header.value);
     const bool amz = name.rfind("x-amz-", 0) == 0;
-    if (what == operation::put_policy && name == confirm_lockout) continue;
+    if (is_its_own(what, name, value)) continue;
     if (amz && !harmless(name, value) && !checksum_is_kept(what, name, value))
       throw not_implemented("header", header.name);
     if (!condition_is_kept(what, name)) throw not_implemented("header", header.name);

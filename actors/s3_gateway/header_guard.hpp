@@ -14,6 +14,6 @@ namespace dunlin::s3 {
 failure not_implemented(std::string_view kind, const std::string& name);
 
 /// Throws NotImplemented, and InvalidArgument for what is given twice.
-void check_headers(operation what, const http::request& request);
+void check_headers(const operation& what, const http::request& request);
 
 }  // namespace dunlin::s3

@@ -24,18 +24,9 @@ failure no_bucket(const context& c) {
           "[s3] in the topology file.");
 }
 
-bool makes_or_deletes_a_bucket(operation what) {
-  return what == operation::create_bucket || what == operation::delete_bucket;
-}
-
-/// Other operations say by their parameters what they are about, or change nothing. A list of
-/// buckets reads like a bucket without objects, and who mirrors that deletes its own copies; a list
-/// of objects that nothing asks for reads like an object.
 bool harms_if_misread(const context& c) {
-  using enum operation;
-  if (c.what == list_objects) return c.where.parameters.empty();
-  return makes_or_deletes_a_bucket(c.what) || c.what == list_buckets || c.what == put_object ||
-         c.what == delete_object || c.what == create_upload;
+  if (c.what->misread == misreading::harmful_if_bare) return c.where.parameters.empty();
+  return c.what->misread != misreading::harmless;
 }
 
 /// Newer SDKs name their operation where its path alone does not tell it, which below a bucket is
@@ -46,7 +37,7 @@ bool means_an_object(const target& where) {
 
 }  // namespace
 
-operation read_operation(const context& c) {
+const operation& read_operation(const context& c) {
   if (!c.host.bucket.empty() && !valid_bucket_name(c.host.bucket)) throw no_bucket(c);
   try {
     return operation_of(c.request(), c.where);
@@ -60,7 +51,7 @@ task<void> expect_one_reading(context& c) {
   if (!c.host.rivals.empty() && means_an_object(c.where))
     throw two_readings(c, c.host.rivals.front());
   if (!harms_if_misread(c)) co_return;
-  if (c.host.in_doubt && makes_or_deletes_a_bucket(c.what))
+  if (c.host.in_doubt && c.what->misread == misreading::changes_buckets)
     throw two_readings(c, c.host.rivals.front());
   for (const auto& name : c.host.rivals) {
     // An alias is often called like the one bucket behind it: its clients name it in the path, too.

@@ -10,7 +10,7 @@ namespace dunlin::s3 {
 
 /// Which operation is asked for. Throws as operation_of() does, InvalidHostHeader for what only the
 /// bucket can be asked for that the Host may name, and InvalidBucketName where it names none.
-operation read_operation(const context& c);
+const operation& read_operation(const context& c);
 
 /// Throws InvalidHostHeader if context::what could mean harm in the other style.
 task<void> expect_one_reading(context& c);

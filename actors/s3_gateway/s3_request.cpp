@@ -257,7 +257,7 @@ struct s3_request_state {
 
 using self_pointer = s3_request_actor::stateful_pointer<s3_request_state>;
 
-void count(const s3_request_state& state, int status, s3::operation what) {
+void count(const s3_request_state& state, int status, const s3::operation& what) {
   if (!state.parts->numbers) return;
   auto& numbers = *state.parts->numbers;
   const auto begin = "dunlin_" + state.parts->name;
@@ -269,14 +269,14 @@ void count(const s3_request_state& state, int status, s3::operation what) {
     numbers
         .timing(begin + "_answer_seconds",
                 "From a request's head to its answer's, with the upload if it has one.",
-                {{"operation", std::string(s3::name_of(what))}})
+                {{"operation", std::string(what.name)}})
         .observe(*took);
 }
 
 void report(const s3_request_state& state, const s3::outcome& out) {
   const auto& request = state.world->request();
   const int status = out.status ? out.status : state.world->status();
-  count(state, status, out.what);
+  count(state, status, *out.what);
   if (out.code.empty()) return;
   // Misses and failed conditions are ordinary answers; other refusals deserve a line (checklist).
   const bool ordinary = status == 404 || status == 412 || status == 416;

@@ -20,7 +20,7 @@ policy::document read_document(const context& c, const std::string& text) {
   if (!got.read) throw error("MalformedPolicy", got.mistake);
   const auto* meant = find_header(c.request(), confirm_lockout);
   if (c.root_user || (meant && lower(trimmed(*meant)) == "true")) return std::move(*got.read);
-  const auto wanted = permission_of(operation::put_policy, c.where);
+  const auto wanted = permission_of(*c.what, c.where);
   const policy::question again(c.user, wanted.action, wanted.resource);
   if (policy::judge(*got.read, again) == policy::verdict::denied)
     throw error("MalformedPolicy",

@@ -25,9 +25,16 @@ std::string refusal_of(const std::string& method, const std::string& raw,
 
 const std::vector<std::string> methods = {"GET", "HEAD", "PUT", "POST", "DELETE"};
 
+/// A sub-resource is built one operation at a time.
+bool has_a_row(std::string_view method, std::string_view raw, std::string_view selector) {
+  const auto on = raw.starts_with("/b/k") ? scope::object : scope::bucket;
+  return std::any_of(operations().begin(), operations().end(), [&](const operation& one) {
+    return one.method == method && one.on == on && one.selectors == names{selector};
+  });
+}
+
 struct ordinary {
-  std::string method, target;
-  operation what;
+  std::string method, target, what;
 };
 
 }  // namespace
@@ -38,6 +45,7 @@ TEST(Guard, EverySubResourceThatIsNotBuiltAnswers501OnEveryMethod) {
     for (const auto& method : methods)
       for (const auto* path : {"/b", "/b/", "/b/k"})
         for (const auto* form : {"", "=", "=x"}) {
+          if (has_a_row(method, path, name)) continue;
           const auto raw = std::string(path) + "?" + std::string(name) + form;
           EXPECT_EQ(refusal_of(method, raw), "NotImplemented") << method << " " << raw;
         }
@@ -45,8 +53,10 @@ TEST(Guard, EverySubResourceThatIsNotBuiltAnswers501OnEveryMethod) {
 
 TEST(Guard, AnUnbuiltSubResourceIsFoundBehindABuiltOne) {
   for (const auto name : unbuilt_parameters())
-    for (const auto* raw : {"/b?list-type=2&", "/b?uploads&", "/b/k?response-expires=x&"})
+    for (const auto* raw : {"/b?list-type=2&", "/b?uploads&", "/b/k?response-expires=x&"}) {
+      if (has_a_row("GET", raw, name)) continue;
       EXPECT_EQ(refusal_of("GET", raw + std::string(name)), "NotImplemented") << raw << name;
+    }
 }
 
 TEST(Guard, TheListOfSubResourcesIsTheOneOfS3) {
@@ -168,32 +178,49 @@ TEST(Guard, SelectorsDoNotFallThroughToOtherVerbs) {
   EXPECT_EQ(refusal_of("PATCH", "/b/k"), "MethodNotAllowed");
 }
 
+TEST(Guard, EveryRowIsWholeAndHiddenByNoOther) {
+  for (const auto& row : operations()) {
+    SCOPED_TRACE(row.name);
+    http::request request;
+    request.method = row.method;
+    request.target = row.on == scope::service ? "/" : row.on == scope::bucket ? "/b" : "/b/k";
+    request.target += "?x-id=any";
+    for (const auto selector : row.selectors)
+      request.target += "&" + std::string(selector);
+    EXPECT_EQ(&operation_of(request, parse_target(request.target)), &row);
+    EXPECT_TRUE(row.verb != nullptr);
+    EXPECT_TRUE(row.action.starts_with("s3:"));
+    const auto obeys = row.reads() || contains(row.headers, "if-match");
+    EXPECT_EQ(refusal_of(request.method, request.target, {{"If-Match", "a"}}),
+              obeys ? "" : "NotImplemented");
+  }
+}
+
 TEST(Guard, OrdinaryRequestsOfClientsPass) {
-  using enum operation;
   const std::vector<ordinary> all = {
-      {"GET", "/?x-id=ListBuckets", list_buckets},
-      {"GET", "/b?location", get_location},
+      {"GET", "/?x-id=ListBuckets", "ListBuckets"},
+      {"GET", "/b?location", "GetBucketLocation"},
       {"GET", "/b?list-type=2&prefix=a%2F&delimiter=%2F&encoding-type=url&max-keys=1000",
-       list_objects},
-      {"GET", "/b?list-type=2&continuation-token=x&start-after=y&fetch-owner=true", list_objects},
-      {"GET", "/b/?delimiter=/&marker=m&prefix=", list_objects},
+       "ListObjects"},
+      {"GET", "/b?list-type=2&continuation-token=x&start-after=y&fetch-owner=true", "ListObjects"},
+      {"GET", "/b/?delimiter=/&marker=m&prefix=", "ListObjects"},
       {"GET", "/b?uploads&key-marker=k&upload-id-marker=u&max-uploads=5&prefix=&delimiter=/",
-       list_uploads},
-      {"HEAD", "/b", head_bucket},
-      {"PUT", "/b", create_bucket},
-      {"DELETE", "/b", delete_bucket},
-      {"POST", "/b?delete", delete_objects},
-      {"POST", "/b/?delete=", delete_objects},
-      {"PUT", "/b/k?x-id=PutObject", put_object},
-      {"GET", "/b/k?x-id=GetObject&response-content-type=text%2Fplain", get_object},
-      {"HEAD", "/b/k", head_object},
-      {"DELETE", "/b/k?x-id=DeleteObject", delete_object},
-      {"POST", "/b/k?uploads", create_upload},
-      {"POST", "/b/k?uploads=&x-id=CreateMultipartUpload", create_upload},
-      {"PUT", "/b/k?partNumber=1&uploadId=u&x-id=UploadPart", upload_part},
-      {"GET", "/b/k?uploadId=u&max-parts=10&part-number-marker=1", list_parts},
-      {"POST", "/b/k?uploadId=u", complete_upload},
-      {"DELETE", "/b/k?uploadId=u&x-id=AbortMultipartUpload", abort_upload},
+       "ListMultipartUploads"},
+      {"HEAD", "/b", "HeadBucket"},
+      {"PUT", "/b", "CreateBucket"},
+      {"DELETE", "/b", "DeleteBucket"},
+      {"POST", "/b?delete", "DeleteObjects"},
+      {"POST", "/b/?delete=", "DeleteObjects"},
+      {"PUT", "/b/k?x-id=PutObject", "PutObject"},
+      {"GET", "/b/k?x-id=GetObject&response-content-type=text%2Fplain", "GetObject"},
+      {"HEAD", "/b/k", "HeadObject"},
+      {"DELETE", "/b/k?x-id=DeleteObject", "DeleteObject"},
+      {"POST", "/b/k?uploads", "CreateMultipartUpload"},
+      {"POST", "/b/k?uploads=&x-id=CreateMultipartUpload", "CreateMultipartUpload"},
+      {"PUT", "/b/k?partNumber=1&uploadId=u&x-id=UploadPart", "UploadPart"},
+      {"GET", "/b/k?uploadId=u&max-parts=10&part-number-marker=1", "ListParts"},
+      {"POST", "/b/k?uploadId=u", "CompleteMultipartUpload"},
+      {"DELETE", "/b/k?uploadId=u&x-id=AbortMultipartUpload", "AbortMultipartUpload"},
   };
   const std::vector<http::header> usual = {{"x-amz-date", "d"},
                                            {"x-amz-content-sha256", "h"},
@@ -213,7 +240,7 @@ TEST(Guard, OrdinaryRequestsOfClientsPass) {
     request.target = raw;
     request.headers = usual;
     try {
-      EXPECT_EQ(operation_of(request, parse_target(raw)), what) << method << " " << raw;
+      EXPECT_EQ(operation_of(request, parse_target(raw)).name, what) << method << " " << raw;
     } catch (const failure& refused) {
       ADD_FAILURE() << method << " " << raw << ": " << refused.code << " " << refused.message;
     }
