@@ -1,8 +1,21 @@
 #include "actors/s3_gateway/operations.hpp"
 
 #include "actors/s3_gateway/verbs.hpp"
+#include "actors/s3_gateway/xml.hpp"
 
 namespace dunlin::s3 {
+
+namespace {
+
+/// No bucket has ever had versions, which S3 says by a configuration without a status.
+task<void> get_versioning(context& c) {
+  xml_writer xml;
+  xml.open_root("VersioningConfiguration");
+  xml.close();
+  return answer_xml(c, xml.take());
+}
+
+}  // namespace
 
 std::span<const operation> operations() {
   static const names overrides = {
@@ -46,6 +59,12 @@ std::span<const operation> operations() {
        .selectors = {"location"},
        .action = "s3:GetBucketLocation",
        .verb = get_location},
+      {.name = "GetBucketVersioning",
+       .method = "GET",
+       .on = scope::bucket,
+       .selectors = {"versioning"},
+       .action = "s3:GetBucketVersioning",
+       .verb = get_versioning},
       {.name = "PutBucketPolicy",
        .method = "PUT",
        .on = scope::bucket,

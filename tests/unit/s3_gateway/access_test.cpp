@@ -78,6 +78,7 @@ const std::vector<wanted> each_operation = {
     {{"HEAD", "/bucket"}, "s3:ListBucket", the_bucket},
     {{"GET", "/bucket?list-type=2"}, "s3:ListBucket", the_bucket},
     {{"GET", "/bucket?location"}, "s3:GetBucketLocation", the_bucket},
+    {{"GET", "/bucket?versioning"}, "s3:GetBucketVersioning", the_bucket},
     {{"GET", "/bucket?uploads"}, "s3:ListBucketMultipartUploads", the_bucket},
     {{"PUT", "/bucket?policy", about("Allow", "bob", "s3:*")}, "s3:PutBucketPolicy", the_bucket},
     {{"GET", "/bucket?policy"}, "s3:GetBucketPolicy", the_bucket},
