@@ -23,10 +23,7 @@ void use(self_pointer self, const balance::settings& settings, std::uint64_t ver
   auto& state = self->state;
   state.options.settings = settings;
   state.options.balance_version = version;
-  state.meter.configure(settings.load);
-  state.declared.set_rate_max(2 * state.options.capacity * settings.load.declared_rate);
-  state.peers.configure(settings.peers);
-  state.balancing.configure(settings);
+  state.core->configure(settings);
   state.options.legs->honour_declared_load(settings.load.declared);
   record_settings(self);
 }
@@ -36,11 +33,7 @@ void settle_ended(self_pointer self) {
   auto& state = self->state;
   for (const auto& one : state.options.legs->take_ended()) {
     record_leg(self, one.connection, one.agreed, true);
-    auto used = state.demands.parts(one.connection);
-    for (auto& part : used)
-      part /= own(state).capacity;
-    state.meter.on_departed(one.agreed.accepted_at, one.agreed.credit, used);
-    state.balancing.on_gone(one.connection);
+    state.core->on_ended(one.connection, one.agreed.accepted_at, one.agreed.credit);
     state.moved_away.erase(one.connection);
     state.throttled.erase(one.connection);
     state.drain_after.erase(one.connection);
@@ -50,16 +43,15 @@ void settle_ended(self_pointer self) {
 void settle_expired(self_pointer self) {
   auto& state = self->state;
   for (const auto& one : state.options.legs->expire(now(self)))
-    state.meter.on_never_came(one.agreed.accepted_at, one.agreed.credit);
+    state.core->on_never_came(one.agreed.accepted_at, one.agreed.credit);
 }
 
-void spread_declared(admission_state& state, time at,
-                     const std::vector<leg_table::open_leg>& legs) {
-  std::map<std::uint64_t, balance::declared_meter::account> all;
-  for (const auto& leg : legs)
-    all[leg.connection] = {leg.counts.declared,
-                           leg.agreed.demand * state.options.settings.load.declared_rate};
-  state.declared.on_sample(at, all);
+admission_core::accounts accounts_of(const leg_table& legs) {
+  admission_core::accounts all;
+  for (const auto& leg : legs.open())
+    all.push_back({leg.connection, leg.counts.requests, leg.counts.bytes_in + leg.counts.bytes_out,
+                   leg.counts.declared, leg.agreed.demand});
+  return all;
 }
 
 void sample(self_pointer self) {
@@ -68,32 +60,17 @@ void sample(self_pointer self) {
   settle_ended(self);
   const auto at = now(self);
   const auto since = state.sampled ? at - *state.sampled : time{0};
-  const auto legs = state.options.legs->open();
-  spread_declared(state, at, legs);
-  auto done = state.options.legs->sum();
-  done.declared = state.declared.spread_of_all();
-  state.latest = state.options.load->sample(since, done, state.options.settings.load);
-  // The first one knows no rates. Without connections there are none; with those of a former life
-  // nothing is known until the second.
-  if (state.sampled || legs.empty()) state.meter.on_sample(at, state.latest);
   state.sampled = at;
-  state.sampled_legs = static_cast<std::uint32_t>(legs.size());
-  std::vector<demand_book::account> accounts;
-  for (const auto& leg : legs)
-    accounts.push_back({leg.connection, leg.counts.requests,
-                        leg.counts.bytes_in + leg.counts.bytes_out,
-                        state.declared.spread(leg.connection), leg.agreed.demand});
-  demand_book::node_view node{state.latest, state.options.capacity,
-                              state.options.settings.load.declared_rate,
-                              state.options.settings.rebalance.demand_history};
-  if (const auto* direct = state.options.direct.get()) {
-    node.direct_requests = direct->requests;
-    node.direct_bytes = direct->bytes;
-  }
-  state.demands.on_sample(at, node, accounts);
+  auto open = accounts_of(*state.options.legs);
+  auto done = state.options.legs->sum();
+  done.declared = state.core->on_declared(at, open);
+  state.core->on_load(at, state.options.load->sample(since, done, state.options.settings.load),
+                      open.size());
+  const auto* direct = state.options.direct.get();
+  state.core->on_accounts(at, std::move(open), direct ? direct->requests.load() : 0,
+                          direct ? direct->bytes.load() : 0);
   record_load(self);
   show_levels(self);
-  state.refusals.forget_before(at);
 }
 
 void account(self_pointer self) {
@@ -114,7 +91,7 @@ void on_time(self_pointer self) {
   if (at >= state.next_sample) {
     state.next_sample = at + state.options.settings.load.sample_interval;
     sample(self);
-    if (!state.draining) rebalance(self);
+    rebalance(self);
   }
   if (at >= state.next_exchange) {
     state.next_exchange = at + state.options.settings.peers.exchange;
@@ -147,9 +124,9 @@ void come_earlier(self_pointer self) {
 void hear(self_pointer self, const v1::PeerIndicators& said) {
   auto& state = self->state;
   const auto& own = said.own();
-  state.peers.on_indicators({own.node(), own.incarnation(), own.level(), own.capacity(),
-                             own.willing(), own.connections(), now(self) - time{own.age_ms()}},
-                            said.sequence());
+  state.core->on_word({{own.node(), own.incarnation(), own.level(), own.capacity(), own.willing(),
+                        own.connections(), now(self) - time{own.age_ms()}},
+                       said.sequence()});
   if (said.balance_version() > state.options.balance_version && state.options.on_later_settings)
     state.options.on_later_settings(said.balance_version());
 }
@@ -159,7 +136,11 @@ void start(self_pointer self, admission_options options) {
   state.options = std::move(options);
   if (state.options.incarnation == 0 && state.options.wall)
     state.options.incarnation = static_cast<std::uint64_t>(state.options.wall->now_ms());
-  state.peers.set_peers(state.options.peers);
+  const auto& given = state.options;
+  state.core.emplace(
+      admission_core::node{given.self, given.incarnation, given.capacity, given.legs_max},
+      given.settings);
+  state.core->set_peers(state.options.peers);
   use(self, balance::settings{state.options.settings}, state.options.balance_version);
   const auto at = now(self);
   // Nodes that start together do not speak together.
@@ -180,50 +161,20 @@ time now(self_pointer self) {
   return std::chrono::duration_cast<time>(self->clock().now().time_since_epoch());
 }
 
-peer_table::own_level own(const admission_state& state) {
-  const auto overhead = state.options.settings.load.failure_overhead;
-  return {state.meter.level(), state.options.capacity * (1 - overhead),
-          static_cast<std::uint32_t>(state.options.legs->taken())};
-}
-
-bool full(const admission_state& state) {
+admission_core::occupancy occupancy(const admission_state& state) {
+  const auto legs = state.options.legs->taken();
   const auto* direct = state.options.direct.get();
-  return state.options.legs->taken() + (direct ? direct->held() : 0) >= state.options.legs_max;
-}
-
-double fleet_level(self_pointer self) {
-  auto me = own(self->state);
-  me.level = self->state.published;
-  return self->state.peers.fleet_level(now(self), me);
-}
-
-v1::NodeLevel level_now(self_pointer self) {
-  const auto& state = self->state;
-  const auto me = own(state);
-  const auto loads = state.meter.loads();
-  v1::NodeLevel made;
-  made.set_node(state.options.self);
-  made.set_incarnation(state.options.incarnation);
-  made.set_level(me.level);
-  made.set_capacity(me.capacity);
-  made.set_connections(me.connections);
-  balance::offer first;
-  first.loads = loads;
-  first.fleet_level = fleet_level(self);
-  first.starting = !state.meter.started();
-  first.draining = state.draining;
-  first.full = full(state);
-  made.set_willing(balance::decide(state.options.settings.accept, first).accepted);
-  return made;
+  return {static_cast<std::uint32_t>(legs),
+          legs + (direct ? direct->held() : 0) >= state.options.legs_max};
 }
 
 void tell_peers(self_pointer self) {
   auto& state = self->state;
-  state.published = state.meter.level();
+  const auto word = state.core->publish(now(self), occupancy(state));
   if (!state.options.tell_peer) return;
   v1::PeerIndicators said;
-  *said.mutable_own() = level_now(self);
-  said.set_sequence(++state.sequence);
+  *said.mutable_own() = to_message(word.own, word.own.said_at);
+  said.set_sequence(word.sequence);
   said.set_balance_version(state.options.balance_version);
   for (const auto& peer : state.options.peers)
     state.options.tell_peer(peer, said);
@@ -249,7 +200,7 @@ admission_shell::behavior_type admission(admission_shell::stateful_pointer<admis
       },
       [self](const use_access_peers& change) {
         self->state.options.peers = change.all;
-        self->state.peers.set_peers(change.all);
+        self->state.core->set_peers(change.all);
         tell_peers(self);
       },
       [self](const drain_legs& wish) { return drain(self, wish.within); },

@@ -1,6 +1,6 @@
 /// ADMISSION: decides which connections its access node takes, and gives some away when it has too
 /// many (B2 to B4, B8 to B11, B13, B14; handle in messages/balance.hpp, docs/decisions/0015). The
-/// decisions are those of runtime/balance and of the cores beside this file.
+/// decisions are those of admission_core.hpp.
 #pragma once
 
 #include "actors/admission/balance_recorder.hpp"

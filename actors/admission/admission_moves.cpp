@@ -45,17 +45,14 @@ void end_move(self_pointer self, std::uint64_t connection, bool moved) {
   const auto known = state.options.legs->holds(connection);
   if (!moved) {
     ++state.figures.declined;
-    if (!known) return state.balancing.on_gone(connection);
-    state.balancing.on_kept(at, connection);
+    if (!known) return state.core->on_gone(connection);
+    state.core->on_kept(at, connection);
     state.drain_after[connection] = at + drain_again;
     return;
   }
   ++state.figures.moved_away;
-  state.balancing.on_moved(connection);
+  state.core->on_given_away(at, connection, move.from);
   if (known) state.moved_away.insert(connection);
-  const auto until = at + state.options.settings.rebalance.refusal;
-  state.refusals.add("line/" + move.balancer + "/" + std::to_string(move.line), until);
-  if (!move.client_hash.empty()) state.refusals.add("client/" + move.client_hash, until);
 }
 
 /// The leg calls back on a thread of its own; what it says comes in as a message.
@@ -79,15 +76,14 @@ void stop_leg(self_pointer self, std::uint64_t connection, std::uint64_t forward
 void hear_ready(self_pointer self, std::uint64_t connection, const v1::MoveReady& ready) {
   if (ready.ready()) return stop_leg(self, connection, ready.forwarded());
   auto& state = self->state;
-  // Every peer that the balancer asked has refused what a first attempt may meet (B8).
-  if (ready.reason() == v1::MoveReady::ALL_REFUSED) state.peers.on_nobody_takes();
+  if (ready.reason() == v1::MoveReady::ALL_REFUSED) state.core->on_nobody_takes();
   end_move(self, connection, false);
 }
 
 void tell_balancer(self_pointer self, const leg_stopped& leg) {
   auto& state = self->state;
   const auto& move = state.moves.at(leg.connection);
-  const auto balancer = state.options.find_balancer(move.balancer);
+  const auto balancer = state.options.find_balancer(move.from.balancer);
   const auto lost = [self, leg](const caf::error&) {
     // The balancer reads on at a leg that has ended its sending, or is gone itself: without this
     // leg it finds the client another one.
@@ -122,18 +118,8 @@ void throttle(self_pointer self, const std::vector<std::uint64_t>& heavy) {
   state.throttled = wanted;
 }
 
-rebalancer::view view_of(self_pointer self) {
-  const auto& state = self->state;
-  const auto at = now(self);
-  const auto me = own(state);
-  rebalancer::view made;
-  made.loads = state.meter.loads();
-  made.fleet_level = state.peers.fleet_level(at, me);
-  const auto below = state.options.settings.rebalance.peers_level.value_or(made.fleet_level);
-  made.part_below = state.peers.part_below(at, below);
-  made.part_willing = state.peers.part_willing(at);
-  made.capacity = me.capacity;
-  return made;
+admission_core::origin origin_of(const expected_leg& agreed) {
+  return {agreed.balancer, agreed.line, agreed.client_hash};
 }
 
 std::vector<rebalancer::candidate> candidates(self_pointer self) {
@@ -142,7 +128,7 @@ std::vector<rebalancer::candidate> candidates(self_pointer self) {
   for (const auto& leg : state.options.legs->open())
     if (!state.moved_away.contains(leg.connection))
       made.push_back({leg.connection, now(self) - leg.agreed.accepted_at,
-                      state.demands.demand(leg.connection), leg.agreed.moved});
+                      state.core->demand(leg.connection), leg.agreed.moved});
   return made;
 }
 
@@ -160,7 +146,8 @@ void rebalance(self_pointer self) {
   const auto draw = [self](std::size_t below) {
     return static_cast<std::size_t>(self->state.options.random->next() % below);
   };
-  const auto decision = state.balancing.on_time(now(self), view_of(self), candidates(self), draw);
+  const auto decision = state.core->rebalance(
+      now(self), [self] { return candidates(self); }, draw);
   throttle(self, decision.what == rebalancer::act::throttle ? decision.connections
                                                             : std::vector<std::uint64_t>{});
   for (const auto connection : decision.connections)
@@ -173,10 +160,9 @@ void rebalance(self_pointer self) {
 void begin_move(self_pointer self, std::uint64_t connection, bool drain) {
   auto& state = self->state;
   const auto leg = state.options.legs->find(connection);
-  if (!leg) return state.balancing.on_gone(connection);
-  const auto demand = state.demands.demand(connection);
-  state.moves[connection] = {
-      drain, leg->agreed.balancer, leg->agreed.line, leg->agreed.client_hash, demand, false, false};
+  if (!leg) return state.core->on_gone(connection);
+  const auto demand = state.core->demand(connection);
+  state.moves[connection] = {.from = origin_of(leg->agreed)};
   ++state.figures.moves_offered;
   const auto balancer = state.options.find_balancer(leg->agreed.balancer);
   if (!balancer) return end_move(self, connection, false);
@@ -195,14 +181,8 @@ void begin_move(self_pointer self, std::uint64_t connection, bool drain) {
 void close_plainly(self_pointer self, std::uint64_t connection) {
   auto& state = self->state;
   const auto leg = state.options.legs->find(connection);
-  if (!leg) return state.balancing.on_gone(connection);
-  state.moves[connection] = {false,
-                             leg->agreed.balancer,
-                             leg->agreed.line,
-                             leg->agreed.client_hash,
-                             state.demands.demand(connection),
-                             true,
-                             false};
+  if (!leg) return state.core->on_gone(connection);
+  state.moves[connection] = {.from = origin_of(leg->agreed), .close = true};
   DUNLIN_REACHED("admission.closes_plainly");
   // What the protocol calls a clean close: after an answer, before the next request (R8).
   stop_leg(self, connection, leg->counts.bytes_in);
@@ -220,8 +200,8 @@ void on_stopped(self_pointer self, const leg_stopped& leg) {
 
 caf::result<legs_drained> drain(self_pointer self, std::chrono::milliseconds within) {
   auto& state = self->state;
-  if (!state.draining) log::info("admission.draining", {{"node", state.options.self}});
-  state.draining = true;
+  if (!state.core->draining()) log::info("admission.draining", {{"node", state.options.self}});
+  state.core->drain();
   state.drain_until = now(self) + within;
   state.next_drain = now(self);
   throttle(self, {});

@@ -2,12 +2,7 @@
 #pragma once
 
 #include "actors/admission/admission.hpp"
-#include "actors/admission/demand_book.hpp"
-#include "actors/admission/peer_table.hpp"
-#include "actors/admission/rebalancer.hpp"
-#include "runtime/balance/acceptance.hpp"
-#include "runtime/balance/declared_meter.hpp"
-#include "runtime/balance/load_meter.hpp"
+#include "actors/admission/admission_core.hpp"
 #include "runtime/wake_timer.hpp"
 
 #include <map>
@@ -30,37 +25,23 @@ struct admission_state {
   using time = std::chrono::milliseconds;
   /// One connection on its way to another node.
   struct move {
-    bool drain = false;
-    std::string balancer;
-    std::uint64_t line = 0;
-    std::string client_hash;
-    double demand = 0;
+    admission_core::origin from;
     bool close = false;    ///< a plain close: nobody is told
     bool stopped = false;  ///< its leg is at the boundary, or is not to be; the balancer is told
     bool left = false;     ///< at the boundary: it stays no longer
   };
 
   admission_options options;
-  balance::load_meter meter;
-  balance::declared_meter declared;
-  peer_table peers;
-  demand_book demands;
-  rebalancer balancing;
-  refusal_window refusals;
+  std::optional<admission_core> core;
   admission_figures figures;
   wake_timer timer;
 
-  std::uint64_t sequence = 0;
-  double published = 0;  ///< own level of the last exchange
   std::optional<time> sampled;
-  std::uint32_t sampled_legs = 0;  ///< open ones, when the last sample was taken
   time next_sample{}, next_exchange{}, next_account{}, next_drain{};
-  std::vector<balance::resource_sample> latest;
   std::map<std::uint64_t, move> moves;
   std::set<std::uint64_t> moved_away;  ///< until their legs have ended
   std::set<std::uint64_t> throttled;
 
-  bool draining = false;
   time drain_until{};
   std::map<std::uint64_t, time> drain_after;  ///< not before
   std::vector<caf::typed_response_promise<legs_drained>> drained;
@@ -73,13 +54,8 @@ using self_pointer = admission_shell::stateful_pointer<admission_state>;
 using time = admission_state::time;
 
 time now(self_pointer self);
-peer_table::own_level own(const admission_state& state);
-/// The entry has no place for one more. Who rests between two requests there gives way.
-bool full(const admission_state& state);
-/// L as it was exchanged; what acceptance is relative to.
-double fleet_level(self_pointer self);
-/// As it would be told to peers now.
-v1::NodeLevel level_now(self_pointer self);
+/// Who rests between two requests at the entry does not fill it: it gives way.
+admission_core::occupancy occupancy(const admission_state& state);
 void tell_peers(self_pointer self);
 
 // ---- admission_offers.cpp ----
@@ -94,6 +70,7 @@ caf::result<legs_drained> drain(self_pointer self, std::chrono::milliseconds wit
 void drain_on(self_pointer self);
 
 // ---- admission_words.cpp ----
+v1::NodeLevel to_message(const peer_level& of, time now);
 v1::AdmissionStatus status(self_pointer self);
 void record_settings(self_pointer self);
 void record_load(self_pointer self);

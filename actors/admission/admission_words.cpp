@@ -31,7 +31,7 @@ void add_legs(self_pointer self, v1::AdmissionStatus& to) {
   const auto& state = self->state;
   const auto at = now(self);
   auto all = state.options.legs->open();
-  const auto demand = [&](const auto& leg) { return state.demands.demand(leg.connection); };
+  const auto demand = [&](const auto& leg) { return state.core->demand(leg.connection); };
   std::stable_sort(all.begin(), all.end(),
                    [&](const auto& a, const auto& b) { return demand(a) > demand(b); });
   for (std::size_t i = 0; i < std::min(all.size(), legs_shown_max); ++i) {
@@ -46,21 +46,6 @@ void add_legs(self_pointer self, v1::AdmissionStatus& to) {
     one.set_bytes_out(leg.counts.bytes_out);
     one.set_demand(demand(leg));
     one.set_drops(leg.counts.drops);
-  }
-}
-
-void add_peers(self_pointer self, v1::AdmissionStatus& to) {
-  const auto at = now(self);
-  for (const auto& peer : self->state.peers.known()) {
-    auto& one = *to.add_peers();
-    one.set_node(peer.node);
-    one.set_incarnation(peer.incarnation);
-    one.set_level(peer.level);
-    one.set_capacity(peer.capacity);
-    one.set_age_ms(static_cast<std::uint32_t>(
-        std::clamp<time::rep>((at - peer.said_at).count(), 0, 0xFFFFFFFF)));
-    one.set_willing(peer.willing);
-    one.set_connections(peer.connections);
   }
 }
 
@@ -83,13 +68,28 @@ void add_figures(const admission_figures& from, v1::AdmissionStatus& to) {
 
 }  // namespace
 
+v1::NodeLevel to_message(const peer_level& of, time now) {
+  v1::NodeLevel made;
+  made.set_node(of.node);
+  made.set_incarnation(of.incarnation);
+  made.set_level(of.level);
+  made.set_capacity(of.capacity);
+  made.set_age_ms(
+      static_cast<std::uint32_t>(std::clamp<time::rep>((now - of.said_at).count(), 0, 0xFFFFFFFF)));
+  made.set_willing(of.willing);
+  made.set_connections(of.connections);
+  return made;
+}
+
 v1::AdmissionStatus status(self_pointer self) {
   const auto& state = self->state;
   v1::AdmissionStatus made;
-  *made.mutable_own() = level_now(self);
-  add_peers(self, made);
-  add(*made.mutable_resources(), state.meter.loads());
-  made.set_fleet_level(fleet_level(self));
+  const auto at = now(self);
+  *made.mutable_own() = to_message(state.core->level(at, occupancy(state)), at);
+  for (const auto& peer : state.core->peers().known())
+    *made.add_peers() = to_message(peer, at);
+  add(*made.mutable_resources(), state.core->meter().loads());
+  made.set_fleet_level(state.core->fleet_level(now(self)));
   for (const auto limit : balance::limits_of(state.options.settings.accept, made.fleet_level()))
     made.add_limits(limit);
   add_figures(state.figures, made);
@@ -97,7 +97,7 @@ v1::AdmissionStatus status(self_pointer self) {
   made.set_mode(std::string(balance::mode_of(state.options.settings)));
   made.set_balance_version(state.options.balance_version);
   add_legs(self, made);
-  made.set_draining(state.draining);
+  made.set_draining(state.core->draining());
   return made;
 }
 
@@ -115,15 +115,15 @@ void record_load(self_pointer self) {
   if (!state.options.recorder) return;
   auto made = record_of(self);
   auto& load = *made.mutable_load();
-  add(*load.mutable_resources(), state.meter.loads_measured());
+  add(*load.mutable_resources(), state.core->meter().loads_measured());
   // A replay needs the node's size beside the others': a resource that is not one.
   auto& whole = *load.add_resources();
   whole.set_name("node");
-  whole.set_capacity(own(state).capacity);
-  whole.set_load(own(state).level * own(state).capacity);
-  load.set_level(own(state).level);
-  load.set_fleet_level(fleet_level(self));
-  load.set_connections(own(state).connections);
+  whole.set_capacity(state.core->capacity());
+  whole.set_load(state.core->meter().level() * state.core->capacity());
+  load.set_level(state.core->meter().level());
+  load.set_fleet_level(state.core->fleet_level(now(self)));
+  load.set_connections(occupancy(state).connections);
   state.options.recorder->record(made);
 }
 
@@ -155,7 +155,7 @@ void record_leg(self_pointer self, std::uint64_t connection, const expected_leg&
   leg.set_balancer(agreed.balancer);
   leg.set_line(agreed.line);
   leg.set_age_ms(static_cast<std::uint64_t>((now(self) - agreed.accepted_at).count()));
-  leg.set_demand(state.demands.demand(connection));
+  leg.set_demand(state.core->demand(connection));
   leg.set_ended(ended);
   const auto move = state.moves.find(connection);
   leg.set_moved(state.moved_away.contains(connection) ||
@@ -177,11 +177,11 @@ void show_levels(self_pointer self) {
   auto* metrics = state.options.metrics;
   if (!metrics) return;
   metrics->gauge("dunlin_admission_level", "Adjusted load over adjusted capacity")
-      .set(own(state).level);
+      .set(state.core->meter().level());
   metrics->gauge("dunlin_admission_fleet_level", "Mean of the access nodes' levels")
-      .set(fleet_level(self));
+      .set(state.core->fleet_level(now(self)));
   metrics->gauge("dunlin_admission_legs", "Connections through balancers, and their tokens")
-      .set(own(state).connections);
+      .set(occupancy(state).connections);
   metrics->gauge("dunlin_admission_moved_away", "Connections given to other nodes since the start")
       .set(static_cast<double>(state.figures.moved_away));
   metrics->gauge("dunlin_admission_moving", "Connections that are being given away")

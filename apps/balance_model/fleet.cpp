@@ -10,13 +10,16 @@ namespace dunlin::balance_model {
 namespace {
 
 constexpr std::uint32_t connections_max = 100'000;
-constexpr std::size_t digest_max = 31;  // as actors/admission
+/// Requests a second of a unit node: so many that whole numbers are exact enough.
+constexpr double unit_rate = 1e6;
+/// Of samples: demand is a mean over minutes, and accounts are most of a model's time.
+constexpr std::uint64_t accounts_every = 4;
 
 double seconds_of(std::chrono::milliseconds time) {
   return static_cast<double>(time.count()) / 1000;
 }
 
-std::string key_of(std::size_t client) { return std::to_string(client); }
+admission_core::origin origin_of(std::size_t client) { return {.line = client}; }
 
 }  // namespace
 
@@ -39,14 +42,10 @@ fleet::fleet(fleet_options options, workload& load)
 }
 
 void fleet::add_node(double capacity) {
-  auto& made = nodes_.emplace_back();
-  made.name = fmt::format("n{:03}", nodes_.size());
-  made.capacity = capacity;
-  made.meter.configure(options_.settings.load);
-  made.peers.configure(options_.settings.peers);
-  made.balancing.configure(options_.settings);
-  by_name_[made.name] = nodes_.size() - 1;
-  sample(made);
+  const auto name = fmt::format("n{:03}", nodes_.size() + 1);
+  by_name_[name] = nodes_.size();
+  nodes_.push_back({name, capacity, {{name, 1, capacity, connections_max}, options_.settings}});
+  sample(nodes_.back());
 }
 
 /// All hear of all.
@@ -60,61 +59,28 @@ void fleet::meet() {
   for (auto& node : nodes_) {
     auto others = names;
     std::erase(others, node.name);
-    node.peers.set_peers(others);
+    node.core.set_peers(others);
   }
   for (auto& balancer : balancers_)
     balancer->set_nodes(places);
 }
 
-peer_table::own_level fleet::own(const access_node& of) const {
-  return {of.meter.level(), of.capacity * (1 - options_.settings.load.failure_overhead),
-          static_cast<std::uint32_t>(of.lines.size())};
-}
-
-level_report fleet::report(const access_node& of) const {
-  const auto me = own(of);
-  balance::offer first;
-  first.loads = of.meter.loads();
-  first.fleet_level = of.peers.fleet_level(now(), {of.published, me.capacity, me.connections});
-  return {of.name,
-          1,
-          me.level,
-          me.capacity,
-          std::chrono::milliseconds{0},
-          balance::decide(options_.settings.accept, first).accepted,
-          me.connections};
-}
-
 std::vector<level_report> fleet::digest(const access_node& of) const {
-  std::vector<level_report> made{report(of)};
-  const auto known = of.peers.digest(now(), digest_max, figures_.accepted);
-  for (const auto& one : known)
+  std::vector<level_report> made;
+  for (const auto& one : of.core.digest(now(), of.occupancy()))
     made.push_back({one.node, one.incarnation, one.level, one.capacity, now() - one.said_at,
                     one.willing, one.connections});
   return made;
 }
 
 bool fleet::offer(std::size_t client, std::size_t index, std::uint32_t attempt, bool last,
-                  bool moving) {
+                  double demand) {
   auto& node = nodes_[index];
-  const auto me = own(node);
-  balance::offer what;
-  what.attempt = attempt;
-  what.last_resort = last;
-  what.loads = node.meter.loads();
-  what.fleet_level = node.peers.fleet_level(now(), {node.published, me.capacity, me.connections});
-  what.cooling = node.refusals.refuses(key_of(client), now());
-  const auto verdict = balance::decide(options_.settings.accept, what);
-  if (watch) watch(time_, node.name, what, verdict);
+  last_answer_ =
+      node.core.on_offer(now(), {origin_of(client), attempt, last, demand}, node.occupancy());
+  const auto& verdict = last_answer_.verdict;
+  if (watch) watch(time_, node.name, last_answer_.weighed, verdict);
   ++(verdict.accepted ? figures_.accepted : figures_.refused);
-  if (verdict.accepted) {
-    const auto level = balance::level_of(node.meter.loads_measured());
-    const auto known =
-        moving ? demand_known(client)
-               : node.peers.mean_demand(now(), {level, me.capacity, node.sampled_lines});
-    accepted_credit_ = balance::credit_for(known, me.capacity, connections_max, moving);
-    node.meter.on_accepted(accepted_credit_);
-  }
   return verdict.accepted;
 }
 
@@ -146,7 +112,7 @@ std::optional<std::size_t> fleet::place(std::size_t client, std::size_t exclude,
       gone.insert(*chosen);
       continue;
     }
-    const auto yes = offer(client, index, attempt, last, moving);
+    const auto yes = offer(client, index, attempt, last, size);
     by.heard(now(), digest(nodes_[index]));
     if (yes) {
       by.accepted(now(), *chosen, size);
@@ -165,24 +131,21 @@ std::optional<std::size_t> fleet::place(std::size_t client, std::size_t exclude,
 }
 
 void fleet::attach(std::size_t client, std::size_t index) {
-  lines_[client].node = index;
-  lines_[client].accepted_at = now();
-  lines_[client].credit = accepted_credit_;
-  lines_[client].declared = 0;
-  nodes_[index].lines[client] = time_;
+  auto& line = lines_[client];
+  line.node = index;
+  line.accepted_at = now();
+  line.credit = last_answer_.credit;
+  line.known = last_answer_.demand;
+  line.used = line.declared = 0;
+  line.connection = ++order_ * lines_.size() + client;
+  nodes_[index].lines.insert(client);
 }
 
 void fleet::detach(std::size_t client) {
   auto& line = lines_[client];
   if (line.node == none) return;
   auto& node = nodes_[line.node];
-  const auto used = node.demands.demand(client) / own(node).capacity;
-  balance::parts parts{};
-  parts[static_cast<std::size_t>(options_.ask_every > 0 ? balance::resource::declared
-                                                        : balance::resource::cpu)] = used;
-  parts[static_cast<std::size_t>(balance::resource::net)] = used * load_.clients()[client].net;
-  node.meter.on_departed(line.accepted_at, line.credit, parts);
-  node.balancing.on_gone(client);
+  node.core.on_ended(line.connection, line.accepted_at, line.credit);
   node.lines.erase(client);
   line.node = none;
 }
@@ -206,70 +169,66 @@ void fleet::connect(std::size_t client) {
 /// Of one that is to be moved: what its node can say of it.
 double fleet::demand_known(std::size_t client) {
   if (options_.ask_every <= 0) return load_.demand(client, time_);
-  return nodes_[lines_[client].node].demands.demand(client);
+  return nodes_[lines_[client].node].core.demand(lines_[client].connection);
 }
 
-/// What its clients have declared since the last sample.
+/// The node hears what its clients have declared since the last sample.
 void fleet::ask(access_node& node) {
-  std::map<std::uint64_t, balance::declared_meter::account> all;
-  for (const auto& [client, since] : node.lines) {
+  const auto rate = options_.settings.load.declared_rate;
+  admission_core::accounts open;
+  for (const auto client : node.lines) {
     auto& line = lines_[client];
     line.asks_at = std::max(line.asks_at, load_.clients()[client].begins);
     for (; line.asks_at <= time_; line.asks_at += options_.ask_every)
-      line.declared += load_.demand(client, time_) * options_.ask_every;
-    all[client] = {line.declared, line.known};
+      line.declared += load_.demand(client, time_) * options_.ask_every * rate;
+    open.push_back({line.connection, 0, 0, line.declared, line.known});
   }
-  node.declared.on_sample(now(), all);
+  const auto declared = node.core.on_declared(now(), open);
+  const auto more = declared - std::exchange(node.declared_before, declared);
+  node.core.on_load(now(), {{balance::resource::declared, more / step_, node.capacity * rate}},
+                    open.size());
+  if (steps_ % accounts_every == 0) node.core.on_accounts(now(), std::move(open));
+}
+
+/// The node sees of each client requests in proportion to its demand, but not its bytes, as a real
+/// one would: docs/performance.md says what that hides.
+void fleet::count_work(access_node& node) {
+  admission_core::accounts open;
+  for (const auto client : node.lines) {
+    const auto requests = lines_[client].used * unit_rate;
+    open.push_back({lines_[client].connection, static_cast<std::uint64_t>(requests), 0, 0,
+                    demand_known(client)});
+  }
+  node.core.on_accounts(now(), std::move(open));
 }
 
 void fleet::sample(access_node& node) {
   double cpu = 0, net = 0, mem = 0;
-  const auto asks = options_.ask_every > 0;
-  if (asks) ask(node);
-  std::vector<demand_book::account> accounts;
-  for (const auto& [client, since] : node.lines) {
-    auto& line = lines_[client];
+  for (const auto client : node.lines) {
     const auto demand = load_.demand(client, time_);
     const auto& of = load_.clients()[client];
-    line.used += demand * step_;
+    lines_[client].used += demand * step_;
     cpu += demand;
     net += demand * of.net;
     mem += of.memory;
-    if (steps_ % 4 == 0) {
-      demand_book::account one;
-      one.connection = client;
-      one.declared = asks ? node.declared.spread(client) : line.used;
-      one.known = asks ? line.known : demand;
-      accounts.push_back(one);
-    }
   }
-  using balance::resource;
-  const auto declared = std::exchange(node.declared_before, node.declared.spread_of_all());
-  if (asks)
-    node.meter.on_sample(
-        now(), {{resource::declared, (node.declared_before - declared) / step_, node.capacity}});
-  else
-    node.meter.on_sample(now(), {{resource::cpu, cpu, node.capacity},
-                                 {resource::net, net, node.capacity},
-                                 {resource::mem, mem, node.capacity}});
-  if (steps_ % 4 == 0)
-    node.demands.on_sample(
-        now(), {{}, node.capacity, 1, options_.settings.rebalance.demand_history}, accounts);
-  node.sampled_lines = static_cast<std::uint32_t>(node.lines.size());
-  node.use = cpu / node.capacity;
-  node.peak = asks ? node.use : std::max({cpu, net, mem}) / node.capacity;
+  node.use = node.peak = cpu / node.capacity;
   node.smooth += (node.use - node.smooth) * (1 - std::exp(-step_ / 60));
+  if (options_.ask_every > 0) return ask(node);
+  node.peak = std::max({cpu, net, mem}) / node.capacity;
+  using balance::resource;
+  node.core.on_load(now(),
+                    {{resource::cpu, cpu, node.capacity},
+                     {resource::net, net, node.capacity},
+                     {resource::mem, mem, node.capacity}},
+                    node.lines.size());
+  if (steps_ % accounts_every == 0) count_work(node);
 }
 
 void fleet::exchange(access_node& node) {
-  node.published = own(node).level;
-  const auto said = report(node);
-  ++node.sequence;
+  const auto word = node.core.publish(now(), node.occupancy());
   for (auto& other : nodes_)
-    if (other.up && &other != &node)
-      other.peers.on_indicators(
-          {said.node, 1, said.level, said.capacity, said.willing, said.connections, now()},
-          node.sequence);
+    if (other.up && &other != &node) other.core.on_word(word);
 }
 
 void fleet::move(std::size_t from, std::size_t client) {
@@ -277,16 +236,14 @@ void fleet::move(std::size_t from, std::size_t client) {
   const auto taker = place(client, from, false);
   if (!taker) {
     ++figures_.moves_refused;
-    node.peers.on_nobody_takes();
-    return node.balancing.on_kept(now(), client);
+    node.core.on_nobody_takes();
+    return node.core.on_kept(now(), lines_[client].connection);
   }
   auto& line = lines_[client];
   const auto& by = options_.settings.rebalance;
   if (time_ - line.moved_at < seconds_of(by.cool_down)) ++figures_.moved_soon;
-  node.refusals.add(key_of(client), now() + by.refusal);
-  const auto known = demand_known(client);
+  node.core.on_given_away(now(), lines_[client].connection, origin_of(client));
   detach(client);
-  line.known = known;
   line.moved = true;
   line.moved_at = time_;
   attach(client, *taker);
@@ -296,7 +253,7 @@ void fleet::move(std::size_t from, std::size_t client) {
 }
 
 void fleet::close(std::size_t from, std::size_t client) {
-  nodes_[from].refusals.add(key_of(client), now() + options_.settings.rebalance.refusal);
+  nodes_[from].core.on_given_away(now(), lines_[client].connection, origin_of(client));
   detach(client);
   ++figures_.moves;
   if (steady()) ++moves_steady_;
@@ -305,37 +262,28 @@ void fleet::close(std::size_t from, std::size_t client) {
 
 void fleet::rebalance(std::size_t index) {
   auto& node = nodes_[index];
-  const auto me = own(node);
-  rebalancer::view at;
-  at.loads = node.meter.loads();
-  at.fleet_level = node.peers.fleet_level(now(), me);
-  at.part_below = node.peers.part_below(
-      now(), options_.settings.rebalance.peers_level.value_or(at.fleet_level));
-  at.part_willing = node.peers.part_willing(now());
-  at.capacity = me.capacity;
-  std::vector<rebalancer::candidate> all;
-  if (node.balancing.overloaded(at))
-    for (const auto& [client, since] : node.lines)
-      all.push_back({client,
-                     now() - std::chrono::milliseconds{static_cast<std::int64_t>(since * 1000)},
-                     node.demands.demand(client), lines_[client].moved});
-  const auto decision = node.balancing.on_time(now(), at, all, [this](std::size_t below) {
+  const auto movable = [&] {
+    std::vector<rebalancer::candidate> all;
+    for (const auto client : node.lines)
+      all.push_back({lines_[client].connection, now() - lines_[client].accepted_at,
+                     node.core.demand(lines_[client].connection), lines_[client].moved});
+    return all;
+  };
+  const auto decision = node.core.rebalance(now(), movable, [this](std::size_t below) {
     return static_cast<std::size_t>(dice_[0]->next() % below);
   });
   if (watch_decisions && !decision.connections.empty()) watch_decisions(time_, node.name);
-  for (const auto client : decision.connections)
+  for (const auto connection : decision.connections)
     if (decision.what == rebalancer::act::move)
-      move(index, client);
+      move(index, connection % lines_.size());
     else if (decision.what == rebalancer::act::close)
-      close(index, client);
+      close(index, connection % lines_.size());
 }
 
 void fleet::kill() {
   auto& node = nodes_.front();
   node.up = false;
-  std::vector<std::size_t> orphans;
-  for (const auto& [client, since] : node.lines)
-    orphans.push_back(client);
+  const auto orphans = node.lines;
   for (const auto client : orphans) {
     detach(client);
     arrivals_.push(

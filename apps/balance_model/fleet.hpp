@@ -1,15 +1,11 @@
 /// FLEET: balancers and access nodes as their cores alone, on a modelled clock of five-second
-/// steps: the real acceptance, load meter, demand book, peer table, rebalancer and selection,
-/// without messages between them. For what-if (X4) and for fleets of hundreds.
+/// steps: the real admission core and selection, without messages between them. For what-if (X4)
+/// and for fleets of hundreds.
 #pragma once
 
-#include "actors/admission/demand_book.hpp"
-#include "actors/admission/peer_table.hpp"
-#include "actors/admission/rebalancer.hpp"
+#include "actors/admission/admission_core.hpp"
 #include "actors/balancer/selection.hpp"
 #include "apps/balance_model/workload.hpp"
-#include "runtime/balance/declared_meter.hpp"
-#include "runtime/balance/load_meter.hpp"
 #include "runtime/crypto/random.hpp"
 
 #include <cstdint>
@@ -17,6 +13,7 @@
 #include <memory>
 #include <optional>
 #include <queue>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -69,33 +66,30 @@ private:
   struct access_node {
     node_id name;
     double capacity = 1;
+    admission_core core;
     bool up = true;
-    balance::load_meter meter;
-    balance::declared_meter declared;
     double declared_before = 0;
-    peer_table peers;
-    demand_book demands;
-    rebalancer balancing;
-    refusal_window refusals;
-    std::map<std::size_t, double> lines;  ///< client → since when it is here
-    std::uint64_t sequence = 0;
-    std::uint32_t sampled_lines = 0;
-    double published = 0;
-    double use = 0;     ///< of native capacity, now
-    double smooth = 0;  ///< of the last minute
-    double peak = 0;    ///< greatest of all resources, now
+    std::set<std::size_t> lines{};  ///< its clients
+    double use = 0;                 ///< of native capacity, now
+    double smooth = 0;              ///< of the last minute
+    double peak = 0;                ///< greatest of all resources, now
+
+    admission_core::occupancy occupancy() const {
+      return {static_cast<std::uint32_t>(lines.size())};
+    }
   };
   struct line {
     std::size_t node = none;
+    std::uint64_t connection = 0;  ///< new at each node; modulo the number of clients, its client
     std::uint32_t balancer = 0;
     bool moved = false;
     double moved_at = -1e9;
-    double used = 0;  ///< demand × time
+    double used = 0;  ///< here, in demand × time
     double wait = 0.5;
     std::chrono::milliseconds accepted_at{};
     double credit = 0;
     double asks_at = 0;   ///< next
-    double declared = 0;  ///< here, in demand × time
+    double declared = 0;  ///< here
     double known = 0;     ///< demand, as where it was before knew it; 0: came from nowhere
   };
   static constexpr std::size_t none = ~std::size_t{0};
@@ -112,18 +106,17 @@ private:
   std::chrono::milliseconds now() const {
     return std::chrono::milliseconds{static_cast<std::int64_t>(time_ * 1000)};
   }
-  peer_table::own_level own(const access_node& of) const;
   void add_node(double capacity);
   void meet();
   std::vector<level_report> digest(const access_node& of) const;
-  level_report report(const access_node& of) const;
-  bool offer(std::size_t client, std::size_t node, std::uint32_t attempt, bool last, bool moving);
+  bool offer(std::size_t client, std::size_t node, std::uint32_t attempt, bool last, double demand);
   std::optional<std::size_t> place(std::size_t client, std::size_t exclude, bool may_last);
   void connect(std::size_t client);
   void attach(std::size_t client, std::size_t node);
   void detach(std::size_t client);
   void sample(access_node& of);
   void ask(access_node& of);
+  void count_work(access_node& of);
   double demand_known(std::size_t client);
   void exchange(access_node& of);
   void rebalance(std::size_t index);
@@ -146,7 +139,7 @@ private:
   queue arrivals_, ends_;
   std::uint64_t order_ = 0, steps_ = 0;
   double time_ = 0;
-  double accepted_credit_ = 0;  ///< of the last acceptance
+  admission_core::answer last_answer_;
   std::optional<std::size_t> added_;
   fleet_figures figures_;
   std::vector<double> spreads_, uses_, means_, populations_;
