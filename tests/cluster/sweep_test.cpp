@@ -91,6 +91,18 @@ struct Sweep : testing::Test {
 
 }  // namespace
 
+TEST_F(Sweep, OrphansStampedAheadOfTimeGoThatMuchLaterAndAreThenNoLeak) {
+  cluster.set_clock("n2", 2min);
+  fail_amid_uploads(3);
+  cluster.set_clock("n2", {});
+  EXPECT_EQ(testkit::check_collected(cluster, 100s).size(), 3u);
+  for (int look = 0; look < 12; ++look) {
+    const auto leaks = testkit::check_collected(cluster, 5s);
+    EXPECT_EQ(leaks.size(), unnamed()) << joined(leaks);
+  }
+  EXPECT_EQ(unnamed(), 0u);
+}
+
 TEST_F(Sweep, WhatAPartitionForgetsStaysOnAllDisksAndIsThereAgainWithItsRows) {
   write(150);
   cluster.time().run_for(30s);

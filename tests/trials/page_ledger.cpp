@@ -75,4 +75,18 @@ std::optional<std::string> whose(virtual_cluster& cluster, const held_page& page
                      page.node, owner);
 }
 
+std::vector<std::string> check_collected(virtual_cluster& cluster,
+                                         std::chrono::milliseconds limit) {
+  for (const auto end = cluster.time().now() + limit;;) {
+    std::vector<std::string> left;
+    const auto ledger = read_ledger(cluster);
+    if (ledger.garbage_rows > 0)
+      left.push_back(fmt::format("{} rows of garbage stay", ledger.garbage_rows));
+    for (const auto& page : unnamed_pages(cluster, ledger))
+      if (auto text = whose(cluster, page)) left.push_back(std::move(*text));
+    if (left.empty() || cluster.time().now() >= end) return left;
+    cluster.time().run_for(std::chrono::seconds(5));
+  }
+}
+
 }  // namespace dunlin::testkit

@@ -34,4 +34,7 @@ std::vector<held_page> unnamed_pages(virtual_cluster& cluster, const page_ledger
 /// and no collector may free it.
 std::optional<std::string> whose(virtual_cluster& cluster, const held_page& page);
 
+/// Lets collectors work for at most `limit`. The garbage that is there in the end.
+std::vector<std::string> check_collected(virtual_cluster& cluster, std::chrono::milliseconds limit);
+
 }  // namespace dunlin::testkit

@@ -399,21 +399,9 @@ private:
     if (tuning.collect_interval > 3s || tuning.garbage_grace > 8s || tuning.sweep_interval > 20s ||
         tuning.orphan_age > 15s || cluster_->topology().options.replica_sets > 16)
       return;
-    std::vector<held_page> unnamed;
-    page_ledger ledger;
-    const auto clean = [&] {
-      ledger = read_ledger(*cluster_);
-      unnamed = unnamed_pages(*cluster_, ledger);
-      return unnamed.empty() && ledger.garbage_rows == 0;
-    };
     // Rounds that failed put the next one off by up to sixteen times; a sweep takes a second a set.
-    const auto rounds = (20 * tuning.sweep_interval + 60s) / 5s;
-    for (auto round = 0 * rounds; round < rounds && !clean(); ++round)
-      time.run_for(5s);
-    if (ledger.garbage_rows > 0)
-      fail("leaks", fmt::format("{} rows of garbage stay", ledger.garbage_rows));
-    for (const auto& page : unnamed)
-      if (const auto text = whose(*cluster_, page)) fail("leaks", *text);
+    fail_all("leaks", check_collected(*cluster_,
+                                      faults_.greatest_lead() + 20 * tuning.sweep_interval + 60s));
     fail_all("pages after collection", check_pages(*cluster_, whole_copies()));
     if (what_.seed % brakes_every == 0) fail_all("brake", check_brake(*cluster_, "mix"));
   }

@@ -93,6 +93,9 @@ public:
   /// How often each kind has struck somebody.
   const std::map<std::string, std::uint64_t>& counts() const { return counts_; }
 
+  /// How far a clock has jumped ahead: pages stamped by it are collected that much later.
+  std::chrono::milliseconds greatest_lead() const { return greatest_lead_; }
+
 private:
   using milliseconds = std::chrono::milliseconds;
   using side = std::vector<node_id>;
@@ -166,6 +169,7 @@ private:
   std::mt19937_64 random_;
   std::vector<node_id> nodes_;
   node_id unlucky_;
+  milliseconds greatest_lead_{};
   std::set<node_id> dark_;  // without power, until chaos gives it back
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::function<void(fault)> on_strike_;

@@ -100,6 +100,7 @@ void chaos::jump_clock(const node_id& victim, bool drifts) {
   tell(fmt::format("the clock of {} is {} ms ahead and gains {} millionths", victim, ahead.count(),
                    gains));
   cluster_.set_clock(victim, ahead, gains);
+  greatest_lead_ = std::max(greatest_lead_, ahead);
   later(3 * length(), [this, victim] { cluster_.set_clock(victim, {}); });
 }
 
