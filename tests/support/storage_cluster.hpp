@@ -12,6 +12,7 @@
 #include "tests/support/memory_disk.hpp"
 #include "tests/support/virtual_system.hpp"
 
+#include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
 
 #include <map>
