@@ -190,8 +190,8 @@ void fleet::ask(access_node& node) {
   if (steps_ % accounts_every == 0) node.core.on_accounts(now(), std::move(open));
 }
 
-/// The node sees of each client requests in proportion to its demand, but not its bytes, as a real
-/// one would: docs/performance.md says what that hides.
+/// The node sees of each client requests in proportion to its demand. A real one counts its bytes
+/// too: docs/performance.md says what leaving them out hides.
 void fleet::count_work(access_node& node) {
   admission_core::accounts open;
   for (const auto client : node.lines) {
