@@ -27,6 +27,7 @@ public:
   std::uint64_t length() const { return length_; }
   /// Hex MD5 of the body; after next() gave its end.
   const std::string& etag() const { return etag_; }
+  const body_checksum& checksum() const { return checksum_; }
 
 private:
   void prove();

@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/error.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "runtime/crypto/crc32.hpp"
+#include "runtime/crypto/sha1.hpp"
 #include "runtime/disk/crc32c.hpp"
 
 #include <array>
@@ -19,11 +20,13 @@ struct known_checksum {
 
 constexpr auto known = std::to_array<known_checksum>({{checksum_kind::crc32, "crc32", 4},
                                                       {checksum_kind::crc32c, "crc32c", 4},
+                                                      {checksum_kind::crc64nvme, "crc64nvme", 8},
+                                                      {checksum_kind::sha1, "sha1", 20},
                                                       {checksum_kind::sha256, "sha256", 32}});
 
-std::string big_endian(std::uint32_t value) {
+std::string big_endian(std::uint64_t value, int bits) {
   std::string out;
-  for (int shift = 24; shift >= 0; shift -= 8)
+  for (int shift = bits - 8; shift >= 0; shift -= 8)
     out += static_cast<char>(value >> shift & 0xff);
   return out;
 }
@@ -49,9 +52,11 @@ body_checksum::body_checksum(const http::request& request) {
     if (!raw || raw->size() != each.bytes)
       throw error("InvalidRequest", "Value for " + name + " header is invalid.");
     kind_ = each.kind;
+    name_ = name;
     wanted_ = std::move(*raw);
   }
-  if (kind_ == checksum_kind::sha256) sha256_.emplace();
+  if (kind_ == checksum_kind::sha256) digest_ = crypto::sha256();
+  if (kind_ == checksum_kind::sha1) digest_ = crypto::sha1();
   const auto* algorithm = find_header(request, "x-amz-sdk-checksum-algorithm");
   if (algorithm && checksum_named(trimmed(*algorithm)) != kind_)
     throw error("InvalidRequest",
@@ -65,15 +70,25 @@ void body_checksum::update(std::string_view bytes) {
     crc_ = crypto::crc32(bytes, crc_);
   else if (*kind_ == checksum_kind::crc32c)
     crc_ = crc32c(bytes, crc_);
+  else if (*kind_ == checksum_kind::crc64nvme)
+    crc64_.process_bytes(bytes.data(), bytes.size());
   else
-    sha256_->update(bytes);
+    digest_->update(bytes);
 }
 
-std::string body_checksum::finish() { return sha256_ ? sha256_->finish() : big_endian(crc_); }
+std::string body_checksum::finish() {
+  if (kind_ == checksum_kind::crc64nvme) return big_endian(crc64_.checksum(), 64);
+  return digest_ ? digest_->finish() : big_endian(crc_, 32);
+}
 
 void body_checksum::prove() {
   if (kind_ && finish() != wanted_)
     throw error("BadDigest", "The checksum you specified did not match the calculated checksum.");
+}
+
+std::optional<http::header> body_checksum::header() const {
+  if (!kind_) return {};
+  return http::header{name_, crypto::base64(wanted_)};
 }
 
 }  // namespace dunlin::s3

@@ -1,7 +1,8 @@
 /// CHECKSUMS that newer SDKs send with a body (x-amz-checksum-*). They are verified on the way in
-/// and not stored; SHA1 and CRC64NVME are refused by the guard.
+/// and not stored; other algorithms are refused by the guard.
 #pragma once
 
+#include "runtime/crypto/crc64.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/http/exchange.hpp"
 
@@ -12,7 +13,7 @@
 
 namespace dunlin::s3 {
 
-enum class checksum_kind : std::uint8_t { crc32, crc32c, sha256 };
+enum class checksum_kind : std::uint8_t { crc32, crc32c, sha256, sha1, crc64nvme };
 
 /// Of a name as in x-amz-sdk-checksum-algorithm, whatever its case.
 std::optional<checksum_kind> checksum_named(std::string_view name);
@@ -29,13 +30,18 @@ public:
   /// At the body's end. Throws BadDigest.
   void prove();
 
+  /// As an answer repeats it, after prove().
+  std::optional<http::header> header() const;
+
 private:
   std::string finish();
 
   std::optional<checksum_kind> kind_;
+  std::string name_;    ///< of its header
   std::string wanted_;  ///< raw bytes
   std::uint32_t crc_ = 0;
-  std::optional<crypto::sha256> sha256_;
+  crypto::crc64_nvme crc64_;
+  std::optional<crypto::digest> digest_;
 };
 
 }  // namespace dunlin::s3

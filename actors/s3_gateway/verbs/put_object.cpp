@@ -37,6 +37,7 @@ task<void> put_object(context& c) {
   expect_ok(reply.status());
   std::vector<http::header> headers;
   headers.push_back({"ETag", "\"" + body.etag() + "\""});
+  if (auto proven = body.checksum().header()) headers.push_back(std::move(*proven));
   co_await answer(c, 200, std::move(headers), std::string());
 }
 

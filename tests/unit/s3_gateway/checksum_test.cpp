@@ -54,9 +54,10 @@ TEST_F(Checksums, ThatCannotBeAreRefused) {
     EXPECT_EQ(got.status, 400);
     EXPECT_EQ(got.code(), "InvalidRequest");
   }
-  for (const auto* name : {"x-amz-checksum-sha1", "x-amz-checksum-crc64nvme", "x-amz-checksum-md5"})
+  for (const auto* name :
+       {"x-amz-checksum-sha512", "x-amz-checksum-xxhash64", "x-amz-checksum-md5"})
     EXPECT_EQ(put({{name, crc32}}).status, 501) << name;
-  EXPECT_EQ(put({{"x-amz-sdk-checksum-algorithm", "SHA1"}}).status, 501);
+  EXPECT_EQ(put({{"x-amz-sdk-checksum-algorithm", "SHA512"}}).status, 501);
 }
 
 TEST_F(Checksums, AnUploadMayNameThoseOfItsParts) {
@@ -65,10 +66,23 @@ TEST_F(Checksums, AnUploadMayNameThoseOfItsParts) {
   };
   const auto made = create("CRC32");
   EXPECT_EQ(made.status, 200);
-  EXPECT_EQ(create("CRC64NVME").status, 501);
+  EXPECT_EQ(create("XXHASH64").status, 501);
   const auto part = "/bucket/k?partNumber=1&uploadId=" + element(made.body, "UploadId");
   EXPECT_EQ(root.put(part, "123456789", {{"x-amz-checksum-crc32", crc32c}}).code(), "BadDigest");
   EXPECT_EQ(root.put(part, "123456789", {{"x-amz-checksum-crc32", crc32}}).status, 200);
+}
+
+TEST_F(Checksums, EachIsProvenOverAllPiecesAndRepeatedInTheAnswer) {
+  world.options.piece_bytes = 4;
+  for (const auto& one :
+       std::vector<http::header>{{"x-amz-checksum-crc32", crc32},
+                                 {"x-amz-checksum-crc32c", crc32c},
+                                 {"x-amz-checksum-crc64nvme", "rosUhgp5mIg="},
+                                 {"x-amz-checksum-sha1", "98O8HYCOBHMq32eZZczDTKeuNEE="},
+                                 {"x-amz-checksum-sha256", sha256}}) {
+    EXPECT_EQ(put({one}).header(one.name), one.value);
+    EXPECT_EQ(root.put("/bucket/k", "123456780", {one}).code(), "BadDigest") << one.name;
+  }
 }
 
 }  // namespace dunlin::s3::test

@@ -127,7 +127,6 @@ TEST(Guard, HeadersThatChangeTheMeaningAnswer501) {
       {"x-amz-mfa", "1"},
       {"x-amz-trailer", "x-amz-checksum-crc32"},
       {"x-amz-decoded-content-length", "1"},
-      {"x-amz-checksum-crc64nvme", "x"},
       {"x-amz-checksum-type", "FULL_OBJECT"},
       {"x-amz-mp-object-size", "1"},
       {"x-amz-if-match-size", "1"},
