@@ -1,10 +1,33 @@
 #include "actors/s3_gateway/body.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace dunlin::s3 {
 
 namespace {
+
+constexpr std::string_view decoded_length = "x-amz-decoded-content-length";
+/// Frames are not asked for byte by byte where little of a piece is missing.
+constexpr std::size_t framed_read_min = 4096;
+
+/// Of the body without any frames.
+std::uint64_t length_of(const context& c) {
+  const auto plain = c.proof.in_chunks() ? std::nullopt : c.request().content_length;
+  const auto* header = find_header(c.request(), decoded_length);
+  if (!header && !plain)
+    throw error("MissingContentLength",
+                "Give the length of the body: Content-Length, or with chunks "
+                "x-amz-decoded-content-length.");
+  if (!header) return *plain;
+  const auto decoded = parse_number(trimmed(*header), INT64_MAX);
+  if (!decoded) throw error("InvalidArgument", "x-amz-decoded-content-length is no number.");
+  // It would be stored with its frames.
+  if (plain && plain != decoded)
+    throw error("InvalidRequest",
+                "The two lengths differ, but x-amz-content-sha256 names no kind of chunks.");
+  return *decoded;
+}
 
 std::optional<std::string> wanted_md5(const http::request& request) {
   const auto* header = find_header(request, "content-md5");
@@ -23,16 +46,20 @@ failure body_failure(ec code) {
 }  // namespace
 
 void expect_length(const http::request& request) {
-  if (!find_header(request, "content-length")) throw error("MissingContentLength");
+  if (!find_header(request, "content-length") && !find_header(request, decoded_length))
+    throw error("MissingContentLength");
 }
 
 body_reader::body_reader(context& c, std::uint64_t bytes_max)
     : c_(c),
       wanted_md5_(wanted_md5(c.request())),
       checksum_(c.request()),
-      signed_(c.proof.payload_hash != unsigned_payload) {
-  if (!c.request().content_length) throw error("MissingContentLength");
-  length_ = left_ = *c.request().content_length;
+      signed_(c.proof.payload_hash != unsigned_payload && !c.proof.in_chunks()) {
+  length_ = left_ = length_of(c);
+  if (c.proof.in_chunks())
+    chunks_.emplace(c.proof, c.signed_in.record->user().key().secret(), length_);
+  else
+    checksum_.take_trailer(std::nullopt);
   if (length_ > bytes_max) {
     auto large = error("EntityTooLarge");
     large.details = {{"ProposedSize", std::to_string(length_)},
@@ -41,25 +68,48 @@ body_reader::body_reader(context& c, std::uint64_t bytes_max)
   }
 }
 
+/// False: the body has ended.
+task<bool> body_reader::pull(std::size_t size) {
+  if (chunks_) size = std::max(size, framed_read_min);
+  auto read = co_await c_.world.read_body(size);
+  if (!read) throw body_failure(read.error());
+  if (read->empty()) co_return false;
+  c_.body_taken = true;
+  if (chunks_)
+    chunks_->feed(*read, ahead_);
+  else if (ahead_.empty())
+    ahead_ = std::move(*read);
+  else
+    ahead_ += *read;
+  if (ahead_.size() > left_)
+    throw error("IncompleteBody", "The body is longer than it was said to be.");
+  co_return true;
+}
+
+/// Chunks of either kind go on after the last byte that counts.
+task<void> body_reader::read_to_end() {
+  bool more = chunks_ || !c_.request().content_length;
+  while (more)
+    more = co_await pull(framed_read_min);
+  if (chunks_) checksum_.take_trailer(chunks_->finish());
+}
+
 task<std::string> body_reader::next() {
-  std::string piece;
   const auto wanted = std::min<std::uint64_t>(left_, c_.world.options().piece_bytes);
-  while (piece.size() < wanted) {
-    const std::size_t missing = wanted - piece.size();
-    auto read = co_await c_.world.read_body(missing);
-    if (!read) throw body_failure(read.error());
-    if (read->empty() || read->size() > missing) throw error("IncompleteBody");
-    c_.body_taken = true;
-    if (piece.empty())
-      piece = std::move(*read);
-    else
-      piece += *read;
+  while (ahead_.size() < wanted) {
+    const bool more = co_await pull(wanted - ahead_.size());
+    if (!more) throw error("IncompleteBody");
   }
+  auto piece = std::exchange(ahead_, ahead_.substr(wanted));
+  piece.resize(wanted);
   left_ -= piece.size();
   md5_.update(piece);
   checksum_.update(piece);
   if (signed_) sha256_.update(piece);
-  if (piece.empty() && !ended_) prove();
+  if (piece.empty() && !ended_) {
+    co_await read_to_end();
+    prove();
+  }
   co_return piece;
 }
 
@@ -86,8 +136,7 @@ void body_reader::prove() {
 }
 
 task<std::string> read_all(context& c, std::uint64_t bytes_max) {
-  const auto announced = c.request().content_length;
-  if (announced && *announced > bytes_max) throw error("MaxMessageLengthExceeded");
+  if (length_of(c) > bytes_max) throw error("MaxMessageLengthExceeded");
   body_reader body(c, bytes_max);
   std::string all;
   for (;;) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/s3_gateway/checksum.hpp"
+#include "actors/s3_gateway/chunks.hpp"
 #include "actors/s3_gateway/context.hpp"
 #include "runtime/crypto/hash.hpp"
 
@@ -30,12 +31,16 @@ public:
   const body_checksum& checksum() const { return checksum_; }
 
 private:
+  task<bool> pull(std::size_t size);
+  task<void> read_to_end();
   void prove();
 
   context& c_;
   std::uint64_t length_;
   std::uint64_t left_;
   std::optional<std::string> wanted_md5_;  ///< raw bytes
+  std::optional<chunk_decoder> chunks_;
+  std::string ahead_;  ///< read and decoded, not yet given
   body_checksum checksum_;
   crypto::md5 md5_;
   crypto::sha256 sha256_;

@@ -6,6 +6,7 @@
 #include "runtime/crypto/sha1.hpp"
 #include "runtime/disk/crc32c.hpp"
 
+#include <algorithm>
 #include <array>
 
 namespace dunlin::s3 {
@@ -40,21 +41,24 @@ std::optional<checksum_kind> checksum_named(std::string_view name) {
 }
 
 body_checksum::body_checksum(const http::request& request) {
+  const auto* trailer = find_header(request, "x-amz-trailer");
   for (const auto& each : known) {
     const auto name = "x-amz-checksum-" + std::string(each.name);
     const auto* header = find_header(request, name);
-    if (!header) continue;
-    if (kind_)
+    const bool trails = trailer && lower(trimmed(*trailer)) == name;
+    if (!header && !trails) continue;
+    if (kind_ || (header && trails))
       throw error(
           "InvalidRequest",
           "Expecting a single x-amz-checksum- header. Multiple checksum Types are not allowed.");
-    auto raw = crypto::from_base64(trimmed(*header));
-    if (!raw || raw->size() != each.bytes)
-      throw error("InvalidRequest", "Value for " + name + " header is invalid.");
     kind_ = each.kind;
     name_ = name;
-    wanted_ = std::move(*raw);
+    trails_ = trails;
+    if (header) want(*header);
   }
+  if (trailer && !trails_)
+    throw error("InvalidRequest",
+                "x-amz-trailer names no checksum that is verified here: " + *trailer);
   if (kind_ == checksum_kind::sha256) digest_ = crypto::sha256();
   if (kind_ == checksum_kind::sha1) digest_ = crypto::sha1();
   const auto* algorithm = find_header(request, "x-amz-sdk-checksum-algorithm");
@@ -62,6 +66,19 @@ body_checksum::body_checksum(const http::request& request) {
     throw error("InvalidRequest",
                 "x-amz-sdk-checksum-algorithm specified, but no corresponding x-amz-checksum-* or "
                 "x-amz-trailer headers were found.");
+}
+
+void body_checksum::want(std::string_view value) {
+  auto raw = crypto::from_base64(trimmed(value));
+  if (!raw || raw->size() != std::ranges::find(known, *kind_, &known_checksum::kind)->bytes)
+    throw error("InvalidRequest", "Value for " + name_ + " header is invalid.");
+  wanted_ = std::move(*raw);
+}
+
+void body_checksum::take_trailer(const std::optional<http::header>& trailer) {
+  if (trails_ != trailer.has_value() || (trailer && trailer->name != name_))
+    throw error("MalformedTrailerError");
+  if (trailer) want(trailer->value);
 }
 
 void body_checksum::update(std::string_view bytes) {

@@ -27,6 +27,10 @@ public:
 
   void update(std::string_view bytes);
 
+  /// What followed the body, before prove(). Throws MalformedTrailerError unless that was
+  /// announced.
+  void take_trailer(const std::optional<http::header>& trailer);
+
   /// At the body's end. Throws BadDigest.
   void prove();
 
@@ -34,11 +38,13 @@ public:
   std::optional<http::header> header() const;
 
 private:
+  void want(std::string_view value);
   std::string finish();
 
   std::optional<checksum_kind> kind_;
   std::string name_;    ///< of its header
   std::string wanted_;  ///< raw bytes
+  bool trails_ = false;
   std::uint32_t crc_ = 0;
   crypto::crc64_nvme crc64_;
   std::optional<crypto::digest> digest_;

@@ -23,10 +23,11 @@ bool harmless(const std::string& name, std::string_view value) {
   return false;
 }
 
-/// Checksums of the body at hand are verified; what says more (of a whole multipart object, in a
-/// trailer) is not built.
+/// Checksums of the body at hand are verified; what says more (of a whole multipart object) is not
+/// built.
 bool checksum_is_kept(const operation& what, const std::string& name, std::string_view value) {
   if (what.body != body_kind::document && what.body != body_kind::data) return false;
+  if (name == "x-amz-trailer") return true;
   if (name == "x-amz-sdk-checksum-algorithm") return checksum_named(value).has_value();
   constexpr std::string_view prefix = "x-amz-checksum-";
   return name.rfind(prefix, 0) == 0 && checksum_named(name.substr(prefix.size()));
@@ -79,11 +80,10 @@ void check_headers(const operation& what, const http::request& request) {
     const auto value = trimmed(header.value);
     const bool amz = name.rfind("x-amz-", 0) == 0;
     if (is_its_own(what, name, value)) continue;
+    if (name == "x-amz-decoded-content-length" && what.body != body_kind::none) continue;
     if (amz && !harmless(name, value) && !checksum_is_kept(what, name, value))
       throw not_implemented("header", header.name);
     if (!condition_is_kept(what, name)) throw not_implemented("header", header.name);
-    if (name == "content-encoding" && lower(value).find("aws-chunked") != std::string::npos)
-      throw not_implemented("header", header.name);
   }
 }
 

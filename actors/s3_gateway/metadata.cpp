@@ -34,12 +34,25 @@ void check_override(const std::string& name, const std::string& value) {
   if (!clean) throw error("InvalidArgument", "The value of " + name + " has control characters.");
 }
 
+/// aws-chunked is how the body travelled, not what the object is.
+std::optional<std::string> without_chunks(std::string_view codings) {
+  std::optional<std::string> kept;
+  for (std::size_t at = 0; at <= codings.size();) {
+    const std::string one(codings.substr(at, codings.find(',', at) - at));
+    at += one.size() + 1;
+    if (lower(trimmed(one)) != "aws-chunked") kept = kept ? *kept + "," + one : one;
+  }
+  if (kept) kept = std::string(trimmed(*kept));
+  return kept;
+}
+
 }  // namespace
 
 void read_metadata(const http::request& request, stored_headers& content, stored_headers& user) {
   std::size_t content_bytes = 0;
   for (const auto name : content_names) {
-    const auto value = find_list(request, name);
+    auto value = find_list(request, name);
+    if (value && name == "Content-Encoding") value = without_chunks(*value);
     if (!value) continue;
     content_bytes += value->size();
     auto& header = *content.Add();

@@ -124,9 +124,11 @@ void read_payload_hash(claim& out, const http::request& request) {
   if (!hash)
     throw error("InvalidRequest", "Missing required header for this request: x-amz-content-sha256");
   out.payload_hash = std::string(trimmed(*hash));
+  for (const auto kind : {signed_chunks, signed_chunks_and_trailer, unsigned_chunks})
+    if (out.payload_hash == kind) return;
   // aws-chunked bodies carry signatures of their own inside; taken as plain bytes they would be
   // stored with the frames in them.
-  if (out.payload_hash.rfind("STREAMING-", 0) == 0)
+  if (out.in_chunks())
     throw error("NotImplemented", "Streamed signatures (x-amz-content-sha256: " + out.payload_hash +
                                       ") are not implemented");
   if (out.payload_hash != unsigned_payload && !is_lower_hex64(out.payload_hash))
@@ -177,6 +179,10 @@ std::string canonical_request(const http::request& request, const target& where,
     names += name;
   }
   return out + "\n" + names + "\n" + claimed.payload_hash;
+}
+
+std::string scope_of(const claim& claimed) {
+  return claimed.date + "/" + claimed.region + "/" + claimed.service + "/aws4_request";
 }
 
 std::string signing_key(const claim& claimed, std::string_view secret) {
@@ -244,7 +250,7 @@ claim read_iam_claim(const http::request& request, const target& where, std::str
 
 std::string signature_of(const http::request& request, const target& where, const claim& claimed,
                          std::string_view secret) {
-  const auto scope = claimed.date + "/" + claimed.region + "/" + claimed.service + "/aws4_request";
+  const auto scope = scope_of(claimed);
   const auto digest = crypto::hex(crypto::sha256::of(canonical_request(request, where, claimed)));
   const auto to_sign = std::string(algorithm) + "\n" + claimed.time + "\n" + scope + "\n" + digest;
   return crypto::hex(crypto::hmac_sha256(signing_key(claimed, secret), to_sign));
@@ -252,9 +258,31 @@ std::string signature_of(const http::request& request, const target& where, cons
 
 void verify(const http::request& request, const target& where, const claim& claimed,
             std::string_view secret) {
-  const auto expected = signature_of(request, where, claimed, secret);
-  if (!crypto::constant_time_equal(expected, claimed.signature))
-    throw error("SignatureDoesNotMatch");
+  expect_signature(signature_of(request, where, claimed, secret), claimed.signature);
+}
+
+void expect_signature(std::string_view right, std::string_view claimed) {
+  if (!crypto::constant_time_equal(right, claimed)) throw error("SignatureDoesNotMatch");
+}
+
+chunk_signer::chunk_signer(const claim& claimed, std::string_view secret)
+    : key_(signing_key(claimed, secret)),
+      time_and_scope_(claimed.time + "\n" + scope_of(claimed)),
+      previous_(claimed.signature) {}
+
+std::string chunk_signer::of_chunk(std::string_view hash) {
+  return next("AWS4-HMAC-SHA256-PAYLOAD", std::string(empty_payload) + "\n" + crypto::hex(hash));
+}
+
+std::string chunk_signer::of_trailer(std::string_view lines) {
+  return next("AWS4-HMAC-SHA256-TRAILER", crypto::hex(crypto::sha256::of(lines)));
+}
+
+std::string chunk_signer::next(std::string_view kind, const std::string& hashes) {
+  const auto to_sign =
+      std::string(kind) + "\n" + time_and_scope_ + "\n" + previous_ + "\n" + hashes;
+  previous_ = crypto::hex(crypto::hmac_sha256(key_, to_sign));
+  return previous_;
 }
 
 }  // namespace dunlin::s3

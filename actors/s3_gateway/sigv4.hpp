@@ -14,6 +14,10 @@ namespace dunlin::s3 {
 
 inline constexpr std::int64_t skew_ms_max = 15 * 60 * 1000;
 inline constexpr std::string_view unsigned_payload = "UNSIGNED-PAYLOAD";
+inline constexpr std::string_view signed_chunks = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD";
+inline constexpr std::string_view signed_chunks_and_trailer =
+    "STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER";
+inline constexpr std::string_view unsigned_chunks = "STREAMING-UNSIGNED-PAYLOAD-TRAILER";
 inline constexpr std::string_view empty_payload =
     "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
@@ -26,7 +30,9 @@ struct claim {
   std::vector<std::string> signed_headers;  ///< lower case, ascending
   std::string signature;
   std::string time;          ///< x-amz-date
-  std::string payload_hash;  ///< 64 hex digits, or unsigned_payload
+  std::string payload_hash;  ///< 64 hex digits, unsigned_payload, or a kind of chunks
+
+  bool in_chunks() const { return payload_hash.starts_with("STREAMING-"); }
 };
 
 /// Reads and checks everything that needs no secret: the header's shape, scope, date and skew, that
@@ -46,5 +52,27 @@ std::string signature_of(const http::request& request, const target& where, cons
 /// Throws SignatureDoesNotMatch; compares in constant time.
 void verify(const http::request& request, const target& where, const claim& claimed,
             std::string_view secret);
+
+/// Throws SignatureDoesNotMatch, in the same time wherever they differ.
+void expect_signature(std::string_view right, std::string_view claimed);
+
+/// Signatures within a body. Each covers the one before, the first that of the request: no chunk
+/// can be dropped, moved or taken from another body.
+class chunk_signer {
+public:
+  chunk_signer(const claim& claimed, std::string_view secret);
+
+  /// Of the next chunk, from the raw SHA-256 of its bytes.
+  std::string of_chunk(std::string_view hash);
+  /// After the last chunk: of "name:value\n".
+  std::string of_trailer(std::string_view lines);
+
+private:
+  std::string next(std::string_view kind, const std::string& hashes);
+
+  std::string key_;
+  std::string time_and_scope_;
+  std::string previous_;
+};
 
 }  // namespace dunlin::s3

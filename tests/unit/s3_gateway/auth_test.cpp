@@ -145,7 +145,7 @@ TEST_F(Auth, WhatIsNotBuiltSaysSo) {
   EXPECT_EQ(presigned.status, 501);
   EXPECT_EQ(presigned.code(), "NotImplemented");
   for (const auto* kind :
-       {"STREAMING-AWS4-HMAC-SHA256-PAYLOAD", "STREAMING-UNSIGNED-PAYLOAD-TRAILER"}) {
+       {"STREAMING-AWS4-ECDSA-P256-SHA256-PAYLOAD", "STREAMING-AWS4-HMAC-SHA256-EVENTS"}) {
     const auto streamed = changed([&](auto& r) { header(r, "x-amz-content-sha256") = kind; });
     EXPECT_EQ(streamed.status, 501);
   }

@@ -355,6 +355,7 @@ http::request client::sign(const call& what) {
   claimed.time = time;
   claimed.payload_hash = what.signed_payload ? crypto::hex(crypto::sha256::of(what.body))
                                              : std::string(unsigned_payload);
+  if (!what.chunks.empty()) claimed.payload_hash = what.chunks;
   claimed.service = what.service;
   // IAM's clients leave it out.
   if (what.service == "s3")

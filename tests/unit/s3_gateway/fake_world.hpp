@@ -45,6 +45,7 @@ struct call {
   bool signed_payload = true;   ///< else UNSIGNED-PAYLOAD
   std::string service = "s3";   ///< that it is signed for
   std::string host = "127.0.0.1:9000";
+  std::string_view chunks{};  ///< their kind, if the body is aws-chunked
 };
 
 class cluster;

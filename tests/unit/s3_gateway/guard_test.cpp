@@ -125,14 +125,10 @@ TEST(Guard, HeadersThatChangeTheMeaningAnswer501) {
       {"x-amz-write-offset-bytes", "1"},
       {"x-amz-security-token", "t"},
       {"x-amz-mfa", "1"},
-      {"x-amz-trailer", "x-amz-checksum-crc32"},
-      {"x-amz-decoded-content-length", "1"},
       {"x-amz-checksum-type", "FULL_OBJECT"},
       {"x-amz-mp-object-size", "1"},
       {"x-amz-if-match-size", "1"},
       {"x-amz-something-new", "1"},
-      {"Content-Encoding", "aws-chunked"},
-      {"Content-Encoding", "aws-chunked,gzip"},
   };
   for (const auto& header : headers)
     for (const auto* method : {"GET", "PUT", "DELETE"})
