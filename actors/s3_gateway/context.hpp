@@ -8,6 +8,7 @@
 #include "actors/s3_gateway/target.hpp"
 #include "actors/s3_gateway/task.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,8 +19,10 @@ struct context {
   services& world;
   host_reading host{};
   target where{};
-  claim proof{};             ///< verified before a verb runs
-  cache_answer signed_in{};  ///< whose access key it is, with the user
+  target as_signed{};                    ///< a second look at the user proves the signature again
+  std::optional<http::request> meant{};  ///< if that is not the request as it was sent
+  claim proof{};                         ///< verified before a verb runs
+  cache_answer signed_in{};              ///< whose access key it is, with the user
   std::string user{};
   bool root_user = false;
   const operation* what = &no_operation;
@@ -28,7 +31,7 @@ struct context {
   bool body_taken = false;    ///< some of the body's bytes are gone: the request cannot begin anew
   bool answered = false;      ///< the head went out: an error can only cut now
 
-  const http::request& request() const { return world.request(); }
+  const http::request& request() const { return meant ? *meant : world.request(); }
   bool head_only() const { return world.request().method == "HEAD"; }
 };
 

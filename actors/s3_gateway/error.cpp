@@ -18,6 +18,7 @@ struct known_error {
 constexpr auto known_errors = std::to_array<known_error>({
     {"AccessDenied", 403, "Access Denied"},
     {"AuthorizationHeaderMalformed", 400, "The authorization header you provided is invalid."},
+    {"AuthorizationQueryParametersError", 400, "The signature in the URL is malformed."},
     {"BadDigest", 400, "The Content-MD5 you specified did not match what we received."},
     {"BucketAlreadyExists", 409,
      "The requested bucket name is not available. The bucket namespace is shared by all users of "

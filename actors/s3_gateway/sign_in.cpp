@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/sign_in.hpp"
 
+#include "actors/s3_gateway/sigv2.hpp"
 #include "messages/cache_types.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
@@ -24,7 +25,11 @@ std::optional<failure> sign_in(context& c, const cache_answer& said) {
   const auto& [user, key] = std::tie(said.record->user().user(), said.record->user().key());
   if (key.revoked() || key.secret().empty()) return unknown_key(c);
   try {
-    verify(c.request(), c.where, c.proof, key.secret());
+    if (c.proof.by == signed_by::url_v2)
+      expect_signature(v2_signature_of(c.world.request(), c.as_signed, key.secret()),
+                       c.proof.signature);
+    else
+      verify(c.world.request(), c.as_signed, c.proof, key.secret());
   } catch (const failure& why) {
     return why;
   }
@@ -34,9 +39,17 @@ std::optional<failure> sign_in(context& c, const cache_answer& said) {
   return {};
 }
 
+claim claim_of(const context& c) {
+  const auto by = how_signed(c.request(), c.where);
+  if (by == signed_by::url_v2) return read_v2_claim(c.where, c.world.now_ms());
+  const auto read = by == signed_by::url_v4 ? read_url_claim : read_claim;
+  return read(c.request(), c.where, c.world.options().region, c.world.now_ms());
+}
+
 }  // namespace
 
 task<void> prove(context& c) {
+  c.as_signed = c.where;
   auto said = co_await look_up(c, cached::user, c.proof.access_key);
   auto refused = sign_in(c, said);
   if (refused && !said.confirmed && !planted(bug::no_from_a_cache)) {
@@ -48,8 +61,11 @@ task<void> prove(context& c) {
 }
 
 task<void> authenticate(context& c) {
-  c.proof = read_claim(c.request(), c.where, c.world.options().region, c.world.now_ms());
+  c.proof = claim_of(c);
   co_await prove(c);
+  if (c.proof.by == signed_by::header) co_return;
+  c.meant = with_query_headers(c.request(), c.as_signed);
+  c.where = without_presigning(c.as_signed);
 }
 
 task<void> confirm_user(context& c) {

@@ -12,6 +12,7 @@ namespace dunlin::s3 {
 namespace {
 
 constexpr std::string_view algorithm = "AWS4-HMAC-SHA256";
+constexpr std::uint64_t url_seconds_max = 604'800;
 
 std::vector<std::string> split(std::string_view text, char at) {
   std::vector<std::string> out;
@@ -54,23 +55,23 @@ struct signed_for {
   std::string_view service, region, second_region;
 };
 
-void read_scope(claim& out, const std::string& credential, const signed_for& expected) {
+void read_scope(claim& out, const std::string& credential, const signed_for& expected,
+                failure (*refused)(std::string)) {
   const auto parts = split(credential, '/');
   if (parts.size() != 5 || parts[0].empty())
-    throw malformed(
+    throw refused(
         "the Credential is mal-formed; expecting "
         "\"<YOUR-AKID>/YYYYMMDD/REGION/SERVICE/aws4_request\".");
   if (parts[1].size() != 8 || !parse_amz_time(parts[1] + "T000000Z"))
-    throw malformed("incorrect date format \"" + parts[1] + "\".");
+    throw refused("incorrect date format \"" + parts[1] + "\".");
   if (parts[3] != expected.service)
-    throw malformed("incorrect service \"" + parts[3] + "\". This endpoint belongs to \"" +
-                    std::string(expected.service) + "\".");
+    throw refused("incorrect service \"" + parts[3] + "\". This endpoint belongs to \"" +
+                  std::string(expected.service) + "\".");
   if (parts[4] != "aws4_request")
-    throw malformed("incorrect terminal \"" + parts[4] +
-                    "\". This endpoint uses \"aws4_request\".");
+    throw refused("incorrect terminal \"" + parts[4] + "\". This endpoint uses \"aws4_request\".");
   if (parts[2] != expected.region && parts[2] != expected.second_region) {
-    auto wrong = malformed("the region '" + parts[2] + "' is wrong; expecting '" +
-                           std::string(expected.region) + "'");
+    auto wrong = refused("the region '" + parts[2] + "' is wrong; expecting '" +
+                         std::string(expected.region) + "'");
     wrong.details.emplace_back("Region", std::string(expected.region));
     throw wrong;
   }
@@ -158,7 +159,8 @@ std::string canonical_value(const http::request& request, const std::string& nam
 std::string canonical_query(const target& where) {
   std::vector<std::pair<std::string, std::string>> encoded;
   for (const auto& [name, value] : where.parameters)
-    encoded.emplace_back(percent_encode(name, false), percent_encode(value, false));
+    if (name != "X-Amz-Signature")
+      encoded.emplace_back(percent_encode(name, false), percent_encode(value, false));
   std::sort(encoded.begin(), encoded.end());
   std::string out;
   for (const auto& [name, value] : encoded) {
@@ -218,7 +220,7 @@ claim read_authorization(const http::request& request, const target& where,
                 "Please use AWS4-HMAC-SHA256.");
   const auto fields = split(text.substr(algorithm.size() + 1), ',');
   claim out;
-  read_scope(out, field(fields, "Credential"), expected);
+  read_scope(out, field(fields, "Credential"), expected, malformed);
   out.signed_headers = split(field(fields, "SignedHeaders"), ';');
   out.signature = field(fields, "Signature");
   for (const auto& name : out.signed_headers)
@@ -230,12 +232,49 @@ claim read_authorization(const http::request& request, const target& where,
   return out;
 }
 
+failure malformed_url(std::string why) {
+  return error("AuthorizationQueryParametersError",
+               "The presigned URL is malformed; " + std::move(why));
+}
+
+std::string url_field(const target& where, const std::string& name) {
+  auto value = where.value(name);
+  if (value.empty()) throw malformed_url("it lacks " + name + ".");
+  return value;
+}
+
+void read_url_time(claim& out, const target& where, std::int64_t now_ms) {
+  out.time = url_field(where, "X-Amz-Date");
+  const auto time = parse_amz_time(out.time);
+  if (!time || !out.time.starts_with(out.date))
+    throw malformed_url("X-Amz-Date is no time on the day of X-Amz-Credential.");
+  const auto seconds = parse_number(url_field(where, "X-Amz-Expires"), url_seconds_max);
+  if (!seconds) throw malformed_url("X-Amz-Expires must be at most 604800 seconds, a week.");
+  if (*time > now_ms + skew_ms_max) throw error("AccessDenied", "Request is not valid yet");
+  expect_unexpired(*time + static_cast<std::int64_t>(*seconds) * 1000, now_ms);
+}
+
 }  // namespace
 
 claim read_claim(const http::request& request, const target& where, std::string_view region,
                  std::int64_t now_ms) {
   auto out = read_authorization(request, where, {"s3", region, region}, now_ms);
   read_payload_hash(out, request);
+  return out;
+}
+
+claim read_url_claim(const http::request& request, const target& where, std::string_view region,
+                     std::int64_t now_ms) {
+  if (url_field(where, "X-Amz-Algorithm") != algorithm)
+    throw malformed_url("X-Amz-Algorithm must be AWS4-HMAC-SHA256.");
+  claim out{.payload_hash = std::string(unsigned_payload), .by = signed_by::url_v4};
+  read_scope(out, url_field(where, "X-Amz-Credential"), {"s3", region, region}, malformed_url);
+  out.signed_headers = split(url_field(where, "X-Amz-SignedHeaders"), ';');
+  out.signature = url_field(where, "X-Amz-Signature");
+  read_url_time(out, where, now_ms);
+  check_signed_headers(out, request);
+  const auto whole = with_query_headers(request, where);
+  if (find_header(whole, "x-amz-content-sha256")) read_payload_hash(out, whole);
   return out;
 }
 

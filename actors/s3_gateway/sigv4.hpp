@@ -1,7 +1,8 @@
-/// SIGNATURE V4 in the Authorization header (U2, checklist rows 1 to 6). Pure: the secret comes in,
-/// a verdict goes out.
+/// SIGNATURE V4 in the Authorization header or the query (U2, checklist rows 1 to 6). Pure: the
+/// secret comes in, a verdict goes out.
 #pragma once
 
+#include "actors/s3_gateway/presigned.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "runtime/http/exchange.hpp"
 
@@ -31,6 +32,7 @@ struct claim {
   std::string signature;
   std::string time;          ///< x-amz-date
   std::string payload_hash;  ///< 64 hex digits, unsigned_payload, or a kind of chunks
+  signed_by by = signed_by::header;
 
   bool in_chunks() const { return payload_hash.starts_with("STREAMING-"); }
 };
@@ -39,6 +41,10 @@ struct claim {
 /// host and every x-amz-* header are signed, the form of the payload hash. Throws S3 failures.
 claim read_claim(const http::request& request, const target& where, std::string_view region,
                  std::int64_t now_ms);
+
+/// The same of a presigned URL, whose age is judged by X-Amz-Expires.
+claim read_url_claim(const http::request& request, const target& where, std::string_view region,
+                     std::int64_t now_ms);
 
 /// The same of a request to IAM, which has one endpoint for all regions and signs its small `body`
 /// itself.

@@ -138,12 +138,6 @@ TEST_F(Auth, Row6HeaderAndQuerySignatureTogether) {
 }
 
 TEST_F(Auth, WhatIsNotBuiltSaysSo) {
-  const auto presigned = changed([](auto& r) {
-    r.headers.clear();
-    r.target += "?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Signature=0";
-  });
-  EXPECT_EQ(presigned.status, 501);
-  EXPECT_EQ(presigned.code(), "NotImplemented");
   for (const auto* kind :
        {"STREAMING-AWS4-ECDSA-P256-SHA256-PAYLOAD", "STREAMING-AWS4-HMAC-SHA256-EVENTS"}) {
     const auto streamed = changed([&](auto& r) { header(r, "x-amz-content-sha256") = kind; });

@@ -1,0 +1,77 @@
+#include "actors/s3_gateway/presigned.hpp"
+
+#include "actors/s3_gateway/error.hpp"
+#include "actors/s3_gateway/operations.hpp"
+#include "actors/s3_gateway/times.hpp"
+#include "runtime/http/text.hpp"
+
+#include <algorithm>
+
+namespace dunlin::s3 {
+
+namespace {
+
+bool is_of_signature(std::string_view name) {
+  // botocore repeats the last two in URLs of version 2; what is signed is the header.
+  static const names all = {
+      "X-Amz-Algorithm",     "X-Amz-Credential", "X-Amz-Date",     "X-Amz-Expires",
+      "X-Amz-SignedHeaders", "X-Amz-Signature",  "AWSAccessKeyId", "Expires",
+      "Signature",           "content-type",     "content-md5"};
+  return contains(all, name);
+}
+
+/// The SDK for JavaScript sums the body that it has while it presigns, which is none. Its users
+/// then send any file.
+bool sums_no_body(const target& where, std::string_view name) {
+  return (name == "x-amz-checksum-crc32" || name == "x-amz-sdk-checksum-algorithm") &&
+         where.value("x-amz-checksum-crc32") == "AAAAAA==";
+}
+
+bool fits_a_header(const parameter& one) {
+  return http::token(one.name) && std::ranges::none_of(one.value, [](unsigned char c) {
+           return (c < 0x20 && c != '\t') || c == 0x7f;
+         });
+}
+
+}  // namespace
+
+signed_by how_signed(const http::request& request, const target& where) {
+  if (find_header(request, "authorization")) return signed_by::header;
+  if (where.find("X-Amz-Algorithm") || where.find("X-Amz-Signature") ||
+      where.find("X-Amz-Credential"))
+    return signed_by::url_v4;
+  return where.find("Signature") ? signed_by::url_v2 : signed_by::header;
+}
+
+http::request with_query_headers(http::request request, const target& where) {
+  for (const auto& one : where.parameters) {
+    const auto name = lower(one.name);
+    if (!name.starts_with("x-amz-") || is_of_signature(one.name) || sums_no_body(where, name))
+      continue;
+    if (!fits_a_header(one))
+      throw error("InvalidArgument", "The parameter " + percent_encode(name, false) +
+                                         " has characters that no header may have.");
+    const auto* sent = find_header(request, name);
+    if (!sent)
+      request.headers.push_back({name, one.value});
+    else if (trimmed(*sent) != trimmed(one.value))
+      throw error("InvalidArgument", name + " is given twice, with different values.");
+  }
+  return request;
+}
+
+target without_presigning(target where) {
+  std::erase_if(where.parameters, [](const parameter& one) {
+    return is_of_signature(one.name) || lower(one.name).starts_with("x-amz-");
+  });
+  return where;
+}
+
+void expect_unexpired(std::int64_t end_ms, std::int64_t now_ms) {
+  if (now_ms < end_ms) return;
+  auto expired = error("AccessDenied", "Request has expired");
+  expired.details = {{"Expires", iso_time(end_ms)}, {"ServerTime", iso_time(now_ms)}};
+  throw expired;
+}
+
+}  // namespace dunlin::s3

@@ -1,0 +1,26 @@
+/// PRESIGNED URLS: the query holds the signature, and headers that whoever follows a link could not
+/// send. Once that is proven, guard and verbs see an ordinary request. Pure.
+#pragma once
+
+#include "actors/s3_gateway/target.hpp"
+
+#include <cstdint>
+
+namespace dunlin::s3 {
+
+enum class signed_by : std::uint8_t { header, url_v4, url_v2 };
+
+/// Of a request with an Authorization header, or without any signature: header.
+signed_by how_signed(const http::request& request, const target& where);
+
+/// With the x-amz- parameters that stand for headers. Throws InvalidArgument for what can be no
+/// header, or contradicts one.
+http::request with_query_headers(http::request request, const target& where);
+
+/// With only the parameters that are for the operation.
+target without_presigning(target where);
+
+/// Throws AccessDenied.
+void expect_unexpired(std::int64_t end_ms, std::int64_t now_ms);
+
+}  // namespace dunlin::s3

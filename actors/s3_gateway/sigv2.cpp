@@ -1,0 +1,77 @@
+#include "actors/s3_gateway/sigv2.hpp"
+
+#include "actors/s3_gateway/error.hpp"
+#include "actors/s3_gateway/guard.hpp"
+#include "actors/s3_gateway/presigned.hpp"
+#include "runtime/crypto/sha1.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace dunlin::s3 {
+
+namespace {
+
+/// Version 2 leaves other parameters unsigned. Asking the table keeps a link from being turned into
+/// an operation that is added later.
+bool is_sub_resource(std::string_view name) {
+  return name.starts_with("response-") || std::ranges::count(unbuilt_parameters(), name) > 0 ||
+         std::ranges::any_of(operations(),
+                             [&](const operation& one) { return contains(one.selectors, name); });
+}
+
+std::string v2_resource(const http::request& request, const target& where) {
+  auto out = request.target.substr(0, request.target.find('?'));
+  const bool bucket_in_host = !where.bucket.empty() && where.path == "/" + where.key;
+  if (bucket_in_host) out = "/" + where.bucket + out;
+  std::multimap<std::string, std::string> sorted;
+  for (const auto& [name, value] : where.parameters)
+    if (is_sub_resource(name)) sorted.emplace(name, value);
+  char mark = '?';
+  for (const auto& [name, value] : sorted) {
+    out += mark + name + (value.empty() ? "" : "=" + value);
+    mark = '&';
+  }
+  return out;
+}
+
+std::string v2_amz_headers(const http::request& request) {
+  std::map<std::string, std::string> sorted;
+  for (const auto& header : request.headers) {
+    const std::string value(trimmed(header.value));
+    const auto [at, first] = sorted.emplace(lower(header.name), value);
+    if (!first) at->second += "," + value;
+  }
+  std::string out;
+  for (const auto& [name, values] : sorted)
+    if (name.starts_with("x-amz-")) out += name + ":" + values + "\n";
+  return out;
+}
+
+}  // namespace
+
+claim read_v2_claim(const target& where, std::int64_t now_ms) {
+  const claim out{.access_key = where.value("AWSAccessKeyId"),
+                  .signature = where.value("Signature"),
+                  .payload_hash = std::string(unsigned_payload),
+                  .by = signed_by::url_v2};
+  const auto end = parse_number(where.value("Expires"), INT64_MAX / 1000);
+  if (!end || out.access_key.empty())
+    throw error(
+        "AccessDenied",
+        "A URL with Signature also needs AWSAccessKeyId, and Expires in seconds since 1970.");
+  expect_unexpired(static_cast<std::int64_t>(*end) * 1000, now_ms);
+  return out;
+}
+
+std::string v2_signature_of(const http::request& request, const target& where,
+                            std::string_view secret) {
+  auto to_sign = request.method + "\n";
+  for (const auto* name : {"content-md5", "content-type"})
+    to_sign += find_list(request, name).value_or("") + "\n";
+  to_sign += where.value("Expires") + "\n" + v2_amz_headers(with_query_headers(request, where)) +
+             v2_resource(request, where);
+  return crypto::base64(crypto::hmac_sha1(secret, to_sign));
+}
+
+}  // namespace dunlin::s3

@@ -1,0 +1,18 @@
+/// SIGNATURE V2, of presigned URLs only: s3cmd makes no others, nor boto3 unless it is told. Pure.
+#pragma once
+
+#include "actors/s3_gateway/sigv4.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace dunlin::s3 {
+
+/// Throws AccessDenied for a URL that is incomplete or has expired.
+claim read_v2_claim(const target& where, std::int64_t now_ms);
+
+std::string v2_signature_of(const http::request& request, const target& where,
+                            std::string_view secret);
+
+}  // namespace dunlin::s3
