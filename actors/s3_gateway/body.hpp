@@ -2,6 +2,7 @@
 /// length, x-amz-content-sha256, Content-MD5 and x-amz-checksum-* (checklist rows 8 and 9).
 #pragma once
 
+#include "actors/s3_gateway/byte_source.hpp"
 #include "actors/s3_gateway/checksum.hpp"
 #include "actors/s3_gateway/chunks.hpp"
 #include "actors/s3_gateway/context.hpp"
@@ -16,18 +17,18 @@ namespace dunlin::s3 {
 /// throws MissingContentLength.
 void expect_length(const http::request& request);
 
-class body_reader {
+class body_reader final : public byte_source {
 public:
   /// Throws MissingContentLength, EntityTooLarge, InvalidDigest.
   body_reader(context& c, std::uint64_t bytes_max);
 
   /// options::piece_bytes of the body, fewer only at its end; empty: it ended and everything
   /// matched. Throws IncompleteBody, RequestTimeout, XAmzContentSHA256Mismatch, BadDigest.
-  task<std::string> next();
+  task<std::string> next() override;
 
-  std::uint64_t length() const { return length_; }
+  std::uint64_t length() const override { return length_; }
   /// Hex MD5 of the body; after next() gave its end.
-  const std::string& etag() const { return etag_; }
+  const std::string& etag() const override { return etag_; }
   const body_checksum& checksum() const { return checksum_; }
 
 private:

@@ -81,4 +81,11 @@ std::string read_upload_id(const target& where) {
   return std::move(*raw);
 }
 
+std::uint32_t part_number_of(const target& where) {
+  const auto number = parse_number(where.value("partNumber"), part_number_max);
+  if (!number || *number == 0)
+    throw error("InvalidArgument", "Part number must be an integer between 1 and 10000, inclusive");
+  return static_cast<std::uint32_t>(*number);
+}
+
 }  // namespace dunlin::s3

@@ -36,4 +36,7 @@ void write_prefixes(xml_writer& xml,
 std::string show_upload_id(const std::string& id);
 std::string read_upload_id(const target& where);  ///< throws NoSuchUpload
 
+inline constexpr std::uint64_t part_number_max = 10'000;
+std::uint32_t part_number_of(const target& where);  ///< throws InvalidArgument
+
 }  // namespace dunlin::s3

@@ -13,7 +13,6 @@ namespace dunlin::s3 {
 
 namespace {
 
-constexpr std::uint64_t part_number_max = 10'000;
 constexpr std::uint64_t part_bytes_min = 5u << 20;
 
 struct listed_part {
