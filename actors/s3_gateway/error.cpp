@@ -47,6 +47,7 @@ constexpr auto known_errors = std::to_array<known_error>({
      "One or more of the specified parts could not be found. The part may not have been uploaded, "
      "or "
      "the specified entity tag may not match the part's entity tag."},
+    {"InvalidPartNumber", 416, "The object has fewer parts than that."},
     {"InvalidPartOrder", 400,
      "The list of parts was not in ascending order. Parts must be ordered by part number."},
     {"InvalidRange", 416, "The requested range is not satisfiable"},
@@ -64,23 +65,31 @@ constexpr auto known_errors = std::to_array<known_error>({
     {"MissingSecurityHeader", 400, "Your request was missing a required header"},
     {"NoSuchBucket", 404, "The specified bucket does not exist"},
     {"NoSuchBucketPolicy", 404, "The bucket policy does not exist"},
+    {"NoSuchCORSConfiguration", 404, "The bucket has no CORS rules."},
     {"NoSuchKey", 404, "The specified key does not exist."},
+    {"NoSuchLifecycleConfiguration", 404, "The bucket has no lifecycle rules."},
+    {"NoSuchPublicAccessBlockConfiguration", 404, "The bucket has no public access block."},
+    {"NoSuchTagSet", 404, "The bucket has no tags."},
     {"NoSuchUpload", 404,
      "The specified upload does not exist. The upload ID may be invalid, or the upload may have "
      "been "
      "aborted or completed."},
+    {"NoSuchWebsiteConfiguration", 404, "The bucket is no website."},
     {"NotImplemented", 501,
      "A header or query parameter you provided implies functionality that is not implemented"},
+    {"ObjectLockConfigurationNotFoundError", 404, "The bucket has no object lock."},
     {"OperationAborted", 409,
      "A conflicting conditional operation is currently in progress against this resource. Please "
      "try "
      "again."},
     {"PreconditionFailed", 412, "At least one of the pre-conditions you specified did not hold"},
+    {"ReplicationConfigurationNotFoundError", 404, "The bucket is not replicated to another."},
     {"RequestTimeTooSkewed", 403,
      "The difference between the request time and the current time is too large."},
     {"RequestTimeout", 400,
      "Your socket connection to the server was not read from or written to within the timeout "
      "period."},
+    {"ServerSideEncryptionConfigurationNotFoundError", 404, "The bucket is not encrypted."},
     {"ServiceUnavailable", 503, "Service is unable to handle request."},
     {"SignatureDoesNotMatch", 403,
      "The request signature we calculated does not match the signature you provided. Check your "

@@ -16,7 +16,9 @@ bool harmless(const std::string& name, std::string_view value) {
                                "x-amz-user-agent",    "x-amz-checksum-mode",
                                "x-amz-request-payer", "x-amz-expected-bucket-owner"};
   if (contains(always, name) || name.rfind("x-amz-meta-", 0) == 0) return true;
-  if (name == "x-amz-acl") return value == "private";
+  if (name == "x-amz-acl") return value == "private" || value == "bucket-owner-full-control";
+  if (name == "x-amz-tagging") return value.empty();
+  if (name == "x-amz-bypass-governance-retention") return true;  // nothing is retained
   if (name == "x-amz-storage-class") return value == "STANDARD";
   if (name == "x-amz-object-ownership") return value == "BucketOwnerEnforced";
   if (name == "x-amz-bucket-object-lock-enabled") return lower(value) == "false";

@@ -1,18 +1,22 @@
 #include "actors/s3_gateway/operations.hpp"
 
 #include "actors/s3_gateway/verbs.hpp"
-#include "actors/s3_gateway/xml.hpp"
 
 namespace dunlin::s3 {
 
 namespace {
 
 /// No bucket has ever had versions, which S3 says by a configuration without a status.
-task<void> get_versioning(context& c) {
-  xml_writer xml;
-  xml.open_root("VersioningConfiguration");
-  xml.close();
-  return answer_xml(c, xml.take());
+task<void> get_versioning(context& c) { return answer_empty(c, "VersioningConfiguration"); }
+
+operation question(std::string_view name, std::string_view selector, std::string_view action,
+                   task<void> (*verb)(context&)) {
+  return {.name = name,
+          .method = "GET",
+          .on = scope::bucket,
+          .selectors = {selector},
+          .action = action,
+          .verb = verb};
 }
 
 }  // namespace
@@ -21,6 +25,11 @@ std::span<const operation> operations() {
   static const names overrides = {
       "response-content-type",  "response-content-language",    "response-expires",
       "response-cache-control", "response-content-disposition", "response-content-encoding"};
+  static const names of_reads = [] {
+    auto out = overrides;
+    out.insert(out.end(), {"versionId", "partNumber"});
+    return out;
+  }();
   static const operation all[] = {
       // ---- buckets ----
       // It reads like a bucket without objects, and who mirrors that deletes its own copies.
@@ -101,6 +110,14 @@ std::span<const operation> operations() {
        .action = "s3:ListBucket",
        .misread = misreading::harmful_if_bare,
        .verb = list_objects},
+      {.name = "ListObjectVersions",
+       .method = "GET",
+       .on = scope::bucket,
+       .selectors = {"versions"},
+       .parameters = {"prefix", "delimiter", "key-marker", "version-id-marker", "max-keys",
+                      "encoding-type"},
+       .action = "s3:ListBucketVersions",
+       .verb = list_objects},
       {.name = "PutObject",
        .method = "PUT",
        .on = scope::object,
@@ -112,18 +129,19 @@ std::span<const operation> operations() {
       {.name = "GetObject",
        .method = "GET",
        .on = scope::object,
-       .parameters = overrides,
+       .parameters = of_reads,
        .action = "s3:GetObject",
        .verb = get_object},
       {.name = "HeadObject",
        .method = "HEAD",
        .on = scope::object,
-       .parameters = overrides,
+       .parameters = of_reads,
        .action = "s3:GetObject",
        .verb = get_object},
       {.name = "DeleteObject",
        .method = "DELETE",
        .on = scope::object,
+       .parameters = {"versionId"},
        .headers = {"if-match"},
        .action = "s3:DeleteObject",
        .misread = misreading::harmful,
@@ -182,6 +200,50 @@ std::span<const operation> operations() {
        .selectors = {"uploadId"},
        .action = "s3:AbortMultipartUpload",
        .verb = abort_upload},
+
+      // ---- what cannot be set: tools read all of it, and stop at a 501 ----
+      question("GetBucketCors", "cors", "s3:GetBucketCORS",
+               [](context&) { return answer_unset("NoSuchCORSConfiguration"); }),
+      question(
+          "GetBucketEncryption", "encryption", "s3:GetEncryptionConfiguration",
+          [](context&) { return answer_unset("ServerSideEncryptionConfigurationNotFoundError"); }),
+      question("GetBucketLifecycleConfiguration", "lifecycle", "s3:GetLifecycleConfiguration",
+               [](context&) { return answer_unset("NoSuchLifecycleConfiguration"); }),
+      question("GetBucketReplication", "replication", "s3:GetReplicationConfiguration",
+               [](context&) { return answer_unset("ReplicationConfigurationNotFoundError"); }),
+      question("GetBucketTagging", "tagging", "s3:GetBucketTagging",
+               [](context&) { return answer_unset("NoSuchTagSet"); }),
+      question("GetBucketWebsite", "website", "s3:GetBucketWebsite",
+               [](context&) { return answer_unset("NoSuchWebsiteConfiguration"); }),
+      question("GetObjectLockConfiguration", "object-lock", "s3:GetBucketObjectLockConfiguration",
+               [](context&) { return answer_unset("ObjectLockConfigurationNotFoundError"); }),
+      question("GetPublicAccessBlock", "publicAccessBlock", "s3:GetBucketPublicAccessBlock",
+               [](context&) { return answer_unset("NoSuchPublicAccessBlockConfiguration"); }),
+      question("GetBucketAccelerateConfiguration", "accelerate", "s3:GetAccelerateConfiguration",
+               [](context& c) { return answer_empty(c, "AccelerateConfiguration"); }),
+      question("GetBucketLogging", "logging", "s3:GetBucketLogging",
+               [](context& c) { return answer_empty(c, "BucketLoggingStatus"); }),
+      question("GetBucketNotificationConfiguration", "notification", "s3:GetBucketNotification",
+               [](context& c) { return answer_empty(c, "NotificationConfiguration"); }),
+      question("GetBucketAcl", "acl", "s3:GetBucketAcl", get_acl),
+      question("GetBucketOwnershipControls", "ownershipControls", "s3:GetBucketOwnershipControls",
+               get_ownership),
+      question("GetBucketRequestPayment", "requestPayment", "s3:GetBucketRequestPayment",
+               get_payer),
+      {.name = "GetObjectAcl",
+       .method = "GET",
+       .on = scope::object,
+       .selectors = {"acl"},
+       .parameters = {"versionId"},
+       .action = "s3:GetObjectAcl",
+       .verb = get_acl},
+      {.name = "GetObjectTagging",
+       .method = "GET",
+       .on = scope::object,
+       .selectors = {"tagging"},
+       .parameters = {"versionId"},
+       .action = "s3:GetObjectTagging",
+       .verb = get_object_tags},
   };
   return all;
 }

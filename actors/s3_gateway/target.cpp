@@ -160,4 +160,10 @@ std::optional<std::uint64_t> parse_number(std::string_view text, std::uint64_t m
   return value;
 }
 
+void expect_null_version(const std::string* id) {
+  if (id && *id != "null")
+    throw error("InvalidArgument",
+                "Objects have no versions here: leave the version id out, or give null.");
+}
+
 }  // namespace dunlin::s3

@@ -55,4 +55,7 @@ std::string_view trimmed(std::string_view text);
 /// Decimal digits only, at most `max`; nothing else is a number.
 std::optional<std::uint64_t> parse_number(std::string_view text, std::uint64_t max);
 
+/// Every object has one version, which S3 calls "null". Throws InvalidArgument if another is named.
+void expect_null_version(const std::string* id);
+
 }  // namespace dunlin::s3

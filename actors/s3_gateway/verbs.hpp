@@ -30,4 +30,12 @@ task<void> list_uploads(context& c);
 task<void> complete_upload(context& c);
 task<void> abort_upload(context& c);
 
+// In verbs/fixed_settings.cpp. S3 says "nothing set" by an error, or by an empty document.
+task<void> answer_unset(std::string_view code);
+task<void> answer_empty(context& c, std::string_view root);
+task<void> get_acl(context& c);  // of a bucket or an object
+task<void> get_ownership(context& c);
+task<void> get_payer(context& c);
+task<void> get_object_tags(context& c);
+
 }  // namespace dunlin::s3

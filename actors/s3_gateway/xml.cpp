@@ -176,6 +176,13 @@ void xml_writer::open_root(std::string_view name, std::string_view name_space) {
   open_.emplace_back(name);
 }
 
+void xml_writer::open_typed(std::string_view name, std::string_view type) {
+  (out_ += '<') += name;
+  out_ += R"( xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type=")";
+  (out_ += type) += "\">";
+  open_.emplace_back(name);
+}
+
 void xml_writer::close() {
   DUNLIN_ASSERT(!open_.empty());
   ((out_ += "</") += open_.back()) += '>';

@@ -39,6 +39,8 @@ public:
   /// The root of an S3 answer: with S3's namespace.
   void open_root(std::string_view name);
   void open_root(std::string_view name, std::string_view name_space);
+  /// With xsi:type, which is a word of the schema and not escaped.
+  void open_typed(std::string_view name, std::string_view type);
   void close();
   void text(std::string_view name, std::string_view value);
   void number(std::string_view name, std::uint64_t value);

@@ -26,7 +26,7 @@ wish read_wish(const std::string& body) {
   for (const auto& object : document->children) {
     if (object.name != "Object") continue;
     for (const auto& field : object.children)
-      if (field.name != "Key")
+      if (field.name != "Key" && !(field.name == "VersionId" && field.text == "null"))
         throw error("NotImplemented", "Deleting by " + field.name + " is not implemented");
     const auto* key = object.child("Key");
     if (!key || key->text.empty()) throw error("MalformedXML");

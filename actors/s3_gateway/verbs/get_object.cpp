@@ -1,4 +1,5 @@
 #include "actors/s3_gateway/conditions.hpp"
+#include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/metadata.hpp"
 #include "actors/s3_gateway/object_read.hpp"
 #include "actors/s3_gateway/verbs.hpp"
@@ -11,6 +12,21 @@ namespace dunlin::s3 {
 
 namespace {
 
+/// Parts count from 1 without gaps, whatever numbers their upload gave them. What was put whole is
+/// one part.
+task<byte_range> range_of_part(context& c, const v1::ObjectRecord& record) {
+  const auto number = static_cast<int>(part_number_of(c.where));
+  if (find_header(c.request(), "range"))
+    throw error("InvalidRequest", "Give either Range or partNumber.");
+  if (number > 1 && number > record.parts_size()) throw error("InvalidPartNumber");
+  const byte_range whole{0, record.size()};
+  if (record.parts().empty()) co_return whole;
+  part_cursor parts(c, record);
+  for (int i = 0; i < number; ++i)
+    co_await parts.advance();
+  co_return parts.range();
+}
+
 task<void> send_object(context& c, const v1::ObjectRecord& record) {
   auto headers = object_headers(record, c.where);
   switch (judge_read(c.request(), record.etag(), record.modified_ms())) {
@@ -21,10 +37,16 @@ task<void> send_object(context& c, const v1::ObjectRecord& record) {
       co_return;
     case verdict::go_on: break;
   }
-  const auto asked = read_range(c.request(), record.etag(), record.modified_ms(), record.size());
+  auto asked = read_range(c.request(), record.etag(), record.modified_ms(), record.size());
+  if (c.where.find("partNumber")) {
+    asked = co_await range_of_part(c, record);
+    if (!record.parts().empty())
+      headers.push_back({"x-amz-mp-parts-count", std::to_string(record.parts_size())});
+  }
   const auto range = asked.value_or(byte_range{0, record.size()});
-  const int status = asked ? 206 : 200;
-  if (asked)
+  // Content-Range cannot say an empty part.
+  const int status = asked && range.length > 0 ? 206 : 200;
+  if (status == 206)
     headers.push_back({"Content-Range", "bytes " + std::to_string(range.offset) + "-" +
                                             std::to_string(range.offset + range.length - 1) + "/" +
                                             std::to_string(record.size())});

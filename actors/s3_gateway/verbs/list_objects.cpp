@@ -11,6 +11,7 @@ namespace {
 /// Versions 1 and 2 differ in how they say where to go on.
 struct wish {
   bool v2 = false;
+  bool versions = false;  ///< ListObjectVersions: each object is its own null version
   bool url = false;
   bool owners = true;
   std::string prefix, delimiter, after;
@@ -27,6 +28,15 @@ wish read_wish(const target& where) {
   out.prefix = position_of(where, "prefix");
   out.delimiter = position_of(where, "delimiter");
   out.items_max = items_max_of(where, "max-keys");
+  out.versions = where.find("versions") != nullptr;
+  if (out.versions) {
+    out.after = position_of(where, "key-marker");
+    if (where.value("version-id-marker").empty()) return out;
+    if (out.after.empty())
+      throw error("InvalidArgument", "A version-id-marker needs a key-marker.");
+    expect_null_version(where.find("version-id-marker"));
+    return out;
+  }
   if (!out.v2) {
     out.after = position_of(where, "marker");
     return out;
@@ -40,8 +50,12 @@ wish read_wish(const target& where) {
 }
 
 void write_object(xml_writer& xml, const v1::ListedObject& object, const wish& w) {
-  xml.open("Contents");
+  xml.open(w.versions ? "Version" : "Contents");
   xml.text("Key", shown(object.key(), w.url));
+  if (w.versions) {
+    xml.text("VersionId", "null");
+    xml.boolean("IsLatest", true);
+  }
   xml.text("LastModified", iso_time(object.modified_ms()));
   xml.text("ETag", "\"" + object.etag() + "\"");
   xml.number("Size", object.size());
@@ -52,6 +66,14 @@ void write_object(xml_writer& xml, const v1::ListedObject& object, const wish& w
 
 void write_position(xml_writer& xml, const wish& w, const target& where,
                     const v1::QueryReply& reply) {
+  if (w.versions) {
+    xml.text("KeyMarker", shown(w.after, w.url));
+    xml.text("VersionIdMarker", where.value("version-id-marker"));
+    if (!reply.truncated()) return;
+    xml.text("NextKeyMarker", shown(reply.next_after(), w.url));
+    xml.text("NextVersionIdMarker", "null");
+    return;
+  }
   if (!w.v2) {
     xml.text("Marker", shown(w.after, w.url));
     // Without a delimiter S3 leaves it to the client to take the last key.
@@ -68,7 +90,7 @@ void write_position(xml_writer& xml, const wish& w, const target& where,
 
 std::string document_of(const context& c, const wish& w, const v1::QueryReply& reply) {
   xml_writer xml;
-  xml.open_root("ListBucketResult");
+  xml.open_root(w.versions ? "ListVersionsResult" : "ListBucketResult");
   xml.text("Name", c.where.bucket);
   xml.text("Prefix", shown(w.prefix, w.url));
   if (!w.delimiter.empty()) xml.text("Delimiter", shown(w.delimiter, w.url));

@@ -29,7 +29,9 @@ const std::vector<std::string> methods = {"GET", "HEAD", "PUT", "POST", "DELETE"
 bool has_a_row(std::string_view method, std::string_view raw, std::string_view selector) {
   const auto on = raw.starts_with("/b/k") ? scope::object : scope::bucket;
   return std::any_of(operations().begin(), operations().end(), [&](const operation& one) {
-    return one.method == method && one.on == on && one.selectors == names{selector};
+    return one.method == method && one.on == on &&
+           (one.selectors == names{selector} ||
+            (one.selectors.empty() && contains(one.parameters, selector)));
   });
 }
 
@@ -99,7 +101,6 @@ TEST(Guard, TheListOfSubResourcesIsTheOneOfS3) {
 TEST(Guard, HeadersThatChangeTheMeaningAnswer501) {
   const std::vector<http::header> headers = {
       {"x-amz-acl", "public-read"},
-      {"x-amz-acl", "bucket-owner-full-control"},
       {"x-amz-grant-read", "id=1"},
       {"x-amz-grant-full-control", "id=1"},
       {"x-amz-server-side-encryption", "AES256"},
@@ -116,7 +117,6 @@ TEST(Guard, HeadersThatChangeTheMeaningAnswer501) {
       {"x-amz-object-lock-retain-until-date", "x"},
       {"x-amz-object-lock-legal-hold", "ON"},
       {"x-amz-bucket-object-lock-enabled", "true"},
-      {"x-amz-bypass-governance-retention", "true"},
       {"x-amz-tagging", "a=b"},
       {"x-amz-tagging-directive", "REPLACE"},
       {"x-amz-website-redirect-location", "/"},
