@@ -7,7 +7,7 @@ dunlin_library(s3_core
     verbs/delete_bucket.cpp verbs/delete_object.cpp verbs/delete_objects.cpp verbs/get_object.cpp
     verbs/head_bucket.cpp verbs/list_buckets.cpp verbs/list_objects.cpp verbs/list_parts.cpp
     verbs/list_uploads.cpp verbs/put_object.cpp verbs/upload_part.cpp
-    chunks.cpp presigned.cpp sigv2.cpp object_read.cpp verbs/fixed_settings.cpp
+    chunks.cpp presigned.cpp sigv2.cpp object_read.cpp verbs/fixed_settings.cpp copy_source.cpp verbs/copy.cpp
   LINK dunlin::vocabulary dunlin::planted dunlin::policy dunlin::protocol dunlin::crypto dunlin::crc32 dunlin::crc32c pugixml::pugixml fmt::fmt ALONE verbs/delete_objects.cpp)
 
 # Shell: one actor a request.

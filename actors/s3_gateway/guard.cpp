@@ -62,6 +62,10 @@ bool is_unbuilt(std::string_view name) {
   return std::find(unbuilt.begin(), unbuilt.end(), name) != unbuilt.end();
 }
 
+std::pair<std::size_t, bool> rank_of(const operation& row) {
+  return {row.selectors.size(), !row.selecting_header.empty()};
+}
+
 const operation& selected_by(const http::request& request, const target& where) {
   const auto on = where.bucket.empty() ? scope::service
                   : where.key.empty()  ? scope::bucket
@@ -69,7 +73,8 @@ const operation& selected_by(const http::request& request, const target& where) 
   const operation* best = nullptr;
   for (const auto& each : operations()) {
     if (each.on != on || each.method != request.method) continue;
-    if (best && each.selectors.size() <= best->selectors.size()) continue;
+    if (best && rank_of(each) <= rank_of(*best)) continue;
+    if (!each.selecting_header.empty() && !find_header(request, each.selecting_header)) continue;
     if (std::all_of(each.selectors.begin(), each.selectors.end(),
                     [&](std::string_view name) { return where.find(name); }))
       best = &each;

@@ -9,6 +9,11 @@ namespace {
 /// No bucket has ever had versions, which S3 says by a configuration without a status.
 task<void> get_versioning(context& c) { return answer_empty(c, "VersioningConfiguration"); }
 
+names joined(names all, const names& more) {
+  all.insert(all.end(), more.begin(), more.end());
+  return all;
+}
+
 operation question(std::string_view name, std::string_view selector, std::string_view action,
                    task<void> (*verb)(context&)) {
   return {.name = name,
@@ -25,11 +30,13 @@ std::span<const operation> operations() {
   static const names overrides = {
       "response-content-type",  "response-content-language",    "response-expires",
       "response-cache-control", "response-content-disposition", "response-content-encoding"};
-  static const names of_reads = [] {
-    auto out = overrides;
-    out.insert(out.end(), {"versionId", "partNumber"});
-    return out;
-  }();
+  static const names of_reads = joined(overrides, {"versionId", "partNumber"});
+  static const names of_copies = {"x-amz-copy-source",
+                                  "x-amz-copy-source-if-match",
+                                  "x-amz-copy-source-if-none-match",
+                                  "x-amz-copy-source-if-modified-since",
+                                  "x-amz-copy-source-if-unmodified-since",
+                                  "x-amz-source-expected-bucket-owner"};
   static const operation all[] = {
       // ---- buckets ----
       // It reads like a bucket without objects, and who mirrors that deletes its own copies.
@@ -126,6 +133,15 @@ std::span<const operation> operations() {
        .action = "s3:PutObject",
        .misread = misreading::harmful,
        .verb = put_object},
+      {.name = "CopyObject",
+       .method = "PUT",
+       .on = scope::object,
+       .selecting_header = "x-amz-copy-source",
+       .headers = joined(of_copies, {"if-match", "if-none-match", "x-amz-metadata-directive",
+                                     "x-amz-tagging-directive"}),
+       .action = "s3:PutObject",
+       .misread = misreading::harmful,
+       .verb = copy_object},
       {.name = "GetObject",
        .method = "GET",
        .on = scope::object,
@@ -179,6 +195,14 @@ std::span<const operation> operations() {
        .body = body_kind::data,
        .action = "s3:PutObject",
        .verb = upload_part},
+      {.name = "UploadPartCopy",
+       .method = "PUT",
+       .on = scope::object,
+       .selectors = {"uploadId", "partNumber"},
+       .selecting_header = "x-amz-copy-source",
+       .headers = joined(of_copies, {"x-amz-copy-source-range"}),
+       .action = "s3:PutObject",
+       .verb = copy_part},
       {.name = "ListParts",
        .method = "GET",
        .on = scope::object,

@@ -55,9 +55,10 @@ struct operation {
   std::string_view name;  ///< as S3's reference calls it
   std::string_view method{};
   scope on = scope::service;
-  names selectors{};   ///< parameters that ask for it; of rows that fit, that with most is meant
-  names parameters{};  ///< that it understands besides
-  names headers{};     ///< in lower case: x-amz- headers of its own, conditions that a write obeys
+  names selectors{};  ///< parameters that ask for it; of rows that fit, that with most is meant
+  std::string_view selecting_header{};  ///< tells it from a row with the same selectors
+  names parameters{};                   ///< that it understands besides
+  names headers{};  ///< in lower case: x-amz- headers of its own, conditions that a write obeys
   body_kind body = body_kind::none;
   std::string_view action{};  ///< that policies must allow
   rights_check rights = rights_check::before_verb;

@@ -23,6 +23,10 @@ task<void> put_object(context& c);
 task<void> get_object(context& c);  // and HEAD
 task<void> delete_object(context& c);
 
+// In verbs/copy.cpp.
+task<void> copy_object(context& c);
+task<void> copy_part(context& c);
+
 task<void> create_upload(context& c);
 task<void> upload_part(context& c);
 task<void> list_parts(context& c);

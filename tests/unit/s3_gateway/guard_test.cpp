@@ -108,8 +108,6 @@ TEST(Guard, HeadersThatChangeTheMeaningAnswer501) {
       {"x-amz-server-side-encryption-customer-algorithm", "AES256"},
       {"x-amz-server-side-encryption-customer-key", "k"},
       {"x-amz-server-side-encryption-customer-key-MD5", "k"},
-      {"x-amz-copy-source", "/b/k"},
-      {"x-amz-copy-source", ""},
       {"x-amz-copy-source-range", "bytes=0-1"},
       {"x-amz-copy-source-if-match", "e"},
       {"x-amz-metadata-directive", "REPLACE"},
@@ -182,11 +180,14 @@ TEST(Guard, EveryRowIsWholeAndHiddenByNoOther) {
     request.target += "?x-id=any";
     for (const auto selector : row.selectors)
       request.target += "&" + std::string(selector);
+    if (!row.selecting_header.empty())
+      request.headers.push_back({std::string(row.selecting_header), "x"});
     EXPECT_EQ(&operation_of(request, parse_target(request.target)), &row);
     EXPECT_TRUE(row.verb != nullptr);
     EXPECT_TRUE(row.action.starts_with("s3:"));
     const auto obeys = row.reads() || contains(row.headers, "if-match");
-    EXPECT_EQ(refusal_of(request.method, request.target, {{"If-Match", "a"}}),
+    request.headers.push_back({"If-Match", "a"});
+    EXPECT_EQ(refusal_of(request.method, request.target, request.headers),
               obeys ? "" : "NotImplemented");
   }
 }
