@@ -1,3 +1,4 @@
+#include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/conditions.hpp"
 #include "actors/s3_gateway/object_write.hpp"
 #include "actors/s3_gateway/verbs.hpp"
@@ -29,7 +30,10 @@ task<void> delete_object(context& c) {
   auto status = co_await remove(c, wanted);
   if (status == v1::CommandReply::SEALED) {
     const bool same = co_await still_the_bucket(c);
-    if (!same) status = co_await remove(c, wanted);
+    if (!same) {
+      co_await authorize(c);
+      status = co_await remove(c, wanted);
+    }
   }
   // A sealed bucket is empty.
   if (status == v1::CommandReply::SEALED)

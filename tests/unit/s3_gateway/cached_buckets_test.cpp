@@ -126,6 +126,17 @@ TEST_F(Cached, ABucketIsNotDeletedForTheOwnerOfTheOneBeforeIt) {
   EXPECT_EQ(client(world, "BKEY", "bsecret").head("/bucket").status, 200);
 }
 
+TEST_F(Cached, AnObjectIsNotDeletedForTheOwnerOfTheBucketBefore) {
+  world.add_user("alice", "AKEY", "asecret");
+  client alice{world, "AKEY", "asecret"};
+  remake("alice");
+  EXPECT_EQ(alice.head("/bucket").status, 200);
+  remake();
+  put_elsewhere("k");
+  EXPECT_EQ(alice.remove("/bucket/k").code(), "AccessDenied");
+  EXPECT_TRUE(is_there("k"));
+}
+
 // ---- own writes ----
 
 TEST_F(Cached, WhatIsMadeHereIsKnownHereWithoutAsking) {
