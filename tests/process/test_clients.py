@@ -1,0 +1,122 @@
+"""What unmodified clients send beyond a plain PUT and GET, against three real nodes (U2)."""
+import os
+import pathlib
+import subprocess
+import sys
+import unittest
+import urllib.request
+
+import boto3
+from botocore.config import Config
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
+from tests.process.test_first_object import code_of  # noqa: E402
+from tests.support.cluster import ClusterTest, content, sha  # noqa: E402
+
+ODD_KEY = "a b/ü+%41?&=#"
+MIB = 1 << 20
+
+
+def follow(url, method, body=None):
+    request = urllib.request.Request(url, body, {"Content-Type": "text/plain"} if body else {}, method=method)
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=20) as answer:
+        return answer.read()
+
+
+class Clients(ClusterTest):
+    def setUp(self):
+        self.s3 = self.cluster.s3("n1")
+        self.bucket = sha(self.id().encode())[:20]
+        self.s3.create_bucket(Bucket=self.bucket)
+
+    def read(self, key, **more):
+        return self.cluster.s3("n2").get_object(Bucket=self.bucket, Key=key, **more)["Body"].read()
+
+    def test_presigned_urls(self):
+        env = self.cluster.environment()
+        where = {"Bucket": self.bucket, "Key": ODD_KEY}
+        for version in ("s3v4", "s3"):
+            link = boto3.client(
+                "s3", endpoint_url=self.cluster.url("n3"), region_name=env["AWS_DEFAULT_REGION"],
+                aws_access_key_id=env["AWS_ACCESS_KEY_ID"], aws_secret_access_key=env["AWS_SECRET_ACCESS_KEY"],
+                config=Config(signature_version=version)).generate_presigned_url
+            follow(link("put_object", {**where, "ContentType": "text/plain"}), "PUT", b"linked")
+            named = {**where, "ResponseContentDisposition": 'attachment; filename="a b"'}
+            self.assertEqual(follow(link("get_object", named), "GET"), b"linked")
+            follow(link("head_object", where), "HEAD")
+            follow(link("delete_object", where), "DELETE")
+            self.assertEqual(code_of(lambda: self.read(ODD_KEY)), (404, "NoSuchKey"))
+            upload = {**where, "UploadId": self.s3.create_multipart_upload(**where)["UploadId"]}
+            follow(link("upload_part", {**upload, "PartNumber": 2}), "PUT")
+            self.assertEqual([part["PartNumber"] for part in self.s3.list_parts(**upload)["Parts"]], [2])
+
+    def test_moves_and_parts(self):
+        body = content("moved", 17 * MIB + 1)
+        self.s3.put_object(Bucket=self.bucket, Key=ODD_KEY, Body=body, Metadata={"colour": "blue"})
+        self.cluster.aws("s3", "mv", f"s3://{self.bucket}/{ODD_KEY}", f"s3://{self.bucket}/parts")
+        head = self.s3.head_object(Bucket=self.bucket, Key="parts", PartNumber=3)
+        self.assertEqual((head["PartsCount"], head["ContentLength"], head["Metadata"]), (3, MIB + 1, {"colour": "blue"}))
+        self.assertEqual(sha(self.read("parts", PartNumber=2)), sha(body[8 * MIB:16 * MIB]))
+        self.assertEqual(code_of(lambda: self.read("parts", PartNumber=4)), (416, "InvalidPartNumber"))
+        self.assertEqual(code_of(lambda: self.read("parts", PartNumber=1, Range="bytes=0-1")), (400, "InvalidRequest"))
+        self.s3.copy_object(Bucket=self.bucket, Key="whole", CopySource=f"{self.bucket}/parts")
+        self.s3.delete_object(Bucket=self.bucket, Key="parts")
+        self.assertEqual(sha(self.read("whole", PartNumber=1)), sha(body))
+
+    def test_restic_signs_chunks(self):
+        folder = pathlib.Path(self.cluster.folder)
+        body = content("kept", 3 * MIB)
+        (folder / "kept").write_bytes(body)
+        env = {"RESTIC_PASSWORD": "test", "RESTIC_REPOSITORY": f"s3:{self.cluster.url('n1')}/{self.bucket}",
+               **self.cluster.environment()}
+        for words in ("init", "backup kept", "restore latest --target back"):
+            subprocess.run(["/usr/bin/restic", "--quiet", "--no-cache", *words.split()], env=env, cwd=folder,
+                           stdin=subprocess.DEVNULL, timeout=60, check=True)
+        self.assertEqual(sha((folder / "back/kept").read_bytes()), sha(body))
+
+    def test_null_versions(self):
+        keys = [ODD_KEY, "b", "c"]
+        for key in keys:
+            self.s3.put_object(Bucket=self.bucket, Key=key, Body=b"x")
+        pages = self.s3.get_paginator("list_object_versions").paginate(Bucket=self.bucket, MaxKeys=1)
+        self.assertEqual([(one["Key"], one["VersionId"], one["IsLatest"]) for one in pages.search("Versions")],
+                         [(key, "null", True) for key in keys])
+        self.assertEqual(code_of(lambda: self.s3.delete_object(Bucket=self.bucket, Key="c", VersionId="7")),
+                         (400, "InvalidArgument"))
+        self.assertEqual(self.read("c", VersionId="null"), b"x")
+        self.s3.delete_object(Bucket=self.bucket, Key="c", VersionId="null")
+        self.s3.delete_objects(Bucket=self.bucket, BypassGovernanceRetention=True,
+                               Delete={"Objects": [{"Key": key, "VersionId": "null"} for key in keys[:2]]})
+        self.s3.delete_bucket(Bucket=self.bucket)
+
+    def test_fixed_settings(self):
+        def get(what, **more):
+            got = getattr(self.s3, "get_" + what)(Bucket=self.bucket, **more)
+            del got["ResponseMetadata"]
+            return got
+
+        for what, code in {"bucket_cors": "NoSuchCORSConfiguration",
+                           "bucket_encryption": "ServerSideEncryptionConfigurationNotFoundError",
+                           "bucket_lifecycle_configuration": "NoSuchLifecycleConfiguration",
+                           "bucket_replication": "ReplicationConfigurationNotFoundError",
+                           "bucket_tagging": "NoSuchTagSet",
+                           "bucket_website": "NoSuchWebsiteConfiguration",
+                           "object_lock_configuration": "ObjectLockConfigurationNotFoundError",
+                           "public_access_block": "NoSuchPublicAccessBlockConfiguration"}.items():
+            self.assertEqual(code_of(lambda: get(what)), (404, code))
+        for what in ("accelerate_configuration", "logging", "notification_configuration", "versioning"):
+            self.assertEqual(get("bucket_" + what), {})
+        self.assertEqual(get("bucket_request_payment"), {"Payer": "BucketOwner"})
+        self.assertEqual(get("bucket_ownership_controls")["OwnershipControls"]["Rules"],
+                         [{"ObjectOwnership": "BucketOwnerEnforced"}])
+        for what in ("object_acl", "object_tagging"):
+            self.assertEqual(code_of(lambda: get(what, Key="k")), (404, "NoSuchKey"))
+        self.s3.put_object(Bucket=self.bucket, Key="k", ACL="bucket-owner-full-control", Tagging="")
+        self.assertEqual(get("object_tagging", Key="k"), {"TagSet": []})
+        for acl in (get("bucket_acl"), get("object_acl", Key="k")):
+            self.assertEqual(acl["Grants"],
+                             [{"Grantee": {**acl["Owner"], "Type": "CanonicalUser"}, "Permission": "FULL_CONTROL"}])
+
+
+if __name__ == "__main__":
+    unittest.main()
