@@ -17,6 +17,10 @@ bool harmless(const std::string& name, std::string_view value) {
                                "x-amz-request-payer", "x-amz-expected-bucket-owner"};
   if (contains(always, name) || name.rfind("x-amz-meta-", 0) == 0) return true;
   if (name == "x-amz-acl") return value == "private" || value == "bucket-owner-full-control";
+  // s3fs leaves it on plain writes, whose metadata are the request's anyway.
+  if (name == "x-amz-metadata-directive") return value == "REPLACE";
+  // No object has annotations.
+  if (name == "x-amz-object-annotation-directive") return value == "COPY" || value == "EXCLUDE";
   if (name == "x-amz-tagging") return value.empty();
   if (name == "x-amz-bypass-governance-retention") return true;  // nothing is retained
   if (name == "x-amz-storage-class") return value == "STANDARD";
@@ -67,9 +71,9 @@ void expect_once(std::vector<std::string>& seen, const std::string& name) {
 }  // namespace
 
 failure not_implemented(std::string_view kind, const std::string& name) {
-  auto refused =
-      error("NotImplemented", "A " + std::string(kind) +
-                                  " you provided implies functionality that is not implemented");
+  auto refused = error("NotImplemented",
+                       "A " + std::string(kind) +
+                           " you provided implies functionality that is not implemented: " + name);
   refused.details.emplace_back(kind == "header" ? "Header" : "Parameter", name);
   return refused;
 }

@@ -110,7 +110,7 @@ TEST(Guard, HeadersThatChangeTheMeaningAnswer501) {
       {"x-amz-server-side-encryption-customer-key-MD5", "k"},
       {"x-amz-copy-source-range", "bytes=0-1"},
       {"x-amz-copy-source-if-match", "e"},
-      {"x-amz-metadata-directive", "REPLACE"},
+      {"x-amz-metadata-directive", "COPY"},
       {"x-amz-object-lock-mode", "GOVERNANCE"},
       {"x-amz-object-lock-retain-until-date", "x"},
       {"x-amz-object-lock-legal-hold", "ON"},
@@ -222,6 +222,8 @@ TEST(Guard, OrdinaryRequestsOfClientsPass) {
                                            {"x-amz-content-sha256", "h"},
                                            {"X-Amz-Meta-Mtime", "1"},
                                            {"x-amz-acl", "private"},
+                                           {"x-amz-metadata-directive", "REPLACE"},
+                                           {"x-amz-object-annotation-directive", "EXCLUDE"},
                                            {"x-amz-storage-class", "STANDARD"},
                                            {"x-amz-user-agent", "sdk"},
                                            {"amz-sdk-invocation-id", "i"},
@@ -253,6 +255,12 @@ TEST(Guard, DeletingALifecycleDoesNotDeleteTheBucket) {
   EXPECT_EQ(root.remove("/bucket/k?tagging").code(), "NotImplemented");
   EXPECT_EQ(root.put("/bucket/k?acl", "<AccessControlPolicy/>").status, 501);
   EXPECT_EQ(root.get("/bucket/k").body, "x");
+}
+
+TEST(Guard, TheMessageNamesWhatIsRefused) {
+  cluster world;
+  const auto got = client(world).put("/bucket/k", "", {{"x-amz-tagging", "a=b"}});
+  EXPECT_TRUE(element(got.body, "Message").ends_with(": x-amz-tagging")) << got.body;
 }
 
 }  // namespace dunlin::s3::test
