@@ -42,6 +42,8 @@ struct coordinator_options {
   std::chrono::milliseconds grace{50};  ///< for the last replica, when the quorum has everything
   std::chrono::milliseconds linger{10'000};  ///< for stragglers, behind the answer
   std::chrono::milliseconds idle{120'000};   ///< a client that says nothing is gone
+  std::chrono::milliseconds reader_idle{
+      660'000};  ///< longer than the HTTP entry waits for a client
   std::chrono::milliseconds idle_look{5000};
 };
 

@@ -123,7 +123,8 @@ object_reader_service::behavior_type object_reader(self_pointer self, shared_con
       [self](caf::tick_atom) {
         const auto& state = self->state;
         const auto silent = self->clock().now().time_since_epoch() - state.heard;
-        if (!state.waiting && silent >= options_of(self).idle) return self->quit();
+        const auto most = state.monitoring ? options_of(self).reader_idle : options_of(self).idle;
+        if (!state.waiting && silent >= most) return self->quit();
         self->delayed_send(self, options_of(self).idle_look, caf::tick_atom::value);
       },
   };

@@ -2,6 +2,7 @@
 
 #include "runtime/http/live_exchange.hpp"
 #include "runtime/http/response_head.hpp"
+#include "runtime/http/text.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -110,6 +111,13 @@ void connection::await_head() {
   }
 }
 
+/// Some clients end a body with an empty line (RFC 9112, 2.2). True: there was nothing else.
+bool connection::skip_empty_lines() {
+  const auto empty = leading_line_ends(received_.view());
+  received_.consume(empty);
+  return empty > 0 && received_.empty();
+}
+
 /// From `scanned` on; nullopt: more must come, or `wrong` says why that would not help.
 std::optional<std::size_t> connection::scan_head(std::size_t& scanned,
                                                  std::optional<refusal>& wrong) const {
@@ -142,6 +150,7 @@ asio::awaitable<std::optional<std::size_t>> connection::read_head() {
       if (given) co_return std::nullopt;
       await_head();
     }
+    if (scanned == 0 && skip_empty_lines()) await_head();
     std::optional<refusal> wrong;
     if (const auto head_bytes = scan_head(scanned, wrong)) co_return head_bytes;
     if (wrong) {

@@ -120,6 +120,7 @@ private:
   task serve();
   std::size_t take_put_back(receive_buffer::room room);
   void await_head();
+  bool skip_empty_lines();
   boost::asio::awaitable<std::optional<std::size_t>> read_head();
   std::optional<std::size_t> scan_head(std::size_t& scanned, std::optional<refusal>& wrong) const;
   task begin_request(std::size_t head_bytes);

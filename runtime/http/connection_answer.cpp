@@ -20,7 +20,7 @@ namespace {
 constexpr std::size_t linger_bytes_max = 8u << 20;
 constexpr auto linger_timeout = 2s;
 
-// Each must leave within body_timeout, so a slow client is told from a dead one.
+// Each must leave within answer_timeout, so a slow client is told from a dead one.
 constexpr std::size_t slice_bytes = 256u << 10;
 
 }  // namespace
@@ -98,11 +98,11 @@ connection::task connection::send(std::uint64_t serial, std::string head, buffer
 
 asio::awaitable<bool> connection::send_slices(const std::string& head, std::string_view body) {
   auto slice = body.substr(0, slice_bytes);
-  stream_->expires_after(options_.body_timeout);
+  stream_->expires_after(options_.answer_timeout);
   auto sent = co_await stream_->write(asio::buffer(head), asio::buffer(slice));
   for (auto at = slice.size(); sent && at < body.size(); at += slice.size()) {
     slice = body.substr(at, slice_bytes);
-    stream_->expires_after(options_.body_timeout);
+    stream_->expires_after(options_.answer_timeout);
     sent = co_await stream_->write(asio::buffer(slice));
   }
   co_return static_cast<bool>(sent);

@@ -58,8 +58,10 @@ struct server_options {
   std::size_t headers_max = 256;             ///< else 431
   std::size_t connections_max = 1024;        ///< the longest idle one gives way; none idle: 503
   std::chrono::milliseconds header_timeout{10000};  ///< from the first byte to the last: 408
-  std::chrono::milliseconds body_timeout{20000};    ///< without a byte read or written
-  std::chrono::milliseconds idle_timeout{60000};    ///< between requests: closed
+  std::chrono::milliseconds body_timeout{20000};    ///< without a byte read
+  /// Without room for more of an answer: its reader may be a pipe into a program that is busy.
+  std::chrono::milliseconds answer_timeout{600'000};
+  std::chrono::milliseconds idle_timeout{60000};  ///< between requests: closed
   error_renderer render_error = render_s3_error;
   std::string host_id;  ///< x-amz-id-2 of every answer: which node has given it; empty: none
   std::optional<leg_options> legs;

@@ -23,4 +23,10 @@ inline bool token(std::string_view text) {
   return !text.empty() && std::all_of(text.begin(), text.end(), token_char);
 }
 
+/// How many bytes before a request are CR or LF. Each counts by itself, so that balancer and entry
+/// agree wherever the bytes are cut.
+inline std::size_t leading_line_ends(std::string_view bytes) {
+  return std::min(bytes.find_first_not_of("\r\n"), bytes.size());
+}
+
 }  // namespace dunlin::http

@@ -212,9 +212,9 @@ asio::awaitable<bool> line::take_from_leg(attachment& from) {
   from.received += bytes;
   pending_.clear();  // if it was too late for this leg, here is its answer
   tracker_.from_leg(got.bytes);
-  from.held_back = true;
+  unread_by_client_ = from.held_back = true;
   const auto put = co_await client_->write_passing(got.bytes);
-  from.held_back = false;
+  unread_by_client_ = from.held_back = false;
   if (phase_ != phase::attached) co_return false;
   if (!put) end();
   to_client_ += put ? bytes : 0;

@@ -75,6 +75,8 @@ public:
   line_number number() const { return number_; }
   /// Has the client said anything yet?
   bool fresh() const { return fresh_; }
+  /// Does an answer wait for the client to read on?
+  bool unread_by_client() const { return unread_by_client_; }
 
 private:
   using task = sockets::asio::awaitable<void>;
@@ -149,6 +151,7 @@ private:
   done switched_;  // the move waits for the end of the first leg
 
   std::atomic<bool> fresh_ = true;
+  std::atomic<bool> unread_by_client_ = false;
   std::atomic<std::uint64_t> from_client_ = 0;
   std::atomic<std::uint64_t> to_client_ = 0;
 };

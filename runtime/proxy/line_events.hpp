@@ -51,6 +51,7 @@ struct line_limits {
   std::atomic<std::uint32_t> lines_max{10'000};
   std::atomic<std::int64_t> first_byte_ms{10'000};  ///< handshake included
   std::atomic<std::int64_t> idle_ms{75'000};        ///< without a byte either way
+  std::atomic<std::int64_t> unread_ms{600'000};     ///< the same, while an answer waits to be read
   std::atomic<std::int64_t> dial_ms{2'000};
   /// A leg that ends in order between two requests does not end its client.
   std::atomic<bool> outlives_legs{true};

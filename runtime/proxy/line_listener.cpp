@@ -49,10 +49,12 @@ public:
       for (auto& [number, one] : lines) {
         const auto counts = one.of->counts();
         const auto moved = counts.from_client + counts.to_client;
+        const auto most = std::max<std::int64_t>(
+            host->limits.idle_ms, one.of->unread_by_client() ? host->limits.unread_ms.load() : 0);
         if (moved != one.moved || one.of->fresh()) {
           one.moved = moved;
           one.since = now;
-        } else if (now - one.since > milliseconds{host->limits.idle_ms}) {
+        } else if (now - one.since > milliseconds{most}) {
           idle.push_back(one.of);
         }
       }

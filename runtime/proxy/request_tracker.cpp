@@ -111,6 +111,8 @@ void request_tracker::from_client(std::string_view bytes) {
       bytes.remove_prefix(take_body(bytes));
       continue;
     }
+    if (!in_head_) bytes.remove_prefix(http::leading_line_ends(bytes));
+    if (bytes.empty()) return;
     if (!in_head_) begin_request();
     if (lost_) return;
     bytes.remove_prefix(take_head(bytes, head_));

@@ -246,6 +246,14 @@ TEST_F(Coordinator, EndsWritersAndReadersThatNobodyUses) {
   EXPECT_EQ(from_client<object_bytes>(reader, next_bytes{1}).error(), ec::peer_lost);
 }
 
+TEST_F(Coordinator, AReaderWaitsTenMinutesForAClientThatHasBegun) {
+  open_read wish{*write("bytes"), 0, 5, {}};
+  const auto reader = *ask<object_reader_actor>(cluster.world, coordinating, wish);
+  EXPECT_TRUE(from_client<object_bytes>(reader, next_bytes{1}));
+  cluster.world.advance(600s, 1s);
+  EXPECT_TRUE(from_client<object_bytes>(reader, next_bytes{1}));
+}
+
 TEST_F(Coordinator, RefusesALayoutThatItDoesNotUnderstand) {
   v1::Layout layout;
   layout.add_runs()->set_length(5);

@@ -24,6 +24,15 @@ TEST_F(HttpServer, AnswersOneRequestAfterAnotherOnOneConnection) {
   EXPECT_NE(client.hear("PUT /two hello").find("Connection: keep-alive"), std::string::npos);
 }
 
+TEST_F(HttpServer, SkipsEmptyLinesBetweenRequests) {
+  start();
+  raw_socket client{server->port()};
+  client.say("PUT /one HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\nhi\r\n");
+  client.hear("PUT /one hi");
+  client.say("\r\n" + get("/two"));
+  EXPECT_EQ(count(client.hear("GET /two "), "HTTP/1.1 200 OK"), 2u);
+}
+
 TEST_F(HttpServer, AnswersPipelinedRequestsInOrder) {
   start();
   raw_socket client{server->port()};

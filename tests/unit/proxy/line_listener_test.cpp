@@ -107,6 +107,18 @@ TEST_F(LineListener, LinesWithoutAByteEitherWayAreClosed) {
   EXPECT_FALSE(busy->ended);
 }
 
+TEST_F(LineListener, AClientMayPauseInAnAnswerForTenMinutes) {
+  const auto [client, one] = call_and_say(get, false);
+  ASSERT_TRUE(attach(*one, "x"));
+  legs["x"]->say(answer(noise(5'000'000)));
+  pass(10s);
+  for (auto now = 0s; now <= 660s; now += 60s) {
+    lines->sweep(now);
+    pass(10ms);
+    EXPECT_EQ(lines->find(one->number()) == nullptr, now > 600s) << now.count();
+  }
+}
+
 TEST_F(LineListener, DrainingEndsWhatIsIdleAndKeepsWhatIsNot) {
   const auto [idle, one] = call_and_say(get);
   ASSERT_TRUE(attach(*one, "x"));

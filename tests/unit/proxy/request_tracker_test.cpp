@@ -38,6 +38,14 @@ TEST_F(RequestTracker, AWholeGetWithoutAnAnswerCanBeAskedAgain_B11_R11) {
   EXPECT_EQ(tracker.begun(), 1u);
 }
 
+TEST_F(RequestTracker, EmptyLinesAreNoRequest) {
+  client("\r");
+  client("\n\r\n");
+  EXPECT_TRUE(tracker.at_boundary());
+  client(get);
+  EXPECT_EQ(replay(), get);
+}
+
 TEST_F(RequestTracker, AHeadIsAnsweredWithoutABody) {
   client(head);
   EXPECT_EQ(replay(), head);
