@@ -1,4 +1,4 @@
-set(protos balance cache common link node partition raft spool storage stored)
+set(protos balance cache common link node partition raft settings spool storage stored)
 foreach(name ${protos})
   list(APPEND proto_files ${CMAKE_CURRENT_SOURCE_DIR}/dunlin/v1/${name}.proto)
   list(APPEND generated ${CMAKE_CURRENT_BINARY_DIR}/dunlin/v1/${name}.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/dunlin/v1/${name}.pb.h)
@@ -26,4 +26,5 @@ set_source_files_properties(unfilled.cpp PROPERTIES COMPILE_OPTIONS -std=c++23 S
 dunlin_library(vocabulary SOURCES page_id.cpp vocabulary.cpp bucket_hash.cpp run_set.cpp unfilled.cpp LINK Boost::headers PkgConfig::XXHASH
   ALONE unfilled.cpp)
 dunlin_library(query_type SOURCES query_type.cpp LINK dunlin::protocol)
-dunlin_library(messages SOURCES error.cpp LINK dunlin::vocabulary dunlin::protocol caf::core)
+dunlin_library(releases SOURCES releases.cpp LINK dunlin::protocol)
+dunlin_library(messages SOURCES error.cpp LINK dunlin::releases dunlin::vocabulary dunlin::protocol caf::core)

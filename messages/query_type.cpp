@@ -11,6 +11,7 @@ std::string_view type_of(const v1::PartitionQuery& query) {
     case q::kListUploads:
     case q::kListParts: return "upload";
     case q::kListGarbage: return "garbage";
+    case q::kGetBucketRules:
     case q::kGetBucket: return "bucket";
     case q::kListBuckets: return "bucket_listing";
     case q::kGetAccessKey:

@@ -1,4 +1,4 @@
-/// COLLECTORS: three small actors that run on every node with the role storage and clean up what
+/// COLLECTORS: four small actors that run on every node with the role storage and clean up what
 /// commits and crashes leave behind (decision 18). Each does one thing after the other, so that its
 /// load is bounded by one request in flight (garbage: one per replica); what fails is left for a
 /// later round, further apart each time.
@@ -51,6 +51,11 @@ struct collector_options {
   std::uint64_t strangers_min = 100;
 
   std::chrono::milliseconds deletion_age{60'000};  ///< a deletion this old has lost its gateway
+
+  /// A bucket with lifecycle rules is walked once a sweep_interval, and when it has changed. A page
+  /// is one entry of the log, behind which clients wait.
+  std::uint32_t expiry_items = 100;
+  std::chrono::milliseconds expiry_pause{20};
 };
 
 /// Frees garbage past its grace at every replica, then lets its partition forget it.
@@ -70,7 +75,12 @@ struct deletion_resumer_state;
 collector_actor::behavior_type deletion_resumer(
     collector_actor::stateful_pointer<deletion_resumer_state> self, collector_options options);
 
-/// All three, as apps/assembly starts them.
+/// Ends the versions and uploads that the lifecycle rules of their buckets say are due.
+struct expirer_state;
+collector_actor::behavior_type expirer(collector_actor::stateful_pointer<expirer_state> self,
+                                       collector_options options);
+
+/// All four, as apps/assembly starts them.
 std::vector<collector_actor> spawn_collectors(caf::actor_system& system,
                                               const collector_options& options);
 

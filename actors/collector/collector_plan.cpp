@@ -6,7 +6,7 @@
 
 namespace dunlin::collector {
 
-static std::set<node_id> storage_nodes(const v1::ClusterMap& map) {
+std::set<node_id> storage_nodes(const v1::ClusterMap& map) {
   std::set<node_id> nodes;
   for (const auto& set : map.replica_sets())
     nodes.insert(set.nodes().begin(), set.nodes().end());
@@ -117,13 +117,17 @@ std::vector<held_item> group(const v1::ListPagesReply& listed, std::uint32_t rep
 
 static constexpr std::uint32_t parts_at_once = 1000;
 
-v1::RoutedQuery ask_about(const v1::Item& item, std::uint32_t parts_after) {
+v1::RoutedQuery ask_about(const held_item& held, std::uint32_t parts_after) {
+  const auto& item = held.item;
   v1::RoutedQuery wish;
   wish.mutable_route()->set_bucket_id(item.bucket_id());
   if (item.upload_id().empty()) {
     auto& query = *wish.mutable_query()->mutable_get_object();
     query.set_bucket_id(item.bucket_id());
     query.set_key(item.key());
+    query.mutable_pages()->set_replica_set(held.replica_set);
+    query.mutable_pages()->set_first(held.pages.front());
+    query.mutable_pages()->set_last(held.pages.back());
     return wish;
   }
   auto& query = *wish.mutable_query()->mutable_list_parts();

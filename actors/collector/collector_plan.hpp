@@ -14,6 +14,9 @@
 
 namespace dunlin::collector {
 
+/// Those that hold a replica set.
+std::set<node_id> storage_nodes(const v1::ClusterMap& map);
+
 /// Partitions (and 0, the root) that `self` looks after in its `round`. Every node takes every n-th
 /// one and shifts by one each round, so that what a dead node leaves is done by the others within n
 /// rounds without anybody noticing its death. Two nodes may meet: everything here is idempotent.
@@ -57,8 +60,8 @@ struct held_item {
 std::vector<held_item> group(const v1::ListPagesReply& listed, std::uint32_t replica_set,
                              const std::string& before = {});
 
-/// What the item's key or upload names; of an upload, parts behind that number.
-v1::RoutedQuery ask_about(const v1::Item& item, std::uint32_t parts_after);
+/// What the item's versions or upload name; of an upload, parts behind that number.
+v1::RoutedQuery ask_about(const held_item& held, std::uint32_t parts_after);
 
 /// Whether the answer about an item says which pages are named: everything else says nothing.
 bool says_what_is_named(const v1::QueryReply& answer);

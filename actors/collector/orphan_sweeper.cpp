@@ -111,6 +111,7 @@ static void decide(self_pointer self, const v1::QueryReply& reply) {
       !believes(self, held.item, reply.partition(), reply.tick()))
     return leave_item(self, make_error(ec::refused, "not of its partition"));
   collector::keep_named(held, reply.object().layout());
+  collector::keep_named(held, reply.noncurrent_pages());
   for (const auto& part : reply.parts())
     collector::keep_named(held, part.layout());
   state.parts.learn(held, state.parts_after, reply);
@@ -125,8 +126,7 @@ static void decide(self_pointer self, const v1::QueryReply& reply) {
 /// A read first: nearly all pages are in use, and a fence costs a log entry.
 static void look_up(self_pointer self) {
   auto& state = self->state;
-  const auto& item = state.items.back().item;
-  auto wish = collector::ask_about(item, state.parts_after);
+  auto wish = collector::ask_about(state.items.back(), state.parts_after);
   wish.set_timeout_ms(router_timeout_ms(self));
   ask(
       self, state.options.map.router, state.options.timeout, wish,

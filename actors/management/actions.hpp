@@ -1,36 +1,97 @@
-/// ACTIONS of the management service, one coroutine each: users in users.cpp, access keys in
-/// keys.cpp, managed policies in policies.cpp, what users have of them in user_policies.cpp.
-/// Whether the user may is decided before they run.
+/// ACTIONS of the management service, one coroutine each. Those on "holders" are of users, groups
+/// or roles, as call::kind says. Whether the user may is decided before they run.
 #pragma once
 
 #include "actors/management/call.hpp"
 
+#include <span>
+
 namespace dunlin::iam {
 
-task<void> create_user(call& at);
-task<void> get_user(call& at);
-task<void> list_users(call& at);
-task<void> delete_user(call& at);
+/// What an action is about, for policies.
+enum class about : std::uint8_t {
+  holders,
+  new_holder,
+  holder,
+  self,      ///< a user; without a name, the one who asks
+  own_user,  ///< the same, and a user may do it to itself
+  policies,
+  new_policy,
+  policy,
+  session,  ///< of STS: it decides itself
+};
 
+struct action {
+  std::string name;
+  about what;
+  task<void> (*run)(call&);
+  std::vector<std::string_view> parameters;  ///< a list goes by the name before ".member."
+  bool has_result = true;
+  policy::holder kind = policy::holder::user;
+};
+std::span<const action> actions();
+
+// users.cpp
+task<void> create_holder(call& at);
+task<void> get_holder(call& at);
+task<void> list_holders(call& at);
+task<void> delete_holder(call& at);
+
+// groups.cpp
+task<void> get_group(call& at);
+task<void> add_user_to_group(call& at);
+task<void> remove_user_from_group(call& at);
+task<void> list_groups_for_user(call& at);
+
+// roles.cpp
+/// What the parameters say of a role that is made or changed.
+task<void> describe_role(call& at, v1::Particulars& role);
+task<void> update_role(call& at);
+
+// keys.cpp
 task<void> create_access_key(call& at);
 task<void> list_access_keys(call& at);
 task<void> update_access_key(call& at);
 task<void> delete_access_key(call& at);
+std::string new_access_key(s3::services& world, std::string_view prefix);
+std::string new_secret(s3::services& world);
 
+// policies.cpp
 task<void> create_policy(call& at);
 task<void> get_policy(call& at);
 task<void> list_policies(call& at);
 task<void> delete_policy(call& at);
+
+// policy_versions.cpp
 task<void> create_policy_version(call& at);
 task<void> get_policy_version(call& at);
 task<void> list_policy_versions(call& at);
+task<void> set_default_policy_version(call& at);
+task<void> delete_policy_version(call& at);
+/// The command that leaves the policy as it is.
+v1::ChangePolicy unchanged(const v1::PolicyRecord& policy);
+task<v1::PolicyRecord> change_policy(call& at, v1::ChangePolicy wanted);
 
-task<void> attach_user_policy(call& at);
-task<void> detach_user_policy(call& at);
-task<void> list_attached_user_policies(call& at);
-task<void> put_user_policy(call& at);
-task<void> get_user_policy(call& at);
-task<void> delete_user_policy(call& at);
-task<void> list_user_policies(call& at);
+// user_policies.cpp
+task<void> attach_holder_policy(call& at);
+task<void> detach_holder_policy(call& at);
+task<void> list_attached_holder_policies(call& at);
+task<void> put_holder_policy(call& at);
+task<void> get_holder_policy(call& at);
+task<void> delete_holder_policy(call& at);
+task<void> list_holder_policies(call& at);
+
+// particulars.cpp. Tags are of the policy if PolicyArn is given, else of a holder.
+/// Path and Tags. None: neither says anything.
+std::optional<v1::Particulars> new_particulars(const call& at);
+task<void> change_particulars(call& at, v1::QueryReply holder, v1::Particulars wanted,
+                              bool new_trust);
+task<void> change_tags(call& at);
+task<void> list_tags(call& at);
+
+// sessions.cpp
+task<void> get_caller_identity(call& at);
+task<void> get_session_token(call& at);
+task<void> assume_role(call& at);
 
 }  // namespace dunlin::iam

@@ -1,34 +1,47 @@
 #include "actors/management/answer.hpp"
 
+#include "actors/s3_gateway/request_facts.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "actors/s3_gateway/times.hpp"
-#include "runtime/crypto/hash.hpp"
 #include "runtime/policy/arn.hpp"
 
 #include <algorithm>
+#include <map>
 #include <string>
 
 namespace dunlin::iam {
 
-namespace {
-
-/// What tells one thing of a name from a later one of the same name.
-std::string unique_id(std::string_view prefix, std::string_view name, std::int64_t created_ms) {
-  const auto text = std::string(name) + " " + std::to_string(created_ms);
-  auto digits = crypto::hex(crypto::sha256::of(text)).substr(0, 17);
-  std::transform(digits.begin(), digits.end(), digits.begin(),
-                 [](char c) { return c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c; });
-  return std::string(prefix) + digits;
+static void write_particulars(s3::xml_writer& xml, const v1::Particulars& of) {
+  xml.text("Path", of.path().empty() ? "/" : of.path());
+  if (of.tags().empty()) return;
+  xml.open("Tags");
+  for (const auto& tag : of.tags())
+    write_tag(xml, tag);
+  xml.close();
 }
 
-}  // namespace
+void write_tag(s3::xml_writer& xml, const v1::Header& tag) {
+  xml.open("member");
+  xml.text("Key", tag.name());
+  xml.text("Value", tag.value());
+  xml.close();
+}
 
-void write_user(s3::xml_writer& xml, const v1::UserRecord& user) {
-  xml.text("Path", "/");
-  xml.text("UserName", user.name());
-  xml.text("UserId", unique_id("AIDA", user.name(), user.created_ms()));
-  xml.text("Arn", policy::user_arn(user.name()));
-  xml.text("CreateDate", s3::iso_time(user.created_ms()));
+void write_holder(s3::xml_writer& xml, std::string_view element, const v1::UserRecord& holder) {
+  const auto kind = policy::kind_of(holder.name());
+  const auto& particulars = holder.particulars();
+  xml.open(element);
+  write_particulars(xml, particulars);
+  xml.text(name_parameter(kind), policy::plain_name(holder.name()));
+  xml.text(std::string(title_of(kind)) + "Id", s3::unique_id(holder));
+  xml.text("Arn", policy::user_arn(holder.name(), particulars.path()));
+  xml.text("CreateDate", s3::iso_time(holder.created_ms()));
+  if (kind == policy::holder::role) {
+    xml.text("AssumeRolePolicyDocument", s3::percent_encode(particulars.trust(), false));
+    if (!particulars.description().empty()) xml.text("Description", particulars.description());
+    xml.number("MaxSessionDuration", particulars.session_seconds_max());
+  }
+  xml.close();
 }
 
 void write_key(s3::xml_writer& xml, const v1::AccessKeyRecord& key) {
@@ -38,29 +51,56 @@ void write_key(s3::xml_writer& xml, const v1::AccessKeyRecord& key) {
   xml.text("CreateDate", s3::iso_time(key.created_ms()));
 }
 
-std::string version_id(const v1::PolicyRecord& policy) {
-  return "v" + std::to_string(policy.version());
-}
+std::string version_id(std::uint32_t version) { return "v" + std::to_string(version); }
 
-void write_policy(s3::xml_writer& xml, const v1::PolicyRecord& policy) {
-  xml.text("PolicyName", policy.name());
-  xml.text("PolicyId", unique_id("ANPA", policy.name(), policy.created_ms()));
-  xml.text("Arn", policy::policy_arn(policy.name()));
-  xml.text("Path", "/");
-  xml.text("DefaultVersionId", version_id(policy));
+void write_policy(s3::xml_writer& xml, std::string_view element, const v1::PolicyRecord& policy) {
+  xml.open(element);
+  xml.text("PolicyName", policy::plain_name(policy.name()));
+  xml.text("PolicyId", s3::unique_id("ANPA", policy.name(), policy.created_ms()));
+  xml.text("Arn", policy::policy_arn(policy.name(), policy.particulars().path()));
+  write_particulars(xml, policy.particulars());
+  xml.text("DefaultVersionId", version_id(policy.version()));
   xml.number("AttachmentCount", policy.attachments());
   xml.number("PermissionsBoundaryUsageCount", 0);
   xml.boolean("IsAttachable", true);
   if (!policy.description().empty()) xml.text("Description", policy.description());
   xml.text("CreateDate", s3::iso_time(policy.created_ms()));
   xml.text("UpdateDate", s3::iso_time(policy.changed_ms()));
+  xml.close();
 }
 
-void write_version(s3::xml_writer& xml, const v1::PolicyRecord& policy, bool with_document) {
-  if (with_document) xml.text("Document", s3::percent_encode(policy.document(), false));
-  xml.text("VersionId", version_id(policy));
-  xml.boolean("IsDefaultVersion", true);
-  xml.text("CreateDate", s3::iso_time(policy.changed_ms()));
+void write_version(s3::xml_writer& xml, std::string_view element, const v1::PolicyVersion& version,
+                   bool is_default) {
+  xml.open(element);
+  if (!version.document().empty())
+    xml.text("Document", s3::percent_encode(version.document(), false));
+  xml.text("VersionId", version_id(version.version()));
+  xml.boolean("IsDefaultVersion", is_default);
+  xml.text("CreateDate", s3::iso_time(version.created_ms()));
+  xml.close();
+}
+
+task<void> write_holders(call& at, policy::holder kind, holder_filter wanted) {
+  const auto page = read_page(at);
+  std::map<std::string, v1::UserRecord> found;
+  std::vector<std::string> names;
+  auto after = std::max(page.after, policy::stored_name(kind, ""));
+  for (bool more = true; more;) {
+    v1::PartitionQuery query;
+    query.mutable_list_users()->set_after(after);
+    query.mutable_list_users()->set_items_max(listed_at_once);
+    const auto reply = co_await ask_root(at, std::move(query));
+    s3::expect_ok(reply.status());
+    for (const auto& one : reply.users()) {
+      if (policy::kind_of(one.name()) != kind || !wanted(one)) continue;
+      found[one.name()] = one;
+      names.push_back(one.name());
+    }
+    after = reply.next_after();
+    more = reply.truncated() && names.size() <= page.items_max && policy::kind_of(after) == kind;
+  }
+  write_names(at, names, std::string(title_of(kind)) + "s",
+              [&](const std::string& name) { write_holder(at.xml, "member", found[name]); });
 }
 
 }  // namespace dunlin::iam

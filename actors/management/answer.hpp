@@ -1,21 +1,30 @@
 /// ANSWERS: records as IAM shows them.
 #pragma once
 
-#include "actors/s3_gateway/xml.hpp"
-#include "messages/dunlin/v1/stored.pb.h"
+#include "actors/management/call.hpp"
 
+#include <functional>
 #include <string_view>
 
 namespace dunlin::iam {
 
-/// The members of an element that the caller opened.
-void write_user(s3::xml_writer& xml, const v1::UserRecord& user);
-/// Without the secret, which is shown once, by who made it.
-void write_key(s3::xml_writer& xml, const v1::AccessKeyRecord& key);
-void write_policy(s3::xml_writer& xml, const v1::PolicyRecord& policy);
-void write_version(s3::xml_writer& xml, const v1::PolicyRecord& policy, bool with_document);
+/// Each as an element of that name.
+void write_holder(s3::xml_writer& xml, std::string_view element, const v1::UserRecord& holder);
+void write_policy(s3::xml_writer& xml, std::string_view element, const v1::PolicyRecord& policy);
+/// With its document, if it has one.
+void write_version(s3::xml_writer& xml, std::string_view element, const v1::PolicyVersion& version,
+                   bool is_default);
+void write_tag(s3::xml_writer& xml, const v1::Header& tag);
 
-/// "v1" …; a policy keeps its newest document only.
-std::string version_id(const v1::PolicyRecord& policy);
+/// The members of an element that the caller opened. Without the secret, which is shown once, by
+/// who made it.
+void write_key(s3::xml_writer& xml, const v1::AccessKeyRecord& key);
+
+/// The page that is asked for, full unless it is the last, of those that `wanted` takes.
+using holder_filter = std::function<bool(const v1::UserRecord&)>;
+task<void> write_holders(call& at, policy::holder kind, holder_filter wanted);
+
+/// "v1" …
+std::string version_id(std::uint32_t version);
 
 }  // namespace dunlin::iam

@@ -4,7 +4,9 @@
 
 #include "actors/management/iam_error.hpp"
 #include "actors/s3_gateway/context.hpp"
+#include "actors/s3_gateway/metadata.hpp"
 #include "actors/s3_gateway/xml.hpp"
+#include "runtime/policy/read_document.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -18,29 +20,52 @@ using s3::task;
 
 inline constexpr std::size_t user_name_bytes_max = 64;
 inline constexpr std::size_t policy_name_bytes_max = 128;
+inline constexpr std::size_t group_name_bytes_max = 120;  ///< as it is stored it has 128 at most
+inline constexpr std::uint32_t listed_at_once = 1000;     ///< by the root partition
 
 struct call {
   s3::context& c;
   std::vector<s3::parameter> parameters{};
-  s3::xml_writer xml{};  ///< open at the action's result
+  s3::xml_writer xml{};                        ///< open at the action's result
+  policy::holder kind = policy::holder::user;  ///< of whom the action is about
 
   const std::string* find(std::string_view name) const;
 };
 
 // ---- parameters; these throw ValidationError and MissingParameter ----
 
+failure missing(std::string_view name);
 std::string text(const call& at, std::string_view name, std::size_t bytes_max);
+std::string checked_name(const call& at, std::string_view parameter, std::size_t bytes_max);
 bool flag(const call& at, std::string_view name);
-/// UserName; absent: the one who asks, where `or_self`.
+std::optional<std::uint32_t> number(const call& at, std::string_view name, std::uint32_t least,
+                                    std::uint32_t most);
+/// NAME.member.1FIELD, NAME.member.2FIELD …
+std::vector<std::string> members(const call& at, std::string_view name,
+                                 std::string_view field = {});
+s3::stored_headers tags_given(const call& at);
+
+std::string_view title_of(policy::holder kind);        ///< "User"
+std::string_view name_parameter(policy::holder kind);  ///< "UserName"
+/// "group staff", of a stored name.
+std::string spoken(std::string_view stored);
+/// As it is stored.
+std::string holder_name(const call& at, policy::holder kind);
+/// That of call::kind; without UserName the user who asks, where `or_self`.
 std::string user_name(const call& at, bool or_self = false);
 std::string policy_name(const call& at);
-/// The name in PolicyArn. Throws NoSuchEntity for an ARN that is none of this cluster's policies.
+/// The stored name. Throws NoSuchEntity for an ARN that is none of this cluster's policies.
+std::string policy_named_by(const std::string& arn);
+/// Of PolicyArn. The second throws AccessDenied for a policy of AWS.
 std::string policy_of_arn(const call& at);
-/// PolicyDocument. Throws MalformedPolicyDocument for one that is not understood.
-std::string policy_document(const call& at);
-/// Other paths than "/" do not exist. False: asked for such a prefix, nothing is there.
-void expect_no_path(const call& at);
-bool wants_all_paths(const call& at, std::string_view name = "PathPrefix");
+std::string own_policy_of_arn(const call& at);
+/// Throws MalformedPolicyDocument for one that is not understood, or could never match.
+std::string policy_document(const call& at, std::string_view name = "PolicyDocument",
+                            policy::reading (*read)(std::string_view) = policy::read_user_document);
+/// Path, as it is stored: empty for "/".
+std::string new_path(const call& at);
+/// Whether it lies below PathPrefix.
+bool has_path(const call& at, const v1::Particulars& of);
 /// MaxItems and Marker.
 struct page {
   std::uint32_t items_max = 100;
@@ -70,13 +95,22 @@ void write_names(call& at, const Names& names, std::string_view list, Write writ
 
 // ---- the root partition ----
 
+task<v1::QueryReply> ask_root(call& at, v1::PartitionQuery query);
+
 /// Linearizable reads. Throw NoSuchEntity.
 task<v1::QueryReply> get_user(call& at, std::string name);
 task<v1::PolicyRecord> get_policy(call& at, std::string user, std::string name);
+/// That of PolicyArn; the second not of AWS.
+task<v1::PolicyRecord> managed_policy(call& at);
+task<v1::PolicyRecord> policy_to_change(call& at);
+/// Before a policy is used: one of AWS's own is stored, unless it is already.
+task<void> store_if_of_aws(call& at, std::string name);
 
 /// A user that is about to be changed. The root user is changed by itself only: whoever may give it
 /// a key could be it. Throws AccessDenied.
 task<v1::QueryReply> user_to_change(call& at, std::string name);
+/// The same where its rights are about to change, which the root user's cannot.
+task<v1::QueryReply> user_with_policies(call& at, std::string name);
 
 /// An item of the node's near caches that a command changes.
 struct cached_item_name {

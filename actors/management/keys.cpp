@@ -13,15 +13,6 @@ constexpr std::size_t secret_bytes = 30;  // 40 characters of base64
 constexpr std::size_t key_random_bytes = 16;
 constexpr std::size_t key_bytes_max = 128;
 
-/// 20 characters, 80 random bits: nobody meets one by chance.
-std::string new_access_key(s3::services& world) {
-  constexpr std::string_view letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
-  std::string out = "AKIA";
-  for (const char each : world.random_bytes(key_random_bytes))
-    out += letters[static_cast<unsigned char>(each) % letters.size()];
-  return out;
-}
-
 /// AccessKeyId, which has to be a key of the user.
 std::string access_key_of(const call& at, const v1::QueryReply& user) {
   auto wanted = text(at, "AccessKeyId", key_bytes_max);
@@ -32,14 +23,27 @@ std::string access_key_of(const call& at, const v1::QueryReply& user) {
 
 }  // namespace
 
+// 20 characters, 80 random bits: nobody meets one by chance.
+std::string new_access_key(s3::services& world, std::string_view prefix) {
+  constexpr std::string_view letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+  std::string out(prefix);
+  for (const char each : world.random_bytes(key_random_bytes))
+    out += letters[static_cast<unsigned char>(each) % letters.size()];
+  return out;
+}
+
+std::string new_secret(s3::services& world) {
+  return crypto::base64(world.random_bytes(secret_bytes));
+}
+
 task<void> create_access_key(call& at) {
   auto name = user_name(at, true);
   const auto user = co_await user_to_change(at, name);
   v1::Command command;
   auto& create = *command.mutable_create_access_key();
   create.set_user(name);
-  create.set_access_key(new_access_key(at.c.world));
-  create.set_secret(crypto::base64(at.c.world.random_bytes(secret_bytes)));
+  create.set_access_key(new_access_key(at.c.world, "AKIA"));
+  create.set_secret(new_secret(at.c.world));
   const auto secret = create.secret();
   // Lost, it has no use: whoever gave it a secret is gone. Its name lets an operator delete it.
   auto what = "access key " + create.access_key() + " of user " + name;
@@ -54,7 +58,7 @@ task<void> create_access_key(call& at) {
 
 task<void> list_access_keys(call& at) {
   auto name = user_name(at, true);
-  const auto found = co_await get_user(at, name);
+  const auto found = co_await user_to_change(at, name);
   std::vector<std::string> names;
   for (const auto& key : found.access_keys())
     names.push_back(key.access_key());

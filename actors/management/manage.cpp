@@ -16,85 +16,15 @@ namespace dunlin::iam {
 namespace {
 
 constexpr std::uint64_t body_bytes_max = 128 * 1024;
-constexpr std::string_view version = "2010-05-08";
+constexpr std::size_t parameters_max = 256;
 
-/// What an action is about, for policies.
-enum class about : std::uint8_t { users, user, self, own_user, policies, policy, named_policy };
-
-struct action {
-  std::string_view name;
-  about what;
-  bool has_result;
-  task<void> (*run)(call&);
-  std::vector<std::string_view> parameters;
+struct service {
+  std::string_view name, version, name_space;
 };
+constexpr service of_iam{"iam", "2010-05-08", name_space};
+constexpr service of_sts{"sts", "2011-06-15", "https://sts.amazonaws.com/doc/2011-06-15/"};
 
-// own_user: a user may read itself. self: the same, and without a name it means itself.
-const std::vector<action>& actions() {
-  static const std::vector<action> all = {
-      {"CreateUser", about::user, true, create_user, {"UserName", "Path"}},
-      {"GetUser", about::own_user, true, get_user, {"UserName"}},
-      {"ListUsers", about::users, true, list_users, {"PathPrefix", "Marker", "MaxItems"}},
-      {"DeleteUser", about::user, false, delete_user, {"UserName"}},
-      {"CreateAccessKey", about::self, true, create_access_key, {"UserName"}},
-      {"ListAccessKeys",
-       about::own_user,
-       true,
-       list_access_keys,
-       {"UserName", "Marker", "MaxItems"}},
-      {"UpdateAccessKey",
-       about::self,
-       false,
-       update_access_key,
-       {"UserName", "AccessKeyId", "Status"}},
-      {"DeleteAccessKey", about::self, false, delete_access_key, {"UserName", "AccessKeyId"}},
-      {"CreatePolicy",
-       about::named_policy,
-       true,
-       create_policy,
-       {"PolicyName", "PolicyDocument", "Description", "Path"}},
-      {"GetPolicy", about::policy, true, get_policy, {"PolicyArn"}},
-      {"ListPolicies",
-       about::policies,
-       true,
-       list_policies,
-       {"Scope", "OnlyAttached", "PathPrefix", "PolicyUsageFilter", "Marker", "MaxItems"}},
-      {"DeletePolicy", about::policy, false, delete_policy, {"PolicyArn"}},
-      {"CreatePolicyVersion",
-       about::policy,
-       true,
-       create_policy_version,
-       {"PolicyArn", "PolicyDocument", "SetAsDefault"}},
-      {"GetPolicyVersion", about::policy, true, get_policy_version, {"PolicyArn", "VersionId"}},
-      {"ListPolicyVersions",
-       about::policy,
-       true,
-       list_policy_versions,
-       {"PolicyArn", "Marker", "MaxItems"}},
-      {"AttachUserPolicy", about::user, false, attach_user_policy, {"UserName", "PolicyArn"}},
-      {"DetachUserPolicy", about::user, false, detach_user_policy, {"UserName", "PolicyArn"}},
-      {"ListAttachedUserPolicies",
-       about::own_user,
-       true,
-       list_attached_user_policies,
-       {"UserName", "PathPrefix", "Marker", "MaxItems"}},
-      {"PutUserPolicy",
-       about::user,
-       false,
-       put_user_policy,
-       {"UserName", "PolicyName", "PolicyDocument"}},
-      {"GetUserPolicy", about::own_user, true, get_user_policy, {"UserName", "PolicyName"}},
-      {"DeleteUserPolicy", about::user, false, delete_user_policy, {"UserName", "PolicyName"}},
-      {"ListUserPolicies",
-       about::own_user,
-       true,
-       list_user_policies,
-       {"UserName", "Marker", "MaxItems"}},
-  };
-  return all;
-}
-
-/// What is not understood would be a wish that nobody grants: tags, boundaries, other paths.
+/// What is not understood would be a wish that nobody grants: boundaries, tags of sessions.
 void check_parameters(const call& at, const action& chosen) {
   std::vector<std::string_view> seen;
   for (const auto& [name, value] : at.parameters) {
@@ -103,66 +33,121 @@ void check_parameters(const call& at, const action& chosen) {
     seen.push_back(name);
     if (name == "Action" || name == "Version") continue;
     const auto& known = chosen.parameters;
-    if (std::find(known.begin(), known.end(), name) == known.end())
+    if (std::find(known.begin(), known.end(), name.substr(0, name.find(".member."))) == known.end())
       throw error("ValidationError", "The parameter " + name + " of " + std::string(chosen.name) +
                                          " is not implemented");
   }
 }
 
-const action& action_of(const call& at) {
+const action* find_action(const call& at) {
   const auto* name = at.find("Action");
-  const auto* spoken = at.find("Version");
-  if (spoken && *spoken != version)
-    throw error("NoSuchVersion", "The version must be " + std::string(version));
   for (const auto& each : actions())
-    if (name && each.name == *name) return each;
+    if (name && each.name == *name) return &each;
+  return nullptr;
+}
+
+const action& action_of(const call& at, const service& at_service) {
+  const auto* name = at.find("Action");
+  const auto* version = at.find("Version");
+  if (version && *version != at_service.version)
+    throw error("NoSuchVersion", "The version must be " + std::string(at_service.version));
+  if (const auto* found = find_action(at)) return *found;
   throw error("InvalidAction",
               name ? "The action " + *name + " is not implemented" : "The request has no Action");
 }
 
-std::string resource_of(const call& at, about what) {
-  switch (what) {
-    case about::users: return policy::user_arn("");
-    case about::policies: return policy::policy_arn("");
-    case about::user: return policy::user_arn(user_name(at));
-    case about::self:
-    case about::own_user: return policy::user_arn(user_name(at, true));
-    case about::named_policy: return policy::policy_arn(policy_name(at));
-    case about::policy: return policy::policy_arn(policy_of_arn(at));
-  }
-  throw error("ServiceFailure", "The action is about nothing");
+/// Of the holder or policy that is there under the name; its path is part of its ARN.
+task<v1::Particulars> particulars_of(call& at, std::string name, bool of_policy) {
+  v1::PartitionQuery query;
+  if (of_policy)
+    query.mutable_get_policy()->set_name(std::move(name));
+  else
+    query.mutable_get_user()->set_name(std::move(name));
+  const auto found = co_await ask_root(at, std::move(query));
+  co_return found.policies().empty() ? found.user().particulars() : found.policies(0).particulars();
+}
+
+/// The ARN that the action is about, and what conditions may ask of it.
+task<s3::permission> subject_of(call& at, about what) {
+  s3::permission out;
+  if (what == about::holders) out.resource = policy::user_arn(policy::stored_name(at.kind, ""));
+  if (what == about::policies) out.resource = policy::policy_arn("");
+  if (what == about::new_holder) out.resource = policy::user_arn(user_name(at), new_path(at));
+  if (what == about::new_policy) out.resource = policy::policy_arn(policy_name(at), new_path(at));
+  if (!out.resource.empty()) co_return out;
+  const bool of_policy = what == about::policy;
+  const auto name = of_policy ? policy_of_arn(at) : user_name(at, what != about::holder);
+  const auto has = co_await particulars_of(at, name, of_policy);
+  out.resource =
+      of_policy ? policy::policy_arn(name, has.path()) : policy::user_arn(name, has.path());
+  for (const auto& tag : has.tags())
+    out.facts.push_back({"aws:resourcetag/" + s3::lower(tag.name()), tag.value()});
+  if (of_policy || !at.find("PolicyArn")) co_return out;
+  // As the policy is, however the client has spelt its ARN.
+  const auto attached = policy_of_arn(at);
+  const auto its = co_await particulars_of(at, attached, true);
+  out.facts.push_back({"iam:policyarn", policy::policy_arn(attached, its.path())});
+  co_return out;
 }
 
 task<void> authorize(call& at, const action& chosen) {
-  const auto name = "iam:" + std::string(chosen.name);
-  std::vector<s3::permission> wanted(1, {name, resource_of(at, chosen.what)});
+  if (chosen.what == about::session) co_return;
+  if (at.c.session && policy::kind_of(at.c.user) == policy::holder::user)
+    throw error("AccessDenied", "Keys from GetSessionToken cannot be used with IAM.");
+  if (at.c.root_user) co_return;  // it has no policies
+  const auto name = "iam:" + chosen.name;
+  auto wanted = co_await subject_of(at, chosen.what);
+  wanted.action = name;
+  for (const auto& tag : tags_given(at)) {
+    wanted.facts.push_back({"aws:requesttag/" + s3::lower(tag.name()), tag.value()});
+    wanted.facts.push_back({"aws:tagkeys", tag.name()});
+  }
+  for (const auto& key : members(at, "TagKeys"))
+    wanted.facts.push_back({"aws:tagkeys", key});
   const bool own = chosen.what == about::own_user && user_name(at, true) == at.c.user;
-  const auto said = co_await s3::may_each(at.c, wanted, own);
-  if (!said.front()) throw s3::denied(at.c, wanted.front());
+  std::vector<s3::permission> all(1, wanted);
+  // Tags may decide rights, so who makes something needs the right to tag it.
+  const auto tagging =
+      "iam:Tag" + std::string(chosen.what == about::new_policy ? "Policy" : title_of(at.kind));
+  if (chosen.name.starts_with("Create") && !tags_given(at).empty())
+    all.emplace_back(wanted).action = tagging;
+  co_await s3::expect_rights(at.c, std::move(all), own);
 }
 
 /// The body is signed by its hash alone, so it has to be there first.
-task<std::string> sign_in(s3::context& c) {
+task<std::string> read_request(call& at) {
+  auto& c = at.c;
   c.where = s3::parse_target(c.request().target);
-  s3::expect_length(c.request());
+  if (c.request().method == "POST") s3::expect_length(c.request());
   c.proof.payload_hash = s3::unsigned_payload;
   auto body = co_await s3::read_all(c, body_bytes_max);
-  c.proof =
-      s3::read_iam_claim(c.request(), c.where, c.world.options().region, c.world.now_ms(), body);
-  co_await s3::prove(c);
+  at.parameters = c.where.parameters;
+  for (auto& one : s3::parse_parameters(body))
+    at.parameters.push_back(std::move(one));
+  if (at.parameters.size() > parameters_max) throw error("ValidationError", "Too many parameters");
   co_return body;
 }
 
+/// Of an action that is not known, the one that it is signed for: so it hears just that.
+const service& service_of(const call& at) {
+  if (const auto* known = find_action(at)) return known->what == about::session ? of_sts : of_iam;
+  const auto signature = s3::header_text(at.c.request(), "authorization");
+  return signature.find("/sts/aws4_request") == signature.npos ? of_iam : of_sts;
+}
+
 task<void> serve(s3::context& c) {
-  const auto body = co_await sign_in(c);
   call at{c};
-  at.parameters = s3::parse_parameters(body);
-  const auto& chosen = action_of(at);
+  const auto body = co_await read_request(at);
+  const auto& at_service = service_of(at);
+  c.proof = s3::read_iam_claim(c.request(), c.where, c.world.options().region, c.world.now_ms(),
+                               body, at_service.name);
+  co_await s3::prove(c);
+  const auto& chosen = action_of(at, at_service);
+  at.kind = chosen.kind;
   check_parameters(at, chosen);
   co_await authorize(at, chosen);
-  const std::string name(chosen.name);
-  at.xml.open_root(name + "Response", name_space);
-  if (chosen.has_result) at.xml.open(name + "Result");
+  at.xml.open_root(chosen.name + "Response", at_service.name_space);
+  if (chosen.has_result) at.xml.open(chosen.name + "Result");
   co_await chosen.run(at);
   if (chosen.has_result) at.xml.close();
   at.xml.open("ResponseMetadata");
@@ -189,6 +174,12 @@ s3::refusal error_answer(const failure& what, const std::string& request_id) {
 }  // namespace
 
 bool is_management_request(const http::request& request) {
+  // A bucket that the Host names is listed at the same path.
+  if (request.target.starts_with("/?") && (request.method == "GET" || request.method == "POST")) {
+    const auto signature = s3::header_text(request, "authorization");
+    return signature.find("/iam/aws4_request") != signature.npos ||
+           signature.find("/sts/aws4_request") != signature.npos;
+  }
   if (request.method != "POST" || request.target != "/") return false;
   const auto* type = s3::find_header(request, "content-type");
   constexpr std::string_view form = "application/x-www-form-urlencoded";

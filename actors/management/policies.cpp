@@ -1,7 +1,9 @@
 #include "actors/management/actions.hpp"
 #include "actors/management/answer.hpp"
+#include "actors/management/aws_policies.hpp"
 #include "messages/cache_types.hpp"
 
+#include <map>
 #include <utility>
 
 namespace dunlin::iam {
@@ -10,116 +12,80 @@ namespace {
 
 constexpr std::size_t description_bytes_max = 1000;
 
-task<v1::PolicyRecord> put(call& at, std::string name, v1::PutPolicy::Must must) {
-  v1::Command command;
-  auto& put = *command.mutable_put_policy();
-  put.set_name(name);
-  put.set_document(policy_document(at));
-  put.set_must(must);
-  if (at.find("Description")) put.set_description(text(at, "Description", description_bytes_max));
-  std::vector<cached_item_name> items;
-  items.push_back({cached::policy, name});
-  auto what = "policy " + name;
-  const auto reply = co_await change(at, std::move(command), std::move(items), std::move(what));
-  co_return reply.policy();
+bool is_listed(const call& at, const v1::PolicyRecord& policy) {
+  const auto* usage = at.find("PolicyUsageFilter");
+  if (usage && *usage == "PermissionsBoundary") return false;
+  const auto* scope = at.find("Scope");
+  const bool of_aws = policy.name().starts_with(policy::of_aws);
+  if (scope && *scope != "All" && (*scope == "AWS") != of_aws) return false;
+  // AWS's own show among the others only while they are in use.
+  const bool unused_too = !flag(at, "OnlyAttached") && (!of_aws || (scope && *scope == "AWS"));
+  return (unused_too || policy.attachments() > 0) && has_path(at, policy.particulars());
 }
 
-/// VersionId is that of the newest document.
-void expect_version(const call& at, const v1::PolicyRecord& policy) {
-  const auto wanted = text(at, "VersionId", 32);
-  if (wanted != version_id(policy))
-    throw error("NoSuchEntity", "Version " + wanted + " of policy " + policy.name() +
-                                    " does not exist: only the newest is kept, " +
-                                    version_id(policy));
-}
-
-bool is_listed(const v1::PolicyRecord& policy, bool only_attached) {
-  return !only_attached || policy.attachments() > 0;
+/// All that are listed behind `after`, or more than `most`. The partition gives few or none at a
+/// time where many users have policies of their own.
+task<std::map<std::string, v1::PolicyRecord>> policies_after(call& at, std::string after,
+                                                             std::size_t most) {
+  std::map<std::string, v1::PolicyRecord> found;
+  const auto first = after;
+  for (bool more = true; more;) {
+    v1::PartitionQuery query;
+    query.mutable_list_policies()->set_after(after);
+    query.mutable_list_policies()->set_items_max(listed_at_once);
+    const auto reply = co_await ask_root(at, std::move(query));
+    s3::expect_ok(reply.status());
+    for (const auto& policy : reply.policies())
+      if (is_listed(at, policy)) found[policy.name()] = policy;
+    more = reply.truncated() && found.size() <= most;
+    after = reply.next_after();
+  }
+  for (const auto& policy : aws_policies())
+    if (policy.name() > first && is_listed(at, policy)) found.emplace(policy.name(), policy);
+  co_return found;
 }
 
 }  // namespace
 
 task<void> create_policy(call& at) {
-  expect_no_path(at);
-  auto name = policy_name(at);
-  const auto made = co_await put(at, std::move(name), v1::PutPolicy::CREATE);
-  at.xml.open("Policy");
-  write_policy(at.xml, made);
-  at.xml.close();
+  const auto name = policy_name(at);
+  v1::Command command;
+  auto& put = *command.mutable_put_policy();
+  put.set_name(name);
+  put.set_document(policy_document(at));
+  put.set_must(v1::PutPolicy::CREATE);
+  if (at.find("Description")) put.set_description(text(at, "Description", description_bytes_max));
+  if (auto given = new_particulars(at)) *put.mutable_particulars() = std::move(*given);
+  std::vector<cached_item_name> items;
+  items.push_back({cached::policy, name});
+  auto what = "policy " + name;
+  const auto reply = co_await change(at, std::move(command), std::move(items), std::move(what));
+  write_policy(at.xml, "Policy", reply.policy());
 }
 
 task<void> get_policy(call& at) {
-  auto name = policy_of_arn(at);
-  const auto found = co_await get_policy(at, std::string(), std::move(name));
-  at.xml.open("Policy");
-  write_policy(at.xml, found);
-  at.xml.close();
+  const auto found = co_await managed_policy(at);
+  write_policy(at.xml, "Policy", found);
 }
 
 task<void> list_policies(call& at) {
   const auto wanted = read_page(at);
-  const auto* scope = at.find("Scope");
-  const auto* usage = at.find("PolicyUsageFilter");
-  const bool only_attached = flag(at, "OnlyAttached");
-  const bool none = (scope && *scope == "AWS") || (usage && *usage == "PermissionsBoundary") ||
-                    !wants_all_paths(at);
-  v1::PartitionQuery query;
-  query.mutable_list_policies()->set_after(wanted.after);
-  query.mutable_list_policies()->set_items_max(wanted.items_max);
-  auto root = s3::to_root();
-  const auto reply = co_await s3::ask(at.c, std::move(root), std::move(query));
-  s3::expect_ok(reply.status());
-  at.xml.open("Policies");
-  for (const auto& policy : reply.policies()) {
-    if (none || !is_listed(policy, only_attached)) continue;
-    at.xml.open("member");
-    write_policy(at.xml, policy);
-    at.xml.close();
-  }
-  at.xml.close();
-  write_page(at, !none && reply.truncated(), reply.next_after());
+  const auto found = co_await policies_after(at, wanted.after, wanted.items_max);
+  std::vector<std::string> names;
+  for (const auto& [name, policy] : found)
+    names.push_back(name);
+  write_names(at, names, "Policies",
+              [&](const std::string& name) { write_policy(at.xml, "member", found.at(name)); });
 }
 
 task<void> delete_policy(call& at) {
-  const auto name = policy_of_arn(at);
+  const auto name = own_policy_of_arn(at);
   v1::Command command;
   command.mutable_delete_policy()->set_name(name);
   std::vector<cached_item_name> items;
   items.push_back({cached::policy, name});
   auto what = "delete policy " + name;
   co_await change(at, std::move(command), std::move(items), std::move(what));
-}
-
-task<void> create_policy_version(call& at) {
-  auto name = policy_of_arn(at);
-  if (!flag(at, "SetAsDefault"))
-    throw error("InvalidInput",
-                "A policy keeps its newest document only: send SetAsDefault=true "
-                "(--set-as-default)");
-  const auto made = co_await put(at, std::move(name), v1::PutPolicy::REPLACE);
-  at.xml.open("PolicyVersion");
-  write_version(at.xml, made, false);
-  at.xml.close();
-}
-
-task<void> get_policy_version(call& at) {
-  auto name = policy_of_arn(at);
-  const auto found = co_await get_policy(at, std::string(), std::move(name));
-  expect_version(at, found);
-  at.xml.open("PolicyVersion");
-  write_version(at.xml, found, true);
-  at.xml.close();
-}
-
-task<void> list_policy_versions(call& at) {
-  auto name = policy_of_arn(at);
-  const auto found = co_await get_policy(at, std::string(), std::move(name));
-  std::vector<std::string> one(1, version_id(found));
-  write_names(at, one, "Versions", [&](const std::string&) {
-    at.xml.open("member");
-    write_version(at.xml, found, false);
-    at.xml.close();
-  });
 }
 
 }  // namespace dunlin::iam

@@ -163,6 +163,15 @@ std::string objection(self_pointer self, const v1::Command& command) {
          (names.empty() ? std::string{} : ", which was not heard of " + names);
 }
 
+bool may_take_soon(self_pointer self, const v1::Command& command) {
+  const auto& state = self->state;
+  const auto needed = release_needed(command);
+  if (needed <= state.group.agreed || command.has_raise_release() || command.has_restore_rows())
+    return false;
+  return state.group.unanswered > 0 || !state.group.knows.contains(state.options.self) ||
+         known_by_all(state) >= needed;
+}
+
 /// Whoever does not know what the partition takes skips it, if it is of the first release.
 static void show_releases(self_pointer self) {
   const auto& state = self->state;
@@ -190,8 +199,8 @@ void look(self_pointer self) {
   if (const auto known = known_by_all(state); known > state.group.agreed) {
     v1::Command command;
     command.mutable_raise_release()->set_release(known);
+    state.group.raising = known;
     propose(self, std::move(command), time_of_day(self));
-    // What was applied says so with the next answers of the own replica.
   } else if (state.group.agreed >= 1 && !state.options.peers.empty()) {
     if (auto range = state.group.comparing.next(now(self))) compare(self, std::move(*range));
   }

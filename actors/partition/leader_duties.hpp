@@ -33,6 +33,9 @@ std::int64_t time_of_day(self_pointer self);
 
 /// Why the partition does not take the command; empty: it does.
 std::string objection(self_pointer self, const v1::Command& command);
+/// It does not yet, but the leader has still to hear of its group, or is about to raise the
+/// release.
+bool may_take_soon(self_pointer self, const v1::Command& command);
 
 /// A round of the leader's own was applied, or was not taken.
 void on_applied(self_pointer self, const std::vector<v1::CommandReply>& replies);

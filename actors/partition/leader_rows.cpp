@@ -70,6 +70,7 @@ void on_applied(self_pointer self, const std::vector<v1::CommandReply>& replies)
   group.proposed = false;
   if (replies.size() != 1) return on_refused(self);
   const auto& reply = replies.front();
+  group.agreed = std::max(group.agreed, std::exchange(group.raising, 0));
   const auto compared = reply.has_digest();
   if (compared && group.restoring)
     return restore(self, group.comparing.judged_part(reply.digest()));
@@ -81,6 +82,7 @@ void on_applied(self_pointer self, const std::vector<v1::CommandReply>& replies)
 void on_refused(self_pointer self) {
   auto& group = self->state.group;
   group.proposed = group.restoring = false;
+  group.raising = 0;
   group.comparing.again(now(self));
 }
 

@@ -166,6 +166,7 @@ partition_leader_actor::behavior_type partition_leader(self_pointer self, leader
   });
   return {
       [self](const v1::PartitionCommand& wish) -> caf::result<v1::CommandReply> {
+        if (duties::may_take_soon(self, wish.command())) return make_error(ec::unavailable);
         if (const auto why = duties::objection(self, wish.command()); !why.empty())
           return make_error(ec::unsupported, why);
         auto promise = self->make_response_promise<v1::CommandReply>();

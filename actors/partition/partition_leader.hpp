@@ -63,6 +63,7 @@ struct leader_group {
   std::int64_t newest_ms = 0;              ///< that the log says, as far as is known
   std::map<node_id, std::uint32_t> knows;  ///< releases, of those who have answered
   std::uint32_t agreed = 0;                ///< release that the partition takes
+  std::uint32_t raising = 0;               ///< to which it has been proposed to go; 0: none
   std::size_t unanswered = 0;              ///< of the first questions; nothing is proposed
   leader_desk::time ask_next{};
   state_comparison comparing;

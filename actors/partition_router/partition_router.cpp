@@ -3,6 +3,7 @@
 #include "messages/bucket_hash.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/error.hpp"
+#include "messages/releases.hpp"
 #include "runtime/ask.hpp"
 #include "runtime/observe/log.hpp"
 
@@ -171,10 +172,17 @@ void deliver_map(self_pointer self, caf::response_promise& promise) {
   promise.deliver(*state.map);
 }
 
+void deliver_reply(state_type::command_task& task) {
+  if (envelope_refused(task.command.command(), task.reply))
+    task.promise.deliver(make_error(ec::unsupported, "the leader runs the first release"));
+  else
+    task.promise.deliver(std::move(task.reply));
+}
+
 void perform(self_pointer self, const core::deliver& out) {
   auto task = self->state.tasks.extract(out.task);
   if (auto* command = std::get_if<state_type::command_task>(&task.mapped()))
-    command->promise.deliver(std::move(command->reply));
+    deliver_reply(*command);
   else if (auto* query = std::get_if<state_type::query_task>(&task.mapped()))
     query->promise.deliver(std::move(query->reply));
   else
@@ -238,7 +246,7 @@ partition_router_shell::behavior_type partition_router(self_pointer self,
   return {
       [self](const v1::RoutedCommand& wish) {
         v1::PartitionCommand body;
-        *body.mutable_command() = wish.command();
+        *body.mutable_command() = enveloped(wish.command());
         return take_wish<state_type::command_task>(
             self, core::kind::command, wish.route(), wish.timeout_ms(),
             self->make_response_promise<v1::CommandReply>(), body);

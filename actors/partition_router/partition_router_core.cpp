@@ -20,6 +20,7 @@ bool leaves_doubt(ec reason) {
     case ec::unavailable:
     case ec::overloaded:
     case ec::disk_full:
+    case ec::unsupported:
     case ec::stopping: return false;
     default: return true;
   }
@@ -242,7 +243,10 @@ core::effects core::on_error(time now, task_id id, std::uint64_t attempt, ec rea
   it.may_have_run = it.may_have_run || leaves_doubt(reason);
   it.last_detail = it.node + ": " + std::string(to_string(reason));
   if (!detail.empty()) it.last_detail += ", " + detail;
-  if (is_final(reason))
+  // Who hears `unsupported` sends an older form of the command, which must not run beside this one.
+  if (reason == ec::unsupported)
+    give_up_refused(now, *of, reason, out);
+  else if (is_final(reason))
     give_up(now, *of, reason, detail, out);
   else if (reason == ec::overloaded)
     refused(now, *of, reason, out);

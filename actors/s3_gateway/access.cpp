@@ -1,10 +1,10 @@
 #include "actors/s3_gateway/access.hpp"
 
-#include "actors/s3_gateway/sign_in.hpp"
-#include "messages/cache_types.hpp"
+#include "actors/s3_gateway/grounds.hpp"
+#include "actors/s3_gateway/listing.hpp"
+#include "actors/s3_gateway/object_read.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
-#include "runtime/policy/read_document.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -13,106 +13,147 @@ namespace dunlin::s3 {
 
 namespace {
 
-/// No name of a bucket, user or policy has a blank.
-constexpr std::string_view of_buckets = "bucket ";
-constexpr std::string_view of_users = "user ";
-
-policy::document_ptr to_document(policy::reading got) {
-  // It was read when it was stored. One that cannot be read now would deny who knows what.
-  if (!got.read) return policy::closed_document();
-  return std::make_shared<const policy::document>(std::move(*got.read));
-}
-
-policy::document_ptr bucket_document(context& c) {
-  const auto place = std::string(of_buckets) + c.bucket.name();
-  const auto tick = planted(bug::bucket_policy_kept_by_name) ? 0 : c.bucket.tick();
-  return c.world.documents().get(place, tick, [&c] {
-    return to_document(policy::read_bucket_document(c.bucket.policy(), c.bucket.name()));
+/// S3 knows an object's tags when it is read or described, not when it is replaced or deleted.
+bool needs_tags(const context& c, const gathered& on, const std::vector<permission>& wanted) {
+  const auto asks = [](const std::vector<policy::document_ptr>& all) {
+    return std::ranges::any_of(all, [](const auto& one) { return one->asks_object_tags; });
+  };
+  if (c.judged || c.where.key.empty()) return false;
+  if (!asks(on.grounds.policies) && !(on.grounds.limits && asks(*on.grounds.limits))) return false;
+  return std::ranges::any_of(wanted, [](const permission& one) {
+    return one.action.starts_with("s3:GetObject") || one.action.ends_with("Tagging") ||
+           one.action.ends_with("Acl");
   });
 }
 
-/// What is named and not there grants nothing.
-task<void> add_policy(context& c, std::string key, bool sure, gathered& to) {
-  cache_answer said;
-  if (sure)
-    said = co_await confirm(c, cached::policy, key);
-  else
-    said = co_await look_up(c, cached::policy, key);
-  if (!said.confirmed) to.sure = false;
-  if (!said.record) co_return;
-  const auto place = std::string(of_users) + key;
-  to.grounds.policies.push_back(c.world.documents().get(place, said.tick, [&said] {
-    return to_document(policy::read_user_document(said.record->policy().document()));
-  }));
-}
+struct judgement {
+  std::vector<bool> may;
+  bool sure = true;
+  bool all() const { return std::find(may.begin(), may.end(), false) == may.end(); }
+};
 
-std::vector<bool> judge_each(const context& c, const gathered& on,
-                             const std::vector<permission>& wanted) {
-  std::vector<bool> out;
+task<judgement> judge_each(context& c, const std::vector<permission>& wanted, bool own, bool sure) {
+  auto on = co_await gather(c, sure);
+  if (own) on.grounds.owner = true;
+  if (needs_tags(c, on, wanted)) co_await pin_object(c);
+  judgement out;
+  out.sure = on.sure;
+  const auto who = asker_of(c, c.bucket.policy_tick());
   for (const auto& each : wanted)
-    out.push_back(policy::may(on.grounds, {c.user, each.action, each.resource}));
-  return out;
+    out.may.push_back(
+        policy::may(on.grounds, {who, each.action, each.resource, facts_of(c, each.facts)}));
+  co_return out;
 }
 
-bool all_of(const std::vector<bool>& said) {
-  return std::find(said.begin(), said.end(), false) == said.end();
+task<bool> began_the_upload(context& c) {
+  if (c.anonymous() || c.root_user) co_return false;
+  std::optional<std::string> id;
+  try {
+    id = read_upload_id(c.where);
+  } catch (const failure&) {}
+  if (!id) co_return false;
+  const auto found = co_await ask_upload(c, *id);
+  const auto& upload = found.upload();
+  const bool since_made = upload.initiated_ms() >= c.signed_in.record->user().user().created_ms();
+  co_return since_made && (upload.owner() == c.user);
 }
 
 }  // namespace
 
-permission permission_of(const operation& what, const target& where) {
-  if (what.on == scope::service) return {what.action, policy::bucket_arn("*")};
-  if (what.on == scope::bucket) return {what.action, policy::bucket_arn(where.bucket)};
-  return {what.action, policy::object_arn(where.bucket, where.key)};
+policy::asker asker_of(const context& c, std::uint64_t policy_tick) {
+  if (c.anonymous()) return {};
+  return {c.user, c.session ? c.session->name() : std::string(), c.root_user,
+          c.signed_in.record->user().user().born() > policy_tick};
 }
 
-task<gathered> gather(context& c, bool sure) {
-  gathered out;
-  if (sure) {
-    co_await confirm_user(c);
-    if (c.what->on_a_bucket()) co_await confirm_bucket(c);
-  }
-  out.sure = c.signed_in.confirmed;
-  out.grounds.root = c.root_user;
-  if (c.what->on_a_bucket()) {
-    out.sure = out.sure && c.bucket_sure;
-    out.grounds.owner = c.bucket.owner() == c.user;
-    if (!c.bucket.policy().empty()) out.grounds.policies.push_back(bucket_document(c));
-  }
-  const auto held = c.signed_in.record;
-  const auto& user = held->user().user();
-  for (const auto& name : user.attached())
-    co_await add_policy(c, name, sure, out);
-  for (const auto& name : user.inline_policies()) {
-    auto key = user.name() + "/" + name;
-    co_await add_policy(c, std::move(key), sure, out);
-  }
-  co_return out;
+permission permission_for(std::string_view action, const target& where) {
+  if (where.bucket.empty()) return {action, policy::bucket_arn("*")};
+  if (where.key.empty()) return {action, policy::bucket_arn(where.bucket)};
+  return {action, policy::object_arn(where.bucket, where.key)};
+}
+
+permission permission_of(const operation& what, const target& where) {
+  const bool of_version = !what.version_action.empty() && where.find("versionId");
+  return permission_for(of_version ? what.version_action : what.action, where);
+}
+
+std::vector<permission> permissions_of(const context& c) {
+  std::vector<permission> all{permission_of(*c.what, c.where)};
+  if (c.what->reads()) return all;
+  const auto with = [&](std::string_view header, std::string_view action) {
+    if (!header_text(c.request(), header).empty()) all.push_back(permission_for(action, c.where));
+  };
+  with("x-amz-tagging", "s3:PutObjectTagging");
+  with("x-amz-object-lock-mode", "s3:PutObjectRetention");
+  with("x-amz-object-lock-legal-hold", "s3:PutObjectLegalHold");
+  // It would let the client test guesses of an ETag.
+  if (header_text(c.request(), "if-match") != "*") with("if-match", "s3:GetObject");
+  return all;
 }
 
 task<std::vector<bool>> may_each(context& c, std::vector<permission> wanted, bool own) {
-  auto on = co_await gather(c, false);
-  if (own) on.grounds.owner = true;
-  auto said = judge_each(c, on, wanted);
-  if (!all_of(said) && !on.sure && !planted(bug::denied_by_a_cache)) {
+  auto said = co_await judge_each(c, wanted, own, false);
+  if (!said.all() && !said.sure && !planted(bug::denied_by_a_cache)) {
     DUNLIN_REACHED("gateway.access_confirmed_before_a_no");
-    on = co_await gather(c, true);
-    if (own) on.grounds.owner = true;
-    said = judge_each(c, on, wanted);
+    said = co_await judge_each(c, wanted, own, true);
   }
-  co_return said;
+  co_return std::move(said.may);
+}
+
+task<void> expect_rights(context& c, std::vector<permission> wanted, bool own) {
+  const auto may = co_await may_each(c, wanted, own);
+  for (std::size_t i = 0; i < wanted.size(); ++i)
+    if (!may[i]) throw denied(c, wanted[i]);
+}
+
+task<bool> may_as_known(context& c, permission wanted) {
+  const std::vector<permission> one(1, std::move(wanted));
+  const auto said = co_await judge_each(c, one, false, false);
+  co_return said.all();
 }
 
 task<void> authorize(context& c) {
+  c.judged.reset();
   if (c.what->rights == rights_check::by_verb) co_return;
   if (c.what->rights == rights_check::spares_root && c.root_user) co_return;
-  const std::vector<permission> wanted(1, permission_of(*c.what, c.where));
-  const auto said = co_await may_each(c, wanted);
-  if (!all_of(said)) throw denied(c, wanted.front());
+  auto wanted = permissions_of(c);
+  bool own = false;
+  if (c.what->rights == rights_check::or_who_began) {
+    const bool may = co_await may_as_known(c, wanted.front());
+    if (!may) own = co_await began_the_upload(c);
+  }
+  co_await expect_rights(c, std::move(wanted), own);
+}
+
+bool asks_to_bypass(const http::request& request) {
+  return lower(header_text(request, "x-amz-bypass-governance-retention")) == "true";
+}
+
+task<bool> bypasses_governance(context& c) {
+  if (!asks_to_bypass(c.request())) co_return false;
+  std::vector<permission> wanted(1, permission_for("s3:BypassGovernanceRetention", c.where));
+  const auto may = co_await may_each(c, std::move(wanted));
+  co_return static_cast<bool>(may.front());
+}
+
+task<failure> hiding_absence(context& c, failure met) {
+  if (met.code != "NoSuchKey" && met.code != "NoSuchVersion") co_return met;
+  permission listing{"s3:ListBucket", policy::bucket_arn(c.where.bucket)};
+  listing.facts.push_back({"s3:prefix", c.where.key});
+  std::vector<permission> wanted(1, listing);
+  try {
+    const auto may = co_await may_each(c, std::move(wanted));
+    if (may.front()) co_return met;
+  } catch (const failure& why) {
+    // Either answer is a no: a site with broken links is not told to slow down.
+    if (why.code != "SlowDown") throw;
+  }
+  co_return denied(c, listing);
 }
 
 failure denied(const context& c, const permission& wanted) {
-  return error("AccessDenied", "User: " + policy::user_arn(c.user) +
+  if (c.anonymous()) return error("AccessDenied");
+  return error("AccessDenied", "User: " + caller_arn(c) +
                                    " is not authorized to perform: " + std::string(wanted.action) +
                                    " on resource: \"" + wanted.resource + "\"");
 }

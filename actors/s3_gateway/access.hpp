@@ -1,9 +1,10 @@
-/// ACCESS: whether the user who signed a request may do what it asks for
-/// (docs/decisions/0012). Users, their policies and buckets come from near caches; before the
-/// answer is no, all of them are confirmed at their leaders, once (decision 16).
+/// ACCESS: whether who has sent a request may do what it asks for (docs/decisions/0012). Users,
+/// their policies and buckets come from near caches; before the answer is no, all of them are
+/// confirmed at their leaders, once (decision 16).
 #pragma once
 
 #include "actors/s3_gateway/context.hpp"
+#include "actors/s3_gateway/request_facts.hpp"
 #include "runtime/policy/document.hpp"
 
 #include <string>
@@ -16,23 +17,35 @@ namespace dunlin::s3 {
 struct permission {
   std::string_view action;
   std::string resource;  ///< an ARN
+  further_facts facts{};
 };
-/// Not of operations whose verb checks the rights.
+/// On the bucket or object that the request names.
+permission permission_for(std::string_view action, const target& where);
+/// Of the operation itself.
 permission permission_of(const operation& what, const target& where);
+/// That, and what its headers ask for besides.
+std::vector<permission> permissions_of(const context& c);
 
-/// Throws AccessDenied unless the user may do context::what. Of delete_objects each key is another
-/// matter: may_each().
+/// Throws AccessDenied unless the user may do context::what. Nothing where the verb decides.
 task<void> authorize(context& c);
 
-/// Of each, whether the user may. `own`: it is about what is the user's, as an owner's bucket is.
+/// Throws AccessDenied for the first that the user may not. `own`: it is about what is the user's,
+/// so only a denial stands in the way.
+task<void> expect_rights(context& c, std::vector<permission> wanted, bool own = false);
 task<std::vector<bool>> may_each(context& c, std::vector<permission> wanted, bool own = false);
 
-/// What the decision rests on, as it is known; `sure`: as the leaders say from now on.
-struct gathered {
-  policy::grounds grounds;
-  bool sure = true;  ///< a "no" needs no second look
-};
-task<gathered> gather(context& c, bool sure);
+/// By what caches say: for what an answer shows besides, where a no refuses nothing.
+task<bool> may_as_known(context& c, permission wanted);
+
+/// Whether the request asks to bypass governance on its object, and may.
+bool asks_to_bypass(const http::request& request);
+task<bool> bypasses_governance(context& c);
+
+/// What to answer in place of `met`: that an object is missing only hears who may list its bucket.
+task<failure> hiding_absence(context& c, failure met);
+
+/// Who has signed, to a policy that was put at that tick.
+policy::asker asker_of(const context& c, std::uint64_t policy_tick);
 
 /// AccessDenied, with who may not do what.
 failure denied(const context& c, const permission& wanted);

@@ -29,14 +29,6 @@ std::uint64_t length_of(const context& c) {
   return *decoded;
 }
 
-std::optional<std::string> wanted_md5(const http::request& request) {
-  const auto* header = find_header(request, "content-md5");
-  if (!header) return {};
-  auto raw = crypto::from_base64(trimmed(*header));
-  if (!raw || raw->size() != 16) throw error("InvalidDigest");
-  return std::move(*raw);
-}
-
 failure body_failure(ec code) {
   if (code == ec::timed_out) return error("RequestTimeout");
   if (code == ec::closed) return error("IncompleteBody");
@@ -50,16 +42,16 @@ void expect_length(const http::request& request) {
     throw error("MissingContentLength");
 }
 
-body_reader::body_reader(context& c, std::uint64_t bytes_max)
-    : c_(c),
-      wanted_md5_(wanted_md5(c.request())),
-      checksum_(c.request()),
-      signed_(c.proof.payload_hash != unsigned_payload && !c.proof.in_chunks()) {
+body_reader::body_reader(context& c, std::uint64_t bytes_max) : c_(c) {
+  digests.expect_md5(c.request());
+  if (c.what->body != body_kind::part_list) digests.expect_checksum(c.request());
+  if (c.proof.payload_hash != unsigned_payload && !c.proof.in_chunks())
+    payload_hash_ = c.proof.payload_hash;
   length_ = left_ = length_of(c);
   if (c.proof.in_chunks())
-    chunks_.emplace(c.proof, c.signed_in.record->user().key().secret(), length_);
+    chunks_.emplace(c.proof, c.secret, length_);
   else
-    checksum_.take_trailer(std::nullopt);
+    digests.take_trailer(std::nullopt);
   if (length_ > bytes_max) {
     auto large = error("EntityTooLarge");
     large.details = {{"ProposedSize", std::to_string(length_)},
@@ -91,7 +83,7 @@ task<void> body_reader::read_to_end() {
   bool more = chunks_ || !c_.request().content_length;
   while (more)
     more = co_await pull(framed_read_min);
-  if (chunks_) checksum_.take_trailer(chunks_->finish());
+  if (chunks_) digests.take_trailer(chunks_->finish());
 }
 
 task<std::string> body_reader::next() {
@@ -103,9 +95,8 @@ task<std::string> body_reader::next() {
   auto piece = std::exchange(ahead_, ahead_.substr(wanted));
   piece.resize(wanted);
   left_ -= piece.size();
-  md5_.update(piece);
-  checksum_.update(piece);
-  if (signed_) sha256_.update(piece);
+  digests.update(piece);
+  if (!payload_hash_.empty()) sha256_.update(piece);
   if (piece.empty() && !ended_) {
     co_await read_to_end();
     prove();
@@ -115,24 +106,16 @@ task<std::string> body_reader::next() {
 
 void body_reader::prove() {
   ended_ = true;
-  const auto md5 = md5_.finish();
-  if (signed_) {
+  if (!payload_hash_.empty()) {
     const auto hash = crypto::hex(sha256_.finish());
-    if (hash != c_.proof.payload_hash) {
+    if (hash != payload_hash_) {
       auto mismatch = error("XAmzContentSHA256Mismatch");
-      mismatch.details = {{"ClientComputedContentSHA256", c_.proof.payload_hash},
+      mismatch.details = {{"ClientComputedContentSHA256", payload_hash_},
                           {"S3ComputedContentSHA256", hash}};
       throw mismatch;
     }
   }
-  if (wanted_md5_ && md5 != *wanted_md5_) {
-    auto bad = error("BadDigest");
-    bad.details = {{"ExpectedDigest", crypto::base64(*wanted_md5_)},
-                   {"CalculatedDigest", crypto::base64(md5)}};
-    throw bad;
-  }
-  checksum_.prove();
-  etag_ = crypto::hex(md5);
+  digests.prove();
 }
 
 task<std::string> read_all(context& c, std::uint64_t bytes_max) {

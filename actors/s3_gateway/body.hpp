@@ -3,7 +3,6 @@
 #pragma once
 
 #include "actors/s3_gateway/byte_source.hpp"
-#include "actors/s3_gateway/checksum.hpp"
 #include "actors/s3_gateway/chunks.hpp"
 #include "actors/s3_gateway/context.hpp"
 #include "runtime/crypto/hash.hpp"
@@ -26,11 +25,6 @@ public:
   /// matched. Throws IncompleteBody, RequestTimeout, XAmzContentSHA256Mismatch, BadDigest.
   task<std::string> next() override;
 
-  std::uint64_t length() const override { return length_; }
-  /// Hex MD5 of the body; after next() gave its end.
-  const std::string& etag() const override { return etag_; }
-  const body_checksum& checksum() const { return checksum_; }
-
 private:
   task<bool> pull(std::size_t size);
   task<void> read_to_end();
@@ -39,15 +33,11 @@ private:
   context& c_;
   std::uint64_t length_;
   std::uint64_t left_;
-  std::optional<std::string> wanted_md5_;  ///< raw bytes
   std::optional<chunk_decoder> chunks_;
   std::string ahead_;  ///< read and decoded, not yet given
-  body_checksum checksum_;
-  crypto::md5 md5_;
   crypto::sha256 sha256_;
-  bool signed_;
+  std::string payload_hash_;  ///< empty: the body has none
   bool ended_ = false;
-  std::string etag_;
 };
 
 /// A small body in one piece. Throws MaxMessageLengthExceeded.

@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/bucket_write.hpp"
 
+#include "messages/bucket_settings.hpp"
 #include "messages/cache_types.hpp"
 
 #include <memory>
@@ -65,7 +66,7 @@ task<v1::CommandReply> execute_on_bucket(context& c, v1::Command command) {
   bucket_write write(c);
   co_await write.begin();
   auto route = to_root();
-  auto reply = co_await c.world.execute(std::move(route), std::move(command));
+  auto reply = co_await send_command(c, std::move(route), std::move(command));
   if (!reply) {
     co_await write.end_failed(reply.error());
     throw error_of(reply.error());
@@ -77,6 +78,34 @@ task<v1::CommandReply> execute_on_bucket(context& c, v1::Command command) {
   else
     co_await write.end_refused();
   co_return std::move(*reply);
+}
+
+task<void> change_bucket(context& c, v1::ChangeBucket change) {
+  change.set_name(c.bucket.name());
+  change.set_id(c.bucket.id());
+  v1::Command command;
+  *command.mutable_change_bucket() = std::move(change);
+  const auto reply = co_await execute_on_bucket(c, std::move(command));
+  if (reply.status() == v1::CommandReply::PRECONDITION_FAILED)
+    throw error("ServiceUnavailable", "The bucket was changed meanwhile. Try again.");
+  if (reply.status() == v1::CommandReply::AT_LIMIT)
+    throw error("InvalidRequest", "The settings of a bucket take 384 KiB at most: shorten them.");
+  expect_ok(reply.status());
+}
+
+task<void> put_setting(context& c, v1::BucketSetting::Kind kind, std::string value) {
+  v1::ChangeBucket change;
+  auto& setting = *change.add_set();
+  setting.set_kind(kind);
+  setting.set_value(std::move(value));
+  return change_bucket(c, std::move(change));
+}
+
+task<void> remove_setting(context& c, v1::BucketSetting::Kind kind) {
+  if (c.bucket_sure && !find_setting(c.bucket, kind)) co_return;
+  v1::ChangeBucket change;
+  change.add_unset(kind);
+  co_await change_bucket(c, std::move(change));
 }
 
 }  // namespace dunlin::s3

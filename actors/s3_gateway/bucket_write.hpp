@@ -30,4 +30,9 @@ private:
 /// One command at the root partition that makes or changes the bucket, from ticket to outcome.
 task<v1::CommandReply> execute_on_bucket(context& c, v1::Command command);
 
+/// Of context::bucket. Throws what a status other than OK means.
+task<void> change_bucket(context& c, v1::ChangeBucket change);
+task<void> put_setting(context& c, v1::BucketSetting::Kind kind, std::string value);
+task<void> remove_setting(context& c, v1::BucketSetting::Kind kind);
+
 }  // namespace dunlin::s3

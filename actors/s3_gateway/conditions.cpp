@@ -76,7 +76,14 @@ v1::Precondition write_precondition(const http::request& request) {
 }
 
 bool empty(const v1::Precondition& wanted) {
-  return wanted.if_match().empty() && wanted.if_none_match().empty();
+  return wanted.if_match().empty() && wanted.if_none_match().empty() && wanted.if_tick() == 0;
+}
+
+std::string unquoted(std::string_view etag) {
+  etag = trimmed(etag);
+  if (etag.size() >= 2 && etag.front() == '"' && etag.back() == '"')
+    etag = etag.substr(1, etag.size() - 2);
+  return std::string(etag);
 }
 
 verdict judge_read(const http::request& request, const std::string& etag,

@@ -15,6 +15,9 @@ namespace dunlin::s3 {
 v1::Precondition write_precondition(const http::request& request);
 bool empty(const v1::Precondition& wanted);
 
+/// Without blanks and quotes around it.
+std::string unquoted(std::string_view etag);
+
 enum class verdict { go_on, not_modified, failed };
 
 /// RFC 9110 13.2.2: If-Match beats If-Unmodified-Since, If-None-Match beats If-Modified-Since.

@@ -1,7 +1,10 @@
 #include "actors/s3_gateway/context.hpp"
 
+#include "actors/s3_gateway/older_form.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/releases.hpp"
 #include "runtime/observe/reached.hpp"
+#include "runtime/policy/arn.hpp"
 
 #include <optional>
 #include <utility>
@@ -16,8 +19,18 @@ task<v1::QueryReply> ask(context& c, v1::Route to, v1::PartitionQuery query) {
   co_return std::move(*reply);
 }
 
+task<result<v1::CommandReply>> send_command(context& c, v1::Route to, v1::Command command) {
+  std::optional<v1::Command> again;
+  if (release_needed(command) >= release_of_versions) again = command;
+  auto reply = co_await c.world.execute(to, std::move(command));
+  if (reply || reply.error() != ec::unsupported || !again) co_return reply;
+  again = older_form(std::move(*again));
+  if (again) reply = co_await c.world.execute(std::move(to), std::move(*again));
+  co_return reply;
+}
+
 task<v1::CommandReply> execute(context& c, v1::Route to, v1::Command command) {
-  auto reply = co_await c.world.execute(std::move(to), std::move(command));
+  auto reply = co_await send_command(c, std::move(to), std::move(command));
   if (!reply) throw error_of(reply.error());
   co_return std::move(*reply);
 }
@@ -44,7 +57,10 @@ task<cache_answer> look_up(context& c, std::string_view type, std::string key) {
 }
 
 task<cache_answer> confirm(context& c, std::string_view type, std::string key) {
-  if (!c.world.confirmations().take(c.request().peer, c.world.now_ms())) throw error("SlowDown");
+  if (!c.world.confirmations().take(c.request().peer, c.world.now_ms()))
+    throw error("SlowDown",
+                "Too many requests from this address were refused within a second; the cluster is "
+                "not overloaded: check the client's key, bucket and rights.");
   auto said = co_await c.world.look_up(type, std::move(key), true);
   if (!said) throw error_of(said.error());
   co_return std::move(*said);
@@ -57,7 +73,7 @@ std::optional<failure> refusal_of(const context& c, const cache_answer& said) {
   if (!said.record) return error("NoSuchBucket");
   const auto& owner = said.record->bucket().owner();
   const auto* expected = find_header(c.request(), "x-amz-expected-bucket-owner");
-  if (expected && *expected != owner) return error("AccessDenied");
+  if (expected && *expected != owner && *expected != policy::account) return error("AccessDenied");
   return {};
 }
 
@@ -100,8 +116,7 @@ task<void> answer(context& c, int status, std::vector<http::header> headers, std
   co_await answer_head(c, status, std::move(headers), length, std::move(bytes));
 }
 
-task<void> answer_xml(context& c, std::string document) {
-  std::vector<http::header> headers;
+task<void> answer_xml(context& c, std::string document, std::vector<http::header> headers) {
   headers.push_back({"Content-Type", "application/xml"});
   co_await answer(c, 200, std::move(headers), std::move(document));
 }
@@ -111,6 +126,7 @@ task<void> answer_head(context& c, int status, std::vector<http::header> headers
   http::response head;
   head.status = status;
   head.headers = std::move(headers);
+  head.headers.insert(head.headers.end(), c.cors.begin(), c.cors.end());
   head.headers.push_back({"x-amz-request-id", c.request().id});
   head.content_length = length;
   c.answered = true;

@@ -7,6 +7,7 @@
 #include "actors/s3_gateway/sigv4.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "actors/s3_gateway/task.hpp"
+#include "messages/dunlin/v1/settings.pb.h"
 
 #include <optional>
 #include <string>
@@ -14,6 +15,10 @@
 #include <vector>
 
 namespace dunlin::s3 {
+
+/// Buckets belong to the account, which is to say its root user. Those that the first release has
+/// made belong to their makers.
+inline constexpr std::string_view account_owner = "root";
 
 struct context {
   services& world;
@@ -23,14 +28,20 @@ struct context {
   std::optional<http::request> meant{};  ///< if that is not the request as it was sent
   claim proof{};                         ///< verified before a verb runs
   cache_answer signed_in{};              ///< whose access key it is, with the user
-  std::string user{};
+  std::optional<v1::Session> session{};  ///< of temporary keys
+  std::string secret{};                  ///< that has signed
+  std::string user{};                    ///< or role, as it is stored
   bool root_user = false;
   const operation* what = &no_operation;
   v1::BucketRecord bucket{};  ///< of verbs on a bucket or object
   bool bucket_sure = false;   ///< its leader said so since the request came
   bool body_taken = false;    ///< some of the body's bytes are gone: the request cannot begin anew
   bool answered = false;      ///< the head went out: an error can only cut now
+  /// The object whose tags have decided: no other may be served or changed.
+  std::optional<cache_answer> judged{};
+  std::vector<http::header> cors{};  ///< for whatever is answered
 
+  bool anonymous() const { return !signed_in.record; }
   const http::request& request() const { return meant ? *meant : world.request(); }
   bool head_only() const { return world.request().method == "HEAD"; }
 };
@@ -38,6 +49,8 @@ struct context {
 /// Asks; whatever is no answer is thrown. Statuses are the caller's.
 task<v1::QueryReply> ask(context& c, v1::Route to, v1::PartitionQuery query);
 task<v1::CommandReply> execute(context& c, v1::Route to, v1::Command command);
+/// As it is, or else in its older form (older_form.hpp). Throws nothing.
+task<result<v1::CommandReply>> send_command(context& c, v1::Route to, v1::Command command);
 
 /// An upload of the object that is named, as its leader says: OK or NO_SUCH_UPLOAD.
 task<v1::QueryReply> ask_upload(context& c, const std::string& upload_id);
@@ -66,7 +79,11 @@ task<bool> still_the_bucket(context& c);
 
 /// The whole answer.
 task<void> answer(context& c, int status, std::vector<http::header> headers, std::string body);
-task<void> answer_xml(context& c, std::string document);
+task<void> answer_xml(context& c, std::string document, std::vector<http::header> headers);
+inline task<void> answer_xml(context& c, std::string document) {
+  return answer_xml(c, std::move(document), {});
+}
+inline task<void> answer_status(context& c, int status) { return answer(c, status, {}, {}); }
 
 /// The head of an answer whose body, of `length` bytes, follows by services::write_body.
 /// `first` is its beginning, or all of it.

@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/copy_source.hpp"
 
 #include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/version_id.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -25,7 +26,7 @@ target source_named(std::string_view text) {
     throw wrong;
   }
   if (out.key.empty()) throw wrong;
-  expect_null_version(out.find("versionId"));
+  version_named(out);
   return out;
 }
 
@@ -37,7 +38,10 @@ http::request source_request(const http::request& copy) {
   out.headers.clear();
   for (const auto& header : copy.headers) {
     const auto name = lower(header.name);
-    if (name.starts_with(prefix)) out.headers.push_back({name.substr(prefix.size()), header.value});
+    if (name.starts_with("x-amz-copy-source-server-side-"))
+      out.headers.push_back({"x-amz-" + name.substr(prefix.size()), header.value});
+    else if (name.starts_with(prefix))
+      out.headers.push_back({name.substr(prefix.size()), header.value});
     if (name == "x-amz-source-expected-bucket-owner")
       out.headers.push_back({"x-amz-expected-bucket-owner", header.value});
   }
@@ -68,25 +72,50 @@ byte_range source_range(const http::request& request, std::uint64_t size) {
 copy_source::copy_source(const context& c) : from_(c) {
   from_.where = source_named(trimmed(*find_header(c.request(), "x-amz-copy-source")));
   from_.meant = source_request(c.request());
+  from_.judged.reset();
 }
 
 // Leaders are asked in every mode of the caches: a move is a copy and a delete, and would lose the
 // newest bytes for good.
 task<void> copy_source::open() {
   co_await find_bucket(from_, true);
-  const std::vector<permission> wanted{
-      {"s3:GetObject", policy::object_arn(where().bucket, where().key)}};
-  const auto may = co_await may_each(from_, wanted);
-  if (!may.front()) throw denied(from_, wanted.front());
-  found_ = co_await resolve_object(from_, true);
+  std::vector<permission> wanted(1, permission_of(operation_named("GetObject"), where()));
+  co_await expect_rights(from_, std::move(wanted));
+  std::optional<failure> met;
+  try {
+    found_ = co_await resolve_object(from_, true);
+  } catch (const failure& why) {
+    met = why;
+  }
+  if (met && met->code == "MethodNotAllowed")
+    throw error("InvalidRequest", "The source is a delete marker: name another version.");
+  if (met) {
+    met->headers.clear();
+    auto shown = co_await hiding_absence(from_, std::move(*met));
+    throw shown;
+  }
+  key_ = open_data_key(from_, record().encryption());
   if (judge_read(from_.request(), record().etag(), record().modified_ms()) != verdict::go_on)
     throw error("PreconditionFailed");
-  range_ = source_range(from_.request(), record().size());
+}
+
+void copy_source::add_version(std::vector<http::header>& to) const {
+  const auto before = to.size();
+  add_version_id(to, from_, record().version());
+  if (to.size() > before) to.back().name = "x-amz-copy-source-version-id";
+}
+
+task<void> copy_source::expect_tags_readable() {
+  return expect_rights(from_, {permission_of(operation_named("GetObjectTagging"), where())});
+}
+
+void copy_source::begin() {
+  const auto range = source_range(from_.request(), record().size());
   const auto most = from_.world.options().object_bytes_max;
-  if (range_.length > most)
+  if (range.length > most)
     throw error("InvalidRequest",
                 "Copy more than " + std::to_string(most) + " bytes in parts, by UploadPartCopy.");
-  bytes_.emplace(from_, record(), range_);
+  bytes_.emplace(from_, record(), key_, range);
 }
 
 task<std::string> copy_source::next() {
@@ -101,8 +130,8 @@ task<std::string> copy_source::next() {
     // Replaced meanwhile: the client's next try copies the successor.
     throw lost.why == ec::not_found ? error("ServiceUnavailable") : error_of(lost.why);
   }
-  md5_.update(piece);
-  if (piece.empty() && etag_.empty()) etag_ = crypto::hex(md5_.finish());
+  digests.update(piece);
+  if (piece.empty() && !std::exchange(ended_, true)) digests.prove();
   co_return piece;
 }
 

@@ -4,7 +4,6 @@
 
 #include "actors/s3_gateway/byte_source.hpp"
 #include "actors/s3_gateway/object_read.hpp"
-#include "runtime/crypto/hash.hpp"
 
 #include <optional>
 #include <string>
@@ -21,21 +20,25 @@ public:
   const target& where() const { return from_.where; }
 
   /// Before all that follows. Throws NoSuchBucket, AccessDenied, NoSuchKey, PreconditionFailed, and
-  /// for a range or size that cannot be copied.
+  /// for a key of the client's that does not fit.
   task<void> open();
-
   const v1::ObjectRecord& record() const { return found_.record->object(); }
+  const data_key& key() const { return key_; }
+  /// x-amz-copy-source-version-id, if it has one to show.
+  void add_version(std::vector<http::header>& to) const;
+  /// Throws AccessDenied unless the user may read its tags, too.
+  task<void> expect_tags_readable();
+
+  /// Before next(). Throws for a range or size that cannot be copied.
+  void begin();
   task<std::string> next() override;
-  std::uint64_t length() const override { return range_.length; }
-  const std::string& etag() const override { return etag_; }
 
 private:
   context from_;
   cache_answer found_;
-  byte_range range_;
+  data_key key_;
   std::optional<range_reader> bytes_;
-  crypto::md5 md5_;
-  std::string etag_;
+  bool ended_ = false;
 };
 
 }  // namespace dunlin::s3

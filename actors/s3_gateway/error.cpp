@@ -16,10 +16,13 @@ struct known_error {
 };
 
 constexpr auto known_errors = std::to_array<known_error>({
+    {"AccessControlListNotSupported", 400, "The bucket has no ACLs: grant rights by a policy."},
     {"AccessDenied", 403, "Access Denied"},
+    {"AccessForbidden", 403, "No CORS rule of the bucket allows this origin, method and headers."},
     {"AuthorizationHeaderMalformed", 400, "The authorization header you provided is invalid."},
     {"AuthorizationQueryParametersError", 400, "The signature in the URL is malformed."},
     {"BadDigest", 400, "The Content-MD5 you specified did not match what we received."},
+    {"BadRequest", 400, "Bad Request"},
     {"BucketAlreadyExists", 409,
      "The requested bucket name is not available. The bucket namespace is shared by all users of "
      "the "
@@ -30,6 +33,7 @@ constexpr auto known_errors = std::to_array<known_error>({
     {"EntityTooLarge", 400, "Your proposed upload exceeds the maximum allowed size."},
     {"EntityTooSmall", 400,
      "Your proposed upload is smaller than the minimum allowed object size."},
+    {"ExpiredToken", 400, "The session has ended: get new temporary keys."},
     {"IllegalLocationConstraintException", 400,
      "The specified location-constraint is not valid for this region."},
     {"IncompleteBody", 400,
@@ -38,9 +42,13 @@ constexpr auto known_errors = std::to_array<known_error>({
     {"InvalidAccessKeyId", 403,
      "The AWS Access Key Id you provided does not exist in our records."},
     {"InvalidArgument", 400, "Invalid Argument"},
+    {"InvalidBucketAclWithObjectOwnership", 400,
+     "Buckets have no ACLs here: grant rights by a policy."},
     {"InvalidBucketName", 400, "The specified bucket is not valid."},
+    {"InvalidBucketState", 409, "Object lock needs versioning, which must be and stay enabled."},
     {"InvalidChunkSizeError", 400, "Send at least 8192 bytes in every chunk but the last."},
     {"InvalidDigest", 400, "The Content-MD5 you specified is not valid."},
+    {"InvalidEncryptionAlgorithmError", 400, "The algorithm of encryption must be AES256."},
     {"InvalidHostHeader", 400,
      "The host headers provided in the request used the incorrect style addressing."},
     {"InvalidPart", 400,
@@ -50,15 +58,22 @@ constexpr auto known_errors = std::to_array<known_error>({
     {"InvalidPartNumber", 416, "The object has fewer parts than that."},
     {"InvalidPartOrder", 400,
      "The list of parts was not in ascending order. Parts must be ordered by part number."},
+    {"InvalidPolicyDocument", 400, "The policy of the form cannot be read."},
     {"InvalidRange", 416, "The requested range is not satisfiable"},
     {"InvalidRequest", 400, "Invalid Request"},
+    {"InvalidRetentionPeriod", 400, "A default retention lasts from 1 day to 100 years."},
+    {"InvalidTag", 400, "The tag is not valid."},
+    {"InvalidToken", 400, "The token is malformed, or not that of this access key."},
     {"InvalidURI", 400, "Couldn't parse the specified URI."},
     {"KeyTooLongError", 400, "Your key is too long"},
+    {"MalformedACLError", 400, "The ACL is no AccessControlPolicy."},
+    {"MalformedPOSTRequest", 400, "The body is not well-formed multipart/form-data."},
     {"MalformedPolicy", 400, "The policy is not well-formed."},
     {"MalformedTrailerError", 400, "End the body with the one trailer that x-amz-trailer names."},
     {"MalformedXML", 400,
      "The XML you provided was not well-formed or did not validate against our published schema"},
     {"MaxMessageLengthExceeded", 400, "Your request was too big."},
+    {"MaxPostPreDataLengthExceededError", 400, "Keep the fields before the file below 20 KiB."},
     {"MetadataTooLarge", 400, "Your metadata headers exceed the maximum allowed metadata size"},
     {"MethodNotAllowed", 405, "The specified method is not allowed against this resource."},
     {"MissingContentLength", 411, "You must provide the Content-Length HTTP header."},
@@ -66,14 +81,17 @@ constexpr auto known_errors = std::to_array<known_error>({
     {"NoSuchBucket", 404, "The specified bucket does not exist"},
     {"NoSuchBucketPolicy", 404, "The bucket policy does not exist"},
     {"NoSuchCORSConfiguration", 404, "The bucket has no CORS rules."},
+    {"NoSuchConfiguration", 404, "The bucket has no such configuration."},
     {"NoSuchKey", 404, "The specified key does not exist."},
     {"NoSuchLifecycleConfiguration", 404, "The bucket has no lifecycle rules."},
+    {"NoSuchObjectLockConfiguration", 404, "The version has no such lock."},
     {"NoSuchPublicAccessBlockConfiguration", 404, "The bucket has no public access block."},
     {"NoSuchTagSet", 404, "The bucket has no tags."},
     {"NoSuchUpload", 404,
      "The specified upload does not exist. The upload ID may be invalid, or the upload may have "
      "been "
      "aborted or completed."},
+    {"NoSuchVersion", 404, "The specified version does not exist."},
     {"NoSuchWebsiteConfiguration", 404, "The bucket is no website."},
     {"NotImplemented", 501,
      "A header or query parameter you provided implies functionality that is not implemented"},
@@ -82,6 +100,7 @@ constexpr auto known_errors = std::to_array<known_error>({
      "A conflicting conditional operation is currently in progress against this resource. Please "
      "try "
      "again."},
+    {"OwnershipControlsNotFoundError", 404, "The bucket has no ownership controls."},
     {"PreconditionFailed", 412, "At least one of the pre-conditions you specified did not hold"},
     {"ReplicationConfigurationNotFoundError", 404, "The bucket is not replicated to another."},
     {"RequestTimeTooSkewed", 403,
@@ -115,13 +134,18 @@ failure error(std::string_view code, std::string message) {
 }
 
 bool surely_not_run(ec code) {
-  return code == ec::unavailable || code == ec::overloaded || code == ec::disk_full;
+  return code == ec::unavailable || code == ec::overloaded || code == ec::disk_full ||
+         code == ec::unsupported;
 }
 
 failure error_of(ec code) {
   switch (code) {
     case ec::overloaded: return error("SlowDown");
     case ec::disk_full: return error("XDunlinStorageFull");
+    case ec::unsupported:
+      return error(
+          "NotImplemented",
+          "This needs release 2 on all database nodes: finish the upgrade of the cluster.");
     case ec::not_leader:
     case ec::unavailable:
     case ec::timed_out:
@@ -147,6 +171,13 @@ failure error_of(v1::CommandReply::Status status) {
     case reply::INVALID_PART: return error("InvalidPart");
     case reply::ENTITY_TOO_SMALL: return error("EntityTooSmall");
     case reply::PRECONDITION_FAILED: return error("PreconditionFailed");
+    case reply::NO_SUCH_VERSION: return error("NoSuchVersion");
+    case reply::DELETE_MARKER: return error("MethodNotAllowed", "That version is a delete marker.");
+    case reply::LOCKED:
+      return error("AccessDenied",
+                   "The version is protected by object lock: retention or legal hold.");
+    case reply::BUCKET_STATE:
+      return error("InvalidRequest", "The bucket has no object lock: enable that first.");
     case reply::TOO_MANY_OPEN:
     case reply::TOO_MUCH_AT_ONCE: return error("SlowDown");
     // The write was overtaken by a delete of its bucket; which of both wins is settled soon.
@@ -159,8 +190,8 @@ failure error_of(v1::CommandReply::Status status) {
   }
 }
 
-std::string error_body(const failure& what, std::string_view resource,
-                       std::string_view request_id) {
+std::string error_body(const failure& what, std::string_view resource, std::string_view request_id,
+                       std::string_view host_id) {
   xml_writer xml;
   xml.open("Error");
   xml.text("Code", what.code);
@@ -169,6 +200,7 @@ std::string error_body(const failure& what, std::string_view resource,
     xml.text(name, value);
   xml.text("Resource", resource);
   xml.text("RequestId", request_id);
+  if (!host_id.empty()) xml.text("HostId", host_id);
   xml.close();
   return xml.take();
 }

@@ -36,6 +36,7 @@ bool surely_not_run(ec code);
 failure error_of(v1::CommandReply::Status status);
 
 /// The XML document of a failure.
-std::string error_body(const failure& what, std::string_view resource, std::string_view request_id);
+std::string error_body(const failure& what, std::string_view resource, std::string_view request_id,
+                       std::string_view host_id = {});
 
 }  // namespace dunlin::s3

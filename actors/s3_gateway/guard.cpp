@@ -2,6 +2,7 @@
 
 #include "actors/s3_gateway/error.hpp"
 #include "actors/s3_gateway/header_guard.hpp"
+#include "actors/s3_gateway/version_id.hpp"
 
 #include <algorithm>
 #include <array>
@@ -82,8 +83,6 @@ const operation& selected_by(const http::request& request, const target& where) 
   if (best) return *best;
   for (const auto& [name, value] : where.parameters)
     if (is_unbuilt(name)) throw not_implemented("query parameter", name);
-  // A form upload; S3 has it, so a 405 would be a lie.
-  if (request.method == "POST" && on != scope::service) throw not_implemented("method", "POST");
   throw error("MethodNotAllowed");
 }
 
@@ -120,7 +119,7 @@ void check_parameters(const operation& chosen, const target& where) {
 const operation& operation_of(const http::request& request, const target& where) {
   const auto& chosen = selected_by(request, where);
   check_parameters(chosen, where);
-  expect_null_version(where.find("versionId"));
+  version_named(where);
   check_headers(chosen, request);
   return chosen;
 }

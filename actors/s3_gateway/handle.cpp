@@ -5,6 +5,7 @@
 #include "actors/s3_gateway/ending.hpp"
 #include "actors/s3_gateway/one_reading.hpp"
 #include "actors/s3_gateway/sign_in.hpp"
+#include "actors/s3_gateway/verbs.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <optional>
@@ -43,23 +44,40 @@ task<void> run_on_bucket(context& c) {
   co_await c.what->verb(c);
 }
 
-task<void> serve(context& c) {
-  const auto* host = find_header(c.request(), "host");
-  if (host) c.host = read_host(*host, c.world.options().names);
-  c.where = parse_target(c.request().target, c.host.bucket);
-  co_await authenticate(c);
-  c.what = &read_operation(c);
-  co_await expect_one_reading(c);
-  if (c.what->body == body_kind::none) expect_no_body(c);
-  if (!c.what->on_a_bucket()) {
-    co_await authorize(c);
-    co_await c.what->verb(c);
-    co_return;
-  }
+task<void> serve_on_bucket(context& c) {
   const bool sure = c.what->bucket == bucket_source::leader;
   co_await find_bucket(c, sure);
   co_await authorize(c);
-  co_await run_on_bucket(c);
+  auto running = run_on_bucket(c);
+  auto met = co_await failure_of(std::move(running));
+  if (!met) co_return;
+  if (c.what->reads() && !c.answered) met = co_await hiding_absence(c, std::move(*met));
+  throw std::move(*met);
+}
+
+task<void> serve(context& c) {
+  const auto* host = find_header(c.request(), "host");
+  // Before the Host of S3 Control stands the account, not a bucket.
+  const bool control = is_s3_control(c.request());
+  if (host && !control) c.host = read_host(*host, c.world.options().names);
+  c.where = parse_target(c.request().target, c.host.bucket);
+  if (c.request().method == "OPTIONS") {
+    co_await preflight(c);
+    co_return;
+  }
+  if (find_header(c.request(), "origin")) co_await find_cors(c);
+  co_await authenticate(c);
+  if (control) c.where = control_target(c.where);
+  if (c.anonymous() && c.where.bucket.empty()) throw error("AccessDenied");
+  c.what = &read_operation(c);
+  co_await expect_one_reading(c);
+  if (c.what->body == body_kind::none) expect_no_body(c);
+  if (c.what->on_a_bucket()) {
+    co_await serve_on_bucket(c);
+    co_return;
+  }
+  co_await authorize(c);
+  co_await c.what->verb(c);
 }
 
 /// S3's Resource: the path as it was asked for, without the query, after the bucket that the Host
@@ -81,8 +99,8 @@ http::response error_head(const failure& what, const http::request& request, std
 }
 
 refusal error_answer(const failure& what, const http::request& request,
-                     const std::string& bucket_of_host = {}) {
-  auto body = error_body(what, resource_of(request, bucket_of_host), request.id);
+                     const std::string& bucket_of_host = {}, std::string_view host_id = {}) {
+  auto body = error_body(what, resource_of(request, bucket_of_host), request.id, host_id);
   auto head = error_head(what, request, body.size());
   // The answer to a HEAD has the length of the body that a GET would get, and no body.
   if (request.method == "HEAD") body.clear();
@@ -96,7 +114,12 @@ task<outcome> handle(services& world) {
   auto served = serve(c);
   const auto met = co_await failure_of(std::move(served));
   if (!met) co_return outcome{0, {}, false, c.what};
-  auto said = error_answer(*met, c.request(), c.host.bucket);
+  auto said = error_answer(*met, c.request(), c.host.bucket, world.options().host_id);
+  auto& headers = said.head.headers;
+  headers.insert(headers.end(), c.cors.begin(), c.cors.end());
+  // SDKs that have signed for another region try again with this one.
+  if (!c.where.bucket.empty() && met->code != "NoSuchBucket")
+    headers.push_back({"x-amz-bucket-region", world.options().region});
   auto out = co_await end_failed(c, *met, std::move(said));
   co_return out;
 }

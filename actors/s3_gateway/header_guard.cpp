@@ -14,7 +14,8 @@ namespace {
 bool harmless(const std::string& name, std::string_view value) {
   static const names always = {"x-amz-date",          "x-amz-content-sha256",
                                "x-amz-user-agent",    "x-amz-checksum-mode",
-                               "x-amz-request-payer", "x-amz-expected-bucket-owner"};
+                               "x-amz-request-payer", "x-amz-expected-bucket-owner",
+                               "x-amz-security-token"};
   if (contains(always, name) || name.rfind("x-amz-meta-", 0) == 0) return true;
   if (name == "x-amz-acl") return value == "private" || value == "bucket-owner-full-control";
   // s3fs leaves it on plain writes, whose metadata are the request's anyway.
@@ -22,24 +23,31 @@ bool harmless(const std::string& name, std::string_view value) {
   // No object has annotations.
   if (name == "x-amz-object-annotation-directive") return value == "COPY" || value == "EXCLUDE";
   if (name == "x-amz-tagging") return value.empty();
-  if (name == "x-amz-bypass-governance-retention") return true;  // nothing is retained
+  if (name == "x-amz-bypass-governance-retention") return true;  // verbs that it concerns read it
+  if (name == "x-amz-server-side-encryption-bucket-key-enabled") return lower(value) == "false";
   if (name == "x-amz-storage-class") return value == "STANDARD";
   if (name == "x-amz-object-ownership") return value == "BucketOwnerEnforced";
   if (name == "x-amz-bucket-object-lock-enabled") return lower(value) == "false";
   return false;
 }
 
-/// Checksums of the body at hand are verified; what says more (of a whole multipart object) is not
-/// built.
+/// Of the body at hand, or of the object that a list of parts makes.
 bool checksum_is_kept(const operation& what, const std::string& name, std::string_view value) {
-  if (what.body != body_kind::document && what.body != body_kind::data) return false;
-  if (name == "x-amz-trailer") return true;
+  if (what.body == body_kind::none) return false;
+  if (name == "x-amz-trailer") return what.body != body_kind::part_list;
   if (name == "x-amz-sdk-checksum-algorithm") return checksum_named(value).has_value();
   constexpr std::string_view prefix = "x-amz-checksum-";
   return name.rfind(prefix, 0) == 0 && checksum_named(name.substr(prefix.size()));
 }
 
-/// An upload that names its parts' algorithm gets them verified one by one, if it is a known one.
+/// S3 answers so where the bucket's owner owns everything, as here.
+void expect_no_acl(const operation& what, const std::string& name) {
+  if (what.reads() || (name != "x-amz-acl" && !name.starts_with("x-amz-grant-"))) return;
+  throw error(what.on_a_bucket() ? "AccessControlListNotSupported"
+                                 : "InvalidBucketAclWithObjectOwnership");
+}
+
+/// Of the algorithms of checksums, the known ones.
 bool is_its_own(const operation& what, const std::string& name, std::string_view value) {
   return contains(what.headers, name) &&
          (name != "x-amz-checksum-algorithm" || checksum_named(value));
@@ -87,8 +95,10 @@ void check_headers(const operation& what, const http::request& request) {
     const bool amz = name.rfind("x-amz-", 0) == 0;
     if (is_its_own(what, name, value)) continue;
     if (name == "x-amz-decoded-content-length" && what.body != body_kind::none) continue;
-    if (amz && !harmless(name, value) && !checksum_is_kept(what, name, value))
+    if (amz && !harmless(name, value) && !checksum_is_kept(what, name, value)) {
+      expect_no_acl(what, name);
       throw not_implemented("header", header.name);
+    }
     if (!condition_is_kept(what, name)) throw not_implemented("header", header.name);
   }
 }

@@ -13,7 +13,7 @@ namespace dunlin::s3 {
 /// 501 for a "header", "query parameter" or "method" of that name.
 failure not_implemented(std::string_view kind, const std::string& name);
 
-/// Throws NotImplemented, and InvalidArgument for what is given twice.
+/// Throws NotImplemented, what S3 says to an ACL, and InvalidArgument for what is given twice.
 void check_headers(const operation& what, const http::request& request);
 
 }  // namespace dunlin::s3

@@ -1,7 +1,12 @@
 #include "actors/s3_gateway/object_read.hpp"
 
 #include "actors/s3_gateway/object_write.hpp"
+#include "actors/s3_gateway/times.hpp"
+#include "actors/s3_gateway/version_id.hpp"
+#include "messages/bucket_settings.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/part_marks.hpp"
+#include "runtime/crypto/cipher.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -12,26 +17,85 @@ namespace {
 
 constexpr std::uint32_t parts_a_query = 200;
 
-failure no_such_key(const context& c) {
-  auto missing = error("NoSuchKey");
+failure absence(const context& c, v1::CommandReply::Status status, const v1::ObjectRecord& found) {
+  auto missing = error_of(status);
   missing.details.emplace_back("Key", c.where.key);
+  if (!found.delete_marker()) return missing;
+  missing.headers = {{"x-amz-delete-marker", "true"},
+                     {"x-amz-version-id", show_version(found.version())}};
+  if (status == v1::CommandReply::DELETE_MARKER) {
+    missing.headers.push_back({"Last-Modified", http_time(found.modified_ms())});
+    missing.headers.push_back({"Allow", "DELETE"});
+  }
   return missing;
+}
+
+/// Caches hold neither older versions nor delete markers.
+task<cache_answer> ask_leader(context& c, std::optional<v1::VersionId> version) {
+  v1::PartitionQuery query;
+  auto& get = *query.mutable_get_object();
+  get.set_bucket_id(c.bucket.id());
+  get.set_key(c.where.key);
+  if (version) *get.mutable_version() = *version;
+  auto route = to_bucket(c.bucket.id());
+  auto reply = co_await ask(c, std::move(route), std::move(query));
+  auto status = reply.status();
+  // A leader before release 2 answers of the key.
+  if (version && (status == v1::CommandReply::NO_SUCH_KEY ||
+                  (status == v1::CommandReply::OK && reply.object().version() != version->id())))
+    status = v1::CommandReply::NO_SUCH_VERSION;
+  if (status != v1::CommandReply::OK) throw absence(c, status, reply.object());
+  auto record = std::make_shared<v1::CachedRecord>();
+  *record->mutable_object() = std::move(*reply.mutable_object());
+  cache_answer said{record->object().tick(), record, reply.partition(), false, true};
+  co_return said;
+}
+
+/// Without a record: there is none, and the leader has said so if `confirmed` is set in it.
+task<cache_answer> ask_cache(context& c, bool confirmed) {
+  auto item = object_item(c, c.where.key);
+  auto said = co_await c.world.look_up(cached::object, std::move(item), confirmed);
+  // Its bucket is being deleted, or was; to a reader it is gone.
+  if (!said && said.error() == ec::not_found) throw error("NoSuchBucket");
+  if (!said) throw error_of(said.error());
+  co_return std::move(*said);
+}
+
+task<cache_answer> find_object(context& c, bool confirmed) {
+  const auto version = version_named(c.where);
+  cache_answer said;
+  if (!version) said = co_await ask_cache(c, confirmed);
+  if (said.record) co_return said;
+  if (version || find_setting(c.bucket, v1::BucketSetting::VERSIONS))
+    said = co_await ask_leader(c, version);
+  else if (!said.confirmed)
+    said = co_await ask_cache(c, true);
+  if (!said.record) throw absence(c, v1::CommandReply::NO_SUCH_KEY, {});
+  co_return said;
 }
 
 }  // namespace
 
 task<cache_answer> resolve_object(context& c, bool confirmed) {
-  auto item = object_item(c, c.where.key);
-  auto said = co_await c.world.look_up(cached::object, std::move(item), confirmed);
-  if (said && !said->record && !said->confirmed) {
-    item = object_item(c, c.where.key);
-    said = co_await c.world.look_up(cached::object, std::move(item), true);
+  if (c.judged && c.judged->record) co_return *c.judged;
+  auto said = co_await find_object(c, confirmed);
+  if (c.judged) throw error("ServiceUnavailable", "The object has just been written. Try again.");
+  co_return said;
+}
+
+task<void> pin_object(context& c) {
+  cache_answer said;
+  try {
+    said = co_await find_object(c, true);
+  } catch (const failure& why) {
+    if (why.status >= 500) throw;
   }
-  // Its bucket is being deleted, or was; to a reader it is gone.
-  if (!said && said.error() == ec::not_found) throw error("NoSuchBucket");
-  if (!said) throw error_of(said.error());
-  if (!said->record) throw no_such_key(c);
-  co_return std::move(*said);
+  c.judged = std::move(said);
+}
+
+void add_version_id(std::vector<http::header>& to, const context& c, std::uint64_t version) {
+  if (version != 0 || find_setting(c.bucket, v1::BucketSetting::VERSIONS))
+    to.push_back({"x-amz-version-id", show_version(version)});
 }
 
 task<void> part_cursor::fetch_rows() {
@@ -55,23 +119,55 @@ task<void> part_cursor::advance() {
     if (next_row_ == rows_.parts_size()) co_await fetch_rows();
     part_ = std::move(*rows_.mutable_parts(next_row_++));
   } while (!std::binary_search(record_.parts().begin(), record_.parts().end(), part_.number()));
+  ++passed_;
   end_ += part_.size();
+}
+
+void part_cursor::skip_marks(int marks) {
+  if (marks * parts_a_mark <= passed_) return;
+  passed_ = marks * parts_a_mark;
+  end_ = record_.part_marks(marks - 1);
+  part_.set_number(record_.parts(passed_ - 1));
+  next_row_ = rows_.parts_size();
+}
+
+task<void> part_cursor::advance_to_byte(std::uint64_t offset) {
+  const auto& marks = record_.part_marks();
+  skip_marks(
+      static_cast<int>(std::upper_bound(marks.begin(), marks.end(), offset) - marks.begin()));
+  while (end_ <= offset)
+    co_await advance();
+}
+
+task<void> part_cursor::advance_to_part(int n) {
+  skip_marks(std::min((n - 1) / parts_a_mark, record_.part_marks_size()));
+  while (passed_ < n)
+    co_await advance();
 }
 
 task<void> range_reader::open() {
   const auto* layout = &record_.layout();
   auto within = left_;
-  // Of very many parts the record names only the numbers.
-  if (!record_.parts().empty() && layout->runs().empty()) {
-    while (parts_.end() <= left_.offset)
-      co_await parts_.advance();
-    layout = &parts_.layout();
+  // Of very many parts the record names only the numbers, and of none the nonces.
+  if (!record_.parts().empty() && (layout->runs().empty() || key_)) {
+    co_await parts_.advance_to_byte(left_.offset);
+    layout = &parts_.part().layout();
     within.offset -= parts_.range().offset;
     within.length = std::min(left_.length, parts_.end() - left_.offset);
   }
   auto opened = co_await c_.world.open_read(*layout, within.offset, within.length);
   if (!opened) throw unreadable{opened.error()};
   open_bytes_ = within.length;
+}
+
+buffer range_reader::decrypted(const std::string& piece) const {
+  auto plain = std::make_shared<std::string>(piece);
+  if (record_.parts().empty())
+    crypto::apply_keystream(key_.secret, key_.stored.nonce(), left_.offset, *plain);
+  else
+    crypto::apply_keystream(key_.secret, parts_.part().nonce(),
+                            left_.offset - parts_.range().offset, *plain);
+  return plain;
 }
 
 task<buffer> range_reader::next(std::size_t size) {
@@ -82,6 +178,7 @@ task<buffer> range_reader::next(std::size_t size) {
   const auto got = *piece ? (*piece)->size() : 0;
   // A layout that is shorter than its record would end the bytes early.
   if (got == 0 || got > open_bytes_) throw unreadable{ec::damaged};
+  if (key_) *piece = decrypted(**piece);
   open_bytes_ -= got;
   left_.offset += got;
   left_.length -= got;

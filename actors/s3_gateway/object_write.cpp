@@ -12,8 +12,21 @@ namespace {
 /// A ticket is a turn of the near cache's and a place in its table; DeleteObjects may name 1,000.
 constexpr std::size_t tickets_max = 16;
 
+enum class effect : std::uint8_t {
+  stores,
+  removes,
+  unsaid,  ///< the answer does not say what the key's newest version is now
+};
+
+effect effect_of(const v1::Command& command) {
+  if (command.has_delete_objects()) return effect::removes;
+  return command.has_put_object() || command.has_complete_upload() ? effect::stores
+                                                                   : effect::unsaid;
+}
+
 /// What the outcome of a command says of each of its objects.
-cache_written outcome_of(const result<v1::CommandReply>& reply, bool removes) {
+cache_written outcome_of(const result<v1::CommandReply>& reply, effect does) {
+  const bool removes = does == effect::removes;
   cache_written what;
   what.outcome = cache_outcome::refused;
   if (!reply) {
@@ -22,6 +35,8 @@ cache_written outcome_of(const result<v1::CommandReply>& reply, bool removes) {
   }
   if (reply->status() == v1::CommandReply::UNKNOWN_CLIENT) what.outcome = cache_outcome::lost;
   if (reply->status() != v1::CommandReply::OK) return what;
+  what.outcome = cache_outcome::lost;
+  if (does == effect::unsaid) return what;
   what.outcome = removes ? cache_outcome::removed : cache_outcome::changed;
   what.tick = reply->tick();
   what.partition = reply->partition();
@@ -36,8 +51,8 @@ cache_written outcome_of(const result<v1::CommandReply>& reply, bool removes) {
   return what;
 }
 
-task<v1::CommandReply> run(context& c, std::vector<std::string> keys, v1::Command command,
-                           bool removes) {
+task<v1::CommandReply> run(context& c, std::vector<std::string> keys, v1::Command command) {
+  const auto does = effect_of(command);
   std::vector<std::uint64_t> tickets(keys.size());
   // A cache that does not answer takes nothing from the write itself.
   for (std::size_t i = 0; i < keys.size(); ++i) {
@@ -48,8 +63,8 @@ task<v1::CommandReply> run(context& c, std::vector<std::string> keys, v1::Comman
     if (ticket) tickets[i] = *ticket;
   }
   auto route = to_bucket(c.bucket.id());
-  auto reply = co_await c.world.execute(std::move(route), std::move(command));
-  const auto what = outcome_of(reply, removes);
+  auto reply = co_await send_command(c, std::move(route), std::move(command));
+  const auto what = outcome_of(reply, does);
   const bool untouched = what.outcome == cache_outcome::refused;
   for (std::size_t i = 0; i < keys.size(); ++i) {
     if (untouched && tickets[i] == 0) continue;
@@ -68,13 +83,13 @@ std::string object_item(const context& c, const std::string& key) { return c.buc
 
 task<v1::CommandReply> execute_on_object(context& c, std::string key, v1::Command command) {
   std::vector<std::string> keys(1, std::move(key));
-  auto reply = co_await run(c, std::move(keys), std::move(command), false);
+  auto reply = co_await run(c, std::move(keys), std::move(command));
   co_return reply;
 }
 
 task<v1::CommandReply> execute_removal(context& c, std::vector<std::string> keys,
                                        v1::Command command) {
-  auto reply = co_await run(c, std::move(keys), std::move(command), true);
+  auto reply = co_await run(c, std::move(keys), std::move(command));
   co_return reply;
 }
 

@@ -6,21 +6,63 @@ namespace dunlin::s3 {
 
 namespace {
 
-/// No bucket has ever had versions, which S3 says by a configuration without a status.
-task<void> get_versioning(context& c) { return answer_empty(c, "VersioningConfiguration"); }
-
 names joined(names all, const names& more) {
   all.insert(all.end(), more.begin(), more.end());
   return all;
 }
 
+using verb_type = task<void> (*)(context&);
+
 operation question(std::string_view name, std::string_view selector, std::string_view action,
-                   task<void> (*verb)(context&)) {
+                   verb_type verb, names parameters = {}) {
   return {.name = name,
           .method = "GET",
           .on = scope::bucket,
           .selectors = {selector},
+          .parameters = std::move(parameters),
           .action = action,
+          .verb = verb};
+}
+
+/// Tools read what they have just set through any node, so the leader says what the bucket is.
+operation setting(std::string_view name, std::string_view method, std::string_view selector,
+                  std::string_view action, verb_type verb, names headers = {}) {
+  return {.name = name,
+          .method = method,
+          .on = scope::bucket,
+          .selectors = {selector},
+          .headers = std::move(headers),
+          .body = method == "PUT" ? body_kind::document : body_kind::none,
+          .action = action,
+          .bucket = bucket_source::leader,
+          .verb = verb};
+}
+
+template <v1::BucketSetting::Kind Kind>
+task<void> unset(context& c) {
+  return delete_setting(c, Kind);
+}
+
+operation control(std::string_view name, std::string_view method, std::string_view action,
+                  verb_type verb) {
+  auto row = setting(name, method, control_tags, action, verb, {"x-amz-account-id"});
+  if (method == "POST") row.body = body_kind::document;
+  return row;
+}
+
+/// On something that a version has beside its bytes.
+operation of_version(std::string_view name, std::string_view method, std::string_view selector,
+                     std::string_view action, std::string_view version_action, verb_type verb,
+                     rights_check rights = rights_check::before_verb) {
+  return {.name = name,
+          .method = method,
+          .on = scope::object,
+          .selectors = {selector},
+          .parameters = {"versionId"},
+          .body = method == "PUT" ? body_kind::document : body_kind::none,
+          .action = action,
+          .version_action = version_action,
+          .rights = rights,
           .verb = verb};
 }
 
@@ -36,7 +78,18 @@ std::span<const operation> operations() {
                                   "x-amz-copy-source-if-none-match",
                                   "x-amz-copy-source-if-modified-since",
                                   "x-amz-copy-source-if-unmodified-since",
+                                  "x-amz-copy-source-server-side-encryption-customer-algorithm",
+                                  "x-amz-copy-source-server-side-encryption-customer-key",
+                                  "x-amz-copy-source-server-side-encryption-customer-key-md5",
                                   "x-amz-source-expected-bucket-owner"};
+  static const names of_keys = {"x-amz-server-side-encryption-customer-algorithm",
+                                "x-amz-server-side-encryption-customer-key",
+                                "x-amz-server-side-encryption-customer-key-md5"};
+  // Reads have a word of their own against it; to parts some clients say it again.
+  static const names of_encryption = joined(of_keys, {"x-amz-server-side-encryption"});
+  static const names of_new_objects = joined(
+      of_encryption, {"x-amz-tagging", "x-amz-object-lock-mode",
+                      "x-amz-object-lock-retain-until-date", "x-amz-object-lock-legal-hold"});
   static const operation all[] = {
       // ---- buckets ----
       // It reads like a bucket without objects, and who mirrors that deletes its own copies.
@@ -51,6 +104,7 @@ std::span<const operation> operations() {
       {.name = "CreateBucket",
        .method = "PUT",
        .on = scope::bucket,
+       .headers = {"x-amz-bucket-object-lock-enabled"},
        .body = body_kind::document,
        .action = "s3:CreateBucket",
        .bucket = bucket_source::nobody,
@@ -75,12 +129,6 @@ std::span<const operation> operations() {
        .selectors = {"location"},
        .action = "s3:GetBucketLocation",
        .verb = get_location},
-      {.name = "GetBucketVersioning",
-       .method = "GET",
-       .on = scope::bucket,
-       .selectors = {"versioning"},
-       .action = "s3:GetBucketVersioning",
-       .verb = get_versioning},
       {.name = "PutBucketPolicy",
        .method = "PUT",
        .on = scope::bucket,
@@ -107,6 +155,54 @@ std::span<const operation> operations() {
        .rights = rights_check::spares_root,
        .bucket = bucket_source::leader,
        .verb = delete_policy},
+      setting("GetBucketPolicyStatus", "GET", "policyStatus", "s3:GetBucketPolicyStatus",
+              get_policy_status),
+
+      // ---- their settings ----
+      setting("GetBucketVersioning", "GET", "versioning", "s3:GetBucketVersioning", get_versioning),
+      setting("PutBucketVersioning", "PUT", "versioning", "s3:PutBucketVersioning", put_versioning),
+      setting("GetObjectLockConfiguration", "GET", "object-lock",
+              "s3:GetBucketObjectLockConfiguration", get_bucket_lock),
+      setting("PutObjectLockConfiguration", "PUT", "object-lock",
+              "s3:PutBucketObjectLockConfiguration", put_bucket_lock,
+              {"x-amz-bucket-object-lock-token"}),
+      setting("GetBucketTagging", "GET", "tagging", "s3:GetBucketTagging", get_bucket_tags),
+      setting("PutBucketTagging", "PUT", "tagging", "s3:PutBucketTagging", put_bucket_tags),
+      setting("DeleteBucketTagging", "DELETE", "tagging", "s3:PutBucketTagging",
+              unset<v1::BucketSetting::TAGS>),
+      control("ListTagsForResource", "GET", "s3:ListTagsForResource", list_resource_tags),
+      control("TagResource", "POST", "s3:TagResource", tag_resource),
+      control("UntagResource", "DELETE", "s3:UntagResource", untag_resource),
+      setting("GetBucketCors", "GET", "cors", "s3:GetBucketCORS", get_cors),
+      setting("PutBucketCors", "PUT", "cors", "s3:PutBucketCORS", put_cors),
+      setting("DeleteBucketCors", "DELETE", "cors", "s3:PutBucketCORS",
+              unset<v1::BucketSetting::CORS>),
+      setting("GetBucketLifecycleConfiguration", "GET", "lifecycle", "s3:GetLifecycleConfiguration",
+              get_lifecycle),
+      setting("PutBucketLifecycleConfiguration", "PUT", "lifecycle", "s3:PutLifecycleConfiguration",
+              put_lifecycle, {"x-amz-transition-default-minimum-object-size"}),
+      setting("DeleteBucketLifecycle", "DELETE", "lifecycle", "s3:PutLifecycleConfiguration",
+              unset<v1::BucketSetting::LIFECYCLE>),
+      setting("GetBucketEncryption", "GET", "encryption", "s3:GetEncryptionConfiguration",
+              get_encryption),
+      setting("PutBucketEncryption", "PUT", "encryption", "s3:PutEncryptionConfiguration",
+              put_encryption),
+      setting("DeleteBucketEncryption", "DELETE", "encryption", "s3:PutEncryptionConfiguration",
+              unset<v1::BucketSetting::ENCRYPTION>),
+      setting("GetPublicAccessBlock", "GET", "publicAccessBlock", "s3:GetBucketPublicAccessBlock",
+              get_public_access),
+      setting("PutPublicAccessBlock", "PUT", "publicAccessBlock", "s3:PutBucketPublicAccessBlock",
+              put_public_access),
+      setting("DeletePublicAccessBlock", "DELETE", "publicAccessBlock",
+              "s3:PutBucketPublicAccessBlock", unset<v1::BucketSetting::PUBLIC_ACCESS>),
+      setting("GetBucketOwnershipControls", "GET", "ownershipControls",
+              "s3:GetBucketOwnershipControls", get_ownership),
+      setting("PutBucketOwnershipControls", "PUT", "ownershipControls",
+              "s3:PutBucketOwnershipControls", put_ownership),
+      setting("DeleteBucketOwnershipControls", "DELETE", "ownershipControls",
+              "s3:PutBucketOwnershipControls", delete_ownership),
+      setting("GetBucketAcl", "GET", "acl", "s3:GetBucketAcl", get_acl),
+      setting("PutBucketAcl", "PUT", "acl", "s3:PutBucketAcl", put_acl),
 
       // ---- objects ----
       {.name = "ListObjects",
@@ -128,17 +224,26 @@ std::span<const operation> operations() {
       {.name = "PutObject",
        .method = "PUT",
        .on = scope::object,
-       .headers = {"if-match", "if-none-match"},
+       .headers = joined(of_new_objects, {"if-match", "if-none-match"}),
        .body = body_kind::data,
        .action = "s3:PutObject",
        .misread = misreading::harmful,
        .verb = put_object},
+      {.name = "PostObject",
+       .method = "POST",
+       .on = scope::bucket,
+       .body = body_kind::data,
+       .action = "s3:PutObject",
+       .rights = rights_check::by_verb,
+       .misread = misreading::harmful,
+       .verb = post_object},
       {.name = "CopyObject",
        .method = "PUT",
        .on = scope::object,
        .selecting_header = "x-amz-copy-source",
-       .headers = joined(of_copies, {"if-match", "if-none-match", "x-amz-metadata-directive",
-                                     "x-amz-tagging-directive"}),
+       .headers = joined(joined(of_copies, of_new_objects),
+                         {"if-match", "if-none-match", "x-amz-checksum-algorithm",
+                          "x-amz-metadata-directive", "x-amz-tagging-directive"}),
        .action = "s3:PutObject",
        .misread = misreading::harmful,
        .verb = copy_object},
@@ -146,20 +251,35 @@ std::span<const operation> operations() {
        .method = "GET",
        .on = scope::object,
        .parameters = of_reads,
+       .headers = of_encryption,
        .action = "s3:GetObject",
+       .version_action = "s3:GetObjectVersion",
        .verb = get_object},
       {.name = "HeadObject",
        .method = "HEAD",
        .on = scope::object,
        .parameters = of_reads,
+       .headers = of_encryption,
        .action = "s3:GetObject",
+       .version_action = "s3:GetObjectVersion",
        .verb = get_object},
+      {.name = "GetObjectAttributes",
+       .method = "GET",
+       .on = scope::object,
+       .selectors = {"attributes"},
+       .parameters = {"versionId"},
+       .headers = joined(
+           of_keys, {"x-amz-object-attributes", "x-amz-max-parts", "x-amz-part-number-marker"}),
+       .action = "s3:GetObjectAttributes",
+       .version_action = "s3:GetObjectVersionAttributes",
+       .verb = get_attributes},
       {.name = "DeleteObject",
        .method = "DELETE",
        .on = scope::object,
        .parameters = {"versionId"},
        .headers = {"if-match"},
        .action = "s3:DeleteObject",
+       .version_action = "s3:DeleteObjectVersion",
        .misread = misreading::harmful,
        .verb = delete_object},
       {.name = "DeleteObjects",
@@ -170,6 +290,24 @@ std::span<const operation> operations() {
        .action = "s3:DeleteObject",
        .rights = rights_check::by_verb,
        .verb = delete_objects},
+      of_version("GetObjectTagging", "GET", "tagging", "s3:GetObjectTagging",
+                 "s3:GetObjectVersionTagging", get_object_tags),
+      of_version("PutObjectTagging", "PUT", "tagging", "s3:PutObjectTagging",
+                 "s3:PutObjectVersionTagging", put_object_tags, rights_check::by_verb),
+      of_version("DeleteObjectTagging", "DELETE", "tagging", "s3:DeleteObjectTagging",
+                 "s3:DeleteObjectVersionTagging", delete_object_tags),
+      of_version("GetObjectRetention", "GET", "retention", "s3:GetObjectRetention", {},
+                 get_retention),
+      of_version("PutObjectRetention", "PUT", "retention", "s3:PutObjectRetention", {},
+                 put_retention, rights_check::by_verb),
+      of_version("GetObjectLegalHold", "GET", "legal-hold", "s3:GetObjectLegalHold", {},
+                 get_legal_hold),
+      of_version("PutObjectLegalHold", "PUT", "legal-hold", "s3:PutObjectLegalHold", {},
+                 put_legal_hold, rights_check::by_verb),
+      of_version("GetObjectAcl", "GET", "acl", "s3:GetObjectAcl", "s3:GetObjectVersionAcl",
+                 get_acl),
+      of_version("PutObjectAcl", "PUT", "acl", "s3:PutObjectAcl", "s3:PutObjectVersionAcl",
+                 put_acl),
 
       // ---- uploads in parts ----
       {.name = "ListMultipartUploads",
@@ -184,7 +322,7 @@ std::span<const operation> operations() {
        .method = "POST",
        .on = scope::object,
        .selectors = {"uploads"},
-       .headers = {"x-amz-checksum-algorithm"},
+       .headers = joined(of_new_objects, {"x-amz-checksum-algorithm", "x-amz-checksum-type"}),
        .action = "s3:PutObject",
        .misread = misreading::harmful,
        .verb = create_upload},
@@ -192,6 +330,7 @@ std::span<const operation> operations() {
        .method = "PUT",
        .on = scope::object,
        .selectors = {"uploadId", "partNumber"},
+       .headers = of_encryption,
        .body = body_kind::data,
        .action = "s3:PutObject",
        .verb = upload_part},
@@ -200,7 +339,7 @@ std::span<const operation> operations() {
        .on = scope::object,
        .selectors = {"uploadId", "partNumber"},
        .selecting_header = "x-amz-copy-source",
-       .headers = joined(of_copies, {"x-amz-copy-source-range"}),
+       .headers = joined(joined(of_copies, of_encryption), {"x-amz-copy-source-range"}),
        .action = "s3:PutObject",
        .verb = copy_part},
       {.name = "ListParts",
@@ -208,13 +347,16 @@ std::span<const operation> operations() {
        .on = scope::object,
        .selectors = {"uploadId"},
        .parameters = {"part-number-marker", "max-parts", "encoding-type"},
+       .headers = of_keys,
        .action = "s3:ListMultipartUploadParts",
+       .rights = rights_check::or_who_began,
        .verb = list_parts},
       {.name = "CompleteMultipartUpload",
        .method = "POST",
        .on = scope::object,
        .selectors = {"uploadId"},
-       .headers = {"if-match", "if-none-match"},
+       .headers = joined(of_encryption, {"if-match", "if-none-match", "x-amz-checksum-type",
+                                         "x-amz-checksum-algorithm", "x-amz-mp-object-size"}),
        .body = body_kind::part_list,
        .action = "s3:PutObject",
        .verb = complete_upload},
@@ -223,53 +365,47 @@ std::span<const operation> operations() {
        .on = scope::object,
        .selectors = {"uploadId"},
        .action = "s3:AbortMultipartUpload",
+       .rights = rights_check::or_who_began,
        .verb = abort_upload},
 
       // ---- what cannot be set: tools read all of it, and stop at a 501 ----
-      question("GetBucketCors", "cors", "s3:GetBucketCORS",
-               [](context&) { return answer_unset("NoSuchCORSConfiguration"); }),
-      question(
-          "GetBucketEncryption", "encryption", "s3:GetEncryptionConfiguration",
-          [](context&) { return answer_unset("ServerSideEncryptionConfigurationNotFoundError"); }),
-      question("GetBucketLifecycleConfiguration", "lifecycle", "s3:GetLifecycleConfiguration",
-               [](context&) { return answer_unset("NoSuchLifecycleConfiguration"); }),
       question("GetBucketReplication", "replication", "s3:GetReplicationConfiguration",
                [](context&) { return answer_unset("ReplicationConfigurationNotFoundError"); }),
-      question("GetBucketTagging", "tagging", "s3:GetBucketTagging",
-               [](context&) { return answer_unset("NoSuchTagSet"); }),
       question("GetBucketWebsite", "website", "s3:GetBucketWebsite",
                [](context&) { return answer_unset("NoSuchWebsiteConfiguration"); }),
-      question("GetObjectLockConfiguration", "object-lock", "s3:GetBucketObjectLockConfiguration",
-               [](context&) { return answer_unset("ObjectLockConfigurationNotFoundError"); }),
-      question("GetPublicAccessBlock", "publicAccessBlock", "s3:GetBucketPublicAccessBlock",
-               [](context&) { return answer_unset("NoSuchPublicAccessBlockConfiguration"); }),
       question("GetBucketAccelerateConfiguration", "accelerate", "s3:GetAccelerateConfiguration",
                [](context& c) { return answer_empty(c, "AccelerateConfiguration"); }),
       question("GetBucketLogging", "logging", "s3:GetBucketLogging",
                [](context& c) { return answer_empty(c, "BucketLoggingStatus"); }),
       question("GetBucketNotificationConfiguration", "notification", "s3:GetBucketNotification",
                [](context& c) { return answer_empty(c, "NotificationConfiguration"); }),
-      question("GetBucketAcl", "acl", "s3:GetBucketAcl", get_acl),
-      question("GetBucketOwnershipControls", "ownershipControls", "s3:GetBucketOwnershipControls",
-               get_ownership),
       question("GetBucketRequestPayment", "requestPayment", "s3:GetBucketRequestPayment",
                get_payer),
-      {.name = "GetObjectAcl",
-       .method = "GET",
-       .on = scope::object,
-       .selectors = {"acl"},
-       .parameters = {"versionId"},
-       .action = "s3:GetObjectAcl",
-       .verb = get_acl},
-      {.name = "GetObjectTagging",
-       .method = "GET",
-       .on = scope::object,
-       .selectors = {"tagging"},
-       .parameters = {"versionId"},
-       .action = "s3:GetObjectTagging",
-       .verb = get_object_tags},
+      question(
+          "ListBucketAnalyticsConfigurations", "analytics", "s3:GetAnalyticsConfiguration",
+          [](context& c) { return answer_no_list(c, "ListBucketAnalyticsConfigurationResult"); },
+          {"id"}),
+      question(
+          "ListBucketIntelligentTieringConfigurations", "intelligent-tiering",
+          "s3:GetIntelligentTieringConfiguration",
+          [](context&
+                 c) { return answer_no_list(c, "ListBucketIntelligentTieringConfigurationsOutput"); },
+          {"id"}),
+      question("ListBucketInventoryConfigurations", "inventory", "s3:GetInventoryConfiguration",
+               [](context& c) { return answer_no_list(c, "ListInventoryConfigurationsResult"); },
+               {"id"}),
+      question("ListBucketMetricsConfigurations", "metrics", "s3:GetMetricsConfiguration",
+               [](context& c) { return answer_no_list(c, "ListMetricsConfigurationsResult"); },
+               {"id"}),
   };
   return all;
+}
+
+const operation& operation_named(std::string_view name) {
+  const auto all = operations();
+  const auto found = std::ranges::find(all, name, &operation::name);
+  DUNLIN_ASSERT(found != all.end());
+  return *found;
 }
 
 }  // namespace dunlin::s3

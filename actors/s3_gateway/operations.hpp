@@ -32,8 +32,9 @@ enum class body_kind : std::uint8_t {
 
 enum class rights_check : std::uint8_t {
   before_verb,
-  spares_root,  ///< nobody could take back a denial that reaches who would have to
-  by_verb,      ///< its body names what it is about
+  spares_root,   ///< nobody could take back a denial that reaches who would have to
+  or_who_began,  ///< the upload: that one needs no Allow
+  by_verb,       ///< its body names what it is about
 };
 
 /// Who may answer what the bucket is.
@@ -60,7 +61,8 @@ struct operation {
   names parameters{};                   ///< that it understands besides
   names headers{};  ///< in lower case: x-amz- headers of its own, conditions that a write obeys
   body_kind body = body_kind::none;
-  std::string_view action{};  ///< that policies must allow
+  std::string_view action{};          ///< that policies must allow
+  std::string_view version_action{};  ///< in its place, where a version is named
   rights_check rights = rights_check::before_verb;
   bucket_source bucket = bucket_source::cache;
   misreading misread = misreading::harmless;
@@ -71,6 +73,7 @@ struct operation {
 };
 
 std::span<const operation> operations();
+const operation& operation_named(std::string_view name);  ///< asserts that there is one
 
 /// Of a request that is another service's, or not understood yet.
 inline const operation no_operation{.name = "Other", .bucket = bucket_source::nobody};

@@ -27,12 +27,6 @@ bool sums_no_body(const target& where, std::string_view name) {
          where.value("x-amz-checksum-crc32") == "AAAAAA==";
 }
 
-bool fits_a_header(const parameter& one) {
-  return http::token(one.name) && std::ranges::none_of(one.value, [](unsigned char c) {
-           return (c < 0x20 && c != '\t') || c == 0x7f;
-         });
-}
-
 }  // namespace
 
 signed_by how_signed(const http::request& request, const target& where) {
@@ -40,7 +34,7 @@ signed_by how_signed(const http::request& request, const target& where) {
   if (where.find("X-Amz-Algorithm") || where.find("X-Amz-Signature") ||
       where.find("X-Amz-Credential"))
     return signed_by::url_v4;
-  return where.find("Signature") ? signed_by::url_v2 : signed_by::header;
+  return where.find("Signature") ? signed_by::url_v2 : signed_by::nobody;
 }
 
 http::request with_query_headers(http::request request, const target& where) {
@@ -48,7 +42,7 @@ http::request with_query_headers(http::request request, const target& where) {
     const auto name = lower(one.name);
     if (!name.starts_with("x-amz-") || is_of_signature(one.name) || sums_no_body(where, name))
       continue;
-    if (!fits_a_header(one))
+    if (!http::token(one.name) || !fits_a_header(one.value))
       throw error("InvalidArgument", "The parameter " + percent_encode(name, false) +
                                          " has characters that no header may have.");
     const auto* sent = find_header(request, name);

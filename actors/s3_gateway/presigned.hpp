@@ -8,9 +8,9 @@
 
 namespace dunlin::s3 {
 
-enum class signed_by : std::uint8_t { header, url_v4, url_v2 };
+enum class signed_by : std::uint8_t { header, url_v4, url_v2, form_v4, form_v2, nobody };
 
-/// Of a request with an Authorization header, or without any signature: header.
+/// By its head, which says nothing of a form.
 signed_by how_signed(const http::request& request, const target& where);
 
 /// With the x-amz- parameters that stand for headers. Throws InvalidArgument for what can be no

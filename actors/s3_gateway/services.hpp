@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace dunlin::s3 {
 
@@ -22,7 +23,9 @@ struct options {
   std::string region = "us-east-1";
   endpoint_names names{};
   std::uint64_t object_bytes_max = 5ull << 30;  ///< one PUT or part
-  std::size_t piece_bytes = 1u << 20;  ///< pulled, hashed and passed on at a time: one page
+  std::size_t piece_bytes = 1u << 20;       ///< pulled, hashed and passed on at a time: one page
+  std::string host_id{};                    ///< which node has answered
+  std::vector<std::string> sealing_keys{};  ///< the first is for new objects; none: no SSE-S3
 };
 
 class services {

@@ -1,9 +1,11 @@
 #include "actors/s3_gateway/sign_in.hpp"
 
+#include "actors/s3_gateway/session.hpp"
 #include "actors/s3_gateway/sigv2.hpp"
 #include "messages/cache_types.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
+#include "runtime/policy/arn.hpp"
 
 #include <optional>
 #include <tuple>
@@ -19,17 +21,31 @@ failure unknown_key(const context& c) {
   return unknown;
 }
 
+/// Under which caches hold who has signed.
+const std::string& held_key(const context& c) {
+  return c.session ? c.session->parent() : c.proof.access_key;
+}
+
+std::string right_signature(const context& c, const std::string& secret) {
+  if (c.proof.by_form()) return form_signature_of(c.proof, secret);
+  if (c.proof.by == signed_by::url_v2)
+    return v2_signature_of(c.world.request(), c.as_signed, secret);
+  return signature_of(c.world.request(), c.as_signed, c.proof, secret);
+}
+
 /// Signs the client in, or says why not.
 std::optional<failure> sign_in(context& c, const cache_answer& said) {
   if (!said.record) return unknown_key(c);
   const auto& [user, key] = std::tie(said.record->user().user(), said.record->user().key());
-  if (key.revoked() || key.secret().empty()) return unknown_key(c);
+  // The key of a role signs nothing itself; it seals sessions.
+  const bool of_role = c.session && policy::kind_of(key.user()) == policy::holder::role;
+  if ((key.revoked() && !of_role) || key.secret().empty()) return unknown_key(c);
   try {
-    if (c.proof.by == signed_by::url_v2)
-      expect_signature(v2_signature_of(c.world.request(), c.as_signed, key.secret()),
-                       c.proof.signature);
-    else
-      verify(c.world.request(), c.as_signed, c.proof, key.secret());
+    auto secret = c.session
+                      ? open_session(*c.session, c.proof.token, key.secret(), c.world.now_ms())
+                      : key.secret();
+    expect_signature(right_signature(c, secret), c.proof.signature);
+    c.secret = std::move(secret);
   } catch (const failure& why) {
     return why;
   }
@@ -41,6 +57,7 @@ std::optional<failure> sign_in(context& c, const cache_answer& said) {
 
 claim claim_of(const context& c) {
   const auto by = how_signed(c.request(), c.where);
+  if (by == signed_by::nobody) return read_anonymous_claim(c.request());
   if (by == signed_by::url_v2) return read_v2_claim(c.where, c.world.now_ms());
   const auto read = by == signed_by::url_v4 ? read_url_claim : read_claim;
   return read(c.request(), c.where, c.world.options().region, c.world.now_ms());
@@ -50,11 +67,14 @@ claim claim_of(const context& c) {
 
 task<void> prove(context& c) {
   c.as_signed = c.where;
-  auto said = co_await look_up(c, cached::user, c.proof.access_key);
+  if (!c.proof.by_form()) c.proof.token = header_text(c.request(), "x-amz-security-token");
+  c.session.reset();
+  if (!c.proof.token.empty()) c.session = read_session(c.proof.token, c.proof.access_key);
+  auto said = co_await look_up(c, cached::user, held_key(c));
   auto refused = sign_in(c, said);
   if (refused && !said.confirmed && !planted(bug::no_from_a_cache)) {
     DUNLIN_REACHED("gateway.user_confirmed_before_a_no");
-    said = co_await confirm(c, cached::user, c.proof.access_key);
+    said = co_await confirm(c, cached::user, held_key(c));
     refused = sign_in(c, said);
   }
   if (refused) throw std::move(*refused);
@@ -62,15 +82,15 @@ task<void> prove(context& c) {
 
 task<void> authenticate(context& c) {
   c.proof = claim_of(c);
+  if (c.proof.by == signed_by::nobody) co_return;
+  if (c.proof.by != signed_by::header) c.meant = with_query_headers(c.request(), c.where);
   co_await prove(c);
-  if (c.proof.by == signed_by::header) co_return;
-  c.meant = with_query_headers(c.request(), c.as_signed);
-  c.where = without_presigning(c.as_signed);
+  if (c.proof.by != signed_by::header) c.where = without_presigning(c.as_signed);
 }
 
 task<void> confirm_user(context& c) {
-  if (c.signed_in.confirmed) co_return;
-  const auto said = co_await confirm(c, cached::user, c.proof.access_key);
+  if (c.anonymous() || c.signed_in.confirmed) co_return;
+  const auto said = co_await confirm(c, cached::user, held_key(c));
   if (auto refused = sign_in(c, said)) throw std::move(*refused);
 }
 

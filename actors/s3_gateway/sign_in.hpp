@@ -6,10 +6,12 @@
 
 namespace dunlin::s3 {
 
-/// Reads the claim, proves it, fills context::signed_in, user and root_user. Throws.
+/// Reads the claim, proves it, fills context::signed_in, user and root_user. Throws. A request
+/// without a signature stays anonymous.
 task<void> authenticate(context& c);
 
-/// Proves context::proof. Throws InvalidAccessKeyId or SignatureDoesNotMatch.
+/// Proves context::proof. Throws InvalidAccessKeyId, SignatureDoesNotMatch, InvalidToken,
+/// ExpiredToken.
 task<void> prove(context& c);
 
 /// The same with what the leader says from now on, if that was not so.

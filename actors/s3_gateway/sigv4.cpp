@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/error.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/crypto/sha1.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -279,12 +280,51 @@ claim read_url_claim(const http::request& request, const target& where, std::str
 }
 
 claim read_iam_claim(const http::request& request, const target& where, std::string_view region,
-                     std::int64_t now_ms, std::string_view body) {
-  auto out = read_authorization(request, where, {"iam", region, "us-east-1"}, now_ms);
+                     std::int64_t now_ms, std::string_view body, std::string_view service) {
+  auto out = read_authorization(request, where, {service, region, "us-east-1"}, now_ms);
   out.payload_hash = crypto::hex(crypto::sha256::of(body));
   const auto* said = find_header(request, "x-amz-content-sha256");
   if (said && trimmed(*said) != out.payload_hash) throw error("XAmzContentSHA256Mismatch");
   return out;
+}
+
+claim read_anonymous_claim(const http::request& request) {
+  claim out{.payload_hash = std::string(unsigned_payload), .by = signed_by::nobody};
+  if (find_header(request, "x-amz-content-sha256")) read_payload_hash(out, request);
+  if (out.in_chunks() && out.payload_hash != unsigned_chunks)
+    throw error("AccessDenied", "Signed chunks need a signed request.");
+  return out;
+}
+
+claim read_form_claim(const form_fields& form, std::string_view region) {
+  const auto field = [&](const std::string& name) {
+    auto value = form.value(name);
+    if (value.empty()) throw error("InvalidArgument", "A signed form needs a field " + name + ".");
+    return value;
+  };
+  claim out{.payload_hash = std::string(unsigned_payload),
+            .by = form.find("x-amz-algorithm") ? signed_by::form_v4 : signed_by::form_v2,
+            .token = form.value("x-amz-security-token"),
+            .form_policy = field("policy")};
+  if (out.by == signed_by::form_v2) {
+    out.access_key = field("awsaccesskeyid");
+    out.signature = field("signature");
+    return out;
+  }
+  if (field("x-amz-algorithm") != algorithm)
+    throw error("InvalidArgument", "x-amz-algorithm must be AWS4-HMAC-SHA256.");
+  read_scope(out, field("x-amz-credential"), {"s3", region, region}, [](std::string why) {
+    return error("InvalidArgument", "x-amz-credential is malformed; " + std::move(why));
+  });
+  out.time = field("x-amz-date");
+  out.signature = field("x-amz-signature");
+  return out;
+}
+
+std::string form_signature_of(const claim& claimed, std::string_view secret) {
+  if (claimed.by == signed_by::form_v2)
+    return crypto::base64(crypto::hmac_sha1(secret, claimed.form_policy));
+  return crypto::hex(crypto::hmac_sha256(signing_key(claimed, secret), claimed.form_policy));
 }
 
 std::string signature_of(const http::request& request, const target& where, const claim& claimed,

@@ -2,6 +2,7 @@
 /// secret comes in, a verdict goes out.
 #pragma once
 
+#include "actors/s3_gateway/form_data.hpp"
 #include "actors/s3_gateway/presigned.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "runtime/http/exchange.hpp"
@@ -33,7 +34,10 @@ struct claim {
   std::string time;          ///< x-amz-date
   std::string payload_hash;  ///< 64 hex digits, unsigned_payload, or a kind of chunks
   signed_by by = signed_by::header;
+  std::string token{};        ///< of temporary keys
+  std::string form_policy{};  ///< what the signature of a form is of
 
+  bool by_form() const { return by == signed_by::form_v4 || by == signed_by::form_v2; }
   bool in_chunks() const { return payload_hash.starts_with("STREAMING-"); }
 };
 
@@ -46,10 +50,17 @@ claim read_claim(const http::request& request, const target& where, std::string_
 claim read_url_claim(const http::request& request, const target& where, std::string_view region,
                      std::int64_t now_ms);
 
-/// The same of a request to IAM, which has one endpoint for all regions and signs its small `body`
-/// itself.
+/// The same of a request to IAM or STS, which have one endpoint for all regions and sign their
+/// small `body` itself.
 claim read_iam_claim(const http::request& request, const target& where, std::string_view region,
-                     std::int64_t now_ms, std::string_view body);
+                     std::int64_t now_ms, std::string_view body, std::string_view service);
+
+/// Of a request without a signature: only what it says of its body.
+claim read_anonymous_claim(const http::request& request);
+
+/// Of a form that has a policy, signed by either version.
+claim read_form_claim(const form_fields& form, std::string_view region);
+std::string form_signature_of(const claim& claimed, std::string_view secret);
 
 /// The signature that the holder of `secret` makes of this request.
 std::string signature_of(const http::request& request, const target& where, const claim& claimed,

@@ -1,76 +1,110 @@
 #include "actors/s3_gateway/store.hpp"
 
 #include "actors/s3_gateway/conditions.hpp"
+#include "actors/s3_gateway/expiry.hpp"
 #include "actors/s3_gateway/object_write.hpp"
 #include "actors/s3_gateway/planted_bugs.hpp"
+#include "actors/s3_gateway/version_id.hpp"
+#include "messages/releases.hpp"
+#include "runtime/crypto/cipher.hpp"
 #include "runtime/observe/planted.hpp"
 
 #include <utility>
 
 namespace dunlin::s3 {
 
-task<v1::Layout> store(context& c, v1::Item item, byte_source& body) {
+namespace {
+
+/// All of `body`, durable at the write quorum and proven; nothing refers to it yet. Fills in what
+/// an object and a part have alike.
+template <class Record>
+task<void> store_bytes(context& c, std::string upload_id, byte_source& body, const data_key& key,
+                       std::string nonce, Record& record) {
   auto piece = co_await body.next();
-  if (piece.empty()) co_return v1::Layout();
-  auto opened = co_await c.world.open_write(std::move(item));
-  if (!opened) throw error_of(opened.error());
+  if (!piece.empty()) {
+    v1::Item item;
+    item.set_bucket_id(c.bucket.id());
+    item.set_key(c.where.key);
+    item.set_upload_id(std::move(upload_id));
+    auto opened = co_await c.world.open_write(std::move(item));
+    if (!opened) throw error_of(opened.error());
+  }
   while (!piece.empty()) {
+    if (key) crypto::apply_keystream(key.secret, nonce, record.size(), piece);
+    record.set_size(record.size() + piece.size());
     auto bytes = std::make_shared<const std::string>(std::move(piece));
     auto written = co_await c.world.write(std::move(bytes));
     if (!written) throw error_of(written.error());
     piece = co_await body.next();
   }
-  auto layout = co_await c.world.finish_write();
-  if (!layout) throw error_of(layout.error());
-  co_return std::move(*layout);
+  auto& layout = *record.mutable_layout();
+  if (record.size() > 0) {
+    auto finished = co_await c.world.finish_write();
+    if (!finished) throw error_of(finished.error());
+    layout = std::move(*finished);
+  }
+  record.set_etag(etag_under(key, body.digests.etag()));
+  if (body.digests.checksum()) *record.mutable_checksum() = *body.digests.checksum();
 }
 
-task<v1::CommandReply> store_object(context& c, v1::ObjectRecord record, v1::Precondition wanted,
-                                    byte_source& body) {
-  v1::Item item;
-  item.set_bucket_id(c.bucket.id());
-  item.set_key(c.where.key);
-  auto layout = co_await store(c, std::move(item), body);
-  *record.mutable_layout() = std::move(layout);
-  record.set_size(body.length());
-  record.set_etag(body.etag());
+}  // namespace
+
+task<v1::ObjectRecord> store_object(context& c, v1::ObjectRecord record, data_key key,
+                                    v1::Precondition wanted, byte_source& body) {
+  std::string no_upload;
+  co_await store_bytes(c, no_upload, body, key, key.stored.nonce(), record);
   record.set_owner(c.bucket.owner());
 
   v1::Command command;
   auto& put = *command.mutable_put_object();
   put.set_bucket_id(c.bucket.id());
   put.set_key(c.where.key);
-  *put.mutable_record() = std::move(record);
+  *put.mutable_record() = record;
   if (!empty(wanted)) *put.mutable_precondition() = std::move(wanted);
   if (planted(bug::condition_checked_early)) co_await judge_condition_by_a_read(c, put);
-  auto key = c.where.key;
-  auto reply = co_await execute_on_object(c, std::move(key), std::move(command));
-  co_return reply;
+  auto name = c.where.key;
+  const auto reply = co_await execute_on_object(c, std::move(name), std::move(command));
+  expect_ok(reply.status());
+  record.set_version(reply.version());
+  record.set_modified_ms(reply.has_object() ? reply.object().modified_ms() : c.world.now_ms());
+  co_return record;
 }
 
-task<void> store_part(context& c, std::string upload_id, std::uint32_t number, byte_source& body) {
+std::vector<http::header> written_headers(const context& c, const v1::ObjectRecord& record) {
+  std::vector<http::header> headers;
+  if (record.version() != 0)
+    headers.push_back({"x-amz-version-id", show_version(record.version())});
+  add_encryption(headers, c, record.encryption());
+  add_expiry(headers, c, record);
+  return headers;
+}
+
+task<stored_part> store_part(context& c, std::string upload_id, std::uint32_t number,
+                             byte_source& body) {
   // Before gigabytes are taken in for nothing; the command decides.
-  const auto upload = co_await ask_upload(c, upload_id);
-  expect_ok(upload.status());
-  v1::Item item;
-  item.set_bucket_id(c.bucket.id());
-  item.set_key(c.where.key);
-  item.set_upload_id(upload_id);
-  auto layout = co_await store(c, std::move(item), body);
+  const auto found = co_await ask_upload(c, upload_id);
+  expect_ok(found.status());
+  const auto& upload = found.upload();
+  if (upload.has_checksum()) body.digests.compute(upload.checksum().algorithm());
+  const auto key = open_data_key(c, upload.encryption());
+  stored_part part;
+  part.record.set_number(number);
+  // Anew for each try: the part that it replaces may have had other bytes.
+  if (key) part.record.set_nonce(c.world.random_bytes(crypto::nonce_bytes));
+  co_await store_bytes(c, upload_id, body, key, part.record.nonce(), part.record);
 
   v1::Command command;
   auto& put = *command.mutable_put_part();
   put.set_bucket_id(c.bucket.id());
   put.set_key(c.where.key);
   put.set_upload_id(upload_id);
-  auto& record = *put.mutable_record();
-  record.set_number(number);
-  record.set_size(body.length());
-  record.set_etag(body.etag());
-  *record.mutable_layout() = std::move(layout);
+  *put.mutable_record() = part.record;
   auto route = to_bucket(c.bucket.id());
-  auto reply = co_await execute(c, std::move(route), std::move(command));
+  const auto reply = co_await execute(c, std::move(route), std::move(command));
   expect_ok(reply.status());
+  if (reply.release() < release_of_versions) part.record.clear_checksum();
+  add_encryption(part.headers, c, key.stored);
+  co_return part;
 }
 
 }  // namespace dunlin::s3

@@ -1,20 +1,42 @@
-/// STORE: a body's way to its replicas, for PutObject and UploadPart.
+/// STORE: a body's way to its replicas, and the command that gives it a name.
 #pragma once
 
 #include "actors/s3_gateway/body.hpp"
+#include "actors/s3_gateway/encryption.hpp"
+#include "actors/s3_gateway/metadata.hpp"
+#include "actors/s3_gateway/object_lock.hpp"
+#include "actors/s3_gateway/tags.hpp"
 
 namespace dunlin::s3 {
 
-/// All of `body`, durable at the write quorum and proven; nothing refers to it yet. Throws before
-/// anything is committed: what was written is garbage then (decision 18).
-task<v1::Layout> store(context& c, v1::Item item, byte_source& body);
+/// What the request's headers say of a new object or upload. Answers its key.
+template <class Record>
+data_key describe_new(context& c, Record& record) {
+  read_metadata(c.request(), *record.mutable_content_headers(), *record.mutable_user_metadata());
+  *record.mutable_tags() = tags_in(c.request());
+  if (const auto retention = retention_in(c.request(), c.world.now_ms()))
+    *record.mutable_retention() = *retention;
+  record.set_legal_hold(legal_hold_in(c.request()));
+  auto key = new_data_key(c);
+  if (key) *record.mutable_encryption() = key.stored;
+  return key;
+}
 
-/// store(), and the command that makes it the object that the request names. `record` has its
-/// metadata. The status is the caller's.
-task<v1::CommandReply> store_object(context& c, v1::ObjectRecord record, v1::Precondition wanted,
-                                    byte_source& body);
+/// Makes `body` the object that the request names; `record` has what describe_new() gave. Answers
+/// it as it is stored. Throws before anything is committed, or what the partition says: what was
+/// written is garbage then (decision 18).
+task<v1::ObjectRecord> store_object(context& c, v1::ObjectRecord record, data_key key,
+                                    v1::Precondition wanted, byte_source& body);
 
-/// Likewise a part. Throws NoSuchUpload.
-task<void> store_part(context& c, std::string upload_id, std::uint32_t number, byte_source& body);
+/// Version, encryption and expiry of an object that was just written.
+std::vector<http::header> written_headers(const context& c, const v1::ObjectRecord& record);
+
+struct stored_part {
+  v1::PartRecord record;  ///< with a checksum only if that is kept: clients name what they are told
+  std::vector<http::header> headers;  ///< of its encryption
+};
+/// Throws NoSuchUpload.
+task<stored_part> store_part(context& c, std::string upload_id, std::uint32_t number,
+                             byte_source& body);
 
 }  // namespace dunlin::s3

@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/target.hpp"
 
 #include "actors/s3_gateway/error.hpp"
+#include "runtime/http/text.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -110,6 +111,14 @@ std::string percent_encode(std::string_view bytes, bool keep_slash) {
   return out;
 }
 
+// Before a proxy that ends TLS it is the proxy who knows the scheme.
+std::string url_of(const http::request& request, std::string_view path) {
+  const bool secure =
+      request.secure || lower(header_text(request, "x-forwarded-proto")).starts_with("https");
+  return (secure ? "https://" : "http://") + std::string(header_text(request, "host")) +
+         percent_encode(path, true);
+}
+
 bool valid_bucket_name(std::string_view name) {
   const auto alphanumeric = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
   if (name.size() < 3 || name.size() > 63) return false;
@@ -120,10 +129,29 @@ bool valid_bucket_name(std::string_view name) {
 }
 
 const std::string* find_header(const http::request& request, std::string_view name) {
-  const auto wanted = lower(name);
   for (const auto& header : request.headers)
-    if (header.name.size() == wanted.size() && lower(header.name) == wanted) return &header.value;
+    if (http::same_name(header.name, name)) return &header.value;
   return nullptr;
+}
+
+std::string_view header_text(const http::request& request, std::string_view name) {
+  const auto* found = find_header(request, name);
+  return found ? trimmed(*found) : std::string_view();
+}
+
+bool fits_a_header(std::string_view value) {
+  return std::ranges::none_of(value,
+                              [](unsigned char c) { return (c < 0x20 && c != '\t') || c == 0x7f; });
+}
+
+std::vector<std::string> items_of(std::string_view list) {
+  std::vector<std::string> items;
+  while (!list.empty()) {
+    const auto end = std::min(list.find(','), list.size());
+    if (const auto one = trimmed(list.substr(0, end)); !one.empty()) items.emplace_back(one);
+    list.remove_prefix(std::min(end + 1, list.size()));
+  }
+  return items;
 }
 
 std::optional<std::string> find_list(const http::request& request, std::string_view name) {
@@ -158,12 +186,6 @@ std::optional<std::uint64_t> parse_number(std::string_view text, std::uint64_t m
   const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (failed != std::errc() || end != text.data() + text.size() || value > max) return std::nullopt;
   return value;
-}
-
-void expect_null_version(const std::string* id) {
-  if (id && *id != "null")
-    throw error("InvalidArgument",
-                "Objects have no versions here: leave the version id out, or give null.");
 }
 
 }  // namespace dunlin::s3

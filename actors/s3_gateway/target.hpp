@@ -40,11 +40,23 @@ std::vector<parameter> parse_parameters(std::string_view text);
 /// Percent-encodes all but A-Z a-z 0-9 - . _ ~, and '/' if `keep_slash`.
 std::string percent_encode(std::string_view bytes, bool keep_slash);
 
+/// A decoded path at the address that the client has just used.
+std::string url_of(const http::request& request, std::string_view path);
+
 /// S3's rules for new names; an existing bucket obeys them too.
 bool valid_bucket_name(std::string_view name);
 
 /// The first header of that name, whatever its case; null if absent.
 const std::string* find_header(const http::request& request, std::string_view name);
+
+/// Its value without blanks around it; empty if absent.
+std::string_view header_text(const http::request& request, std::string_view name);
+
+/// Whether the text could stand in a header: it brings no lines of its own.
+bool fits_a_header(std::string_view value);
+
+/// What stands between commas, without blanks around it; empty items are left out.
+std::vector<std::string> items_of(std::string_view list);
 
 /// All headers of that name as one list, since a list may come in several lines (RFC 9110, 5.3).
 std::optional<std::string> find_list(const http::request& request, std::string_view name);
@@ -54,8 +66,5 @@ std::string_view trimmed(std::string_view text);
 
 /// Decimal digits only, at most `max`; nothing else is a number.
 std::optional<std::uint64_t> parse_number(std::string_view text, std::uint64_t max);
-
-/// Every object has one version, which S3 calls "null". Throws InvalidArgument if another is named.
-void expect_null_version(const std::string* id);
 
 }  // namespace dunlin::s3

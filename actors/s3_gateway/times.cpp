@@ -59,6 +59,10 @@ std::string iso_time(std::int64_t ms) {
                      p.minute, p.second);
 }
 
+std::string exact_iso_time(std::int64_t ms) {
+  return fmt::format("{}.{:03}Z", iso_time(ms).substr(0, 19), ms % 1000);
+}
+
 std::string http_time(std::int64_t ms) {
   const auto p = split(ms);
   return fmt::format("{}, {:02} {} {:04} {:02}:{:02}:{:02} GMT", days[p.weekday], p.day,

@@ -15,6 +15,7 @@ task<void> get_location(context& c);
 task<void> put_policy(context& c);
 task<void> get_policy(context& c);
 task<void> delete_policy(context& c);
+task<void> get_policy_status(context& c);
 
 task<void> list_objects(context& c);
 task<void> delete_objects(context& c);
@@ -34,12 +35,65 @@ task<void> list_uploads(context& c);
 task<void> complete_upload(context& c);
 task<void> abort_upload(context& c);
 
+task<void> post_object(context& c);
+task<void> get_attributes(context& c);
+
+// In verbs/versioning.cpp.
+task<void> get_versioning(context& c);
+task<void> put_versioning(context& c);
+task<void> get_bucket_lock(context& c);
+task<void> put_bucket_lock(context& c);
+/// Of the bucket with that id, which need not be there yet. Throws InvalidBucketState.
+task<void> set_rules(context& c, std::string bucket_id, v1::BucketRules rules);
+task<v1::BucketRules> rules_of_bucket(context& c);
+
+// In verbs/object_changes.cpp.
+task<void> get_object_tags(context& c);
+task<void> put_object_tags(context& c);
+task<void> delete_object_tags(context& c);
+task<void> get_retention(context& c);
+task<void> put_retention(context& c);
+task<void> get_legal_hold(context& c);
+task<void> put_legal_hold(context& c);
+
+// In verbs/bucket_tags.cpp. S3 Control has a way of its own to the same tags.
+task<void> get_bucket_tags(context& c);
+task<void> put_bucket_tags(context& c);
+task<void> list_resource_tags(context& c);
+task<void> tag_resource(context& c);
+task<void> untag_resource(context& c);
+bool is_s3_control(const http::request& request);
+/// As if the bucket had been asked for its sub-resource control_tags.
+target control_target(const target& as_sent);
+inline constexpr std::string_view control_tags = "control-tags";
+
+// In verbs/bucket_cors.cpp.
+task<void> get_cors(context& c);
+task<void> put_cors(context& c);
+/// These two come before anybody is signed in. The second fills context::cors.
+task<void> preflight(context& c);
+task<void> find_cors(context& c);
+
+// In verbs/bucket_settings.cpp.
+task<void> get_lifecycle(context& c);
+task<void> put_lifecycle(context& c);
+task<void> get_encryption(context& c);
+task<void> put_encryption(context& c);
+task<void> get_public_access(context& c);
+task<void> put_public_access(context& c);
+task<void> delete_setting(context& c, v1::BucketSetting::Kind kind);
+
+// In verbs/ownership.cpp. ACLs are of a bucket or an object.
+task<void> get_acl(context& c);
+task<void> put_acl(context& c);
+task<void> get_ownership(context& c);
+task<void> put_ownership(context& c);
+task<void> delete_ownership(context& c);
+
 // In verbs/fixed_settings.cpp. S3 says "nothing set" by an error, or by an empty document.
 task<void> answer_unset(std::string_view code);
 task<void> answer_empty(context& c, std::string_view root);
-task<void> get_acl(context& c);  // of a bucket or an object
-task<void> get_ownership(context& c);
+task<void> answer_no_list(context& c, std::string_view root);
 task<void> get_payer(context& c);
-task<void> get_object_tags(context& c);
 
 }  // namespace dunlin::s3

@@ -142,8 +142,10 @@ bool valid_utf8(std::string_view bytes) {
   return true;
 }
 
-result<xml_element> read_xml(const std::string& bytes, std::string_view root) {
-  if (bytes.size() > xml_bytes_max || !valid_utf8(bytes) || !only_known_references(bytes))
+result<xml_element> read_xml(const std::string& bytes, std::string_view root,
+                             std::size_t bytes_max) {
+  if (bytes.size() > bytes_max || std::ranges::count(bytes, '<') > xml_tags_max ||
+      !valid_utf8(bytes) || !only_known_references(bytes))
     return ec::bad_message;
   pugi::xml_document document;
   constexpr auto flags = pugi::parse_default | pugi::parse_doctype | pugi::parse_ws_pcdata_single;

@@ -11,6 +11,9 @@
 namespace dunlin::s3 {
 
 inline constexpr std::size_t xml_bytes_max = 1u << 20;
+/// Lists of 10,000 parts, or of 1,000 keys of which every byte is escaped.
+inline constexpr std::size_t xml_list_bytes_max = 8u << 20;
+inline constexpr std::ptrdiff_t xml_tags_max = 200'000;  ///< an element takes 150 bytes of memory
 inline constexpr int xml_depth_max = 32;
 
 /// An element: its local name, its own text, its children in order.
@@ -26,7 +29,8 @@ struct xml_element {
 
 /// The document's root, which must be `root`. bad_message: not well-formed, not UTF-8, a DOCTYPE,
 /// too deep, too large, another root.
-result<xml_element> read_xml(const std::string& bytes, std::string_view root);
+result<xml_element> read_xml(const std::string& bytes, std::string_view root,
+                             std::size_t bytes_max = xml_bytes_max);
 
 bool valid_utf8(std::string_view bytes);
 

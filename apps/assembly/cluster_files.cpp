@@ -1,6 +1,8 @@
 #include "apps/assembly/cluster_files.hpp"
 
+#include "runtime/crypto/cipher.hpp"
 #include "runtime/crypto/cluster_ca.hpp"
+#include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/pem_files.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/crypto/shown_certificate.hpp"
@@ -105,6 +107,9 @@ std::string credentials_file(const topology::cluster& of) {
   return of.options.folder + "/credentials";
 }
 std::string token_file(const topology::cluster& of) { return of.options.folder + "/admin-token"; }
+std::string sealing_keys_file(const topology::cluster& of) {
+  return of.options.folder + "/sealing-keys";
+}
 std::string run_folder(const topology::cluster& of) { return of.options.folder + "/run"; }
 std::string log_file(const topology::node& of) { return of.folder + "/log"; }
 
@@ -147,6 +152,22 @@ result<std::string> read_token(const topology::cluster& of) {
   const auto token = std::string(trim(*text));
   if (token.empty()) return ec::damaged;
   return token;
+}
+
+result<std::vector<std::string>> read_sealing_keys(const topology::cluster& of) {
+  std::vector<std::string> keys;
+  if (!there(sealing_keys_file(of))) return keys;
+  auto text = crypto::read_secret_file(sealing_keys_file(of));
+  if (!text) return text.error();
+  if (text->starts_with("\xef\xbb\xbf")) text->erase(0, 3);
+  std::istringstream lines(*text);
+  for (std::string line; std::getline(lines, line);) {
+    if (trim(line).empty() || trim(line).starts_with('#')) continue;
+    auto key = crypto::from_base64(trim(line));
+    if (!key || key->size() != crypto::key_bytes) return ec::damaged;
+    keys.push_back(std::move(*key));
+  }
+  return keys;
 }
 
 static std::string incarnation_file(const topology::cluster& of, const node_id& name) {
@@ -223,6 +244,10 @@ init_outcome init_cluster(const topology::cluster& of, random_source& random) {
     outcome.error = fail("write below", tls_folder(of), ec::io_error);
     return outcome;
   }
+  // Only with a new cluster: one made later, on one of its machines, the others would not have.
+  if (founds && !make_secret(sealing_keys_file(of),
+                             crypto::base64(random.bytes(crypto::key_bytes)) + "\n", outcome))
+    return outcome;
   if (make_secret(credentials_file(of), render(make_credentials(random)), outcome))
     make_secret(token_file(of), make_token(random) + "\n", outcome);
   return outcome;

@@ -2,6 +2,7 @@
 ///   FOLDER/tls/ca, FOLDER/tls/NODE   CA and bundles (runtime/crypto/cluster_ca.hpp)
 ///   FOLDER/credentials               the root user's S3 keys, in the form of ~/.aws/credentials
 ///   FOLDER/admin-token               bearer token of the admin plane
+///   FOLDER/sealing-keys              keys for SSE-S3, one a line in base64
 ///   FOLDER/run                       pid files and lock of `dunlin up`
 ///   NODE_FOLDER/log                  what the node writes on stderr
 #pragma once
@@ -20,6 +21,7 @@ namespace dunlin::assembly {
 std::string tls_folder(const topology::cluster& of);
 std::string credentials_file(const topology::cluster& of);
 std::string token_file(const topology::cluster& of);
+std::string sealing_keys_file(const topology::cluster& of);
 std::string run_folder(const topology::cluster& of);
 std::string log_file(const topology::node& of);
 
@@ -35,6 +37,8 @@ std::string make_token(random_source& random);
 /// ec::not_found before `init`; ec::damaged if either key is missing.
 result<credentials> read_credentials(const topology::cluster& of);
 result<std::string> read_token(const topology::cluster& of);
+/// Raw. None if the file is not there; ec::damaged if a line is no key.
+result<std::vector<std::string>> read_sealing_keys(const topology::cluster& of);
 
 std::string render(const credentials& keys);
 result<credentials> parse_credentials(std::string_view text);

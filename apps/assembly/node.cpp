@@ -260,6 +260,8 @@ private:
                                  decltype(s3_gateway_parts::handle) handle) {
     s3_gateway_options options;
     options.protocol.region = of_.cluster.options.region;
+    options.protocol.host_id = of_.self.name;
+    options.protocol.sealing_keys = of_.options.sealing_keys;
     options.protocol.names = names_of(of_.cluster);
     options.protocol.object_bytes_max = of_.cluster.options.object_bytes_max;
     options.protocol.piece_bytes = of_.cluster.options.page_bytes;

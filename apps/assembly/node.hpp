@@ -99,6 +99,8 @@ struct node_options {
   std::uint64_t ballast_bytes_max = 16u << 20;
   /// A secret of the cluster: balancers tell access nodes who a client is by a hash with it.
   std::string client_key;
+  /// Raw; they wrap the keys of encrypted objects, the first those of new ones.
+  std::vector<std::string> sealing_keys;
   std::optional<credentials> seed;    ///< root's keys: nodes that have them may seed the cluster
   std::vector<std::string> warnings;  ///< shown in the status
   /// The cluster has been made just now, and this is the node's first start: with all others it may

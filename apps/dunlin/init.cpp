@@ -27,10 +27,11 @@ static int init(const std::string& file, bool found) {
 }
 
 void add_init(CLI::App& app, action& chosen) {
-  auto* command = app.add_subcommand("init",
-                                     "Make the cluster's CA, a TLS bundle per node, the root S3 "
-                                     "keys and the admin token, where they "
-                                     "are missing. `up` does it itself.");
+  auto* command =
+      app.add_subcommand("init",
+                         "Make the cluster's CA, a TLS bundle per node, the root S3 "
+                         "keys, the admin token and, for a new cluster, a sealing key, where they "
+                         "are missing. `up` does it itself.");
   auto file = optional_file(*command);
   auto found = std::make_shared<bool>(false);
   command->add_flag(

@@ -164,6 +164,7 @@ assembly::node_options virtual_cluster::options_of(const node_id& name) {
   assembly::node_options options;
   options.ballast_bytes_max = shape_.ballast_bytes_max;
   options.own_threads = false;
+  options.sealing_keys = {std::string(32, 'k')};
   options.seed = assembly::credentials{root_.access_key, root_.secret};
   options.checkpoint_bytes = shape_.checkpoint_bytes;
   options.tuning = shape_.tuning;

@@ -1,30 +1,64 @@
 #include "runtime/policy/arn.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace dunlin::policy {
 
 namespace {
 
-constexpr std::string_view user_prefix = "arn:aws:iam::dunlin:user/";
-constexpr std::string_view policy_prefix = "arn:aws:iam::dunlin:policy/";
-constexpr std::string_view s3_prefix = "arn:aws:s3:::";
-
-std::string joined(std::string_view prefix, std::string_view rest) {
-  std::string out(prefix);
-  out += rest;
-  return out;
+std::string iam_arn(std::string_view of, std::string_view kind, std::string_view path,
+                    std::string_view name) {
+  return fmt::format("arn:aws:iam::{}:{}{}{}", of, kind, path.empty() ? "/" : path, name);
 }
 
-std::string_view rest_of(std::string_view text, std::string_view prefix) {
-  return text.starts_with(prefix) ? text.substr(prefix.size()) : std::string_view();
+/// What follows its path, if the ARN is of IAM and that kind; and its account.
+std::pair<std::string_view, std::string_view> name_in(std::string_view arn, std::string_view kind) {
+  const auto parts = split_arn(arn);
+  if (!parts || !arn.starts_with("arn:aws:iam::") ||
+      !parts->resource.starts_with(std::string(kind) + "/"))
+    return {};
+  const auto name = parts->resource.substr(parts->resource.rfind('/') + 1);
+  if (!valid_name(name, name.size())) return {};
+  return {name, parts->head[4]};
 }
 
 }  // namespace
 
-std::string user_arn(std::string_view name) { return joined(user_prefix, name); }
-std::string policy_arn(std::string_view name) { return joined(policy_prefix, name); }
-std::string bucket_arn(std::string_view bucket) { return joined(s3_prefix, bucket); }
+std::string_view word_of(holder kind) {
+  return kind == holder::user ? "user" : kind == holder::group ? "group" : "role";
+}
+
+std::string stored_name(holder kind, std::string_view name) {
+  return kind == holder::user ? std::string(name) : fmt::format("~{}:{}", word_of(kind), name);
+}
+
+holder kind_of(std::string_view stored) {
+  if (stored.starts_with("~role:")) return holder::role;
+  return stored.starts_with("~group:") ? holder::group : holder::user;
+}
+
+std::string_view plain_name(std::string_view stored) {
+  return stored.starts_with('~') ? stored.substr(stored.find(':') + 1) : stored;
+}
+
+std::string user_arn(std::string_view stored, std::string_view path) {
+  return iam_arn(account, word_of(kind_of(stored)), path, plain_name(stored));
+}
+
+std::string policy_arn(std::string_view stored, std::string_view path) {
+  return iam_arn(stored.starts_with(of_aws) ? "aws" : account, "policy", path, plain_name(stored));
+}
+
+std::string session_arn(std::string_view role, std::string_view session) {
+  return fmt::format("arn:aws:sts::{}:assumed-role/{}/{}", account, plain_name(role), session);
+}
+
+std::string root_arn() { return fmt::format("arn:aws:iam::{}:root", account); }
+std::string bucket_arn(std::string_view bucket) {
+  return std::string("arn:aws:s3:::").append(bucket);
+}
 
 std::string object_arn(std::string_view bucket, std::string_view key) {
   auto out = bucket_arn(bucket);
@@ -33,8 +67,16 @@ std::string object_arn(std::string_view bucket, std::string_view key) {
   return out;
 }
 
-std::string_view policy_of_arn(std::string_view arn) { return rest_of(arn, policy_prefix); }
-std::string_view user_of_arn(std::string_view arn) { return rest_of(arn, user_prefix); }
+std::string policy_of_arn(std::string_view arn) {
+  const auto [name, of] = name_in(arn, "policy");
+  if (of == "aws") return std::string(of_aws).append(name);
+  return std::string(is_account(of) ? name : std::string_view());
+}
+
+std::string holder_of_arn(holder kind, std::string_view arn) {
+  const auto [name, of] = name_in(arn, word_of(kind));
+  return is_account(of) ? stored_name(kind, name) : std::string();
+}
 
 bool valid_name(std::string_view name, std::size_t size_max) {
   const auto allowed = [](char c) {
@@ -56,17 +98,33 @@ std::optional<arn_parts> split_arn(std::string_view arn) {
   return out;
 }
 
-resource_pattern::resource_pattern(const arn_parts& pattern) {
+resource_pattern::resource_pattern(const arn_parts& pattern)
+    : text_(fmt::format("{}:{}", fmt::join(pattern.head, ":"), pattern.resource)) {
   for (const auto part : pattern.head)
     parts_.emplace_back(part);
+  if (parts_.back().matches(first_account) && !parts_.back().matches(account))
+    parts_.back() = wildcard(account);
   parts_.emplace_back(pattern.resource);
+  if (pattern.resource.find("${") != std::string_view::npos) varying_.emplace(pattern.resource);
 }
 
-bool resource_pattern::matches(const arn_parts& arn) const {
+bool resource_pattern::matches(const arn_parts& arn, const facts& known) const {
   if (parts_.empty()) return true;
   for (std::size_t i = 0; i < arn.head.size(); ++i)
     if (!parts_[i].matches(arn.head[i])) return false;
-  return parts_.back().matches(arn.resource);
+  if (!varying_) return parts_.back().matches(arn.resource);
+  const auto filled = varying_->fill(known);
+  return filled && policy::matches(*filled, arn.resource);
+}
+
+std::vector<std::string> resource_pattern::keys() const {
+  return varying_ ? varying_->keys() : std::vector<std::string>();
+}
+
+bool resource_pattern::heads_fit(const arn_parts& pattern, const arn_parts& arn) {
+  return std::ranges::equal(
+      pattern.head, arn.head,
+      [](std::string_view one, std::string_view part) { return wildcard(one).matches(part); });
 }
 
 }  // namespace dunlin::policy

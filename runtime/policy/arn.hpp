@@ -1,9 +1,12 @@
-/// ARN: how policies name users, policies, buckets and objects (docs/decisions/0012).
+/// ARN: how policies name users, groups, roles, policies, buckets and objects
+/// (docs/decisions/0012).
 #pragma once
 
+#include "runtime/policy/variables.hpp"
 #include "runtime/policy/wildcard.hpp"
 
 #include <array>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,17 +14,34 @@
 
 namespace dunlin::policy {
 
-/// Of every user and policy of a cluster.
-inline constexpr std::string_view account = "dunlin";
+/// Of everything in a cluster. Tools insist on twelve digits.
+inline constexpr std::string_view account = "000000000000";
+/// What the first release called it; means the same wherever it is read.
+inline constexpr std::string_view first_account = "dunlin";
+inline bool is_account(std::string_view text) { return text == account || text == first_account; }
 
-std::string user_arn(std::string_view name);
-std::string policy_arn(std::string_view name);
+/// Who can have policies. All are kept in one table: a user under its name, the others behind all
+/// users, as "~group:NAME" and "~role:NAME".
+enum class holder : std::uint8_t { user, group, role };
+std::string_view word_of(holder kind);
+std::string stored_name(holder kind, std::string_view name);
+holder kind_of(std::string_view stored);
+std::string_view plain_name(std::string_view stored);
+
+/// Policies that AWS manages are kept as "~aws:NAME".
+inline constexpr std::string_view of_aws = "~aws:";
+
+/// These take stored names; an empty path is "/".
+std::string user_arn(std::string_view stored, std::string_view path = {});
+std::string policy_arn(std::string_view stored, std::string_view path = {});
+std::string session_arn(std::string_view role, std::string_view session);
+std::string root_arn();
 std::string bucket_arn(std::string_view bucket);
 std::string object_arn(std::string_view bucket, std::string_view key);
 
-/// The name in "arn:aws:iam::dunlin:policy/NAME"; empty: it is no such thing.
-std::string_view policy_of_arn(std::string_view arn);
-std::string_view user_of_arn(std::string_view arn);
+/// The stored name in an ARN of this account; empty: it is no such thing.
+std::string policy_of_arn(std::string_view arn);
+std::string holder_of_arn(holder kind, std::string_view arn);
 
 /// 1 to `size_max` of the characters that IAM allows in the names of users and policies.
 bool valid_name(std::string_view name, std::size_t size_max);
@@ -40,12 +60,21 @@ class resource_pattern {
 public:
   /// Matches everything.
   resource_pattern() = default;
+  /// Throws mistake for a variable that cannot be read.
   explicit resource_pattern(const arn_parts& pattern);
 
-  bool matches(const arn_parts& arn) const;
+  bool matches(const arn_parts& arn, const facts& known = {}) const;
+
+  /// As it was written; empty: "*".
+  const std::string& text() const { return text_; }
+  std::vector<std::string> keys() const;
+
+  static bool heads_fit(const arn_parts& pattern, const arn_parts& arn);
 
 private:
-  std::vector<wildcard> parts_;  ///< none, or six
+  std::string text_;
+  std::vector<wildcard> parts_;          ///< none, or six
+  std::optional<varying_text> varying_;  ///< in place of the sixth
 };
 
 }  // namespace dunlin::policy

@@ -7,53 +7,81 @@
 
 namespace dunlin::policy {
 
-namespace {
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (auto& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  return out;
-}
-
-}  // namespace
-
-question::question(std::string user, std::string_view action, std::string resource)
-    : user_(std::move(user)), action_(lower(action)), resource_(std::move(resource)) {
+question::question(asker who, std::string_view action, std::string resource, facts known)
+    : who_(std::move(who)),
+      action_(in_lower_case(action)),
+      resource_(std::move(resource)),
+      known_(std::move(known)) {
   DUNLIN_ASSERT(split_arn(resource_));
 }
 
 arn_parts question::resource() const { return *split_arn(resource_); }
 
-bool statement::applies(const question& asked) const {
-  if (!everybody && std::find(users.begin(), users.end(), asked.user()) == users.end())
-    return false;
-  const bool action_named =
-      std::any_of(actions.begin(), actions.end(),
-                  [&](const wildcard& pattern) { return pattern.matches(asked.action()); });
-  if (action_named == other_actions) return false;
+static bool is_named(const statement& in, const asker& who) {
+  if (in.everybody || (in.whole_account && who.root)) return true;
+  // The heir to a name gets no favour, and escapes no denial.
+  if (who.name.empty() || (who.newer && (in.allows || in.other_principals))) return false;
+  return std::ranges::any_of(in.users, [&](const std::string& one) {
+    return one == who.name || (!who.session.empty() && one == who.name + "/" + who.session);
+  });
+}
+
+static bool is_about(const statement& in, const question& asked) {
+  const bool action_named = std::ranges::any_of(
+      in.actions, [&](const wildcard& pattern) { return pattern.matches(asked.action()); });
+  if (action_named == in.other_actions) return false;
   const auto arn = asked.resource();
-  const bool resource_named =
-      std::any_of(resources.begin(), resources.end(),
-                  [&](const resource_pattern& pattern) { return pattern.matches(arn); });
-  return resource_named != other_resources;
+  const bool resource_named = std::ranges::any_of(
+      in.resources, [&](const auto& pattern) { return pattern.matches(arn, asked.known()); });
+  return resource_named != in.other_resources &&
+         std::ranges::all_of(in.conditions,
+                             [&](const condition& one) { return one.holds(asked.known()); });
+}
+
+verdict statement::judge(const question& asked) const {
+  const bool itself = is_named(*this, asked.who()) != other_principals;
+  const bool by_account = whole_account && !other_principals && !asked.who().name.empty();
+  if ((!itself && !by_account) || !is_about(*this, asked)) return verdict::silent;
+  if (!allows) return verdict::denied;
+  return itself ? verdict::allowed : verdict::left_to_account;
+}
+
+std::vector<std::string> statement::keys() const {
+  std::vector<std::string> all;
+  const auto add = [&](const auto& parts) {
+    for (const auto& one : parts)
+      for (auto& key : one.keys())
+        all.push_back(std::move(key));
+  };
+  add(resources);
+  add(conditions);
+  return all;
+}
+
+bool allows_everybody(const document& in) {
+  return std::ranges::any_of(in.statements,
+                             [](const statement& one) { return one.allows && one.everybody; });
+}
+
+bool is_public(const document& in) {
+  return std::ranges::any_of(in.statements, [](const statement& one) {
+    return one.allows && one.everybody &&
+           std::ranges::none_of(one.conditions, &condition::pins_the_caller);
+  });
 }
 
 std::set<std::string> users_named(const document& in) {
   std::set<std::string> out;
   for (const auto& each : in.statements)
-    out.insert(each.users.begin(), each.users.end());
+    for (const auto& name : each.users)
+      out.insert(name.substr(0, name.find('/')));
   return out;
 }
 
 verdict judge(const document& of, const question& asked) {
   auto out = verdict::silent;
-  for (const auto& each : of.statements) {
-    if (each.allows && out == verdict::allowed) continue;
-    if (!each.applies(asked)) continue;
-    if (!each.allows) return verdict::denied;
-    out = verdict::allowed;
-  }
+  for (const auto& each : of.statements)
+    if (!each.allows || out < verdict::allowed) out = std::max(out, each.judge(asked));
   return out;
 }
 
@@ -68,14 +96,18 @@ document_ptr closed_document() {
   return closed;
 }
 
+static verdict judge(const std::vector<document_ptr>& all, const question& asked) {
+  auto out = verdict::silent;
+  for (const auto& each : all)
+    out = std::max(out, judge(*each, asked));
+  return out;
+}
+
 bool may(const grounds& on, const question& asked) {
-  bool allowed = on.root || on.owner;
-  for (const auto& each : on.policies) {
-    const auto said = judge(*each, asked);
-    if (said == verdict::denied) return false;
-    if (said == verdict::allowed) allowed = true;
-  }
-  return allowed;
+  const auto said = judge(on.policies, asked);
+  if (said == verdict::denied) return false;
+  if (on.limits && judge(*on.limits, asked) != verdict::allowed) return false;
+  return on.root || on.owner || said == verdict::allowed;
 }
 
 }  // namespace dunlin::policy

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "runtime/policy/arn.hpp"
+#include "runtime/policy/condition.hpp"
 
 #include <memory>
 #include <set>
@@ -13,43 +14,72 @@
 
 namespace dunlin::policy {
 
+struct asker {
+  std::string name;       ///< as a user or role is stored; empty: nobody has signed
+  std::string session{};  ///< of a role
+  bool root = false;
+  /// Was made after the policy of the bucket or role: who is named there was another.
+  bool newer = false;
+};
+
 /// Somebody wants to do something.
 class question {
 public:
   /// `action` as policies name it ("s3:GetObject"), `resource` an ARN of arn.hpp.
-  question(std::string user, std::string_view action, std::string resource);
+  question(asker who, std::string_view action, std::string resource, facts known = {});
+  question(std::string user, std::string_view action, std::string resource)
+      : question(asker{std::move(user)}, action, std::move(resource)) {}
 
-  const std::string& user() const { return user_; }
+  const asker& who() const { return who_; }
   const std::string& action() const { return action_; }  ///< in lower case
   arn_parts resource() const;
+  const facts& known() const { return known_; }
 
 private:
-  std::string user_;
+  asker who_;
   std::string action_;
   std::string resource_;
+  facts known_;
+};
+
+enum class verdict : std::uint8_t {
+  silent,
+  left_to_account,  ///< allowed to whom the account's own policies allow it, too
+  allowed,
+  denied
 };
 
 struct statement {
   bool allows = false;
   std::vector<wildcard> actions;  ///< in lower case: IAM's actions have no case
-  bool other_actions = false;     ///< NotAction: all but these
+  std::vector<std::string> actions_written;
+  bool other_actions = false;  ///< NotAction: all but these
   std::vector<resource_pattern> resources;
   bool other_resources = false;  ///< NotResource
-  /// Policies of buckets: whom it is about. Those of users are about that user.
+  std::vector<condition> conditions;
+  /// Policies of buckets and roles: whom it is about. Those of users are about that user.
   bool everybody = true;
-  std::vector<std::string> users;
+  bool whole_account = false;
+  std::vector<std::string> users;  ///< stored names; of a session, "/" and its name follow
+  bool other_principals = false;   ///< NotPrincipal
 
-  bool applies(const question& asked) const;
+  verdict judge(const question& asked) const;
+  /// Of its conditions and variables.
+  std::vector<std::string> keys() const;
 };
 
 struct document {
   std::vector<statement> statements;
+  bool asks_object_tags = false;  ///< which the gateway must read before it decides
 };
 using document_ptr = std::shared_ptr<const document>;
 
-enum class verdict : std::uint8_t { silent, allowed, denied };
+/// Whether it allows something to "*".
+bool allows_everybody(const document& in);
+/// The same, unless a condition pins that to fixed principals or networks.
+bool is_public(const document& in);
 
-/// Everybody whom a bucket's policy names, each once.
+/// The users and roles that the policy of a bucket or role names, each once.
 std::set<std::string> users_named(const document& in);
 
 /// A denial anywhere in the document wins.
@@ -64,6 +94,8 @@ struct grounds {
   bool root = false;                   ///< the root user asks
   bool owner = false;                  ///< the owner of the bucket that it is about asks
   std::vector<document_ptr> policies;  ///< of the user and of the bucket, in any order
+  /// Of a session that was given policies: what none of them allows it may not.
+  std::optional<std::vector<document_ptr>> limits{};
 };
 
 /// An explicit denial anywhere wins; else the root user may, the owner may, and whoever is allowed

@@ -1,5 +1,7 @@
 #include "runtime/policy/read_document.hpp"
 
+#include "runtime/policy/mistake.hpp"
+
 #include <fmt/format.h>
 #include <boost/json.hpp>
 #include <boost/json/basic_parser_impl.hpp>
@@ -18,15 +20,12 @@ namespace json = boost::json;
 constexpr std::size_t depth_max = 8;
 constexpr std::size_t user_name_bytes_max = 64;
 
-/// Thrown inside this file only.
-struct mistake {
-  std::string what;
+/// Whose document it is.
+struct subject {
+  enum { user, bucket, role } kind = user;
+  std::string_view bucket_name{};
+  bool variables = false;  ///< its Version has them
 };
-
-template <class... Values>
-[[noreturn]] void wrong(fmt::format_string<Values...> format, Values&&... values) {
-  throw mistake{fmt::format(format, std::forward<Values>(values)...)};
-}
 
 /// Counts the members of all objects as they are written: the library keeps one of several members
 /// of one name, and which one was meant nobody knows.
@@ -115,10 +114,28 @@ std::vector<std::string_view> texts_of(const json::value& in, std::string_view w
   return out;
 }
 
-void check_pattern(std::string_view pattern, std::string_view what) {
-  if (pattern.find("${") != pattern.npos)
-    wrong("{} \"{}\" has a policy variable: these are not built, write what is meant.", what,
-          pattern);
+/// Conditions also take numbers and truth values without quotes.
+std::vector<std::string> values_of(const json::value& in, std::string_view what) {
+  const auto one = [&](const json::value& each) {
+    if (const auto* number = each.if_double()) return fmt::format("{}", *number);
+    return each.is_bool() || each.is_number() ? json::serialize(each)
+                                              : std::string(text_of(each, what));
+  };
+  const auto* list = in.if_array();
+  if (!list) return {one(in)};
+  if (list->empty()) wrong("{} must not be empty.", what);
+  std::vector<std::string> out;
+  for (const auto& each : *list)
+    out.push_back(one(each));
+  return out;
+}
+
+void check_pattern(std::string_view pattern, std::string_view what, bool variables) {
+  if (!variables && pattern.find("${") != pattern.npos)
+    wrong(
+        "{} \"{}\" has a policy variable, which needs \"Version\": \"2012-10-17\" and stands in "
+        "resources and conditions only.",
+        what, pattern);
   const auto questions = std::count(pattern.begin(), pattern.end(), '?');
   if (static_cast<std::size_t>(questions) > question_marks_max)
     wrong("{} \"{}\" has more than {} times '?': use '*'.", what, pattern, question_marks_max);
@@ -128,12 +145,6 @@ void check_members(const json::object& in, std::initializer_list<std::string_vie
                    std::string_view where) {
   for (const auto& member : in) {
     const std::string_view name(member.key().data(), member.key().size());
-    if (name == "Condition")
-      wrong(
-          "{} has a Condition: conditions are not built, and leaving one out would grant more than "
-          "was written.",
-          where);
-    if (name == "NotPrincipal") wrong("{} has a NotPrincipal: write a Principal instead.", where);
     if (std::find(known.begin(), known.end(), name) == known.end())
       wrong("{} has an element \"{}\" that is not understood.", where, name);
   }
@@ -142,24 +153,31 @@ void check_members(const json::object& in, std::initializer_list<std::string_vie
 /// Reads one statement.
 class statement_reader {
 public:
-  statement_reader(const json::object& from, std::size_t number, const std::string_view* bucket)
-      : from_(from), bucket_(bucket), where_(fmt::format("Statement {}", number)) {}
+  statement_reader(const json::object& from, std::size_t number, const subject& of)
+      : from_(from),
+        of_(of),
+        bucket_(of.kind == subject::bucket ? &of.bucket_name : nullptr),
+        where_(fmt::format("Statement {}", number)) {}
 
   statement read(std::set<std::string_view>& sids) {
-    if (bucket_)
-      check_members(
-          from_, {"Sid", "Effect", "Principal", "Action", "NotAction", "Resource", "NotResource"},
-          where_);
-    else if (from_.contains("Principal"))
-      wrong("{} has a Principal: a user's policy is about that user; leave it out.", where_);
-    else
-      check_members(from_, {"Sid", "Effect", "Action", "NotAction", "Resource", "NotResource"},
-                    where_);
+    check_members(from_,
+                  {"Sid", "Effect", "Principal", "NotPrincipal", "Action", "NotAction", "Resource",
+                   "NotResource", "Condition"},
+                  where_);
     read_sid(sids);
     read_effect();
-    if (bucket_) read_principal();
+    if (of_.kind != subject::user)
+      read_principal();
+    else if (from_.contains("Principal") || from_.contains("NotPrincipal"))
+      wrong("{} has a Principal: a user's policy is about that user; leave it out.", where_);
     read_actions();
-    read_resources();
+    if (of_.kind != subject::role)
+      read_resources();
+    else if (from_.contains("Resource") || from_.contains("NotResource"))
+      wrong("{} has a Resource: a trust policy is about its role; leave it out.", where_);
+    else
+      out_.resources.emplace_back();
+    read_conditions();
     return std::move(out_);
   }
 
@@ -202,12 +220,10 @@ private:
     const auto& given = either("Action", "NotAction", out_.other_actions);
     const auto what = named(out_.other_actions ? "NotAction" : "Action");
     for (const auto action : texts_of(given, what)) {
-      check_pattern(action, what);
+      check_pattern(action, what, false);
       check_action(action, what);
-      std::string lower(action);
-      for (auto& c : lower)
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-      out_.actions.emplace_back(lower);
+      out_.actions.emplace_back(in_lower_case(action));
+      out_.actions_written.emplace_back(action);
     }
   }
 
@@ -226,13 +242,15 @@ private:
             what, action);
     if (bucket_ && service != "s3" && service != "S3")
       wrong("{} \"{}\" is none of S3, which a bucket's policy is about.", what, action);
+    if (of_.kind == subject::role && service != "sts")
+      wrong("{} \"{}\" is none of STS: write \"sts:AssumeRole\".", what, action);
   }
 
   void read_resources() {
     const auto& given = either("Resource", "NotResource", out_.other_resources);
     const auto what = named(out_.other_resources ? "NotResource" : "Resource");
     for (const auto resource : texts_of(given, what)) {
-      check_pattern(resource, what);
+      check_pattern(resource, what, of_.variables);
       if (resource == "*")
         out_.resources.emplace_back();
       else
@@ -257,7 +275,11 @@ private:
           "{} \"{}\": buckets have neither region nor account in their ARN: "
           "\"arn:aws:s3:::bucket/*\".",
           what, resource);
-    if (service == "iam" && (!fits(region, "") || !fits(of_account, account)))
+    if (resource.find("${") < resource.size() - parts->resource.size())
+      wrong("{} \"{}\": a policy variable may stand after the fifth colon only.", what, resource);
+    if (service == "iam" &&
+        (!fits(region, "") ||
+         !(fits(of_account, account) || fits(of_account, first_account) || of_account == "aws")))
       wrong("{} \"{}\": the account is \"{}\", without a region: \"arn:aws:iam::{}:user/*\".", what,
             resource, account, account);
     if (bucket_ && !fits(parts->resource.substr(0, parts->resource.find('/')), *bucket_))
@@ -268,48 +290,86 @@ private:
     return *parts;
   }
 
+  void read_conditions() {
+    const auto* given = from_.if_contains("Condition");
+    if (!given) return;
+    const auto what = named("Condition");
+    const auto object_of = [&](const json::value& in) -> const json::object& {
+      if (!in.is_object())
+        wrong("{} must be as in {{\"StringEquals\": {{\"s3:prefix\": \"a/\"}}}}.", what);
+      return in.get_object();
+    };
+    for (const auto& by_operator : object_of(*given))
+      for (const auto& by_key : object_of(by_operator.value())) {
+        const auto values = values_of(by_key.value(), what);
+        for (const auto& value : values)
+          check_pattern(value, what, of_.variables);
+        out_.conditions.emplace_back(std::string(by_operator.key()), std::string(by_key.key()),
+                                     values);
+      }
+  }
+
   void read_principal() {
-    const auto what = named("Principal");
-    const auto* given = from_.if_contains("Principal");
-    if (!given)
-      wrong("{} is missing: \"*\", or {{\"AWS\": \"arn:aws:iam::{}:user/NAME\"}}.", what, account);
-    out_.everybody = false;
-    if (const auto* object = given->if_object()) {
-      if (object->size() != 1 || !object->contains("AWS")) wrong("{} may hold \"AWS\" only.", what);
-      for (const auto who : texts_of(object->at("AWS"), what))
-        add_principal(who, what);
-      return;
-    }
-    if (!given->if_string() || text_of(*given, what) != "*")
-      wrong("{} must be \"*\" or {{\"AWS\": \"arn:aws:iam::{}:user/NAME\"}}.", what, account);
-    out_.everybody = true;
+    if (!from_.contains("Principal") && !from_.contains("NotPrincipal"))
+      wrong("{} is missing: \"*\", or {{\"AWS\": \"{}\"}}.", named("Principal"), user_arn("NAME"));
+    const auto& given = either("Principal", "NotPrincipal", out_.other_principals);
+    const auto what = named(out_.other_principals ? "NotPrincipal" : "Principal");
+    if (out_.other_principals && out_.allows) wrong("{} goes with \"Deny\" only.", what);
+    out_.everybody = given.is_string() && text_of(given, what) == "*";
+    if (out_.everybody) return;
+    if (!given.is_object() || given.get_object().empty())
+      wrong("{} must be \"*\" or {{\"AWS\": \"{}\"}}.", what, user_arn("NAME"));
+    // Services and federations are valid, and nobody here.
+    check_members(given.get_object(), {"AWS", "CanonicalUser", "Service", "Federated"}, what);
+    for (const auto& member : given.get_object())
+      for (const auto who : texts_of(member.value(), what))
+        if (member.key() == "AWS" || member.key() == "CanonicalUser") add_principal(who, what);
   }
 
   void add_principal(std::string_view who, std::string_view what) {
-    if (who == "*") {
+    const auto arn = split_arn(who);
+    if (who == "*")
       out_.everybody = true;
-      return;
-    }
-    const auto name = who.starts_with("arn:") ? user_of_arn(who) : who;
-    if (!valid_name(name, user_name_bytes_max))
-      wrong("{} \"{}\" is no user: write \"arn:aws:iam::{}:user/NAME\", or \"*\" for all of them.",
-            what, who, account);
-    out_.users.emplace_back(name);
+    else if (who == account || (arn && who.starts_with("arn:aws:iam::") &&
+                                is_account(arn->head[4]) && arn->resource == "root"))
+      out_.whole_account = true;
+    else if (auto name = principal_named(who); !name.empty())
+      out_.users.push_back(std::move(name));
+    else
+      wrong("{} \"{}\" is no user or role of this cluster: write \"{}\", or \"*\" for everybody.",
+            what, who, user_arn("NAME"));
+  }
+
+  static std::string principal_named(std::string_view who) {
+    if (!who.starts_with("arn:"))
+      return std::string(valid_name(who, user_name_bytes_max) ? who : "");
+    for (const auto kind : {holder::user, holder::role})
+      if (auto name = holder_of_arn(kind, who); !name.empty()) return name;
+    const auto sessions = fmt::format("arn:aws:sts::{}:assumed-role/", account);
+    if (!who.starts_with(sessions)) return {};
+    who.remove_prefix(sessions.size());
+    const auto slash = who.find('/');
+    if (slash == who.npos || !valid_name(who.substr(0, slash), user_name_bytes_max) ||
+        !valid_name(who.substr(slash + 1), user_name_bytes_max))
+      return {};
+    return stored_name(holder::role, who);
   }
 
   const json::object& from_;
+  const subject& of_;
   const std::string_view* bucket_;
   std::string where_;
   statement out_;
 };
 
-document read_root(const json::value& root, const std::string_view* bucket) {
+document read_root(const json::value& root, subject of) {
   const auto* object = root.if_object();
   if (!object) wrong("The document must be an object with a Statement.");
   check_members(*object, {"Version", "Id", "Statement"}, "The document");
   if (const auto* version = object->if_contains("Version")) {
     const auto text = text_of(*version, "Version");
     if (text != "2012-10-17" && text != "2008-10-17") wrong("Version must be \"2012-10-17\".");
+    of.variables = text == "2012-10-17";
   }
   if (const auto* id = object->if_contains("Id")) text_of(*id, "Id");
   const auto* statements = object->if_contains("Statement");
@@ -320,7 +380,9 @@ document read_root(const json::value& root, const std::string_view* bucket) {
     const auto number = out.statements.size() + 1;
     const auto* each = one.if_object();
     if (!each) wrong("Statement {} must be an object.", number);
-    out.statements.push_back(statement_reader(*each, number, bucket).read(sids));
+    out.statements.push_back(statement_reader(*each, number, of).read(sids));
+    for (const auto& key : out.statements.back().keys())
+      if (key.starts_with("s3:existingobjecttag/")) out.asks_object_tags = true;
   };
   if (const auto* list = statements->if_array())
     for (const auto& each : *list)
@@ -331,11 +393,11 @@ document read_root(const json::value& root, const std::string_view* bucket) {
   return out;
 }
 
-reading read(std::string_view text, const std::string_view* bucket, std::size_t bytes_max) {
+reading read(std::string_view text, const subject& of, std::size_t bytes_max) {
   reading out;
   try {
     if (text.size() > bytes_max) wrong("The document has more than {} bytes.", bytes_max);
-    out.read = read_root(parse(text), bucket);
+    out.read = read_root(parse(text), of);
   } catch (const mistake& what) {
     out.mistake = what.what;
   }
@@ -345,11 +407,24 @@ reading read(std::string_view text, const std::string_view* bucket, std::size_t 
 }  // namespace
 
 reading read_user_document(std::string_view text) {
-  return read(text, nullptr, user_document_bytes_max);
+  return read(text, {subject::user}, user_document_bytes_max);
 }
 
 reading read_bucket_document(std::string_view text, std::string_view bucket) {
-  return read(text, &bucket, bucket_document_bytes_max);
+  return read(text, {subject::bucket, bucket}, bucket_document_bytes_max);
+}
+
+reading read_trust_document(std::string_view text) {
+  return read(text, {subject::role}, user_document_bytes_max);
+}
+
+std::string within(std::size_t bytes_max, std::string text) {
+  if (text.size() <= bytes_max) return text;
+  try {
+    return json::serialize(parse(text));
+  } catch (const mistake&) {
+    return text;
+  }
 }
 
 }  // namespace dunlin::policy

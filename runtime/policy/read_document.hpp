@@ -25,4 +25,11 @@ reading read_user_document(std::string_view json);
 /// Of a bucket: with a Principal; every resource is the bucket or in it, every action one of S3.
 reading read_bucket_document(std::string_view json, std::string_view bucket);
 
+/// Of a role, on who may assume it: with a Principal, without a Resource.
+reading read_trust_document(std::string_view json);
+
+/// White space does not count towards the limits of a document: one that is too long with it is
+/// kept without.
+std::string within(std::size_t bytes_max, std::string json);
+
 }  // namespace dunlin::policy

@@ -7,12 +7,16 @@ namespace dunlin::policy {
 
 namespace {
 
-/// Whether `text` begins with `run`, in which a `?` stands for any one unit.
+/// What `?` is in a run. No character is the wide one, so wide runs can hold a literal `?`, too.
+template <class Unit>
+constexpr Unit any_one = sizeof(Unit) == 1 ? Unit{'?'} : static_cast<Unit>(-1);
+
+/// Whether `text` begins with `run`, in which any_one stands for any one unit.
 template <class Unit>
 bool begins_with(std::basic_string_view<Unit> text, std::basic_string_view<Unit> run) {
   if (text.size() < run.size()) return false;
   while (!run.empty()) {
-    const auto plain = std::min(run.find(Unit{'?'}), run.size());
+    const auto plain = std::min(run.find(any_one<Unit>), run.size());
     if (text.substr(0, plain) != run.substr(0, plain)) return false;
     const auto taken = std::min(plain + 1, run.size());
     text.remove_prefix(taken);
@@ -23,7 +27,7 @@ bool begins_with(std::basic_string_view<Unit> text, std::basic_string_view<Unit>
 
 template <class Unit>
 std::size_t find_run(std::basic_string_view<Unit> text, std::basic_string_view<Unit> run) {
-  if (run.find(Unit{'?'}) == run.npos) return text.find(run);
+  if (run.find(any_one<Unit>) == run.npos) return text.find(run);
   for (std::size_t at = 0; at + run.size() <= text.size(); ++at)
     if (begins_with(text.substr(at), run)) return at;
   return text.npos;
@@ -82,7 +86,20 @@ bool wildcard::matches(std::string_view text) const {
   if (!single_ || !beyond_ascii(text)) return match<char>(runs_, text);
   std::vector<std::u32string> runs;
   for (const auto& run : runs_)
-    runs.push_back(characters(run));
+    std::ranges::replace(runs.emplace_back(characters(run)), U'?', any_one<char32_t>);
+  const auto wide = characters(text);
+  return match<char32_t>(runs, std::u32string_view(wide));
+}
+
+bool matches(const std::vector<pattern_piece>& pattern, std::string_view text) {
+  std::vector<std::u32string> runs(1);
+  for (const auto& [piece, literal] : pattern)
+    for (const auto c : characters(piece)) {
+      if (!literal && c == U'*')
+        runs.emplace_back();
+      else
+        runs.back() += !literal && c == U'?' ? any_one<char32_t> : c;
+    }
   const auto wide = characters(text);
   return match<char32_t>(runs, std::u32string_view(wide));
 }

@@ -23,4 +23,11 @@ private:
   bool single_ = false;            ///< has a `?`
 };
 
+/// Of a pattern that is put together for one request.
+struct pattern_piece {
+  std::string text;
+  bool literal = false;  ///< `*` and `?` in it are themselves
+};
+bool matches(const std::vector<pattern_piece>& pattern, std::string_view text);
+
 }  // namespace dunlin::policy

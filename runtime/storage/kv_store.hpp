@@ -28,9 +28,9 @@ enum class table : std::uint8_t {
   bucket_owners = 10,  ///< root: (owner, name)
   users = 11,
   access_keys = 12,
-  settings = 13,  ///< root: the cluster map
+  settings = 13,  ///< root: the cluster map; others: the rules of buckets
   seals = 14,
-  pages = 15,          ///< storage node: page id -> place
+  pages = 15,          ///< storage node: page id -> place; partition: of noncurrent versions
   extents = 16,        ///< storage node: extent -> indexed through
   garbage_items = 17,  ///< garbage by (item, last page), for fences
   fence_times = 18,    ///< fences by age, to forget them

@@ -120,7 +120,7 @@ class Access(ClusterTest):
         for client in alice:  # known everywhere at once, and may nothing
             self.assertEqual(self.answer(client.list_buckets)[0], "AccessDenied")
         self.do(iam[c].put_user_policy, UserName=user, PolicyName="makes", PolicyDocument=policy(
-            allow(["s3:CreateBucket", "s3:ListAllMyBuckets"], "*")))
+            allow("s3:ListAllMyBuckets", "*"), allow("s3:*", f"arn:aws:s3:::{bucket}", objects)))
         self.everywhere(alice, "list_buckets")
 
         self.do(alice[a].create_bucket, **in_bucket)
@@ -213,7 +213,8 @@ class Access(ClusterTest):
         aws("s3api", "get-object", "--bucket", "carols", "--key", "k", target, key=carol)
         with open(target, "rb") as file:
             self.assertEqual(file.read(), b"carol was here")
-        narrower = policy(allow(["s3:GetObject", "s3:DeleteObject"], "arn:aws:s3:::carols/*"))
+        narrower = policy(allow(["s3:GetObject", "s3:DeleteObject"], "arn:aws:s3:::carols/*"),
+                          allow(["s3:*BucketPolicy", "s3:DeleteBucket"], "arn:aws:s3:::carols"))
         changed = aws("iam", "create-policy-version", "--policy-arn", arn("carols"), "--set-as-default",
                       "--policy-document", narrower)["PolicyVersion"]
         read = aws("iam", "get-policy-version", "--policy-arn", arn("carols"), "--version-id", changed["VersionId"])

@@ -102,6 +102,7 @@ class Garbage(ClusterTest):
         self.assert_alive()
 
     def test_requests_without_credentials_are_refused(self):
+        self.cluster.s3("n1").create_bucket(Bucket="bucket")
         for line in ("GET / HTTP/1.1", "GET /bucket HTTP/1.1", "PUT /bucket HTTP/1.1", "DELETE /bucket/key HTTP/1.1"):
             answer = closed_after(self.cluster.ports["n1"]["s3"],
                                   f"{line}\r\nHost: x\r\nContent-Length: 0\r\nConnection: close\r\n\r\n".encode())

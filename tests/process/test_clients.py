@@ -1,4 +1,6 @@
 """What unmodified clients send beyond a plain PUT and GET, against three real nodes (U2)."""
+import datetime
+import json
 import os
 import pathlib
 import subprocess
@@ -32,14 +34,18 @@ class Clients(ClusterTest):
     def read(self, key, **more):
         return self.cluster.s3("n2").get_object(Bucket=self.bucket, Key=key, **more)["Body"].read()
 
-    def test_presigned_urls(self):
+    def client(self, service, keys=None, **config):
         env = self.cluster.environment()
+        keys = keys or {"AccessKeyId": env["AWS_ACCESS_KEY_ID"], "SecretAccessKey": env["AWS_SECRET_ACCESS_KEY"]}
+        return boto3.client(
+            service, endpoint_url=self.cluster.url("n3"), region_name=env["AWS_DEFAULT_REGION"],
+            aws_access_key_id=keys["AccessKeyId"], aws_secret_access_key=keys["SecretAccessKey"],
+            aws_session_token=keys.get("SessionToken"), config=Config(**config))
+
+    def test_presigned_urls(self):
         where = {"Bucket": self.bucket, "Key": ODD_KEY}
         for version in ("s3v4", "s3"):
-            link = boto3.client(
-                "s3", endpoint_url=self.cluster.url("n3"), region_name=env["AWS_DEFAULT_REGION"],
-                aws_access_key_id=env["AWS_ACCESS_KEY_ID"], aws_secret_access_key=env["AWS_SECRET_ACCESS_KEY"],
-                config=Config(signature_version=version)).generate_presigned_url
+            link = self.client("s3", signature_version=version).generate_presigned_url
             follow(link("put_object", {**where, "ContentType": "text/plain"}), "PUT", b"linked")
             named = {**where, "ResponseContentDisposition": 'attachment; filename="a b"'}
             self.assertEqual(follow(link("get_object", named), "GET"), b"linked")
@@ -88,6 +94,82 @@ class Clients(ClusterTest):
         self.s3.delete_objects(Bucket=self.bucket, BypassGovernanceRetention=True,
                                Delete={"Objects": [{"Key": key, "VersionId": "null"} for key in keys[:2]]})
         self.s3.delete_bucket(Bucket=self.bucket)
+
+    def test_versions_and_locks(self):
+        at, where = {"Bucket": self.bucket}, {"Bucket": self.bucket, "Key": ODD_KEY}
+        self.s3.put_bucket_versioning(**at, VersioningConfiguration={"Status": "Enabled"})
+        self.s3.put_object_lock_configuration(**at, ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
+        until = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days=1)
+        first = self.client("s3").put_object(**where, Body=b"one", ObjectLockMode="GOVERNANCE",
+                                             ObjectLockRetainUntilDate=until)["VersionId"]
+        self.s3.put_object(**where, Body=b"two")
+        self.assertTrue(self.s3.delete_object(**where)["DeleteMarker"])
+        self.assertEqual(code_of(lambda: self.read(ODD_KEY)), (404, "NoSuchKey"))
+        self.assertEqual(self.read(ODD_KEY, VersionId=first), b"one")
+        self.assertEqual(code_of(lambda: self.s3.delete_object(**where, VersionId=first)), (403, "AccessDenied"))
+        pages = self.s3.get_paginator("list_object_versions").paginate(**at, MaxKeys=1)
+        every = [{"Key": one["Key"], "VersionId": one["VersionId"]}
+                 for one in pages.search("[Versions, DeleteMarkers][]")]
+        self.assertEqual(len(every), 3)
+        self.s3.delete_objects(**at, Delete={"Objects": every}, BypassGovernanceRetention=True)
+        self.s3.delete_bucket(**at)
+
+    def test_settings_are_read_as_they_were_written(self):
+        at = {"Bucket": self.bucket}
+        rules = [{"ID": "old", "Status": "Enabled", "Filter": {"Prefix": "old/"},
+                  "Expiration": {"Date": datetime.datetime(2020, 1, 1, tzinfo=datetime.timezone.utc)}}]
+        cors = [{"AllowedMethods": ["GET"], "AllowedOrigins": ["https://*.example.org"], "MaxAgeSeconds": 60}]
+        tags = [{"Key": "team", "Value": "grün 1"}]
+        self.s3.put_bucket_lifecycle_configuration(**at, LifecycleConfiguration={"Rules": rules})
+        self.s3.put_bucket_cors(**at, CORSConfiguration={"CORSRules": cors})
+        self.s3.put_bucket_tagging(**at, Tagging={"TagSet": tags})
+        other = self.client("s3")
+        self.assertEqual(other.get_bucket_lifecycle_configuration(**at)["Rules"], rules)
+        self.assertEqual(other.get_bucket_cors(**at)["CORSRules"], cors)
+        self.assertEqual(other.get_bucket_tagging(**at)["TagSet"], tags)
+
+    def test_encrypted_parts_with_checksums(self):
+        folder = pathlib.Path(self.cluster.folder)
+        body = content("secret", 9 * MIB + 5)
+        (folder / "secret").write_bytes(body)
+        own = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
+        for key, stored, read in (("sealed", {"ServerSideEncryption": "AES256"}, {}), ("own", own, own)):
+            self.s3.upload_file(str(folder / "secret"), self.bucket, key, {**stored, "ChecksumAlgorithm": "SHA256"})
+            self.assertEqual(self.read(key, Range=f"bytes={8 * MIB - 7}-{8 * MIB + 6}", **read),
+                             body[8 * MIB - 7:8 * MIB + 7])
+            head = self.s3.head_object(Bucket=self.bucket, Key=key, ChecksumMode="ENABLED", **read)
+            self.assertRegex(head["ChecksumSHA256"], "=-2$")
+        self.assertEqual(code_of(lambda: self.read("own")), (400, "InvalidRequest"))
+        extents = [file for file in folder.rglob("extents/*") if file.is_file()]
+        self.assertTrue(extents)
+        self.assertFalse([file for file in extents if body[100:164] in file.read_bytes()])
+
+    def test_a_form_is_posted_and_read_without_a_key(self):
+        self.s3.put_bucket_policy(Bucket=self.bucket, Policy=json.dumps({"Statement": {
+            "Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": f"arn:aws:s3:::{self.bucket}/*"}}))
+        for version in ("s3v4", "s3"):
+            form = self.client("s3", signature_version=version).generate_presigned_post(
+                self.bucket, version + "/${filename}")
+            fields = [word for name, value in form["fields"].items() for word in ("--form-string", f"{name}={value}")]
+            subprocess.run(["curl", "-sS", "--fail-with-body", "--noproxy", "*", *fields, "-F", "file=@-;filename=a.txt",
+                            form["url"]], input=b"posted", timeout=20, check=True)
+            self.assertEqual(follow(f"{self.cluster.url('n2')}/{self.bucket}/{version}/a.txt", "GET"), b"posted")
+
+    def test_a_role_is_assumed(self):
+        iam = self.client("iam")
+        user = iam.create_user(UserName="alice", Path="/staff/")["User"]
+        role = iam.create_role(RoleName="reader", AssumeRolePolicyDocument=json.dumps({"Statement": {
+            "Effect": "Allow", "Principal": {"AWS": user["Arn"]}, "Action": "sts:AssumeRole"}}))["Role"]
+        iam.attach_role_policy(RoleName="reader", PolicyArn="arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess")
+        sts = self.client("sts", iam.create_access_key(UserName="alice")["AccessKey"])
+        self.assertEqual(sts.get_caller_identity()["Arn"], user["Arn"])
+        keys = sts.assume_role(RoleArn=role["Arn"], RoleSessionName="test")["Credentials"]
+        self.s3.put_object(Bucket=self.bucket, Key="k", Body=b"x")
+        for version in ("s3v4", "s3"):
+            link = self.client("s3", keys, signature_version=version).generate_presigned_url
+            self.assertEqual(follow(link("get_object", {"Bucket": self.bucket, "Key": "k"}), "GET"), b"x")
+        self.assertEqual(code_of(lambda: self.client("s3", keys).delete_object(Bucket=self.bucket, Key="k")),
+                         (403, "AccessDenied"))
 
     def test_fixed_settings(self):
         def get(what, **more):

@@ -145,13 +145,20 @@ static expectation expect(const virtual_cluster& cluster, const partition_rows& 
   return made;
 }
 
+/// To caches a key whose newest version is a delete marker has no object.
+static std::uint64_t tick_of_newest(std::string_view row_value) {
+  v1::ObjectRecord newest;
+  newest.ParseFromArray(row_value.data(), static_cast<int>(row_value.size()));
+  return newest.delete_marker() ? 0 : newest.tick();
+}
+
 /// An object's row ends with its tick, so it has to be looked for.
 static std::uint64_t object_tick(kv_store& state, const std::string& key) {
   const auto start =
       keys::object_key(key.substr(0, keys::id_bytes), std::string_view(key).substr(keys::id_bytes));
   std::uint64_t tick = 0;
   state.scan(table::objects, start, [&](std::string_view row, std::string_view value) {
-    if (row.starts_with(start)) tick = tick_of<v1::ObjectRecord>(std::string(value));
+    if (row.starts_with(start)) tick = tick_of_newest(value);
     return false;
   });
   return tick;
@@ -180,7 +187,7 @@ static std::optional<expectation> expect_objects(virtual_cluster& cluster,
   ticks gone;
   for (const auto& [row, value] : rows.of(table::objects))
     if (const auto tail = keys::read_tail(row))
-      made.items[row.substr(8, keys::id_bytes) + tail->key] = tick_of<v1::ObjectRecord>(value);
+      made.items.emplace(row.substr(8, keys::id_bytes) + tail->key, tick_of_newest(value));
   for (const auto& [row, value] : rows.of(table::garbage)) {
     v1::GarbageRecord garbage;
     garbage.ParseFromString(value);

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace dunlin::testkit {
 
@@ -89,20 +90,55 @@ private:
     take_ticks<v1::UserRecord>(table::users, "a user");
     take_ticks<v1::AccessKeyRecord>(table::access_keys, "an access key");
     take_ticks<v1::PolicyRecord>(table::policies, "a policy");
-    take_ticks<v1::ClusterMap>(table::settings, "the map");
+    if (state_.partition() == 0)
+      take_ticks<v1::ClusterMap>(table::settings, "the map");
+    else
+      take_ticks<v1::BucketRules>(table::settings, "the rules of a bucket");
     for (const auto& [row, tick] : rows_.of(table::seals))
       take_tick(keys::read_number(tick), "a seal");
   }
 
-  void check_versions() {
+  /// Of the bucket that a row, or the start of one, is in.
+  bool has_rules(const std::string& row) const {
+    return rows_.of(table::settings).contains(row.substr(0, bucket_bytes));
+  }
+
+  /// Its rules go with its seal.
+  bool may_have_had_versions(const std::string& bucket_id) const {
+    const auto row = keys::bucket(bucket_id);
+    return has_rules(row) || (state_.release() >= 2 && rows_.of(table::seals).contains(row));
+  }
+
+  /// Visits row, record and whether it is the newest of its key.
+  template <class Visit>
+  void each_version(Visit visit) const {
     std::string before;
     each<v1::ObjectRecord>(table::objects, [&](const std::string& row, const auto& object) {
       const auto key = row.substr(0, row.size() - 8);
-      if (~keys::read_number(std::string_view(row).substr(row.size() - 8)) != object.tick())
-        fail("the row of an object says another tick than {}", object.tick());
-      if (key == before) fail("an object has two versions, one of them {}", object.tick());
-      before = key;
+      visit(row, object, std::exchange(before, key) != key);
     });
+  }
+
+  void check_versions() {
+    std::map<std::string, std::string> noncurrent_pages;
+    std::uint64_t null_place = 0;  // as the key's newest version says
+    each_version([&](const std::string& row, const v1::ObjectRecord& object, bool newest) {
+      const auto place = object.place() != 0 ? object.place() : object.tick();
+      if (~keys::read_number(std::string_view(row).substr(row.size() - 8)) != place)
+        fail("the row of an object says another tick than {}", place);
+      if (newest) null_place = object.version() == 0 ? place : object.null_place();
+      if (place != (object.version() == 0 ? null_place : object.version()) ||
+          (!newest && !has_rules(row)))
+        fail("an object has two versions, one of them {}", object.tick());
+      const auto of_item = row.substr(0, row.size() - 8) + std::string(keys::id_bytes, '\0');
+      for (const auto& run : object.layout().runs())
+        if (!newest)
+          noncurrent_pages[keys::pages(of_item, run.replica_set(), *page_run::last_page(run))] =
+              run.SerializeAsString();
+    });
+    if (noncurrent_pages != rows_.of(table::pages))
+      fail("noncurrent versions have {} runs, noted are {} or others", noncurrent_pages.size(),
+           rows_.of(table::pages).size());
   }
 
   // ---- announcements ----
@@ -127,13 +163,14 @@ private:
         fail("the outbox has a row of tick {} that says {}", keys::read_number(row), one.tick());
       if (one.type() == cached::dropped_rows) announced_ = std::max(announced_, one.tick());
     });
-    each<v1::ObjectRecord>(table::objects, [&](const std::string& row, const auto& object) {
-      if (const auto tail = keys::read_tail(row))
+    each_version([&](const std::string& row, const v1::ObjectRecord& object, bool newest) {
+      if (const auto tail = keys::read_tail(row); tail && newest)
         expect_announced(object.tick(), "object", row.substr(8, keys::id_bytes) + tail->key);
     });
     // An object's pages become garbage one tick before the change that took the object away.
+    // Of noncurrent versions caches hear nothing.
     each<v1::GarbageRecord>(table::garbage, [&](const auto&, const v1::GarbageRecord& one) {
-      if (one.item().upload_id().empty())
+      if (one.item().upload_id().empty() && !may_have_had_versions(one.item().bucket_id()))
         expect_announced(one.tick() + 1, "object", one.item().bucket_id() + one.item().key());
     });
     each<v1::BucketRecord>(table::buckets, [&](const auto&, const v1::BucketRecord& bucket) {
@@ -145,6 +182,7 @@ private:
     each<v1::PolicyRecord>(table::policies, [&](const std::string& row, const auto& policy) {
       expect_announced(policy.tick(), "policy", row);
     });
+    if (state_.partition() != 0) return;
     each<v1::ClusterMap>(table::settings, [&](const auto&, const v1::ClusterMap& map) {
       expect_announced(map.tick(), "cluster_map", "cluster_map");
     });

@@ -17,6 +17,7 @@
 #include "tests/trials/race_workload.hpp"
 #include "tests/trials/state_checks.hpp"
 #include "tests/trials/user_workload.hpp"
+#include "tests/trials/version_workload.hpp"
 
 #include <caf/actor_registry.hpp>
 
@@ -78,6 +79,7 @@ public:
         buckets_(*cluster_),
         users_(*cluster_, {.managers = cluster_->shape().user_managers}),
         policies_(*cluster_),
+        versions_(*cluster_),
         lookups_(*cluster_),
         faults_(*cluster_, {.faults = all_faults()}),
         moments_(what.seed + 99) {
@@ -192,6 +194,7 @@ private:
       fail("progress", fmt::format("creating a bucket answered {}", status));
       return false;
     }
+    versions_.begin();
     set_loads(std::nullopt);
     return true;
   }
@@ -219,10 +222,11 @@ private:
     buckets_.stop();
     users_.stop();
     policies_.stop();
+    versions_.stop();
     lookups_.stop();
     const auto finished = [this] {
       return clients_.finished() && races_.finished() && buckets_.finished() && users_.finished() &&
-             policies_.finished();
+             policies_.finished() && versions_.finished();
     };
     if (!cluster_->time().run_until(finished, 120s))
       fail("progress", "the workloads are not through 120 s after the last fault");
@@ -285,6 +289,9 @@ private:
     cluster_->time().run_for(cluster_->topology().options.caches.at("object").staleness_max);
     races_.check_all();
     fail_all("races", races_.mistakes());
+    // Rounds that failed put the next one off by up to sixteen times.
+    versions_.read_all(collects_soon() ? 120s : 0s);
+    fail_all("versions", versions_.mistakes());
   }
 
   /// Last of those that make requests: nothing changes any more.
@@ -385,6 +392,13 @@ private:
     }
   }
 
+  bool collects_soon() const {
+    const auto& tuning = cluster_->shape().tuning;
+    return tuning.collect_interval <= 3s && tuning.garbage_grace <= 8s &&
+           tuning.sweep_interval <= 20s && tuning.orphan_age <= 15s &&
+           cluster_->topology().options.replica_sets <= 16;
+  }
+
   /// Nothing stays in flight for ever, and in clusters that collect soon enough to wait for it
   /// nothing stays on disk that nobody names.
   void check_leftovers() {
@@ -396,9 +410,7 @@ private:
     if (!time.run_until([&] { return running() <= actors_ + stubs; }, 120s))
       fail("in flight", fmt::format("{} actors run, {} at first", running(), actors_));
     const auto& tuning = cluster_->shape().tuning;
-    if (tuning.collect_interval > 3s || tuning.garbage_grace > 8s || tuning.sweep_interval > 20s ||
-        tuning.orphan_age > 15s || cluster_->topology().options.replica_sets > 16)
-      return;
+    if (!collects_soon()) return;
     // Rounds that failed put the next one off by up to sixteen times; a sweep takes a second a set.
     fail_all("leaks", check_collected(*cluster_,
                                       faults_.greatest_lead() + 20 * tuning.sweep_interval + 60s));
@@ -432,6 +444,7 @@ private:
   bucket_workload buckets_;
   user_workload users_;
   bucket_policy_workload policies_;
+  version_workload versions_;
   lookup_workload lookups_;
   chaos faults_;
   std::mt19937_64 moments_;  // when clients hurry

@@ -98,7 +98,10 @@ admission admit(context& at, const v1::ClientStamp& stamp) {
   if (auto kept = at.get<v1::AnswerRecord>(table::answers, keys::answer(row, stamp.sequence()));
       kept && !planted(bug::lost_retry_dedupe)) {
     DUNLIN_REACHED("machine.answered_from_kept");
-    return {false, reply(static_cast<status::Status>(kept->status()), kept->tick())};
+    auto again = reply(static_cast<status::Status>(kept->status()), kept->tick());
+    again.set_version(kept->version());
+    *again.mutable_removals() = kept->removals();
+    return {false, std::move(again)};
   }
   if (client->answers() >= answers_max) return {false, reply(status::TOO_MANY_OPEN, newest)};
   return {true, {}};
@@ -113,6 +116,8 @@ void keep_answer(context& at, const v1::ClientStamp& stamp, const v1::CommandRep
   v1::AnswerRecord answer;
   answer.set_status(static_cast<std::uint32_t>(reply.status()));
   answer.set_tick(reply.tick());
+  answer.set_version(reply.version());
+  *answer.mutable_removals() = reply.removals();
   at.put(table::answers, keys::answer(row, stamp.sequence()), answer);
 }
 

@@ -11,7 +11,6 @@ namespace dunlin::machine {
 
 // objects.cpp
 v1::CommandReply apply(context& at, const v1::PutObject& command);
-v1::CommandReply apply(context& at, const v1::DeleteObjects& command);
 status::Status answer(const context& at, const v1::GetObject& query, v1::QueryReply& reply);
 
 /// The version of an object that reads see, with its row.
@@ -25,16 +24,28 @@ std::optional<current_object> find_object(const context& at, std::string_view bu
 /// OK, NO_SUCH_KEY, PRECONDITION_FAILED or INVALID.
 status::Status check(const v1::Precondition& wish, const std::optional<current_object>& current);
 
-/// Moves the pages of a version that goes to garbage and takes its rows away.
-void remove_object(context& at, std::string_view bucket_id, std::string_view key,
-                   const current_object& old);
-
-/// Stores `record` as the version that reads see, at a new tick, and announces it. Answers with it.
-v1::CommandReply store_object(context& at, std::string_view bucket_id, std::string_view key,
-                              v1::ObjectRecord record);
-
 /// OK, at the tick of the record that the key holds.
 v1::CommandReply reply_with(v1::ObjectRecord stored);
+
+// versions.cpp
+v1::CommandReply apply(context& at, const v1::SetBucketRules& command);
+status::Status answer(const context& at, const v1::GetBucketRules& query, v1::QueryReply& reply);
+
+// removals.cpp
+v1::CommandReply apply(context& at, const v1::DeleteObjects& command);
+v1::CommandReply apply(context& at, const v1::RemoveVersions& command);
+
+// object_changes.cpp
+v1::CommandReply apply(context& at, const v1::ChangeObject& command);
+
+/// Whether its retention lasts, for who may or may not bypass governance.
+bool is_retained(const context& at, const v1::ObjectRecord& record, bool bypass_governance);
+
+/// Of an object, an upload or a change: only a bucket with a lock takes it.
+template <class Record>
+bool names_a_lock(const Record& record) {
+  return record.has_retention() || record.legal_hold() != v1::HOLD_UNSET;
+}
 
 // uploads.cpp
 v1::CommandReply apply(context& at, const v1::CreateUpload& command);
@@ -91,9 +102,22 @@ status::Status answer(const context& at, const v1::GetAccessKey& query, v1::Quer
 status::Status answer(const context& at, const v1::GetClusterMap& query, v1::QueryReply& reply);
 
 std::optional<v1::BucketRecord> find_bucket(const context& at, std::string_view name);
+/// At a new tick, and announces it.
+void store_bucket(context& at, v1::BucketRecord& bucket);
 /// The key and its user, which may be absent.
 std::optional<v1::CachedUser> find_user(const context& at, std::string_view access_key);
 std::optional<v1::ClusterMap> find_cluster_map(const context& at);
+
+// bucket_changes.cpp
+v1::CommandReply apply(context& at, const v1::ChangeBucket& command);
+/// False: they have become too large.
+bool change_settings(v1::BucketRecord& bucket, const v1::ChangeBucket& by);
+
+// iam_changes.cpp
+v1::CommandReply apply(context& at, const v1::ChangeUser& command);
+v1::CommandReply apply(context& at, const v1::JoinGroup& command);
+v1::CommandReply apply(context& at, const v1::ChangePolicy& command);
+bool has_user_in_any_case(const context& at, std::string_view name);
 
 // users.cpp
 v1::CommandReply apply(context& at, const v1::CreateUser& command);
@@ -118,11 +142,13 @@ status::Status answer(const context& at, const v1::ListPolicies& query, v1::Quer
 
 /// By the key under which caches hold it.
 std::optional<v1::PolicyRecord> find_policy(const context& at, std::string_view key);
+/// At a new tick, which it answers, and announces it.
+std::uint64_t store_policy(context& at, v1::PolicyRecord& policy);
 
 // replies.cpp
 /// Adds to the answer of a command on buckets, users and policies what there is of them now, and to
 /// that of a repeated write of an object the object, if it is still the one that was written. An
-/// answer that is kept for retries is status and tick alone.
+/// answer that is kept for retries has no records.
 void attach_records(const context& at, const v1::Command& command, v1::CommandReply& reply);
 
 // announcements.cpp

@@ -1,4 +1,7 @@
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/versions.hpp"
+#include "messages/part_marks.hpp"
+#include "messages/releases.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <map>
@@ -46,6 +49,7 @@ static status::Status assemble(const v1::CompleteUpload& command,
     if (wished.number() != last && part_size < part_bytes_min) return status::ENTITY_TOO_SMALL;
     size += part_size;
     object.add_parts(wished.number());
+    if (object.parts_size() % parts_a_mark == 0) object.add_part_marks(size);
   }
   object.set_size(size);
   return status::OK;
@@ -59,22 +63,26 @@ static v1::ObjectRecord object_of(const v1::UploadRecord& upload,
   object.set_owner(upload.owner());
   *object.mutable_content_headers() = upload.content_headers();
   *object.mutable_user_metadata() = upload.user_metadata();
+  *object.mutable_tags() = upload.tags();
+  if (command.has_checksum()) *object.mutable_checksum() = command.checksum();
+  if (upload.has_retention()) *object.mutable_retention() = upload.retention();
+  object.set_legal_hold(upload.legal_hold());
+  if (upload.has_encryption()) *object.mutable_encryption() = upload.encryption();
   return object;
 }
 
 /// Takes the upload away and puts its object in place.
 static v1::CommandReply commit(context& at, const v1::CompleteUpload& command,
-                               const std::optional<current_object>& current,
+                               const std::optional<current_object>& newest,
                                v1::ObjectRecord object) {
   std::map<std::uint32_t, bool> listed;
   for (const auto number : object.parts())
     listed[number] = true;
   bury_parts(at, item_of(command.bucket_id(), command.key(), command.upload_id()),
              [&](std::uint32_t number) { return listed.contains(number); });
-  if (current) remove_object(at, command.bucket_id(), command.key(), *current);
   at.store.erase(table::uploads,
                  keys::upload(command.bucket_id(), command.key(), command.upload_id()));
-  return store_object(at, command.bucket_id(), command.key(), std::move(object));
+  return add_version(at, {command.bucket_id(), command.key()}, std::move(object), newest);
 }
 
 v1::CommandReply apply(context& at, const v1::CompleteUpload& command) {
@@ -83,7 +91,8 @@ v1::CommandReply apply(context& at, const v1::CompleteUpload& command) {
   if (command.upload_id().size() != keys::id_bytes || command.etag().empty() || !ascending(command))
     return reply(status::INVALID);
   if (at.sealed(command.bucket_id())) return reply(status::SEALED);
-  const auto current = find_object(at, command.bucket_id(), command.key());
+  const auto newest = find_newest(at, {command.bucket_id(), command.key()});
+  const auto current = as_object(newest);
   const auto row = keys::upload(command.bucket_id(), command.key(), command.upload_id());
   const auto upload = at.get<v1::UploadRecord>(table::uploads, row);
   if (!upload) {
@@ -97,10 +106,11 @@ v1::CommandReply apply(context& at, const v1::CompleteUpload& command) {
   }
   auto object = object_of(*upload, command);
   auto code = assemble(command, stored_parts(at, row), object);
+  if (at.state.release() < release_of_versions) object.clear_part_marks();
   if (code == status::OK) code = check(command.precondition(), current);
   if (code == status::OK && !small_enough(object)) code = status::INVALID;
   if (code != status::OK) return reply(code, at.state.tick());
-  return commit(at, command, current, std::move(object));
+  return commit(at, command, newest, std::move(object));
 }
 
 }  // namespace dunlin::machine

@@ -2,6 +2,7 @@
 
 #include "actors/partition/machine/page_run.hpp"
 #include "messages/bucket_hash.hpp"
+#include "messages/releases.hpp"
 
 #include <algorithm>
 
@@ -26,6 +27,10 @@ bool context::sealed(std::string_view bucket_id) const {
 std::uint64_t context::next_tick() {
   state.set_tick(state.tick() + 1);
   return state.tick();
+}
+
+status::Status context::at_limit() const {
+  return state.release() >= release_of_versions ? status::AT_LIMIT : status::TOO_MANY_OPEN;
 }
 
 static std::string_view row_of(counted what) {

@@ -69,6 +69,9 @@ struct context {
   /// Takes rows away that a queue has (decision 13).
   void trim_outbox(std::uint64_t announced_through);
 
+  /// Before release 2 the status of a client that is too quick, which routers try again.
+  status::Status at_limit() const;
+
   /// False, and not counted: there are as many as there may be.
   bool count_one_more(counted what);
   void count_one_less(counted what);

@@ -1,5 +1,6 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/page_run.hpp"
+#include "actors/partition/machine/versions.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -76,6 +77,15 @@ static std::vector<v1::Layout> referenced(const context& at, const v1::Item& ite
   return layouts;
 }
 
+static bool of_noncurrent_version(const context& at, const v1::Item& item, const v1::PageRun& run) {
+  if (!item.upload_id().empty()) return false;
+  v1::GetObject::Pages range;
+  range.set_replica_set(run.replica_set());
+  range.set_first(run.first_page());
+  range.set_last(*page_run::last_page(run));
+  return noncurrent_pages(at, {item.bucket_id(), item.key()}, range).runs_size() > 0;
+}
+
 static void fence(context& at, std::string_view of_item, const v1::PageRun& run) {
   auto first = run.first_page();
   auto last = *page_run::last_page(run);
@@ -130,9 +140,10 @@ v1::CommandReply apply(context& at, const v1::FencePages& command) {
   const auto layouts = referenced(at, command.item());
   auto answer = reply(status::OK);
   for (const auto& run : command.runs()) {
-    const bool named = std::any_of(layouts.begin(), layouts.end(), [&](const v1::Layout& layout) {
-      return page_run::overlap(layout, run);
-    });
+    const bool named =
+        std::any_of(layouts.begin(), layouts.end(),
+                    [&](const v1::Layout& layout) { return page_run::overlap(layout, run); }) ||
+        of_noncurrent_version(at, command.item(), run);
     if (named) DUNLIN_REACHED("machine.named_since_sweeper_looked");
     const bool kept =
         in_garbage(at, of_item, run) || (named && !planted(bug::fence_trusts_look_up));

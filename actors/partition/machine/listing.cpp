@@ -1,10 +1,14 @@
 #include "actors/partition/machine/commands.hpp"
-
+#include "actors/partition/machine/versions.hpp"
 #include "runtime/observe/planted.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace dunlin::machine {
+
+/// Keys whose newest version is a delete marker, that one query passes over.
+static constexpr std::uint32_t deleted_keys_max = 5000;
 
 /// What both listings ask.
 struct list_request {
@@ -14,6 +18,7 @@ struct list_request {
   std::string_view after;  ///< exclusive
   std::string from;        ///< first row that may be listed
   std::uint32_t wanted = 0;
+  bool only_current = false;  ///< of objects: there may be older versions and markers to leave out
 };
 
 /// Rows of one bucket in key order, with keys that share prefix + … + delimiter rolled into one.
@@ -43,7 +48,12 @@ private:
   bool visit(std::string_view row, std::string_view value, const adder& add) {
     const auto tail = keys::read_tail(row);
     if (!tail) throw store_error(ec::damaged, "a key cannot be read");
-    if (const auto common = common_prefix(tail->key)) return visit_common(*common);
+    const auto common = common_prefix(tail->key);
+    if (request_.only_current && (!common || *common > request_.after)) {
+      if (std::exchange(last_key_, tail->key) == tail->key) return pass_key(tail->key);
+      if (context::parse<v1::ObjectRecord>(value).delete_marker()) return pass_deleted(tail->key);
+    }
+    if (common) return visit_common(*common);
     if (full(tail->key.size() + value.size())) {
       if (planted(bug::listing_skips_at_border)) reply_.set_next_after(tail->key);
       return false;
@@ -51,6 +61,19 @@ private:
     add(*tail, value);
     ++listed_;
     return true;
+  }
+
+  bool pass_key(const std::string& key) {
+    skip_to_ = keys::after_prefix(keys::object_key(request_.bucket_id, key));
+    return false;
+  }
+
+  bool pass_deleted(const std::string& key) {
+    if (++deleted_ < deleted_keys_max) return true;
+    reply_.set_truncated(true);
+    if (listed_ == 0) reply_.set_next_after(key);
+    if (listed_ < request_.wanted) reply_.set_resume_after(key);
+    return false;
   }
 
   bool visit_common(const std::string& common) {
@@ -85,6 +108,8 @@ private:
   list_request request_;
   v1::QueryReply& reply_;
   std::string skip_to_;
+  std::string last_key_;
+  std::uint32_t deleted_ = 0;
   std::uint32_t listed_ = 0;
   std::size_t bytes_ = 0;
 };
@@ -106,23 +131,58 @@ static v1::ListedObject listed(const std::string& key, const v1::ObjectRecord& r
   item.set_owner(record.owner());
   item.set_tick(record.tick());
   item.set_storage_class(record.storage_class());
+  item.set_version(record.version());
+  item.set_delete_marker(record.delete_marker());
+  if (record.has_checksum()) {
+    item.mutable_checksum()->set_algorithm(record.checksum().algorithm());
+    item.mutable_checksum()->set_composite(record.checksum().composite());
+  }
   return item;
+}
+
+static std::string first_object(const context& at, const v1::ListObjects& query) {
+  const object_name after{query.bucket_id(), std::max(query.after(), query.resume_after())};
+  if (after.key.empty()) return keys::bucket(after.bucket_id);
+  const auto of_key = keys::object_key(after.bucket_id, after.key);
+  if (!query.has_after_version()) return keys::after_prefix(of_key);
+  auto place = query.after_version().id();
+  if (const auto newest = place == 0 ? find_newest(at, after) : std::nullopt)
+    place = null_place_of(newest->record);
+  // Who cleans up has deleted the version that it names, and wants all that is left.
+  if (place == 0) return of_key;
+  return keys::after_prefix(keys::version(after.bucket_id, after.key, place));
+}
+
+/// Marks all but the newest version of each key.
+static void mark_noncurrent(const context& at, const v1::ListObjects& query,
+                            v1::QueryReply& reply) {
+  const std::string* before = nullptr;
+  for (auto& one : *reply.mutable_objects()) {
+    if (before)
+      one.set_noncurrent(*before == one.key());
+    else
+      one.set_noncurrent(find_newest(at, {query.bucket_id(), one.key()})->record.tick() !=
+                         one.tick());
+    before = &one.key();
+  }
 }
 
 status::Status answer(const context& at, const v1::ListObjects& query, v1::QueryReply& reply) {
   const auto code = check(at, query.bucket_id(), query.prefix(), query.delimiter(), query.after());
   if (code != status::OK || query.items_max() == 0) return code;
-  const auto from = query.after().empty()
-                        ? keys::bucket(query.bucket_id())
-                        : keys::after_prefix(keys::object_key(query.bucket_id(), query.after()));
-  lister list(at, table::objects,
-              {query.bucket_id(), query.prefix(), query.delimiter(), query.after(), from,
-               std::min(query.items_max(), items_max)},
-              reply);
+  const bool has_versions = rules_of(at, query.bucket_id()).versioning() != v1::BucketRules::NEVER;
+  lister list(
+      at, table::objects,
+      {query.bucket_id(), query.prefix(), query.delimiter(), query.after(), first_object(at, query),
+       std::min(query.items_max(), items_max), has_versions && !query.versions()},
+      reply);
   list.run([&](const keys::tail& tail, std::string_view value) {
-    *reply.add_objects() = listed(tail.key, context::parse<v1::ObjectRecord>(value));
+    const auto record = context::parse<v1::ObjectRecord>(value);
+    auto& item = *reply.add_objects() = listed(tail.key, record);
+    if (query.with_tags()) *item.mutable_tags() = record.tags();
     reply.set_next_after(tail.key);
   });
+  if (has_versions && query.versions()) mark_noncurrent(at, query, reply);
   return status::OK;
 }
 

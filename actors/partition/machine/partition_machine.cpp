@@ -65,6 +65,19 @@ static v1::CommandReply dispatch(context& at, const v1::Command& command) {
     case v1::Command::kRaiseRelease: return apply(at, command.raise_release());
     case v1::Command::kCompareStates: return apply(at, command.compare_states());
     case v1::Command::kRestoreRows: return apply(at, command.restore_rows());
+    case v1::Command::kChangeBucket: return apply(at, command.change_bucket());
+    case v1::Command::kChangeUser: return apply(at, command.change_user());
+    case v1::Command::kChangePolicy: return apply(at, command.change_policy());
+    case v1::Command::kJoinGroup: return apply(at, command.join_group());
+    case v1::Command::kSetBucketRules: return apply(at, command.set_bucket_rules());
+    case v1::Command::kChangeObject: return apply(at, command.change_object());
+    case v1::Command::kRemoveVersions: return apply(at, command.remove_versions());
+    case v1::Command::kEnvelope:
+      // Until all have agreed, as the first release answers what it does not know.
+      if (at.state.release() < release_of_versions || command.envelope().has_raise_release() ||
+          release_needed(command.envelope()) < release_of_versions)
+        break;
+      return dispatch(at, command.envelope());
     case v1::Command::BODY_NOT_SET: break;
   }
   return reply(status::INVALID);
@@ -91,10 +104,11 @@ void partition_machine::apply(std::uint64_t index, std::uint64_t term,
   replies.reserve(static_cast<std::size_t>(batch.commands_size()));
   for (const auto& command : batch.commands()) {
     replies.push_back(run(at, command));
-    attach_records(at, command, replies.back());
+    attach_records(at, command.has_envelope() ? command.envelope() : command, replies.back());
     // Every reply carries a tick (decision 12): of the change, else the newest.
     if (replies.back().tick() == 0) replies.back().set_tick(at.state.tick());
     replies.back().set_partition(id());
+    if (command.has_envelope()) replies.back().set_release(at.state.release());
   }
   skip(index, term);
 }
@@ -126,6 +140,7 @@ static status::Status dispatch(const context& at, const v1::PartitionQuery& quer
     case v1::PartitionQuery::kListUploads: return answer(at, query.list_uploads(), reply);
     case v1::PartitionQuery::kListParts: return answer(at, query.list_parts(), reply);
     case v1::PartitionQuery::kListGarbage: return answer(at, query.list_garbage(), reply);
+    case v1::PartitionQuery::kGetBucketRules: return answer(at, query.get_bucket_rules(), reply);
     case v1::PartitionQuery::kGetBucket: return answer(at, query.get_bucket(), reply);
     case v1::PartitionQuery::kListBuckets: return answer(at, query.list_buckets(), reply);
     case v1::PartitionQuery::kGetAccessKey: return answer(at, query.get_access_key(), reply);

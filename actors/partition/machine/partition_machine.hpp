@@ -7,6 +7,7 @@
 
 #include "messages/dunlin/v1/partition.pb.h"
 #include "messages/dunlin/v1/stored.pb.h"
+#include "messages/releases.hpp"
 #include "runtime/storage/kv_store.hpp"
 
 #include <cstdint>
@@ -26,11 +27,9 @@ struct context;
 /// The newest release whose commands this code applies. Each release that brings a command, or a
 /// field of one that changes what becomes of it, has the next number; release_needed() names what
 /// it brought, and whatever old code would do otherwise asks for PartitionState.release.
-/// 0: the first; 1: time that can be set right, comparison of replicas.
-inline constexpr std::uint32_t newest_release = 1;
-
-/// A partition that has not agreed to this release must not be given the command.
-std::uint32_t release_needed(const v1::Command& command);
+/// 0: the first; 1: time that can be set right, comparison of replicas; 2: versions, locks, tags,
+/// checksums and encryption of objects, settings of buckets, groups and roles.
+inline constexpr std::uint32_t newest_release = 2;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);

@@ -22,8 +22,7 @@ static std::string key_of(const v1::PolicyRecord& policy) {
   return keys::policy(policy.user(), policy.name());
 }
 
-/// Stores the policy at a new tick, which it answers, and announces it.
-static std::uint64_t store_policy(context& at, v1::PolicyRecord& policy) {
+std::uint64_t store_policy(context& at, v1::PolicyRecord& policy) {
   const auto key = key_of(policy);
   policy.set_tick(at.next_tick());
   at.put(table::policies, key, policy);
@@ -54,15 +53,15 @@ static void erase(names& all, const std::string& name) {
 static bool well_formed(const v1::PutPolicy& command) {
   return is_short_name(command.name()) && !command.document().empty() &&
          command.document().size() <= document_bytes_max &&
-         command.description().size() <= description_bytes_max;
+         command.description().size() <= description_bytes_max && small_enough(command);
 }
 
 /// A policy that is not there yet: OK if its place has room, and then taken.
 static status::Status make_room(context& at, std::optional<v1::UserRecord>& user,
                                 const std::string& name) {
-  if (!user) return at.count_one_more(counted::policies) ? status::OK : status::TOO_MANY_OPEN;
+  if (!user) return at.count_one_more(counted::policies) ? status::OK : at.at_limit();
   if (user->root()) return status::INVALID;  // nothing is denied to it, and all is allowed
-  if (user->inline_policies_size() >= policies_of_user_max) return status::TOO_MANY_OPEN;
+  if (user->inline_policies_size() >= policies_of_user_max) return at.at_limit();
   insert(*user->mutable_inline_policies(), name);
   return status::OK;
 }
@@ -89,7 +88,8 @@ v1::CommandReply apply(context& at, const v1::PutPolicy& command) {
     policy.set_created_ms(at.state.leader_time_ms());
   }
   policy.set_document(command.document());
-  policy.set_version(policy.version() + 1);
+  policy.set_version(std::max(policy.version(), policy.last_version()) + 1);
+  if (command.has_particulars()) *policy.mutable_particulars() = command.particulars();
   policy.set_changed_ms(at.state.leader_time_ms());
   if (!command.description().empty()) policy.set_description(command.description());
   const auto tick = store_policy(at, policy);
@@ -131,8 +131,7 @@ v1::CommandReply apply(context& at, const v1::AttachPolicy& command) {
     policy->set_attachments(policy->attachments() - 1);
   } else {
     if (attached) return reply(status::OK, user->tick());
-    if (user->attached_size() >= policies_of_user_max)
-      return reply(status::TOO_MANY_OPEN, at.state.tick());
+    if (user->attached_size() >= policies_of_user_max) return reply(at.at_limit(), at.state.tick());
     insert(*user->mutable_attached(), command.policy());
     policy->set_attachments(policy->attachments() + 1);
   }

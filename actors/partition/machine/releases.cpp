@@ -6,21 +6,10 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
-#include <algorithm>
-
 namespace dunlin {
 
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
-
-std::uint32_t release_needed(const v1::Command& command) {
-  switch (command.body_case()) {
-    case v1::Command::kRaiseRelease: return std::max(1u, command.raise_release().release());
-    case v1::Command::kCompareStates:
-    case v1::Command::kRestoreRows: return 1;
-    default: return 0;
-  }
-}
 
 static bool holds_messages(const FieldDescriptor* field) {
   return field->cpp_type() == FieldDescriptor::CPPTYPE_MESSAGE;

@@ -57,6 +57,9 @@ void attach_records(const context& at, const v1::Command& command, v1::CommandRe
     case v1::Command::kCreateBucket: return to.bucket(command.create_bucket().name());
     case v1::Command::kBeginDeleteBucket: return to.bucket(command.begin_delete_bucket().name());
     case v1::Command::kPutBucketPolicy: return to.bucket(command.put_bucket_policy().name());
+    case v1::Command::kChangeBucket: return to.bucket(command.change_bucket().name());
+    case v1::Command::kChangeUser: return to.user(command.change_user().name());
+    case v1::Command::kChangePolicy: return to.policy({}, command.change_policy().name());
     case v1::Command::kCreateUser: return to.user(command.create_user().name());
     case v1::Command::kCreateAccessKey:
       return to.key(command.create_access_key().user(), command.create_access_key().access_key());

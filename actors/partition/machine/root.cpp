@@ -1,5 +1,7 @@
 #include "actors/partition/machine/commands.hpp"
+#include "messages/bucket_settings.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/releases.hpp"
 
 #include <algorithm>
 #include <set>
@@ -99,8 +101,7 @@ static v1::CommandReply reply_with(status::Status code, v1::BucketRecord bucket)
   return answer;
 }
 
-/// Stores the bucket at a new tick and announces it.
-static void store_bucket(context& at, v1::BucketRecord& bucket) {
+void store_bucket(context& at, v1::BucketRecord& bucket) {
   bucket.set_tick(at.next_tick());
   at.put(table::buckets, bucket.name(), bucket);
   at.announce(bucket.tick(), cached::bucket, bucket.name());
@@ -135,6 +136,9 @@ v1::CommandReply apply(context& at, const v1::CreateBucket& command) {
   bucket.set_owner(command.owner());
   bucket.set_region(command.region());
   bucket.set_created_ms(at.state.leader_time_ms());
+  v1::ChangeBucket first;
+  *first.mutable_set() = command.settings();
+  if (!change_settings(bucket, first)) return reply(status::INVALID);
   at.store.put(table::bucket_owners, keys::owned_bucket(bucket.owner(), bucket.name()), {});
   store_bucket(at, bucket);
   return reply_with(status::OK, std::move(bucket));
@@ -182,8 +186,12 @@ v1::CommandReply apply(context& at, const v1::PutBucketPolicy& command) {
   if (!bucket || bucket->id() != command.id())
     return reply(status::NO_SUCH_BUCKET, at.state.tick());
   // Also while it is being deleted: the deletion may yet be called off.
-  if (bucket->policy() != command.policy()) {
+  // From release 2 on the same text anew may mean other users, or also who has no key.
+  const bool dated = at.state.release() >= release_of_versions;
+  if (bucket->policy() != command.policy() || (dated && !command.policy().empty())) {
     bucket->set_policy(command.policy());
+    bucket->set_policy_for_anybody(command.for_anybody());
+    if (dated) bucket->set_policy_tick(at.state.tick());
     store_bucket(at, *bucket);
   }
   return reply_with(status::OK, std::move(*bucket));
@@ -207,10 +215,29 @@ static bool list(const v1::ListBuckets& query, v1::BucketRecord bucket, v1::Quer
   return true;
 }
 
+static void list_having(const context& at, const v1::ListBuckets& query, const std::string& from,
+                        v1::QueryReply& reply) {
+  auto left = std::min(query.items_max(), items_max);
+  std::size_t bytes = 0;
+  at.store.scan(table::buckets, from, [&](std::string_view name, std::string_view value) {
+    reply.set_truncated(left-- == 0 || bytes > reply_bytes_max);
+    if (reply.truncated()) return false;
+    bytes += value.size();
+    reply.set_next_after(std::string(name));
+    auto bucket = context::parse<v1::BucketRecord>(value);
+    if (find_setting(bucket, query.having())) *reply.add_buckets() = std::move(bucket);
+    return true;
+  });
+}
+
 status::Status answer(const context& at, const v1::ListBuckets& query, v1::QueryReply& reply) {
   if (!at.root()) return status::WRONG_PARTITION;
   if (query.items_max() == 0) return status::OK;
   const auto from = query.after().empty() ? std::string{} : query.after() + '\0';
+  if (query.having() != v1::BucketSetting::NONE) {
+    list_having(at, query, from, reply);
+    return status::OK;
+  }
   if (query.owner().empty()) {
     at.store.scan(table::buckets, from, [&](std::string_view, std::string_view value) {
       return list(query, context::parse<v1::BucketRecord>(value), reply);

@@ -1,4 +1,5 @@
 #include "actors/partition/machine/commands.hpp"
+#include "messages/releases.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <vector>
@@ -53,6 +54,7 @@ v1::CommandReply apply(context& at, const v1::SealBucket& command) {
   }
   if (has_object(at, row)) return reply(status::BUCKET_NOT_EMPTY, at.state.tick());
   if (!at.sealed(id)) at.store.put(table::seals, row, keys::number(at.next_tick()));
+  if (at.state.release() >= release_of_versions) at.store.erase(table::settings, row);
   const bool done = abort_uploads(at, id);
   return reply(done ? status::OK : status::TOO_MUCH_AT_ONCE, at.state.tick());
 }

@@ -1,5 +1,6 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/page_run.hpp"
+#include "actors/partition/machine/versions.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -50,6 +51,8 @@ v1::CommandReply apply(context& at, const v1::CreateUpload& command) {
   if (const auto code = owns_upload(at, upload); code != status::OK) return reply(code);
   if (!small_enough(record)) return reply(status::INVALID);
   if (at.sealed(command.bucket_id())) return reply(status::SEALED);
+  if (names_a_lock(record) && !rules_of(at, command.bucket_id()).has_lock())
+    return reply(status::BUCKET_STATE);
   const auto row = row_of(upload);
   // Parts outlive their upload as parts of the object that it made.
   if (at.store.get(table::uploads, row) || count_parts(at, row, 1) > 0)
@@ -129,14 +132,13 @@ status::Status answer(const context& at, const v1::GetUpload& query, v1::QueryRe
   return status::OK;
 }
 
-/// Of the open upload, or of the object that it made.
+/// Of the open upload, or of the version that it made: parts go with that.
 static bool exists(const context& at, const v1::ListParts& query, v1::QueryReply& reply) {
   if (auto upload = at.get<v1::UploadRecord>(table::uploads, row_of(query))) {
     *reply.mutable_upload() = std::move(*upload);
     return true;
   }
-  const auto object = find_object(at, query.bucket_id(), query.key());
-  return object && object->record.upload_id() == query.upload_id();
+  return count_parts(at, row_of(query), 1) > 0;
 }
 
 status::Status answer(const context& at, const v1::ListParts& query, v1::QueryReply& reply) {

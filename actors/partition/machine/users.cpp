@@ -2,6 +2,7 @@
 // attached to it goes through store_user().
 #include "actors/partition/machine/commands.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/releases.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -104,16 +105,47 @@ static v1::CommandReply reply_of_key(const context& at, std::string_view access_
   return reply(status::OK, find_key(at, access_key)->tick());
 }
 
+static void add_key(context& at, const std::string& user, const std::string& access_key,
+                    const std::string& secret, bool revoked) {
+  complete_index(at);
+  v1::AccessKeyRecord key;
+  key.set_access_key(access_key);
+  key.set_secret(secret);
+  key.set_user(user);
+  key.set_revoked(revoked);
+  key.set_created_ms(at.state.leader_time_ms());
+  at.put(table::access_keys, key.access_key(), key);
+  at.store.put(table::user_keys, keys::user_key(key.user(), key.access_key()), {});
+}
+
+/// Answers the tick of its removal.
+static std::uint64_t erase_key(context& at, const v1::AccessKeyRecord& key) {
+  complete_index(at);
+  at.store.erase(table::access_keys, key.access_key());
+  at.store.erase(table::user_keys, keys::user_key(key.user(), key.access_key()));
+  const auto removed = at.next_tick();
+  if (!planted(bug::deleted_key_not_announced))
+    at.announce(removed, cached::user, key.access_key());
+  return removed;
+}
+
 v1::CommandReply apply(context& at, const v1::CreateUser& command) {
   if (!at.root()) return reply(status::WRONG_PARTITION);
-  if (!is_short_name(command.name()) || command.display_name().size() > name_bytes_max)
+  if (!is_short_name(command.name()) || command.display_name().size() > name_bytes_max ||
+      !small_enough(command))
     return reply(status::INVALID);
-  if (find_user_named(at, command.name())) return reply(status::ALREADY_EXISTS, at.state.tick());
-  if (!at.count_one_more(counted::users)) return reply(status::TOO_MANY_OPEN, at.state.tick());
+  const bool dated = at.state.release() >= release_of_versions;
+  if (find_user_named(at, command.name()) || (dated && has_user_in_any_case(at, command.name())))
+    return reply(status::ALREADY_EXISTS, at.state.tick());
+  if (!at.count_one_more(counted::users)) return reply(at.at_limit(), at.state.tick());
   v1::UserRecord user;
   user.set_name(command.name());
   user.set_display_name(command.display_name());
   user.set_created_ms(at.state.leader_time_ms());
+  if (dated) user.set_born(at.state.tick() + 1);
+  if (command.has_particulars()) *user.mutable_particulars() = command.particulars();
+  if (!command.particulars().trust().empty()) user.set_trust_tick(at.state.tick());
+  if (!command.secret().empty()) add_key(at, user.name(), user.name(), command.secret(), true);
   return reply(status::OK, store_user(at, user));
 }
 
@@ -130,9 +162,14 @@ v1::CommandReply apply(context& at, const v1::DeleteUser& command) {
   if (!at.root()) return reply(status::WRONG_PARTITION);
   const auto user = find_user_named(at, command.name());
   if (!user) return reply(status::NO_SUCH_KEY, at.state.tick());
+  const auto all_keys = keys_of(at, user->name());
+  const bool only_its_own = at.state.release() >= release_of_versions && all_keys.size() == 1 &&
+                            all_keys.front().access_key() == user->name();
   if (user->root() || user->attached_size() > 0 || user->inline_policies_size() > 0 ||
-      !keys_of(at, user->name()).empty() || owns_buckets(at, user->name()))
+      user->groups_size() > 0 || user->members() > 0 || (!all_keys.empty() && !only_its_own) ||
+      owns_buckets(at, user->name()))
     return reply(status::IN_USE, at.state.tick());
+  if (only_its_own) erase_key(at, all_keys.front());
   at.store.erase(table::users, user->name());
   at.count_one_less(counted::users);
   // No cache holds a user that has no key, so nobody need hear of it.
@@ -147,17 +184,10 @@ v1::CommandReply apply(context& at, const v1::CreateAccessKey& command) {
   if (!user) return reply(status::NO_SUCH_KEY, at.state.tick());
   if (find_key(at, command.access_key())) return reply(status::ALREADY_EXISTS, at.state.tick());
   if (keys_of(at, user->name()).size() >= keys_of_user_max)
-    return reply(status::TOO_MANY_OPEN, at.state.tick());
-  complete_index(at);
-  v1::AccessKeyRecord key;
-  key.set_access_key(command.access_key());
-  key.set_secret(command.secret());
-  key.set_user(user->name());
-  key.set_created_ms(at.state.leader_time_ms());
-  at.put(table::access_keys, key.access_key(), key);
-  at.store.put(table::user_keys, keys::user_key(key.user(), key.access_key()), {});
+    return reply(at.at_limit(), at.state.tick());
+  add_key(at, user->name(), command.access_key(), command.secret(), false);
   store_user(at, *user);
-  return reply_of_key(at, key.access_key());
+  return reply_of_key(at, command.access_key());
 }
 
 /// Without it nobody could make the root user another one.
@@ -190,12 +220,7 @@ v1::CommandReply apply(context& at, const v1::DeleteAccessKey& command) {
   const auto key = find_key_of(at, command.user(), command.access_key());
   if (!user || !key) return reply(status::NO_SUCH_KEY, at.state.tick());
   if (last_way_in(at, *user, *key)) return reply(status::IN_USE, at.state.tick());
-  complete_index(at);
-  at.store.erase(table::access_keys, key->access_key());
-  at.store.erase(table::user_keys, keys::user_key(key->user(), key->access_key()));
-  const auto removed = at.next_tick();
-  if (!planted(bug::deleted_key_not_announced))
-    at.announce(removed, cached::user, key->access_key());
+  const auto removed = erase_key(at, *key);
   store_user(at, *user);
   return reply(status::OK, removed);
 }

@@ -1,10 +1,12 @@
+#include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/conditions.hpp"
 #include "actors/s3_gateway/copy_source.hpp"
 #include "actors/s3_gateway/listing.hpp"
-#include "actors/s3_gateway/metadata.hpp"
+#include "actors/s3_gateway/object_write.hpp"
 #include "actors/s3_gateway/store.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
+#include "messages/bucket_settings.hpp"
 
 #include <utility>
 
@@ -19,47 +21,125 @@ bool replaces(const http::request& request, const std::string& directive) {
   return value == "REPLACE";
 }
 
-task<void> answer_copied(context& c, std::string_view root, const std::string& etag,
-                         std::int64_t modified_ms) {
+failure replaced_meanwhile() {
+  return error("ServiceUnavailable", "The object was changed during its copy. Try again.");
+}
+
+task<void> answer_copy(context& c, const copy_source& source, const v1::ObjectRecord& copy) {
   xml_writer xml;
-  xml.open_root(root);
-  xml.text("LastModified", iso_time(modified_ms));
-  xml.text("ETag", "\"" + etag + "\"");
+  xml.open_root("CopyObjectResult");
+  xml.text("LastModified", iso_time(copy.modified_ms()));
+  xml.text("ETag", "\"" + copy.etag() + "\"");
+  write_checksum(xml, copy.checksum(), copy.parts_size());
   xml.close();
-  return answer_xml(c, xml.take());
+  auto headers = written_headers(c, copy);
+  source.add_version(headers);
+  return answer_xml(c, xml.take(), std::move(headers));
+}
+
+task<void> take_tags(context& c, copy_source& source, v1::ObjectRecord& copy) {
+  *copy.mutable_tags() = source.record().tags();
+  if (copy.tags().empty()) co_return;
+  co_await source.expect_tags_readable();
+  std::vector<permission> wanted(1, permission_for("s3:PutObjectTagging", c.where));
+  wanted.front().facts = facts_of_tags(copy.tags());
+  co_await expect_rights(c, std::move(wanted));
+}
+
+bool keeps_its_bytes(const context& c, const copy_source& source, const v1::ObjectRecord& copy) {
+  const auto& [before, after] = std::tie(source.record().encryption(), copy.encryption());
+  return source.record().has_encryption() == copy.has_encryption() &&
+         before.sealed_by() == after.sealed_by() && !source.key().of_the_client() &&
+         !copy.has_retention() && copy.legal_hold() == v1::HOLD_UNSET &&
+         !find_header(c.request(), "x-amz-checksum-algorithm") &&
+         !find_setting(c.bucket, v1::BucketSetting::VERSIONS);
+}
+
+/// How rclone and s3fs set a file's time. False: the partition wants it written anew.
+task<bool> copy_in_place(context& c, const copy_source& source, const v1::ObjectRecord& copy,
+                         const v1::Precondition& wanted) {
+  v1::Command command;
+  auto& change = *command.mutable_change_object();
+  change.set_bucket_id(c.bucket.id());
+  change.set_key(c.where.key);
+  *change.mutable_precondition() = wanted;
+  *change.mutable_tags()->mutable_all() = copy.tags();
+  *change.mutable_metadata()->mutable_content_headers() = copy.content_headers();
+  *change.mutable_metadata()->mutable_user_metadata() = copy.user_metadata();
+  v1::CommandReply reply;
+  try {
+    reply = co_await execute_on_object(c, c.where.key, std::move(command));
+  } catch (const failure& why) {
+    if (why.code != "NotImplemented") throw;
+    co_return false;
+  }
+  if (reply.status() == v1::CommandReply::BUCKET_STATE) co_return false;
+  expect_ok(reply.status());
+  auto changed = source.record();
+  changed.set_modified_ms(c.world.now_ms());
+  *changed.mutable_tags() = copy.tags();
+  co_await answer_copy(c, source, changed);
+  co_return true;
+}
+
+task<void> copy_bytes(context& c, copy_source& source, v1::ObjectRecord copy, data_key key,
+                      v1::Precondition wanted) {
+  if (const auto kind = checksum_named(header_text(c.request(), "x-amz-checksum-algorithm")))
+    source.digests.compute(*kind);
+  else if (source.record().has_checksum())
+    source.digests.compute(source.record().checksum().algorithm());
+  source.begin();
+  copy = co_await store_object(c, std::move(copy), std::move(key), std::move(wanted), source);
+  co_await answer_copy(c, source, copy);
+}
+
+/// Who only sets a time must not bring back what another has just replaced. So the client's own
+/// condition is judged here, of the source, and the partition's is that nothing has changed since.
+task<void> copy_onto_itself(context& c, copy_source& source, v1::ObjectRecord copy, data_key key) {
+  const auto& now = source.record();
+  if (judge_read(c.request(), now.etag(), now.modified_ms()) != verdict::go_on)
+    throw error("PreconditionFailed");
+  v1::Precondition unchanged;
+  unchanged.add_if_match(now.etag());
+  unchanged.set_if_tick(now.tick());
+  try {
+    bool done = false;
+    if (keeps_its_bytes(c, source, copy)) done = co_await copy_in_place(c, source, copy, unchanged);
+    if (!done) co_await copy_bytes(c, source, std::move(copy), std::move(key), unchanged);
+  } catch (const failure& why) {
+    if (why.code == "PreconditionFailed") throw replaced_meanwhile();
+    throw;
+  }
 }
 
 }  // namespace
 
 task<void> copy_object(context& c) {
   const bool new_metadata = replaces(c.request(), "x-amz-metadata-directive");
-  replaces(c.request(), "x-amz-tagging-directive");  // either way there are no tags
+  const bool new_tags = replaces(c.request(), "x-amz-tagging-directive");
   auto wanted = write_precondition(c.request());
+  v1::ObjectRecord copy;
+  auto key = describe_new(c, copy);
   copy_source source(c);
   co_await source.open();
-  const bool onto_itself =
-      source.where().bucket == c.where.bucket && source.where().key == c.where.key;
-  if (onto_itself && !new_metadata && !find_header(c.request(), "x-amz-storage-class"))
+  if (!new_tags) co_await take_tags(c, source, copy);
+  if (!new_metadata) {
+    *copy.mutable_content_headers() = source.record().content_headers();
+    *copy.mutable_user_metadata() = source.record().user_metadata();
+  }
+  // With a version it is how people restore that.
+  if (source.where().bucket != c.where.bucket || source.where().key != c.where.key ||
+      source.where().find("versionId")) {
+    co_await copy_bytes(c, source, std::move(copy), std::move(key), std::move(wanted));
+    co_return;
+  }
+  if (!new_metadata && !names_encryption(c.request()) &&
+      !find_header(c.request(), "x-amz-storage-class") &&
+      !find_header(c.request(), "x-amz-checksum-algorithm"))
     throw error("InvalidRequest",
                 "A copy of an object onto itself must change something: send "
                 "x-amz-metadata-directive: REPLACE.");
-  // Who only sets a time must not bring back the bytes that another has just replaced.
-  const bool guarded = onto_itself && empty(wanted);
-  if (guarded) wanted.add_if_match(source.record().etag());
-
-  v1::ObjectRecord record;
-  if (new_metadata) {
-    read_metadata(c.request(), *record.mutable_content_headers(), *record.mutable_user_metadata());
-  } else {
-    *record.mutable_content_headers() = source.record().content_headers();
-    *record.mutable_user_metadata() = source.record().user_metadata();
-  }
-  const auto reply = co_await store_object(c, std::move(record), std::move(wanted), source);
-  if (guarded && reply.status() == v1::CommandReply::PRECONDITION_FAILED)
-    throw error("ServiceUnavailable", "The object was replaced during its copy. Try again.");
-  expect_ok(reply.status());
-  const auto modified_ms = reply.has_object() ? reply.object().modified_ms() : c.world.now_ms();
-  co_await answer_copied(c, "CopyObjectResult", source.etag(), modified_ms);
+  co_await copy_onto_itself(c, source, std::move(copy), std::move(key));
 }
 
 task<void> copy_part(context& c) {
@@ -67,8 +147,18 @@ task<void> copy_part(context& c) {
   const auto upload_id = read_upload_id(c.where);
   copy_source source(c);
   co_await source.open();
-  co_await store_part(c, upload_id, number, source);
-  co_await answer_copied(c, "CopyPartResult", source.etag(), c.world.now_ms());
+  source.begin();
+  auto part = co_await store_part(c, upload_id, number, source);
+  xml_writer xml;
+  xml.open_root("CopyPartResult");
+  xml.text("LastModified", iso_time(c.world.now_ms()));
+  xml.text("ETag", "\"" + part.record.etag() + "\"");
+  if (const auto& sum = part.record.checksum(); part.record.has_checksum())
+    xml.text(checksum_element(sum.algorithm()), checksum_text(sum));
+  xml.close();
+  source.add_version(part.headers);
+  auto document = xml.take();
+  co_await answer_xml(c, std::move(document), std::move(part.headers));
 }
 
 }  // namespace dunlin::s3

@@ -1,5 +1,7 @@
+#include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/body.hpp"
 #include "actors/s3_gateway/bucket_write.hpp"
+#include "actors/s3_gateway/tags.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/xml.hpp"
 
@@ -12,12 +14,17 @@ namespace {
 constexpr std::uint64_t configuration_bytes_max = 64 * 1024;
 constexpr std::size_t bucket_id_bytes = 16;
 
-/// The body may be absent; what it asks for must be what the cluster is.
-void check_configuration(const std::string& body, const std::string& region) {
-  if (body.empty()) return;
+/// The body may be absent; what it asks for must be what the cluster is. Answers its tags.
+v1::TagSet read_configuration(const std::string& body, const std::string& region) {
+  v1::TagSet tags;
+  if (body.empty()) return tags;
   const auto document = read_xml(body, "CreateBucketConfiguration");
   if (!document) throw error("MalformedXML");
   for (const auto& child : document->children) {
+    if (child.name == "Tags") {
+      *tags.mutable_tags() = read_tags(child, bucket_tags_max);
+      continue;
+    }
     if (child.name != "LocationConstraint")
       throw error("NotImplemented",
                   "CreateBucketConfiguration with " + child.name + " is not implemented");
@@ -28,6 +35,34 @@ void check_configuration(const std::string& body, const std::string& region) {
                       " location constraint is incompatible for the region specific endpoint this "
                       "request was sent to.");
   }
+  return tags;
+}
+
+bool wants_lock(const http::request& request) {
+  const auto word = lower(header_text(request, "x-amz-bucket-object-lock-enabled"));
+  if (!word.empty() && word != "true" && word != "false")
+    throw error("InvalidArgument", "x-amz-bucket-object-lock-enabled must be true or false.");
+  return word == "true";
+}
+
+task<void> add_tags(context& c, const v1::TagSet& tags, v1::CreateBucket& to) {
+  std::vector<permission> wanted(1, permission_for("s3:TagResource", c.where));
+  co_await expect_rights(c, std::move(wanted));
+  auto& setting = *to.add_settings();
+  setting.set_kind(v1::BucketSetting::TAGS);
+  setting.set_value(tags.SerializeAsString());
+}
+
+/// Before the bucket has its name, so that nobody ever writes to it unlocked.
+task<void> add_lock(context& c, v1::CreateBucket& to) {
+  std::vector<permission> wanted(1, permission_for("s3:PutBucketVersioning", c.where));
+  wanted.push_back(permission_for("s3:PutBucketObjectLockConfiguration", c.where));
+  co_await expect_rights(c, std::move(wanted));
+  v1::BucketRules rules;
+  rules.set_versioning(v1::BucketRules::ENABLED);
+  rules.mutable_lock();
+  co_await set_rules(c, to.id(), std::move(rules));
+  to.add_settings()->set_kind(v1::BucketSetting::VERSIONS);
 }
 
 }  // namespace
@@ -35,9 +70,10 @@ void check_configuration(const std::string& body, const std::string& region) {
 task<void> create_bucket(context& c) {
   if (!valid_bucket_name(c.where.bucket)) throw error("InvalidBucketName");
   const auto& region = c.world.options().region;
+  v1::TagSet tags;
   if (c.request().content_length.value_or(0) > 0) {
     const auto body = co_await read_all(c, configuration_bytes_max);
-    check_configuration(body, region);
+    tags = read_configuration(body, region);
   } else {
     expect_no_body(c);
   }
@@ -45,16 +81,20 @@ task<void> create_bucket(context& c) {
   auto& body = *command.mutable_create_bucket();
   body.set_name(c.where.bucket);
   body.set_id(c.world.random_bytes(bucket_id_bytes));
-  body.set_owner(c.user);
+  body.set_owner(std::string(account_owner));
   body.set_region(region);
+  if (!tags.tags().empty()) co_await add_tags(c, tags, body);
+  if (wants_lock(c.request())) co_await add_lock(c, body);
+  const bool plain = body.settings().empty();
   const auto reply = co_await execute_on_bucket(c, std::move(command));
-  // As S3 does it in us-east-1: making one's own bucket again is no error there, so a retry after a
-  // lost answer succeeds.
-  const bool again =
-      reply.status() == v1::CommandReply::BUCKET_ALREADY_OWNED && region == "us-east-1";
-  // The user was deleted, as the root partition says, which a cache has not heard of yet.
-  if (reply.status() == v1::CommandReply::NO_SUCH_KEY) throw error("InvalidAccessKeyId");
-  if (!again) expect_ok(reply.status());
+  // One of an earlier release belongs to its maker.
+  const bool there = reply.status() == v1::CommandReply::BUCKET_ALREADY_OWNED ||
+                     (reply.status() == v1::CommandReply::BUCKET_ALREADY_EXISTS &&
+                      reply.bucket().owner() == c.user);
+  // As S3 does it in us-east-1: making the account's bucket again is no error there, so a retry
+  // after a lost answer succeeds. But who has asked for a lock must not believe that it has one.
+  if (there && !(plain && region == "us-east-1")) throw error("BucketAlreadyOwnedByYou");
+  if (!there) expect_ok(reply.status());
   std::vector<http::header> headers;
   headers.push_back({"Location", "/" + c.where.bucket});
   co_await answer(c, 200, std::move(headers), std::string());

@@ -1,5 +1,6 @@
+#include "actors/s3_gateway/expiry.hpp"
 #include "actors/s3_gateway/listing.hpp"
-#include "actors/s3_gateway/metadata.hpp"
+#include "actors/s3_gateway/store.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 
 #include <utility>
@@ -17,8 +18,16 @@ task<void> create_upload(context& c) {
   create.set_key(c.where.key);
   auto& record = *create.mutable_record();
   record.set_upload_id(c.world.random_bytes(upload_id_bytes));
-  record.set_owner(c.bucket.owner());
-  read_metadata(c.request(), *record.mutable_content_headers(), *record.mutable_user_metadata());
+  record.set_owner(c.user);
+  const auto key = describe_new(c, record);
+  std::vector<http::header> headers;
+  add_encryption(headers, c, key.stored);
+  add_abort_date(headers, c, c.world.now_ms());
+  if (const auto sum = checksum_of_upload(c.request())) {
+    *record.mutable_checksum() = *sum;
+    headers.push_back({"x-amz-checksum-algorithm", v1::Checksum::Algorithm_Name(sum->algorithm())});
+    headers.push_back({"x-amz-checksum-type", std::string(checksum_type(*sum))});
+  }
   const auto shown_id = show_upload_id(record.upload_id());
   auto route = to_bucket(c.bucket.id());
   auto reply = co_await execute(c, std::move(route), std::move(command));
@@ -30,7 +39,7 @@ task<void> create_upload(context& c) {
   xml.text("UploadId", shown_id);
   xml.close();
   auto document = xml.take();
-  co_await answer_xml(c, std::move(document));
+  co_await answer_xml(c, std::move(document), std::move(headers));
 }
 
 }  // namespace dunlin::s3

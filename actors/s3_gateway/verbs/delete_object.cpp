@@ -1,7 +1,8 @@
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/conditions.hpp"
-#include "actors/s3_gateway/object_write.hpp"
+#include "actors/s3_gateway/removal.hpp"
 #include "actors/s3_gateway/verbs.hpp"
+#include "actors/s3_gateway/version_id.hpp"
 
 #include <string>
 #include <utility>
@@ -11,35 +12,39 @@ namespace dunlin::s3 {
 
 namespace {
 
-task<v1::CommandReply::Status> remove(context& c, const v1::Precondition& wanted) {
-  v1::Command command;
-  auto& body = *command.mutable_delete_objects();
-  body.set_bucket_id(c.bucket.id());
-  body.add_keys(c.where.key);
-  if (!empty(wanted)) *body.mutable_precondition() = wanted;
-  std::vector<std::string> keys(1, c.where.key);
-  const auto reply = co_await execute_removal(c, std::move(keys), std::move(command));
-  co_return reply.status();
+task<std::optional<std::vector<v1::Removal>>> remove_one(context& c, removal_wish wish) {
+  bool bypass = false;
+  if (wish.has_version()) bypass = co_await bypasses_governance(c);
+  wish.set_bypass_governance(bypass);
+  const std::vector<removal_wish> one(1, std::move(wish));
+  auto done = co_await remove_all(c, one);
+  co_return done;
 }
 
 }  // namespace
 
 /// Deleting what is absent succeeds, as S3 has it.
 task<void> delete_object(context& c) {
-  const auto wanted = write_precondition(c.request());
-  auto status = co_await remove(c, wanted);
-  if (status == v1::CommandReply::SEALED) {
+  removal_wish wish;
+  wish.set_key(c.where.key);
+  if (const auto version = version_named(c.where)) *wish.mutable_version() = *version;
+  if (auto wanted = write_precondition(c.request()); !empty(wanted))
+    *wish.mutable_precondition() = std::move(wanted);
+  auto all = co_await remove_one(c, wish);
+  if (!all) {
     const bool same = co_await still_the_bucket(c);
     if (!same) {
       co_await authorize(c);
-      status = co_await remove(c, wanted);
+      all = co_await remove_one(c, wish);
     }
   }
-  // A sealed bucket is empty.
-  if (status == v1::CommandReply::SEALED)
-    status = empty(wanted) ? v1::CommandReply::OK : v1::CommandReply::NO_SUCH_KEY;
-  expect_ok(status);
+  const auto done = all ? all->front() : removal_of_nothing(wish);
+  expect_ok(done.status());
   std::vector<http::header> headers;
+  if (done.marker()) headers.push_back({"x-amz-delete-marker", "true"});
+  if (wish.has_version() || done.marker())
+    headers.push_back({"x-amz-version-id",
+                       show_version(wish.has_version() ? wish.version().id() : done.version())});
   co_await answer(c, 204, std::move(headers), std::string());
 }
 

@@ -1,8 +1,10 @@
 #include "actors/s3_gateway/access.hpp"
-#include "actors/s3_gateway/body.hpp"
-#include "actors/s3_gateway/object_write.hpp"
+#include "actors/s3_gateway/conditions.hpp"
+#include "actors/s3_gateway/digests.hpp"
+#include "actors/s3_gateway/documents.hpp"
+#include "actors/s3_gateway/removal.hpp"
 #include "actors/s3_gateway/verbs.hpp"
-#include "actors/s3_gateway/xml.hpp"
+#include "actors/s3_gateway/version_id.hpp"
 
 #include <utility>
 #include <vector>
@@ -13,126 +15,146 @@ namespace {
 
 constexpr std::size_t keys_max = 1000;
 
-struct wish {
-  std::vector<std::string> keys;
-  bool quiet = false;
+/// One Object of the request, and what becomes of it.
+struct entry {
+  removal_wish wish;
+  std::optional<std::string> version_text;
+  v1::Removal done{};
+  std::optional<failure> refused{};
 };
 
-wish read_wish(const std::string& body) {
-  const auto document = read_xml(body, "Delete");
-  if (!document) throw error("MalformedXML");
-  wish out;
-  out.quiet = trimmed(document->text_of("Quiet")) == "true";
-  for (const auto& object : document->children) {
-    if (object.name != "Object") continue;
-    for (const auto& field : object.children)
-      if (field.name != "Key" && !(field.name == "VersionId" && field.text == "null"))
-        throw error("NotImplemented", "Deleting by " + field.name + " is not implemented");
-    const auto* key = object.child("Key");
-    if (!key || key->text.empty()) throw error("MalformedXML");
-    if (key->text.size() > key_bytes_max) throw error("KeyTooLongError");
-    out.keys.push_back(key->text);
-  }
-  if (out.keys.empty() || out.keys.size() > keys_max) throw error("MalformedXML");
+entry read_entry(const xml_element& object) {
+  for (const auto& field : object.children)
+    if (field.name != "Key" && field.name != "VersionId" && field.name != "ETag")
+      throw error("NotImplemented", "Deleting by " + field.name + " is not implemented");
+  entry out;
+  out.wish.set_key(child_of(object, "Key").text);
+  if (out.wish.key().empty()) throw error("MalformedXML");
+  if (out.wish.key().size() > key_bytes_max) throw error("KeyTooLongError");
+  if (const auto etag = unquoted(object.text_of("ETag")); !etag.empty())
+    out.wish.mutable_precondition()->add_if_match(etag.substr(0, key_bytes_max));
+  const auto version = trimmed(object.text_of("VersionId"));
+  if (version.empty()) return out;
+  out.version_text = version;
+  if (const auto id = parse_version(version)) *out.wish.mutable_version() = *id;
   return out;
 }
 
-task<v1::CommandReply::Status> remove(context& c, const std::vector<std::string>& keys) {
-  v1::Command command;
-  auto& body = *command.mutable_delete_objects();
-  body.set_bucket_id(c.bucket.id());
-  for (const auto& key : keys)
-    body.add_keys(key);
-  auto named = keys;
-  const auto reply = co_await execute_removal(c, std::move(named), std::move(command));
-  co_return reply.status();
+std::vector<entry> read_entries(const xml_element& document) {
+  std::vector<entry> all;
+  for (const auto& object : document.children)
+    if (object.name == "Object" && all.size() <= keys_max) all.push_back(read_entry(object));
+  if (all.empty() || all.size() > keys_max) throw error("MalformedXML");
+  return all;
 }
 
-/// A sealed bucket is empty: all that was asked for is gone.
-v1::CommandReply::Status empty_if_sealed(v1::CommandReply::Status status) {
-  return status == v1::CommandReply::SEALED ? v1::CommandReply::OK : status;
-}
-
-/// Objects of very many parts are too much for one command together; one by one each is allowed.
-task<void> remove_each(context& c, const std::vector<std::string>& keys) {
-  for (const auto& key : keys) {
-    const std::vector<std::string> one(1, key);
-    const auto status = co_await remove(c, one);
-    expect_ok(empty_if_sealed(status));
-  }
-}
-
-/// The keys that the user may delete, in order, and those that it may not.
-struct sorted_keys {
-  std::vector<std::string> allowed, refused;
-};
-
-task<sorted_keys> sort_keys(context& c, const std::vector<std::string>& keys) {
+/// Of each entry: whether the user may what `action_of` names. Of no action nobody is asked.
+template <class ActionOf>
+task<std::vector<bool>> may_do(context& c, const std::vector<entry>& all, ActionOf action_of) {
   std::vector<permission> wanted;
-  for (const auto& key : keys)
-    wanted.push_back({"s3:DeleteObject", policy::object_arn(c.where.bucket, key)});
-  const auto may = co_await may_each(c, std::move(wanted));
-  sorted_keys out;
-  for (std::size_t i = 0; i < keys.size(); ++i)
-    (may[i] ? out.allowed : out.refused).push_back(keys[i]);
-  co_return out;
-}
-
-/// OK or SEALED; throws what else there is.
-task<v1::CommandReply::Status> remove_all(context& c, const std::vector<std::string>& keys) {
-  auto status = v1::CommandReply::OK;
-  if (!keys.empty()) status = co_await remove(c, keys);
-  if (status == v1::CommandReply::TOO_MUCH_AT_ONCE && keys.size() > 1) {
-    co_await remove_each(c, keys);
-    status = v1::CommandReply::OK;
+  for (const auto& one : all) {
+    const std::string_view action = action_of(one);
+    if (action.empty()) continue;
+    wanted.push_back({action, policy::object_arn(c.where.bucket, one.wish.key())});
+    if (one.version_text) wanted.back().facts.push_back({"s3:versionid", *one.version_text});
   }
-  expect_ok(empty_if_sealed(status));
-  co_return status;
+  std::vector<bool> said;
+  if (!wanted.empty()) said = co_await may_each(c, std::move(wanted));
+  std::vector<bool> each;
+  auto next = said.begin();
+  for (const auto& one : all)
+    each.push_back(std::string_view(action_of(one)).empty() || *next++);
+  co_return each;
 }
 
-/// A sealed bucket may have a successor by now, and in that the keys may be there (O4).
-task<sorted_keys> remove_what_may(context& c, const std::vector<std::string>& keys) {
-  auto sorted = co_await sort_keys(c, keys);
-  const auto status = co_await remove_all(c, sorted.allowed);
-  if (status != v1::CommandReply::SEALED) co_return sorted;
-  const bool same = co_await still_the_bucket(c);
-  if (same) co_return sorted;
-  sorted = co_await sort_keys(c, keys);
-  co_await remove_all(c, sorted.allowed);
-  co_return sorted;
+const char* to_delete(const entry& one) {
+  return one.version_text ? "s3:DeleteObjectVersion" : "s3:DeleteObject";
 }
 
-void write_result(xml_writer& xml, const sorted_keys& sorted, bool quiet) {
-  xml.open_root("DeleteResult");
-  for (const auto& key : sorted.allowed) {
-    if (quiet) break;
-    xml.open("Deleted");
-    xml.text("Key", key);
-    xml.close();
+const char* to_compare(const entry& one) {
+  const auto& etags = one.wish.precondition().if_match();
+  return etags.empty() || etags[0] == "*" ? "" : "s3:GetObject";
+}
+
+const char* to_bypass(const entry& one) {
+  return one.version_text ? "s3:BypassGovernanceRetention" : "";
+}
+
+task<void> judge_entries(context& c, std::vector<entry>& all) {
+  const auto deletes = co_await may_do(c, all, to_delete);
+  const auto compares = co_await may_do(c, all, to_compare);
+  std::vector<bool> bypasses(all.size(), false);
+  if (asks_to_bypass(c.request())) bypasses = co_await may_do(c, all, to_bypass);
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    auto& one = all[i];
+    one.refused.reset();
+    one.wish.set_bypass_governance(one.version_text && bypasses[i]);
+    if (!deletes[i] || !compares[i])
+      one.refused = error("AccessDenied");
+    else if (one.version_text && !one.wish.has_version())
+      one.refused = error("NoSuchVersion");
   }
-  const auto denied = error("AccessDenied");
-  for (const auto& key : sorted.refused) {
-    xml.open("Error");
-    xml.text("Key", key);
-    xml.text("Code", denied.code);
-    xml.text("Message", denied.message);
-    xml.close();
+}
+
+/// False: the bucket is sealed.
+task<bool> remove_what_may(context& c, std::vector<entry>& all) {
+  co_await judge_entries(c, all);
+  std::vector<removal_wish> wishes;
+  for (const auto& one : all)
+    if (!one.refused) wishes.push_back(one.wish);
+  const auto done = co_await remove_all(c, wishes);
+  std::size_t next = 0;
+  for (auto& one : all) {
+    if (one.refused) continue;
+    one.done = done ? (*done)[next++] : removal_of_nothing(one.wish);
+    if (one.done.status() != v1::CommandReply::OK) one.refused = error_of(one.done.status());
+  }
+  co_return done.has_value();
+}
+
+void write_entry(xml_writer& xml, const entry& one) {
+  xml.open(one.refused ? "Error" : "Deleted");
+  xml.text("Key", one.wish.key());
+  if (one.version_text) xml.text("VersionId", *one.version_text);
+  if (one.refused) {
+    xml.text("Code", one.refused->code);
+    xml.text("Message", one.refused->message);
+  } else if (one.done.marker()) {
+    xml.boolean("DeleteMarker", true);
+    xml.text("DeleteMarkerVersionId", one.version_text.value_or(show_version(one.done.version())));
   }
   xml.close();
+}
+
+/// Signed bytes are proof enough; without them S3 wants a digest.
+void expect_digest(const context& c) {
+  if (c.proof.payload_hash != unsigned_payload && c.proof.payload_hash != unsigned_chunks) return;
+  content_digests promised;
+  promised.expect_md5(c.request());
+  promised.expect_checksum(c.request());
+  if (!promised.promises_any())
+    throw error("InvalidRequest", "Missing required header for this request: Content-MD5");
 }
 
 }  // namespace
 
 task<void> delete_objects(context& c) {
-  // Signed bytes are proof enough; without them S3 wants a digest.
-  if (c.proof.payload_hash == unsigned_payload && !find_header(c.request(), "content-md5") &&
-      !find_header(c.request(), "x-amz-sdk-checksum-algorithm"))
-    throw error("InvalidRequest", "Missing required header for this request: Content-MD5");
-  const auto body = co_await read_all(c, xml_bytes_max);
-  const auto w = read_wish(body);
-  const auto sorted = co_await remove_what_may(c, w.keys);
+  expect_digest(c);
+  const auto request = co_await read_body_as(c, "Delete", xml_list_bytes_max);
+  auto all = read_entries(request);
+  const bool lives = co_await remove_what_may(c, all);
+  // A sealed bucket may have a successor by now, and in that the keys may be there (O4).
+  bool same = true;
+  if (!lives) same = co_await still_the_bucket(c);
+  if (!same) co_await remove_what_may(c, all);
+  const bool quiet = trimmed(request.text_of("Quiet")) == "true";
   xml_writer xml;
-  write_result(xml, sorted, w.quiet);
+  xml.open_root("DeleteResult");
+  for (const auto& one : all)
+    if (!one.refused && !quiet) write_entry(xml, one);
+  for (const auto& one : all)
+    if (one.refused) write_entry(xml, one);
+  xml.close();
   auto document = xml.take();
   co_await answer_xml(c, std::move(document));
 }

@@ -1,7 +1,12 @@
+#include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/checksum.hpp"
 #include "actors/s3_gateway/conditions.hpp"
+#include "actors/s3_gateway/expiry.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/metadata.hpp"
+#include "actors/s3_gateway/object_lock.hpp"
 #include "actors/s3_gateway/object_read.hpp"
+#include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -12,22 +17,66 @@ namespace dunlin::s3 {
 
 namespace {
 
+/// What is asked for of an object.
+struct extract {
+  std::optional<byte_range> range;  ///< none: all of it
+  v1::Checksum checksum;            ///< of just that; SDKs would hold the whole's against a piece
+  int parts = 0;                    ///< that the checksum is made of
+};
+
 /// Parts count from 1 without gaps, whatever numbers their upload gave them. What was put whole is
 /// one part.
-task<byte_range> range_of_part(context& c, const v1::ObjectRecord& record) {
+task<extract> extract_of(context& c, const v1::ObjectRecord& record) {
+  extract out;
+  if (!c.where.find("partNumber")) {
+    out.range = read_range(c.request(), record.etag(), record.modified_ms(), record.size());
+    if (!out.range) out = {std::nullopt, record.checksum(), record.parts_size()};
+    co_return out;
+  }
   const auto number = static_cast<int>(part_number_of(c.where));
   if (find_header(c.request(), "range"))
     throw error("InvalidRequest", "Give either Range or partNumber.");
   if (number > 1 && number > record.parts_size()) throw error("InvalidPartNumber");
-  const byte_range whole{0, record.size()};
-  if (record.parts().empty()) co_return whole;
+  out = {byte_range{0, record.size()}, record.checksum()};
+  if (record.parts().empty()) co_return out;
   part_cursor parts(c, record);
-  for (int i = 0; i < number; ++i)
-    co_await parts.advance();
-  co_return parts.range();
+  co_await parts.advance_to_part(number);
+  out = {parts.range(), parts.part().checksum()};
+  out.checksum.set_composite(record.checksum().composite());
+  co_return out;
+}
+
+task<bool> may_see(context& c, std::string_view operation) {
+  return may_as_known(c, permission_of(operation_named(operation), c.where));
+}
+
+/// Each only for who could also ask for it by itself.
+task<void> add_tags_and_lock(context& c, const v1::ObjectRecord& record,
+                             std::vector<http::header>& to) {
+  bool tags = false, retention = false, hold = false;
+  if (!record.tags().empty()) tags = co_await may_see(c, "GetObjectTagging");
+  if (record.has_retention()) retention = co_await may_see(c, "GetObjectRetention");
+  if (record.legal_hold() != v1::HOLD_UNSET) hold = co_await may_see(c, "GetObjectLegalHold");
+  if (tags) to.push_back({"x-amz-tagging-count", std::to_string(record.tags_size())});
+  if (hold)
+    to.push_back({"x-amz-object-lock-legal-hold", std::string(word_of(record.legal_hold()))});
+  if (!retention) co_return;
+  to.push_back({"x-amz-object-lock-mode", v1::Retention::Mode_Name(record.retention().mode())});
+  to.push_back(
+      {"x-amz-object-lock-retain-until-date", exact_iso_time(record.retention().until_ms())});
+}
+
+void check_wishes(const context& c) {
+  if (find_header(c.request(), "x-amz-server-side-encryption"))
+    throw error("InvalidArgument", "x-amz-server-side-encryption is for writes: leave it out.");
+  if (!c.anonymous()) return;
+  for (const auto& one : c.where.parameters)
+    if (one.name.starts_with("response-"))
+      throw error("InvalidRequest", "Only signed requests can choose the headers of their answer.");
 }
 
 task<void> send_object(context& c, const v1::ObjectRecord& record) {
+  auto key = open_data_key(c, record.encryption());
   auto headers = object_headers(record, c.where);
   switch (judge_read(c.request(), record.etag(), record.modified_ms())) {
     case verdict::failed: throw error("PreconditionFailed");
@@ -37,15 +86,18 @@ task<void> send_object(context& c, const v1::ObjectRecord& record) {
       co_return;
     case verdict::go_on: break;
   }
-  auto asked = read_range(c.request(), record.etag(), record.modified_ms(), record.size());
-  if (c.where.find("partNumber")) {
-    asked = co_await range_of_part(c, record);
-    if (!record.parts().empty())
-      headers.push_back({"x-amz-mp-parts-count", std::to_string(record.parts_size())});
-  }
-  const auto range = asked.value_or(byte_range{0, record.size()});
+  const auto wanted = co_await extract_of(c, record);
+  if (c.where.find("partNumber") && !record.parts().empty())
+    headers.push_back({"x-amz-mp-parts-count", std::to_string(record.parts_size())});
+  if (lower(header_text(c.request(), "x-amz-checksum-mode")) == "enabled")
+    add_checksum(headers, wanted.checksum, wanted.parts);
+  add_version_id(headers, c, record.version());
+  add_encryption(headers, c, record.encryption());
+  if (!c.where.find("versionId")) add_expiry(headers, c, record);
+  co_await add_tags_and_lock(c, record, headers);
+  const auto range = wanted.range.value_or(byte_range{0, record.size()});
   // Content-Range cannot say an empty part.
-  const int status = asked && range.length > 0 ? 206 : 200;
+  const int status = wanted.range && range.length > 0 ? 206 : 200;
   if (status == 206)
     headers.push_back({"Content-Range", "bytes " + std::to_string(range.offset) + "-" +
                                             std::to_string(range.offset + range.length - 1) + "/" +
@@ -57,7 +109,7 @@ task<void> send_object(context& c, const v1::ObjectRecord& record) {
   }
   // The first piece is fetched before the head goes out, so that a reader which fails at once still
   // becomes an error or a second look.
-  range_reader bytes(c, record, range);
+  range_reader bytes(c, record, std::move(key), range);
   auto first = co_await bytes.next(c.world.options().piece_bytes);
   co_await answer_head(c, status, std::move(headers), range.length, std::move(first));
   while (!bytes.done()) {
@@ -73,6 +125,7 @@ task<void> send_object(context& c, const v1::ObjectRecord& record) {
 // what the leader says. And a replaced object's pages are freed after a grace; its successor has
 // new ones (decision 18).
 task<void> get_object(context& c) {
+  check_wishes(c);
   bool confirmed = false;
   for (int attempt = 1;; ++attempt) {
     const auto said = co_await resolve_object(c, confirmed);

@@ -34,8 +34,8 @@ task<void> list_buckets(context& c) {
   xml_writer xml;
   xml.open_root("ListAllMyBucketsResult");
   xml.open("Owner");
-  xml.text("ID", c.user);
-  xml.text("DisplayName", c.user);
+  xml.text("ID", account_owner);
+  xml.text("DisplayName", account_owner);
   xml.close();
   xml.open("Buckets");
   bool more = true;
@@ -43,7 +43,6 @@ task<void> list_buckets(context& c) {
   while (more && listed < limit) {
     v1::PartitionQuery query;
     auto& body = *query.mutable_list_buckets();
-    body.set_owner(c.user);
     body.set_after(after);
     body.set_items_max(page_items);
     auto route = to_root();

@@ -1,6 +1,8 @@
+#include "actors/s3_gateway/checksum.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
+#include "actors/s3_gateway/version_id.hpp"
 
 #include <utility>
 
@@ -8,10 +10,12 @@ namespace dunlin::s3 {
 
 namespace {
 
-/// Versions 1 and 2 differ in how they say where to go on.
+/// They differ in how they say where to go on.
+enum class listing : std::uint8_t { v1, v2, versions };
+
 struct wish {
-  bool v2 = false;
-  bool versions = false;  ///< ListObjectVersions: each object is its own null version
+  listing kind = listing::v1;
+  std::optional<v1::VersionId> after_version;
   bool url = false;
   bool owners = true;
   std::string prefix, delimiter, after;
@@ -22,22 +26,22 @@ wish read_wish(const target& where) {
   wish out;
   if (const auto* type = where.find("list-type")) {
     if (*type != "2") throw error("InvalidArgument", "Invalid List Type specified in Request");
-    out.v2 = true;
+    out.kind = listing::v2;
   }
   out.url = url_encoded(where);
   out.prefix = position_of(where, "prefix");
   out.delimiter = position_of(where, "delimiter");
   out.items_max = items_max_of(where, "max-keys");
-  out.versions = where.find("versions") != nullptr;
-  if (out.versions) {
+  if (where.find("versions")) {
+    out.kind = listing::versions;
     out.after = position_of(where, "key-marker");
     if (where.value("version-id-marker").empty()) return out;
     if (out.after.empty())
       throw error("InvalidArgument", "A version-id-marker needs a key-marker.");
-    expect_null_version(where.find("version-id-marker"));
+    out.after_version = version_named(where, "version-id-marker");
     return out;
   }
-  if (!out.v2) {
+  if (out.kind == listing::v1) {
     out.after = position_of(where, "marker");
     return out;
   }
@@ -49,32 +53,39 @@ wish read_wish(const target& where) {
   return out;
 }
 
-void write_object(xml_writer& xml, const v1::ListedObject& object, const wish& w) {
-  xml.open(w.versions ? "Version" : "Contents");
+void write_object(xml_writer& xml, const v1::ListedObject& object, const std::string& owner,
+                  const wish& w) {
+  const bool versions = w.kind == listing::versions;
+  xml.open(object.delete_marker() ? "DeleteMarker" : versions ? "Version" : "Contents");
   xml.text("Key", shown(object.key(), w.url));
-  if (w.versions) {
-    xml.text("VersionId", "null");
-    xml.boolean("IsLatest", true);
+  if (versions) {
+    xml.text("VersionId", show_version(object.version()));
+    xml.boolean("IsLatest", !object.noncurrent());
   }
   xml.text("LastModified", iso_time(object.modified_ms()));
-  xml.text("ETag", "\"" + object.etag() + "\"");
-  xml.number("Size", object.size());
-  if (w.owners) write_owner(xml, "Owner", object.owner());
-  xml.text("StorageClass", object.storage_class().empty() ? "STANDARD" : object.storage_class());
+  if (!object.delete_marker()) {
+    xml.text("ETag", "\"" + object.etag() + "\"");
+    write_checksum_kind(xml, object.checksum());
+    xml.number("Size", object.size());
+    xml.text("StorageClass", object.storage_class().empty() ? "STANDARD" : object.storage_class());
+  }
+  if (w.owners) write_owner(xml, "Owner", owner);
   xml.close();
 }
 
 void write_position(xml_writer& xml, const wish& w, const target& where,
                     const v1::QueryReply& reply) {
-  if (w.versions) {
+  if (w.kind == listing::versions) {
     xml.text("KeyMarker", shown(w.after, w.url));
     xml.text("VersionIdMarker", where.value("version-id-marker"));
     if (!reply.truncated()) return;
     xml.text("NextKeyMarker", shown(reply.next_after(), w.url));
-    xml.text("NextVersionIdMarker", "null");
+    // Behind a common prefix there is no version to go on from.
+    if (!reply.objects().empty() && reply.objects().rbegin()->key() == reply.next_after())
+      xml.text("NextVersionIdMarker", show_version(reply.objects().rbegin()->version()));
     return;
   }
-  if (!w.v2) {
+  if (w.kind == listing::v1) {
     xml.text("Marker", shown(w.after, w.url));
     // Without a delimiter S3 leaves it to the client to take the last key.
     if (reply.truncated() && !w.delimiter.empty())
@@ -90,7 +101,7 @@ void write_position(xml_writer& xml, const wish& w, const target& where,
 
 std::string document_of(const context& c, const wish& w, const v1::QueryReply& reply) {
   xml_writer xml;
-  xml.open_root(w.versions ? "ListVersionsResult" : "ListBucketResult");
+  xml.open_root(w.kind == listing::versions ? "ListVersionsResult" : "ListBucketResult");
   xml.text("Name", c.where.bucket);
   xml.text("Prefix", shown(w.prefix, w.url));
   if (!w.delimiter.empty()) xml.text("Delimiter", shown(w.delimiter, w.url));
@@ -99,10 +110,41 @@ std::string document_of(const context& c, const wish& w, const v1::QueryReply& r
   xml.boolean("IsTruncated", reply.truncated());
   write_position(xml, w, c.where, reply);
   for (const auto& object : reply.objects())
-    write_object(xml, object, w);
+    write_object(xml, object, c.bucket.owner(), w);
   write_prefixes(xml, reply.common_prefixes(), w.url);
   xml.close();
   return xml.take();
+}
+
+/// Clients of version 1 go on behind the last key that they got, so a page must not be empty
+/// because the partition has met nothing but deleted keys for a while.
+task<v1::QueryReply> full_page(context& c, const wish& w) {
+  v1::PartitionQuery query;
+  auto& body = *query.mutable_list_objects();
+  body.set_bucket_id(c.bucket.id());
+  body.set_prefix(w.prefix);
+  body.set_delimiter(w.delimiter);
+  body.set_after(w.after);
+  body.set_items_max(w.items_max);
+  body.set_versions(w.kind == listing::versions);
+  if (w.after_version) *body.mutable_after_version() = *w.after_version;
+  v1::QueryReply page;
+  do {
+    auto route = to_bucket(c.bucket.id());
+    auto part = co_await ask(c, std::move(route), query);
+    expect_ok(part.status());
+    const auto listed =
+        static_cast<std::uint32_t>(part.objects_size() + part.common_prefixes_size());
+    if (listed > 0) body.set_after(part.next_after());
+    body.set_items_max(body.items_max() - listed);
+    body.set_resume_after(part.resume_after());
+    page.set_truncated(part.truncated());
+    page.mutable_common_prefixes()->MergeFrom(part.common_prefixes());
+    for (auto& one : *part.mutable_objects())
+      *page.add_objects() = std::move(one);
+  } while (!body.resume_after().empty());
+  page.set_next_after(body.after());
+  co_return page;
 }
 
 }  // namespace
@@ -110,18 +152,8 @@ std::string document_of(const context& c, const wish& w, const v1::QueryReply& r
 task<void> list_objects(context& c) {
   const auto w = read_wish(c.where);
   v1::QueryReply reply;
-  if (w.items_max > 0) {  // S3 answers max-keys=0 with an empty, complete list
-    v1::PartitionQuery query;
-    auto& body = *query.mutable_list_objects();
-    body.set_bucket_id(c.bucket.id());
-    body.set_prefix(w.prefix);
-    body.set_delimiter(w.delimiter);
-    body.set_after(w.after);
-    body.set_items_max(w.items_max);
-    auto route = to_bucket(c.bucket.id());
-    reply = co_await ask(c, std::move(route), std::move(query));
-    expect_ok(reply.status());
-  }
+  // S3 answers max-keys=0 with an empty, complete list.
+  if (w.items_max > 0) reply = co_await full_page(c, w);
   auto document = document_of(c, w, reply);
   co_await answer_xml(c, std::move(document));
 }

@@ -1,3 +1,5 @@
+#include "actors/s3_gateway/checksum.hpp"
+#include "actors/s3_gateway/expiry.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
@@ -17,9 +19,10 @@ std::string document_of(const context& c, const v1::QueryReply& reply, std::uint
   if (url) xml.text("EncodingType", "url");
   xml.text("Key", shown(c.where.key, url));
   xml.text("UploadId", c.where.value("uploadId"));
-  write_owner(xml, "Initiator", c.bucket.owner());
+  write_owner(xml, "Initiator", reply.upload().owner());
   write_owner(xml, "Owner", c.bucket.owner());
   xml.text("StorageClass", "STANDARD");
+  write_checksum_kind(xml, reply.upload().checksum());
   xml.number("PartNumberMarker", after);
   const auto last = reply.parts().empty() ? after : reply.parts().rbegin()->number();
   xml.number("NextPartNumberMarker", last);
@@ -31,6 +34,8 @@ std::string document_of(const context& c, const v1::QueryReply& reply, std::uint
     xml.text("LastModified", iso_time(part.modified_ms()));
     xml.text("ETag", "\"" + part.etag() + "\"");
     xml.number("Size", part.size());
+    if (part.has_checksum())
+      xml.text(checksum_element(part.checksum().algorithm()), checksum_text(part.checksum()));
     xml.close();
   }
   xml.close();
@@ -63,7 +68,8 @@ task<void> list_parts(context& c) {
   // A finished upload's rows live on under the object; to a client the upload is gone.
   auto reply = co_await ask_upload(c, upload_id);
   expect_ok(reply.status());
-  reply.Clear();
+  std::vector<http::header> headers;
+  add_abort_date(headers, c, reply.upload().initiated_ms());
   if (items_max > 0) {
     auto query = list_query(c, upload_id, after, items_max);
     auto route = to_bucket(c.bucket.id());
@@ -71,7 +77,7 @@ task<void> list_parts(context& c) {
     expect_ok(reply.status());
   }
   auto document = document_of(c, reply, after, items_max);
-  co_await answer_xml(c, std::move(document));
+  co_await answer_xml(c, std::move(document), std::move(headers));
 }
 
 }  // namespace dunlin::s3

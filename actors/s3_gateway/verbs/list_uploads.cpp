@@ -1,3 +1,4 @@
+#include "actors/s3_gateway/checksum.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
@@ -9,12 +10,14 @@ namespace dunlin::s3 {
 
 namespace {
 
-void write_upload(xml_writer& xml, const v1::ListedUpload& upload, bool url) {
+void write_upload(xml_writer& xml, const v1::ListedUpload& upload, const std::string& owner,
+                  bool url) {
   xml.open("Upload");
   xml.text("Key", shown(upload.key(), url));
   xml.text("UploadId", show_upload_id(upload.record().upload_id()));
   write_owner(xml, "Initiator", upload.record().owner());
-  write_owner(xml, "Owner", upload.record().owner());
+  write_owner(xml, "Owner", owner);
+  write_checksum_kind(xml, upload.record().checksum());
   xml.text("StorageClass", "STANDARD");
   xml.text("Initiated", iso_time(upload.record().initiated_ms()));
   xml.close();
@@ -38,7 +41,7 @@ std::string document_of(const context& c, const v1::QueryReply& reply, std::uint
   xml.number("MaxUploads", items_max);
   xml.boolean("IsTruncated", reply.truncated());
   for (const auto& upload : reply.uploads())
-    write_upload(xml, upload, url);
+    write_upload(xml, upload, c.bucket.owner(), url);
   write_prefixes(xml, reply.common_prefixes(), url);
   xml.close();
   return xml.take();

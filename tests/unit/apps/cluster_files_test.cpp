@@ -39,7 +39,7 @@ TEST(ClusterFiles, InitMakesCaBundlesKeysAndTokenForTheirOwnerOnly) {
   crypto::seeded_random random{1};
   const auto outcome = assembly::init_cluster(cluster, random);
   EXPECT_EQ(outcome.error, "");
-  EXPECT_THAT(outcome.made, SizeIs(5));
+  EXPECT_THAT(outcome.made, SizeIs(6));
   EXPECT_TRUE(crypto::load_bundle(assembly::tls_folder(cluster), "n1"));
   EXPECT_TRUE(crypto::load_bundle(assembly::tls_folder(cluster), "n2"));
   const auto keys = assembly::read_credentials(cluster);
@@ -52,6 +52,8 @@ TEST(ClusterFiles, InitMakesCaBundlesKeysAndTokenForTheirOwnerOnly) {
   EXPECT_THAT(*assembly::read_token(cluster), SizeIs(43));
   EXPECT_EQ(mode_of(assembly::credentials_file(cluster)), 0600u);
   EXPECT_EQ(mode_of(assembly::token_file(cluster)), 0600u);
+  EXPECT_EQ(mode_of(assembly::sealing_keys_file(cluster)), 0600u);
+  EXPECT_THAT(*assembly::read_sealing_keys(cluster), SizeIs(1));
 }
 
 TEST(ClusterFiles, ASecondInitChangesNothing) {

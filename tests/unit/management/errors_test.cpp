@@ -17,10 +17,10 @@ TEST_F(Management, ErrorsAreIamsDocuments) {
 }
 
 TEST_F(Management, WhatIsNotBuiltSaysSo) {
-  EXPECT_EQ(ask("CreateGroup", {{"GroupName", "g"}}).code(), "InvalidAction");
+  EXPECT_EQ(ask("CreateLoginProfile", {{"UserName", "root"}}).code(), "InvalidAction");
   EXPECT_EQ(ask("").code(), "InvalidAction");
   for (const auto& [name, value] :
-       parameters{{"Tags.member.1.Key", "a"}, {"PermissionsBoundary", arn("p")}, {"Path", "/x/"}}) {
+       parameters{{"Tags.member.1.Key", "a"}, {"PermissionsBoundary", arn("p")}, {"Path", "x"}}) {
     const auto got = ask("CreateUser", {{"UserName", "alice"}, {name, value}});
     EXPECT_EQ(got.status, 400) << name;
     EXPECT_EQ(got.code(), "ValidationError") << name;
@@ -36,7 +36,7 @@ TEST_F(Management, ParametersAreChecked) {
   EXPECT_EQ(ask("CreateUser", {{"UserName", std::string(65, 'a')}}).code(), "ValidationError");
   EXPECT_EQ(ask("GetUser", {{"UserName", "root"}, {"UserName", "alice"}}).code(),
             "ValidationError");
-  EXPECT_EQ(ask("GetPolicy", {{"PolicyArn", "arn:aws:iam::aws:policy/ReadOnlyAccess"}}).code(),
+  EXPECT_EQ(ask("GetPolicy", {{"PolicyArn", "arn:aws:iam::aws:policy/AmazonEC2Access"}}).code(),
             "NoSuchEntity");
   EXPECT_EQ(ask("UpdateAccessKey", {{"AccessKeyId", "ROOTKEY"}, {"Status", "Off"}}).code(),
             "ValidationError");

@@ -62,7 +62,7 @@ protected:
     return client{world, last_key, element(made.body, "SecretAccessKey")};
   }
   static std::string arn(const std::string& policy) {
-    return "arn:aws:iam::dunlin:policy/" + policy;
+    return "arn:aws:iam::000000000000:policy/" + policy;
   }
 
   s3::test::cluster world;

@@ -22,19 +22,18 @@ TEST_F(Management, AManagedPolicyIsMadeReadChangedAndDeleted) {
   EXPECT_EQ(element(changed.body, "VersionId"), "v2");
   EXPECT_EQ(element(changed.body, "IsDefaultVersion"), "true");
   EXPECT_EQ(elements(ask("ListPolicyVersions", named).body, "VersionId"),
-            std::vector<std::string>{"v2"});
-  EXPECT_EQ(ask("GetPolicyVersion", {named[0], {"VersionId", "v1"}}).code(), "NoSuchEntity");
+            (std::vector<std::string>{"v2", "v1"}));
+  EXPECT_EQ(ask("GetPolicyVersion", {named[0], {"VersionId", "v3"}}).code(), "NoSuchEntity");
   EXPECT_EQ(element(ask("GetPolicy", named).body, "Description"), "all &lt;of&gt; it");
   EXPECT_EQ(ask("DeletePolicy", named).status, 200);
   EXPECT_EQ(ask("GetPolicy", named).status, 404);
 }
 
-TEST_F(Management, AVersionBesideTheNewestIsNotKept) {
+TEST_F(Management, AVersionCountsOnlyIfItIsSetAsDefault) {
   EXPECT_EQ(ask("CreatePolicy", {{"PolicyName", "p"}, {"PolicyDocument", allow_all}}).status, 200);
   const auto got =
       ask("CreatePolicyVersion", {{"PolicyArn", arn("p")}, {"PolicyDocument", allow_all}});
-  EXPECT_EQ(got.code(), "InvalidInput");
-  EXPECT_NE(got.body.find("--set-as-default"), std::string::npos);
+  EXPECT_EQ(element(got.body, "IsDefaultVersion"), "false");
   EXPECT_EQ(ask("CreatePolicyVersion",
                 {{"PolicyArn", arn("q")}, {"PolicyDocument", allow_all}, {"SetAsDefault", "true"}})
                 .code(),
@@ -52,7 +51,7 @@ TEST_F(Management, PoliciesAreListedByWhetherSomebodyHasThem) {
             (std::vector<std::string>{"p", "q"}));
   EXPECT_EQ(elements(ask("ListPolicies", {{"OnlyAttached", "true"}}).body, "PolicyName"),
             std::vector<std::string>{"q"});
-  EXPECT_EQ(elements(ask("ListPolicies", {{"Scope", "AWS"}}).body, "PolicyName").size(), 0u);
+  EXPECT_EQ(elements(ask("ListPolicies", {{"Scope", "AWS"}}).body, "PolicyName").size(), 7u);
   EXPECT_EQ(ask("DeletePolicy", {{"PolicyArn", arn("q")}}).code(), "DeleteConflict");
   const auto attached = ask("ListAttachedUserPolicies", {{"UserName", "alice"}});
   EXPECT_EQ(element(attached.body, "PolicyArn"), arn("q"));
@@ -78,14 +77,14 @@ TEST_F(Management, AnInlinePolicyIsOfItsUser) {
 TEST_F(Management, ADocumentThatIsNotUnderstoodIsRefusedWithWhatToWrite) {
   add("alice");
   const std::string condition =
-      R"({"Statement":{"Effect":"Allow","Action":"*","Resource":"*","Condition":{}}})";
+      R"({"Statement":{"Effect":"Allow","Action":"*","Resource":"*","Condition":{"Is":{"aws:username":"a"}}}})";
   for (const auto& got :
        {ask("CreatePolicy", {{"PolicyName", "p"}, {"PolicyDocument", condition}}),
         ask("PutUserPolicy",
             {{"UserName", "alice"}, {"PolicyName", "p"}, {"PolicyDocument", condition}})}) {
     EXPECT_EQ(got.status, 400);
     EXPECT_EQ(got.code(), "MalformedPolicyDocument");
-    EXPECT_NE(got.body.find("conditions are not built"), std::string::npos) << got.body;
+    EXPECT_NE(got.body.find("StringEquals"), std::string::npos) << got.body;
   }
 }
 

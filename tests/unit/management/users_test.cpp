@@ -11,7 +11,7 @@ TEST_F(Management, Q16AUserIsMadeSeenListedAndDeleted) {
                 "<CreateUserResult><User><Path>/</Path><UserName>alice</UserName><UserId>AIDA"),
             std::string::npos)
       << made.body;
-  EXPECT_EQ(element(made.body, "Arn"), "arn:aws:iam::dunlin:user/alice");
+  EXPECT_EQ(element(made.body, "Arn"), "arn:aws:iam::000000000000:user/alice");
   EXPECT_EQ(element(made.body, "CreateDate"), "2015-08-30T12:36:00.000Z");
   EXPECT_EQ(element(made.body, "RequestId"), "0123456789ABCDEF");
   const auto got = ask("GetUser", {{"UserName", "alice"}});
@@ -72,8 +72,9 @@ TEST_F(Management, AUserReadsItselfAndManagesNothing) {
   EXPECT_EQ(as(alice, "ListPolicies").code(), "AccessDenied");
   const auto refused = as(alice, "DeleteUser", {{"UserName", "bob"}});
   EXPECT_EQ(refused.status, 403);
-  EXPECT_NE(refused.body.find("iam:DeleteUser on resource: &quot;arn:aws:iam::dunlin:user/bob"),
-            std::string::npos)
+  EXPECT_NE(
+      refused.body.find("iam:DeleteUser on resource: &quot;arn:aws:iam::000000000000:user/bob"),
+      std::string::npos)
       << refused.body;
 }
 

@@ -363,6 +363,16 @@ TEST_F(RouterWithMap, PassesOnAtOnceWhatNoReplicaWouldTake) {
   EXPECT_EQ(failed[0].reason, ec::invalid_argument);
 }
 
+TEST_F(RouterWithMap, AnOlderLeadersNoDoesNotDenyAnEarlierAttempt) {
+  EXPECT_FALSE(error(command(1), ec::unsupported));
+  auto again = error(command(2), ec::peer_lost);
+  if (!again) again = wait();
+  EXPECT_FALSE(error(*again, ec::unsupported));
+  ASSERT_EQ(failed.size(), 2u);
+  EXPECT_EQ(failed[0].reason, ec::unsupported);
+  EXPECT_EQ(failed[1].reason, ec::unknown_outcome);
+}
+
 TEST_F(RouterWithMap, IgnoresTheAnswerOfAnOlderAttempt) {
   const auto out = command(1);
   const auto again = error(out, ec::timed_out);

@@ -172,8 +172,7 @@ TEST_F(Access, ADenialWinsAlsoOverTheOwnerAndTheRootUser) {
 }
 
 TEST_F(Access, AnOwnerNeedsNoPolicyForItsBucket) {
-  world.put_policy("alice", "p", allow("s3:CreateBucket"));
-  EXPECT_EQ(alice.put("/hers").status, 200);
+  world.add_bucket("hers", "alice");
   EXPECT_EQ(alice.put("/hers/k", "x").status, 200);
   EXPECT_EQ(alice.get("/hers/k").body, "x");
   EXPECT_EQ(alice.get("/").code(), "AccessDenied");
@@ -305,11 +304,12 @@ TEST_F(Access, APolicyThatIsNotUnderstoodIsNotStored) {
     EXPECT_EQ(got.status, 400) << text;
     EXPECT_EQ(got.code(), "MalformedPolicy") << text;
   }
-  const auto got = root.put(
-      "/bucket?policy", about("Allow", "alice", "s3:GetObject").insert(14, R"("Condition":{},)"));
+  const auto got =
+      root.put("/bucket?policy", about("Allow", "alice", "s3:GetObject")
+                                     .insert(14, R"("Condition":{"Is":{"aws:username":"a"}},)"));
   EXPECT_NE(root.put("/bucket?policy", about("Deny", "alicia", "s3:*")).body.find("no user"),
             std::string::npos);
-  EXPECT_NE(got.body.find("conditions are not built"), std::string::npos) << got.body;
+  EXPECT_NE(got.body.find("StringEquals"), std::string::npos) << got.body;
   EXPECT_EQ(root.get("/bucket?policy").code(), "NoSuchBucketPolicy");
 }
 
@@ -333,7 +333,7 @@ TEST_F(Access, TheRootUserCannotBeLockedOutOfAPolicy) {
 }
 
 TEST_F(Access, OthersLockThemselvesOutOnlyOnPurpose) {
-  world.put_policy("alice", "p", allow("s3:CreateBucket"));
+  world.put_policy("alice", "p", allow("s3:*"));
   EXPECT_EQ(alice.put("/hers").status, 200);
   const std::string lock =
       R"({"Statement":{"Effect":"Deny","Principal":"*","Action":"s3:*","Resource":"arn:aws:s3:::hers"}})";

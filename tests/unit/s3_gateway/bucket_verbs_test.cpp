@@ -91,10 +91,10 @@ TEST_F(BucketVerbs, TheLocationIsEmptyInUsEast1AndTheRegionElsewhere) {
             std::string::npos);
 }
 
-TEST_F(BucketVerbs, VersioningWasNeverEnabledAndCannotBe) {
+TEST_F(BucketVerbs, VersioningThatWasNeverEnabledHasNoStatus) {
   EXPECT_EQ(root.get("/bucket?versioning").code(), "NoSuchBucket");
   EXPECT_EQ(root.put("/bucket").status, 200);
-  EXPECT_EQ(root.put("/bucket?versioning", "<VersioningConfiguration/>").status, 501);
+  EXPECT_EQ(root.put("/bucket?versioning", "<VersioningConfiguration/>").status, 400);
   const auto got = root.get("/bucket?versioning");
   EXPECT_EQ(got.status, 200);
   EXPECT_NE(got.body.find("doc/2006-03-01/\"></VersioningConfiguration>"), std::string::npos);

@@ -94,7 +94,7 @@ TEST_F(Copies, NeedTheRightToReadThereAndToWriteHere) {
   world.add_user("ann", "ANNKEY", "annsecret");
   world.put_policy("ann", "makes", makes_and_lists_buckets);
   client ann{world, "ANNKEY", "annsecret"};
-  EXPECT_EQ(ann.put("/anns").status, 200);
+  world.add_bucket("anns", "ann");
   const http::header source{"x-amz-copy-source", "from/k"};
   EXPECT_EQ(ann.put("/anns/k", "", {source}).code(), "AccessDenied");
   EXPECT_EQ(ann.put("/anns/k", "", {{source.name, "from/none"}}).code(), "AccessDenied");

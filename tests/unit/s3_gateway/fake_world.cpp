@@ -41,7 +41,8 @@ public:
     if (const auto fault = take(at_.execute_fails))
       reply = *fault;
     else
-      reply = at_.execute(to, command);
+      reply = at_.execute(to, command = enveloped(std::move(command)));
+    if (reply && envelope_refused(command, *reply)) reply = ec::unsupported;
     return ready(std::move(reply));
   }
 
@@ -242,7 +243,14 @@ void cluster::set_mode(cache_mode mode) {
     cache.set_mode(mode);
 }
 
-cluster::cluster() {
+void cluster::upgrade(std::uint32_t release) {
+  v1::Command raise;
+  raise.mutable_raise_release()->set_release(release);
+  execute(to_root(), raise);
+  execute(to_bucket("any"), raise);
+}
+
+cluster::cluster(std::uint32_t release) {
   for (const auto type :
        {cached::user, cached::bucket, cached::policy, cached::object, cached::cluster_map})
     caches.try_emplace(std::string(type), *this, type);
@@ -264,6 +272,8 @@ cluster::cluster() {
   body.mutable_root_key()->set_secret("rootsecret");
   body.mutable_root_key()->set_user("root");
   DUNLIN_ASSERT(execute(to_root(), seed).status() == v1::CommandReply::OK);
+  options.sealing_keys = {std::string(32, 's')};
+  upgrade(release);
 }
 
 v1::CommandReply cluster::execute(const v1::Route& to, const v1::Command& command) {
@@ -304,6 +314,16 @@ void cluster::add_user(const std::string& user, const std::string& key, const st
   });
 }
 
+void cluster::add_bucket(const std::string& name, const std::string& owner) {
+  at_root([&](v1::Command& command) {
+    auto& create = *command.mutable_create_bucket();
+    create.set_name(name);
+    create.set_id(bytes_of(*this, 16));
+    create.set_owner(owner);
+    create.set_region(options.region);
+  });
+}
+
 void cluster::put_policy(const std::string& user, const std::string& name,
                          const std::string& document) {
   at_root([&](v1::Command& command) {
@@ -341,11 +361,14 @@ http::request client::sign(const call& what) {
   request.target = what.target;
   request.headers = what.headers;
   request.id = "0123456789ABCDEF";
-  request.peer = "127.0.0.1:1";
+  request.peer = what.peer;
+  request.secure = what.secure;
   if (!what.chunked) request.content_length = what.body.size();
   if (!what.chunked && !what.without_length)
     request.headers.push_back({"Content-Length", std::to_string(what.body.size())});
   request.headers.push_back({"Host", what.host});
+  if (key_.empty()) return request;
+  if (!token_.empty()) request.headers.push_back({"X-Amz-Security-Token", token_});
   const auto time = amz_time(at_.now_ms);
   request.headers.push_back({"X-Amz-Date", time});
   claim claimed;

@@ -46,6 +46,8 @@ struct call {
   std::string service = "s3";   ///< that it is signed for
   std::string host = "127.0.0.1:9000";
   std::string_view chunks{};  ///< their kind, if the body is aws-chunked
+  std::string peer = "127.0.0.1:1";
+  bool secure = false;
 };
 
 class cluster;
@@ -73,13 +75,16 @@ private:
 /// What the machines, the bytes and the clock are; outlives requests.
 class cluster {
 public:
-  cluster();
+  explicit cluster(std::uint32_t release = newest_release);
+  void upgrade(std::uint32_t release = newest_release);
   v1::CommandReply execute(const v1::Route& to, const v1::Command& command);
   v1::QueryReply ask(const v1::Route& to, v1::PartitionQuery query);
 
   // ---- what other nodes do: this one's caches hear nothing of it ----
   v1::CommandReply at_root(const std::function<void(v1::Command&)>& fill);
   void add_user(const std::string& user, const std::string& key, const std::string& secret);
+  /// As the first release made them: it belongs to its maker.
+  void add_bucket(const std::string& name, const std::string& owner);
   void put_policy(const std::string& user, const std::string& name, const std::string& document);
   void attach(const std::string& user, const std::string& name, bool detach = false);
   void set_bucket_policy(const std::string& bucket, const std::string& document);
@@ -121,26 +126,38 @@ public:
   explicit client(cluster& at, std::string key = "ROOTKEY", std::string secret = "rootsecret")
       : at_(at), key_(std::move(key)), secret_(std::move(secret)) {}
 
+  /// With temporary keys.
+  client(cluster& at, std::string key, std::string secret, std::string token)
+      : at_(at), key_(std::move(key)), secret_(std::move(secret)), token_(std::move(token)) {}
+  static client anonymous(cluster& at) { return client(at, "", ""); }
+
   /// Signs and runs it.
   seen send(const call& what);
   /// Runs the request as it is.
   seen send_raw(http::request request, const std::string& body);
   http::request sign(const call& what);
 
-  seen get(const std::string& target) { return send({"GET", target, "", {}}); }
-  seen head(const std::string& target) { return send({"HEAD", target, "", {}}); }
+  seen get(const std::string& target, std::vector<http::header> headers = {}) {
+    return send({"GET", target, "", std::move(headers)});
+  }
+  seen head(const std::string& target, std::vector<http::header> headers = {}) {
+    return send({"HEAD", target, "", std::move(headers)});
+  }
   seen put(const std::string& target, const std::string& body = "",
            std::vector<http::header> headers = {}) {
     return send({"PUT", target, body, std::move(headers)});
   }
-  seen post(const std::string& target, const std::string& body = "") {
-    return send({"POST", target, body, {}});
+  seen post(const std::string& target, const std::string& body = "",
+            std::vector<http::header> headers = {}) {
+    return send({"POST", target, body, std::move(headers)});
   }
-  seen remove(const std::string& target) { return send({"DELETE", target, "", {}}); }
+  seen remove(const std::string& target, std::vector<http::header> headers = {}) {
+    return send({"DELETE", target, "", std::move(headers)});
+  }
 
 private:
   cluster& at_;
-  std::string key_, secret_;
+  std::string key_, secret_, token_;
 };
 
 /// Text between <name> and </name>, of the first or each such element.

@@ -100,28 +100,15 @@ TEST(Guard, TheListOfSubResourcesIsTheOneOfS3) {
 
 TEST(Guard, HeadersThatChangeTheMeaningAnswer501) {
   const std::vector<http::header> headers = {
-      {"x-amz-acl", "public-read"},
-      {"x-amz-grant-read", "id=1"},
-      {"x-amz-grant-full-control", "id=1"},
-      {"x-amz-server-side-encryption", "AES256"},
       {"x-amz-server-side-encryption-aws-kms-key-id", "k"},
-      {"x-amz-server-side-encryption-customer-algorithm", "AES256"},
-      {"x-amz-server-side-encryption-customer-key", "k"},
-      {"x-amz-server-side-encryption-customer-key-MD5", "k"},
       {"x-amz-copy-source-range", "bytes=0-1"},
       {"x-amz-copy-source-if-match", "e"},
       {"x-amz-metadata-directive", "COPY"},
-      {"x-amz-object-lock-mode", "GOVERNANCE"},
-      {"x-amz-object-lock-retain-until-date", "x"},
-      {"x-amz-object-lock-legal-hold", "ON"},
-      {"x-amz-bucket-object-lock-enabled", "true"},
-      {"x-amz-tagging", "a=b"},
       {"x-amz-tagging-directive", "REPLACE"},
       {"x-amz-website-redirect-location", "/"},
       {"x-amz-storage-class", "GLACIER"},
       {"x-amz-object-ownership", "ObjectWriter"},
       {"x-amz-write-offset-bytes", "1"},
-      {"x-amz-security-token", "t"},
       {"x-amz-mfa", "1"},
       {"x-amz-checksum-type", "FULL_OBJECT"},
       {"x-amz-mp-object-size", "1"},
@@ -133,6 +120,22 @@ TEST(Guard, HeadersThatChangeTheMeaningAnswer501) {
       for (const auto* raw : {"/b", "/b/k"})
         EXPECT_EQ(refusal_of(method, raw, {header}), "NotImplemented")
             << method << " " << raw << " " << header.name << ": " << header.value;
+}
+
+TEST(Guard, WhatDescribesANewObjectIsRefusedWhereNoneIsMade) {
+  for (const auto* name : {"x-amz-server-side-encryption", "x-amz-object-lock-mode",
+                           "x-amz-object-lock-legal-hold", "x-amz-tagging"}) {
+    EXPECT_EQ(refusal_of("PUT", "/b", {{name, "x"}}), "NotImplemented") << name;
+    EXPECT_EQ(refusal_of("DELETE", "/b/k", {{name, "x"}}), "NotImplemented") << name;
+  }
+}
+
+TEST(Guard, GrantsAreRefusedAsByABucketWhoseOwnerIsEnforced) {
+  for (const auto& header :
+       {http::header{"x-amz-acl", "public-read"}, http::header{"x-amz-grant-read", "id=1"}}) {
+    EXPECT_EQ(refusal_of("PUT", "/b", {header}), "InvalidBucketAclWithObjectOwnership");
+    EXPECT_EQ(refusal_of("PUT", "/b/k", {header}), "AccessControlListNotSupported");
+  }
 }
 
 TEST(Guard, ConditionsThatAWriteWouldNotKeepAnswer501) {
@@ -164,8 +167,7 @@ TEST(Guard, SelectorsDoNotFallThroughToOtherVerbs) {
   EXPECT_EQ(refusal_of("PUT", "/b?location"), "InvalidArgument");
   EXPECT_EQ(refusal_of("GET", "/b?uploads&location"), "InvalidArgument");
   EXPECT_EQ(refusal_of("GET", "/b?prefix=a&prefix=b"), "InvalidArgument");
-  EXPECT_EQ(refusal_of("POST", "/b"), "NotImplemented");
-  EXPECT_EQ(refusal_of("POST", "/b/k"), "NotImplemented");
+  EXPECT_EQ(refusal_of("POST", "/b/k"), "MethodNotAllowed");
   EXPECT_EQ(refusal_of("PUT", "/"), "MethodNotAllowed");
   EXPECT_EQ(refusal_of("DELETE", "/"), "MethodNotAllowed");
   EXPECT_EQ(refusal_of("PATCH", "/b/k"), "MethodNotAllowed");
@@ -249,18 +251,18 @@ TEST(Guard, DeletingALifecycleDoesNotDeleteTheBucket) {
   cluster world;
   client root{world};
   EXPECT_EQ(root.put("/bucket").status, 200);
-  EXPECT_EQ(root.remove("/bucket?lifecycle").status, 501);
+  EXPECT_EQ(root.remove("/bucket?lifecycle").status, 204);
   EXPECT_EQ(root.head("/bucket").status, 200);
   EXPECT_EQ(root.put("/bucket/k", "x").status, 200);
-  EXPECT_EQ(root.remove("/bucket/k?tagging").code(), "NotImplemented");
-  EXPECT_EQ(root.put("/bucket/k?acl", "<AccessControlPolicy/>").status, 501);
+  EXPECT_EQ(root.remove("/bucket/k?tagging").status, 204);
+  EXPECT_EQ(root.put("/bucket/k?acl", "<AccessControlPolicy/>").status, 400);
   EXPECT_EQ(root.get("/bucket/k").body, "x");
 }
 
 TEST(Guard, TheMessageNamesWhatIsRefused) {
   cluster world;
-  const auto got = client(world).put("/bucket/k", "", {{"x-amz-tagging", "a=b"}});
-  EXPECT_TRUE(element(got.body, "Message").ends_with(": x-amz-tagging")) << got.body;
+  const auto got = client(world).put("/bucket/k", "", {{"x-amz-mfa", "1"}});
+  EXPECT_TRUE(element(got.body, "Message").ends_with(": x-amz-mfa")) << got.body;
 }
 
 }  // namespace dunlin::s3::test

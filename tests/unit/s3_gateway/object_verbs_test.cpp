@@ -323,12 +323,12 @@ TEST_F(ObjectVerbs, Row18DeleteObjectsRefusesBadDocuments) {
   EXPECT_EQ(code("<!DOCTYPE x><Delete><Object><Key>a</Key></Object></Delete>"), "MalformedXML");
   EXPECT_EQ(code("<Delete><Object><Key></Key></Object></Delete>"), "MalformedXML");
   EXPECT_EQ(code("<Delete><Object><Key>a</Key><VersionId>1</VersionId></Object></Delete>"),
-            "NotImplemented");
+            "NoSuchVersion");
   std::string many = "<Delete>";
   for (int i = 0; i < 1001; ++i)
     many += "<Object><Key>" + std::to_string(i) + "</Key></Object>";
   EXPECT_EQ(code(many + "</Delete>"), "MalformedXML");
-  EXPECT_EQ(code(std::string(1'100'000, 'x')), "MaxMessageLengthExceeded");
+  EXPECT_EQ(code(std::string(9'000'000, 'x')), "MaxMessageLengthExceeded");
   call unsigned_delete{
       "POST", "/bucket?delete", "<Delete><Object><Key>a</Key></Object></Delete>", {}};
   unsigned_delete.signed_payload = false;

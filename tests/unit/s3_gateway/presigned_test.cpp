@@ -106,7 +106,7 @@ TEST_F(Presigned, ParametersAreObeyedAndGuardedAsHeaders) {
   };
   EXPECT_EQ(put("x-amz-meta-colour=blue").status, 200);
   EXPECT_EQ(root.get("/bucket/k").header("x-amz-meta-colour"), "blue");
-  EXPECT_EQ(put("x-amz-acl=public-read").status, 501);
+  EXPECT_EQ(put("x-amz-acl=public-read").code(), "AccessControlListNotSupported");
   EXPECT_EQ(put("x-amz-checksum-crc32=NhCmhg==").code(), "BadDigest");
   EXPECT_EQ(put("x-amz-checksum-crc32=AAAAAA==&x-amz-sdk-checksum-algorithm=CRC32").status, 200);
   for (const auto* query :

@@ -1,0 +1,141 @@
+#include "actors/collector/expiry_walk.hpp"
+
+#include "actors/collector/collector_plan.hpp"
+#include "messages/bucket_hash.hpp"
+#include "runtime/lifecycle/due.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace dunlin::collector {
+
+using removal = v1::RemoveVersions::One;
+
+static constexpr std::int64_t stillness_ms_max = 60'000;
+
+bool walks(const v1::ClusterMap& map, const node_id& self, const std::string& bucket_id,
+           std::int64_t hour) {
+  const auto nodes = storage_nodes(map);
+  if (nodes.empty()) return false;
+  const auto turn = (bucket_hash(bucket_id) / 2 + static_cast<std::uint64_t>(hour)) % nodes.size();
+  return *std::next(nodes.begin(), static_cast<std::ptrdiff_t>(turn)) == self;
+}
+
+std::optional<v1::PartitionQuery> expiry_walk::question() const {
+  if (stage_ == stage::through) return std::nullopt;
+  v1::PartitionQuery query;
+  if (stage_ == stage::uploads) {
+    auto& list = *query.mutable_list_uploads();
+    list.set_bucket_id(bucket_id_);
+    list.set_key_marker(upload_key_);
+    list.set_upload_id_marker(upload_id_);
+    list.set_items_max(page_items_);
+    return query;
+  }
+  auto& list = *query.mutable_list_objects();
+  list.set_bucket_id(bucket_id_);
+  list.set_items_max(page_items_);
+  list.set_versions(true);
+  list.set_with_tags(true);
+  if (!last_) return query;
+  list.set_after(last_->key());
+  list.mutable_after_version()->set_id(last_->version());
+  return query;
+}
+
+static bool has_come(const std::optional<lifecycle::due>& when, std::int64_t now_ms) {
+  return when && when->at_ms <= now_ms;
+}
+
+static removal& add_removal(v1::RemoveVersions& to, const v1::ListedObject& one) {
+  auto& made = *to.add_all();
+  made.set_key(one.key());
+  return made;
+}
+
+void expiry_walk::end_key(v1::RemoveVersions& to) {
+  noncurrent_ = 0;
+  if (!marker_) return;
+  auto& made = add_removal(to, *marker_);
+  made.mutable_version()->set_id(marker_->version());
+  made.set_only(removal::LONE_MARKER);
+  marker_.reset();
+}
+
+void expiry_walk::judge(const v1::LifecycleRules& rules, const v1::ListedObject& one,
+                        std::int64_t now_ms, v1::RemoveVersions& to) {
+  // A page behind a null version that was replaced meanwhile begins with younger ones than that.
+  const bool goes_on =
+      last_ && last_->key() == one.key() && one.modified_ms() <= last_->modified_ms();
+  if (!goes_on || !one.noncurrent()) end_key(to);
+  const lifecycle::subject what{one.key(), one.size(), one.tags()};
+  if (!one.noncurrent() && one.delete_marker()) {
+    if (has_come(lifecycle::of_lone_marker(rules, one.key(), one.modified_ms()), now_ms))
+      marker_ = one;
+  } else if (!one.noncurrent()) {
+    if (has_come(lifecycle::of_current(rules, what, one.modified_ms()), now_ms))
+      add_removal(to, one).mutable_precondition()->set_if_tick(one.tick());
+  } else if (goes_on &&
+             has_come(lifecycle::of_noncurrent(rules, what, last_->modified_ms(), noncurrent_++),
+                      now_ms)) {
+    auto& made = add_removal(to, one);
+    made.mutable_version()->set_id(one.version());
+    made.mutable_precondition()->set_if_tick(one.tick());
+    made.set_only(removal::NONCURRENT);
+  } else {
+    marker_.reset();
+  }
+  last_ = one;
+}
+
+std::vector<v1::Command> expiry_walk::on_versions(const v1::LifecycleRules& rules,
+                                                  const v1::QueryReply& listed,
+                                                  std::int64_t now_ms) {
+  v1::Command command;
+  auto& remove = *command.mutable_remove_versions();
+  remove.set_bucket_id(bucket_id_);
+  for (const auto& one : listed.objects())
+    judge(rules, one, now_ms, remove);
+  if (!listed.truncated()) {
+    end_key(remove);
+    stage_ = stage::uploads;
+  }
+  if (remove.all().empty()) return {};
+  return {std::move(command)};
+}
+
+std::vector<v1::Command> expiry_walk::on_uploads(const v1::LifecycleRules& rules,
+                                                 const v1::QueryReply& listed,
+                                                 std::int64_t now_ms) {
+  std::vector<v1::Command> commands;
+  for (const auto& one : listed.uploads()) {
+    if (!has_come(lifecycle::of_upload(rules, one.key(), one.record().initiated_ms()), now_ms))
+      continue;
+    auto& abort = *commands.emplace_back().mutable_abort_upload();
+    abort.set_bucket_id(bucket_id_);
+    abort.set_key(one.key());
+    abort.set_upload_id(one.record().upload_id());
+  }
+  upload_key_ = listed.next_after();
+  upload_id_ = listed.next_upload_id();
+  if (!listed.truncated()) stage_ = stage::through;
+  return commands;
+}
+
+std::vector<v1::Command> expiry_walk::on_answer(const v1::LifecycleRules& rules,
+                                                const v1::QueryReply& listed, std::int64_t now_ms) {
+  if (listed.status() != v1::CommandReply::OK) stage_ = stage::through;
+  if (stage_ == stage::through) return {};
+  // A partition's time moves with its log, in which nothing may have happened for days.
+  if (!std::exchange(begun_, true) && listed.leader_time_ms() + stillness_ms_max < now_ms) {
+    v1::Command nothing;
+    nothing.mutable_forget_garbage();
+    return {std::move(nothing)};
+  }
+  // One clock that is a year ahead must delete nothing.
+  now_ms = std::min(now_ms, listed.leader_time_ms());
+  return stage_ == stage::versions ? on_versions(rules, listed, now_ms)
+                                   : on_uploads(rules, listed, now_ms);
+}
+
+}  // namespace dunlin::collector

@@ -1,0 +1,58 @@
+/// EXPIRY WALK: one pass over the versions, then the uploads, of a bucket: what to ask next, and
+/// what its lifecycle rules end of each answer. Pure; Protobuf as in the collector plan.
+///
+/// Every removal names what was seen, so that the partition leaves alone what a client has changed
+/// since.
+#pragma once
+
+#include "messages/dunlin/v1/partition.pb.h"
+#include "messages/dunlin/v1/settings.pb.h"
+#include "messages/vocabulary.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace dunlin::collector {
+
+/// Whether the bucket is this node's to walk in that hour. It is another's in the next, so nobody
+/// has to notice a node's death.
+bool walks(const v1::ClusterMap& map, const node_id& self, const std::string& bucket_id,
+           std::int64_t hour);
+
+class expiry_walk {
+public:
+  expiry_walk(std::string bucket_id, std::uint32_t page_items)
+      : bucket_id_(std::move(bucket_id)), page_items_(page_items) {}
+
+  /// None: it is through.
+  std::optional<v1::PartitionQuery> question() const;
+
+  /// Goes on behind the answer. `now_ms`: of the node; the partition's time must agree that
+  /// something is due.
+  std::vector<v1::Command> on_answer(const v1::LifecycleRules& rules, const v1::QueryReply& listed,
+                                     std::int64_t now_ms);
+
+private:
+  void judge(const v1::LifecycleRules& rules, const v1::ListedObject& one, std::int64_t now_ms,
+             v1::RemoveVersions& to);
+  void end_key(v1::RemoveVersions& to);
+  std::vector<v1::Command> on_versions(const v1::LifecycleRules& rules,
+                                       const v1::QueryReply& listed, std::int64_t now_ms);
+  std::vector<v1::Command> on_uploads(const v1::LifecycleRules& rules, const v1::QueryReply& listed,
+                                      std::int64_t now_ms);
+
+  enum class stage : std::uint8_t { versions, uploads, through };
+  std::string bucket_id_;
+  std::uint32_t page_items_;
+  stage stage_ = stage::versions;
+  bool begun_ = false;
+  std::optional<v1::ListedObject> last_;  ///< of the next one, if that is of its key: the successor
+  std::uint64_t noncurrent_ = 0;          ///< of its key so far
+  /// The key's newest version, while that is a marker which is due and all behind it are too.
+  std::optional<v1::ListedObject> marker_;
+  std::string upload_key_, upload_id_;
+};
+
+}  // namespace dunlin::collector

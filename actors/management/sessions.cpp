@@ -1,0 +1,109 @@
+// STS: who has signed, and temporary keys.
+#include "actors/management/actions.hpp"
+#include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/session.hpp"
+#include "actors/s3_gateway/times.hpp"
+#include "runtime/policy/read_document.hpp"
+
+#include <utility>
+
+namespace dunlin::iam {
+
+namespace {
+
+constexpr std::uint32_t session_seconds_min = 900, hour_seconds = 3600;
+constexpr std::uint32_t user_seconds_max = 36 * hour_seconds, user_seconds = 12 * hour_seconds;
+constexpr std::size_t session_policy_bytes_max = 2048;
+constexpr std::size_t session_policies_max = 10;
+
+void write_credentials(call& at, v1::Session session, const v1::AccessKeyRecord& parent,
+                       std::uint32_t seconds) {
+  session.set_access_key(new_access_key(at.c.world, "ASIA"));
+  session.set_parent(parent.access_key());
+  session.set_end_ms((at.c.world.now_ms() / 1000 + seconds) * 1000);
+  const auto keys = s3::seal_session(session, parent.secret());
+  at.xml.open("Credentials");
+  at.xml.text("AccessKeyId", session.access_key());
+  at.xml.text("SecretAccessKey", keys.secret);
+  at.xml.text("SessionToken", keys.token);
+  at.xml.text("Expiration", s3::iso_time(session.end_ms()));
+  at.xml.close();
+}
+
+/// The role's trust names the user; or it names the account, and the user's policies allow it.
+task<void> expect_trusted(call& at, const v1::UserRecord& role, s3::permission wanted) {
+  const auto trust = policy::read_trust_document(role.particulars().trust());
+  auto said = policy::verdict::silent;
+  if (trust.read)
+    said = policy::judge(*trust.read, {s3::asker_of(at.c, role.trust_tick()), wanted.action,
+                                       wanted.resource, s3::facts_of(at.c, wanted.facts)});
+  if (said == policy::verdict::silent || said == policy::verdict::denied)
+    throw s3::denied(at.c, wanted);
+  std::vector<s3::permission> one(1, std::move(wanted));
+  co_await s3::expect_rights(at.c, std::move(one), said == policy::verdict::allowed);
+}
+
+task<void> limit_session(call& at, v1::Session& session) {
+  if (at.find("Policy"))
+    session.set_policy(policy::within(session_policy_bytes_max,
+                                      policy_document(at, "Policy", policy::read_user_document)));
+  const auto arns = members(at, "PolicyArns", ".arn");
+  if (session.policy().size() > session_policy_bytes_max || arns.size() > session_policies_max)
+    throw error("PackedPolicyTooLarge", "A session takes 2048 bytes of Policy, and 10 PolicyArns.");
+  for (const auto& arn : arns) {
+    const auto name = policy_named_by(arn);
+    co_await store_if_of_aws(at, name);
+    co_await get_policy(at, std::string(), name);
+    session.add_managed_policies(name);
+  }
+}
+
+}  // namespace
+
+task<void> get_caller_identity(call& at) {
+  at.xml.text("Arn", at.c.root_user ? policy::root_arn() : s3::caller_arn(at.c));
+  at.xml.text("UserId", s3::caller_id(at.c));
+  at.xml.text("Account", policy::account);
+  co_return;
+}
+
+task<void> get_session_token(call& at) {
+  if (at.c.session) throw error("AccessDenied", "GetSessionToken needs a long-term access key.");
+  const auto seconds =
+      number(at, "DurationSeconds", session_seconds_min, user_seconds_max).value_or(user_seconds);
+  write_credentials(at, {}, at.c.signed_in.record->user().key(),
+                    at.c.root_user ? std::min(seconds, hour_seconds) : seconds);
+  co_return;
+}
+
+task<void> assume_role(call& at) {
+  const auto arn = text(at, "RoleArn", 2048);
+  v1::Session session;
+  session.set_name(checked_name(at, "RoleSessionName", user_name_bytes_max));
+  if (!policy::split_arn(arn) || session.name().size() < 2)
+    throw error("ValidationError",
+                "Give the ARN of a role, and a RoleSessionName of 2 letters or more.");
+  s3::permission wanted{"sts:AssumeRole", arn};
+  wanted.facts.push_back({"sts:rolesessionname", session.name()});
+  if (const auto* id = at.find("ExternalId")) wanted.facts.push_back({"sts:externalid", *id});
+  v1::PartitionQuery query;
+  query.mutable_get_user()->set_name(policy::holder_of_arn(policy::holder::role, arn));
+  const auto found = co_await ask_root(at, std::move(query));
+  // Nobody learns which roles there are.
+  if (found.access_keys().empty()) throw s3::denied(at.c, wanted);
+  const auto& role = found.user();
+  wanted.resource = policy::user_arn(role.name(), role.particulars().path());
+  co_await expect_trusted(at, role, std::move(wanted));
+  const bool chained = policy::kind_of(at.c.user) == policy::holder::role;
+  const auto most = chained ? hour_seconds : role.particulars().session_seconds_max();
+  const auto seconds =
+      number(at, "DurationSeconds", session_seconds_min, most).value_or(hour_seconds);
+  co_await limit_session(at, session);
+  write_credentials(at, session, found.access_keys(0), seconds);
+  at.xml.open("AssumedRoleUser");
+  at.xml.text("AssumedRoleId", s3::unique_id(role) + ":" + session.name());
+  at.xml.text("Arn", policy::session_arn(role.name(), session.name()));
+  at.xml.close();
+}
+
+}  // namespace dunlin::iam

@@ -1,0 +1,44 @@
+// The settings of a bucket, which are bytes here: whoever sends a command has understood them.
+#include "actors/partition/machine/commands.hpp"
+
+#include <map>
+
+namespace dunlin::machine {
+
+/// A thousand rules of lifecycle and a hundred of CORS, with room to spare.
+static constexpr std::size_t settings_bytes_max = 384u << 10;
+
+bool change_settings(v1::BucketRecord& bucket, const v1::ChangeBucket& by) {
+  std::map<int, v1::BucketSetting> all;
+  for (const auto* list : {&bucket.settings(), &by.set()})
+    for (const auto& one : *list)
+      all[one.kind()] = one;
+  for (const auto kind : by.unset())
+    all.erase(kind);
+  bucket.clear_settings();
+  std::size_t bytes = 0;
+  for (auto& [kind, one] : all) {
+    bytes += one.value().size();
+    *bucket.add_settings() = std::move(one);
+  }
+  return bytes <= settings_bytes_max;
+}
+
+v1::CommandReply apply(context& at, const v1::ChangeBucket& command) {
+  if (!at.root()) return reply(status::WRONG_PARTITION);
+  auto bucket = find_bucket(at, command.name());
+  if (!bucket || bucket->id() != command.id()) return reply(status::NO_SUCH_BUCKET);
+  if (command.if_tick() != 0 && command.if_tick() != bucket->tick())
+    return reply(status::PRECONDITION_FAILED);
+  if (!change_settings(*bucket, command)) return reply(status::AT_LIMIT);
+  if (!command.owner().empty()) {
+    if (!find_user_named(at, command.owner())) return reply(status::NO_SUCH_KEY);
+    at.store.erase(table::bucket_owners, keys::owned_bucket(bucket->owner(), bucket->name()));
+    bucket->set_owner(command.owner());
+    at.store.put(table::bucket_owners, keys::owned_bucket(bucket->owner(), bucket->name()), {});
+  }
+  store_bucket(at, *bucket);
+  return reply(status::OK, bucket->tick());
+}
+
+}  // namespace dunlin::machine

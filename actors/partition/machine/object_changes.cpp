@@ -1,0 +1,61 @@
+// What of a version may change after it was written: tags, lock, metadata.
+#include "actors/partition/machine/versions.hpp"
+
+#include <utility>
+
+namespace dunlin::machine {
+
+bool is_retained(const context& at, const v1::ObjectRecord& record, bool bypass_governance) {
+  const auto& held = record.retention();
+  if (held.mode() == v1::Retention::NONE || held.until_ms() <= at.state.leader_time_ms())
+    return false;
+  return held.mode() != v1::Retention::GOVERNANCE || !bypass_governance;
+}
+
+static status::Status check_rules(const context& at, const v1::ChangeObject& command) {
+  const auto rules = rules_of(at, command.bucket_id());
+  if (names_a_lock(command) && !rules.has_lock()) return status::BUCKET_STATE;
+  if (command.has_metadata() && rules.versioning() != v1::BucketRules::NEVER)
+    return status::BUCKET_STATE;
+  return status::OK;
+}
+
+static status::Status check_version(const context& at, const v1::ChangeObject& command,
+                                    const std::optional<current_object>& found) {
+  if (!found) return command.has_version() ? status::NO_SUCH_VERSION : status::NO_SUCH_KEY;
+  if (found->record.delete_marker())
+    return command.has_version() ? status::DELETE_MARKER : status::NO_SUCH_KEY;
+  if (const auto code = check(command.precondition(), found); code != status::OK) return code;
+  const auto& [held, wanted] = std::tie(found->record.retention(), command.retention());
+  const bool only_longer = wanted.mode() == held.mode() && wanted.until_ms() >= held.until_ms();
+  if (command.has_retention() && !only_longer &&
+      is_retained(at, found->record, command.bypass_governance()))
+    return status::LOCKED;
+  return status::OK;
+}
+
+static void change(const context& at, const v1::ChangeObject& command, v1::ObjectRecord& record) {
+  if (command.has_tags()) *record.mutable_tags() = command.tags().all();
+  if (command.has_retention()) *record.mutable_retention() = command.retention();
+  if (record.retention().mode() == v1::Retention::NONE) record.clear_retention();
+  if (command.legal_hold() != v1::HOLD_UNSET) record.set_legal_hold(command.legal_hold());
+  if (!command.has_metadata()) return;
+  *record.mutable_content_headers() = command.metadata().content_headers();
+  *record.mutable_user_metadata() = command.metadata().user_metadata();
+  record.set_modified_ms(at.state.leader_time_ms());
+}
+
+v1::CommandReply apply(context& at, const v1::ChangeObject& command) {
+  const object_name name{command.bucket_id(), command.key()};
+  if (const auto code = at.owns(name.bucket_id, name.key); code != status::OK) return reply(code);
+  if (at.sealed(name.bucket_id)) return reply(status::SEALED);
+  if (const auto code = check_rules(at, command); code != status::OK) return reply(code);
+  auto found =
+      command.has_version() ? find_version(at, name, command.version()) : find_newest(at, name);
+  if (const auto code = check_version(at, command, found); code != status::OK) return reply(code);
+  change(at, command, found->record);
+  if (!small_enough(found->record)) return reply(status::INVALID);
+  return rewrite_version(at, name, std::move(*found));
+}
+
+}  // namespace dunlin::machine

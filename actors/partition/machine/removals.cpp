@@ -1,0 +1,143 @@
+// Deleting: a key, which where there are versions only hides it, or one version for good.
+#include "actors/partition/machine/versions.hpp"
+#include "messages/cache_types.hpp"
+#include "runtime/observe/planted.hpp"
+#include "runtime/observe/reached.hpp"
+
+namespace dunlin::machine {
+
+using removal_wish = v1::RemoveVersions::One;
+
+static v1::Removal removal(status::Status code, bool marker = false, std::uint64_t version = 0) {
+  v1::Removal made;
+  made.set_status(code);
+  made.set_marker(marker);
+  made.set_version(version);
+  return made;
+}
+
+/// Its precondition holds.
+static v1::Removal remove_key(context& at, object_name name, const v1::BucketRules& rules) {
+  const auto newest = find_newest(at, name);
+  if (rules.versioning() == v1::BucketRules::NEVER) {
+    if (newest) drop_version(at, name, *newest);
+    return removal(status::OK);
+  }
+  v1::ObjectRecord marker;
+  marker.set_delete_marker(true);
+  return removal(status::OK, true, add_version(at, name, std::move(marker), newest).version());
+}
+
+// ---- keys ----
+
+/// How many part rows go to garbage with it, at most.
+static std::uint64_t parts_of(const context& at, object_name name, const v1::VersionId& version) {
+  const auto found = find_version(at, name, version);
+  return found ? static_cast<std::uint64_t>(found->record.parts_size()) : 0;
+}
+
+/// OK, or why a command on so many keys is refused as a whole.
+static status::Status check_bucket(const context& at, std::string_view bucket_id, int keys) {
+  if (keys == 0 || keys > static_cast<int>(items_max)) return status::INVALID;
+  if (const auto code = at.owns(bucket_id); code != status::OK) return code;
+  // Nothing is there, but who asks may have meant the bucket that has the name now.
+  return at.sealed(bucket_id) ? status::SEALED : status::OK;
+}
+
+static status::Status check(const context& at, const v1::DeleteObjects& command) {
+  if (command.has_precondition() && command.keys_size() != 1) return status::INVALID;
+  const auto& id = command.bucket_id();
+  if (const auto code = check_bucket(at, id, command.keys_size()); code != status::OK) return code;
+  std::uint64_t parts = 0;
+  for (const auto& key : command.keys()) {
+    if (const auto code = at.owns(id, key); code != status::OK) return code;
+    if (command.has_precondition()) return check(command.precondition(), find_object(at, id, key));
+    if (command.keys_size() > 1) parts += parts_of(at, {id, key}, {});
+  }
+  return parts > part_rows_per_command ? status::TOO_MUCH_AT_ONCE : status::OK;
+}
+
+static void remove_unannounced(context& at, object_name name) {
+  const auto found = find_newest(at, name);
+  if (!found || !found->record.upload_id().empty()) return;
+  at.bury(item_of(name.bucket_id, name.key), found->record.layout());
+  at.store.erase(table::objects, found->row);
+}
+
+v1::CommandReply apply(context& at, const v1::DeleteObjects& command) {
+  if (const auto code = check(at, command); code != status::OK) return reply(code, at.state.tick());
+  const auto rules = rules_of(at, command.bucket_id());
+  auto answer = reply(status::OK);
+  for (const auto& key : command.keys()) {
+    const object_name name{command.bucket_id(), key};
+    if (planted(bug::outbox_entry_skipped) && &key != &*command.keys().rbegin())
+      remove_unannounced(at, name);
+    auto done = remove_key(at, name, rules);
+    if (rules.versioning() != v1::BucketRules::NEVER) *answer.add_removals() = std::move(done);
+  }
+  answer.set_tick(at.state.tick());
+  return answer;
+}
+
+// ---- versions ----
+
+static bool has_older(const context& at, object_name name) {
+  int rows = 0;
+  each(at.store, table::objects, keys::object_key(name.bucket_id, name.key),
+       [&](std::string_view, std::string_view) { return ++rows < 2; });
+  return rows > 1;
+}
+
+/// Who expires versions has looked a moment ago, and a client may have brought one back since.
+static bool still_is(const context& at, object_name name, const current_object& found,
+                     removal_wish::Only wanted) {
+  switch (wanted) {
+    case removal_wish::NONCURRENT: return find_newest(at, name)->row != found.row;
+    case removal_wish::LONE_MARKER: return found.record.delete_marker() && !has_older(at, name);
+    default: return true;
+  }
+}
+
+static v1::Removal remove_version(context& at, object_name name, const removal_wish& wish) {
+  const auto found = find_version(at, name, wish.version());
+  if (!found) return removal(status::OK);
+  if (const auto code = check(wish.precondition(), found); code != status::OK) return removal(code);
+  if (!still_is(at, name, *found, wish.only())) return removal(status::PRECONDITION_FAILED);
+  if (found->record.legal_hold() == v1::HOLD_ON ||
+      is_retained(at, found->record, wish.bypass_governance())) {
+    DUNLIN_REACHED("machine.locked_version_kept");
+    return removal(status::LOCKED);
+  }
+  drop_version(at, name, *found);
+  return removal(status::OK, found->record.delete_marker());
+}
+
+static status::Status check(const context& at, const v1::RemoveVersions& command) {
+  const auto& id = command.bucket_id();
+  if (const auto code = check_bucket(at, id, command.all_size()); code != status::OK) return code;
+  std::uint64_t parts = 0;
+  for (const auto& one : command.all()) {
+    if (const auto code = at.owns(id, one.key()); code != status::OK) return code;
+    if (command.all_size() > 1) parts += parts_of(at, {id, one.key()}, one.version());
+  }
+  return parts > part_rows_per_command ? status::TOO_MUCH_AT_ONCE : status::OK;
+}
+
+v1::CommandReply apply(context& at, const v1::RemoveVersions& command) {
+  if (const auto code = check(at, command); code != status::OK) return reply(code, at.state.tick());
+  const auto rules = rules_of(at, command.bucket_id());
+  auto answer = reply(status::OK);
+  for (const auto& one : command.all()) {
+    const object_name name{command.bucket_id(), one.key()};
+    if (one.has_version()) {
+      *answer.add_removals() = remove_version(at, name, one);
+      continue;
+    }
+    const auto code = check(one.precondition(), as_object(find_newest(at, name)));
+    *answer.add_removals() = code == status::OK ? remove_key(at, name, rules) : removal(code);
+  }
+  answer.set_tick(at.state.tick());
+  return answer;
+}
+
+}  // namespace dunlin::machine

@@ -1,0 +1,205 @@
+#include "actors/partition/machine/versions.hpp"
+
+#include "actors/partition/machine/page_run.hpp"
+#include "messages/cache_types.hpp"
+#include "messages/releases.hpp"
+#include "runtime/observe/reached.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace dunlin::machine {
+
+v1::BucketRules rules_of(const context& at, std::string_view bucket_id) {
+  if (at.state.release() < release_of_versions) return {};
+  return at.get<v1::BucketRules>(table::settings, keys::bucket(bucket_id))
+      .value_or(v1::BucketRules{});
+}
+
+v1::CommandReply apply(context& at, const v1::SetBucketRules& command) {
+  if (const auto code = at.owns(command.bucket_id()); code != status::OK) return reply(code);
+  if (at.state.release() < release_of_versions) return reply(status::INVALID);
+  if (at.sealed(command.bucket_id())) return reply(status::SEALED);
+  auto rules = rules_of(at, command.bucket_id());
+  const auto& given = command.rules();
+  if (given.versioning() != v1::BucketRules::NEVER) rules.set_versioning(given.versioning());
+  if (given.has_lock()) *rules.mutable_lock() = given.lock();
+  if (rules.versioning() == v1::BucketRules::NEVER ||
+      (rules.has_lock() && rules.versioning() != v1::BucketRules::ENABLED))
+    return reply(status::BUCKET_STATE);
+  rules.set_tick(at.next_tick());
+  at.put(table::settings, keys::bucket(command.bucket_id()), rules);
+  return reply(status::OK, rules.tick());
+}
+
+status::Status answer(const context& at, const v1::GetBucketRules& query, v1::QueryReply& reply) {
+  if (const auto code = at.owns(query.bucket_id()); code != status::OK) return code;
+  if (at.sealed(query.bucket_id())) return status::SEALED;
+  *reply.mutable_rules() = rules_of(at, query.bucket_id());
+  return status::OK;
+}
+
+// ---- finding ----
+
+static std::uint64_t place_of(const v1::ObjectRecord& record) {
+  return record.place() != 0 ? record.place() : record.tick();
+}
+
+std::uint64_t null_place_of(const v1::ObjectRecord& newest) {
+  return newest.version() == 0 ? place_of(newest) : newest.null_place();
+}
+
+std::optional<current_object> find_newest(const context& at, object_name name) {
+  std::optional<current_object> found;
+  each(at.store, table::objects, keys::object_key(name.bucket_id, name.key),
+       [&](std::string_view row, std::string_view value) {
+         found = {std::string(row), context::parse<v1::ObjectRecord>(value)};
+         return false;
+       });
+  return found;
+}
+
+std::optional<current_object> as_object(std::optional<current_object> newest) {
+  if (newest && newest->record.delete_marker()) newest.reset();
+  return newest;
+}
+
+static std::optional<current_object> find_at(const context& at, object_name name,
+                                             std::uint64_t place) {
+  auto row = keys::version(name.bucket_id, name.key, place);
+  auto record = at.get<v1::ObjectRecord>(table::objects, row);
+  if (!record) return std::nullopt;
+  return current_object{std::move(row), std::move(*record)};
+}
+
+static std::optional<current_object> find_null(const context& at, object_name name,
+                                               const std::optional<current_object>& newest) {
+  if (!newest || newest->record.version() == 0) return newest;
+  return find_at(at, name, newest->record.null_place());
+}
+
+std::optional<current_object> find_version(const context& at, object_name name,
+                                           const v1::VersionId& wanted) {
+  if (wanted.id() == 0) return find_null(at, name, find_newest(at, name));
+  auto found = find_at(at, name, wanted.id());
+  if (found && found->record.version() != wanted.id()) found.reset();
+  return found;
+}
+
+// ---- the pages of noncurrent versions, by key and last page ----
+//
+// Sweepers and fences ask whether a key names a page. Without these rows they would read all its
+// versions.
+
+static std::string pages_row(object_name name, std::uint32_t replica_set, std::string_view page) {
+  return keys::pages(keys::item(name.bucket_id, name.key, {}), replica_set, page);
+}
+
+static std::string pages_row(object_name name, const v1::PageRun& run) {
+  return pages_row(name, run.replica_set(), *page_run::last_page(run));
+}
+
+static void note_noncurrent(context& at, object_name name, const v1::ObjectRecord& record) {
+  for (const auto& run : record.layout().runs())
+    at.put(table::pages, pages_row(name, run), run);
+}
+
+static void forget_noncurrent(context& at, object_name name, const v1::ObjectRecord& record) {
+  for (const auto& run : record.layout().runs())
+    at.store.erase(table::pages, pages_row(name, run));
+}
+
+v1::Layout noncurrent_pages(const context& at, object_name name,
+                            const v1::GetObject::Pages& range) {
+  v1::Layout found;
+  if (at.state.release() < release_of_versions) return found;
+  const auto of_set = pages_row(name, range.replica_set(), {});
+  at.store.scan(table::pages, pages_row(name, range.replica_set(), range.first()),
+                [&](std::string_view row, std::string_view value) {
+                  if (!row.starts_with(of_set)) return false;
+                  auto run = context::parse<v1::PageRun>(value);
+                  if (run.first_page() > range.last()) return false;
+                  *found.add_runs() = std::move(run);
+                  return found.runs_size() < static_cast<int>(items_max);
+                });
+  return found;
+}
+
+// ---- changing ----
+
+static void bury_version(context& at, object_name name, const current_object& old) {
+  if (old.record.upload_id().empty())
+    at.bury(item_of(name.bucket_id, name.key), old.record.layout());
+  else
+    bury_parts(at, item_of(name.bucket_id, name.key, old.record.upload_id()), nullptr);
+  at.store.erase(table::objects, old.row);
+}
+
+/// By the calendar; a 29 February that is none becomes 1 March.
+static std::int64_t end_of_default(const v1::BucketRules::Lock& lock, std::int64_t now_ms) {
+  using namespace std::chrono;
+  const sys_time<milliseconds> now{milliseconds(now_ms)};
+  const auto today = floor<days>(now);
+  const sys_days later{year_month_day(today) + years(lock.years())};
+  return (later + days(lock.days()) + (now - today)).time_since_epoch().count();
+}
+
+static void retain_by_default(const context& at, const v1::BucketRules::Lock& lock,
+                              v1::ObjectRecord& record) {
+  if (lock.mode() == v1::Retention::NONE || record.has_retention() || record.delete_marker())
+    return;
+  record.mutable_retention()->set_mode(lock.mode());
+  record.mutable_retention()->set_until_ms(end_of_default(lock, at.state.leader_time_ms()));
+}
+
+v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord record,
+                             const std::optional<current_object>& newest) {
+  const auto rules = rules_of(at, name.bucket_id);
+  const bool enabled = rules.versioning() == v1::BucketRules::ENABLED;
+  const bool newest_stays = newest && (enabled || newest->record.version() != 0);
+  if (newest_stays) note_noncurrent(at, name, newest->record);
+  if (const auto replaced = enabled ? std::nullopt : find_null(at, name, newest)) {
+    if (newest_stays) forget_noncurrent(at, name, replaced->record);
+    bury_version(at, name, *replaced);
+  }
+  const auto tick = at.next_tick();
+  record.set_tick(tick);
+  record.set_modified_ms(at.state.leader_time_ms());
+  record.set_version(enabled ? tick : 0);
+  record.clear_place();
+  record.set_null_place(enabled && newest ? null_place_of(newest->record) : 0);
+  retain_by_default(at, rules.lock(), record);
+  at.put(table::objects, keys::version(name.bucket_id, name.key, tick), record);
+  at.announce(tick, cached::object, object_item(name.bucket_id, name.key));
+  return reply_with(std::move(record));
+}
+
+static bool is_newest(const context& at, object_name name, const current_object& one) {
+  return find_newest(at, name)->row == one.row;
+}
+
+v1::CommandReply rewrite_version(context& at, object_name name, current_object changed) {
+  changed.record.set_place(place_of(changed.record));
+  changed.record.set_tick(at.next_tick());
+  at.put(table::objects, changed.row, changed.record);
+  if (is_newest(at, name, changed))
+    at.announce(changed.record.tick(), cached::object, object_item(name.bucket_id, name.key));
+  auto answer = reply(status::OK, changed.record.tick());
+  answer.set_version(changed.record.version());
+  return answer;
+}
+
+void drop_version(context& at, object_name name, const current_object& old) {
+  const bool was_newest = is_newest(at, name, old);
+  bury_version(at, name, old);
+  if (!was_newest) return forget_noncurrent(at, name, old.record);
+  auto before = find_newest(at, name);
+  if (!before)
+    return at.announce(at.next_tick(), cached::object, object_item(name.bucket_id, name.key));
+  DUNLIN_REACHED("machine.older_version_restored");
+  forget_noncurrent(at, name, before->record);
+  // Caches take no record with a tick below that of the one which has just gone.
+  rewrite_version(at, name, std::move(*before));
+}
+
+}  // namespace dunlin::machine

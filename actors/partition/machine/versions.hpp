@@ -1,0 +1,42 @@
+/// VERSIONS: the rows of one key, newest first (docs/decisions/0021). Without rules a bucket has
+/// one a key, the null version. Internal to the machine.
+#pragma once
+
+#include "actors/partition/machine/commands.hpp"
+
+namespace dunlin::machine {
+
+/// A key of a bucket.
+struct object_name {
+  std::string_view bucket_id, key;
+};
+
+/// Of a bucket that was never given any: versioning NEVER, no lock.
+v1::BucketRules rules_of(const context& at, std::string_view bucket_id);
+
+/// Also a delete marker.
+std::optional<current_object> find_newest(const context& at, object_name name);
+std::optional<current_object> find_version(const context& at, object_name name,
+                                           const v1::VersionId& wanted);
+
+/// `newest`, unless it is a delete marker.
+std::optional<current_object> as_object(std::optional<current_object> newest);
+
+/// Where the null version is or was; 0: there is none.
+std::uint64_t null_place_of(const v1::ObjectRecord& newest);
+
+/// Makes `record` the newest version, at a new tick, and announces it. It takes the place of the
+/// null version unless versioning is enabled. Answers with it.
+v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord record,
+                             const std::optional<current_object>& newest);
+
+/// For good. If it was the newest, the one before it is the key's object again.
+void drop_version(context& at, object_name name, const current_object& old);
+
+/// Stores a version that was changed, at a new tick; caches hear of the newest only.
+v1::CommandReply rewrite_version(context& at, object_name name, current_object changed);
+
+/// Runs that noncurrent versions of the key name and that may share pages with the range, in order.
+v1::Layout noncurrent_pages(const context& at, object_name name, const v1::GetObject::Pages& range);
+
+}  // namespace dunlin::machine

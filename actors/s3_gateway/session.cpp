@@ -1,0 +1,43 @@
+#include "actors/s3_gateway/session.hpp"
+
+#include "actors/s3_gateway/error.hpp"
+#include "runtime/crypto/hash.hpp"
+
+namespace dunlin::s3 {
+
+static constexpr std::size_t seal_bytes = 32;
+static constexpr std::size_t session_secret_letters = 40;
+
+static session_keys keys_of_session(const std::string& said, std::string_view parent_secret) {
+  const auto secret = crypto::hmac_sha256(parent_secret, "secret of a session " + said);
+  const auto seal = crypto::hmac_sha256(parent_secret, "token of a session " + said);
+  return {crypto::base64(secret).substr(0, session_secret_letters), crypto::base64(seal + said)};
+}
+
+/// The token's Session as it was sealed: a later release may have more fields.
+static std::string said_by(std::string_view token) {
+  const auto raw = crypto::from_base64(token);
+  if (!raw || raw->size() <= seal_bytes) throw error("InvalidToken");
+  return raw->substr(seal_bytes);
+}
+
+session_keys seal_session(const v1::Session& what, std::string_view parent_secret) {
+  return keys_of_session(what.SerializeAsString(), parent_secret);
+}
+
+v1::Session read_session(std::string_view token, std::string_view access_key) {
+  v1::Session claimed;
+  if (!claimed.ParseFromString(said_by(token)) || claimed.access_key() != access_key)
+    throw error("InvalidToken");
+  return claimed;
+}
+
+std::string open_session(const v1::Session& claimed, std::string_view token,
+                         std::string_view parent_secret, std::int64_t now_ms) {
+  auto right = keys_of_session(said_by(token), parent_secret);
+  if (!crypto::constant_time_equal(right.token, token)) throw error("InvalidToken");
+  if (now_ms >= claimed.end_ms()) throw error("ExpiredToken");
+  return std::move(right.secret);
+}
+
+}  // namespace dunlin::s3

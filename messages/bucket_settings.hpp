@@ -1,0 +1,26 @@
+/// BUCKET SETTINGS: from the bytes in a bucket's record to the messages of settings.proto.
+#pragma once
+
+#include "messages/dunlin/v1/stored.pb.h"
+
+#include <optional>
+
+namespace dunlin {
+
+/// Null: not set.
+inline const v1::BucketSetting* find_setting(const v1::BucketRecord& bucket,
+                                             v1::BucketSetting::Kind kind) {
+  for (const auto& one : bucket.settings())
+    if (one.kind() == kind) return &one;
+  return nullptr;
+}
+
+template <class Message>
+std::optional<Message> setting_of(const v1::BucketRecord& bucket, v1::BucketSetting::Kind kind) {
+  const auto* found = find_setting(bucket, kind);
+  Message read;
+  if (!found || !read.ParseFromString(found->value())) return std::nullopt;
+  return read;
+}
+
+}  // namespace dunlin

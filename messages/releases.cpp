@@ -1,0 +1,64 @@
+#include "messages/releases.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace dunlin {
+
+/// Of an object or an upload.
+template <class Record>
+static bool has_extras(const Record& record) {
+  return !record.tags().empty() || record.has_checksum() || record.has_retention() ||
+         record.legal_hold() != v1::HOLD_UNSET || record.has_encryption();
+}
+
+static bool came_with_versions(const v1::Command& command) {
+  switch (command.body_case()) {
+    case v1::Command::kEnvelope:
+    case v1::Command::kChangeBucket:
+    case v1::Command::kChangeUser:
+    case v1::Command::kChangePolicy:
+    case v1::Command::kJoinGroup:
+    case v1::Command::kSetBucketRules:
+    case v1::Command::kChangeObject:
+    case v1::Command::kRemoveVersions: return true;
+    case v1::Command::kCreateBucket: return !command.create_bucket().settings().empty();
+    case v1::Command::kPutBucketPolicy: return command.put_bucket_policy().for_anybody();
+    case v1::Command::kCreateUser:
+      return command.create_user().has_particulars() || !command.create_user().secret().empty();
+    case v1::Command::kPutPolicy: return command.put_policy().has_particulars();
+    case v1::Command::kPutObject:
+      return has_extras(command.put_object().record()) ||
+             command.put_object().precondition().if_tick() != 0;
+    case v1::Command::kCreateUpload: return has_extras(command.create_upload().record());
+    case v1::Command::kPutPart:
+      return command.put_part().record().has_checksum() ||
+             !command.put_part().record().nonce().empty();
+    case v1::Command::kCompleteUpload: return command.complete_upload().has_checksum();
+    default: return false;
+  }
+}
+
+std::uint32_t release_needed(const v1::Command& command) {
+  switch (command.body_case()) {
+    case v1::Command::kRaiseRelease: return std::max(1u, command.raise_release().release());
+    case v1::Command::kCompareStates:
+    case v1::Command::kRestoreRows: return 1;
+    default: return came_with_versions(command) ? release_of_versions : 0;
+  }
+}
+
+v1::Command enveloped(v1::Command command) {
+  if (command.has_envelope() || !came_with_versions(command)) return command;
+  v1::Command outer;
+  outer.mutable_trace_id()->swap(*command.mutable_trace_id());
+  *outer.mutable_envelope() = std::move(command);
+  return outer;
+}
+
+bool envelope_refused(const v1::Command& sent, const v1::CommandReply& reply) {
+  return sent.has_envelope() && reply.status() == v1::CommandReply::INVALID &&
+         reply.release() < release_of_versions;
+}
+
+}  // namespace dunlin

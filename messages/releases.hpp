@@ -1,0 +1,23 @@
+/// RELEASES: which one a command needs (docs/decisions/0019).
+#pragma once
+
+#include "messages/dunlin/v1/stored.pb.h"
+
+#include <cstdint>
+
+namespace dunlin {
+
+/// Brought versions, and all else that stored.proto marks "release 2".
+inline constexpr std::uint32_t release_of_versions = 2;
+
+/// A partition that has not agreed to this release must not be given the command.
+std::uint32_t release_needed(const v1::Command& command);
+
+/// The first release refuses a command that it does not know, but passes over a field: it would
+/// drop the key of an encrypted upload and say OK. So what needs release 2 travels in an envelope.
+v1::Command enveloped(v1::Command command);
+
+/// Whether the partition has refused the envelope, not what is in it.
+bool envelope_refused(const v1::Command& sent, const v1::CommandReply& reply);
+
+}  // namespace dunlin

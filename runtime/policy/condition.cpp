@@ -1,0 +1,221 @@
+#include "runtime/policy/condition.hpp"
+
+#include "runtime/policy/arn.hpp"
+#include "runtime/policy/iso_time.hpp"
+#include "runtime/policy/mistake.hpp"
+
+#include <arpa/inet.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+
+namespace dunlin::policy {
+
+namespace {
+
+using test = condition::test;
+
+struct known_operator {
+  std::string_view name;
+  test what;
+  bool negated = false;
+  std::uint8_t orders = condition::same;
+};
+
+constexpr auto at_most = condition::less | condition::same;
+constexpr auto at_least = condition::greater | condition::same;
+
+constexpr auto known_operators = std::to_array<known_operator>({
+    {"StringEquals", test::equal},
+    {"StringNotEquals", test::equal, true},
+    {"StringEqualsIgnoreCase", test::equal_in_any_case},
+    {"StringNotEqualsIgnoreCase", test::equal_in_any_case, true},
+    {"StringLike", test::like},
+    {"StringNotLike", test::like, true},
+    {"ArnEquals", test::arn},
+    {"ArnLike", test::arn},
+    {"ArnNotEquals", test::arn, true},
+    {"ArnNotLike", test::arn, true},
+    {"NumericEquals", test::number},
+    {"NumericNotEquals", test::number, true},
+    {"NumericLessThan", test::number, false, condition::less},
+    {"NumericLessThanEquals", test::number, false, at_most},
+    {"NumericGreaterThan", test::number, false, condition::greater},
+    {"NumericGreaterThanEquals", test::number, false, at_least},
+    {"DateEquals", test::date},
+    {"DateNotEquals", test::date, true},
+    {"DateLessThan", test::date, false, condition::less},
+    {"DateLessThanEquals", test::date, false, at_most},
+    {"DateGreaterThan", test::date, false, condition::greater},
+    {"DateGreaterThanEquals", test::date, false, at_least},
+    {"Bool", test::truth},
+    {"BinaryEquals", test::equal},
+    {"IpAddress", test::address},
+    {"NotIpAddress", test::address, true},
+    {"Null", test::absence},
+});
+
+std::optional<double> number_of(std::string_view text) {
+  double value = 0;
+  const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (failed != std::errc() || end != text.data() + text.size() || !std::isfinite(value))
+    return std::nullopt;
+  return value;
+}
+
+/// Seconds since the epoch, which a date may also be written as.
+std::optional<double> date_of(std::string_view text) {
+  if (const auto ms = parse_iso_time(text)) return static_cast<double>(*ms) / 1000;
+  return number_of(text);
+}
+
+/// IPv4 stands in IPv6's ::ffff:0:0/96, which is how a listener for both names such a peer.
+struct network {
+  std::array<unsigned char, 16> address{};
+  unsigned bits = 128;
+  bool v4 = false;
+
+  bool has(const network& host) const {
+    if (v4 != host.v4) return false;
+    for (unsigned bit = 0; bit < bits; ++bit)
+      if (((address[bit / 8] ^ host.address[bit / 8]) & (0x80u >> bit % 8)) != 0) return false;
+    return true;
+  }
+};
+
+std::optional<network> network_of(std::string_view text) {
+  const auto slash = text.find('/');
+  const bool short_form = text.find(':') == std::string_view::npos;
+  const auto host = std::string(short_form ? "::ffff:" : "").append(text.substr(0, slash));
+  network out;
+  if (inet_pton(AF_INET6, host.c_str(), out.address.data()) != 1) return std::nullopt;
+  if (short_form && host.find('.') == std::string::npos) return std::nullopt;
+  constexpr std::array<unsigned char, 12> mapped{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+  out.v4 = std::equal(mapped.begin(), mapped.end(), out.address.begin());
+  if (slash == std::string_view::npos) return out;
+  const auto* end = text.data() + text.size();
+  const auto read = std::from_chars(text.data() + slash + 1, end, out.bits);
+  if (read.ec != std::errc() || read.ptr != end || out.bits > (short_form ? 32u : 128u))
+    return std::nullopt;
+  if (short_form) out.bits += 96;
+  return out;
+}
+
+bool fits_arn(const std::string& given, const std::vector<pattern_piece>& wanted) {
+  const auto pattern = joined(wanted);
+  const auto is = split_arn(given), should = split_arn(pattern);
+  if (!is || !matches(wanted, given)) return false;
+  // A star reaches over no colon of the first five.
+  return !should || (resource_pattern::heads_fit(*should, *is) &&
+                     wildcard(should->resource).matches(is->resource));
+}
+
+bool take_prefix(std::string_view& text, std::string_view prefix) {
+  if (!text.starts_with(prefix)) return false;
+  text.remove_prefix(prefix.size());
+  return true;
+}
+
+}  // namespace
+
+condition::condition(std::string_view name, std::string_view key,
+                     const std::vector<std::string>& values)
+    : key_(in_lower_case(key)) {
+  auto bare = name;
+  if (take_prefix(bare, "ForAllValues:"))
+    of_ = quantity::all;
+  else if (take_prefix(bare, "ForAnyValue:"))
+    of_ = quantity::any;
+  constexpr std::string_view if_exists = "IfExists";
+  if_exists_ = bare.ends_with(if_exists);
+  if (if_exists_) bare.remove_suffix(if_exists.size());
+  const auto* found = std::ranges::find(known_operators, bare, &known_operator::name);
+  if (found == known_operators.end() || (found->what == test::absence && bare != name))
+    wrong("The Condition has an operator \"{}\" that is none, as \"StringEquals\" is.", name);
+  test_ = found->what;
+  negated_ = found->negated;
+  orders_ = found->orders;
+  for (const auto& value : values) {
+    check(value);
+    values_.emplace_back(value);
+  }
+}
+
+void condition::check(const std::string& value) const {
+  const auto expect = [&](bool is, std::string_view what) {
+    if (!is) wrong("The Condition on {} has the value \"{}\", which is no {}.", key_, value, what);
+  };
+  if (test_ == test::number) expect(number_of(value).has_value(), "number");
+  if (test_ == test::date) expect(date_of(value).has_value(), "date, as 2030-01-31T00:00:00Z is");
+  if (test_ == test::address) expect(network_of(value).has_value(), "network, as 10.0.0.0/8 is");
+  if (test_ == test::truth || test_ == test::absence)
+    expect(in_lower_case(value) == "true" || in_lower_case(value) == "false", "true or false");
+}
+
+bool condition::fits(const std::string& given, const std::vector<pattern_piece>& wanted) const {
+  const auto in_order = [&](const std::optional<double>& is, const std::optional<double>& than) {
+    return is && (orders_ & (*is < *than ? less : *is > *than ? greater : same)) != 0;
+  };
+  switch (test_) {
+    case test::equal: return given == joined(wanted);
+    case test::like: return matches(wanted, given);
+    case test::arn: return fits_arn(given, wanted);
+    case test::number: return in_order(number_of(given), number_of(joined(wanted)));
+    case test::date: return in_order(date_of(given), date_of(joined(wanted)));
+    case test::address: {
+      const auto host = network_of(given);
+      return host && network_of(joined(wanted))->has(*host);
+    }
+    case test::equal_in_any_case:
+    case test::truth:
+    case test::absence: break;
+  }
+  return in_lower_case(given) == in_lower_case(joined(wanted));
+}
+
+bool condition::accepts(const std::string& given, const facts& known) const {
+  return negated_ != std::ranges::any_of(values_, [&](const varying_text& value) {
+           const auto wanted = value.fill(known);
+           return wanted && fits(given, *wanted);
+         });
+}
+
+bool condition::holds(const facts& known) const {
+  const auto given = known ? known(key_) : std::vector<std::string>();
+  if (test_ == test::absence) return accepts(given.empty() ? "true" : "false", known);
+  if (given.empty() && if_exists_) return true;
+  const auto accepted = [&](const std::string& one) { return accepts(one, known); };
+  if (of_ == quantity::all || (of_ == quantity::plain && negated_))
+    return std::ranges::all_of(given, accepted);
+  return std::ranges::any_of(given, accepted);
+}
+
+std::vector<std::string> condition::keys() const {
+  std::vector<std::string> all{key_};
+  for (const auto& value : values_)
+    for (auto& key : value.keys())
+      all.push_back(std::move(key));
+  return all;
+}
+
+bool condition::pins_the_caller() const {
+  constexpr auto of_callers = std::to_array<std::string_view>(
+      {"aws:principalaccount", "aws:principalarn", "aws:principalorgid", "aws:sourceaccount",
+       "aws:sourcearn", "aws:sourceip", "aws:sourceowner", "aws:sourcevpc", "aws:sourcevpce",
+       "aws:userid", "aws:username"});
+  if (negated_ || if_exists_ || of_ == quantity::all || test_ == test::absence ||
+      std::ranges::find(of_callers, key_) == of_callers.end())
+    return false;
+  return std::ranges::all_of(values_, [&](const varying_text& value) {
+    if (value.has_variables()) return false;
+    const auto text = joined(*value.fill({}));
+    if (test_ != test::address)
+      return text.find_first_of("*?") == std::string::npos && text != "anonymous";
+    const auto named = *network_of(text);
+    return named.bits >= (named.v4 ? 96u + 8 : 32u);
+  });
+}
+
+}  // namespace dunlin::policy

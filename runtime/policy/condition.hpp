@@ -1,0 +1,55 @@
+/// CONDITION: one operator on one key, with the values of which one must fit. Pure.
+#pragma once
+
+#include "runtime/policy/variables.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace dunlin::policy {
+
+class condition {
+public:
+  /// `name` as in "ForAnyValue:StringNotLikeIfExists". Throws mistake.
+  condition(std::string_view name, std::string_view key, const std::vector<std::string>& values);
+
+  bool holds(const facts& known) const;
+
+  /// Its own, then those of its variables.
+  std::vector<std::string> keys() const;
+
+  /// Whether it leaves only principals, or networks, that it names outright.
+  bool pins_the_caller() const;
+
+  enum class test : std::uint8_t {
+    equal,
+    equal_in_any_case,
+    like,
+    arn,
+    number,
+    date,
+    truth,
+    address,
+    absence
+  };
+  /// Which outcomes of comparing numbers or dates are a fit.
+  enum order : std::uint8_t { less = 1, same = 2, greater = 4 };
+
+private:
+  void check(const std::string& value) const;
+  bool fits(const std::string& given, const std::vector<pattern_piece>& wanted) const;
+  bool accepts(const std::string& given, const facts& known) const;
+
+  enum class quantity : std::uint8_t { plain, all, any };
+  std::string key_;
+  std::vector<varying_text> values_;
+  test test_ = test::equal;
+  std::uint8_t orders_ = same;
+  quantity of_ = quantity::plain;
+  bool negated_ = false;
+  bool if_exists_ = false;
+};
+
+}  // namespace dunlin::policy

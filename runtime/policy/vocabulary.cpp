@@ -1,0 +1,154 @@
+#include "runtime/policy/vocabulary.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+namespace dunlin::policy {
+
+namespace {
+
+// Names as in AWS's Service Authorization Reference, each followed by a blank. Also those that
+// nothing here asks for: people bring their policies along.
+constexpr std::string_view on_objects =
+    "AbortMultipartUpload BypassGovernanceRetention DeleteObject DeleteObjectTagging "
+    "DeleteObjectVersion DeleteObjectVersionTagging GetObject GetObjectAcl GetObjectAttributes "
+    "GetObjectLegalHold GetObjectRetention GetObjectTagging GetObjectTorrent GetObjectVersion "
+    "GetObjectVersionAcl GetObjectVersionAttributes GetObjectVersionForReplication "
+    "GetObjectVersionTagging GetObjectVersionTorrent InitiateReplication ListMultipartUploadParts "
+    "ObjectOwnerOverrideToBucketOwner PutObject PutObjectAcl PutObjectLegalHold "
+    "PutObjectRetention PutObjectTagging PutObjectVersionAcl PutObjectVersionTagging "
+    "ReplicateDelete ReplicateObject ReplicateTags RestoreObject UpdateObjectEncryption ";
+constexpr std::string_view on_buckets =
+    "CreateBucket DeleteBucket DeleteBucketPolicy DeleteBucketWebsite GetAccelerateConfiguration "
+    "GetAnalyticsConfiguration GetBucketAbac GetBucketAcl GetBucketCORS GetBucketLocation "
+    "GetBucketLogging GetBucketNotification GetBucketObjectLockConfiguration "
+    "GetBucketOwnershipControls GetBucketPolicy GetBucketPolicyStatus GetBucketPublicAccessBlock "
+    "GetBucketRequestPayment GetBucketTagging GetBucketVersioning GetBucketWebsite "
+    "GetEncryptionConfiguration GetIntelligentTieringConfiguration GetInventoryConfiguration "
+    "GetLifecycleConfiguration GetMetricsConfiguration GetReplicationConfiguration ListBucket "
+    "ListBucketMultipartUploads ListBucketVersions ListTagsForResource PauseReplication "
+    "PutAccelerateConfiguration PutAnalyticsConfiguration PutBucketAbac PutBucketAcl "
+    "PutBucketCORS PutBucketLogging PutBucketNotification PutBucketObjectLockConfiguration "
+    "PutBucketOwnershipControls PutBucketPolicy PutBucketPublicAccessBlock "
+    "PutBucketRequestPayment PutBucketTagging PutBucketVersioning PutBucketWebsite "
+    "PutEncryptionConfiguration PutIntelligentTieringConfiguration PutInventoryConfiguration "
+    "PutLifecycleConfiguration PutMetricsConfiguration PutReplicationConfiguration TagResource "
+    "UntagResource ";
+constexpr std::string_view on_the_account =
+    "GetAccountPublicAccessBlock ListAllMyBuckets PutAccountPublicAccessBlock ";
+/// Of features that are not here, whose actions are many and still grow.
+constexpr auto other_features = std::to_array<std::string_view>(
+    {"accessgrant", "accesspoint", "annotation", "job", "logdelivery", "metadata", "storagelens"});
+
+/// Those that end in a slash go on with the name of a tag.
+constexpr std::string_view keys_of_aws =
+    "CalledVia CalledViaFirst CalledViaLast CurrentTime EpochTime FederatedProvider "
+    "MultiFactorAuthAge MultiFactorAuthPresent PrincipalAccount PrincipalArn "
+    "PrincipalIsAWSService PrincipalOrgID PrincipalOrgPaths PrincipalServiceName "
+    "PrincipalServiceNamesList PrincipalTag/ PrincipalType Referer RequestTag/ RequestedRegion "
+    "ResourceAccount ResourceOrgID ResourceOrgPaths ResourceTag/ SecureTransport SourceAccount "
+    "SourceArn SourceIdentity SourceIp SourceOrgID SourceOrgPaths SourceOwner SourceVpc "
+    "SourceVpce TagKeys TokenIssueTime UserAgent ViaAWSService VpcSourceIp userid username ";
+constexpr std::string_view keys_of_s3 =
+    "AccessPointNetworkOrigin DataAccessPointAccount DataAccessPointArn ExistingObjectTag/ "
+    "ObjectCreationOperation RequestObjectTag/ RequestObjectTagKeys ResourceAccount VersionId "
+    "authType delimiter if-match if-none-match max-keys object-lock-legal-hold object-lock-mode "
+    "object-lock-remaining-retention-days object-lock-retain-until-date prefix signatureAge "
+    "signatureversion x-amz-acl x-amz-content-sha256 x-amz-copy-source x-amz-grant-full-control "
+    "x-amz-grant-read x-amz-grant-read-acp x-amz-grant-write x-amz-grant-write-acp "
+    "x-amz-metadata-directive x-amz-object-ownership x-amz-server-side-encryption "
+    "x-amz-server-side-encryption-aws-kms-key-id x-amz-server-side-encryption-customer-algorithm "
+    "x-amz-storage-class x-amz-website-redirect-location ";
+/// Those that are answered here, and two that people write beside them.
+constexpr std::string_view keys_of_iam_and_sts =
+    "iam:PolicyARN sts:ExternalId sts:RoleSessionName iam:AWSServiceName iam:PassedToService ";
+
+template <class Fits>
+bool any_word(std::string_view words, Fits fits) {
+  for (std::size_t end; (end = words.find(' ')) != words.npos; words.remove_prefix(end + 1))
+    if (fits(in_lower_case(words.substr(0, end)))) return true;
+  return false;
+}
+
+bool is_key(std::string_view key) {
+  const auto among = [&](std::string_view words, const std::string& service) {
+    return any_word(words, [&](const std::string& word) {
+      return word.ends_with('/') ? key.starts_with(service + word) : key == service + word;
+    });
+  };
+  if (key.starts_with("aws:")) return among(keys_of_aws, "aws:");
+  if (key.starts_with("s3:")) return among(keys_of_s3, "s3:");
+  if (key.starts_with("iam:") || key.starts_with("sts:")) return among(keys_of_iam_and_sts, "");
+  return key.find(':') != key.npos;  // of a service that is not here
+}
+
+/// What an action is done to, or a resource can be.
+struct targets {
+  bool buckets = false, objects = false;
+  bool any() const { return buckets || objects; }
+};
+
+targets targets_of(const wildcard& action, std::string_view text) {
+  const auto among = [&](std::string_view words) {
+    return any_word(words, [&](const std::string& word) { return action.matches("s3:" + word); });
+  };
+  const auto is_of = [&](std::string_view feature) { return text.find(feature) != text.npos; };
+  if (!text.starts_with("s3:") || std::ranges::any_of(other_features, is_of)) return {true, true};
+  return {among(on_buckets) || among(on_the_account), among(on_objects)};
+}
+
+targets targets_of(const statement& in) {
+  targets all{in.other_resources, in.other_resources};
+  for (const auto& one : in.resources) {
+    const auto parts = split_arn(one.text());
+    if (!parts) return {true, true};
+    if (!wildcard(parts->head[2]).matches("s3")) continue;
+    // The name of a variable may have a slash, too.
+    const auto fixed = parts->resource.substr(0, parts->resource.find("${"));
+    all.buckets = all.buckets || fixed.find('/') == fixed.npos;
+    all.objects = all.objects || parts->resource.find_first_of("/*?$") != fixed.npos;
+  }
+  return all;
+}
+
+std::string of_actions(const statement& in) {
+  const auto named = targets_of(in);
+  std::string misplaced;
+  bool some_apply = false;
+  for (std::size_t i = 0; i < in.actions.size(); ++i) {
+    const auto text = in_lower_case(in.actions_written[i]);
+    const auto on = targets_of(in.actions[i], text);
+    if (!on.any()) return fmt::format("S3 has no action \"{}\".", in.actions_written[i]);
+    if (!text.starts_with("s3:") || (on.buckets && named.buckets) || (on.objects && named.objects))
+      some_apply = true;
+    else
+      misplaced = fmt::format("\"{}\" applies to none of its resources: name \"{}\".",
+                              in.actions_written[i],
+                              on.objects ? "arn:aws:s3:::BUCKET/*" : "arn:aws:s3:::BUCKET");
+  }
+  // An Allow that is partly idle is common and harms nobody.
+  return in.other_actions || (in.allows && some_apply) ? std::string() : misplaced;
+}
+
+std::string of_statement(const statement& in) {
+  for (const auto& one : in.resources)
+    if (const auto parts = split_arn(one.text());
+        parts && parts->head[2] != in_lower_case(parts->head[2]))
+      return fmt::format("the service in \"{}\" must be in lower case.", one.text());
+  for (const auto& key : in.keys())
+    if (!is_key(key)) return fmt::format("no request here has the condition key \"{}\".", key);
+  return of_actions(in);
+}
+
+}  // namespace
+
+std::string never_matches(const document& in) {
+  for (std::size_t i = 0; i < in.statements.size(); ++i)
+    if (const auto why = of_statement(in.statements[i]); !why.empty())
+      return fmt::format("Statement {}: {}", i + 1, why);
+  return {};
+}
+
+}  // namespace dunlin::policy
