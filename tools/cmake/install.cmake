@@ -20,7 +20,8 @@ install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright COMPO
 
 # find_package(dunlin) in other projects: the library hides all that it stands on.
 include(CMakePackageConfigHelpers)
-write_basic_package_version_file(${PROJECT_BINARY_DIR}/dunlinConfigVersion.cmake COMPATIBILITY SameMajorVersion)
+# Every release keeps the functions of those before it.
+write_basic_package_version_file(${PROJECT_BINARY_DIR}/dunlinConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
 install(TARGETS dunlin_embedded EXPORT dunlin COMPONENT library)
 install(DIRECTORY apps/embedded/include/dunlin TYPE INCLUDE COMPONENT library)
 install(EXPORT dunlin NAMESPACE dunlin:: FILE dunlinConfig.cmake DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/dunlin COMPONENT library)
