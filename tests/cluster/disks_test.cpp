@@ -70,11 +70,17 @@ TEST(Disks, ALeaderWhoseDiskHangsGivesWayAndStaysAwayUntilItAnswers) {
     auto& cluster = it.cluster;
     const auto victim = cluster.leader_of(1);
     cluster.slow_disk(victim, 1h);
-    const auto begun = cluster.time().now();
-    EXPECT_TRUE(cluster.time().run_until(
-        [&] { return cluster.call(it.another(victim), "PUT", "/work/a", "", "a").status == 200; },
-        1s));
-    EXPECT_LT(cluster.time().now() - begun, 8s);
+    // It may lead the root partition too, and a replica learns of its disk by writing.
+    for (const auto& write : {std::pair{"/work/a", "a"}, std::pair{"/another", ""}}) {
+      const auto begun = cluster.time().now();
+      EXPECT_TRUE(cluster.time().run_until(
+          [&] {
+            return cluster.call(it.another(victim), "PUT", write.first, "", write.second).status ==
+                   200;
+          },
+          1s));
+      EXPECT_LT(cluster.time().now() - begun, 8s) << write.first;
+    }
     for (int second = 0; second < 30; ++second) {
       cluster.time().run_for(1s);
       EXPECT_FALSE(cluster.leads(victim, 0) || cluster.leads(victim, 1)) << second;
