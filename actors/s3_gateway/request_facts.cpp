@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/tags.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/lifecycle/due.hpp"
 #include "runtime/policy/arn.hpp"
 
 #include <algorithm>
@@ -132,7 +133,7 @@ further_facts facts_of_tags(const stored_headers& tags) {
 
 further_facts facts_of_retention(const v1::Retention& wanted, std::int64_t now_ms) {
   if (wanted.mode() == v1::Retention::NONE) return {};
-  constexpr std::int64_t day_ms = 24 * 3'600'000;
+  using lifecycle::day_ms;
   return {{"s3:object-lock-mode", v1::Retention::Mode_Name(wanted.mode())},
           {"s3:object-lock-retain-until-date", iso_time(wanted.until_ms())},
           {"s3:object-lock-remaining-retention-days",
