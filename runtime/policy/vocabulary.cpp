@@ -1,5 +1,7 @@
 #include "runtime/policy/vocabulary.hpp"
 
+#include "runtime/policy/iam_actions.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -113,12 +115,22 @@ targets targets_of(const statement& in) {
   return all;
 }
 
+bool is_unknown_to_iam(const wildcard& action, std::string_view text) {
+  const std::string service(text.substr(0, 4));
+  if (service != "iam:" && service != "sts:") return false;
+  return !any_word(service == "iam:" ? actions_of_iam : actions_of_sts,
+                   [&](const std::string& word) { return action.matches(service + word); });
+}
+
 std::string of_actions(const statement& in) {
   const auto named = targets_of(in);
   std::string misplaced;
   bool some_apply = false;
   for (std::size_t i = 0; i < in.actions.size(); ++i) {
     const auto text = in_lower_case(in.actions_written[i]);
+    // AWS adds some every year: they are refused only where a slip would leave a right.
+    if (in.allows == in.other_actions && is_unknown_to_iam(in.actions[i], text))
+      return fmt::format("IAM and STS have no action \"{}\".", in.actions_written[i]);
     const auto on = targets_of(in.actions[i], text);
     if (!on.any()) return fmt::format("S3 has no action \"{}\".", in.actions_written[i]);
     if (!text.starts_with("s3:") || (on.buckets && named.buckets) || (on.objects && named.objects))

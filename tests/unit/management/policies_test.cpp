@@ -88,4 +88,20 @@ TEST_F(Management, ADocumentThatIsNotUnderstoodIsRefusedWithWhatToWrite) {
   }
 }
 
+TEST_F(Management, AMisspeltActionThatWouldLeaveARightIsRefused) {
+  add("alice");
+  const auto put = [&](const std::string& members) {
+    return ask("PutUserPolicy",
+               {{"UserName", "alice"},
+                {"PolicyName", "p"},
+                {"PolicyDocument", R"({"Statement":{"Resource":"*",)" + members + "}}"}})
+        .status;
+  };
+  EXPECT_EQ(put(R"("Effect":"Deny","Action":"iam:DeleteUsers")"), 400);
+  EXPECT_EQ(put(R"("Effect":"Allow","NotAction":"sts:AssumeRoles")"), 400);
+  EXPECT_EQ(put(R"("Effect":"Deny","Action":["IAM:delete*","iam:PassRole","sts:*","ec2:Any"])"),
+            200);
+  EXPECT_EQ(put(R"("Effect":"Allow","Action":"iam:OfNextYear")"), 200);
+}
+
 }  // namespace dunlin::iam::test
