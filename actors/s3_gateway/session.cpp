@@ -26,6 +26,8 @@ session_keys seal_session(const v1::Session& what, std::string_view parent_secre
 }
 
 v1::Session read_session(std::string_view token, std::string_view access_key) {
+  // Of text that is no UTF-8 Protobuf would write a line into the log, for anybody who asks.
+  const google::protobuf::LogSilencer told_to_the_client;
   v1::Session claimed;
   if (!claimed.ParseFromString(said_by(token)) || claimed.access_key() != access_key)
     throw error("InvalidToken");

@@ -102,6 +102,12 @@ void read_time(claim& out, const http::request& request, std::int64_t now_ms) {
   }
 }
 
+/// Each would be hashed as often as it is named: megabytes for a head of some kilobytes.
+bool repeats_a_name(std::vector<std::string> names) {
+  std::sort(names.begin(), names.end());
+  return std::adjacent_find(names.begin(), names.end()) != names.end();
+}
+
 void check_signed_headers(const claim& claimed, const http::request& request) {
   const auto is_signed = [&](const std::string& name) {
     return std::find(claimed.signed_headers.begin(), claimed.signed_headers.end(), name) !=
@@ -228,6 +234,7 @@ claim read_authorization(const http::request& request, const target& where,
     if (name.empty() || name != lower(name)) throw malformed("SignedHeaders must be lower case.");
   if (!std::is_sorted(out.signed_headers.begin(), out.signed_headers.end()))
     throw malformed("SignedHeaders must be sorted.");
+  if (repeats_a_name(out.signed_headers)) throw malformed("SignedHeaders repeats a name.");
   read_time(out, request, now_ms);
   check_signed_headers(out, request);
   return out;
@@ -271,6 +278,8 @@ claim read_url_claim(const http::request& request, const target& where, std::str
   claim out{.payload_hash = std::string(unsigned_payload), .by = signed_by::url_v4};
   read_scope(out, url_field(where, "X-Amz-Credential"), {"s3", region, region}, malformed_url);
   out.signed_headers = split(url_field(where, "X-Amz-SignedHeaders"), ';');
+  if (repeats_a_name(out.signed_headers))
+    throw malformed_url("X-Amz-SignedHeaders repeats a name.");
   out.signature = url_field(where, "X-Amz-Signature");
   read_url_time(out, where, now_ms);
   check_signed_headers(out, request);

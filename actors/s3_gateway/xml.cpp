@@ -99,6 +99,8 @@ bool known_reference(std::string_view rest) {
   std::uint32_t value = 0;
   const auto* last = number.data() + number.size();
   const auto read = std::from_chars(number.data(), last, value, hex ? 16 : 10);
+  // Halves of UTF-16 are no characters: they would become bytes that no client has meant.
+  if (value >= 0xd800 && value <= 0xdfff) return false;
   return read.ec == std::errc() && read.ptr == last && value > 0 && value < 0x110000;
 }
 

@@ -1,4 +1,5 @@
 // Rights as AWS reads them: the account, readers without a key, conditions, what a request implies.
+#include "runtime/crypto/hash.hpp"
 #include "tests/unit/s3_gateway/bucket_fixture.hpp"
 
 namespace dunlin::s3::test {
@@ -181,11 +182,33 @@ TEST_F(Rights, APolicyThatCanNeverMatchIsRefusedAndWhiteSpaceDoesNotCount) {
   EXPECT_EQ(alice.get("/bucket/k").status, 200);
 }
 
+TEST_F(Rights, ATokenOfRubbishWritesNothingIntoTheLog) {
+  client stranger{world, "ASIA", "secret", crypto::base64(std::string(32, 's') + "\x0a\x01\xff")};
+  testing::internal::CaptureStderr();
+  EXPECT_EQ(stranger.get("/bucket/k").code(), "InvalidToken");
+  EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
+}
+
+TEST_F(Rights, AHeaderIsSignedOnce) {
+  auto request = alice.sign({"GET", "/bucket/k"});
+  auto& signature = request.headers.back().value;
+  signature.insert(signature.find("host;"), "host;");
+  EXPECT_EQ(alice.send_raw(request, "").code(), "AuthorizationHeaderMalformed");
+  EXPECT_EQ(anybody
+                .get("/bucket/k?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=AKEY/20150830/"
+                     "us-east-1/s3/aws4_request"
+                     "&X-Amz-Date=20150830T123600Z&X-Amz-Expires=9&X-Amz-SignedHeaders=host;a;host&"
+                     "X-Amz-Signature=0")
+                .code(),
+            "AuthorizationQueryParametersError");
+}
+
 TEST_F(Rights, ErrorsSayRegionAndHostAndManyRefusalsAreNoOverload) {
   world.options.host_id = "n2";
   const auto refused = alice.get("/bucket/k");
   EXPECT_EQ(refused.header("x-amz-bucket-region"), "us-east-1");
   EXPECT_EQ(element(refused.body, "HostId"), "n2");
+  EXPECT_EQ(refused.header("x-amz-id-2"), "n2");
   world.set_mode(cache_mode::bounded);
   for (int i = 0; i < 100; ++i)
     alice.get("/bucket/k");
