@@ -1,11 +1,12 @@
 cmake_minimum_required(VERSION 3.25)
 # The first number is the release that partitions speak of (decision 0019, newest_release).
-project(dunlin VERSION 2.0.0 DESCRIPTION "S3-compatible object store in which every moving part is an actor" LANGUAGES CXX)
+project(dunlin VERSION 3.0.0 DESCRIPTION "S3-compatible object store in which every moving part is an actor" LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/cmake)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 option(DUNLIN_SANITIZE "Address and undefined-behaviour sanitizers" OFF)
+option(DUNLIN_FUZZ "Coverage for libFuzzer, with clang" OFF)
 option(DUNLIN_PLANTED "Planted bugs, for builds that test the checkers" OFF)
 option(DUNLIN_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 

@@ -12,6 +12,7 @@ std::string_view type_of(const v1::PartitionQuery& query) {
     case q::kListParts: return "upload";
     case q::kListGarbage: return "garbage";
     case q::kGetBucketRules:
+    case q::kFitQuota:
     case q::kGetBucket: return "bucket";
     case q::kListBuckets: return "bucket_listing";
     case q::kGetAccessKey:

@@ -14,7 +14,6 @@ static bool has_extras(const Record& record) {
 
 static bool came_with_versions(const v1::Command& command) {
   switch (command.body_case()) {
-    case v1::Command::kEnvelope:
     case v1::Command::kChangeBucket:
     case v1::Command::kChangeUser:
     case v1::Command::kChangePolicy:
@@ -44,12 +43,15 @@ std::uint32_t release_needed(const v1::Command& command) {
     case v1::Command::kRaiseRelease: return std::max(1u, command.raise_release().release());
     case v1::Command::kCompareStates:
     case v1::Command::kRestoreRows: return 1;
+    case v1::Command::kSetQuota: return release_of_quotas;
+    case v1::Command::kEnvelope:
+      return command.envelope().has_set_quota() ? release_of_quotas : release_of_versions;
     default: return came_with_versions(command) ? release_of_versions : 0;
   }
 }
 
 v1::Command enveloped(v1::Command command) {
-  if (command.has_envelope() || !came_with_versions(command)) return command;
+  if (!came_with_versions(command) && !command.has_set_quota()) return command;
   v1::Command outer;
   outer.mutable_trace_id()->swap(*command.mutable_trace_id());
   *outer.mutable_envelope() = std::move(command);
@@ -58,7 +60,7 @@ v1::Command enveloped(v1::Command command) {
 
 bool envelope_refused(const v1::Command& sent, const v1::CommandReply& reply) {
   return sent.has_envelope() && reply.status() == v1::CommandReply::INVALID &&
-         reply.release() < release_of_versions;
+         reply.release() < release_needed(sent);
 }
 
 }  // namespace dunlin

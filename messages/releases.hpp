@@ -9,12 +9,14 @@ namespace dunlin {
 
 /// Brought versions, and all else that stored.proto marks "release 2".
 inline constexpr std::uint32_t release_of_versions = 2;
+inline constexpr std::uint32_t release_of_quotas = 3;
 
 /// A partition that has not agreed to this release must not be given the command.
 std::uint32_t release_needed(const v1::Command& command);
 
 /// The first release refuses a command that it does not know, but passes over a field: it would
-/// drop the key of an encrypted upload and say OK. So what needs release 2 travels in an envelope.
+/// drop the key of an encrypted upload and say OK. So what needs release 2 or a later one travels
+/// in an envelope.
 v1::Command enveloped(v1::Command command);
 
 /// Whether the partition has refused the envelope, not what is in it.

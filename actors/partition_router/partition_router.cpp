@@ -174,7 +174,8 @@ void deliver_map(self_pointer self, caf::response_promise& promise) {
 
 void deliver_reply(state_type::command_task& task) {
   if (envelope_refused(task.command.command(), task.reply))
-    task.promise.deliver(make_error(ec::unsupported, "the leader runs the first release"));
+    task.promise.deliver(
+        make_error(ec::unsupported, "the partition takes only older releases' commands"));
   else
     task.promise.deliver(std::move(task.reply));
 }

@@ -24,6 +24,7 @@ public:
   /// options::piece_bytes of the body, fewer only at its end; empty: it ended and everything
   /// matched. Throws IncompleteBody, RequestTimeout, XAmzContentSHA256Mismatch, BadDigest.
   task<std::string> next() override;
+  std::uint64_t least_bytes() const override { return length_; }
 
 private:
   task<bool> pull(std::size_t size);

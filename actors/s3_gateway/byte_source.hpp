@@ -14,6 +14,8 @@ public:
 
   /// options::piece_bytes, fewer only at the end; empty: it has ended, and is proven whole.
   virtual task<std::string> next() = 0;
+  /// How long it is at least, before any of it is read.
+  virtual std::uint64_t least_bytes() const = 0;
 
   /// Of all that next() has given; proven when that was the end.
   content_digests digests;

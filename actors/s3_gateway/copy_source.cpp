@@ -115,6 +115,7 @@ void copy_source::begin() {
   if (range.length > most)
     throw error("InvalidRequest",
                 "Copy more than " + std::to_string(most) + " bytes in parts, by UploadPartCopy.");
+  length_ = range.length;
   bytes_.emplace(from_, record(), key_, range);
 }
 

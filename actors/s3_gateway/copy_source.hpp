@@ -32,12 +32,14 @@ public:
   /// Before next(). Throws for a range or size that cannot be copied.
   void begin();
   task<std::string> next() override;
+  std::uint64_t least_bytes() const override { return length_; }
 
 private:
   context from_;
   cache_answer found_;
   data_key key_;
   std::optional<range_reader> bytes_;
+  std::uint64_t length_ = 0;
   bool ended_ = false;
 };
 

@@ -15,10 +15,6 @@ constexpr auto sse_algorithm = "x-amz-server-side-encryption-customer-algorithm"
 constexpr auto sse_key = "x-amz-server-side-encryption-customer-key";
 constexpr auto sse_key_md5 = "x-amz-server-side-encryption-customer-key-MD5";
 
-std::string name_of_sealing_key(const std::string& key) {
-  return crypto::hmac_sha256(key, "the name of a sealing key").substr(0, 8);
-}
-
 /// Raw; empty: the request has none.
 std::string customer_key(const http::request& request) {
   if (!find_header(request, sse_algorithm) && !find_header(request, sse_key) &&
@@ -69,7 +65,7 @@ data_key new_data_key(context& c) {
     if (!sealed && !(rule && rule->by_default())) return made;
     expect_sealing_key(c);
     wrapping = c.world.options().sealing_keys.front();
-    made.stored.set_sealed_by(name_of_sealing_key(wrapping));
+    made.stored.set_sealed_by(crypto::name_of_key(wrapping));
   }
   made.secret = c.world.random_bytes(crypto::key_bytes);
   made.stored.set_wrapped_key(crypto::wrap_key(wrapping, made.secret));
@@ -90,7 +86,7 @@ data_key open_data_key(const context& c, const v1::Encryption& stored) {
     return {std::move(*secret), stored};
   }
   for (const auto& sealing : c.world.options().sealing_keys)
-    if (name_of_sealing_key(sealing) == stored.sealed_by())
+    if (crypto::name_of_key(sealing) == stored.sealed_by())
       if (auto secret = crypto::unwrap_key(sealing, stored.wrapped_key()))
         return {std::move(*secret), stored};
   throw error("ServiceUnavailable",

@@ -102,6 +102,10 @@ constexpr auto known_errors = std::to_array<known_error>({
      "again."},
     {"OwnershipControlsNotFoundError", 404, "The bucket has no ownership controls."},
     {"PreconditionFailed", 412, "At least one of the pre-conditions you specified did not hold"},
+    // Not of S3 itself; Ceph's name and status, which clients do not retry.
+    {"QuotaExceeded", 403,
+     "The bucket's quota has no room for this: delete objects, old versions or unfinished uploads, "
+     "or ask the operator for more."},
     {"ReplicationConfigurationNotFoundError", 404, "The bucket is not replicated to another."},
     {"RequestTimeTooSkewed", 403,
      "The difference between the request time and the current time is too large."},
@@ -178,6 +182,7 @@ failure error_of(v1::CommandReply::Status status) {
                    "The version is protected by object lock: retention or legal hold.");
     case reply::BUCKET_STATE:
       return error("InvalidRequest", "The bucket has no object lock: enable that first.");
+    case reply::OVER_QUOTA: return error("QuotaExceeded");
     case reply::TOO_MANY_OPEN:
     case reply::TOO_MUCH_AT_ONCE: return error("SlowDown");
     // The write was overtaken by a delete of its bucket; which of both wins is settled soon.

@@ -5,6 +5,7 @@
 #include "actors/s3_gateway/object_write.hpp"
 #include "actors/s3_gateway/planted_bugs.hpp"
 #include "actors/s3_gateway/version_id.hpp"
+#include "messages/bucket_settings.hpp"
 #include "messages/releases.hpp"
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/observe/planted.hpp"
@@ -15,6 +16,29 @@ namespace dunlin::s3 {
 
 namespace {
 
+v1::Item item_named(const context& c, std::string upload_id) {
+  v1::Item item;
+  item.set_bucket_id(c.bucket.id());
+  item.set_key(c.where.key);
+  item.set_upload_id(std::move(upload_id));
+  return item;
+}
+
+/// The command decides. But what it refuses stays on the disks for a day, and a client that tries
+/// again and again would fill them.
+task<void> expect_quota(context& c, std::string upload_id, std::uint32_t part,
+                        std::uint64_t bytes) {
+  if (!find_setting(c.bucket, v1::BucketSetting::QUOTA)) co_return;
+  v1::PartitionQuery query;
+  auto& wish = *query.mutable_fit_quota();
+  *wish.mutable_item() = item_named(c, std::move(upload_id));
+  wish.set_part(part);
+  wish.set_bytes(bytes);
+  auto route = to_bucket(c.bucket.id());
+  const auto reply = co_await ask(c, std::move(route), std::move(query));
+  expect_ok(reply.status());
+}
+
 /// All of `body`, durable at the write quorum and proven; nothing refers to it yet. Fills in what
 /// an object and a part have alike.
 template <class Record>
@@ -22,10 +46,7 @@ task<void> store_bytes(context& c, std::string upload_id, byte_source& body, con
                        std::string nonce, Record& record) {
   auto piece = co_await body.next();
   if (!piece.empty()) {
-    v1::Item item;
-    item.set_bucket_id(c.bucket.id());
-    item.set_key(c.where.key);
-    item.set_upload_id(std::move(upload_id));
+    auto item = item_named(c, std::move(upload_id));
     auto opened = co_await c.world.open_write(std::move(item));
     if (!opened) throw error_of(opened.error());
   }
@@ -52,6 +73,7 @@ task<void> store_bytes(context& c, std::string upload_id, byte_source& body, con
 task<v1::ObjectRecord> store_object(context& c, v1::ObjectRecord record, data_key key,
                                     v1::Precondition wanted, byte_source& body) {
   std::string no_upload;
+  co_await expect_quota(c, no_upload, 0, body.least_bytes());
   co_await store_bytes(c, no_upload, body, key, key.stored.nonce(), record);
   record.set_owner(c.bucket.owner());
 
@@ -91,6 +113,7 @@ task<stored_part> store_part(context& c, std::string upload_id, std::uint32_t nu
   part.record.set_number(number);
   // Anew for each try: the part that it replaces may have had other bytes.
   if (key) part.record.set_nonce(c.world.random_bytes(crypto::nonce_bytes));
+  co_await expect_quota(c, upload_id, number, body.least_bytes());
   co_await store_bytes(c, upload_id, body, key, part.record.nonce(), part.record);
 
   v1::Command command;

@@ -1,7 +1,7 @@
 # What the command line shares with the node it starts.
 dunlin_library(cluster_files SOURCES cluster_files.cpp LINK dunlin::layout dunlin::topology dunlin::crypto fmt::fmt)
 dunlin_library(layout SOURCES layout.cpp seed.cpp whole_file.cpp LINK dunlin::topology dunlin::protocol dunlin::disk fmt::fmt)
-dunlin_library(node_status SOURCES balance_status.cpp proto_json.cpp cache_change_status.cpp coherence_status.cpp fault_status.cpp node_status.cpp nodes_status.cpp LINK dunlin::vocabulary dunlin::messages dunlin::topology Boost::json fmt::fmt)
+dunlin_library(node_status SOURCES balance_status.cpp proto_json.cpp cache_change_status.cpp coherence_status.cpp fault_status.cpp node_status.cpp nodes_status.cpp quota_status.cpp LINK dunlin::vocabulary dunlin::messages dunlin::topology Boost::json fmt::fmt)
 
 # A node over ports of any kind.
 # Each of the node_… files knows other roles, and takes long to compile: one goes with two short ones.
@@ -13,6 +13,6 @@ dunlin_library(node SOURCES node.cpp ballast.cpp home.cpp node_balance.cpp life.
 set_target_properties(dunlin_node PROPERTIES UNITY_BUILD_BATCH_SIZE 3)
 
 # A node as a process.
-dunlin_library(assembly SOURCES admin.cpp admin_balance.cpp admin_cache.cpp admin_http.cpp credentials_check.cpp leg_port.cpp node_gauges.cpp process_ports.cpp run_node.cpp staleness_status.cpp
+dunlin_library(assembly SOURCES admin.cpp admin_balance.cpp admin_cache.cpp admin_http.cpp admin_quota.cpp credentials_check.cpp leg_port.cpp node_gauges.cpp process_ports.cpp run_node.cpp staleness_status.cpp
   LINK dunlin::node dunlin::node_status dunlin::process_load dunlin::balance_records dunlin::http dunlin::tls_wire dunlin::tls_bulk dunlin::crypto dunlin::scheduling
     Boost::json fmt::fmt ALONE admin_balance.cpp)

@@ -3,6 +3,7 @@
 #include "apps/assembly/admin_balance.hpp"
 #include "apps/assembly/admin_cache.hpp"
 #include "apps/assembly/admin_http.hpp"
+#include "apps/assembly/admin_quota.hpp"
 #include "apps/assembly/cache_change_status.hpp"
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/fault_status.hpp"
@@ -297,7 +298,8 @@ bool is_shown(const std::string& path) {
 }
 
 bool is_changed(const std::string& path) {
-  return path == "/faults" || path == "/cache" || path == "/balance" || path == "/nodes";
+  return path == "/faults" || path == "/cache" || path == "/balance" || path == "/nodes" ||
+         path == "/quota";
 }
 
 void take(caf::actor_system& system, metrics& counts, const admin_options& options,
@@ -314,6 +316,8 @@ void take(caf::actor_system& system, metrics& counts, const admin_options& optio
   if (gets) return show(system, counts, options, path, exchange);
   read_body(exchange, [&system, options, exchange, path](const std::string& body) {
     if (path == "/cache") return change(system, options, exchange, body);
+    if (path == "/quota")
+      return serve_quota(system, options.fixed.name, options.balance.router, exchange, body);
     if (path == "/nodes") return join(options, exchange, body);
     if (path == "/balance")
       return change_balance(system, options.topology, options.fixed.name, options.balance, exchange,

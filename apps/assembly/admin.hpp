@@ -10,6 +10,8 @@
 ///   POST /balance       other settings of balancing for the whole cluster (admin_balance.hpp)
 ///   GET, POST /nodes    nodes_status as JSON (nodes_status.hpp): the topology in use; POST of one
 ///                       node: it joins; bearer token
+///   POST /quota         shows, sets or takes away the quota of a bucket (quota_status.hpp); bearer
+///                       token
 ///   POST /cache         an instruction to near caches (admin_cache.hpp), until the node ends;
 ///                       answered with cache_change_status as JSON; bearer token
 #pragma once

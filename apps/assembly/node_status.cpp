@@ -80,7 +80,9 @@ std::string to_json(const node_status& status) {
       {"partitions", std::move(partitions)},
       {"storage", std::move(storage)},
       {"warnings", list(status.warnings)},
-      {"troubles", list(status.troubles)}});
+      {"troubles", list(status.troubles)},
+      {"sealing_keys",
+       status.sealing_keys ? json::value(list(*status.sealing_keys)) : json::value(nullptr)}});
 }
 
 result<node_status> parse_node_status(std::string_view text) {
@@ -103,6 +105,8 @@ result<node_status> parse_node_status(std::string_view text) {
   from.each("partitions", [&](const auto& one) { status.partitions.push_back(read_replica(one)); });
   from.read("warnings", status.warnings);
   from.read("troubles", status.troubles);
+  if (const auto* keys = from.find("sealing_keys"); keys && keys->is_array())
+    from.read("sealing_keys", status.sealing_keys.emplace());
   if (const auto* storage = from.find("storage"); storage && storage->is_object())
     for (const auto& [key, amount] : storage->get_object()) {
       std::uint64_t number = 0;

@@ -54,6 +54,9 @@ struct node_status {
       storage;  ///< pages, bytes, free_bytes, …; empty without the role
   std::vector<std::string> warnings;
   std::vector<std::string> troubles;  ///< why the cluster is not as it was promised to be
+  /// Their names, that for new objects first. None: no access node, or of a release that does not
+  /// tell.
+  std::optional<std::vector<std::string>> sealing_keys;
 };
 
 std::string to_json(const node_status& status);

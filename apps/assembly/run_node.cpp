@@ -4,6 +4,8 @@
 #include "apps/assembly/life.hpp"
 #include "apps/assembly/node.hpp"
 #include "apps/assembly/process_ports.hpp"
+#include "runtime/crypto/cipher.hpp"
+#include "runtime/crypto/hash.hpp"
 #include "runtime/monotonic.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/version.hpp"
@@ -101,6 +103,14 @@ std::vector<std::string> role_names(const topology::node& self) {
   return names;
 }
 
+std::vector<std::string> sealing_key_names(const topology::cluster& of) {
+  std::vector<std::string> names;
+  if (const auto keys = read_sealing_keys(of))
+    for (const auto& key : *keys)
+      names.push_back(crypto::hex(crypto::name_of_key(key)));
+  return names;
+}
+
 result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, process_ports& ports,
                                                   const topology::cluster& of,
                                                   const topology::node& self, node& running) {
@@ -129,6 +139,7 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   admin.fixed.roles = role_names(self);
   if (self.s3) admin.fixed.s3 = of.s3_scheme() + "://" + self.s3->text();
   if (self.balancer) admin.fixed.balancer = of.s3_scheme() + "://" + self.balancer->text();
+  if (self.roles.contains(topology::role::access)) admin.fixed.sealing_keys = sealing_key_names(of);
   admin.balance = running.balance();
   admin.nodes = [&running] { return running.nodes(); };
   admin.join = [&running](const topology::node& joined) { return running.add_node(joined); };

@@ -181,6 +181,7 @@ void add_admin(CLI::App& app, action& chosen) {
   resetting->callback([&chosen, to_reset] {
     chosen = [to_reset] { return change(to_reset, {{"reset", true}}); };
   });
+  add_quota(*admin, chosen);
 }
 
 }  // namespace dunlin::commands

@@ -1,5 +1,6 @@
 #include "apps/dunlin/cluster_view.hpp"
 
+#include "apps/dunlin/access_view.hpp"
 #include "apps/dunlin/card.hpp"
 
 #include <fmt/format.h>
@@ -29,6 +30,7 @@ node_view view_node(const topology::cluster& of, const topology::node& node,
     view.balancer = answer.status->balancer;
     view.warnings = answer.status->warnings;
     view.troubles = answer.status->troubles;
+    view.sealing_keys = answer.status->sealing_keys;
     return view;
   }
   for (const auto role : node.roles)
@@ -169,6 +171,7 @@ cluster_view view_of(const topology::cluster& of, const std::vector<node_answer>
     view.nodes.push_back(
         view_node(of, of.nodes[i], i < answers.size() ? answers[i] : node_answer{}));
   view.partitions = view_partitions(of, answers, view.nodes);
+  compare_access_nodes(view);
   judge(view, want_of_room(of, answers));
   return view;
 }

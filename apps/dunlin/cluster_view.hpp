@@ -23,6 +23,7 @@ struct node_view {
   std::string error;                    ///< why it is down
   std::vector<std::string> warnings;
   std::vector<std::string> troubles;  ///< copies and replicas that are not whole, and the like
+  std::optional<std::vector<std::string>> sealing_keys;  ///< as in node_status
 };
 
 struct partition_view {

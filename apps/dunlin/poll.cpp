@@ -34,7 +34,7 @@ answer_of<Status> ask(const topology::node& node, const http::call& call, parser
   if (topology::wildcard(where)) where.host = "127.0.0.1";
   const auto answer = http::send({where.host, where.port}, call);
   if (!answer) return {{}, std::string(to_string(answer.error()))};
-  if (answer->status != 200) return {{}, reason_of(*answer)};
+  if (answer->status != 200) return {{}, reason_of(*answer), answer->status};
   auto status = parse(answer->body);
   if (!status) return {{}, "its answer is no status: is something else listening there?"};
   if (status->name != node.name) return {{}, fmt::format("node '{}' answers there", status->name)};
@@ -104,6 +104,21 @@ balance_change_answer change_balance(const topology::node& through, const std::s
   call.method = "POST";
   call.body = body;
   return ask<assembly::balance_change_status>(through, call, assembly::parse_balance_change_status);
+}
+
+quota_answer ask_quota(const topology::cluster& of, const std::string& token,
+                       std::chrono::milliseconds timeout, const assembly::quota_wish& wish) {
+  auto call = call_of("/quota", token, timeout);
+  call.method = "POST";
+  call.body = assembly::to_json(wish);
+  quota_answer last;
+  for (const auto& node : of.nodes) {
+    last = ask<assembly::quota_status>(node, call, assembly::parse_quota_status);
+    if (last.status || last.refused == 404 || last.refused == 501) break;
+    last.error = fmt::format("no node does it; {}: {}", node.name,
+                             last.refused == 405 ? "its release has no quotas" : last.error);
+  }
+  return last;
 }
 
 std::vector<nodes_answer> ask_topology(const topology::cluster& of, const std::string& token,

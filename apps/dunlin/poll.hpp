@@ -7,6 +7,7 @@
 #include "apps/assembly/fault_status.hpp"
 #include "apps/assembly/node_status.hpp"
 #include "apps/assembly/nodes_status.hpp"
+#include "apps/assembly/quota_status.hpp"
 #include "runtime/topology/topology.hpp"
 
 #include <chrono>
@@ -20,6 +21,7 @@ template <class Status>
 struct answer_of {
   std::optional<Status> status;
   std::string error;  ///< why there is none
+  int refused = 0;    ///< its HTTP status, if the node has answered so
 };
 using node_answer = answer_of<assembly::node_status>;
 using coherence_answer = answer_of<assembly::coherence_status>;
@@ -27,6 +29,7 @@ using cache_change_answer = answer_of<assembly::cache_change_status>;
 using fault_answer = answer_of<assembly::fault_status>;
 using balance_answer = answer_of<assembly::balance_status>;
 using balance_change_answer = answer_of<assembly::balance_change_status>;
+using quota_answer = answer_of<assembly::quota_status>;
 using nodes_answer = answer_of<assembly::nodes_status>;
 
 /// In file order, all nodes at the same time; blocks for at most about `timeout`.
@@ -54,6 +57,10 @@ std::vector<balance_answer> ask_balance(const topology::cluster& of, const std::
 /// New settings of balancing for the cluster, told to one node: the body of POST /balance.
 balance_change_answer change_balance(const topology::node& through, const std::string& token,
                                      std::chrono::milliseconds timeout, const std::string& body);
+
+/// Through the first node that can be reached, and is of a release with quotas.
+quota_answer ask_quota(const topology::cluster& of, const std::string& token,
+                       std::chrono::milliseconds timeout, const assembly::quota_wish& wish);
 
 /// The topology that they work with; after `joined` has joined it, where one is given.
 std::vector<nodes_answer> ask_topology(const topology::cluster& of, const std::string& token,

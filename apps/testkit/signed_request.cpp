@@ -33,7 +33,9 @@ http::request signed_request(const credentials& who, std::string method, const s
                              const std::string& body, std::int64_t now_ms) {
   const auto time = timestamp(now_ms);
   const auto date = time.substr(0, 8);
-  const auto payload_hash = crypto::hex(crypto::sha256::of(body));
+  const auto trails = std::ranges::count(headers, "x-amz-trailer", &http::header::name) > 0;
+  const auto payload_hash =
+      trails ? "STREAMING-UNSIGNED-PAYLOAD-TRAILER" : crypto::hex(crypto::sha256::of(body));
   headers.push_back({"Host", "virtual"});
   headers.push_back({"x-amz-date", time});
   headers.push_back({"x-amz-content-sha256", payload_hash});

@@ -18,7 +18,8 @@ struct credentials {
 };
 
 /// A request for `path` (already percent-escaped) and `query` (escaped, sorted by name) with
-/// `body` as its signed payload, as of `now_ms`.
+/// `body` as its signed payload, as of `now_ms`. With a header x-amz-trailer, `body` is in unsigned
+/// chunks.
 http::request signed_request(const credentials& who, std::string method, const std::string& path,
                              const std::string& query, std::vector<http::header> headers,
                              const std::string& body, std::int64_t now_ms);

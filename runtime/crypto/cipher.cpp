@@ -1,5 +1,7 @@
 #include "runtime/crypto/cipher.hpp"
 
+#include "runtime/crypto/hash.hpp"
+
 #include <openssl/err.h>
 #include <openssl/evp.h>
 
@@ -53,6 +55,10 @@ void apply_keystream(std::string_view key, std::string_view nonce, std::uint64_t
   std::string before(offset % block_bytes, '\0');
   DUNLIN_ASSERT(stream.run(before, before.data(), before.size()));
   DUNLIN_ASSERT(stream.run(bytes, bytes.data(), bytes.size()));
+}
+
+std::string name_of_key(std::string_view key) {
+  return hmac_sha256(key, "the name of a sealing key").substr(0, 8);
 }
 
 std::string wrap_key(std::string_view by, std::string_view key) {

@@ -19,6 +19,9 @@ inline constexpr std::size_t nonce_bytes = 12;
 void apply_keystream(std::string_view key, std::string_view nonce, std::uint64_t offset,
                      std::string& bytes);
 
+/// Eight bytes that tell a key from others, and nothing else of it. Stored: never changes.
+std::string name_of_key(std::string_view key);
+
 /// RFC 3394. None: it was wrapped by another key, or is damaged.
 std::string wrap_key(std::string_view by, std::string_view key);
 std::optional<std::string> unwrap_key(std::string_view by, std::string_view wrapped);

@@ -11,7 +11,7 @@ namespace dunlin {
 
 namespace {
 
-constexpr std::array<std::string_view, 41> names = {
+constexpr std::array<std::string_view, 43> names = {
     "none",
     "old_term_commit_by_counting",
     "answer_before_fsync",
@@ -53,6 +53,8 @@ constexpr std::array<std::string_view, 41> names = {
     "range_taken_for_equal",
     "unknown_command_skipped",
     "leader_clock_trusted",
+    "bypass_lifts_a_hold",
+    "freed_part_still_counted",
 };
 
 bug chosen() {

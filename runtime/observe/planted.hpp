@@ -49,6 +49,8 @@ enum class bug : std::uint8_t {
   range_taken_for_equal,
   unknown_command_skipped,
   leader_clock_trusted,
+  bypass_lifts_a_hold,
+  freed_part_still_counted,
 };
 
 #ifdef DUNLIN_PLANTED

@@ -1,5 +1,7 @@
 """What an operator looks for first: a node that stays stopped, keys that were edited, metrics that are explained."""
+import json
 import os
+import pathlib
 import re
 import subprocess
 import sys
@@ -7,6 +9,7 @@ import unittest
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
+from tests.process.test_first_object import code_of  # noqa: E402
 from tests.support.cluster import ClusterTest, dunlin, wait_for  # noqa: E402
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../..")
@@ -50,6 +53,40 @@ class Operators(ClusterTest):
                               env={"PATH": "/usr/bin:/bin", "HOME": self.cluster.folder}, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(self.cluster.s3("n1").list_objects_v2(Bucket="first")["KeyCount"], 1)
+
+    def test_a_quota_is_set_obeyed_and_taken_away(self):
+        def quota(action, *words):
+            return dunlin("admin", "quota", action, self.cluster.file, *words)
+
+        def put(key, size):
+            self.cluster.s3("n2").put_object(Bucket="limited", Key=key, Body=bytes(size))
+        self.cluster.s3("n1").create_bucket(Bucket="limited")
+        put("before", 1000)
+        self.assertEqual(quota("show", "limited").stdout, "bucket limited has no quota\n")
+        self.assertRegex(quota("set", "limited", "--bytes", "2KiB").stdout, r"bytes +1000 B +2.0 KiB\nobjects +1 +none")
+        self.assertEqual(code_of(lambda: put("after", 1049)), (403, "QuotaExceeded"))
+        put("after", 1048)
+        self.assertEqual(json.loads(quota("set", "limited", "--objects", "5", "--json").stdout)["quota"],
+                         {"bytes": 2048, "objects": 2, "counting": False, "bytes_max": 2048, "objects_max": 5})
+        self.assertEqual(quota("reset", "limited").returncode, 0)
+        put("after", 5000)
+        for words, code, text in ((["nowhere"], 1, "there is no bucket 'nowhere'"), (["limited", "--bytes", "much"], 2, "write a size"),
+                                  (["limited", "--objects=-1"], 2, "whole number")):
+            done = quota("set", *words)
+            self.assertEqual(done.returncode, code)
+            self.assertIn(text, done.stderr)
+
+    def test_a_node_with_other_sealing_keys_is_named(self):
+        path = pathlib.Path(self.cluster.folder, "data/sealing-keys")
+
+        def restart():
+            dunlin("node", "stop", self.cluster.file, "n3")
+            self.cluster.up()
+        away = path.rename(path.with_suffix(".away"))
+        self.addCleanup(restart)
+        self.addCleanup(away.rename, path)
+        restart()
+        wait_for("the trouble", 30, lambda: "n3: it cannot read what n1 encrypts" in self.cluster.status()["health"]["reason"])
 
     def test_edited_keys_are_named(self):
         path = os.path.join(self.cluster.folder, "data/credentials")

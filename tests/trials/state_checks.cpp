@@ -99,14 +99,17 @@ private:
   }
 
   /// Of the bucket that a row, or the start of one, is in.
-  bool has_rules(const std::string& row) const {
-    return rows_.of(table::settings).contains(row.substr(0, bucket_bytes));
+  bool has_versions(const std::string& row) const {
+    const auto& all = rows_.of(table::settings);
+    const auto found = all.find(row.substr(0, bucket_bytes));
+    return found != all.end() &&
+           parsed<v1::BucketRules>(found->second).versioning() != v1::BucketRules::NEVER;
   }
 
   /// Its rules go with its seal.
   bool may_have_had_versions(const std::string& bucket_id) const {
     const auto row = keys::bucket(bucket_id);
-    return has_rules(row) || (state_.release() >= 2 && rows_.of(table::seals).contains(row));
+    return has_versions(row) || (state_.release() >= 2 && rows_.of(table::seals).contains(row));
   }
 
   /// Visits row, record and whether it is the newest of its key.
@@ -128,7 +131,7 @@ private:
         fail("the row of an object says another tick than {}", place);
       if (newest) null_place = object.version() == 0 ? place : object.null_place();
       if (place != (object.version() == 0 ? null_place : object.version()) ||
-          (!newest && !has_rules(row)))
+          (!newest && !has_versions(row)))
         fail("an object has two versions, one of them {}", object.tick());
       const auto of_item = row.substr(0, row.size() - 8) + std::string(keys::id_bytes, '\0');
       for (const auto& run : object.layout().runs())

@@ -14,6 +14,8 @@
 #include "tests/trials/lookup_workload.hpp"
 #include "tests/trials/page_ledger.hpp"
 #include "tests/trials/quiet_checks.hpp"
+#include "tests/trials/quota_check.hpp"
+#include "tests/trials/quota_workload.hpp"
 #include "tests/trials/race_workload.hpp"
 #include "tests/trials/state_checks.hpp"
 #include "tests/trials/user_workload.hpp"
@@ -80,6 +82,7 @@ public:
         users_(*cluster_, {.managers = cluster_->shape().user_managers}),
         policies_(*cluster_),
         versions_(*cluster_),
+        quotas_(*cluster_),
         lookups_(*cluster_),
         faults_(*cluster_, {.faults = all_faults()}),
         moments_(what.seed + 99) {
@@ -195,6 +198,7 @@ private:
       return false;
     }
     versions_.begin();
+    quotas_.begin({"work", "mix", "kept"});
     set_loads(std::nullopt);
     return true;
   }
@@ -223,10 +227,11 @@ private:
     users_.stop();
     policies_.stop();
     versions_.stop();
+    quotas_.stop();
     lookups_.stop();
     const auto finished = [this] {
       return clients_.finished() && races_.finished() && buckets_.finished() && users_.finished() &&
-             policies_.finished() && versions_.finished();
+             policies_.finished() && versions_.finished() && quotas_.finished();
     };
     if (!cluster_->time().run_until(finished, 120s))
       fail("progress", "the workloads are not through 120 s after the last fault");
@@ -292,6 +297,8 @@ private:
     // Rounds that failed put the next one off by up to sixteen times.
     versions_.read_all(collects_soon() ? 120s : 0s);
     fail_all("versions", versions_.mistakes());
+    quotas_.fill_up();
+    fail_all("quotas", quotas_.mistakes());
   }
 
   /// Last of those that make requests: nothing changes any more.
@@ -329,7 +336,10 @@ private:
   bool look_at_state(partition_id id, kv_store& state, bool at_rows) {
     try {
       fail_all("ticks", ticks_.observe(id, state_of(state)));
-      if (at_rows) fail_all("state", check_rows(rows_of(state)));
+      if (!at_rows) return true;
+      const auto rows = rows_of(state);
+      fail_all("state", check_rows(rows));
+      if (id != 0) fail_all("quotas", check_quotas(rows));
       return true;
     } catch (const store_error&) {
       return false;
@@ -445,6 +455,7 @@ private:
   user_workload users_;
   bucket_policy_workload policies_;
   version_workload versions_;
+  quota_workload quotas_;
   lookup_workload lookups_;
   chaos faults_;
   std::mt19937_64 moments_;  // when clients hurry

@@ -34,6 +34,24 @@ bool says_nothing(const virtual_cluster::answer& seen) {
          seen.body.find("<Code>RequestTimeout<") != std::string::npos;
 }
 
+std::string as_chunks(const std::string& body, std::vector<http::header>& headers) {
+  headers.push_back({"x-amz-trailer", "x-amz-checksum-sha256"});
+  headers.push_back({"x-amz-decoded-content-length", std::to_string(body.size())});
+  return fmt::format("{:x}\r\n{}\r\n0\r\nx-amz-checksum-sha256:{}\r\n\r\n", body.size(), body,
+                     crypto::base64(crypto::sha256::of(body)));
+}
+
+std::string as_form(const std::string& key, const std::string& body,
+                    std::vector<http::header> fields) {
+  fields.push_back({"key", key});
+  fields.push_back({"file", body});
+  std::string form;
+  for (const auto& [name, value] : fields)
+    form += fmt::format("--edge\r\nContent-Disposition: form-data; name=\"{}\"\r\n\r\n{}\r\n", name,
+                        value);
+  return form + "--edge--\r\n";
+}
+
 }  // namespace
 
 version_workload::version_workload(virtual_cluster& cluster)
@@ -104,8 +122,6 @@ void version_workload::put() {
   made.body.resize(20 + below(3000), '.');
   std::vector<http::header> headers;
   if (below(2) == 0) headers.push_back({"x-amz-server-side-encryption", "AES256"});
-  if (below(2) == 0)
-    headers.push_back({"x-amz-checksum-sha256", crypto::base64(crypto::sha256::of(made.body))});
   const auto lock = below(8);
   made.locked = lock < 2;
   if (lock == 0) headers.push_back({"x-amz-object-lock-legal-hold", "ON"});
@@ -113,7 +129,16 @@ void version_workload::put() {
     headers.push_back({"x-amz-object-lock-mode", "COMPLIANCE"});
     headers.push_back({"x-amz-object-lock-retain-until-date", "2200-01-01T00:00:00Z"});
   }
-  send("PUT", made.path, "", made.body, std::move(headers),
+  const auto manner = below(4);
+  if (manner == 0)
+    return send("POST", "/kept", "",
+                as_form(made.path.substr(made.path.rfind('/') + 1), made.body, std::move(headers)),
+                {{"Content-Type", "multipart/form-data; boundary=edge"}},
+                [this, made](const answer& seen) { note(made, seen, 204); });
+  if (manner == 1)
+    headers.push_back({"x-amz-checksum-sha256", crypto::base64(crypto::sha256::of(made.body))});
+  const auto sent = manner == 2 ? as_chunks(made.body, headers) : made.body;
+  send("PUT", made.path, "", sent, std::move(headers),
        [this, made](const answer& seen) { note(made, seen, 200); });
 }
 

@@ -3,7 +3,7 @@
 ///
 /// A version that was acknowledged keeps its bytes until somebody deletes it by its id, a locked
 /// one even then; one whose deletion was acknowledged stays gone. Some are encrypted, some have
-/// checksums.
+/// checksums, some come in chunks or forms.
 #pragma once
 
 #include "apps/testkit/virtual_cluster.hpp"

@@ -31,6 +31,10 @@ v1::CommandReply reply_with(v1::ObjectRecord stored);
 v1::CommandReply apply(context& at, const v1::SetBucketRules& command);
 status::Status answer(const context& at, const v1::GetBucketRules& query, v1::QueryReply& reply);
 
+// quotas.cpp
+v1::CommandReply apply(context& at, const v1::SetQuota& command);
+status::Status answer(const context& at, const v1::FitQuota& query, v1::QueryReply& reply);
+
 // removals.cpp
 v1::CommandReply apply(context& at, const v1::DeleteObjects& command);
 v1::CommandReply apply(context& at, const v1::RemoveVersions& command);

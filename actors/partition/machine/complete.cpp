@@ -1,4 +1,5 @@
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/quotas.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/part_marks.hpp"
 #include "messages/releases.hpp"
@@ -109,6 +110,9 @@ v1::CommandReply apply(context& at, const v1::CompleteUpload& command) {
   if (at.state.release() < release_of_versions) object.clear_part_marks();
   if (code == status::OK) code = check(command.precondition(), current);
   if (code == status::OK && !small_enough(object)) code = status::INVALID;
+  // Its parts are counted already.
+  if (code == status::OK && !version_fits(at, {command.bucket_id(), command.key()}, 0))
+    code = status::OVER_QUOTA;
   if (code != status::OK) return reply(code, at.state.tick());
   return commit(at, command, newest, std::move(object));
 }

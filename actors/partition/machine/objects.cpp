@@ -1,5 +1,6 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/page_run.hpp"
+#include "actors/partition/machine/quotas.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
@@ -74,6 +75,8 @@ v1::CommandReply apply(context& at, const v1::PutObject& command) {
   // Pages are never shared between objects (decision 19), so equal pages are this very write again.
   if (current && same_pages(current->record.layout(), command.record().layout()))
     return reply_with(current->record);
+  if (!version_fits(at, {bucket_id, key}, command.record().size()))
+    return reply(status::OVER_QUOTA);
   return add_version(at, {bucket_id, key}, command.record(), newest);
 }
 

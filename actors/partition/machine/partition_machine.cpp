@@ -72,6 +72,7 @@ static v1::CommandReply dispatch(context& at, const v1::Command& command) {
     case v1::Command::kSetBucketRules: return apply(at, command.set_bucket_rules());
     case v1::Command::kChangeObject: return apply(at, command.change_object());
     case v1::Command::kRemoveVersions: return apply(at, command.remove_versions());
+    case v1::Command::kSetQuota: return apply(at, command.set_quota());
     case v1::Command::kEnvelope:
       // Until all have agreed, as the first release answers what it does not know.
       if (at.state.release() < release_of_versions || command.envelope().has_raise_release() ||
@@ -141,6 +142,7 @@ static status::Status dispatch(const context& at, const v1::PartitionQuery& quer
     case v1::PartitionQuery::kListParts: return answer(at, query.list_parts(), reply);
     case v1::PartitionQuery::kListGarbage: return answer(at, query.list_garbage(), reply);
     case v1::PartitionQuery::kGetBucketRules: return answer(at, query.get_bucket_rules(), reply);
+    case v1::PartitionQuery::kFitQuota: return answer(at, query.fit_quota(), reply);
     case v1::PartitionQuery::kGetBucket: return answer(at, query.get_bucket(), reply);
     case v1::PartitionQuery::kListBuckets: return answer(at, query.list_buckets(), reply);
     case v1::PartitionQuery::kGetAccessKey: return answer(at, query.get_access_key(), reply);

@@ -28,8 +28,8 @@ struct context;
 /// field of one that changes what becomes of it, has the next number; release_needed() names what
 /// it brought, and whatever old code would do otherwise asks for PartitionState.release.
 /// 0: the first; 1: time that can be set right, comparison of replicas; 2: versions, locks, tags,
-/// checksums and encryption of objects, settings of buckets, groups and roles.
-inline constexpr std::uint32_t newest_release = 2;
+/// checksums and encryption of objects, settings of buckets, groups and roles; 3: quotas.
+inline constexpr std::uint32_t newest_release = 3;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);

@@ -103,8 +103,9 @@ static v1::Removal remove_version(context& at, object_name name, const removal_w
   if (!found) return removal(status::OK);
   if (const auto code = check(wish.precondition(), found); code != status::OK) return removal(code);
   if (!still_is(at, name, *found, wish.only())) return removal(status::PRECONDITION_FAILED);
-  if (found->record.legal_hold() == v1::HOLD_ON ||
-      is_retained(at, found->record, wish.bypass_governance())) {
+  const bool held = found->record.legal_hold() == v1::HOLD_ON &&
+                    !(planted(bug::bypass_lifts_a_hold) && wish.bypass_governance());
+  if (held || is_retained(at, found->record, wish.bypass_governance())) {
     DUNLIN_REACHED("machine.locked_version_kept");
     return removal(status::LOCKED);
   }

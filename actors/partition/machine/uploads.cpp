@@ -1,5 +1,6 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/page_run.hpp"
+#include "actors/partition/machine/quotas.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
@@ -33,15 +34,17 @@ std::uint64_t count_parts(const context& at, std::string_view upload_row, std::u
 }
 
 void bury_parts(context& at, const v1::Item& upload, const part_filter& keep) {
-  std::vector<std::pair<std::string, v1::Layout>> rows;  // a visitor must not write
+  std::vector<std::pair<std::string, v1::PartRecord>> rows;  // a visitor must not write
   each(at.store, table::parts, row_of(upload), [&](std::string_view row, std::string_view value) {
     auto part = context::parse<v1::PartRecord>(value);
-    if (!keep || !keep(part.number())) rows.emplace_back(row, std::move(*part.mutable_layout()));
+    if (!keep || !keep(part.number())) rows.emplace_back(row, std::move(part));
     return true;
   });
-  for (const auto& [row, layout] : rows) {
-    at.bury(upload, layout);
+  for (const auto& [row, part] : rows) {
+    at.bury(upload, part.layout());
     at.store.erase(table::parts, row);
+    if (!planted(bug::freed_part_still_counted))
+      recount(at, upload.bucket_id(), table::parts, row, usage_of(part), {});
   }
 }
 
@@ -78,16 +81,22 @@ v1::CommandReply apply(context& at, const v1::PutPart& command) {
   const auto upload = item_of(command.bucket_id(), command.key(), command.upload_id());
   if (fenced(at, upload, part.layout())) return reply(status::FENCED, at.state.tick());
   const auto row = keys::part(upload_row, part.number());
-  if (const auto old = at.get<v1::PartRecord>(table::parts, row)) {
-    // The same pages under the same number are this very write again (decision 19).
-    if (part.size() > 0 && old->layout().SerializeAsString() == part.layout().SerializeAsString())
-      return reply(status::OK, old->tick());
+  const auto old = at.get<v1::PartRecord>(table::parts, row);
+  // The same pages under the same number are this very write again (decision 19).
+  if (old && part.size() > 0 &&
+      old->layout().SerializeAsString() == part.layout().SerializeAsString())
+    return reply(status::OK, old->tick());
+  const auto replaced = old ? usage_of(*old) : usage{};
+  if (!part_fits(at, command.bucket_id(), replaced, usage_of(part)))
+    return reply(status::OVER_QUOTA);
+  if (old) {
     DUNLIN_REACHED("machine.part_replaced");
     at.bury(upload, old->layout());
   }
   part.set_tick(at.next_tick());
   part.set_modified_ms(at.state.leader_time_ms());
   at.put(table::parts, row, part);
+  recount(at, command.bucket_id(), table::parts, row, replaced, usage_of(part));
   return reply(status::OK, part.tick());
 }
 

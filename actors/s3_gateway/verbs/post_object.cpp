@@ -43,6 +43,12 @@ public:
     co_return std::move(*piece);
   }
 
+  /// A form does not say it, and has little else than its file.
+  std::uint64_t least_bytes() const override {
+    const auto whole = body_.least_bytes();
+    return whole > form_fields_bytes_max ? whole - form_fields_bytes_max : 0;
+  }
+
   length_range allowed;
 
 private:

@@ -22,6 +22,12 @@ std::string bytes_of(cluster& at, std::size_t size) {
   return std::string(size - std::min(size, serial.size()), '0') + serial.substr(0, size);
 }
 
+/// Between nodes a message whose text is no UTF-8 cannot be read.
+template <class Message>
+bool travels(const Message& message) {
+  return Message{}.ParseFromString(message.SerializeAsString());
+}
+
 /// services of one request.
 class fake_services final : public services {
 public:
@@ -277,6 +283,7 @@ cluster::cluster(std::uint32_t release) {
 }
 
 v1::CommandReply cluster::execute(const v1::Route& to, const v1::Command& command) {
+  DUNLIN_ASSERT(travels(command));
   auto& machine = to.has_bucket_id() ? *data : *root;
   v1::CommandBatch batch;
   batch.set_leader_time_ms(now_ms);
@@ -289,6 +296,7 @@ v1::CommandReply cluster::execute(const v1::Route& to, const v1::Command& comman
 
 v1::QueryReply cluster::ask(const v1::Route& to, v1::PartitionQuery query) {
   auto& machine = to.has_bucket_id() ? *data : *root;
+  DUNLIN_ASSERT(travels(query));
   query.set_partition(machine.id());
   auto reply = machine.answer(query);
   if (!records_name_parts && reply.object().parts_size() > 0)

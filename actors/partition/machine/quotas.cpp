@@ -1,0 +1,147 @@
+#include "actors/partition/machine/quotas.hpp"
+
+#include "messages/releases.hpp"
+#include "runtime/observe/reached.hpp"
+
+#include <utility>
+
+namespace dunlin::machine {
+
+/// Clients wait behind the command that reads them.
+static constexpr std::uint32_t counted_rows_max = 5000;
+
+usage usage_of(const v1::ObjectRecord& record) {
+  return {record.upload_id().empty() ? record.size() : 0, record.delete_marker() ? 0u : 1u};
+}
+
+usage usage_of(const v1::PartRecord& record) { return {record.size(), 0}; }
+
+// ---- counting ----
+
+static void add_usage(v1::Quota& to, usage before, usage after) {
+  to.set_bytes(to.bytes() - before.bytes + after.bytes);
+  to.set_objects(to.objects() - before.objects + after.objects);
+}
+
+static bool is_counted(const v1::Quota& quota, table where, std::string_view row) {
+  const auto& next = quota.uncounted();
+  return !quota.has_uncounted() || std::pair(static_cast<std::uint32_t>(where), row) <
+                                       std::pair(next.table(), std::string_view(next.key()));
+}
+
+void recount(context& at, std::string_view bucket_id, table where, std::string_view row,
+             usage before, usage after) {
+  auto rules = rules_of(at, bucket_id);
+  if (!rules.has_quota() || !is_counted(rules.quota(), where, row)) return;
+  add_usage(*rules.mutable_quota(), before, after);
+  at.put(table::settings, keys::bucket(bucket_id), rules);
+}
+
+static void count_from(v1::Quota& quota, table where, std::string_view row) {
+  quota.mutable_uncounted()->set_table(static_cast<std::uint32_t>(where));
+  quota.mutable_uncounted()->set_key(std::string(row));
+}
+
+/// False: `rows_left` ran out before the bucket's rows in that table did.
+template <class Record>
+static bool count_table(const context& at, table where, const std::string& bucket_row,
+                        v1::Quota& quota, std::uint32_t& rows_left) {
+  bool through = true;
+  const auto from = quota.uncounted().key();
+  at.store.scan(where, from, [&](std::string_view row, std::string_view value) {
+    if (!row.starts_with(bucket_row)) return false;
+    through = rows_left > 0;
+    if (!through) {
+      count_from(quota, where, row);
+      return false;
+    }
+    --rows_left;
+    add_usage(quota, {}, usage_of(context::parse<Record>(value)));
+    return true;
+  });
+  return through;
+}
+
+static void count_on(const context& at, const std::string& bucket_row, v1::Quota& quota,
+                     std::uint32_t rows) {
+  if (!quota.has_uncounted()) return;
+  if (quota.uncounted().table() == static_cast<std::uint32_t>(table::objects)) {
+    if (!count_table<v1::ObjectRecord>(at, table::objects, bucket_row, quota, rows)) return;
+    count_from(quota, table::parts, bucket_row);
+  }
+  if (count_table<v1::PartRecord>(at, table::parts, bucket_row, quota, rows))
+    quota.clear_uncounted();
+}
+
+v1::CommandReply apply(context& at, const v1::SetQuota& command) {
+  if (const auto code = at.owns(command.bucket_id()); code != status::OK) return reply(code);
+  if (at.state.release() < release_of_quotas || command.rows_max() > counted_rows_max)
+    return reply(status::INVALID);
+  if (at.sealed(command.bucket_id())) return reply(status::SEALED);
+  const auto row = keys::bucket(command.bucket_id());
+  auto rules = rules_of(at, command.bucket_id());
+  if (command.remove()) {
+    rules.clear_quota();
+  } else {
+    if (!rules.has_quota()) count_from(*rules.mutable_quota(), table::objects, row);
+    rules.mutable_quota()->mutable_limits()->MergeFrom(command.limits());
+    count_on(at, row, *rules.mutable_quota(),
+             command.rows_max() > 0 ? command.rows_max() : counted_rows_max);
+  }
+  rules.set_tick(at.next_tick());
+  if (rules.has_quota() || rules.versioning() != v1::BucketRules::NEVER)
+    at.put(table::settings, row, rules);
+  else
+    at.store.erase(table::settings, row);
+  return reply(rules.quota().has_uncounted() ? status::TOO_MUCH_AT_ONCE : status::OK, rules.tick());
+}
+
+// ---- judging ----
+
+static bool stays_within(std::uint64_t limit, std::uint64_t used, std::uint64_t before,
+                         std::uint64_t after) {
+  return after <= before || (used <= limit && after - before <= limit - used);
+}
+
+static bool fits_quota(const v1::Quota& quota, usage before, usage after) {
+  const auto& most = quota.limits();
+  const bool fits =
+      (!most.has_bytes() || stays_within(most.bytes(), quota.bytes(), before.bytes, after.bytes)) &&
+      (!most.has_objects() ||
+       stays_within(most.objects(), quota.objects(), before.objects, after.objects));
+  if (!fits) DUNLIN_REACHED("machine.over_quota");
+  return fits;
+}
+
+bool version_fits(const context& at, object_name name, std::uint64_t bytes) {
+  const auto rules = rules_of(at, name.bucket_id);
+  if (!rules.has_quota()) return true;
+  usage replaced;
+  if (rules.versioning() != v1::BucketRules::ENABLED)
+    if (const auto null = find_version(at, name, {}))
+      replaced = {null->record.size(), usage_of(null->record).objects};
+  return fits_quota(rules.quota(), replaced, {bytes, 1});
+}
+
+bool part_fits(const context& at, std::string_view bucket_id, usage replaced, usage part) {
+  return fits_quota(rules_of(at, bucket_id).quota(), replaced, part);
+}
+
+static bool would_fit(const context& at, const v1::FitQuota& query) {
+  const auto& item = query.item();
+  if (item.upload_id().empty())
+    return version_fits(at, {item.bucket_id(), item.key()}, query.bytes());
+  const auto upload = keys::upload(item.bucket_id(), item.key(), item.upload_id());
+  const auto old = at.get<v1::PartRecord>(table::parts, keys::part(upload, query.part()));
+  return part_fits(at, item.bucket_id(), old ? usage_of(*old) : usage{}, {query.bytes(), 0});
+}
+
+status::Status answer(const context& at, const v1::FitQuota& query, v1::QueryReply&) {
+  const auto& item = query.item();
+  if (!item.upload_id().empty() && item.upload_id().size() != keys::id_bytes)
+    return status::INVALID;
+  if (const auto code = at.owns(item.bucket_id(), item.key()); code != status::OK) return code;
+  return would_fit(at, query) ? status::OK : status::OVER_QUOTA;
+}
+
+}  // namespace dunlin::machine

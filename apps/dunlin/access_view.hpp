@@ -1,0 +1,12 @@
+/// ACCESS VIEW: where access nodes would answer one request in different ways. None of them can
+/// know that by itself. Pure.
+#pragma once
+
+#include "apps/dunlin/cluster_view.hpp"
+
+namespace dunlin::commands {
+
+/// Adds to the nodes' troubles and warnings: sealing keys that one lacks, a release that is behind.
+void compare_access_nodes(cluster_view& view);
+
+}  // namespace dunlin::commands

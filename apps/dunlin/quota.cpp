@@ -1,0 +1,98 @@
+// dunlin admin quota: how much a bucket may hold.
+#include "apps/dunlin/load.hpp"
+#include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/room_view.hpp"
+#include "runtime/topology/values.hpp"
+
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+
+#include <charconv>
+#include <iostream>
+
+namespace dunlin::commands {
+
+namespace {
+
+struct quota_words {
+  std::shared_ptr<std::string> file;
+  assembly::quota_wish wish;
+  bool as_json = false;
+};
+
+std::string quota_text(const assembly::quota_status& status) {
+  if (!status.quota) return fmt::format("bucket {} has no quota\n", status.bucket);
+  const auto& quota = *status.quota;
+  const auto& most = quota.limits();
+  constexpr auto line = "{:<8} {:>12} {:>12}\n";
+  auto text = fmt::format("bucket {}\n", status.bucket) + fmt::format(line, "", "used", "quota");
+  text += fmt::format(line, "bytes", amount(quota.bytes()),
+                      most.has_bytes() ? amount(most.bytes()) : "none");
+  text += fmt::format(line, "objects", quota.objects(),
+                      most.has_objects() ? std::to_string(most.objects()) : "none");
+  if (quota.has_uncounted()) text += "not all is counted yet: `dunlin admin quota set` goes on\n";
+  return text;
+}
+
+int run_quota(const quota_words& words) {
+  const auto cluster = load(*words.file);
+  if (!cluster) return called_wrongly;
+  const auto token = load_token(*cluster, *words.file);
+  if (!token) return failed;
+  const auto ask = [&] {
+    return ask_quota(*cluster, *token, std::chrono::seconds(30), words.wish);
+  };
+  auto said = ask();
+  while (words.wish.action == assembly::quota_action::set && said.status && said.status->quota &&
+         said.status->quota->has_uncounted())
+    said = ask();
+  if (!said.status) return complain(said.error);
+  std::cout << (words.as_json ? to_json(*said.status) + "\n" : quota_text(*said.status));
+  return done;
+}
+
+std::shared_ptr<quota_words> take_quota_words(CLI::App& command, assembly::quota_action what,
+                                              action& chosen) {
+  auto words = std::make_shared<quota_words>();
+  words->wish.action = what;
+  words->file = file_argument(command);
+  command.add_option("BUCKET", words->wish.bucket, "its name")->required();
+  command.add_flag("--json", words->as_json, "print one JSON object");
+  command.callback([&chosen, words] { chosen = [words] { return run_quota(*words); }; });
+  return words;
+}
+
+void take_limits(CLI::App& command, const std::shared_ptr<quota_words>& words) {
+  const auto bytes = [words](const std::string& text) {
+    const auto size = topology::parse_size(text);
+    if (!size) throw CLI::ValidationError("--bytes", "write a size as 500MiB, 20GiB or 1TB");
+    words->wish.limits.set_bytes(*size);
+  };
+  const auto objects = [words](const std::string& text) {
+    std::uint64_t count = 0;
+    const auto* end = text.data() + text.size();
+    const auto read = std::from_chars(text.data(), end, count);
+    if (read.ec != std::errc{} || read.ptr != end)
+      throw CLI::ValidationError("--objects", "write a whole number, 0 or more");
+    words->wish.limits.set_objects(count);
+  };
+  command.add_option_function<std::string>("--bytes", bytes,
+                                           "of all versions and unfinished uploads, such as 20GiB");
+  command.add_option_function<std::string>("--objects", objects, "each version counts as one");
+}
+
+}  // namespace
+
+void add_quota(CLI::App& admin, action& chosen) {
+  using enum assembly::quota_action;
+  auto* quota = admin.add_subcommand("quota", "How much a bucket may hold (docs/s3.md).");
+  quota->require_subcommand(1);
+  take_quota_words(*quota->add_subcommand("show", "Show its limits, and what it holds."), show,
+                   chosen);
+  auto* setting = quota->add_subcommand(
+      "set", "Set limits, and count what it holds; a limit that is not given stays.");
+  take_limits(*setting, take_quota_words(*setting, set, chosen));
+  take_quota_words(*quota->add_subcommand("reset", "Take its limits away."), reset, chosen);
+}
+
+}  // namespace dunlin::commands
