@@ -20,6 +20,12 @@ if(DUNLIN_SANITIZE)
     -fno-omit-frame-pointer)
   target_link_options(dunlin_options INTERFACE -fsanitize=address,undefined)
 endif()
+if(DUNLIN_FUZZ)
+  # The warnings are g++'s. What a sanitizer finds must end the fuzzer, or it goes unnoticed.
+  # clang 14 cannot compile coroutines with the check of function types.
+  target_compile_options(dunlin_options INTERFACE -w -fsanitize=fuzzer-no-link -fno-sanitize-recover=undefined
+    -fno-sanitize=function)
+endif()
 
 find_program(DUNLIN_CCACHE ccache)
 if(DUNLIN_CCACHE)

@@ -1,0 +1,12 @@
+dunlin_library(fuzz_targets
+  SOURCES chunks.cpp form.cpp http.cpp policy.cpp query.cpp signature.cpp targets.cpp xml.cpp
+  LINK dunlin::fake_world dunlin::management dunlin::request_tracker)
+
+dunlin_test(test_fuzz SOURCES corpus_test.cpp LINK dunlin::fuzz_targets)
+target_compile_definitions(test_fuzz PRIVATE DUNLIN_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
+
+if(DUNLIN_FUZZ)
+  add_executable(dunlin-fuzz main.cpp)
+  target_link_libraries(dunlin-fuzz PRIVATE dunlin::fuzz_targets)
+  target_link_options(dunlin-fuzz PRIVATE -fsanitize=fuzzer)
+endif()
