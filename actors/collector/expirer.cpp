@@ -64,10 +64,13 @@ static void split(expirer_state& state, const v1::RemoveVersions& many) {
   }
 }
 
+static void leave_room_for_clients(self_pointer self) {
+  self->delayed_send(self, self->state.options.expiry_pause, caf::tick_atom_v);
+}
+
 static void next_command(self_pointer self) {
   auto& state = self->state;
-  if (state.commands.empty())
-    return self->delayed_send(self, state.options.expiry_pause, caf::tick_atom_v);
+  if (state.commands.empty()) return leave_room_for_clients(self);
   v1::RoutedCommand wish;
   wish.mutable_route()->set_bucket_id(state.buckets.back().id());
   *wish.mutable_command() = state.commands.front();
@@ -80,7 +83,7 @@ static void next_command(self_pointer self) {
     for (const auto& one : reply.removals())
       state.ended += one.status() == v1::CommandReply::OK;
     if (state.ended > 0) DUNLIN_REACHED("collector.version_expired");
-    next_command(self);
+    leave_room_for_clients(self);
   });
 }
 
@@ -167,7 +170,9 @@ collector_actor::behavior_type expirer(self_pointer self, collector_options opti
   self->state.options = std::move(options);
   end_round(self);
   return {[self](caf::tick_atom) {
-    if (self->state.walk)
+    if (!self->state.commands.empty())
+      next_command(self);
+    else if (self->state.walk)
       next_page(self);
     else
       begin_round(self);

@@ -12,6 +12,8 @@ namespace dunlin::collector {
 using removal = v1::RemoveVersions::One;
 
 static constexpr std::int64_t stillness_ms_max = 60'000;
+/// Of one entry of the log: clients wait behind it, and a hundred tripled their p99.
+static constexpr int removals_at_once = 16;
 
 bool walks(const v1::ClusterMap& map, const node_id& self, const std::string& bucket_id,
            std::int64_t hour) {
@@ -91,17 +93,20 @@ void expiry_walk::judge(const v1::LifecycleRules& rules, const v1::ListedObject&
 std::vector<v1::Command> expiry_walk::on_versions(const v1::LifecycleRules& rules,
                                                   const v1::QueryReply& listed,
                                                   std::int64_t now_ms) {
-  v1::Command command;
-  auto& remove = *command.mutable_remove_versions();
-  remove.set_bucket_id(bucket_id_);
+  v1::RemoveVersions remove;
   for (const auto& one : listed.objects())
     judge(rules, one, now_ms, remove);
   if (!listed.truncated()) {
     end_key(remove);
     stage_ = stage::uploads;
   }
-  if (remove.all().empty()) return {};
-  return {std::move(command)};
+  std::vector<v1::Command> commands;
+  for (int i = 0; i < remove.all_size(); ++i) {
+    if (i % removals_at_once == 0)
+      commands.emplace_back().mutable_remove_versions()->set_bucket_id(bucket_id_);
+    *commands.back().mutable_remove_versions()->add_all() = remove.all(i);
+  }
+  return commands;
 }
 
 std::vector<v1::Command> expiry_walk::on_uploads(const v1::LifecycleRules& rules,

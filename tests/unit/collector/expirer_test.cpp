@@ -173,6 +173,24 @@ TEST_F(Expirer, WhatIsWrittenBetweenLookAndRemovalStays) {
   EXPECT_EQ(versions(), (texts{"a1", "c1"}));
 }
 
+TEST_F(Expirer, APageGoesInSmallEntriesWithPausesBetweenThem) {
+  options.expiry_items = 100;
+  options.expiry_pause = 1s;
+  rule.set_date_ms(0);
+  put_rule();
+  for (int i = 0; i < 40; ++i)
+    write(std::to_string(i));
+  spawn(expirer);
+  std::set<std::size_t> left;
+  for (auto waited = 0ms; waited < 4 * options.sweep_interval && !left.contains(0);
+       waited += 500ms) {
+    pass(500ms);
+    left.insert(versions().size());
+  }
+  left.erase(40);
+  EXPECT_EQ(left, (std::set<std::size_t>{0, 8, 24}));
+}
+
 TEST_F(Expirer, OneClockThatIsAheadEndsNothing) {
   rule.set_days(1);
   write("a");
