@@ -11,6 +11,9 @@ constexpr std::string_view decoded_length = "x-amz-decoded-content-length";
 /// Frames are not asked for byte by byte where little of a piece is missing.
 constexpr std::size_t framed_read_min = 4096;
 
+/// Beyond it a question to the partition costs less than a copy, and little beside the body.
+constexpr std::uint64_t kept_body_bytes_max = 256u << 10;
+
 /// Of the body without any frames.
 std::uint64_t length_of(const context& c) {
   const auto plain = c.proof.in_chunks() ? std::nullopt : c.request().content_length;
@@ -42,6 +45,12 @@ void expect_length(const http::request& request) {
     throw error("MissingContentLength");
 }
 
+bool keeps_body(const context& c) {
+  const bool form = c.what->body == body_kind::data && c.what->on == scope::bucket;
+  return !c.bucket_sure && !form &&
+         c.world.request().content_length.value_or(UINT64_MAX) <= kept_body_bytes_max;
+}
+
 body_reader::body_reader(context& c, std::uint64_t bytes_max) : c_(c) {
   digests.expect_md5(c.request());
   if (c.what->body != body_kind::part_list) digests.expect_checksum(c.request());
@@ -60,19 +69,32 @@ body_reader::body_reader(context& c, std::uint64_t bytes_max) : c_(c) {
   }
 }
 
+task<std::string> body_reader::read(std::size_t size) {
+  auto bytes = c_.body_kept.substr(std::min(read_, c_.body_kept.size()), size);
+  if (bytes.empty()) {
+    auto came = co_await c_.world.read_body(size);
+    if (!came) throw body_failure(came.error());
+    bytes = std::move(*came);
+    if (keeps_body(c_))
+      c_.body_kept += bytes;
+    else if (!bytes.empty())
+      c_.body_taken = true;
+  }
+  read_ += bytes.size();
+  co_return bytes;
+}
+
 /// False: the body has ended.
 task<bool> body_reader::pull(std::size_t size) {
   if (chunks_) size = std::max(size, framed_read_min);
-  auto read = co_await c_.world.read_body(size);
-  if (!read) throw body_failure(read.error());
-  if (read->empty()) co_return false;
-  c_.body_taken = true;
+  auto bytes = co_await read(size);
+  if (bytes.empty()) co_return false;
   if (chunks_)
-    chunks_->feed(*read, ahead_);
+    chunks_->feed(bytes, ahead_);
   else if (ahead_.empty())
-    ahead_ = std::move(*read);
+    ahead_ = std::move(bytes);
   else
-    ahead_ += *read;
+    ahead_ += bytes;
   if (ahead_.size() > left_)
     throw error("IncompleteBody", "The body is longer than it was said to be.");
   co_return true;

@@ -16,6 +16,10 @@ namespace dunlin::s3 {
 /// throws MissingContentLength.
 void expect_length(const http::request& request);
 
+/// Whether its body can be read a second time: a small one is kept while the bucket may turn out to
+/// be another. Not a form, whose fields change the request.
+bool keeps_body(const context& c);
+
 class body_reader final : public byte_source {
 public:
   /// Throws MissingContentLength, EntityTooLarge, InvalidDigest.
@@ -27,6 +31,7 @@ public:
   std::uint64_t least_bytes() const override { return length_; }
 
 private:
+  task<std::string> read(std::size_t size);
   task<bool> pull(std::size_t size);
   task<void> read_to_end();
   void prove();
@@ -34,6 +39,7 @@ private:
   context& c_;
   std::uint64_t length_;
   std::uint64_t left_;
+  std::size_t read_ = 0;  ///< with frames
   std::optional<chunk_decoder> chunks_;
   std::string ahead_;  ///< read and decoded, not yet given
   crypto::sha256 sha256_;

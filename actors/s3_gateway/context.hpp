@@ -36,6 +36,7 @@ struct context {
   v1::BucketRecord bucket{};  ///< of verbs on a bucket or object
   bool bucket_sure = false;   ///< its leader said so since the request came
   bool body_taken = false;    ///< some of the body's bytes are gone: the request cannot begin anew
+  std::string body_kept{};    ///< what was read of a body that is kept instead (body.hpp)
   bool answered = false;      ///< the head went out: an error can only cut now
   /// The object whose tags have decided: no other may be served or changed.
   std::optional<cache_answer> judged{};

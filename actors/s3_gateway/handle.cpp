@@ -44,10 +44,27 @@ task<void> run_on_bucket(context& c) {
   co_await c.what->verb(c);
 }
 
+/// A body that is not kept must go to the right bucket at once. Its own partition is asked, which
+/// the write needs anyway. A part's verb does that by itself.
+task<void> make_sure_before_body(context& c) {
+  if (c.bucket_sure || c.what->body == body_kind::none || keeps_body(c) ||
+      c.where.find("partNumber"))
+    co_return;
+  v1::PartitionQuery query;
+  query.mutable_get_bucket_rules()->set_bucket_id(c.bucket.id());
+  auto route = to_bucket(c.bucket.id());
+  const auto reply = co_await c.world.ask(std::move(route), std::move(query));
+  if (!reply) throw error_of(reply.error());
+  if (reply->status() != v1::CommandReply::SEALED) co_return;
+  const bool same = co_await still_the_bucket(c);
+  if (!same) co_await authorize(c);
+}
+
 task<void> serve_on_bucket(context& c) {
   const bool sure = c.what->bucket == bucket_source::leader;
   co_await find_bucket(c, sure);
   co_await authorize(c);
+  co_await make_sure_before_body(c);
   auto running = run_on_bucket(c);
   auto met = co_await failure_of(std::move(running));
   if (!met) co_return;

@@ -44,13 +44,40 @@ TEST_F(Cached, O4APutIntoABucketThatIsGoneSaysSo) {
   EXPECT_EQ(root.get("/bucket/k").code(), "NoSuchBucket");
 }
 
-TEST_F(Cached, O4APutWithABodyIntoABucketMadeAnewIsTriedAgainByItsClient) {
+TEST_F(Cached, O4ASmallBodyIsReadAgainForTheBucketMadeAnew) {
   remake();
-  const auto got = root.put("/bucket/k", "x");
+  const auto body = std::string(100'000, 'x') + "y";
+  EXPECT_EQ(root.put("/bucket/k", body).status, 200);
+  EXPECT_EQ(root.get("/bucket/k").body, body);
+}
+
+TEST_F(Cached, O4ALargeBodyGoesToTheBucketMadeAnewAtOnce) {
+  remake();
+  EXPECT_EQ(root.put("/bucket/k", std::string(300'000, 'x')).status, 200);
+  EXPECT_TRUE(is_there("k"));
+  EXPECT_EQ(world.finished_writes, 1);
+}
+
+TEST_F(Cached, O4AFormGoesToTheBucketMadeAnew) {
+  remake();
+  EXPECT_EQ(root.post("/bucket",
+                      "--e\r\nContent-Disposition: form-data; name=key\r\n\r\nk\r\n"
+                      "--e\r\nContent-Disposition: form-data; name=file\r\n\r\nx\r\n--e--",
+                      {{"Content-Type", "multipart/form-data; boundary=e"}})
+                .status,
+            204);
+  EXPECT_TRUE(is_there("k"));
+}
+
+TEST_F(Cached, O4APutWhoseBucketIsMadeAnewUnderItsLargeBodyIsTriedAgainByItsClient) {
+  const std::string body(300'000, 'x');
+  ASSERT_EQ(root.head("/bucket").status, 200);
+  world.before_execute = [&] { remake(); };
+  const auto got = root.put("/bucket/k", body);
   EXPECT_EQ(got.status, 503);
   EXPECT_EQ(got.code(), "ServiceUnavailable");
   EXPECT_FALSE(is_there("k"));
-  EXPECT_EQ(root.put("/bucket/k", "x").status, 200);
+  EXPECT_EQ(root.put("/bucket/k", body).status, 200);
   EXPECT_TRUE(is_there("k"));
 }
 
