@@ -45,13 +45,15 @@ std::uint32_t release_needed(const v1::Command& command) {
     case v1::Command::kRestoreRows: return 1;
     case v1::Command::kSetQuota: return release_of_quotas;
     case v1::Command::kEnvelope:
-      return command.envelope().has_set_quota() ? release_of_quotas : release_of_versions;
+      return std::max(release_of_versions, release_needed(command.envelope()));
     default: return came_with_versions(command) ? release_of_versions : 0;
   }
 }
 
 v1::Command enveloped(v1::Command command) {
-  if (!came_with_versions(command) && !command.has_set_quota()) return command;
+  if (command.has_envelope() || command.has_raise_release() ||
+      release_needed(command) < release_of_versions)
+    return command;
   v1::Command outer;
   outer.mutable_trace_id()->swap(*command.mutable_trace_id());
   *outer.mutable_envelope() = std::move(command);
