@@ -114,7 +114,12 @@ def expiry(client, keys, seconds):
             raise RuntimeError("nothing has expired within five minutes")
         time.sleep(0.2)
     began = time.monotonic()
-    busy = probe(client, lambda: not first_key())
+
+    def is_empty():
+        if time.monotonic() > began + 300 + keys / 100:
+            raise RuntimeError("fewer than 100 keys expire a second")
+        return not first_key()
+    busy = probe(client, is_empty)
     return [figure("keys expired", keys / (time.monotonic() - began), "a second"),
             *(figure(f"p99 of {method} meanwhile, over that before", busy[method] / quiet[method], "x",
                      conditions=f"{busy[method]:.1f} ms, {quiet[method]:.1f} ms; another bucket of the partition") for method in quiet)]
