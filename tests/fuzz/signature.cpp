@@ -1,5 +1,5 @@
 // The head of a request, whose writer knows the root user's access key but not its secret. Nothing
-// that it says gets it served, and with the right signature in place of SIGNATURE it is let in.
+// that it says gets it served. It is sent again with the right signature in place of SIGNATURE.
 #include "actors/s3_gateway/sigv2.hpp"
 #include "runtime/http/body_reader.hpp"
 #include "runtime/http/guard.hpp"
