@@ -134,7 +134,6 @@ task<outcome> handle(services& world) {
   auto said = error_answer(*met, c.request(), c.host.bucket, world.options().host_id);
   auto& headers = said.head.headers;
   headers.insert(headers.end(), c.cors.begin(), c.cors.end());
-  if (!world.options().host_id.empty()) headers.push_back({"x-amz-id-2", world.options().host_id});
   // SDKs that have signed for another region try again with this one.
   if (!c.where.bucket.empty() && met->code != "NoSuchBucket")
     headers.push_back({"x-amz-bucket-region", world.options().region});

@@ -208,7 +208,6 @@ TEST_F(Rights, ErrorsSayRegionAndHostAndManyRefusalsAreNoOverload) {
   const auto refused = alice.get("/bucket/k");
   EXPECT_EQ(refused.header("x-amz-bucket-region"), "us-east-1");
   EXPECT_EQ(element(refused.body, "HostId"), "n2");
-  EXPECT_EQ(refused.header("x-amz-id-2"), "n2");
   world.set_mode(cache_mode::bounded);
   for (int i = 0; i < 100; ++i)
     alice.get("/bucket/k");
