@@ -60,7 +60,7 @@ class Operators(ClusterTest):
 
         def put(key, size):
             self.cluster.s3("n2").put_object(Bucket="limited", Key=key, Body=bytes(size))
-        self.cluster.s3("n1").create_bucket(Bucket="limited")
+        self.cluster.s3("n3").create_bucket(Bucket="limited")
         put("before", 1000)
         self.assertEqual(quota("show", "limited").stdout, "bucket limited has no quota\n")
         self.assertRegex(quota("set", "limited", "--bytes", "2KiB").stdout, r"bytes +1000 B +2.0 KiB\nobjects +1 +none")
