@@ -54,7 +54,8 @@ def start_of(pid):
     try:
         with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
             fields = file.read().rpartition(")")[2].split()
-        return None if fields[0] in "ZX" else fields[19]
+        # The first thread may end before the others, which `dunlin up` still takes for the node.
+        return None if fields[0] in "ZX" and int(fields[17]) <= 1 else fields[19]
     except OSError:
         return None
 
