@@ -11,4 +11,8 @@ inline std::chrono::milliseconds monotonic_now() {
       std::chrono::steady_clock::now().time_since_epoch());
 }
 
+inline std::chrono::nanoseconds monotonic_exact() {
+  return std::chrono::steady_clock::now().time_since_epoch();
+}
+
 }  // namespace dunlin

@@ -204,6 +204,7 @@ admission_shell::behavior_type admission(admission_shell::stateful_pointer<admis
         tell_peers(self);
       },
       [self](const drain_legs& wish) { return drain(self, wish.within); },
+      [self](take_legs_again) { end_drain(self); },
       [self](const leg_stopped& leg) { on_stopped(self, leg); },
       [self](caf::tick_atom, std::int64_t armed_for) {
         if (self->state.timer.fires(armed_for)) on_time(self);

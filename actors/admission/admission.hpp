@@ -38,6 +38,8 @@ struct use_access_peers {
 struct drain_legs {
   std::chrono::milliseconds within{};
 };
+/// The end of a drain, for a node that stays.
+struct take_legs_again {};
 struct legs_drained {
   std::size_t left = 0;  ///< 0: all have gone
 };
@@ -54,7 +56,7 @@ struct leg_stopped {
 using admission_shell =
     admission_actor::extend<caf::reacts_to<use_balance_settings>, caf::reacts_to<use_access_peers>,
                             caf::replies_to<drain_legs>::with<legs_drained>,
-                            caf::reacts_to<leg_stopped>,
+                            caf::reacts_to<take_legs_again>, caf::reacts_to<leg_stopped>,
                             caf::reacts_to<caf::tick_atom, std::int64_t>>;
 
 struct admission_options {
@@ -100,5 +102,6 @@ admission_shell spawn_admission(caf::actor_system& system, admission_options opt
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::use_balance_settings)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::use_access_peers)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::drain_legs)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::take_legs_again)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::legs_drained)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::leg_stopped)

@@ -90,6 +90,7 @@ public:
   void on_ended(std::uint64_t connection, time accepted_at, double credit);
   /// From now on it takes nobody.
   void drain() { draining_ = true; }
+  void end_drain() { draining_ = false; }
 
   // ---- giving away ----
   /// `movable` is called only if the node has too much. Of each connection that is named the core

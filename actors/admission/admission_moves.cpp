@@ -212,6 +212,14 @@ caf::result<legs_drained> drain(self_pointer self, std::chrono::milliseconds wit
   return promise;
 }
 
+void end_drain(self_pointer self) {
+  auto& state = self->state;
+  if (!state.drained.empty()) finish_drain(self, state.options.legs->taken());
+  state.core->end_drain();
+  log::info("admission.drain_ended", {{"node", state.options.self}});
+  tell_peers(self);
+}
+
 void drain_on(self_pointer self) {
   auto& state = self->state;
   const auto at = now(self);

@@ -68,6 +68,7 @@ void close_plainly(self_pointer self, std::uint64_t connection);
 void on_stopped(self_pointer self, const leg_stopped& leg);
 caf::result<legs_drained> drain(self_pointer self, std::chrono::milliseconds within);
 void drain_on(self_pointer self);
+void end_drain(self_pointer self);
 
 // ---- admission_words.cpp ----
 v1::NodeLevel to_message(const peer_level& of, time now);

@@ -70,6 +70,24 @@ std::string client_hash(const balancer_options& options, const std::string& addr
   return crypto::hmac_sha256(options.client_key, host).substr(0, 8);
 }
 
+/// To be called with the verdict, or with why there is none.
+auto offer_hop(self_pointer self, const core::offer& wish) {
+  return [self, begun = hop{.key = client_key(self->state.clients[wish.line].address),
+                            .is = hop::kind::offer,
+                            .instance = wish.attempt,
+                            .peer = wish.node,
+                            .detail = wish.moved ? "moved" : "",
+                            .first = wish.line,
+                            .began = hop_time(self)}](std::string_view verdict, ec error) {
+    if (!self->state.options.hops) return;
+    auto done = begun;
+    done.what = verdict;
+    done.error = error;
+    done.ended = hop_time(self);
+    self->state.options.hops->add(std::move(done));
+  };
+}
+
 void perform(self_pointer self, const core::offer& wish) {
   auto& state = self->state;
   const auto admission = state.options.find(wish.node);
@@ -77,13 +95,16 @@ void perform(self_pointer self, const core::offer& wish) {
   auto message = balance_wire::to_message(wish);
   message.set_balancer(state.options.node);
   message.set_client(client_hash(state.options, state.clients[wish.line].address));
+  const auto add_hop = offer_hop(self, wish);
   ask(
       self, admission, state.options.settings.choose.offer_timeout, std::move(message),
-      [self, serial = wish.serial](const v1::OfferReply& reply) {
+      [self, add_hop, serial = wish.serial](const v1::OfferReply& reply) {
+        add_hop(v1::OfferReply::Reason_Name(reply.reason()), reply.accepted() ? ec{} : ec::refused);
         perform_all(self, self->state.core->on_offer_reply(now(self), serial,
                                                            balance_wire::from_message(reply)));
       },
-      [self, serial = wish.serial, node = wish.node](const caf::error& why) {
+      [self, add_hop, serial = wish.serial, node = wish.node](const caf::error& why) {
+        add_hop({}, why ? code_of(why) : ec::unavailable);
         log::debug("balancer.offer_failed", {{"access_node", node}, {"reason", render(why)}});
         perform_all(self, self->state.core->on_offer_failed(now(self), serial));
       });

@@ -14,6 +14,7 @@
 #include "messages/balance.hpp"
 #include "runtime/balance/settings.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/observe/hop_log.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/performer.hpp"
 #include "runtime/proxy/line_listener.hpp"
@@ -108,6 +109,7 @@ struct balancer_options {
   std::string client_key;
   random_source* random = nullptr;  ///< outlives the actor
   metrics* counts = nullptr;        ///< outlives the actor
+  std::shared_ptr<hop_log> hops;    ///< null: none are kept
 };
 
 /// What is spawned; it converts to balancer_actor.

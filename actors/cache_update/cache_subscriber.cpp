@@ -134,6 +134,24 @@ void arm(self_pointer self) {
 
 // ---- for operators ----
 
+void add_hops(self_pointer self, const v1::CacheBatch& batch) {
+  const auto& log = self->state.options.hops;
+  if (!log) return;
+  const auto at = hop_time(self);
+  for (const auto& changes : batch.changes()) {
+    if (changes.updates().empty()) continue;
+    const auto [oldest, newest] =
+        std::ranges::minmax_element(changes.updates(), {}, &v1::CacheUpdate::tick);
+    log->add({.key = changes_key(changes.partition()),
+              .is = hop::kind::heard,
+              .peer = batch.queue(),
+              .first = oldest->tick(),
+              .last = newest->tick(),
+              .began = at,
+              .ended = at});
+  }
+}
+
 v1::SubscriberStatus status(self_pointer self) {
   const auto& state = self->state;
   v1::SubscriberStatus out;
@@ -185,6 +203,7 @@ cache_subscriber_shell::behavior_type cache_subscriber(self_pointer self,
   perform_all(self, state.core->start(now(self)));
   return {
       [self](v1::CacheBatch& batch) {
+        add_hops(self, batch);
         perform_all(
             self, self->state.core->on_batch(now(self), cache_update::from_wire(std::move(batch))));
       },

@@ -8,6 +8,7 @@
 #include "messages/message_queue.hpp"
 #include "messages/near_cache.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/observe/hop_log.hpp"
 #include "runtime/performer.hpp"
 #include "runtime/wake_timer.hpp"
 
@@ -39,6 +40,7 @@ struct cache_subscriber_options {
   std::multimap<std::string, near_cache_actor> caches;
   cache_update::options limits;
   random_source* random = nullptr;  ///< outlives the actor
+  std::shared_ptr<hop_log> hops;    ///< null: none are kept
 };
 
 /// A peer came or went.

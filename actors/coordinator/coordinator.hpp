@@ -10,6 +10,7 @@
 #include "messages/storage.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/map_source.hpp"
+#include "runtime/observe/hop_log.hpp"
 #include "runtime/performer.hpp"
 
 #include <caf/actor.hpp>
@@ -56,6 +57,7 @@ struct coordinator_parts {
   page_link_actor link;
   map_source map;
   random_source* random = nullptr;  ///< outlives the actors
+  std::shared_ptr<hop_log> hops{};  ///< null: none are kept
 };
 
 /// A cluster map, ready for use; shared by the objects that began under it.

@@ -1,5 +1,6 @@
 #include "actors/coordinator/coordinator.hpp"
 
+#include "actors/coordinator/page_hop.hpp"
 #include "messages/error.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/ask.hpp"
@@ -19,8 +20,9 @@ static std::string page_of(self_pointer self, const segment& what) {
 }
 
 /// Hands the outcome of one try to the core.
-static auto answer_of(self_pointer self, const core::fetch& wish) {
-  return [self, sequence = wish.sequence, node = wish.node](result<buffer> outcome) {
+static auto answer_of(self_pointer self, const core::fetch& wish, std::chrono::nanoseconds began) {
+  return [self, sequence = wish.sequence, node = wish.node, began](result<buffer> outcome) {
+    add_page_hop(self, "read", node, sequence - 1, began, outcome ? ec{} : outcome.error());
     if (!outcome)
       log::debug("coordinator.read_failed_over",
                  {{"node", node}, {"error", to_string(outcome.error())}});
@@ -28,7 +30,8 @@ static auto answer_of(self_pointer self, const core::fetch& wish) {
   };
 }
 
-static void exchange(self_pointer self, const core::fetch& wish, const v1::Ticket& ticket) {
+static void exchange(self_pointer self, const core::fetch& wish, const v1::Ticket& ticket,
+                     std::chrono::nanoseconds began) {
   const auto timeout = options_of(self).read_timeout;
   exchange_page message{wish.node, {}, timeout};
   message.transfer.head.set_ticket(ticket.secret());
@@ -36,7 +39,7 @@ static void exchange(self_pointer self, const core::fetch& wish, const v1::Ticke
   message.transfer.head.set_page(page_of(self, wish.what));
   message.transfer.head.set_offset(wish.what.offset);
   message.transfer.head.set_length(wish.what.length);
-  const auto answer = answer_of(self, wish);
+  const auto answer = answer_of(self, wish, began);
   ask(
       self, self->state.context->parts.link, timeout + std::chrono::seconds(1), std::move(message),
       [answer](const page_answer& page) { answer(page.body); },
@@ -44,7 +47,8 @@ static void exchange(self_pointer self, const core::fetch& wish, const v1::Ticke
 }
 
 static void perform(self_pointer self, const core::fetch& wish) {
-  const auto answer = answer_of(self, wish);
+  const auto began = hop_time(self);
+  const auto answer = answer_of(self, wish, began);
   const auto node = self->state.context->parts.storage_at(wish.node);
   if (!node) return answer(ec::unavailable);
   v1::OpenTransfer message;
@@ -56,7 +60,7 @@ static void perform(self_pointer self, const core::fetch& wish) {
   message.set_lifetime_ms(static_cast<std::uint32_t>(2 * options_of(self).read_timeout.count()));
   ask(
       self, node, options_of(self).control_timeout, std::move(message),
-      [self, wish](const v1::Ticket& ticket) { exchange(self, wish, ticket); },
+      [self, wish, began](const v1::Ticket& ticket) { exchange(self, wish, ticket, began); },
       [answer](const caf::error& error) { answer(code_of(error)); });
 }
 

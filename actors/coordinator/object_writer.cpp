@@ -1,5 +1,6 @@
 #include "actors/coordinator/coordinator.hpp"
 
+#include "actors/coordinator/page_hop.hpp"
 #include "messages/error.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/ask.hpp"
@@ -37,7 +38,9 @@ static void perform(self_pointer self, const core::place& wish) {
 static void perform(self_pointer self, const core::open_ticket& wish) {
   auto& state = self->state;
   const auto& attempt = state.attempts.at(wish.attempt);
-  const auto answer = [self, wish](result<void> outcome) {
+  const auto answer = [self, wish, to = attempt.set.nodes[wish.replica],
+                       began = now(self)](result<void> outcome) {
+    if (!outcome) add_page_hop(self, "write", to, wish.first, began, outcome.error());
     perform_all(self, self->state.core->on_ticket(wish.attempt, wish.replica, outcome));
   };
   const auto node = state.context->parts.storage_at(attempt.set.nodes[wish.replica]);
@@ -68,8 +71,9 @@ static void perform(self_pointer self, const core::send_page& wish) {
   message.transfer.head.set_operation(v1::OpenTransfer::WRITE);
   message.transfer.head.set_page(page_at(attempt.first_page, wish.index));
   message.transfer.body = wish.bytes;
-  const auto answer = [self, attempt = wish.attempt, replica = wish.replica,
-                       index = wish.index](result<void> outcome) {
+  const auto answer = [self, attempt = wish.attempt, replica = wish.replica, index = wish.index,
+                       to = message.node, began = now(self)](result<void> outcome) {
+    add_page_hop(self, "write", to, index, began, outcome ? ec{} : outcome.error());
     perform_all(self, self->state.core->on_page(attempt, replica, index, outcome));
   };
   // The link answers by itself within the timeout; a second more tells of a dead link.

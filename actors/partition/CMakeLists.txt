@@ -2,7 +2,7 @@ dunlin_library(raft
   SOURCES raft_core.cpp raft_election.cpp raft_log.cpp raft_members.cpp raft_progress.cpp raft_reads.cpp raft_replication.cpp raft_roster.cpp raft_snapshots.cpp
   LINK dunlin::vocabulary dunlin::planted)
 
-# For tests and the testkit: no node links it.
+# For tests and the testkit: no node asks it.
 dunlin_library(raft_invariants SOURCES raft_invariants.cpp LINK dunlin::raft)
 
 add_subdirectory(machine)

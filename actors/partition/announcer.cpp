@@ -35,6 +35,22 @@ void fail(self_pointer self, const node_id& queue, std::uint64_t message, const 
   perform_all(self, effects);
 }
 
+/// To be called with the queue's error, or with none.
+auto announcement_hop(self_pointer self, const core::send& out) {
+  return [self, begun = hop{.key = changes_key(self->state.options.partition),
+                            .is = hop::kind::announced,
+                            .peer = out.queue,
+                            .first = out.rows.front(),
+                            .last = out.rows.back(),
+                            .began = hop_time(self)}](ec error) {
+    if (!self->state.options.how.hops) return;
+    auto done = begun;
+    done.error = error;
+    done.ended = hop_time(self);
+    self->state.options.how.hops->add(std::move(done));
+  };
+}
+
 void perform(self_pointer self, const core::send& out) {
   const auto& how = self->state.options.how;
   self->state.figures->on_sent(out.queue, out.rows);
@@ -46,12 +62,15 @@ void perform(self_pointer self, const core::send& out) {
       gathered.add(change);
   auto updates = gathered.finish();
   updates.set_time_to_live_ms(how.time_to_live_ms);
+  const auto add_hop = announcement_hop(self, out);
   ask(
       self, queue, how.limits.answer_timeout, std::move(updates),
-      [self, message = out.message](const v1::EnqueueReply&) {
+      [self, add_hop, message = out.message](const v1::EnqueueReply&) {
+        add_hop({});
         perform_all(self, self->state.core->on_durable(now(self), message));
       },
-      [self, message = out.message, name = out.queue](const caf::error& why) {
+      [self, add_hop, message = out.message, name = out.queue](const caf::error& why) {
+        add_hop(code_of(why));
         fail(self, name, message, why);
       });
 }
@@ -93,6 +112,17 @@ void take(self_pointer self, outbox_rows& fresh) {
   perform_all(self, state.core->on_rows(now(self), std::move(rows)));
 }
 
+v1::AnnouncerStatus status_of(const announcer_state& state) {
+  v1::AnnouncerStatus status;
+  status.set_partition(state.options.partition);
+  status.set_term(state.options.term);
+  status.set_rows_waiting(state.rows.size());
+  status.set_rows_given_up(state.core->given_up());
+  for (const auto& queue : state.options.how.queues)
+    status.add_queues(queue);
+  return status;
+}
+
 }  // namespace
 
 announcer_actor::behavior_type announcer(self_pointer self, announcer_options options) {
@@ -107,6 +137,7 @@ announcer_actor::behavior_type announcer(self_pointer self, announcer_options op
   return {
       [self](outbox_rows& fresh) { take(self, fresh); },
       [self](const leadership_lost&) { self->quit(); },
+      [self](const v1::GetAnnouncerStatus&) { return status_of(self->state); },
       [self](caf::tick_atom, std::int64_t armed_for) {
         if (!self->state.timer.fires(armed_for)) return;
         perform_all(self, self->state.core->on_timer(now(self)));

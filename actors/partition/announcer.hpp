@@ -11,6 +11,7 @@
 #include "actors/partition/partition_leader.hpp"
 #include "actors/partition/replica_messages.hpp"
 #include "messages/message_queue.hpp"
+#include "runtime/observe/hop_log.hpp"
 #include "runtime/performer.hpp"
 #include "runtime/wake_timer.hpp"
 
@@ -38,6 +39,7 @@ struct outbox_rows {
 
 using announcer_actor =
     caf::typed_actor<caf::reacts_to<outbox_rows>, caf::reacts_to<leadership_lost>,
+                     caf::replies_to<v1::GetAnnouncerStatus>::with<v1::AnnouncerStatus>,
                      // INTERNAL: some wait is over; when it was armed for.
                      caf::reacts_to<caf::tick_atom, std::int64_t>>;
 
@@ -56,6 +58,7 @@ struct announcing_options {
   /// Types whose changes carry the item as it is now, where it is small enough.
   std::set<std::string, std::less<>> carried;
   std::shared_ptr<metrics> counts;  ///< of the node; null: nothing is counted
+  std::shared_ptr<hop_log> hops;    ///< null: none are kept
 };
 
 struct announcer_options {

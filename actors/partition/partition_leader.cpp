@@ -154,6 +154,17 @@ static void close(self_pointer self, ec unsent, const std::string& leader) {
   duties::end(self);
 }
 
+static v1::LeaderStatus status_of(const partition_leader_state& state) {
+  v1::LeaderStatus status;
+  status.set_partition(state.options.partition);
+  status.set_term(state.options.term);
+  status.set_commands_waiting(state.desk.size());
+  status.set_rounds_in_flight(state.desk.in_flight());
+  status.set_announced_through(state.announced_through);
+  status.set_agreed_release(state.group.agreed);
+  return status;
+}
+
 partition_leader_actor::behavior_type partition_leader(self_pointer self, leader_options options) {
   self->state.options = std::move(options);
   self->state.desk = leader_desk{self->state.options.limits};
@@ -187,6 +198,7 @@ partition_leader_actor::behavior_type partition_leader(self_pointer self, leader
         self->quit();
       },
       [self](const rows_announced& done) { self->state.announced_through = done.through; },
+      [self](const v1::GetLeaderStatus&) { return status_of(self->state); },
       [self](caf::flush_atom) { flush(self); },
       [self](caf::tick_atom) { look(self); },
   };

@@ -13,6 +13,7 @@
 #include "actors/partition/leader_desk.hpp"
 #include "actors/partition/replica_messages.hpp"
 #include "actors/partition/state_comparison.hpp"
+#include "messages/inspector.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/observe/notices.hpp"
 
@@ -31,6 +32,7 @@ using partition_leader_actor =
     caf::typed_actor<caf::replies_to<v1::PartitionCommand>::with<v1::CommandReply>,
                      caf::reacts_to<round_refused>, caf::reacts_to<round_applied>,
                      caf::reacts_to<leadership_lost>, caf::reacts_to<rows_announced>,
+                     caf::replies_to<v1::GetLeaderStatus>::with<v1::LeaderStatus>,
                      // INTERNAL: what has arrived makes a round.
                      caf::reacts_to<caf::flush_atom>,
                      // INTERNAL: look for requests that waited too long, and for clients to expire.

@@ -75,6 +75,8 @@ struct partition_replica_options {
   std::chrono::milliseconds step_aside_interval_max{60'000};
   /// Told of every leader that this replica learns of, and of its term. Null: nobody wants to know.
   std::function<void(const node_id& leader, std::uint64_t term)> leader_known;
+  /// Told whom it has spawned for a term that it has won; the announcer may be null. Null: nobody.
+  std::function<void(const leader_status_actor&, const announcer_status_actor&)> took_office;
   /// The queues that hear of changes; none by default.
   announcing_options announcing;
   /// Where what people should know of this replica is posted; null: nowhere.

@@ -38,6 +38,7 @@ void replica_turns::follow_role() {
       std::min<std::size_t>(options.comparing.bytes_max, options_.entry_bytes_max / 2);
   leader_ = self_->spawn<caf::linked>(partition_leader, std::move(options));
   start_announcing();
+  if (options_.took_office) options_.took_office(leader_, announcer_);
 }
 
 caf::result<v1::CommandReply> replica_turns::on_command(const v1::PartitionCommand& wish) {

@@ -45,10 +45,37 @@ std::vector<partition_place> places(const v1::ClusterMap& map) {
   return all;
 }
 
+/// The hop of one attempt; none for what no request has asked.
+class attempt_hop {
+public:
+  attempt_hop() = default;
+  attempt_hop(self_pointer self, const core::send& out, const std::string& trace_id) {
+    if (!self->state.options.hops || trace_id.empty()) return;
+    begun_ = hop{.key = request_key(trace_id),
+                 .is = hop::kind::attempt,
+                 .instance = out.partition,
+                 .peer = out.node,
+                 .began = hop_time(self)};
+  }
+
+  void end(self_pointer self, ec error = {}, std::string detail = {}) const {
+    if (!begun_) return;
+    auto done = *begun_;
+    done.error = error;
+    done.detail = std::move(detail);
+    done.ended = hop_time(self);
+    self->state.options.hops->add(std::move(done));
+  }
+
+private:
+  std::optional<hop> begun_;
+};
+
 /// How errors of any attempt come back.
-auto error_handler(self_pointer self, const core::send& out) {
-  return [self, task = out.task, attempt = out.attempt](const caf::error& error) {
+auto error_handler(self_pointer self, const core::send& out, const attempt_hop& step = {}) {
+  return [self, step, task = out.task, attempt = out.attempt](const caf::error& error) {
     const auto code = error ? code_of(error) : ec::unavailable;
+    step.end(self, code, detail_of(error));
     perform_all(self, self->state.core->on_error(now(self), task, attempt, code, detail_of(error)));
   };
 }
@@ -61,29 +88,33 @@ void send_command(self_pointer self, const partition_actor& to, const core::send
   client.set_incarnation(self->state.options.incarnation);
   client.set_sequence(out.client->sequence);
   client.set_lowest_unanswered(out.client->lowest_unanswered);
+  const attempt_hop step{self, out, command.command().trace_id()};
   ask(
       self, to, out.timeout, std::move(command),
-      [self, task = out.task, attempt = out.attempt](const v1::CommandReply& reply) {
+      [self, step, task = out.task, attempt = out.attempt](const v1::CommandReply& reply) {
+        step.end(self);
         const auto found = self->state.tasks.find(task);
         if (found != self->state.tasks.end())
           std::get<state_type::command_task>(found->second).reply = reply;
         perform_all(self, self->state.core->on_reply(now(self), task, attempt, judge(reply)));
       },
-      error_handler(self, out));
+      error_handler(self, out, step));
 }
 
 void send_query(self_pointer self, const partition_actor& to, const core::send& out,
                 v1::PartitionQuery query) {
   query.set_partition(out.partition);
+  const attempt_hop step{self, out, query.trace_id()};
   ask(
       self, to, out.timeout, std::move(query),
-      [self, task = out.task, attempt = out.attempt](const v1::QueryReply& reply) {
+      [self, step, task = out.task, attempt = out.attempt](const v1::QueryReply& reply) {
+        step.end(self);
         const auto found = self->state.tasks.find(task);
         if (found != self->state.tasks.end())
           std::get<state_type::query_task>(found->second).reply = reply;
         perform_all(self, self->state.core->on_reply(now(self), task, attempt, judge(reply)));
       },
-      error_handler(self, out));
+      error_handler(self, out, step));
 }
 
 void take_map(self_pointer self, const core::send& out, const v1::ClusterMap& map) {

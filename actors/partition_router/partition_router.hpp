@@ -5,6 +5,7 @@
 #include "actors/partition_router/partition_router_core.hpp"
 #include "messages/partition.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/observe/hop_log.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/performer.hpp"
 #include "runtime/wake_timer.hpp"
@@ -27,6 +28,7 @@ struct partition_router_options {
   router_times times;
   /// The partition's replica on a node; in production node_links::at(node, "partition", id).
   std::function<partition_actor(const node_id&, partition_id)> find;
+  std::shared_ptr<hop_log> hops;  ///< null: none are kept
 };
 
 struct router_figures {

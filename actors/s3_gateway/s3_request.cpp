@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/s3_request.hpp"
 
+#include "messages/body_name.hpp"
 #include "messages/error.hpp"
 #include "messages/query_type.hpp"
 #include "runtime/ask.hpp"
@@ -43,6 +44,23 @@ private:
   Handle handle_;
 };
 
+constexpr std::size_t hop_path_bytes_max = 200;
+
+/// What the hop of a call is called; without a name it has none.
+struct call_name {
+  hop::kind is{};
+  std::string_view what{};
+};
+
+void add_outcome(hop& to, const cache_answer& said) {
+  to.detail = said.from_cache ? "held" : "asked";
+}
+void add_outcome(hop& to, const v1::CommandReply& said) {
+  to.instance = said.partition();
+  if (said.status() == v1::CommandReply::OK) to.first = said.tick();
+}
+void add_outcome(hop&, const auto&) {}
+
 /// The verbs' services by messages.
 class request_services final : public s3::services {
 public:
@@ -64,6 +82,7 @@ public:
   void cut() override { exchange_->cut(); }
 
   s3::async<result<v1::CommandReply>> execute(v1::Route to, v1::Command command) override {
+    const call_name name{hop::kind::router, body_name(command)};
     v1::RoutedCommand message;
     *message.mutable_route() = std::move(to);
     *message.mutable_command() = std::move(command);
@@ -71,19 +90,20 @@ public:
     message.set_timeout_ms(static_cast<std::uint32_t>(options_->metadata_timeout.count()));
     return call<v1::CommandReply, v1::CommandReply>(
         parts_->router, options_->metadata_timeout + grace, std::move(message),
-        [](const v1::CommandReply& reply) { return reply; });
+        [](const v1::CommandReply& reply) { return reply; }, name);
   }
 
   s3::async<result<v1::QueryReply>> ask(v1::Route to, v1::PartitionQuery query) override {
     count_query(type_of(query));
+    const call_name name{hop::kind::router, body_name(query)};
     v1::RoutedQuery message;
     *message.mutable_route() = std::move(to);
     *message.mutable_query() = std::move(query);
     message.mutable_query()->set_trace_id(request().id);
     message.set_timeout_ms(static_cast<std::uint32_t>(options_->metadata_timeout.count()));
-    return call<v1::QueryReply, v1::QueryReply>(parts_->router, options_->metadata_timeout + grace,
-                                                std::move(message),
-                                                [](const v1::QueryReply& reply) { return reply; });
+    return call<v1::QueryReply, v1::QueryReply>(
+        parts_->router, options_->metadata_timeout + grace, std::move(message),
+        [](const v1::QueryReply& reply) { return reply; }, name);
   }
 
   s3::async<result<cache_answer>> look_up(std::string_view type, std::string key,
@@ -94,7 +114,8 @@ public:
                                             [this, type](const cache_answer& answer) {
                                               if (!answer.from_cache) count_query(type);
                                               return answer;
-                                            });
+                                            },
+                                            {hop::kind::cache, type});
   }
 
   s3::async<result<std::uint64_t>> begin_write(std::string_view type, std::string key) override {
@@ -200,6 +221,18 @@ public:
       done(result<void>());
   }
 
+  /// Without the query, which may hold a signature.
+  void add_own_hop(std::string_view operation, int status) const {
+    if (!parts_->hops) return;
+    const auto& target = request().target;
+    auto whole = hop_since({hop::kind::request, operation}, began_.time_since_epoch());
+    whole.peer = request().peer;
+    whole.detail = request().method + ' ';
+    whole.detail.append(target, 0, std::min(target.find('?'), hop_path_bytes_max));
+    whole.first = static_cast<std::uint64_t>(status);
+    parts_->hops->add(std::move(whole));
+  }
+
   int status() const { return status_; }
   /// From the request's head to that of the answer; nothing if none was sent.
   std::optional<caf::timespan> answered_after() const { return answered_after_; }
@@ -229,10 +262,27 @@ private:
     };
   }
 
+  hop hop_since(const call_name& name, std::chrono::nanoseconds began) const {
+    return {.key = request_key(request().id),
+            .is = name.is,
+            .what = name.what,
+            .began = began,
+            .ended = hop_time(self_)};
+  }
+
+  template <class Reply>
+  void add_hop(const call_name& name, std::chrono::nanoseconds began, const Reply& reply) const {
+    if (name.what.empty()) return;
+    auto done = hop_since(name, began);
+    if constexpr (std::is_same_v<Reply, ec>) done.error = reply;
+    add_outcome(done, reply);
+    parts_->hops->add(std::move(done));
+  }
+
   /// One request whose reply `convert` turns into the coroutine's value. Every way ends in `done`.
   template <class Value, class Reply, class Handle, class Message, class Convert>
   s3::async<result<Value>> call(Handle to, std::chrono::milliseconds timeout, Message message,
-                                Convert convert);
+                                Convert convert, call_name name = {});
 
   s3_request_actor::pointer self_;
   std::function<void()> turned_;
@@ -253,6 +303,7 @@ struct s3_request_state {
   std::unique_ptr<request_services> world;
   gateway_parts parts;
   s3::task<s3::outcome> running;
+  static inline const char* name = "s3_request";
 };
 
 using self_pointer = s3_request_actor::stateful_pointer<s3_request_state>;
@@ -277,6 +328,7 @@ void report(const s3_request_state& state, const s3::outcome& out) {
   const auto& request = state.world->request();
   const int status = out.status ? out.status : state.world->status();
   count(state, status, *out.what);
+  state.world->add_own_hop(out.what->name, status);
   if (out.code.empty()) return;
   // Misses and failed conditions are ordinary answers; other refusals deserve a line (checklist).
   const bool ordinary = status == 404 || status == 412 || status == 416;
@@ -302,18 +354,22 @@ void end_if_done(self_pointer self) {
 
 template <class Value, class Reply, class Handle, class Message, class Convert>
 s3::async<result<Value>> request_services::call(Handle to, std::chrono::milliseconds timeout,
-                                                Message message, Convert convert) {
+                                                Message message, Convert convert, call_name name) {
+  if (!parts_->hops) name = {};
   using answer = s3::async<result<Value>>;
-  return answer{[this, to = std::move(to), timeout, message = std::move(message),
-                 convert](typename answer::resume done) {
+  return answer{[this, to = std::move(to), timeout, message = std::move(message), convert,
+                 name](typename answer::resume done) {
     if (!to) return done(ec::unavailable);
+    const auto began = name.what.empty() ? std::chrono::nanoseconds{} : hop_time(self_);
     dunlin::ask(
         self_, to, timeout, message,
-        [this, done, convert](const Reply& reply) {
+        [this, done, convert, name, began](const Reply& reply) {
+          add_hop(name, began, reply);
           done(convert(reply));
           turned_();
         },
-        [this, done](const caf::error& error) {
+        [this, done, name, began](const caf::error& error) {
+          add_hop(name, began, code_of(error));
           done(code_of(error));
           turned_();
         });

@@ -9,6 +9,7 @@
 #include "messages/storage.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/http/exchange.hpp"
+#include "runtime/observe/hop_log.hpp"
 #include "runtime/observe/metrics.hpp"
 
 #include <caf/actor.hpp>
@@ -58,7 +59,8 @@ struct s3_gateway_parts {
   std::multimap<std::string, near_cache_actor, std::less<>> beside{};
   /// Which service it is.
   s3::task<s3::outcome> (*handle)(s3::services&) = s3::handle;
-  std::string name = "s3";  ///< in metrics and log
+  std::string name = "s3";          ///< in metrics and log
+  std::shared_ptr<hop_log> hops{};  ///< null: none are kept
 };
 
 /// How access_node starts and refuses requests, without knowing this folder.

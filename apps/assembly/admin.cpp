@@ -3,13 +3,12 @@
 #include "apps/assembly/admin_balance.hpp"
 #include "apps/assembly/admin_cache.hpp"
 #include "apps/assembly/admin_http.hpp"
+#include "apps/assembly/admin_inspect.hpp"
 #include "apps/assembly/admin_quota.hpp"
 #include "apps/assembly/cache_change_status.hpp"
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/fault_status.hpp"
-#include "apps/assembly/node_gauges.hpp"
 #include "apps/assembly/nodes_status.hpp"
-#include "apps/assembly/staleness_status.hpp"
 #include "messages/error.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
@@ -22,7 +21,6 @@
 #include <caf/event_based_actor.hpp>
 
 #include <algorithm>
-#include <tuple>
 
 namespace dunlin::assembly {
 
@@ -54,13 +52,6 @@ void ask_manager(caf::actor_system& system, const node_manager_actor& manager,
   ask_manager(system, manager, answer, [exchange](const caf::error& error) {
     refuse(exchange, 503, dunlin::render(error));
   });
-}
-
-figures to_figures(const google::protobuf::RepeatedPtrField<v1::Figure>& from) {
-  figures all;
-  for (const auto& one : from)
-    all[one.name()][one.label()] += one.value();
-  return all;
 }
 
 /// What is on its way but not there yet, and what the node itself complains of.
@@ -129,30 +120,6 @@ node_status to_status(const v1::NodeStatus& from, node_status fixed) {
   return status;
 }
 
-coherence_status to_coherence(const v1::NodeStatus& from) {
-  coherence_status status;
-  status.name = from.name();
-  if (from.has_queue()) {
-    auto& queue = status.queue.emplace();
-    queue.incarnation = from.queue().queue_incarnation();
-    queue.count = to_figures(from.queue().figures());
-    for (const auto& one : from.queue().backlogs())
-      queue.backlogs.push_back(
-          {one.node(), one.service(), one.rows(), one.in_flight(), one.silent_ms()});
-  }
-  for (const auto& one : from.subscribers())
-    status.subscribers.push_back({one.service(),
-                                  {one.subscribed().begin(), one.subscribed().end()},
-                                  to_figures(one.figures())});
-  for (const auto& one : from.caches())
-    status.caches.push_back({one.service(), one.type(), one.mode(), to_figures(one.figures())});
-  // They come in the order in which they answered.
-  std::sort(status.caches.begin(), status.caches.end(), [](const auto& a, const auto& b) {
-    return std::tie(a.service, a.type) < std::tie(b.service, b.type);
-  });
-  return status;
-}
-
 http::rendered render_admin_error(const http::refusal& why, const std::string&) {
   return {{{"Content-Type", "application/json"}},
           boost::json::serialize(boost::json::object{{"error", why.message}}) + "\n"};
@@ -166,23 +133,10 @@ namespace {
 template <class Answer>
 void ask_coherence(caf::actor_system& system, metrics& counts, const admin_options& options,
                    Answer answer, std::function<void(const caf::error&)> failed) {
-  const auto add = [&system, &counts, sampler = options.sampler,
-                    answer](const v1::NodeStatus& node) {
-    auto status = std::make_shared<coherence_status>(to_coherence(node));
-    add_announcers(*status, node, counts);
-    set_node_gauges(counts, node);
-    if (!sampler) return answer(*status);
-    system.spawn([sampler, status, answer](caf::event_based_actor* self) {
-      self->request(sampler, answer_timeout, get_staleness{})
-          .then(
-              [status, answer](const staleness_report& report) {
-                add_staleness(*status, report);
-                answer(*status);
-              },
-              [status, answer](const caf::error&) { answer(*status); });
-    });
-  };
-  ask_manager(system, options.manager, add, std::move(failed));
+  system.spawn([&counts, manager = options.manager, sampler = options.sampler, answer,
+                failed](caf::event_based_actor* self) {
+    ask_figures(self, counts, manager, sampler, answer, failed);
+  });
 }
 
 /// What the node counts, and what its caches and its queue say; without them if they do not answer.
@@ -299,7 +253,7 @@ bool is_shown(const std::string& path) {
 
 bool is_changed(const std::string& path) {
   return path == "/faults" || path == "/cache" || path == "/balance" || path == "/nodes" ||
-         path == "/quota";
+         path == "/quota" || path == "/inspect";
 }
 
 void take(caf::actor_system& system, metrics& counts, const admin_options& options,
@@ -311,9 +265,23 @@ void take(caf::actor_system& system, metrics& counts, const admin_options& optio
   if (!gets && !(request.method == "POST" && is_changed(path)))
     return refuse(exchange, 405, "GET, or of some paths POST, is served here");
   if (gets && !is_shown(path)) return refuse(exchange, 404, "no such path");
-  if (!authorised(request, options.token))
+  const auto may_change = authorised(request, options.token);
+  if (!may_change && !authorised(request, reading_token(options.token)))
     return refuse(exchange, 401, "send the token of FOLDER/admin-token as a bearer token");
   if (gets) return show(system, counts, options, path, exchange);
+  if (path == "/inspect" && !options.inspector) return refuse(exchange, 404, "no such path");
+  if (path == "/inspect")
+    return read_body(
+        exchange, [&system, to = options.inspector, may_change, exchange](const std::string& body) {
+          serve_inspection(system, to, may_change, exchange, body);
+        });
+  log::write(may_change ? log::level::info : log::level::warn, "admin.called",
+             {{"peer", request.peer},
+              {"token", may_change ? "admin" : "reading"},
+              {"call", "POST " + path},
+              {"allowed", may_change}});
+  if (!may_change)
+    return refuse(exchange, 403, "this token only reads; the call needs FOLDER/admin-token");
   read_body(exchange, [&system, options, exchange, path](const std::string& body) {
     if (path == "/cache") return change(system, options, exchange, body);
     if (path == "/quota")

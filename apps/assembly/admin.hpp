@@ -14,12 +14,15 @@
 ///                       token
 ///   POST /cache         an instruction to near caches (admin_cache.hpp), until the node ends;
 ///                       answered with cache_change_status as JSON; bearer token
+///   POST /inspect       the shell's calls (admin_inspect.hpp); bearer token
+/// The reading token (cluster_files.hpp) does for every GET, and for calls of the shell that read.
 #pragma once
 
 #include "apps/assembly/coherence_status.hpp"
 #include "apps/assembly/credentials_check.hpp"
 #include "apps/assembly/message_loss.hpp"
 #include "apps/assembly/node.hpp"
+#include "apps/assembly/node_figures.hpp"
 #include "apps/assembly/node_status.hpp"
 #include "messages/cache_control.hpp"
 #include "messages/coherence.hpp"
@@ -51,6 +54,7 @@ struct admin_options {
   /// The topology that is worked with now, and a node that joins it; both null in tests of others.
   std::function<std::vector<topology::node>()> nodes;
   std::function<result<void>(const topology::node&)> join;
+  inspector_actor inspector{};  ///< null: the shell is not served
 };
 
 /// Takes the requests of the admin listener. `system` and `counts` must outlive the listener.
@@ -58,9 +62,6 @@ http::acceptor admin_plane(caf::actor_system& system, metrics& counts, admin_opt
 
 /// What the manager says, in the form of the JSON.
 node_status to_status(const v1::NodeStatus& from, node_status fixed);
-
-/// What it says of near caches and of the queue.
-coherence_status to_coherence(const v1::NodeStatus& from);
 
 /// Errors of the admin listener itself, as JSON.
 http::rendered render_admin_error(const http::refusal& why, const std::string& request_id);

@@ -1,7 +1,7 @@
 #include "apps/assembly/admin_cache.hpp"
 
+#include "apps/assembly/cache_instruction.hpp"
 #include "apps/assembly/json_reader.hpp"
-#include "runtime/topology/cache_change.hpp"
 
 namespace dunlin::assembly {
 
@@ -17,27 +17,6 @@ std::map<std::string, std::string> words_of(const json::object& from) {
   for (const auto& [key, value] : from)
     words[key] = value.is_string() ? value.as_string().c_str() : json::serialize(value);
   return words;
-}
-
-set_cache to_set(const topology::cache_change& from) {
-  set_cache made;
-  made.validated = from.validated;
-  made.time_to_live = from.time_to_live;
-  made.staleness_max = from.staleness_max;
-  made.invalidation_interval = from.invalidation_interval;
-  if (from.items_max) made.items_max = *from.items_max;
-  if (from.bytes_max) made.bytes_max = *from.bytes_max;
-  made.carry_values = from.values;
-  return made;
-}
-
-std::string text_of(const std::vector<topology::mistake>& mistakes) {
-  std::string text;
-  for (const auto& one : mistakes) {
-    if (!text.empty()) text += "\n";
-    text += one.mend.empty() ? one.text : one.text + "; " + one.mend;
-  }
-  return text;
 }
 
 }  // namespace
@@ -61,9 +40,9 @@ std::variant<change_caches, std::string> read_cache_instruction(const topology::
   if (drop && !made.type.empty() && !of.options.caches.contains(made.type))
     return "'" + made.type + "' is no type of near caches";
   if (drop) return made;
-  const auto outcome = topology::read_cache_change(of, made.type, words_of(set->as_object()));
-  if (!outcome.read) return text_of(outcome.mistakes);
-  made.set = to_set(*outcome.read);
+  const auto read = read_cache_words(of, made.type, words_of(set->as_object()));
+  if (const auto* mistakes = std::get_if<std::string>(&read)) return *mistakes;
+  made.set = std::get<set_cache>(read);
   return made;
 }
 

@@ -140,6 +140,12 @@ result<credentials> parse_credentials(std::string_view text) {
   return keys;
 }
 
+std::string reading_token(const std::string& admin_token) {
+  return "read." + crypto::hex(crypto::hmac_sha256(admin_token, "dunlin reading token"));
+}
+
+bool is_reading_token(std::string_view token) { return token.starts_with("read."); }
+
 result<credentials> read_credentials(const topology::cluster& of) {
   const auto text = crypto::read_secret_file(credentials_file(of));
   if (!text) return text.error();

@@ -33,6 +33,9 @@ struct credentials {
 
 credentials make_credentials(random_source& random);
 std::string make_token(random_source& random);
+/// The token that only reads. It follows from the admin token, so every node knows it.
+std::string reading_token(const std::string& admin_token);
+bool is_reading_token(std::string_view token);
 
 /// ec::not_found before `init`; ec::damaged if either key is missing.
 result<credentials> read_credentials(const topology::cluster& of);

@@ -8,6 +8,7 @@
 #include "actors/s3_gateway/s3_request.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "apps/assembly/incarnation.hpp"
+#include "apps/assembly/node_inspection.hpp"
 #include "apps/assembly/node_parts.hpp"
 #include "apps/assembly/seed.hpp"
 #include "messages/cache_types.hpp"
@@ -96,6 +97,12 @@ public:
   balance_roles balance() const override {
     return {router_, balance_.source, balance_.admission, balance_.balancer};
   }
+  inspector_actor inspector() override {
+    if (!inspector_)
+      inspector_ = start_inspector(of_, {manager_, manager_, router_, database_, queue_, caches_,
+                                         storage_.service.node, balance_, kept_, leaving_});
+    return inspector_;
+  }
   std::uint64_t incarnation() const override { return of_.incarnation; }
   std::shared_ptr<message_loss> loss() const override { return of_.loss; }
 
@@ -122,6 +129,7 @@ public:
   }
 
   void drain_connections(std::chrono::milliseconds within, std::function<void()> done) override {
+    *leaving_ = true;
     if (balance_.lines) balance_.lines->drain();
     if (!balance_.admission) return done();
     of_.system.spawn([within, done = std::move(done),
@@ -152,6 +160,7 @@ public:
     if (std::exchange(stopped_, true)) return;
     // The manager first: it would report every role that dies now.
     caf::anon_send_exit(manager_, caf::exit_reason::kill);
+    if (inspector_) caf::anon_send_exit(inspector_, caf::exit_reason::kill);
     // Who writes and serves for others ends after them: else they would report its end.
     for (auto one = kept_.rbegin(); one != kept_.rend(); ++one)
       caf::anon_send_exit(one->second, caf::exit_reason::kill);
@@ -206,6 +215,7 @@ private:
     options.self = of_.self.name;
     options.incarnation = of_.incarnation;
     options.root_nodes = root_nodes();
+    options.hops = of_.hops;
     options.find = [links = of_.links](const node_id& at, partition_id id) {
       return links->at<partition_actor>(at, "partition", id);
     };
@@ -272,6 +282,7 @@ private:
     parts.random = of_.ports.random;
     parts.numbers = of_.ports.counts;
     parts.handle = handle;
+    parts.hops = of_.hops;
     parts.name = std::string(services::name_of(service));
     const auto& own = caches_.of(service);
     for (const auto& [type, cache] : own)
@@ -286,8 +297,8 @@ private:
     coordinator_options options;
     options.self = of_.self.name;
     options.writing.page_bytes = of_.cluster.options.page_bytes;
-    coordinator_parts parts{of_.storage_at(), of_.connected_peers(), link_, map_for(services::s3),
-                            of_.ports.random.get()};
+    coordinator_parts parts{of_.storage_at(),      of_.connected_peers(),  link_,
+                            map_for(services::s3), of_.ports.random.get(), of_.hops};
     const auto coordinating = of_.system.spawn(coordinator, options, parts);
     keep("coordinator", coordinating);
 
@@ -295,8 +306,10 @@ private:
     gate_ = std::make_shared<request_gate>(of_.cluster.options.requests_max, refuse_s3_request);
     access.gate = gate_;
     access.start = [s3 = start_requests(services::s3, coordinating, s3::handle),
-                    iam = start_requests(services::management, coordinating, iam::manage)](
-                       caf::actor_system& system, http::exchange_ptr exchange) {
+                    iam = start_requests(services::management, coordinating, iam::manage),
+                    actors = of_.actors,
+                    book = of_.ports.book](caf::actor_system& system, http::exchange_ptr exchange) {
+      show_request(*actors, book.get(), exchange->request());
       const bool manages = iam::is_management_request(exchange->request());
       return (manages ? iam : s3)(system, std::move(exchange));
     };
@@ -332,6 +345,8 @@ private:
       return all;
     };
     options.waits = asks_others();
+    if (const auto given = of_.options.tuning.ready_interval; given.count() > 0)
+      options.look_interval = given;
     // A seed may be large, and those who lead or elect the root partition are enough to propose it.
     if (of_.options.seed && !options.waits && database_.replicas.contains(0)) {
       options.seed = make_seed(of_.cluster, *of_.options.seed);
@@ -372,7 +387,7 @@ private:
   }
 
   node_context of_;
-  std::vector<std::pair<std::string, caf::actor>> kept_;
+  kept_actors kept_;
   partition_router_shell router_;
   log_part log_;
   database_part database_;
@@ -384,6 +399,8 @@ private:
   std::shared_ptr<request_gate> gate_;
   balance_part balance_;
   node_manager_shell manager_;
+  inspector_actor inspector_;
+  std::shared_ptr<std::atomic<bool>> leaving_ = std::make_shared<std::atomic<bool>>(false);
   mutable std::mutex nodes_guard_;
   std::vector<topology::node> nodes_;  // those of the file, and those that have joined since
   bool stopped_ = false;
@@ -408,8 +425,9 @@ std::shared_ptr<message_loss> make_loss(const topology::cluster& of, const node_
 }
 
 links::link_options link_options_of(const topology::cluster& of, const node_id& self,
-                                    std::uint64_t incarnation) {
+                                    std::uint64_t incarnation, std::shared_ptr<hop_log> hops) {
   links::link_options options;
+  options.hops = std::move(hops);
   options.cluster = of.options.name;
   options.self = self;
   options.incarnation = incarnation;
@@ -435,13 +453,14 @@ result<std::unique_ptr<node>> node::start(caf::actor_system& system, const topol
     log::error("node.incarnation_not_written", {{"reason", to_string(incarnation.error())}});
     return incarnation.error();
   }
-  auto links = std::make_shared<links::node_links>(system, link_options_of(of, name, *incarnation),
-                                                   ports.wires, ports.identity, *ports.random,
-                                                   *ports.counts);
+  auto hops = of.options.hops_kept > 0 ? std::make_shared<hop_log>(of.options.hops_kept) : nullptr;
+  auto links = std::make_shared<links::node_links>(
+      system, link_options_of(of, name, *incarnation, hops), ports.wires, ports.identity,
+      *ports.random, *ports.counts);
   auto loss = make_loss(of, ports);
   auto made = std::make_unique<running_node>(
       node_context{system, of, *self, std::move(ports), std::move(options), *incarnation,
-                   std::move(links), std::move(room), std::move(loss)});
+                   std::move(links), std::move(room), std::move(loss), std::move(hops)});
   if (auto done = made->start(); !done) return done.error();
   return std::unique_ptr<node>(std::move(made));
 }

@@ -13,12 +13,14 @@
 #include "messages/balance.hpp"
 #include "messages/cache_control.hpp"
 #include "messages/coherence.hpp"
+#include "messages/inspector.hpp"
 #include "messages/near_cache.hpp"
 #include "messages/node.hpp"
 #include "messages/partition.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/crypto/identity.hpp"
 #include "runtime/disk/disk.hpp"
+#include "runtime/faults/fault_switch.hpp"
 #include "runtime/http/client_traffic.hpp"
 #include "runtime/http/exchange.hpp"
 #include "runtime/links/bulk/bulk.hpp"
@@ -67,6 +69,8 @@ struct node_ports {
   /// Where a node that joins while this one runs is to be found; before it is dialled. Null: the
   /// ports find every node.
   std::function<void(const topology::node&)> learn;
+  /// Of `storage`, `wires` and `bulk`; null: whoever simulates them makes their faults.
+  std::shared_ptr<faults::fault_switch> faults;
 };
 
 /// Sizes and times that no topology file sets. Zero: the part's own default. Small ones let seconds
@@ -86,6 +90,7 @@ struct node_tuning {
   std::chrono::milliseconds sweep_interval{0};
   std::chrono::seconds orphan_age{0};
   std::chrono::milliseconds compare_interval{0};  ///< between comparisons of replicas' rows
+  std::chrono::milliseconds ready_interval{0};    ///< between looks whether the node is ready
   /// The newest release whose commands the node's replicas know: those of others refuse them.
   std::optional<std::uint32_t> release;
 };
@@ -160,6 +165,8 @@ public:
   /// Knows how stale what they served was; null: nobody measures.
   virtual coherence_sampler_actor sampler() const = 0;
   virtual balance_roles balance() const = 0;
+  /// Spawned when it is first asked for.
+  virtual inspector_actor inspector() = 0;
   virtual std::uint64_t incarnation() const = 0;
 
   /// A node that joins the cluster while this one runs: linked from now on, and used if it is an

@@ -91,6 +91,7 @@ void start_balancer(const node_context& of, balance_part& made) {
   options.access_nodes = places_of(of.cluster.nodes);
   options.settings = of.cluster.options.balance;
   options.lines = made.lines;
+  options.hops = of.hops;
   options.find = [links = of.links](const node_id& node) {
     return links->at<admission_actor>(node, "admission");
   };

@@ -107,6 +107,7 @@ cache_subscriber_shell start_subscriber(const node_context& of, const cache_part
     if (!loss->takes_ack()) links->tell<message_queue_actor>(queue, "message_queue", 0, said);
   };
   options.random = of.ports.random.get();
+  options.hops = of.hops;
   auto subscriber = of.system.spawn(cache_subscriber, std::move(options));
   short_turns.insert(subscriber.id());
   of.links->serve("cache_subscriber", services::all, cache_subscriber_actor(subscriber),

@@ -1,3 +1,4 @@
+#include "apps/assembly/node_inspection.hpp"
 #include "apps/assembly/node_parts.hpp"
 #include "messages/query_type.hpp"
 #include "runtime/disk/path.hpp"
@@ -127,6 +128,10 @@ result<partition_replica_actor> start_replica(const node_context& of,
   options.has_room = [room = of.room] { return room->has_room(); };
   options.entry_bytes_max = std::min(options.entry_bytes_max, log.log->entry_bytes_max());
   options.announcing = announcing_of(of);
+  options.announcing.hops = of.hops;
+  options.took_office = [actors = of.actors, id](const auto& leader, const auto& announcer) {
+    name_office(*actors, id, leader, announcer);
+  };
   options.board = of.board;
   options.looked_up = count_lookups(*of.ports.counts);
   const auto& tuning = of.options.tuning;

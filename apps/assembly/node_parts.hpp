@@ -6,6 +6,7 @@
 #include "actors/cache_update/cache_subscriber.hpp"
 #include "actors/coherence/coherence_sampler.hpp"
 #include "actors/collector/collector.hpp"
+#include "actors/inspector/directory.hpp"
 #include "actors/message_queue/message_queue.hpp"
 #include "actors/near_cache/near_cache.hpp"
 #include "actors/partition/log_writer.hpp"
@@ -41,10 +42,13 @@ struct node_context {
   std::shared_ptr<links::node_links> links;
   std::shared_ptr<ballast> room;
   std::shared_ptr<message_loss> loss;
+  std::shared_ptr<hop_log> hops;  ///< null: none are kept
   log_life life;                  ///< of database nodes
   std::optional<layout> founded;  ///< what rules on a database node; none: it asks others
   /// What is not as it should be, for the status.
   std::shared_ptr<notices> board = std::make_shared<notices>();
+  std::shared_ptr<inspection::directory> actors =
+      std::make_shared<inspection::directory>(system.clock());
 
   std::function<storage_node_actor(const node_id&)> storage_at() const;
   std::function<std::map<node_id, std::uint64_t>()> connected_peers() const;

@@ -6,6 +6,7 @@
 #include "runtime/crypto/cluster_ca.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/disk/timed_disk.hpp"
+#include "runtime/faults/faulty_ports.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <algorithm>
@@ -139,7 +140,9 @@ result<void> open_balancer(process_ports& made, const topology::cluster& of,
 sockets::endpoint to_socket(const topology::endpoint& from) { return {from.host, from.port}; }
 
 node_ports process_ports::ports() {
-  node_ports made{*storage, *wires, *bulk, *identity, s3.get(), clock, random, counts};
+  node_ports made{*faulty_storage, *faulty_wires, *faulty_bulk, *identity,
+                  s3.get(),        clock,         random,       counts};
+  made.faults = faults;
   made.clients = clients.get();
   made.legs = legs.get();
   made.book = book;
@@ -167,6 +170,10 @@ result<process_ports> open_process_ports(const topology::cluster& of, const topo
     return failed("node.folder_taken_by_another_process", self.folder, done.error());
   made.storage = make_timed_disk(*made.folder, *made.counts);
   if (auto done = open_links(made, of, self, std::move(threads)); !done) return done.error();
+  made.faults = std::make_shared<faults::fault_switch>();
+  made.faulty_storage = faults::make_faulty_disk(*made.storage, *made.faults);
+  made.faulty_wires = faults::make_faulty_wires(*made.wires, *made.faults);
+  made.faulty_bulk = faults::make_faulty_bulk(*made.bulk, *made.faults);
   if (auto done = open_s3(made, of, self); !done) return done.error();
   if (auto done = open_balancer(made, of, self); !done) return done.error();
   return made;

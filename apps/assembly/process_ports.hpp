@@ -17,11 +17,16 @@ struct process_ports {
   std::shared_ptr<metrics> counts;
   std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<random_source> random;
+  std::shared_ptr<faults::fault_switch> faults;  ///< to be stopped before the actors end
   std::unique_ptr<posix_disk> folder;
   std::unique_ptr<disk> storage;  ///< the folder, its calls timed
   std::shared_ptr<crypto::identity> identity;
   std::unique_ptr<links::tls_wire_port> wires;
   std::unique_ptr<links::tls_bulk_port> bulk;
+  /// The node stands on these three, which pass all on unless a shell holds faults.
+  std::unique_ptr<disk> faulty_storage;
+  std::unique_ptr<links::wire_port> faulty_wires;
+  std::unique_ptr<links::bulk_port> faulty_bulk;
   std::shared_ptr<balance_recorder> recorder;
   std::shared_ptr<load_source> load;                  ///< with `book`
   std::shared_ptr<leg_table> book;                    ///< null without a leg address

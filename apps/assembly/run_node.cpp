@@ -1,11 +1,9 @@
 #include "apps/assembly/run_node.hpp"
 
-#include "apps/assembly/admin.hpp"
+#include "apps/assembly/admin_listener.hpp"
 #include "apps/assembly/life.hpp"
 #include "apps/assembly/node.hpp"
 #include "apps/assembly/process_ports.hpp"
-#include "runtime/crypto/cipher.hpp"
-#include "runtime/crypto/hash.hpp"
 #include "runtime/monotonic.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/version.hpp"
@@ -96,62 +94,6 @@ caf::actor_system_config system_config() {
   return config;
 }
 
-std::vector<std::string> role_names(const topology::node& self) {
-  std::vector<std::string> names;
-  for (const auto role : self.roles)
-    names.emplace_back(to_string(role));
-  return names;
-}
-
-std::vector<std::string> sealing_key_names(const topology::cluster& of) {
-  std::vector<std::string> names;
-  if (const auto keys = read_sealing_keys(of))
-    for (const auto& key : *keys)
-      names.push_back(crypto::hex(crypto::name_of_key(key)));
-  return names;
-}
-
-result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, process_ports& ports,
-                                                  const topology::cluster& of,
-                                                  const topology::node& self, node& running) {
-  auto token = read_token(of);
-  if (!token || token->empty()) {
-    log::error("node.admin_token_not_read", {{"file", token_file(of)}});
-    return ec::not_found;
-  }
-  http::server_options options;
-  options.listen = to_socket(self.admin);
-  options.wildcard = true;  // the topology's rules have decided
-  options.connections_max = 64;
-  options.render_error = render_admin_error;
-  auto server = http::make_server(options, *ports.random, *ports.counts);
-  if (!server) return server.error();
-  admin_options admin;
-  admin.token = *token;
-  admin.manager = running.manager();
-  admin.loss = running.loss();
-  admin.caches = running.caches();
-  admin.topology = of;
-  admin.sampler = running.sampler();
-  admin.fixed.name = self.name;
-  admin.fixed.pid = ::getpid();
-  admin.fixed.version = version();
-  admin.fixed.roles = role_names(self);
-  if (self.s3) admin.fixed.s3 = of.s3_scheme() + "://" + self.s3->text();
-  if (self.balancer) admin.fixed.balancer = of.s3_scheme() + "://" + self.balancer->text();
-  if (self.roles.contains(topology::role::access)) admin.fixed.sealing_keys = sealing_key_names(of);
-  admin.balance = running.balance();
-  admin.nodes = [&running] { return running.nodes(); };
-  admin.join = [&running](const topology::node& joined) { return running.add_node(joined); };
-  auto done = (*server)->serve(admin_plane(system, *ports.counts, std::move(admin)));
-  if (!done) {
-    log::error("node.admin_not_listening",
-               {{"address", self.admin.text()}, {"reason", to_string(done.error())}});
-    return done.error();
-  }
-  return server;
-}
-
 /// Legs go to other access nodes while their clients wait a moment; then open requests end, at
 /// their boundaries, and so do the clients of a balancer. Leaders move meanwhile.
 void drain(node& running, process_ports& ports) {
@@ -211,6 +153,7 @@ int run(stop_signals& signals, spare_memory& memory, const topology::cluster& of
   drain(**running, *ports);
   (*admin)->stop();
   (*running)->stop();
+  ports->faults->stop();
   ports->wires->stop();
   ports->bulk->stop();
   if (ports->line_threads) ports->line_threads->stop();

@@ -36,7 +36,8 @@ http::request signed_request(const credentials& who, std::string method, const s
   const auto trails = std::ranges::count(headers, "x-amz-trailer", &http::header::name) > 0;
   const auto payload_hash =
       trails ? "STREAMING-UNSIGNED-PAYLOAD-TRAILER" : crypto::hex(crypto::sha256::of(body));
-  headers.push_back({"Host", "virtual"});
+  if (std::ranges::count(headers, "Host", &http::header::name) == 0)
+    headers.push_back({"Host", "virtual"});
   headers.push_back({"x-amz-date", time});
   headers.push_back({"x-amz-content-sha256", payload_hash});
 

@@ -128,6 +128,11 @@ public:
   node_id leader_of(partition_id partition);
   const credentials& root() const { return root_; }
 
+  /// As the admin plane would ask the node's inspector; lets no time pass. A node that does not run
+  /// answers ec::unavailable.
+  void inspect(const node_id& name, const v1::Inspect& wish, std::chrono::milliseconds timeout,
+               std::function<void(result<v1::Inspected>)> done);
+
   /// One signed S3 request through a node. Lives until it has an answer or is cut.
   struct answer {
     int status = 0;  ///< 0: refused, cut, or no answer

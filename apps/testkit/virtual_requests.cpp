@@ -1,6 +1,7 @@
 // What clients ask of a virtual cluster: requests in all manners of coming, and commands past S3.
 #include "apps/testkit/virtual_cluster.hpp"
 #include "messages/error.hpp"
+#include "runtime/ask.hpp"
 #include "runtime/http/server.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -64,6 +65,20 @@ void virtual_cluster::execute(const node_id& through, partition_id partition, v1
     self->request(router, std::chrono::seconds(20), message)
         .then([finish](const v1::CommandReply& reply) { finish(reply); },
               [finish](const caf::error& why) { finish(code_of(why)); });
+  });
+}
+
+void virtual_cluster::inspect(const node_id& name, const v1::Inspect& wish,
+                              std::chrono::milliseconds timeout,
+                              std::function<void(result<v1::Inspected>)> done) {
+  if (!runs(name)) return time_.events().after({}, [done] { done(ec::unavailable); });
+  auto& machine = machines_.at(name);
+  const auto inspector =
+      time_.driver().as(machine.group, [&] { return machine.node->inspector(); });
+  time_.system().spawn([inspector, wish, timeout, done](caf::event_based_actor* self) {
+    dunlin::ask(
+        self, inspector, timeout, wish, [done](const v1::Inspected& answer) { done(answer); },
+        [done](const caf::error& why) { done(why ? code_of(why) : ec::peer_lost); });
   });
 }
 

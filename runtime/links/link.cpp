@@ -154,6 +154,23 @@ void answer(self_pointer self, std::uint64_t wire, std::uint64_t call, served_an
   post(self, to_reply(call, std::move(said)));
 }
 
+/// The caller's time less this one was spent on the wire.
+answer_to with_hop(self_pointer self, const v1::Envelope& call, answer_to done) {
+  if (!self->state.shared->options.hops || call.trace_id().empty()) return done;
+  hop served{.key = request_key(call.trace_id()),
+             .is = hop::kind::served,
+             .instance = static_cast<std::uint32_t>(call.to().instance()),
+             .peer = self->state.peer,
+             .detail = call.to().role(),
+             .began = hop_time(self)};
+  return [self, served = std::move(served), done = std::move(done)](served_answer said) mutable {
+    served.error = said.error;
+    served.ended = hop_time(self);
+    self->state.shared->options.hops->add(std::move(served));
+    done(std::move(said));
+  };
+}
+
 void ask_role(self_pointer self, std::uint64_t wire, const v1::Envelope& envelope) {
   auto& state = self->state;
   const auto call = envelope.call();
@@ -173,10 +190,11 @@ void ask_role(self_pointer self, std::uint64_t wire, const v1::Envelope& envelop
   if (const auto asked = envelope.deadline_ms();
       asked > 0 && asked < static_cast<std::uint64_t>(timeout.count()))
     timeout = std::chrono::milliseconds(asked);
-  handler->second(self, envelope.payload(), timeout, [self, wire, call](served_answer said) {
+  answer_to done = [self, wire, call](served_answer said) {
     self->state.core->close_served();
     answer(self, wire, call, std::move(said));
-  });
+  };
+  handler->second(self, envelope.payload(), timeout, with_hop(self, envelope, std::move(done)));
 }
 
 void take_answer(self_pointer self, v1::Envelope& envelope) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "messages/vocabulary.hpp"
+#include "runtime/observe/hop_log.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -32,6 +33,8 @@ struct link_options {
   std::size_t calls_max = 4096;             ///< in flight, each way, with one peer
   std::size_t ungreeted_max = 64;           ///< accepted wires that have not said hello
   std::size_t coalesce_bytes = 256u << 10;  ///< a frame is sent early when it holds as much
+
+  std::shared_ptr<hop_log> hops{};  ///< of calls that carry a request's id; null: none
 };
 
 }  // namespace dunlin::links

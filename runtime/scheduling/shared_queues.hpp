@@ -2,6 +2,8 @@
 /// Internal to the scheduler; the scheduling policy that CAF's workers are parameterized with.
 #pragma once
 
+#include "runtime/scheduling/turn_watch.hpp"
+
 #include <caf/policy/unprofiled.hpp>
 #include <caf/resumable.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
@@ -88,7 +90,15 @@ public:
   caf::resumable* dequeue(Worker* self) {
     auto& queues = d(self->parent()).queues;
     of_this_thread() = {&queues, self->id()};
-    return queues.pop(self->id());
+    for (;;) {
+      auto* job = queues.pop(self->id());
+      if (!show_turn(job)) return job;
+      // As the worker would, but for one message.
+      if (job->resume(self, 1) == caf::resumable::resume_later)
+        queues.push(job);
+      else
+        caf::intrusive_ptr_release(job);
+    }
   }
   template <class Worker, class Visit>
   void foreach_resumable(Worker*, Visit) {}

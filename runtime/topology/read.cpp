@@ -145,6 +145,7 @@ private:
   void admin_section() {
     auto from = section("admin");
     from.flag("insecure", into_.admin_insecure);
+    from.number("hops_kept", into_.value.options.hops_kept, 0, 4'000'000);
     from.finish();
   }
 

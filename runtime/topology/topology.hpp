@@ -109,6 +109,7 @@ struct settings {
   queue_settings queue;
   balance::settings balance;  ///< of connections (B13); live changes lie over it
   fault_settings faults;
+  std::uint32_t hops_kept = 32'768;  ///< by each node, for `dunlin explain`; 0: none
 };
 
 struct cluster {

@@ -1,0 +1,112 @@
+#include "actors/inspector/rights.hpp"
+
+#include "messages/dunlin/v1/partition.pb.h"
+#include "messages/scratch.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <vector>
+
+namespace dunlin::inspection {
+
+namespace {
+
+using google::protobuf::FieldDescriptor;
+
+constexpr std::array<std::string_view, 16> readers{"GetAdmissionStatus",
+                                                   "GetAnnouncerStatus",
+                                                   "GetBalancerStatus",
+                                                   "GetCacheStatus",
+                                                   "GetConnectionStatus",
+                                                   "GetLeaderStatus",
+                                                   "GetMap",
+                                                   "GetMetrics",
+                                                   "GetNodeStatus",
+                                                   "GetQueueStatus",
+                                                   "GetReplicaStatus",
+                                                   "GetStorageStatus",
+                                                   "GetSubscriberStatus",
+                                                   "ListPages",
+                                                   "PartitionQuery",
+                                                   "RoutedQuery"};
+
+constexpr std::size_t logged_name_bytes_max = 200;
+
+/// A value without pages, or a delete, among scratch keys; stamped by the router, as any write.
+bool writes_scratch(const std::string& payload) {
+  v1::RoutedCommand wish;
+  if (!wish.ParseFromString(payload) || !scratch::is_bucket(wish.route().bucket_id())) return false;
+  const auto& command = wish.command();
+  if (command.has_delete_objects())
+    return command.delete_objects().bucket_id() == wish.route().bucket_id();
+  auto record = command.put_object().record();
+  record.clear_user_metadata();
+  record.clear_etag();
+  return command.put_object().bucket_id() == wish.route().bucket_id() && record.ByteSizeLong() == 0;
+}
+
+right needed_for(const v1::AskActor& wish) {
+  if (wish.message().empty() || std::ranges::count(readers, wish.message()) > 0) return right::read;
+  if (wish.message() == "RoutedCommand" && writes_scratch(wish.payload())) return right::change;
+  return right::unsafe;
+}
+
+bool is_secret(const FieldDescriptor& field) {
+  return field.cpp_type() == FieldDescriptor::CPPTYPE_STRING &&
+         (field.name() == "secret" || field.name() == "token" || field.name() == "wrapped_key" ||
+          field.full_name() == "dunlin.v1.StateRow.value");
+}
+
+}  // namespace
+
+right needed_for(const v1::Inspect& wish) {
+  switch (wish.wish_case()) {
+    case v1::Inspect::kAsk: return needed_for(wish.ask());
+    case v1::Inspect::kFaults: return right::change;
+    case v1::Inspect::kList:
+    case v1::Inspect::kWatch:
+    case v1::Inspect::kHops:
+    case v1::Inspect::WISH_NOT_SET: return right::read;
+  }
+  return right::unsafe;
+}
+
+std::string summary(const v1::Inspect& wish) {
+  std::string words;
+  switch (wish.wish_case()) {
+    case v1::Inspect::kList: return "actors";
+    case v1::Inspect::kHops: return "hops";
+    case v1::Inspect::kFaults: return "faults";
+    case v1::Inspect::WISH_NOT_SET: return "unknown";
+    case v1::Inspect::kAsk:
+      words = "ask " + wish.ask().name() + " " +
+              (wish.ask().message().empty() ? "status" : wish.ask().message());
+      break;
+    case v1::Inspect::kWatch:
+      words = "watch";
+      for (const auto& name : wish.watch().names())
+        words += " " + (name.empty() ? "all" : name);
+  }
+  return words.substr(0, logged_name_bytes_max);
+}
+
+void hide_secrets(google::protobuf::Message& in) {
+  const auto& access = *in.GetReflection();
+  std::vector<const FieldDescriptor*> given;
+  access.ListFields(in, &given);
+  for (const auto* field : given) {
+    if (is_secret(*field) && field->is_repeated()) {
+      access.ClearField(&in, field);
+    } else if (is_secret(*field)) {
+      access.SetString(&in, field, "(hidden)");
+    } else if (field->message_type() && field->is_repeated()) {
+      for (int i = 0; i < access.FieldSize(in, field); ++i)
+        hide_secrets(*access.MutableRepeatedMessage(&in, field, i));
+    } else if (field->message_type()) {
+      hide_secrets(*access.MutableMessage(&in, field));
+    }
+  }
+}
+
+}  // namespace dunlin::inspection

@@ -1,0 +1,13 @@
+/// ADMIN LISTENER of a node that has real ports: in a process of its own, or in somebody's.
+#pragma once
+
+#include "apps/assembly/process_ports.hpp"
+
+namespace dunlin::assembly {
+
+/// Serves the admin plane (admin.hpp). To be stopped before the node is. What is wrong is logged.
+result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, process_ports& ports,
+                                                  const topology::cluster& of,
+                                                  const topology::node& self, node& running);
+
+}  // namespace dunlin::assembly

@@ -1,0 +1,229 @@
+// What the shell finds on a node: the names of its actors, and the faults that it may hold (U8,
+// docs/decisions/0024).
+#include "apps/assembly/node_inspection.hpp"
+
+#include "actors/inspector/inspector.hpp"
+#include "apps/assembly/cache_instruction.hpp"
+#include "apps/assembly/node_figures.hpp"
+#include "messages/services.hpp"
+
+#include <fmt/format.h>
+#include <caf/send.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace dunlin::assembly {
+
+namespace {
+
+using inspection::message_table;
+using inspection::named;
+using inspection::named_actor;
+using inspection::question;
+
+constexpr std::string_view connections = "connection";
+constexpr std::chrono::milliseconds delay_max{60'000};
+
+std::string connection_name(const leg_table::open_leg& leg) {
+  return fmt::format("{}/{}", connections, leg.connection);
+}
+
+/// A connection lives on the entry's threads; its state is in the leg table.
+named_actor named_connection(const leg_table::open_leg& leg) {
+  v1::LegStatus status;
+  status.set_connection(leg.connection);
+  status.set_balancer(leg.agreed.balancer);
+  status.set_client(leg.client);
+  status.set_requests(leg.counts.requests);
+  status.set_bytes_in(leg.counts.bytes_in);
+  status.set_bytes_out(leg.counts.bytes_out);
+  status.set_drops(leg.counts.drops);
+  auto messages = std::make_shared<message_table>();
+  messages->emplace(
+      "GetConnectionStatus", [status, since = leg.agreed.accepted_at](const question& it) mutable {
+        status.set_age_ms(
+            static_cast<std::uint64_t>((hop_time(it.self) - since) / std::chrono::milliseconds{1}));
+        it.done(&status);
+      });
+  return {{}, "GetConnectionStatus", std::move(messages)};
+}
+
+named_actor named_manager(const node_context& of, const inspected_roles& roles) {
+  auto made = named(roles.manager, "GetNodeStatus");
+  auto messages = std::make_shared<message_table>(*made.messages);
+  messages->emplace("GetMetrics",
+                    [counts = of.ports.counts, sampler = roles.caches.sampler](const question& it) {
+                      ask_figures(
+                          it.self, *counts, caf::actor_cast<node_manager_actor>(it.to), sampler,
+                          [counts, done = it.done](const coherence_status& status) {
+                            v1::Metrics answer;
+                            answer.set_text(counts->text() + to_metrics(status));
+                            done(&answer);
+                          },
+                          it.failed);
+                    });
+  made.messages = std::move(messages);
+  return made;
+}
+
+/// A role that peers know, with the question that only its own node asks.
+template <class Role, class Status, class Shell>
+named_actor named_with_status(const Shell& shell, const std::string& status) {
+  auto made = named(Status(shell), status);
+  auto messages = std::make_shared<message_table>(
+      *inspection::detail::table_of<Role>(typename Role::signatures{}));
+  messages->insert(made.messages->begin(), made.messages->end());
+  made.messages = std::move(messages);
+  return made;
+}
+
+inspection::directory::entries typed_actors(const node_context& of, const inspected_roles& roles) {
+  inspection::directory::entries all;
+  all["manager"] = named_manager(of, roles);
+  all["router"] = named(roles.router, "GetMap");
+  for (const auto& [id, replica] : roles.database.replicas)
+    all[fmt::format("partition/{}", id)] = named(partition_actor(replica), "GetReplicaStatus");
+  if (roles.queue)
+    all["queue"] =
+        named_with_status<message_queue_actor, queue_status_actor>(roles.queue, "GetQueueStatus");
+  if (roles.caches.subscriber)
+    all["cache_update"] = named_with_status<cache_subscriber_actor, subscriber_status_actor>(
+        roles.caches.subscriber, "GetSubscriberStatus");
+  for (const auto& [service, caches] : roles.caches.services)
+    for (const auto& [type, cache] : caches)
+      all[fmt::format("cache/{}/{}", services::name_of(service), type)] =
+          named(cache_status_actor(cache), "GetCacheStatus");
+  if (roles.storage) all["storage"] = named(roles.storage, "GetStorageStatus");
+  if (roles.balance.admission)
+    all["admission"] = named(admission_actor(roles.balance.admission), "GetAdmissionStatus");
+  if (roles.balance.balancer)
+    all["balancer"] = named(balancer_actor(roles.balance.balancer), "GetBalancerStatus");
+  return all;
+}
+
+/// The rest by what the node calls them; those of one kind are counted.
+void add_untyped(inspection::directory::entries& all, const kept_actors& kept) {
+  std::set<caf::actor_id> have_names;
+  for (const auto& [name, one] : all)
+    have_names.insert(one.address.id());
+  std::map<std::string, std::vector<caf::actor_addr>> kinds;
+  for (auto [kind, actor] : kept) {
+    std::replace(kind.begin(), kind.end(), ' ', '_');
+    if (!have_names.contains(actor.id())) kinds[kind].push_back(actor.address());
+  }
+  for (const auto& [kind, actors] : kinds)
+    for (std::size_t i = 0; i < actors.size(); ++i)
+      all[actors.size() == 1 ? kind : fmt::format("{}/{}", kind, i + 1)] = {actors[i]};
+}
+
+/// Makes faults so, and heals them. Called by the inspector alone.
+class fault_maker {
+public:
+  fault_maker(const node_context& of, const inspected_roles& roles)
+      : cluster_{of.cluster},
+        loss_{of.loss},
+        board_{of.board},
+        ports_{of.ports.faults},
+        caches_{roles.caches_control},
+        admission_{roles.balance.admission},
+        leaving_{roles.leaving} {}
+
+  std::string operator()(const v1::Faults& before, const v1::Faults& after) {
+    const auto caches = cache_instructions(cluster_, before, after);
+    if (const auto* why = std::get_if<std::string>(&caches)) return *why;
+    if (auto why = objection(after); !why.empty()) return why;
+    for (const auto& one : std::get<std::vector<change_caches>>(caches))
+      caf::anon_send(caches_, one);
+    if (ports_) ports_->set(of_ports(after));
+    set_loss(before.cache_update_loss(), after.cache_update_loss());
+    set_drain(before.drain_within_ms(), after.drain_within_ms());
+    if (after.ByteSizeLong() == 0)
+      board_->withdraw("shell");
+    else
+      board_->post("shell", notices::weight::warning,
+                   "a shell holds faults here: " + after.ShortDebugString());
+    return {};
+  }
+
+private:
+  std::string objection(const v1::Faults& wish) const {
+    if (!(wish.cache_update_loss() >= 0 && wish.cache_update_loss() < 1))
+      return "of cache updates 0 or more can be lost, and less than 1";
+    if (wish.drain_within_ms() > 0 && !admission_)
+      return "no balancer places connections here, so there are none to drain";
+    for (const auto& one : wish.delays())
+      if (one.ms() > delay_max.count()) return "a delay is a minute at most";
+    return {};
+  }
+
+  static faults::port_faults of_ports(const v1::Faults& wish) {
+    faults::port_faults made{
+        {wish.cut_from().begin(), wish.cut_from().end()}, {}, wish.disk_full()};
+    for (const auto& one : wish.delays())
+      made.delays[one.node()] = std::chrono::milliseconds{one.ms()};
+    return made;
+  }
+
+  void set_loss(double before, double after) {
+    if (before == after) return;
+    if (before == 0) loss_otherwise_ = loss_->fraction();
+    loss_->set(after == 0 ? loss_otherwise_ : after);
+  }
+
+  void set_drain(std::uint32_t before_ms, std::uint32_t after_ms) const {
+    if (before_ms == after_ms || *leaving_) return;
+    if (after_ms > 0)
+      caf::anon_send(admission_, drain_legs{std::chrono::milliseconds{after_ms}});
+    else
+      caf::anon_send(admission_, take_legs_again{});
+  }
+
+  topology::cluster cluster_;
+  std::shared_ptr<message_loss> loss_;
+  std::shared_ptr<notices> board_;
+  std::shared_ptr<faults::fault_switch> ports_;
+  cache_control_actor caches_;
+  admission_shell admission_;
+  std::shared_ptr<const std::atomic<bool>> leaving_;
+  double loss_otherwise_ = 0;  // as the file or an operator had it
+};
+
+}  // namespace
+
+void name_office(inspection::directory& in, partition_id partition,
+                 const leader_status_actor& leader, const announcer_status_actor& announcer) {
+  in.add(fmt::format("leader/{}", partition), named(leader, "GetLeaderStatus"));
+  if (announcer)
+    in.add(fmt::format("announcer/{}", partition), named(announcer, "GetAnnouncerStatus"));
+}
+
+void show_request(inspection::directory& to, const leg_table* legs, const http::request& what) {
+  if (!legs || !to.watches_some(connections)) return;
+  for (const auto& leg : legs->open()) {
+    if (leg.client != what.peer) continue;
+    v1::ActorEvent event;
+    event.set_name(connection_name(leg));
+    event.set_what(what.method);
+    event.set_from(leg.client);
+    event.set_trace_id(what.id);
+    to.heard(std::move(event));
+  }
+}
+
+inspector_actor start_inspector(const node_context& of, const inspected_roles& roles) {
+  auto all = typed_actors(of, roles);
+  add_untyped(all, roles.kept);
+  for (auto& [name, one] : all)
+    of.actors->add(name, std::move(one));
+  if (of.ports.book)
+    of.actors->set_passing([book = of.ports.book] {
+      inspection::directory::entries open;
+      for (const auto& leg : book->open())
+        open[connection_name(leg)] = named_connection(leg);
+      return open;
+    });
+  return spawn_inspector(of.system, {of.self.name, of.actors, of.hops, fault_maker{of, roles}});
+}
+
+}  // namespace dunlin::assembly
