@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 # The first number is the release that partitions speak of (decision 0019, newest_release).
-project(dunlin VERSION 3.0.0 DESCRIPTION "S3-compatible object store in which every moving part is an actor" LANGUAGES CXX)
+project(dunlin VERSION 3.1.0 DESCRIPTION "S3-compatible object store in which every moving part is an actor" LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/cmake)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -24,6 +24,8 @@ find_package(spdlog REQUIRED)
 find_package(prometheus-cpp REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
+pkg_check_modules(LUA REQUIRED IMPORTED_TARGET lua5.4-c++)  # its errors are exceptions: destructors run
+pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 
 if(NOT PROJECT_IS_TOP_LEVEL)

@@ -1,3 +1,3 @@
-foreach(folder assembly embedded testkit balance_model dunlin check)
+foreach(folder assembly testkit worlds scenario embedded balance_model dunlin check)
   add_subdirectory(${folder})
 endforeach()

@@ -1,7 +1,7 @@
 dunlin_headers(dunlin_test_headers HEADERS <gmock/gmock.h> <gtest/gtest.h> OPTIONS ${DUNLIN_TEST_OPTIONS})
 target_link_libraries(dunlin_test_headers PRIVATE GTest::gtest GTest::gmock)
 add_subdirectory(unit)
-foreach(folder cluster fuzz simulation process)
+foreach(folder cluster fuzz simulation scenarios process)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

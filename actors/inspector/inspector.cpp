@@ -123,7 +123,8 @@ caf::result<v1::Inspected> ask_actor(self_pointer self, const v1::Inspect& whole
     --self->state.questions;
     open.deliver(std::move(answer));
   };
-  handler->second({self, std::move(to), wish.payload(),
+  handler->second({self, std::move(to),
+                   inspection::with_bounded_time(wish, inspection::ask_timeout - 2s),
                    [self, end](const auto* said) { end(answer_with(self, said)); },
                    [self, end](const caf::error& why) {
                      end(refusal(self, why ? code_of(why) : ec::unavailable, render(why)));

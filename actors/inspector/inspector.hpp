@@ -22,7 +22,8 @@ struct inspector_options {
   std::function<std::string(const v1::Faults& before, const v1::Faults& after)> impose;
 
   std::chrono::milliseconds lease_max{300'000};
-  std::size_t questions_max = 4096;  ///< that wait for an actor's answer
+  std::size_t questions_max =
+      512;  ///< that wait for an answer; far fewer than a router has room for
 };
 
 inspector_actor spawn_inspector(caf::actor_system& system, inspector_options options);

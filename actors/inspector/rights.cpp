@@ -1,6 +1,7 @@
 #include "actors/inspector/rights.hpp"
 
 #include "messages/dunlin/v1/partition.pb.h"
+#include "messages/dunlin/v1/storage.pb.h"
 #include "messages/scratch.hpp"
 
 #include <algorithm>
@@ -46,7 +47,22 @@ bool writes_scratch(const std::string& payload) {
   return command.put_object().bucket_id() == wish.route().bucket_id() && record.ByteSizeLong() == 0;
 }
 
+/// It would pass over young pages without bound, on a thread that reads for clients.
+bool lists_old_pages(const std::string& payload) {
+  v1::ListPages wish;
+  return wish.ParseFromString(payload) && wish.older_than_s() > 0;
+}
+
+template <class Routed>
+std::string bounded(const std::string& payload, std::chrono::milliseconds most) {
+  Routed wish;
+  if (!wish.ParseFromString(payload) || wish.timeout_ms() <= most.count()) return payload;
+  wish.set_timeout_ms(static_cast<std::uint32_t>(most.count()));
+  return wish.SerializeAsString();
+}
+
 right needed_for(const v1::AskActor& wish) {
+  if (wish.message() == "ListPages" && lists_old_pages(wish.payload())) return right::unsafe;
   if (wish.message().empty() || std::ranges::count(readers, wish.message()) > 0) return right::read;
   if (wish.message() == "RoutedCommand" && writes_scratch(wish.payload())) return right::change;
   return right::unsafe;
@@ -70,6 +86,12 @@ right needed_for(const v1::Inspect& wish) {
     case v1::Inspect::WISH_NOT_SET: return right::read;
   }
   return right::unsafe;
+}
+
+std::string with_bounded_time(const v1::AskActor& wish, std::chrono::milliseconds most) {
+  if (wish.message() == "RoutedQuery") return bounded<v1::RoutedQuery>(wish.payload(), most);
+  if (wish.message() == "RoutedCommand") return bounded<v1::RoutedCommand>(wish.payload(), most);
+  return wish.payload();
 }
 
 std::string summary(const v1::Inspect& wish) {

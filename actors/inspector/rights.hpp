@@ -4,6 +4,7 @@
 
 #include "messages/dunlin/v1/inspect.pb.h"
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 
@@ -17,6 +18,10 @@ enum class right : std::uint8_t {
 };
 
 right needed_for(const v1::Inspect& wish);
+
+/// Its payload, but that a router tries no longer than `most`: its tasks are few, and S3 needs
+/// them.
+std::string with_bounded_time(const v1::AskActor& wish, std::chrono::milliseconds most);
 
 /// For the log: "ask partition/1 GetReplicaStatus". Never a message's content.
 std::string summary(const v1::Inspect& wish);

@@ -1,6 +1,7 @@
 #include "actors/inspector/watch_board.hpp"
 
 #include "actors/inspector/mail_words.hpp"
+#include "runtime/observe/log.hpp"
 #include "runtime/scheduling/turn_watch.hpp"
 
 #include <algorithm>
@@ -91,6 +92,11 @@ result<void> watch_board::watch(const v1::WatchActors& wish, const actors& all,
   if (!one) one = std::make_unique<watcher>(clock_);
   one->until = clock_.now() + lease;
   if (one->patterns != patterns) {
+    // The admin plane believes a caller who says that it only renews.
+    if (wish.renews())
+      log::info("inspector.watch_began",
+                {{"names", patterns.size()},
+                 {"first", patterns.empty() ? "" : patterns.front().substr(0, 200)}});
     one->patterns = patterns;
     one->turns.clear();
     for (const auto& [name, address] : all)

@@ -9,10 +9,13 @@ configure_file(laptop_topology.hpp.in laptop_topology.hpp @ONLY)
 # over another run_node.
 dunlin_library(commands
   SOURCES dispatch.cpp load.cpp init.cpp check.cpp completion.cpp up.cpp down.cpp node.cpp own_cluster.cpp status.cpp cache.cpp coherence.cpp faults.cpp balance.cpp admin.cpp apply.cpp apply_plan.cpp env.cpp quota.cpp access_view.cpp
-    balance_view.cpp cache_view.cpp card.cpp cluster_view.cpp coherence_view.cpp launch.cpp log_rotation.cpp poll.cpp process.cpp restart_policy.cpp room_view.cpp supervisor.cpp watch.cpp what_if.cpp
+    balance_view.cpp cache_view.cpp card.cpp cluster_view.cpp coherence_view.cpp launch.cpp log_rotation.cpp poll.cpp process.cpp restart_policy.cpp room_view.cpp supervisor.cpp watch.cpp what_if.cpp hold.cpp reading_token.cpp
   LINK dunlin::cluster_files dunlin::layout dunlin::node_status dunlin::what_if dunlin::topology dunlin::crypto dunlin::observe dunlin::http
     CLI11::CLI11 Boost::json fmt::fmt ALONE admin.cpp)
+# Those that can hold a whole simulated cluster.
+dunlin_library(stage_commands SOURCES explain.cpp prompt.cpp run.cpp run_processes.cpp shell.cpp worlds.cpp
+  LINK dunlin::commands dunlin::scenario PkgConfig::EDIT)
 if(TARGET dunlin_assembly)  # the one place that knows every role
   add_executable(dunlin main.cpp)
-  target_link_libraries(dunlin PRIVATE dunlin::commands dunlin::assembly)
+  target_link_libraries(dunlin PRIVATE dunlin::stage_commands dunlin::assembly)
 endif()

@@ -182,6 +182,7 @@ void add_admin(CLI::App& app, action& chosen) {
     chosen = [to_reset] { return change(to_reset, {{"reset", true}}); };
   });
   add_quota(*admin, chosen);
+  add_reading_token(*admin, chosen);
 }
 
 }  // namespace dunlin::commands

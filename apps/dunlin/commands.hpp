@@ -36,11 +36,16 @@ void add_faults(CLI::App& app, action& chosen);
 void add_balance(CLI::App& app, action& chosen);
 void add_what_if(CLI::App& balance, action& chosen);  ///< under `dunlin balance`
 void add_admin(CLI::App& app, action& chosen);
-void add_quota(CLI::App& admin, action& chosen);  ///< under `dunlin admin`
+void add_quota(CLI::App& admin, action& chosen);          ///< under `dunlin admin`
+void add_reading_token(CLI::App& admin, action& chosen);  ///< the same
 void add_apply(CLI::App& app, action& chosen);
 void add_env(CLI::App& app, action& chosen);
+void add_run(CLI::App& app, action& chosen);
+void add_shell(CLI::App& app, action& chosen);
+void add_explain(CLI::App& app, action& chosen);
 
-/// Parses the command line and runs the subcommand.
-int dispatch(int argc, char** argv, node_runner run);
+/// Parses the command line and runs the subcommand: one of this library's, or of `more`.
+int dispatch(int argc, char** argv, node_runner run,
+             std::initializer_list<void (*)(CLI::App&, action&)> more = {});
 
 }  // namespace dunlin::commands

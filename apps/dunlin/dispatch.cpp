@@ -13,7 +13,8 @@
 
 namespace dunlin::commands {
 
-int dispatch(int argc, char** argv, node_runner run) {
+int dispatch(int argc, char** argv, node_runner run,
+             std::initializer_list<void (*)(CLI::App&, action&)> more) {
   CLI::App app{
       "Dunlin: an S3-compatible object store of actors.\n"
       "FILE is a topology file, for example tools/topologies/laptop.toml (docs/topology.md).",
@@ -25,6 +26,8 @@ int dispatch(int argc, char** argv, node_runner run) {
   add_up(app, chosen);
   add_down(app, chosen);
   add_status(app, chosen);
+  for (const auto add : more)
+    add(app, chosen);
   add_coherence(app, chosen);
   add_cache(app, chosen);
   add_faults(app, chosen);

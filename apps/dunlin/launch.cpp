@@ -88,6 +88,10 @@ std::string stopped_file(const topology::cluster& of, const node_id& name) {
   return fmt::format("{}/node-{}.stopped", assembly::run_folder(of), name);
 }
 
+std::string held_file(const topology::cluster& of, const node_id& name) {
+  return fmt::format("{}/node-{}.held", assembly::run_folder(of), name);
+}
+
 static std::vector<supervised_child> children_of(const topology::cluster& of,
                                                  const std::string& binary) {
   std::vector<supervised_child> children;
@@ -96,7 +100,8 @@ static std::vector<supervised_child> children_of(const topology::cluster& of,
                         {binary, "node", of.file, node.name},
                         assembly::log_file(node),
                         node_pid_file(of, node.name),
-                        stopped_file(of, node.name)});
+                        stopped_file(of, node.name),
+                        held_file(of, node.name)});
   return children;
 }
 

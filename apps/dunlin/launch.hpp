@@ -34,6 +34,9 @@ std::vector<recorded_process> wait_for_end(std::vector<recorded_process> process
 /// While it is there the supervisor does not start the node again by itself.
 std::string stopped_file(const topology::cluster& of, const node_id& name);
 
+/// While a shell holds the node crashed or paused (hold.hpp).
+std::string held_file(const topology::cluster& of, const node_id& name);
+
 /// Signals the supervisor and nobody else; false if it does not run.
 bool signal_supervisor(const topology::cluster& of, int signal);
 

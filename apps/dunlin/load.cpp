@@ -8,6 +8,7 @@
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -95,6 +96,7 @@ std::optional<topology::cluster> narrowed(topology::cluster of, const std::strin
 }
 
 std::optional<std::string> load_token(const topology::cluster& of, const std::string& file) {
+  if (const auto* given = std::getenv("DUNLIN_TOKEN"); given && *given) return given;
   auto token = assembly::read_token(of);
   if (token) return std::move(*token);
   const auto path = assembly::token_file(of);

@@ -29,7 +29,8 @@ std::shared_ptr<std::string> node_option(CLI::App& subcommand);
 /// told on stderr, if there is no such node.
 std::optional<topology::cluster> narrowed(topology::cluster of, const std::string& name);
 
-/// The admin token of a cluster that was up once; or none, with the reason told on stderr.
+/// DUNLIN_TOKEN, else the admin token of a cluster that was up once; or none, with the reason told
+/// on stderr.
 std::optional<std::string> load_token(const topology::cluster& of, const std::string& file);
 
 /// "dunlin: …" on stderr; returns `failed`.

@@ -2,5 +2,6 @@
 #include "apps/dunlin/commands.hpp"
 
 int main(int argc, char** argv) {
-  return dunlin::commands::dispatch(argc, argv, dunlin::assembly::run_node);
+  using namespace dunlin::commands;
+  return dispatch(argc, argv, dunlin::assembly::run_node, {add_shell, add_run, add_explain});
 }

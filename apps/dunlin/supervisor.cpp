@@ -1,5 +1,6 @@
 #include "apps/dunlin/supervisor.hpp"
 
+#include "apps/dunlin/hold.hpp"
 #include "apps/dunlin/process.hpp"
 #include "apps/dunlin/restart_policy.hpp"
 #include "runtime/monotonic.hpp"
@@ -13,6 +14,7 @@
 #include <csignal>
 #include <filesystem>
 #include <optional>
+#include <utility>
 
 namespace dunlin::commands {
 
@@ -25,6 +27,7 @@ struct child {
   std::optional<process_record> process;
   std::optional<milliseconds> due;  ///< of the next start
   restart_policy policy;
+  std::optional<milliseconds> held_until{};
 };
 
 std::string ending(int status) {
@@ -37,8 +40,10 @@ public:
   explicit supervisor(const supervisor_options& options) : options_{options} {
     for (const auto& what : options.children)
       children_.push_back({what, {}, milliseconds{0}, {}});
-    for (const auto& c : children_)
+    for (const auto& c : children_) {
       ::unlink(c.what.stopped_file.c_str());
+      ::unlink(c.what.held_file.c_str());
+    }
     sigemptyset(&heard_);
     for (const auto signal : {SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGUSR1})
       sigaddset(&heard_, signal);
@@ -50,6 +55,7 @@ public:
     while (any_running() || (!stop_deadline_ && any_due())) {
       const auto signal = wait();
       reap();
+      look_at_holds();
       if (signal == SIGTERM || signal == SIGINT || signal == SIGHUP) begin_stop();
       if (signal == SIGUSR1 && !stop_deadline_) start_missing();
       if (stop_deadline_)
@@ -67,7 +73,8 @@ private:
     return std::any_of(children_.begin(), children_.end(), [](auto& c) { return c.process; });
   }
   bool any_due() const {
-    return std::any_of(children_.begin(), children_.end(), [](auto& c) { return c.due; });
+    return std::any_of(children_.begin(), children_.end(),
+                       [](auto& c) { return c.due || c.held_until; });
   }
 
   /// Sleeps until a signal or the next thing to do.
@@ -78,7 +85,7 @@ private:
       until = std::min(until, *stop_deadline_);
     else
       for (const auto& c : children_)
-        until = std::min(until, c.due.value_or(until));
+        until = std::min(until, c.held_until.value_or(c.due.value_or(until)));
     const auto left = std::max(until - now, milliseconds{1}).count();
     const timespec timeout{left / 1000, left % 1000 * 1'000'000};
     return sigtimedwait(&heard_, nullptr, &timeout);
@@ -87,7 +94,26 @@ private:
   void start_due() {
     const auto now = monotonic_now();
     for (auto& c : children_)
-      if (c.due && *c.due <= now && !stays_stopped(c)) start(c, now);
+      if (c.due && *c.due <= now && !c.held_until && !stays_stopped(c)) start(c, now);
+  }
+
+  void look_at_holds() {
+    for (auto& c : children_) {
+      if (const auto left = read_hold(c.what.held_file))
+        c.held_until = monotonic_now() + *left;
+      else if (std::exchange(c.held_until, std::nullopt))
+        release(c);
+    }
+  }
+
+  /// Its end was nobody's failure: it starts at once, also without `restart`.
+  static void release(child& c) {
+    log::info("supervisor.hold_ended", {{"node", c.what.name}});
+    c.policy = {};
+    if (c.process)
+      ::kill(c.process->pid, SIGCONT);
+    else
+      c.due = milliseconds{0};
   }
 
   static bool stays_stopped(child& c) {
@@ -152,6 +178,7 @@ private:
     if (stop_deadline_) return;
     stop_deadline_ = monotonic_now() + options_.stop_timeout;
     signal_all(SIGTERM);
+    signal_all(SIGCONT);  // one that a shell has paused
   }
 
   void kill_late_ones() {

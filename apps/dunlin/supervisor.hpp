@@ -18,6 +18,7 @@ struct supervised_child {
   std::string log;
   std::string pid_file;
   std::string stopped_file;  ///< while it is there the child is not started again by itself
+  std::string held_file{};   ///< the same for a while, after which a paused one goes on (hold.hpp)
 };
 
 struct supervisor_options {

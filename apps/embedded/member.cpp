@@ -1,5 +1,6 @@
 #include "apps/embedded/member.hpp"
 
+#include "apps/assembly/admin_listener.hpp"
 #include "apps/assembly/life.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/scheduling/frugal_scheduler.hpp"
@@ -16,7 +17,8 @@ constexpr std::size_t workers = 2;
 
 member::member() : config_(std::make_unique<caf::actor_system_config>()) {}
 
-result<std::unique_ptr<member>> member::start(const topology::cluster& of, const node_id& name) {
+result<std::unique_ptr<member>> member::start(const topology::cluster& of, const node_id& name,
+                                              bool for_tests) {
   auto ports = assembly::open_process_ports(of, *of.find(name));
   if (!ports) return ports.error();
   std::unique_ptr<member> made{new member};
@@ -24,6 +26,10 @@ result<std::unique_ptr<member>> member::start(const topology::cluster& of, const
   scheduling::use_frugal_scheduler(*made->config_, workers);
   made->system_ = std::make_unique<caf::actor_system>(*made->config_);
   assembly::node_options options;
+  if (for_tests) {
+    options.ballast_bytes_max = 0;
+    options.tuning.ready_interval = std::chrono::milliseconds{50};
+  }
   options.on_fatal = [name](const std::string& role, const std::string& reason) {
     log::error("node.role_died", {{"node", name}, {"role", role}, {"reason", reason}});
   };
@@ -31,18 +37,26 @@ result<std::unique_ptr<member>> member::start(const topology::cluster& of, const
       assembly::begin_life(*made->system_, of, name, made->ports_.ports(), std::move(options));
   if (!running) return running.error();
   made->node_ = std::move(*running);
+  if (!for_tests) return made;
+  auto admin =
+      assembly::start_admin(*made->system_, made->ports_, of, *of.find(name), *made->node_);
+  if (!admin) return admin.error();
+  made->admin_ = std::move(*admin);
   return made;
 }
 
 // What still runs uses what is ended later.
 member::~member() {
+  if (admin_) admin_->stop();
   if (node_) node_->stop();
+  if (ports_.faults) ports_.faults->stop();
   if (ports_.s3) ports_.s3->stop();
   if (ports_.wires) ports_.wires->stop();
   if (ports_.bulk) ports_.bulk->stop();
   node_.reset();
   if (!system_) return;
   system_->await_all_actors_done();
+  admin_.reset();                 // it holds actors, and they hold its exchanges
   system_->clock().cancel_all();  // a message that is due later may hold an actor
   system_.reset();
 }

@@ -16,7 +16,9 @@ namespace dunlin::embedded {
 
 class member {
 public:
-  static result<std::unique_ptr<member>> start(const topology::cluster& of, const node_id& name);
+  /// `for_tests`: it has an admin listener, and is ready sooner.
+  static result<std::unique_ptr<member>> start(const topology::cluster& of, const node_id& name,
+                                               bool for_tests);
   member(const member&) = delete;
   member& operator=(const member&) = delete;
   ~member();
@@ -28,6 +30,7 @@ private:
   std::unique_ptr<caf::actor_system_config> config_;
   std::unique_ptr<caf::actor_system> system_;
   std::unique_ptr<assembly::node> node_;
+  std::unique_ptr<http::server> admin_;
 };
 
 }  // namespace dunlin::embedded

@@ -15,6 +15,13 @@ void fault_switch::set(port_faults wrong) {
   if (stopped_) return;
   disk_full_ = wrong.disk_full;
   wrong_ = std::move(wrong);
+  // What waits for a delay that is over would hold up all behind it.
+  const auto now = std::chrono::steady_clock::now();
+  for (auto& [peer, of_peer] : lines_) {
+    const auto latest = wrong_.delays.contains(peer) ? now + wrong_.delays.at(peer) : now;
+    for (auto& one : of_peer.waiting)
+      one.due = std::min(one.due, latest);
+  }
   if (!wrong_.cut.empty() || !wrong_.delays.empty()) calm_ = false;
   if (!calm_) wake();
 }

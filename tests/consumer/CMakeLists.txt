@@ -10,3 +10,7 @@ else()
 endif()
 add_executable(consumer main.cpp)
 target_link_libraries(consumer PRIVATE dunlin::dunlin)
+
+find_package(GTest REQUIRED)
+add_executable(shop_test shop_test.cpp)
+target_link_libraries(shop_test PRIVATE dunlin::testing GTest::gtest_main)

@@ -35,6 +35,7 @@ class Library(unittest.TestCase):
         run("cmake", "-G", "Ninja", "-S", self.path("source"), "-B", self.path("build"), *options)
         run("cmake", "--build", self.path("build"))
         self.assertEqual(run(self.path("build/consumer")), "a bird\n")
+        self.assertIn("[  PASSED  ] 2 tests", run(self.path("build/shop_test")))  # U4
 
     def test_installed(self):
         run("cmake", "--install", BUILD, "--prefix", self.path("usr"), "--component", "library")

@@ -22,7 +22,7 @@ install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright COMPO
 include(CMakePackageConfigHelpers)
 # Every release keeps the functions of those before it.
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/dunlinConfigVersion.cmake COMPATIBILITY AnyNewerVersion)
-install(TARGETS dunlin_embedded EXPORT dunlin COMPONENT library)
+install(TARGETS dunlin_embedded dunlin_testing EXPORT dunlin COMPONENT library)
 install(DIRECTORY apps/embedded/include/dunlin TYPE INCLUDE COMPONENT library)
 install(EXPORT dunlin NAMESPACE dunlin:: FILE dunlinConfig.cmake DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/dunlin COMPONENT library)
 install(FILES ${PROJECT_BINARY_DIR}/dunlinConfigVersion.cmake DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/dunlin COMPONENT library)

@@ -1,0 +1,28 @@
+#include "apps/assembly/cluster_files.hpp"
+#include "apps/dunlin/load.hpp"
+
+#include <CLI/CLI.hpp>
+
+#include <iostream>
+
+namespace dunlin::commands {
+
+static int print_reading_token(const std::string& file) {
+  const auto cluster = load(file);
+  if (!cluster) return called_wrongly;
+  const auto token = load_token(*cluster, file);
+  if (!token) return failed;
+  std::cout << (assembly::is_reading_token(*token) ? *token : assembly::reading_token(*token))
+            << "\n";
+  return done;
+}
+
+void add_reading_token(CLI::App& admin, action& chosen) {
+  auto* command = admin.add_subcommand(
+      "reading-token",
+      "Print the token that only reads: for Prometheus, or as DUNLIN_TOKEN for these commands.");
+  auto file = optional_file(*command);
+  command->callback([&chosen, file] { chosen = [file] { return print_reading_token(*file); }; });
+}
+
+}  // namespace dunlin::commands

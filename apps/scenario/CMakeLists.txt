@@ -1,0 +1,13 @@
+# The vocabulary is Lua, compiled into the program; each file may use those before it.
+set(modules "")
+foreach(name library show tasks checks actors watches faults clients prompt)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS lua/${name}.lua)
+  file(READ lua/${name}.lua text)
+  string(APPEND modules "      R\"lua(${text})lua\",\n")
+endforeach()
+configure_file(vocabulary.cpp.in vocabulary.cpp @ONLY)
+dunlin_library(scenario_vocabulary SOURCES ${CMAKE_CURRENT_BINARY_DIR}/vocabulary.cpp)
+
+dunlin_library(scenario_history SOURCES history.cpp LINK dunlin::linearizable fmt::fmt)
+dunlin_library(scenario SOURCES lua_message.cpp primitives.cpp sandbox.cpp stage.cpp
+  LINK dunlin::scenario_vocabulary dunlin::scenario_history dunlin::worlds PkgConfig::LUA)

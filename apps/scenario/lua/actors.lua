@@ -1,0 +1,155 @@
+-- ACTORS: nodes, leaders, and every actor by its name.
+local core, D = ...
+
+local ask_timeout = 22  -- the node gives up first, and says why
+
+D.known = {}  -- by node: its actors when it was last asked
+
+function D.node(name)
+  core.expect_node(D.check(name, "string", "a node's name"))
+  return name
+end
+
+--- "n1/partition/3" is n1 and "partition/3".
+function D.split(address)
+  local node, name = D.check(address, "string", "an actor's name"):match "^([^/]*)/?(.*)$"
+  return node, name
+end
+
+--- Calls `visit(node, answer)` for the nodes that answer, in the file's order. Gives why one does not.
+local function ask_all(wish, visit)
+  local answers, why = D.await(core.inspect_all, wish), nil
+  for _, node in ipairs(core.nodes_with()) do
+    local answer = answers[node]
+    if answer and answer.failure then why = why or answer.failure.detail elseif answer then visit(node, answer) end
+  end
+  return why
+end
+
+function D.learn_actors() return ask_all({list = {}}, function(node, answer) D.known[node] = answer.actors end) end
+
+function D.each_status(visit)
+  ask_all({ask = {name = "manager"}}, function(node, answer) visit(node, core.decode(answer.message, answer.payload)) end)
+end
+
+--- The answer; or nil, and why there is none.
+function D.try_ask(node, name, message, fields)
+  -- A message that is not known here goes as it is: the node knows which ones the actor takes.
+  local payload = fields and core.fields(message) and core.encode(message, fields)
+  local answer = D.await(core.inspect, node, {ask = {name = name, message = message, payload = payload}}, ask_timeout)
+  if answer.failure then return nil, answer.failure.detail, answer.failure.code end
+  return answer.message == "" or core.decode(answer.message, answer.payload)
+end
+
+D.verb("nodes([ROLE])", "The names of all nodes, or of those with a role: database, storage, access, queue, balancer.",
+  function(role) return core.nodes_with(role and D.check(role, "string", "a role")) end)
+
+D.verb("partitions()", "The numbers of all partitions; 0 is the root partition.", function()
+  local all = {}
+  for id = 0, core.partitions do all[id + 1] = id end
+  return all
+end)
+
+D.ready = D.verb("ready()", "True if every node runs, is ready and has its links; else false, and why.", function()
+  local why = D.await(core.check_ready)
+  if why == "" then return true end
+  return false, why
+end)
+
+D.verb("leader(PARTITION)", "The node that leads the partition now; nil if none says so.", function(partition)
+  if not math.tointeger(partition) then D.fail('a partition is a number; partition_of "/bucket" gives it') end
+  return D.await(core.find_leader, partition)
+end)
+
+D.verb("partition_of(PATH)", 'The partition that holds the objects of "/bucket".', function(path)
+  local partition, why = D.await(core.find_bucket, D.check(path, "string", "a path"):match "^/?([^/]*)")
+  return partition or D.fail("%s", why)
+end)
+
+local status_columns = D.columns("node", "state", "leads", "links", "pages", "warnings")
+
+D.verb("status()", "A row for each node: its state, the partitions that it leads, its warnings.", function()
+  local rows, said = {}, {}
+  D.each_status(function(node, status) said[node] = status end)
+  for i, node in ipairs(core.nodes_with()) do
+    local status, row = said[node], {node = node, state = "DOWN", leads = {}}
+    if status then
+      row.state, row.links, row.warnings, row.pages = status.state, 0, status.warnings, status.storage and status.storage.pages
+      for _, peer in ipairs(status.peers) do row.links = row.links + (peer.connected and 1 or 0) end
+      for _, replica in ipairs(status.replicas) do
+        if replica.role == "leader" then table.insert(row.leads, replica.partition) end
+      end
+      D.sort(row.leads)
+    end
+    rows[i] = setmetatable(row, status_columns)
+  end
+  return rows
+end)
+
+function D.covers(pattern, name) return pattern == "" or name == pattern or name:sub(1, #pattern + 1) == pattern .. "/" end
+
+local actor_columns = D.columns("name", "messages")
+
+D.verb("actors([NAME])", 'The actors of all nodes that answer, with the messages that each takes: "n1", "n1/cache", "*/leader".',
+  function(address)
+    local wanted, pattern = D.split(address or "*")
+    if wanted ~= "*" then D.node(wanted) end
+    local rows = {}
+    ask_all({list = {}}, function(node, answer)
+      D.known[node] = answer.actors
+      for _, one in ipairs(answer.actors) do
+        if (wanted == "*" or wanted == node) and D.covers(pattern, one.name) then
+          rows[#rows + 1] = setmetatable({name = node .. "/" .. one.name, node = node, messages = one.messages}, actor_columns)
+        end
+      end
+    end)
+    return rows
+  end)
+
+D.ask = D.verb("ask(NAME [, MESSAGE [, FIELDS]])",
+  'Sends an actor a message and gives its answer; without a message its state: ask "n1/partition/0".',
+  function(address, message, fields)
+    local node, name = D.split(address)
+    if message ~= nil then D.check(message, "string", "a message's name") end
+    if fields ~= nil then D.check(fields, "table", "a message's fields") end
+    local answer, why = D.try_ask(D.node(node), name == "" and "manager" or name, message or "", fields)
+    return answer or D.fail("%s", why)
+  end)
+
+local function has_labels(labels, wanted)
+  for name, value in D.pairs(wanted) do
+    if name ~= "node" then
+      local found = labels:match("[{,]" .. D.tostring(name):gsub("%W", "%%%0") .. '="([^"]*)"')
+      if not found then D.fail("this metric has no label '%s'; one of its rows has %s", name, labels == "" and "none" or labels) end
+      if found ~= D.tostring(value) then return false end
+    end
+  end
+  return true
+end
+
+D.verb("metric(NAME [, {node = NODE, LABEL = VALUE, …}])", "The sum of a metric over the nodes that answer; 0 if none has it yet.",
+  function(name, wanted)
+    if not D.check(name, "string", "a metric's name"):find "^dunlin_" then D.fail("the name of a metric begins with dunlin_") end
+    wanted = D.check(wanted or {}, "table", "the labels")
+    local only, sum, names = wanted.node and D.node(wanted.node), 0, {}
+    ask_all({ask = {name = "manager", message = "GetMetrics"}}, function(node, answer)
+      for line in core.decode(answer.message, answer.payload).text:gmatch "[^\n]+" do
+        local found, labels, value = line:match "^([%w_:]+)(.*) (%S+)$"
+        if found then names[found] = true end
+        if found == name and (not only or only == node) and has_labels(labels, wanted) then sum = sum + (tonumber(value) or 0) end
+      end
+    end)
+    -- Many metrics appear with their first count, so only a near miss is taken for a mistake.
+    local offer, distance = core.suggest(name, D.keys(names))
+    if not names[name] and distance <= 2 then D.fail("there is no metric '%s'; %s", name, offer) end
+    return sum
+  end)
+
+D.verb("explain(ANSWER)", "The hops of a request as a tree, from its answer or its id.", function(answer)
+  local id = type(answer) == "table" and answer.request_id or answer
+  if type(id) ~= "string" then D.fail("explain wants a request's id, or an S3 answer; where no answer came there is no id") end
+  D.sleep "100ms"  -- the request's actor ends after its answer has left, and its change reaches the caches later still
+  local found, text = D.await(core.explain, id)
+  text = text:gsub("\n$", "")
+  return found and text or D.fail("%s", text)
+end)

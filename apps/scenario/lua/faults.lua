@@ -1,0 +1,111 @@
+-- FAULTS: each is held until it is healed, the run ends, or, live, its lease runs out.
+local core, D = ...
+
+local function change(story, kind, names, amount)
+  local why = D.await(core.change, kind, names, amount or 0)
+  if why ~= "" then D.fail("cannot %s: %s", story, why) end
+  D.tell("%s", story)
+end
+
+local function node_list(some)
+  local names = type(some) == "table" and some or {D.node(some)}
+  if #names == 0 then D.fail("the list of nodes is empty") end
+  for _, name in ipairs(names) do D.node(name) end
+  return names
+end
+
+local function of_nodes(kind, help)
+  D.verb(kind .. "(NODES)", help, function(some, more)
+    if more ~= nil then D.fail('%s takes one name, or a list as {"n1", "n2"}, and lasts until it is healed', kind) end
+    local names = node_list(some)
+    change(kind .. " " .. table.concat(names, ", "), kind, names)
+  end)
+end
+
+of_nodes("crash", "Ends a node, or a list of them, at once: kill -9, or, simulated, a power failure that loses what was not synced.")
+of_nodes("start", "Starts a crashed node, and waits until it answers.")
+of_nodes("pause", "Stops the node where it is, as SIGSTOP does.")
+of_nodes("resume", "Lets a paused node go on.")
+of_nodes("fill_disk", "The node finds its disk full. No real disk is filled.")
+
+D.verb("cut(NODES [, OTHERS])", "Nothing passes between these and the others, or all others; each a name or a list. Clients still get in.",
+  function(side, others, more)
+    if more ~= nil then D.fail('cut takes two sides, each a name or a list as {"n1", "n2"}, and lasts until it is healed') end
+    side = node_list(side)
+    local inside, ends = {}, {}
+    for _, node in ipairs(side) do inside[node] = true end
+    for _, other in ipairs(others and node_list(others) or core.nodes_with()) do
+      for _, node in ipairs(inside[other] and {} or side) do table.move({node, other}, 1, 2, #ends + 1, ends) end
+    end
+    if #ends == 0 then D.fail("there is no other node to cut %s from", table.concat(side, ", ")) end
+    change(("cut %s from %s"):format(table.concat(side, ", "), others and table.concat(node_list(others), ", ") or "the others"),
+           "cut", ends)
+  end)
+
+D.verb("slow(NODE, TIME)", "All between the node and its peers takes so much longer, each way; 0 ends it.", function(node, time)
+  if D.seconds(time) > 30 then D.fail('a delay is 30 s at most, and a number means seconds; write "200ms"') end
+  change(("slow %s by %s"):format(D.node(node), time), "slow", {node}, D.seconds(time))
+end)
+
+D.verb("drain(NODE [, TIME])", "The access node takes no connections from balancers and hands its own over. Waits for that, "
+    .. "at most TIME (5 s), and says whether all have gone.",
+  function(node, time)
+    local seconds = math.max(D.seconds(time or 5), 0.001)
+    change("drain " .. D.node(node), "drain", {node}, seconds)
+    return D.poll(seconds, function()
+      local admission = D.ask(node .. "/admission")
+      return admission.draining and #admission.legs == 0
+    end) or false
+  end)
+
+D.verb("lose_cache_updates(FRACTION)", "So much of what queues and caches tell each other is lost; 0 ends it.", function(fraction)
+  D.check(fraction, "number", "a fraction")
+  change(("lose %g of the cache updates"):format(fraction), "lose", {}, fraction)
+end)
+
+--- How old what S3 reads may be. It never shrinks in a run: some node may not have heard yet.
+D.stale_by = core.objects_validated and 0 or core.objects_staleness_max
+local objects = {bounded = not core.objects_validated, staleness_max = core.objects_staleness_max}
+
+--- An operator may have changed what the file says.
+function D.learn_staleness(status)
+  for _, cache in ipairs(status.caches) do
+    for _, figure in ipairs(cache.type == "object" and cache.figures or {}) do
+      if figure.name == "staleness_max_ms" then
+        objects.staleness_max = math.max(objects.staleness_max, figure.value / 1000)
+        objects.bounded = objects.bounded or cache.mode == "bounded"
+      end
+    end
+  end
+  if objects.bounded then D.stale_by = math.max(D.stale_by, objects.staleness_max) end
+end
+
+D.verb("set_cache(TYPE, {KEY = VALUE, …})", "Sets the near caches of a type on every node, with the keys of [cache.TYPE].",
+  function(cached, settings)
+    local words, story = {D.check(cached, "string", "a cache's type")}, {}
+    for key, value in D.pairs(D.check(settings, "table", "the settings")) do
+      table.move({D.tostring(key), D.tostring(value)}, 1, 2, #words + 1, words)
+      story[#story + 1] = ("%s = %s"):format(key, value)
+    end
+    if not utf8.len(table.concat(words, " ")) then D.fail("settings are UTF-8") end
+    -- Before any node has it; what it was before counts too, since `heal` goes back to that.
+    local before = {D.stale_by, objects.bounded, objects.staleness_max}
+    if cached == "object" then
+      objects.staleness_max = math.max(objects.staleness_max, D.seconds(settings.staleness_max or 0))
+      objects.bounded = objects.bounded or settings.mode == "bounded"
+      if objects.bounded then D.stale_by = math.max(D.stale_by, objects.staleness_max) end
+    end
+    local done, why = pcall(change, ("set the %s caches: %s"):format(cached, table.concat(story, ", ")), "set_cache", words)
+    if done then return end
+    D.stale_by, objects.bounded, objects.staleness_max = table.unpack(before)
+    error(why, 0)
+  end)
+
+D.verb("heal([NODES])", "Ends every fault and setting of this run, or the faults of some nodes; starts those that are down.",
+  function(some, more)
+    if more ~= nil then D.fail('heal takes one name, or a list as {"n1", "n2"}') end
+    local names = some and node_list(some) or {}
+    change(some and "heal " .. table.concat(names, ", ") or "heal", "heal", names)
+  end)
+
+D.verb("faults()", "What is held now, in words.", function() return core.faults_held() end)

@@ -1,0 +1,162 @@
+-- PROMPT: what the stage calls, and what a person at the shell needs: help and completion.
+local core, D = ...
+local entries = D.entries
+
+local ready_within = 60
+
+local function wrapped(text, indent)
+  local lines = {indent}
+  for word in text:gmatch "%S+" do
+    if #lines[#lines] + #word > 100 then lines[#lines + 1] = indent end
+    lines[#lines] = lines[#lines] .. " " .. word
+  end
+  return table.concat(lines, "\n")
+end
+
+D.verb("step(TIME)", "As sleep: a simulated cluster stands still while the shell waits for a line.", function(time) D.sleep(time) end)
+
+D.verb("save(FILE)", "In the shell: writes the session so far as a scenario.", function(file)
+  local why = core.save(D.check(file, "string", "a file's name"))
+  if why ~= "" then D.fail("%s", why) end
+end)
+
+D.verb("help([VERB])", "Lists the verbs, or tells of one, or of a message's fields.", function(about)
+  local names, usages = {}, {}
+  for i, verb in ipairs(D.verbs) do
+    if about == verb.name or about ~= nil and about == rawget(D.globals, verb.name) then
+      return core.say(verb.usage .. "\n" .. wrapped(verb.help, " "))
+    end
+    names[i], usages[i] = verb.name, verb.usage .. (" "):rep(math.max(2, 36 - utf8.len(verb.usage)))
+      .. verb.help:match "^(.-)[.:;]%f[ \0]"
+  end
+  if about == nil then return core.say(table.concat(usages, "\n") .. '\nhelp "VERB" tells more; Tab completes; Ctrl-D heals and leaves.') end
+  if D.methods[about] then return D.globals.help("s3") end
+  local fields = core.fields(D.check(about, "string", "a verb's name"))
+  if not fields then D.fail("there is no verb '%s'; %s", about, (core.suggest(about, names))) end
+  D.show(fields)
+end)
+
+function entries.open()
+  D.in_foreground(function()
+    local why = D.learn_actors()
+    if next(D.known) == nil or why and not core.is_session then D.fail("%s", why) end
+    if why then core.say(why) end
+    if core.simulated or not core.is_session then
+      local ready, why_not = D.poll(ready_within, D.ready)
+      if not ready then D.fail("the cluster is not ready within %d s: %s", ready_within, why_not) end
+      D.learn_actors()
+    end
+    D.each_status(function(_, status) D.learn_staleness(status) end)
+  end)
+end
+
+function entries.play(name, script)
+  local chunk, mistake = D.compile(script, name)
+  if not chunk then return core.finished("unfit", mistake) end
+  D.in_foreground(function()
+    chunk()
+    D.expect_all_joined()
+  end)
+end
+
+local function is_verb(name)
+  for _, verb in ipairs(D.verbs) do
+    if verb.name == name then return true end
+  end
+end
+
+function entries.type(line)
+  -- People copy lines from scenarios, and want the name in the next line too.
+  local lasting = line:gsub("^%s*local%s+", "")
+  if lasting ~= line and D.compile(lasting, "typed") then line = lasting end
+  local statement, mistake = D.compile(line, "typed")
+  local expression = D.compile("return " .. line, "typed")
+  if not (statement or expression) then
+    return core.finished(mistake:find "<eof>$" and "incomplete" or "unfit", (mistake:gsub("^typed:%d+: ", "")))
+  end
+  D.in_foreground(function()
+    local values = table.pack((expression or statement)())
+    for i = 1, values.n do
+      -- A verb without brackets tells of itself.
+      local name = type(values[i]) == "function" and line:match "^%s*([%w_]+)%s*$"
+      if name == "help" then D.globals.help() elseif name and is_verb(name) then D.globals.help(name) else D.show(values[i]) end
+    end
+    return expression and values.n > 0 and "show(" .. line .. (line:find "%-%-" and "\n)" or ")") or line
+  end)
+end
+
+function entries.read_back()
+  D.in_foreground(function()
+    if core.is_session and #core.written_keys() == 0 then return end
+    local ready, why = D.poll(ready_within, D.ready)
+    if not ready then D.fail("all is healed, and the cluster is not ready within %d s: %s", ready_within, why) end
+    D.read_back()
+  end)
+end
+
+-- ---- completion; it asks nobody, so a simulated session stays the same ----
+
+local function addresses()
+  local all = {}
+  for _, node in ipairs(core.nodes_with()) do
+    for _, one in ipairs(D.known[node] or {}) do
+      all[node .. "/" .. one.name], all["*/" .. one.name] = true, true
+    end
+  end
+  return D.keys(all)
+end
+
+local function messages_of(address)
+  local node, name = D.split(address)
+  for _, one in ipairs(D.known[node] or {}) do
+    if one.name == name then return one.messages end
+  end
+  return {}
+end
+
+--- `typed` follows the message's name.
+local function fields_at(message, typed)
+  local fields = core.fields(message) or {}
+  for name in typed:gsub("^[^{]*{", ""):gsub("%b{}", "_"):gmatch "([%w_]+)%s*=%s*{" do
+    local inner = {}
+    for _, field in ipairs(fields) do
+      if field.name == name then inner = core.fields(field.type) or {} end
+    end
+    fields = inner
+  end
+  local names = {}
+  for i, field in ipairs(fields) do names[i] = field.name end
+  return names
+end
+
+local function verb_names()
+  local names = {}
+  for i, verb in ipairs(D.verbs) do names[i] = verb.name end
+  return names
+end
+
+local first_arguments = {
+  ask = addresses, watch = addresses, actors = addresses, help = verb_names,
+  nodes = function() return {"access", "balancer", "database", "queue", "storage"} end,
+  s3 = function() return {"balancer", table.unpack(core.nodes_with())} end,
+  set_cache = function() return {"bucket", "cluster_map", "object", "policy", "user"} end,
+}
+
+--- `before` is the line up to the word that is being typed.
+local function candidates(before)
+  local address = before:match "ask%s*%(%s*[\"']([^\"']*)[\"']%s*,%s*[\"']$"
+  if address then return messages_of(address) end
+  local message, rest = before:match "ask%s*%(.-,%s*[\"']([%w]+)[\"']%s*,(.*[{,]%s*)$"
+  if message then return fields_at(message, rest) end
+  if before:find "[\"']$" then return (first_arguments[before:match "([%w_]+)%s*%(?%s*[\"']$"] or core.nodes_with)() end
+  return D.keys(before:find ":$" and D.methods or D.globals)
+end
+
+function entries.complete(line)
+  local before, word = line:match "^(.-)([%w_/*%-]*)$"
+  local found = {}
+  for _, one in ipairs(candidates(before)) do
+    if type(one) == "string" and one:sub(1, #word) == word then found[#found + 1] = one end
+  end
+  return found
+end

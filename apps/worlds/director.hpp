@@ -1,0 +1,77 @@
+/// DIRECTOR: what scenarios and fixtures do alike in any world: keeps the fault plan and renews its
+/// leases, finds leaders, knows whether the cluster is ready. Lives as long as the world runs.
+#pragma once
+
+#include "apps/worlds/world.hpp"
+#include "messages/dunlin/v1/node.pb.h"
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace dunlin::worlds {
+
+/// `message` for the actor `name`.
+v1::Inspect question_for(const std::string& name, const google::protobuf::Message& message);
+
+class director {
+public:
+  /// With why it was not done; empty: it was.
+  using on_done = std::function<void(const std::string& why_not)>;
+  using answers = std::map<node_id, v1::Inspected>;
+
+  /// `holder` tells this one from other shells.
+  director(world& of, std::uint64_t holder, std::chrono::milliseconds lease);
+
+  const std::vector<node_id>& nodes() const { return nodes_; }
+  /// Throws `impossible`, which offers the nearest name.
+  void expect_node(const node_id& name) const;
+
+  const fault_plan& plan() const { return plan_; }
+  /// After those before it. `edit` may throw `impossible`. Done when every node that runs holds its
+  /// share, and one that was started answers; else the plan is as it was.
+  void change(std::function<void(fault_plan&)> edit, on_done done);
+
+  /// Of every node that the plan lets run, failures too.
+  void ask_all(const v1::Inspect& wish, std::function<void(answers)> done);
+  /// Of those that answer.
+  void survey(std::function<void(const std::map<node_id, v1::NodeStatus>&)> done);
+  /// With why not: some node is down, or does not say that it is ready.
+  void check_ready(on_done done);
+  /// The node that leads in the highest term, if it says so itself.
+  void find_leader(partition_id partition, std::function<void(std::optional<node_id>)> done);
+
+  using on_partition = std::function<void(std::optional<partition_id>, const std::string& why_not)>;
+  void find_partition_of_bucket(const std::string& name, on_partition done);
+  void find_partition_of_id(const std::string& bucket_id, on_partition done);
+
+private:
+  struct wish {
+    std::function<void(fault_plan&)> edit;
+    on_done done;
+  };
+
+  void next_change();
+  void impose(fault_plan next, on_done done);
+  void hand_out(const node_id& node, world::time patient_until, on_done done);
+  void keep_renewing();
+  /// Of the first node whose router answers.
+  void ask_a_router(const google::protobuf::Message& message,
+                    std::function<void(const v1::Inspected&)> done);
+  void ask_routers_from(std::size_t first, v1::Inspect wish,
+                        std::function<void(const v1::Inspected&)> done);
+
+  world& world_;
+  std::uint64_t holder_;
+  std::chrono::milliseconds lease_;
+  std::vector<node_id> nodes_;
+  fault_plan plan_;
+  std::set<node_id> holding_;  ///< nodes that may hold a share
+  std::deque<wish> wishes_;    ///< the first is under way
+  bool renews_ = false;
+};
+
+}  // namespace dunlin::worlds

@@ -1,0 +1,169 @@
+#include "apps/worlds/live_world.hpp"
+
+#include "apps/worlds/transfers.hpp"
+#include "runtime/crypto/random.hpp"
+#include "runtime/monotonic.hpp"
+#include "runtime/observe/version.hpp"
+#include "runtime/topology/values.hpp"
+
+#include <fmt/format.h>
+#include <boost/json.hpp>
+
+#include <deque>
+#include <map>
+#include <utility>
+
+namespace dunlin::worlds {
+
+namespace {
+
+std::string address_of(topology::endpoint door) {
+  if (topology::wildcard(door)) door.host = "127.0.0.1";
+  return door.text();
+}
+
+/// Of an admin listener's refusal.
+std::string words_of(const transfers::answer& said) {
+  boost::system::error_code error;
+  const auto body = boost::json::parse(said.body, error);
+  const auto* why = body.is_object() ? body.as_object().if_contains("error") : nullptr;
+  return why && why->is_string() ? why->as_string().c_str() : fmt::format("HTTP {}", said.status);
+}
+
+v1::Inspected to_inspected(const node_id& node, const transfers::answer& said) {
+  const auto failed = [&](ec code, std::string_view words) {
+    return failed_inspection(code, fmt::format("{} {}", node, words));
+  };
+  if (said.failure == ec::timed_out) return failed(ec::timed_out, "does not answer in time");
+  if (said.status == 0 || said.status == 503) return failed(ec::unavailable, "does not answer");
+  if (said.status == 404 || said.status == 405)
+    return failed(ec::closed,
+                  fmt::format("runs a release that has no shell; upgrade it to {}, or simulate "
+                              "the cluster with --seed",
+                              version()));
+  if (said.status == 401)
+    return failed(ec::closed, "refuses the token: does the folder belong to that cluster?");
+  if (said.status != 200) return failed(ec::refused, "refuses: " + words_of(said));
+  v1::Inspected answer;
+  if (!answer.ParseFromString(said.body) || answer.node() != node)
+    return failed(ec::closed, "is not who answers at its admin address");
+  return answer;
+}
+
+class real_world final : public world {
+public:
+  explicit real_world(live_options options) : options_{std::move(options)} {}
+
+  const topology::cluster& cluster() const override { return options_.cluster; }
+  bool simulated() const override { return false; }
+  time now() const override { return monotonic_exact() - opened_; }
+
+  void after(time wait, std::function<void()> what) override {
+    timers_.emplace(now() + wait, std::move(what));
+  }
+
+  void run_until(const std::function<bool()>& done, int input) override {
+    constexpr time look_interval = std::chrono::milliseconds{50};
+    while (!done()) {
+      const auto next = timers_.empty() ? look_interval : timers_.begin()->first - now();
+      transfers_.work(
+          std::chrono::ceil<std::chrono::milliseconds>(std::clamp(next, time{0}, look_interval)),
+          input);
+      for (const auto at = now(); !timers_.empty() && timers_.begin()->first <= at;)
+        timers_.extract(timers_.begin()).mapped()();
+    }
+  }
+
+  std::shared_ptr<s3_session> connect(std::vector<topology::endpoint> doors) override {
+    if (!options_.root)
+      throw impossible("S3 needs the root user's keys, FOLDER/credentials, and the admin token");
+    return std::make_shared<session>(*this, std::move(doors));
+  }
+
+  void inspect(const node_id& node, const v1::Inspect& wish, std::chrono::milliseconds timeout,
+               std::function<void(v1::Inspected)> done) override {
+    auto& line = admin_lines_[node];
+    transfers::request call{
+        "POST",
+        "http://" + address_of(cluster().find(node)->admin) + "/inspect",
+        {{"Authorization", "Bearer " + options_.token}, {"Content-Type", "application/x-protobuf"}},
+        wish.SerializeAsString(),
+        timeout,
+        line.connections};
+    auto start = [this, &line, node, call = std::move(call), done = std::move(done)] {
+      ++line.open;
+      transfers_.start(call, [&line, node, done](const transfers::answer& said) {
+        --line.open;
+        line.go_on();
+        done(to_inspected(node, said));
+      });
+    };
+    if (wish.has_faults()) return start();  // a lease must not wait behind a scenario's load
+    line.waiting.push_back(std::move(start));
+    line.go_on();
+  }
+
+  void set_life(const node_id& node, life how, std::chrono::milliseconds lease) override {
+    options_.set_life(node, how, lease);
+  }
+
+private:
+  struct admin_line {
+    /// The listener has few connections, and operators must still get one.
+    static constexpr std::size_t open_max = 24;
+    std::shared_ptr<transfers::pool> connections = transfers::make_pool();
+    std::deque<std::function<void()>> waiting;
+    std::size_t open = 0;
+
+    void go_on() {
+      for (; open < open_max && !waiting.empty(); waiting.pop_front())
+        waiting.front()();
+    }
+  };
+
+  class session final : public s3_session, public std::enable_shared_from_this<session> {
+  public:
+    session(real_world& of, std::vector<topology::endpoint> doors)
+        : of_{of}, doors_{std::move(doors)} {}
+
+    void send(s3_call call, std::function<void(s3_answer)> done) override {
+      const auto& cluster = of_.cluster();
+      const auto address = address_of(doors_[door_ % doors_.size()]);
+      call.headers.push_back({"Host", address});
+      auto head = testkit::signed_request(*of_.options_.root, call.method, call.path, call.query,
+                                          std::move(call.headers), call.body,
+                                          crypto::system_wall_clock{}.now_ms());
+      of_.transfers_.start(
+          {call.method, cluster.s3_scheme() + "://" + address + head.target,
+           std::move(head.headers), std::move(call.body), answer_timeout, connection_,
+           cluster.options.s3_certificate},
+          [self = shared_from_this(), done = std::move(done)](transfers::answer said) {
+            self->connects_ += said.connects;
+            if (said.status == 0) ++self->door_;
+            done({said.status, std::move(said.headers), std::move(said.body)});
+          });
+    }
+    std::uint64_t connects() const override { return connects_; }
+
+  private:
+    real_world& of_;
+    std::vector<topology::endpoint> doors_;
+    std::size_t door_ = 0;
+    std::shared_ptr<transfers::pool> connection_ = transfers::make_pool();
+    std::uint64_t connects_ = 0;
+  };
+
+  live_options options_;
+  time opened_ = monotonic_exact();
+  std::multimap<time, std::function<void()>> timers_;
+  transfers transfers_;
+  std::map<node_id, admin_line> admin_lines_;
+};
+
+}  // namespace
+
+std::unique_ptr<world> open_live_world(live_options options) {
+  return std::make_unique<real_world>(std::move(options));
+}
+
+}  // namespace dunlin::worlds

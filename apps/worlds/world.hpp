@@ -1,0 +1,88 @@
+/// WORLD: the port between a scenario and its cluster (X1). Simulated: virtual_world. Real
+/// processes, or nodes inside this one: live_world. One thread; every callback is called once, from
+/// run_until(), never from inside another call.
+#pragma once
+
+#include "apps/worlds/fault_plan.hpp"
+#include "runtime/http/exchange.hpp"
+#include "runtime/topology/topology.hpp"
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+namespace dunlin::worlds {
+
+/// What cannot be done in this world, in words for people.
+class impossible : public std::runtime_error {
+public:
+  using std::runtime_error::runtime_error;
+};
+
+struct s3_call {
+  std::string method;
+  std::string path;   ///< escaped
+  std::string query;  ///< escaped, sorted by name
+  std::vector<http::header> headers;
+  std::string body;
+};
+
+struct s3_answer {
+  int status = 0;  ///< 0: none came; the call may have had its effect
+  std::vector<http::header> headers;
+  std::string body;
+};
+
+/// The root user on one keep-alive connection. Each call is sent once; after one that had no answer
+/// the next goes to the next door.
+class s3_session {
+public:
+  static constexpr std::chrono::seconds answer_timeout{35};  ///< longer than a node takes
+
+  virtual ~s3_session() = default;
+  /// One at a time.
+  virtual void send(s3_call call, std::function<void(s3_answer)> done) = 0;
+  virtual std::uint64_t connects() const = 0;
+};
+
+class world {
+public:
+  using time = std::chrono::nanoseconds;  ///< since the world was opened
+
+  virtual ~world() = default;
+
+  virtual const topology::cluster& cluster() const = 0;
+  virtual bool simulated() const = 0;
+
+  virtual time now() const = 0;
+  virtual void after(time wait, std::function<void()> what) = 0;
+  /// `done` is asked after every callback, and at least twenty times a second. A live world also
+  /// asks as soon as `input`, a file descriptor, can be read.
+  virtual void run_until(const std::function<bool()>& done, int input = -1) = 0;
+
+  virtual std::shared_ptr<s3_session> connect(std::vector<topology::endpoint> doors) = 0;
+  /// A node that cannot be reached is a `failure` with ec::unavailable or ec::timed_out.
+  virtual void inspect(const node_id& node, const v1::Inspect& wish,
+                       std::chrono::milliseconds timeout,
+                       std::function<void(v1::Inspected)> done) = 0;
+
+  /// Makes it so, or renews it; a live node runs again when the lease is over. Throws `impossible`.
+  virtual void set_life(const node_id& node, life how, std::chrono::milliseconds lease) = 0;
+  /// Of the plan, what a simulated node cannot do to itself: its network and its disk.
+  virtual void disturb(const fault_plan&) {}
+
+  /// What is wrong inside the nodes, as far as this world can look.
+  virtual std::vector<std::string> complaints() { return {}; }
+};
+
+inline v1::Inspected failed_inspection(ec code, std::string words) {
+  v1::Inspected answer;
+  answer.mutable_failure()->set_code(static_cast<std::uint32_t>(code));
+  answer.mutable_failure()->set_detail(std::move(words));
+  return answer;
+}
+
+}  // namespace dunlin::worlds

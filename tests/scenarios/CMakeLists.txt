@@ -1,0 +1,12 @@
+# Every scenario, simulated, from the same seeds each time; tools/scenarios runs more, or runs them live.
+file(GLOB scenarios CONFIGURE_DEPENDS *.lua)
+foreach(file ${scenarios})
+  get_filename_component(name ${file} NAME_WE)
+  add_test(NAME scenario.${name}
+    COMMAND dunlin run ${PROJECT_SOURCE_DIR}/tools/topologies/laptop.toml ${file} --seed 1 --seeds 2 --jobs 1)
+endforeach()
+
+# `dunlin run` and the simulated shell, as people use and misuse them.
+add_test(NAME scenario_runner COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/runner_test.py -v)
+set_tests_properties(scenario_runner PROPERTIES TIMEOUT 250
+  ENVIRONMENT "DUNLIN_BINARY=$<TARGET_FILE:dunlin>;PYTHONDONTWRITEBYTECODE=1")

@@ -1,0 +1,27 @@
+-- U8: each partition, leader, queue, fan-out, cache, connection and balancer has a name and tells its state.
+needs {balancer = 1, queue = 1}
+local client = s3 "balancer"
+expect(client:put("/named").ok, "the bucket cannot be made")
+
+local kinds = {}
+for _, actor in ipairs(actors()) do
+  if #actor.messages > 0 then
+    local kind = actor.name:match "^[^/]+/([^/]+)"
+    local fine, state = pcall(ask, actor.name)
+    -- These three come and go.
+    expect(fine or kind == "leader" or kind == "announcer" or kind == "connection", tostring(state))
+    if fine then kinds[kind] = true end
+  end
+end
+for _, kind in ipairs {"partition", "leader", "announcer", "queue", "cache_update", "cache", "connection", "balancer",
+                       "admission", "storage", "router", "manager"} do
+  expect(kinds[kind], "no " .. kind .. " has answered")
+end
+
+local partition = partition_of "/named"
+local state = eventually("10s", "the leader answers", function() return ask(leader(partition) .. "/leader/" .. partition) end)
+expect(state.partition == partition and state.term > 0, "the leader tells of another partition")
+
+-- What only reads is allowed, but secrets stay on the node.
+local user = ask("n1/router", "RoutedQuery", {route = {partition = 0}, query = {get_user = {name = "root"}}})
+expect(#user.access_keys > 0 and user.access_keys[1].secret == "(hidden)", "a secret key is shown")

@@ -1,0 +1,132 @@
+// U8: the bounds and leases of a node's inspector.
+#include "actors/inspector/inspector.hpp"
+
+#include "messages/node.hpp"
+#include "runtime/scheduling/turn_watch.hpp"
+#include "runtime/simulation/virtual_time.hpp"
+
+#include <gmock/gmock.h>
+
+namespace {
+
+using namespace dunlin;
+using namespace std::chrono_literals;
+using inspection::watch_board;
+using testing::HasSubstr;
+
+node_manager_actor::behavior_type plain_manager() {
+  return {[](const v1::GetNodeStatus&) { return v1::NodeStatus{}; },
+          [](const v1::BeginDrain&) { return v1::BeginDrainReply{}; }};
+}
+
+class Inspector : public testing::Test {
+protected:
+  Inspector() {
+    time.set_observer([](auto, caf::scheduled_actor& next) { scheduling::show_turn(&next); });
+    actors->add("manager", inspection::named(manager, "GetNodeStatus"));
+  }
+  ~Inspector() override {
+    caf::anon_send_exit(inspector, caf::exit_reason::kill);
+    caf::anon_send_exit(manager, caf::exit_reason::kill);
+    time.run_for(1min);
+  }
+
+  v1::Inspected inspect(const v1::Inspect& wish) {
+    v1::Inspected said;
+    system.spawn([&](caf::event_based_actor* self) {
+      ask(
+          self, inspector, 1s, wish, [&](const v1::Inspected& it) { said = it; },
+          [](const caf::error&) { FAIL(); });
+    });
+    time.settle();
+    return said;
+  }
+  v1::Inspected send(const std::string& name, const std::string& message, bool unsafe = false) {
+    v1::Inspect wish;
+    wish.mutable_ask()->set_name(name);
+    wish.mutable_ask()->set_message(message);
+    wish.mutable_ask()->set_unsafe(unsafe);
+    return inspect(wish);
+  }
+  v1::Inspected fill_disk(std::uint64_t holder) {
+    v1::Inspect wish;
+    wish.mutable_faults()->set_holder(holder);
+    wish.mutable_faults()->set_lease_ms(10'000);
+    wish.mutable_faults()->mutable_faults()->set_disk_full(true);
+    return inspect(wish);
+  }
+  v1::Inspected watch(std::uint64_t watcher) {
+    v1::Inspect wish;
+    wish.mutable_watch()->set_watcher(watcher);
+    wish.mutable_watch()->add_names("manager");
+    return inspect(wish);
+  }
+
+  struct testing_config : caf::actor_system_config {
+    testing_config() { set("scheduler.policy", caf::atom("testing")); }
+  } config;
+  caf::actor_system system{config};
+  simulation::event_loop events;
+  simulation::virtual_time time{system, events};
+  std::shared_ptr<inspection::directory> actors =
+      std::make_shared<inspection::directory>(system.clock());
+  node_manager_actor manager = system.spawn(plain_manager);
+  bool full = false;
+  inspector_actor inspector =
+      spawn_inspector(system, {"n1", actors, nullptr, [this](auto&, const v1::Faults& now) {
+                                 full = now.disk_full();
+                                 return std::string();
+                               }});
+};
+
+TEST_F(Inspector, AsksByNameAndSendsWhatIsUnsafeOnlyWhenToldSo) {
+  EXPECT_EQ(send("manager", "").message(), "NodeStatus");
+  EXPECT_THAT(send("manager", "BeginDrain").failure().detail(), HasSubstr("needs --unsafe"));
+  EXPECT_EQ(send("manager", "BeginDrain", true).message(), "BeginDrainReply");
+  EXPECT_THAT(send("manger", "").failure().detail(), HasSubstr("did you mean 'manager'?"));
+  EXPECT_THAT(send("manager", "GetNodStatus").failure().detail(), HasSubstr("'GetNodeStatus'?"));
+}
+
+TEST_F(Inspector, HealsWhenALeaseIsNotRenewedAndHasOneHolderUntilThen) {
+  EXPECT_FALSE(fill_disk(1).has_failure());
+  time.run_for(9s);
+  EXPECT_THAT(fill_disk(2).failure().detail(), HasSubstr("another shell"));
+  fill_disk(1);
+  time.run_for(9s);
+  EXPECT_TRUE(full);
+  time.run_for(2s);
+  EXPECT_FALSE(full);
+  EXPECT_FALSE(fill_disk(2).has_failure());
+}
+
+TEST_F(Inspector, CountsWhatAWatcherHasNoRoomFor) {
+  watch(1);
+  for (std::size_t i = 0; i < watch_board::events_max + 5; ++i)
+    caf::anon_send(manager, v1::GetNodeStatus{});
+  time.settle();
+  const auto said = watch(1);
+  ASSERT_EQ(said.events_size(), watch_board::events_max);
+  EXPECT_EQ(said.events_missed(), 5u);
+  EXPECT_EQ(said.events(0).what(), "GetNodeStatus");
+}
+
+TEST_F(Inspector, TellsOfAnEndAndForgetsTheName) {
+  watch(1);
+  caf::anon_send_exit(manager, caf::exit_reason::kill);
+  time.settle();
+  const auto said = watch(1);
+  ASSERT_FALSE(said.events().empty());
+  EXPECT_EQ(said.events().rbegin()->kind(), v1::ActorEvent::ENDED);
+  EXPECT_THAT(send("manager", "").failure().detail(), HasSubstr("no actor"));
+}
+
+TEST_F(Inspector, HasFewWatchersAndEndsThoseThatAreGone) {
+  for (std::uint64_t i = 0; i < watch_board::watchers_max; ++i)
+    EXPECT_FALSE(watch(i).has_failure());
+  EXPECT_TRUE(watch(99).has_failure());
+  time.run_for(watch_board::lease + 1s);
+  EXPECT_FALSE(actors->watched());
+  EXPECT_FALSE(watch(99).has_failure());
+}
+
+}  // namespace
