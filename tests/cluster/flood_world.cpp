@@ -146,6 +146,7 @@ partition_leader_actor::behavior_type leader(partition_leader_actor::pointer) {
       [](const round_applied&) {},
       [](const leadership_lost&) {},
       [](const rows_announced&) {},
+      [](const v1::GetLeaderStatus&) { return v1::LeaderStatus{}; },
       [](caf::flush_atom) {},
       [](caf::tick_atom) {},
   };

@@ -142,15 +142,19 @@ def measure_nginx(seconds, sync, port):
         shutil.rmtree(folder, ignore_errors=True)
 
 
+def make_bucket(cluster):
+    import boto3
+    from botocore.config import Config
+    client = boto3.client("s3", endpoint_url=cluster.endpoint, region_name=cluster.env["AWS_DEFAULT_REGION"],
+                          aws_access_key_id=cluster.env["AWS_ACCESS_KEY_ID"],
+                          aws_secret_access_key=cluster.env["AWS_SECRET_ACCESS_KEY"],
+                          config=Config(s3={"addressing_style": "path"}))
+    client.create_bucket(Bucket="bench")
+
+
 def measure_dunlin(seconds, plain, base_port):
     with Cluster(base_port, plain=plain) as cluster:
-        import boto3
-        from botocore.config import Config
-        client = boto3.client("s3", endpoint_url=cluster.endpoint, region_name=cluster.env["AWS_DEFAULT_REGION"],
-                              aws_access_key_id=cluster.env["AWS_ACCESS_KEY_ID"],
-                              aws_secret_access_key=cluster.env["AWS_SECRET_ACCESS_KEY"],
-                              config=Config(s3={"addressing_style": "path"}))
-        client.create_bucket(Bucket="bench")
+        make_bucket(cluster)
         return load(cluster.endpoint, cluster.env, seconds, cluster.folder)
 
 

@@ -22,13 +22,13 @@ D.verb("expect(CONDITION, WORDS)", "Fails the run with these words unless the co
   end)
 
 --- The first true value of `look`; or nil, and what it said or raised last.
-function D.poll(seconds, look)
+function D.poll(seconds, look, interval)
   local deadline = core.now() + seconds
   while true do
     local fine, value, why = pcall(look)
     if fine and value then return value end
     if core.now() >= deadline then return nil, fine and why or not fine and value or nil end
-    D.sleep(poll_interval)
+    D.sleep(interval or poll_interval)
   end
 end
 

@@ -3,6 +3,7 @@ local core, D = ...
 local entries = D.entries
 
 local ready_within = 60
+local ready_interval = 0.35  -- more often, and asking is a third of a short simulated run
 
 local function wrapped(text, indent)
   local lines = {indent}
@@ -42,7 +43,7 @@ function entries.open()
     if next(D.known) == nil or why and not core.is_session then D.fail("%s", why) end
     if why then core.say(why) end
     if core.simulated or not core.is_session then
-      local ready, why_not = D.poll(ready_within, D.ready)
+      local ready, why_not = D.poll(ready_within, D.ready, ready_interval)
       if not ready then D.fail("the cluster is not ready within %d s: %s", ready_within, why_not) end
       D.learn_actors()
     end
@@ -88,7 +89,7 @@ end
 function entries.read_back()
   D.in_foreground(function()
     if core.is_session and #core.written_keys() == 0 then return end
-    local ready, why = D.poll(ready_within, D.ready)
+    local ready, why = D.poll(ready_within, D.ready, ready_interval)
     if not ready then D.fail("all is healed, and the cluster is not ready within %d s: %s", ready_within, why) end
     D.read_back()
   end)
