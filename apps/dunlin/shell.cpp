@@ -33,9 +33,9 @@ public:
   int run() {
     if (const auto opened = stage_.open(); opened.is != ending::kind::done)
       return complain(opened.words +
-                      (world_.simulated()
-                           ? ""
-                           : "; start the cluster with `dunlin up`, or simulate it with --seed 1"));
+                      (opened.words.ends_with("does not answer")
+                           ? "; start the cluster with `dunlin up`, or simulate it with --seed 1"
+                           : ""));
     if (input_.at_terminal())
       input_.say(world_.simulated() ? fmt::format("Simulated from seed {}; time passes while a "
                                                   "line runs. help() lists the verbs.",

@@ -124,7 +124,8 @@ public:
     else if (!cluster_.is_paused(node))
       cluster_.pause(node);
   } catch (const testkit::start_refused& why) {
-    throw impossible(why.what());
+    const std::string_view words = why.what();
+    throw impossible(fmt::format("{} does not start{}", node, words.substr(words.find(':'))));
   }
 
   void disturb(const fault_plan& plan) override {
