@@ -6,6 +6,9 @@
 #include "runtime/simulation/virtual_time.hpp"
 
 #include <gmock/gmock.h>
+#include <caf/actor_system_config.hpp>
+#include <caf/event_based_actor.hpp>
+#include <caf/send.hpp>
 
 namespace {
 
