@@ -1,5 +1,6 @@
 #include "apps/dunlin/poll.hpp"
 
+#include "apps/dunlin/hold.hpp"
 #include "apps/dunlin/launch.hpp"
 #include "runtime/http/client.hpp"
 #include "runtime/topology/values.hpp"
@@ -70,9 +71,13 @@ std::vector<node_answer> ask_nodes(const topology::cluster& of, const std::strin
   auto answers = ask_all<assembly::node_status>(of, call_of("/status", token, timeout),
                                                 assembly::parse_node_status);
   std::error_code error;
-  for (std::size_t i = 0; i < answers.size(); ++i)
-    if (!answers[i].status && std::filesystem::exists(stopped_file(of, of.nodes[i].name), error))
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    if (answers[i].status) continue;
+    if (std::filesystem::exists(stopped_file(of, of.nodes[i].name), error))
       answers[i].error = "stopped by `dunlin node stop`; `dunlin up` starts it again";
+    else if (read_hold(held_file(of, of.nodes[i].name)))
+      answers[i].error = "held down by `dunlin shell` or `dunlin run`, until that heals it or ends";
+  }
   return answers;
 }
 

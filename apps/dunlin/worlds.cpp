@@ -27,18 +27,28 @@ using worlds::life;
 
 volatile std::sig_atomic_t interrupts_seen = 0, end_seen = 0;
 
-/// By signals, and with the supervisor's consent.
-void set_process_life(const topology::cluster& of, const node_id& node, life how,
-                      std::chrono::milliseconds lease) {
-  auto processes = running_processes(of);
-  const auto supervised = !processes.empty() && processes.front().what == "supervisor";
-  if (!supervised && how != life::runs)
+void expect_supervisor(const topology::cluster& of, const std::vector<recorded_process>& running,
+                       const node_id& node) {
+  if (running.empty() || running.front().what != "supervisor")
     throw impossible(
         fmt::format("no `dunlin up` looks after {} on this machine, so nobody would let it run "
                     "again; cut() works anywhere",
                     node));
+  if (read_pid_file(holds_mark_file(of)) != running.front().process)
+    throw impossible(
+        "the `dunlin up` that runs is of an older release, and would not let it run again; "
+        "`dunlin down` and `dunlin up` start this one");
+}
+
+/// By signals, and with the supervisor's consent.
+void set_process_life(const topology::cluster& of, const node_id& node, life how,
+                      std::chrono::milliseconds lease) {
+  auto processes = running_processes(of);
+  if (how != life::runs) expect_supervisor(of, processes, node);
   std::erase_if(processes, [&](const auto& one) { return one.what != "node " + node; });
   const auto file = held_file(of, node);
+  if (how != life::runs && processes.empty() && !read_hold(file))
+    throw impossible(fmt::format("no process of {} runs here from {}", node, of.file));
   if (how == life::runs)
     ::unlink(file.c_str());
   else if (!write_hold(file, lease))
@@ -46,7 +56,7 @@ void set_process_life(const topology::cluster& of, const node_id& node, life how
   const auto signal = how == life::crashed ? SIGKILL : how == life::paused ? SIGSTOP : SIGCONT;
   for (const auto& one : processes)
     signal_process(one.process, one.words, signal);
-  // Makes it look at once, and harms no supervisor of an older release.
+  // Makes it look at once.
   signal_supervisor(of, SIGCHLD);
   if (how == life::crashed) wait_for_end(std::move(processes), 5s);
 }

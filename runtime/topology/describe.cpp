@@ -73,6 +73,9 @@ words described(const settings& what) {
       {"queue.news_interval", show_duration(what.queue.news_interval)},
       {"faults.cache_update_loss", fmt::format("{}", what.faults.cache_update_loss)},
   };
+  // Only where it is set: nodes that do not know the key would seem to differ from every file.
+  if (what.hops_kept != settings{}.hops_kept)
+    into["admin.hops_kept"] = fmt::format("{}", what.hops_kept);
   describe_caches(what, into);
   describe_balance(what, into);
   return into;

@@ -58,6 +58,8 @@ class Live(ClusterTest):
         self.assertIsNone(self.cluster.ask_admin("n2"))
         self.assertIsNone(self.cluster.ask_admin("n3", timeout=0.5))
         self.assertIn("a shell holds faults", piped(self.cluster, 'ask("n1").warnings').stdout)
+        self.assertEqual(["held down by `dunlin shell`" in node.get("error", "") for node in self.cluster.status()["nodes"]],
+                         [False, True, True])
         shell.process.kill()
         self.wait_until_whole()
 
@@ -168,6 +170,25 @@ class Troubled(unittest.TestCase):
                     file.seek(at + 100)
                     return file.write(bytes([body[100] ^ 1]))
         return False
+
+    def test_no_node_is_held_that_is_not_there_or_that_nobody_would_let_go(self):
+        cluster = Cluster()
+        self.addCleanup(cluster.close)
+        cluster.up()
+        dunlin("node", "stop", cluster.file, "n3")
+        self.assertIn("no process of n3", piped(cluster, 'crash "n3"').stdout)
+        # As when the program was replaced under a supervisor of release 3.0.
+        os.unlink(f"{cluster.folder}/data/run/supervisor.holds")
+        self.assertIn("of an older release", piped(cluster, 'pause "n1"').stdout)
+        self.assertIsNotNone(cluster.ask_admin("n1"))
+
+    def test_apply_tells_of_an_edited_hops_kept(self):
+        cluster = Cluster(nodes=1)
+        self.addCleanup(cluster.close)
+        cluster.up()
+        with open(cluster.file, "a", encoding="utf-8") as file:
+            file.write("[admin]\nhops_kept = 0\n")
+        self.assertIn("admin.hops_kept", dunlin("apply", cluster.file, "--plan").stdout)
 
     def test_a_cluster_that_is_down_or_of_an_older_release(self):
         cluster = Cluster(nodes=1)
