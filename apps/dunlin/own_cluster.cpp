@@ -25,7 +25,9 @@ static fs::path state_folder() {
   return fs::path(home) / ".local/state";
 }
 
-std::string own_cluster_file() { return state_folder() / "dunlin/laptop.toml"; }
+std::string own_folder() { return state_folder() / "dunlin"; }
+
+std::string own_cluster_file() { return own_folder() + "/laptop.toml"; }
 
 std::optional<std::string> make_own_cluster() {
   const fs::path file = own_cluster_file();

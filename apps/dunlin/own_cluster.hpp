@@ -7,7 +7,10 @@
 
 namespace dunlin::commands {
 
-/// laptop.toml below $XDG_STATE_HOME/dunlin or ~/.local/state/dunlin; there once `up` made it.
+/// $XDG_STATE_HOME/dunlin or ~/.local/state/dunlin.
+std::string own_folder();
+
+/// laptop.toml in it; there once `up` made it.
 std::string own_cluster_file();
 
 /// Writes it where it is missing; the reason if it cannot.

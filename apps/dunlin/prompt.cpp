@@ -1,5 +1,7 @@
 #include "apps/dunlin/prompt.hpp"
 
+#include "apps/dunlin/own_cluster.hpp"
+
 #include <editline/readline.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -27,13 +29,7 @@ char word_breaks[] = " \t\"'`()[]{},;:=<>+.#%^&|~";
 
 /// Readable by its owner alone; empty: there is no place for one.
 std::string make_history_file() {
-  const auto* state = std::getenv("XDG_STATE_HOME");
-  const auto* home = std::getenv("HOME");
-  const auto has_state = state && *state == '/';
-  if (!has_state && !home) return {};
-  const auto folder =
-      (has_state ? std::filesystem::path{state} : std::filesystem::path{home} / ".local/state") /
-      "dunlin";
+  const std::filesystem::path folder = own_folder();
   std::error_code error;
   std::filesystem::create_directories(folder, error);
   const auto path = folder / "shell-history";

@@ -1,6 +1,7 @@
 #include "apps/worlds/director.hpp"
 
 #include "messages/bucket_hash.hpp"
+#include "messages/dunlin/v1/node.pb.h"
 #include "runtime/topology/spelling.hpp"
 
 #include <fmt/format.h>
@@ -39,8 +40,6 @@ std::optional<Message> read_answer(const v1::Inspected& said) {
   return answer;
 }
 
-}  // namespace
-
 v1::Inspect question_for(const std::string& name, const google::protobuf::Message& message) {
   v1::Inspect wish;
   wish.mutable_ask()->set_name(name);
@@ -48,6 +47,8 @@ v1::Inspect question_for(const std::string& name, const google::protobuf::Messag
   wish.mutable_ask()->set_payload(message.SerializeAsString());
   return wish;
 }
+
+}  // namespace
 
 director::director(world& of, std::uint64_t holder, std::chrono::milliseconds lease)
     : world_{of}, holder_{holder}, lease_{lease} {
@@ -155,15 +156,6 @@ void director::ask_all(const v1::Inspect& wish, std::function<void(answers)> don
       one_done({});
     });
   }
-}
-
-void director::survey(std::function<void(const std::map<node_id, v1::NodeStatus>&)> done) {
-  ask_all(question_for("manager", v1::GetNodeStatus{}), [done](const answers& all) {
-    std::map<node_id, v1::NodeStatus> known;
-    for (const auto& [node, said] : all)
-      if (auto status = read_answer<v1::NodeStatus>(said)) known[node] = std::move(*status);
-    done(known);
-  });
 }
 
 void director::check_ready(on_done done) {

@@ -3,19 +3,16 @@
 #pragma once
 
 #include "apps/worlds/world.hpp"
-#include "messages/dunlin/v1/node.pb.h"
 
 #include <deque>
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 namespace dunlin::worlds {
-
-/// `message` for the actor `name`.
-v1::Inspect question_for(const std::string& name, const google::protobuf::Message& message);
 
 class director {
 public:
@@ -37,8 +34,6 @@ public:
 
   /// Of every node that the plan lets run, failures too.
   void ask_all(const v1::Inspect& wish, std::function<void(answers)> done);
-  /// Of those that answer.
-  void survey(std::function<void(const std::map<node_id, v1::NodeStatus>&)> done);
   /// With why not: some node is down, or does not say that it is ready.
   void check_ready(on_done done);
   /// The node that leads in the highest term, if it says so itself.
