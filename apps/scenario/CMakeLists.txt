@@ -9,5 +9,5 @@ configure_file(vocabulary.cpp.in vocabulary.cpp @ONLY)
 dunlin_library(scenario_vocabulary SOURCES ${CMAKE_CURRENT_BINARY_DIR}/vocabulary.cpp)
 
 dunlin_library(scenario_history SOURCES history.cpp LINK dunlin::linearizable fmt::fmt)
-dunlin_library(scenario SOURCES lua_message.cpp primitives.cpp sandbox.cpp stage.cpp
+dunlin_library(scenario SOURCES actor_primitives.cpp client_primitives.cpp fault_primitives.cpp lua_message.cpp primitives.cpp sandbox.cpp stage.cpp
   LINK dunlin::scenario_vocabulary dunlin::scenario_history dunlin::worlds PkgConfig::LUA)

@@ -1,0 +1,95 @@
+// Primitives of lua/faults.lua: each verb is an edit of the fault plan.
+#include "apps/scenario/binding.hpp"
+
+#include <fmt/format.h>
+
+#include <cmath>
+#include <set>
+
+namespace dunlin::scenario {
+
+namespace {
+
+using namespace std::chrono_literals;
+using worlds::fault_plan;
+using worlds::impossible;
+using worlds::life;
+
+struct fault_wish {
+  std::vector<std::string> names;
+  double amount = 0;
+  std::chrono::milliseconds time() const {
+    return std::chrono::milliseconds{std::llround(amount * 1000)};
+  }
+};
+
+void change_life(fault_plan& plan, const std::vector<node_id>& nodes, const std::set<life>& from,
+                 life to) {
+  static const std::map<life, std::string_view> words{
+      {life::runs, "runs"}, {life::crashed, "is crashed"}, {life::paused, "is paused"}};
+  for (const auto& node : nodes) {
+    const auto is = plan.life_of(node);
+    if (!from.contains(is)) throw impossible(fmt::format("{} {}", node, words.at(is)));
+    plan.set_life(node, to);
+  }
+}
+
+using plan_edit = void (*)(fault_plan&, const fault_wish&);
+const std::map<std::string, plan_edit> plan_edits{
+    {"crash",
+     [](auto& plan, const auto& it) {
+       change_life(plan, it.names, {life::runs, life::paused}, life::crashed);
+     }},
+    {"start",
+     [](auto& plan, const auto& it) { change_life(plan, it.names, {life::crashed}, life::runs); }},
+    {"pause",
+     [](auto& plan, const auto& it) { change_life(plan, it.names, {life::runs}, life::paused); }},
+    {"resume",
+     [](auto& plan, const auto& it) { change_life(plan, it.names, {life::paused}, life::runs); }},
+    {"cut",
+     [](auto& plan, const auto& it) {
+       for (std::size_t i = 0; i + 1 < it.names.size(); i += 2)
+         plan.cut(it.names[i], it.names[i + 1]);
+     }},
+    {"slow",
+     [](auto& plan, const auto& it) {
+       plan.slow[it.names.at(0)] = it.time();
+       if (it.time() == 0ms) plan.slow.erase(it.names.at(0));
+     }},
+    {"fill_disk",
+     [](auto& plan, const auto& it) { plan.full.insert(it.names.begin(), it.names.end()); }},
+    {"drain", [](auto& plan, const auto& it) { plan.drained[it.names.at(0)] = it.time(); }},
+    {"lose", [](auto& plan, const auto& it) { plan.cache_update_loss = it.amount; }},
+    {"set_cache",  // the type, then keys and values
+     [](auto& plan, const auto& it) {
+       for (std::size_t i = 1; i + 1 < it.names.size(); i += 2)
+         plan.caches[it.names[0]][it.names[i]] = it.names[i + 1];
+     }},
+    {"heal",
+     [](auto& plan, const auto& it) {
+       if (it.names.empty()) plan = {};
+       for (const auto& node : it.names)
+         plan.heal(node);
+     }},
+};
+
+int change(lua_State* lua, backstage& of) {
+  const auto edit = plan_edits.at(text_at(lua, 1));
+  const fault_wish wish{texts_at(lua, 2), luaL_checknumber(lua, 3)};
+  of.director.change([edit, wish](fault_plan& plan) { edit(plan, wish); }, callback(lua, of));
+  return 0;
+}
+
+int faults_held(lua_State* lua, backstage& of) { return give(lua, of.director.plan().described()); }
+
+constexpr luaL_Reg of_faults[] = {
+    {"change", bound<change>},
+    {"faults_held", bound<faults_held>},
+    {nullptr, nullptr},
+};
+
+}  // namespace
+
+const luaL_Reg* fault_primitives() { return of_faults; }
+
+}  // namespace dunlin::scenario
