@@ -14,6 +14,6 @@ dunlin_library(node SOURCES node.cpp ballast.cpp home.cpp node_balance.cpp life.
 set_target_properties(dunlin_node PROPERTIES UNITY_BUILD_BATCH_SIZE 3)
 
 # A node as a process.
-dunlin_library(assembly SOURCES admin.cpp admin_balance.cpp admin_cache.cpp admin_http.cpp admin_inspect.cpp admin_listener.cpp admin_quota.cpp credentials_check.cpp leg_port.cpp process_ports.cpp run_node.cpp
+dunlin_library(assembly SOURCES admin.cpp admin_balance.cpp admin_cache.cpp admin_http.cpp admin_inspect.cpp admin_listener.cpp admin_quota.cpp credentials_check.cpp leg_port.cpp process_ports.cpp run_node.cpp spare_memory.cpp
   LINK dunlin::node dunlin::node_status dunlin::process_load dunlin::balance_records dunlin::http dunlin::tls_wire dunlin::tls_bulk dunlin::crypto dunlin::scheduling
     Boost::json fmt::fmt ALONE admin_balance.cpp)

@@ -4,13 +4,13 @@
 #include "apps/assembly/life.hpp"
 #include "apps/assembly/node.hpp"
 #include "apps/assembly/process_ports.hpp"
+#include "apps/assembly/spare_memory.hpp"
 #include "runtime/monotonic.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/version.hpp"
 #include "runtime/scheduling/frugal_scheduler.hpp"
 
 #include <linux/close_range.h>
-#include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
 #include <unistd.h>
@@ -63,28 +63,6 @@ public:
 
 private:
   sigset_t set_{};
-};
-
-/// The allocator keeps what a burst needed for the next one: memory that comes anew from the kernel
-/// costs a large object more than anything else. A node that has little to do gives it back (U1).
-class spare_memory {
-public:
-  spare_memory() {
-    mallopt(M_ARENA_MAX, 2);  // each thread's own would keep what one burst needed for ever
-    mallopt(M_MMAP_THRESHOLD, 32 << 20);
-    mallopt(M_TRIM_THRESHOLD, 1 << 30);
-  }
-
-  /// To be called every minute.
-  void look() {
-    constexpr auto idle = 3s;  // a twentieth of a processor
-    const auto used = std::clock() / CLOCKS_PER_SEC * 1s;
-    if (used - used_ < idle) malloc_trim(0);
-    used_ = used;
-  }
-
-private:
-  std::chrono::seconds used_{0};
 };
 
 caf::actor_system_config system_config() {

@@ -18,4 +18,7 @@ dunlin_library(stage_commands SOURCES explain.cpp prompt.cpp run.cpp run_process
 if(TARGET dunlin_assembly)  # the one place that knows every role
   add_executable(dunlin main.cpp)
   target_link_libraries(dunlin PRIVATE dunlin::stage_commands dunlin::assembly)
+  if(NOT DUNLIN_SANITIZE)  # decision 0005
+    target_link_libraries(dunlin PRIVATE PkgConfig::TCMALLOC)
+  endif()
 endif()

@@ -9,7 +9,6 @@
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
-#include <malloc.h>
 #include <unistd.h>
 #include <CLI/CLI.hpp>
 
@@ -91,10 +90,6 @@ std::unique_ptr<worlds::world> live_world_of(const topology::cluster& of) {
 
 std::unique_ptr<worlds::virtual_world> simulated_world_of(const topology::cluster& of,
                                                           std::uint64_t seed) {
-  // Its disks are memory that comes and goes: getting it anew from the kernel took most of the
-  // time.
-  mallopt(M_MMAP_THRESHOLD, 32 << 20);
-  mallopt(M_TRIM_THRESHOLD, 1 << 30);
   std::ostringstream text;
   text << std::ifstream{of.file}.rdbuf();
   return worlds::virtual_world::open(text.str(), seed);

@@ -1,0 +1,20 @@
+#include "apps/assembly/spare_memory.hpp"
+
+#include <gperftools/malloc_extension_c.h>
+
+#include <ctime>
+
+// Only the program has tcmalloc, and not where a sanitizer takes its place.
+#pragma weak MallocExtension_ReleaseFreeMemory
+
+namespace dunlin::assembly {
+
+void spare_memory::look() {
+  constexpr std::chrono::seconds idle{3};  // a twentieth of a processor
+  const std::chrono::seconds used{std::clock() / CLOCKS_PER_SEC};
+  if (used - used_ < idle && MallocExtension_ReleaseFreeMemory != nullptr)
+    MallocExtension_ReleaseFreeMemory();
+  used_ = used;
+}
+
+}  // namespace dunlin::assembly
