@@ -89,6 +89,7 @@ task<bool> body_reader::pull(std::size_t size) {
   if (chunks_) size = std::max(size, framed_read_min);
   auto bytes = co_await read(size);
   if (bytes.empty()) co_return false;
+  if (!ahead_.empty()) ahead_.reserve(ahead_.size() + size);  // the rest of the piece: one copy
   if (chunks_)
     chunks_->feed(bytes, ahead_);
   else if (ahead_.empty())

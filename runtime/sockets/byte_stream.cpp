@@ -1,5 +1,7 @@
 #include "runtime/sockets/byte_stream.hpp"
 
+#include "messages/unfilled.hpp"
+
 #include <sys/socket.h>
 
 #include <boost/asio/as_tuple.hpp>
@@ -12,6 +14,7 @@
 #include <boost/asio/write.hpp>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 
 namespace dunlin::sockets {
@@ -20,8 +23,10 @@ namespace {
 
 constexpr auto outcome_of = asio::as_tuple(asio::use_awaitable);
 
-// Encrypted before it is sent: a record, not a whole page.
-constexpr std::size_t output_bytes_max = 16u << 10;
+// A TLS record with its frame: what every stream has room for.
+constexpr std::size_t record_bytes = 17u << 10;
+// Of a long message so much is encrypted before it is sent, or received before it is decrypted.
+constexpr std::size_t long_step_bytes = 128u << 10;
 
 }  // namespace
 
@@ -62,7 +67,7 @@ asio::awaitable<byte_stream::outcome> byte_stream::connect(endpoint to) {
 asio::awaitable<byte_stream::outcome> byte_stream::handshake(bool as_server) {
   if (!context_) co_return outcome{};
   session_.emplace(context_, as_server);
-  input_ = std::make_unique<record>();
+  input_ = unfilled(record_bytes);
   for (;;) {
     const auto state = session_->handshake();  // nobody else knows the stream yet
     session_->take_output(output_);
@@ -85,12 +90,12 @@ byte_stream::outcome byte_stream::received(const boost::system::error_code& erro
 asio::awaitable<byte_stream::outcome> byte_stream::take_input() {
   receiving_ = true;
   auto [error, bytes] = co_await socket_.async_read_some(
-      asio::buffer(*input_), asio::bind_cancellation_slot(stop_receiving_.slot(), outcome_of));
+      asio::buffer(input_), asio::bind_cancellation_slot(stop_receiving_.slot(), outcome_of));
   const auto outcome = received(error, bytes);
   at_end_ = false;  // an end without the session's own may be a cut
   if (!error) {
     const auto lock = std::scoped_lock{session_guard_};
-    session_->add_input(input_->data(), bytes);
+    session_->add_input(input_.data(), bytes);
   }
   co_return outcome;
 }
@@ -164,6 +169,9 @@ asio::awaitable<byte_stream::outcome> byte_stream::read(asio::mutable_buffer int
     auto [error, bytes] = co_await asio::async_read(socket_, into, outcome_of);
     co_return done(error, bytes);
   }
+  // Only nodes read so, and of few connections: those of clients stay small.
+  if (into.size() >= long_step_bytes && input_.size() < long_step_bytes)
+    input_ = unfilled(long_step_bytes);
   std::size_t bytes = 0;
   while (bytes < into.size()) {
     const auto some = co_await read_some(into + bytes);
@@ -196,16 +204,17 @@ asio::awaitable<byte_stream::outcome> byte_stream::write(asio::const_buffer firs
   if (const auto written = co_await write_encrypted(first); !written) co_return written;
   if (const auto written = co_await write_encrypted(second); !written) co_return written;
   const auto flushed = co_await flush();
+  if (output_.capacity() > 2 * record_bytes) output_.shrink_to_fit();  // it may be idle for long
   co_return outcome{flushed.error, flushed ? size : 0};
 }
 
 /// Leaves what is not worth a packet of its own to flush().
 asio::awaitable<byte_stream::outcome> byte_stream::write_encrypted(asio::const_buffer from) {
   while (from.size() > 0) {
-    const auto size = std::min(from.size(), output_bytes_max);
+    const auto size = std::min(from.size(), long_step_bytes);
     if (!encrypt(from.data(), size)) co_return outcome{ec::closed, 0};
     from += size;
-    if (output_.size() < output_bytes_max) continue;
+    if (output_.size() < long_step_bytes) continue;
     if (const auto flushed = co_await flush(); !flushed) co_return flushed;
   }
   co_return outcome{};

@@ -11,7 +11,6 @@
 #include <boost/asio/cancellation_signal.hpp>
 #include <boost/asio/steady_timer.hpp>
 
-#include <array>
 #include <chrono>
 #include <mutex>
 #include <optional>
@@ -90,8 +89,7 @@ private:
   bool receiving_ = false;
   bool interrupted_ = false;
   bool drained_ = false;  // the last read of passing bytes took all there was
-  using record = std::array<char, 17u << 10>;
-  std::unique_ptr<record> input_;  // with TLS
+  std::string input_;     // with TLS
 
   // A reader on the strand and a writer elsewhere share the session, never while one of them waits.
   std::mutex session_guard_;  // of the session, once there is one
