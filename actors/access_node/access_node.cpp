@@ -20,7 +20,7 @@ void accept(self_pointer self, const http::exchange_ptr& exchange) {
   }
   ++state.counts.in_flight;
   ++state.counts.started;
-  self->monitor(state.options.start(self->system(), exchange));
+  self->monitor(state.options.start(*self, exchange));
 }
 
 void on_ended(self_pointer self) {

@@ -6,7 +6,7 @@
 #include "runtime/http/exchange.hpp"
 
 #include <caf/actor.hpp>
-#include <caf/actor_system.hpp>
+#include <caf/local_actor.hpp>
 #include <caf/replies_to.hpp>
 #include <caf/typed_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -61,7 +61,7 @@ struct access_node_options {
   /// All requests pass it: that of acceptor_of.
   std::shared_ptr<request_gate> gate;
   /// Starts the actor of one request; it ends when the request has its answer.
-  std::function<caf::actor(caf::actor_system&, http::exchange_ptr)> start;
+  std::function<caf::actor(caf::local_actor& parent, http::exchange_ptr)> start;
   /// Answers a request that came while the node drains.
   std::function<void(const http::exchange_ptr&)> refuse;
 };

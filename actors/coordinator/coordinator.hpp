@@ -3,6 +3,7 @@
 /// its client.
 #pragma once
 
+#include "actors/coordinator/at_hand.hpp"
 #include "actors/coordinator/placement.hpp"
 #include "actors/coordinator/read_core.hpp"
 #include "actors/coordinator/write_core.hpp"
@@ -58,6 +59,7 @@ struct coordinator_parts {
   map_source map;
   random_source* random = nullptr;  ///< outlives the actors
   std::shared_ptr<hop_log> hops{};  ///< null: none are kept
+  page_at_hand at_hand{};           ///< null: this node stores no pages
 };
 
 /// A cluster map, ready for use; shared by the objects that began under it.

@@ -49,7 +49,11 @@ static void exchange(self_pointer self, const core::fetch& wish, const v1::Ticke
 static void perform(self_pointer self, const core::fetch& wish) {
   const auto began = hop_time(self);
   const auto answer = answer_of(self, wish, began);
-  const auto node = self->state.context->parts.storage_at(wish.node);
+  const auto& parts = self->state.context->parts;
+  if (parts.at_hand && wish.node == options_of(self).self)
+    if (auto bytes = parts.at_hand(page_of(self, wish.what), wish.what.offset, wish.what.length))
+      return answer(std::move(bytes));
+  const auto node = parts.storage_at(wish.node);
   if (!node) return answer(ec::unavailable);
   v1::OpenTransfer message;
   message.set_operation(v1::OpenTransfer::READ);

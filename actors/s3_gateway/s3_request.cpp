@@ -5,6 +5,7 @@
 #include "messages/query_type.hpp"
 #include "runtime/ask.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/observe/reached.hpp"
 #include "runtime/scheduling/long_turn.hpp"
 
 #include <caf/all.hpp>
@@ -152,6 +153,11 @@ public:
     return answer{[this, head = std::move(head), body = std::move(body)](answer::resume done) {
       status_ = head.status;
       answered_after_ = self_->clock().now() - began_;
+      // Nothing is left to do, and to hear that it has left would wake a worker once more.
+      if (body && body->size() == head.content_length && body->size() <= long_piece_bytes) {
+        exchange_->respond(head, body, [kept = exchange_](const result<void>&) {});
+        return done(result<void>());
+      }
       on_left_ = std::move(done);
       exchange_->respond(head, body, left());
     }};
@@ -187,6 +193,8 @@ public:
 
   s3::async<result<void>> open_read(v1::Layout layout, std::uint64_t offset,
                                     std::uint64_t length) override {
+    reader_.take({});
+    if (take_at_hand(layout, offset, length)) return s3::ready(result<void>());
     return call<void, object_reader_actor>(
         parts_->coordinator, options_->object_timeout,
         dunlin::open_read{std::move(layout), offset, length, request().id},
@@ -197,6 +205,7 @@ public:
   }
 
   s3::async<result<buffer>> next(std::size_t size) override {
+    if (at_hand_) return s3::ready(result<buffer>(next_at_hand(size)));
     return call<buffer, object_bytes>(reader_.get(), options_->object_timeout, next_bytes{size},
                                       [](const object_bytes& piece) { return piece.bytes; });
   }
@@ -241,6 +250,24 @@ private:
   near_cache_actor cache(std::string_view type) const {
     const auto found = parts_->caches.find(type);
     return found == parts_->caches.end() ? near_cache_actor() : found->second;
+  }
+
+  bool take_at_hand(const v1::Layout& layout, std::uint64_t offset, std::uint64_t length) {
+    const auto began = hop_time(self_);
+    at_hand_ = parts_->at_hand ? parts_->at_hand(layout, offset, length) : nullptr;
+    if (!at_hand_) return false;
+    DUNLIN_REACHED("gateway.range_at_hand");
+    if (!parts_->hops) return true;
+    auto read = hop_since({hop::kind::page, "read"}, began);
+    read.peer = options().host_id;
+    parts_->hops->add(std::move(read));
+    return true;
+  }
+
+  buffer next_at_hand(std::size_t size) {
+    const auto all = at_hand_;
+    at_hand_ = std::make_shared<const std::string>(all->substr(std::min(size, all->size())));
+    return at_hand_->empty() ? all : std::make_shared<const std::string>(all->substr(0, size));
   }
 
   /// The database was asked for this request, if only together with others (Q24).
@@ -291,6 +318,7 @@ private:
   gateway_parts parts_;
   held<object_writer_actor> writer_;
   held<object_reader_actor> reader_;
+  buffer at_hand_;  // instead of a reader: what is left of the range
   std::function<void(result<std::string>)> on_body_;
   std::function<void(result<void>)> on_left_;
   int status_ = 0;
@@ -385,6 +413,7 @@ s3_request_actor::behavior_type s3_request(self_pointer self, http::exchange_ptr
       std::move(parts));
   state.running = state.parts->handle(*state.world);
   state.running.start();
+  end_if_done(self);
   return {
       [self](const body_arrived& arrived) {
         self->state.world->on_body(arrived);
@@ -402,8 +431,8 @@ s3_request_actor::behavior_type s3_request(self_pointer self, http::exchange_ptr
 request_starter s3_request_starter(s3_gateway_options options, s3_gateway_parts parts) {
   auto shared_options = std::make_shared<const s3_gateway_options>(std::move(options));
   auto shared_parts = std::make_shared<const s3_gateway_parts>(std::move(parts));
-  return [shared_options, shared_parts](caf::actor_system& system, http::exchange_ptr exchange) {
-    auto started = system.spawn(s3_request, std::move(exchange), shared_options, shared_parts);
+  return [shared_options, shared_parts](caf::local_actor& parent, http::exchange_ptr exchange) {
+    auto started = parent.spawn(s3_request, std::move(exchange), shared_options, shared_parts);
     return caf::actor_cast<caf::actor>(started);
   };
 }

@@ -13,7 +13,7 @@
 #include "runtime/observe/metrics.hpp"
 
 #include <caf/actor.hpp>
-#include <caf/actor_system.hpp>
+#include <caf/local_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
 #include <chrono>
@@ -61,10 +61,13 @@ struct s3_gateway_parts {
   s3::task<s3::outcome> (*handle)(s3::services&) = s3::handle;
   std::string name = "s3";          ///< in metrics and log
   std::shared_ptr<hop_log> hops{};  ///< null: none are kept
+  /// A range of an object, if this node has it at once; else null. May be null itself.
+  std::function<buffer(const v1::Layout&, std::uint64_t offset, std::uint64_t length)> at_hand{};
 };
 
-/// How access_node starts and refuses requests, without knowing this folder.
-using request_starter = std::function<caf::actor(caf::actor_system&, http::exchange_ptr)>;
+/// How access_node starts and refuses requests, without knowing this folder. The first turn follows
+/// that of the parent on its worker: no thread is woken.
+using request_starter = std::function<caf::actor(caf::local_actor& parent, http::exchange_ptr)>;
 request_starter s3_request_starter(s3_gateway_options options, s3_gateway_parts parts);
 
 /// Answers 503 SlowDown in S3's words.

@@ -283,6 +283,7 @@ private:
     parts.numbers = of_.ports.counts;
     parts.handle = handle;
     parts.hops = of_.hops;
+    if (storage_.at_hand) parts.at_hand = std::bind_front(range_at_hand, storage_.at_hand);
     parts.name = std::string(services::name_of(service));
     const auto& own = caches_.of(service);
     for (const auto& [type, cache] : own)
@@ -298,7 +299,8 @@ private:
     options.self = of_.self.name;
     options.writing.page_bytes = of_.cluster.options.page_bytes;
     coordinator_parts parts{of_.storage_at(),      of_.connected_peers(),  link_,
-                            map_for(services::s3), of_.ports.random.get(), of_.hops};
+                            map_for(services::s3), of_.ports.random.get(), of_.hops,
+                            storage_.at_hand};
     const auto coordinating = of_.system.spawn(coordinator, options, parts);
     keep("coordinator", coordinating);
 
@@ -308,10 +310,10 @@ private:
     access.start = [s3 = start_requests(services::s3, coordinating, s3::handle),
                     iam = start_requests(services::management, coordinating, iam::manage),
                     actors = of_.actors,
-                    book = of_.ports.book](caf::actor_system& system, http::exchange_ptr exchange) {
+                    book = of_.ports.book](caf::local_actor& parent, http::exchange_ptr exchange) {
       show_request(*actors, book.get(), exchange->request());
       const bool manages = iam::is_management_request(exchange->request());
-      return (manages ? iam : s3)(system, std::move(exchange));
+      return (manages ? iam : s3)(parent, std::move(exchange));
     };
     access.refuse = refuse_s3_request;
     access_ = of_.system.spawn(access_node, std::move(access));

@@ -6,6 +6,7 @@
 #include "actors/cache_update/cache_subscriber.hpp"
 #include "actors/coherence/coherence_sampler.hpp"
 #include "actors/collector/collector.hpp"
+#include "actors/coordinator/at_hand.hpp"
 #include "actors/inspector/directory.hpp"
 #include "actors/message_queue/message_queue.hpp"
 #include "actors/near_cache/near_cache.hpp"
@@ -118,6 +119,7 @@ announcing_options announcing_of(const node_context& of);
 struct storage_part {
   storage_service service;
   std::vector<collector_actor> collectors;
+  page_at_hand at_hand;
 };
 result<void> start_storage(const node_context& of, const links::page_link_service& link,
                            const map_source& map, storage_part& made);

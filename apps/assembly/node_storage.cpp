@@ -2,6 +2,7 @@
 #include "apps/assembly/note_keeper.hpp"
 #include "messages/cache_types.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/scheduling/long_turn.hpp"
 #include "runtime/storage/sqlite_store.hpp"
 
 namespace dunlin::assembly {
@@ -43,6 +44,14 @@ store_opener opener(const node_context& of) {
   };
 }
 
+page_at_hand at_hand_in(const late_store& store) {
+  return [store](const std::string& page, std::uint64_t offset, std::uint64_t length) {
+    if (length > extents::block_bytes) scheduling::others_may_go_on();
+    const auto open = store.get();
+    return open ? open->read_at_hand(page, offset, length) : nullptr;
+  };
+}
+
 storage_service_options options_of(const node_context& of) {
   const auto& objects = of.cluster.options;
   storage_service_options options;
@@ -78,8 +87,10 @@ std::function<std::map<node_id, std::uint64_t>()> node_context::connected_peers(
 
 result<void> start_storage(const node_context& of, const links::page_link_service& link,
                            const map_source& map, storage_part& made) {
+  const late_store store;
+  made.at_hand = at_hand_in(store);
   made.service = spawn_storage_service(
-      of.system, options_of(of), {{}, link, map, of.ports.random.get(), of.ports.clock.get()});
+      of.system, options_of(of), {store, link, map, of.ports.random.get(), of.ports.clock.get()});
   caf::anon_send(link, links::serve_locally{made.service.node});
   of.links->serve("storage_node", 0, storage_node_actor(made.service.node));
 

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,12 @@ public:
   /// Reads into `target`; answers how many bytes.
   virtual result<std::size_t> pread(std::uint64_t offset, char* target, std::size_t size) = 0;
 
+  /// All of these bytes if the machine's memory has them, else nothing: it does not wait for the
+  /// disk. May run beside anything, too.
+  virtual std::optional<std::string> pread_at_hand(std::uint64_t /*offset*/, std::size_t /*size*/) {
+    return std::nullopt;
+  }
+
   /// Writes all of `data` at `offset`, growing the file. Lost by a crash until sync() returns.
   virtual result<void> pwrite(std::uint64_t offset, std::string_view data) = 0;
 
@@ -38,6 +45,9 @@ public:
     (void)offset;
     (void)size;
   }
+
+  /// A hint: the machine's memory need not keep these bytes, which are synced.
+  virtual void drop_from_memory(std::uint64_t /*offset*/, std::uint64_t /*size*/) {}
 
   virtual result<std::uint64_t> size() = 0;
   virtual result<void> truncate(std::uint64_t size) = 0;

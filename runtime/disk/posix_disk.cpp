@@ -9,6 +9,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -64,6 +65,15 @@ public:
     return done;
   }
 
+  // A file system that does not know the flag refuses every such read (preadv2(2)).
+  std::optional<std::string> pread_at_hand(std::uint64_t offset, std::size_t size) override {
+    auto bytes = unfilled(size);
+    const iovec into{bytes.data(), size};
+    const auto got = ::preadv2(fd_, &into, 1, static_cast<off_t>(offset), RWF_NOWAIT);
+    if (got != static_cast<ssize_t>(size)) return std::nullopt;
+    return bytes;
+  }
+
   result<void> pwrite(std::uint64_t offset, std::string_view data) override {
     while (!data.empty()) {
       const auto n = ::pwrite(fd_, data.data(), data.size(), static_cast<off_t>(offset));
@@ -82,6 +92,11 @@ public:
   void start_writing(std::uint64_t offset, std::uint64_t size) override {
     (void)::sync_file_range(fd_, static_cast<off_t>(offset), static_cast<off_t>(size),
                             SYNC_FILE_RANGE_WRITE);
+  }
+
+  void drop_from_memory(std::uint64_t offset, std::uint64_t size) override {
+    (void)::posix_fadvise(fd_, static_cast<off_t>(offset), static_cast<off_t>(size),
+                          POSIX_FADV_DONTNEED);
   }
 
   result<std::uint64_t> size() override {
@@ -140,6 +155,8 @@ result<std::unique_ptr<file>> posix_disk::open(const std::string& path, mode how
   if (how == mode::create) flags |= O_CREAT;
   const int fd = ::openat(root_, path.c_str(), flags, 0600);
   if (fd < 0) return from_errno();
+  // Noting the time of a read may wait for the journal. Only a file's owner can do without.
+  (void)::fcntl(fd, F_SETFL, O_NOATIME);
   return std::unique_ptr<file>(new posix_file(fd));
 }
 

@@ -39,6 +39,10 @@ public:
   result<std::size_t> pread(std::uint64_t offset, char* target, std::size_t size) override {
     return timed(to_.read, [&] { return below_->pread(offset, target, size); });
   }
+  // Not timed: it says nothing of the disk.
+  std::optional<std::string> pread_at_hand(std::uint64_t offset, std::size_t size) override {
+    return below_->pread_at_hand(offset, size);
+  }
   result<void> pwrite(std::uint64_t offset, std::string_view data) override {
     return timed(to_.write, [&] { return below_->pwrite(offset, data); });
   }
@@ -47,6 +51,9 @@ public:
   }
   void start_writing(std::uint64_t offset, std::uint64_t size) override {
     below_->start_writing(offset, size);
+  }
+  void drop_from_memory(std::uint64_t offset, std::uint64_t size) override {
+    below_->drop_from_memory(offset, size);
   }
   result<std::uint64_t> size() override { return below_->size(); }
   result<void> truncate(std::uint64_t size) override { return below_->truncate(size); }

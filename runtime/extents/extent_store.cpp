@@ -1,9 +1,8 @@
 #include "runtime/extents/extent_store.hpp"
 
 #include "messages/page_id.hpp"
-#include "runtime/disk/crc32c.hpp"
 #include "runtime/extents/guarded.hpp"
-#include "runtime/observe/planted.hpp"
+#include "runtime/extents/page_reading.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
@@ -16,6 +15,7 @@ extent_store::extent_store(disk& where, std::unique_ptr<kv_store> index, const w
       clock_(clock),
       random_(random),
       options_(std::move(options)),
+      at_hand_(options_.places_at_hand_max),
       index_(std::move(index)) {}
 
 extent_store::~extent_store() = default;
@@ -50,6 +50,7 @@ void extent_store::put_row(const lock& held, const std::string& page, const plac
 }
 
 void extent_store::erase_row(const lock& held, const std::string& page, const place& where) {
+  at_hand_.forget(page);
   index_->erase(table::pages, page_key(page));
   index_->erase(table::pages, set_key(where.replica_set, page));
   if (auto at = extents_.find(where.extent); at != extents_.end() && at->second.pages > 0)
@@ -133,50 +134,13 @@ result<extent_store::located> extent_store::locate(const std::string& page) {
     if (!where) return ec::not_found;
     auto handle = open_extent(held, where->extent);
     if (!handle) return handle.error();
-    return located{*where, std::move(*handle), extents_[where->extent].salt};
+    const auto salt = extents_[where->extent].salt;
+    at_hand_.note(page, {*where, *handle, salt});
+    return located{*where, std::move(*handle), salt};
   });
 }
 
 // ---- reading ----
-
-namespace {
-
-/// A freed page reads as zeros from its first byte; anything else that is no header is damage.
-ec why_no_header(std::string_view bytes) {
-  const auto zeros = std::all_of(bytes.begin(), bytes.end(), [](char c) { return c == 0; });
-  return zeros ? ec::not_found : ec::damaged;
-}
-
-result<page_header> read_header(file& data, const page_place& where, std::uint64_t salt,
-                                const std::string& page) {
-  const auto bytes = data.pread(where.offset, where.header_bytes);
-  if (!bytes) return bytes.error();
-  auto decoded = decode(*bytes, salt);
-  if (!decoded) return why_no_header(*bytes);
-  if (decoded->header.page != page || decoded->header.length != where.length) return ec::damaged;
-  return std::move(decoded->header);
-}
-
-/// Reads the whole blocks that hold [offset, offset + length), checks them, answers that range.
-result<buffer> read_blocks(file& data, const page_place& where, const page_header& header,
-                           std::uint64_t offset, std::uint64_t length) {
-  const auto from = offset / block_bytes * block_bytes;
-  const auto end = std::min<std::uint64_t>(
-      (offset + length + block_bytes - 1) / block_bytes * block_bytes, where.length);
-  auto bytes = data.pread(where.offset + where.header_bytes + from, end - from);
-  if (!bytes) return bytes.error();
-  if (bytes->size() != end - from) return ec::damaged;
-  const auto view = std::string_view(*bytes);
-  for (auto at = from; at < end; at += block_bytes)
-    if (crc32c(view.substr(at - from, block_bytes)) != header.block_sums[at / block_bytes] &&
-        !planted(bug::read_without_checksum))
-      return ec::damaged;
-  if (from == offset && end == offset + length)
-    return std::make_shared<const std::string>(std::move(*bytes));
-  return std::make_shared<const std::string>(bytes->substr(offset - from, length));
-}
-
-}  // namespace
 
 result<page_range> extent_store::read_at(const located& found, const std::string& page,
                                          std::uint64_t offset, std::uint64_t length) {

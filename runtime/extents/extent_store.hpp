@@ -16,6 +16,7 @@
 #include "runtime/disk/disk.hpp"
 #include "runtime/extents/index_rows.hpp"
 #include "runtime/extents/page_header.hpp"
+#include "runtime/extents/pages_at_hand.hpp"
 #include "runtime/storage/kv_store.hpp"
 
 #include <atomic>
@@ -35,9 +36,11 @@ struct extent_options {
   std::string folder = "extents";
   std::uint64_t extent_bytes_max = 256u << 20;
   std::uint64_t reserve_bytes_max = 64u
-                                    << 20;  ///< kept free: the smaller of it and 5 % of the disk
+                                    << 20;     ///< kept free: the smaller of it and 5 % of the disk
+  std::uint64_t long_page_bytes = 256u << 10;  ///< such a page leaves memory once it is synced
   std::size_t open_files_max = 64;
-  std::size_t rows_per_commit = 256;  ///< index rows in one lazy transaction
+  std::size_t places_at_hand_max = 26'000;  ///< two tables of about 1 MiB, when they are full
+  std::size_t rows_per_commit = 256;        ///< index rows in one lazy transaction
   std::size_t commits_per_checkpoint = 64;
 };
 
@@ -108,6 +111,11 @@ public:
   /// `length` bytes at `offset`, or to the page's end if 0 or beyond it. Errors: not_found,
   /// damaged.
   result<page_range> read(const std::string& page, std::uint64_t offset, std::uint64_t length);
+
+  /// Just that range, if no disk has to be waited for and nothing is wrong with it; else null.
+  buffer read_at_hand(const std::string& page, std::uint64_t offset, std::uint64_t length) {
+    return at_hand_.read(page, offset, length);
+  }
 
   bool holds(const std::string& page);
 
@@ -191,6 +199,7 @@ private:
   result<void> start_extent();
   result<void> sync_pending();
   result<void> checkpoint_if_due();
+  void drop_long_pages(const std::map<std::string, pending_page>& durable);
   result<void> index_batch(const std::map<std::string, pending_page>& durable);
   result<void> give_back(const place& where);
   result<void> sync_extents(const std::set<std::uint32_t>& numbers);
@@ -202,6 +211,7 @@ private:
   const wall_clock& clock_;
   random_source& random_;
   const extent_options options_;
+  pages_at_hand at_hand_;  // told under mutex_, so in the order of the index's changes
 
   std::mutex mutex_;
   std::unique_ptr<kv_store> index_;

@@ -138,10 +138,19 @@ result<void> extent_store::sync_pending() {
     active_ = 0;
     active_file_.reset();
   } else {
+    drop_long_pages(batch);
     done = index_batch(batch);
   }
   if (!done) lost_ = done.error();
   return done;
+}
+
+/// Else uploads would push what is read out of the memory of every replica's machine, and each
+/// would pay for memory that is touched for the first time (decision 0025).
+void extent_store::drop_long_pages(const std::map<std::string, pending_page>& durable) {
+  for (const auto& [page, pending] : durable)
+    if (const auto& at = pending.where; at.length >= options_.long_page_bytes)
+      active_file_->drop_from_memory(at.offset, at.end() - at.offset);
 }
 
 result<void> extent_store::index_batch(const std::map<std::string, pending_page>& durable) {
@@ -152,6 +161,7 @@ result<void> extent_store::index_batch(const std::map<std::string, pending_page>
       for (const auto& [page, pending] : durable) {
         if (const auto old = find(held, page)) replaced.push_back(*old);
         put_row(held, page, pending.where);
+        at_hand_.note(page, {pending.where, active_file_, extents_[active_].salt});
       }
       put_indexed_through(held, active_, active_end_);
       commit_if_many(held);

@@ -9,6 +9,9 @@ namespace dunlin::simulation {
 /// From here on a write is kept as blocks: sharing one costs a copy of it at the next write there.
 static constexpr std::size_t long_write_bytes = 32u << 10;
 
+/// One of so many reads at hand is refused.
+static constexpr std::uint64_t at_hand_cycle = 7;
+
 /// Closed for good once its disk has crashed. Must not outlive the disk.
 class sim_file final : public file {
 public:
@@ -33,6 +36,16 @@ public:
     const auto got = of_->now.read(offset, target, size);
     if (auto left = disk_.leave(); !left) return left.error();
     return got;
+  }
+
+  // It is no call to the disk. Memory lacks some of what is asked, so that both ways are taken.
+  std::optional<std::string> pread_at_hand(std::uint64_t offset, std::size_t size) override {
+    if (life_ != disk_.life_ || disk_.down_ || ++asked_at_hand_ % at_hand_cycle == 0)
+      return std::nullopt;
+    if (disk_.fault_ && disk_.fault_(disk_call::pread, path_)) return std::nullopt;
+    std::string bytes(size, '\0');
+    if (of_->now.read(offset, bytes.data(), size) != size) return std::nullopt;
+    return bytes;
   }
 
   result<void> pwrite(std::uint64_t offset, std::string_view data) override {
@@ -104,6 +117,7 @@ private:
   sim_disk::inode_ptr of_;
   std::uint64_t life_;
   bool writable_;
+  std::uint64_t asked_at_hand_ = 0;
 };
 
 sim_disk::sim_disk(std::uint64_t seed, std::uint64_t capacity_bytes)

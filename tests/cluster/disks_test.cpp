@@ -97,6 +97,34 @@ TEST(Disks, ALeaderWhoseDiskHangsGivesWayAndStaysAwayUntilItAnswers) {
   }
 }
 
+// The simulated memory lacks some of what is asked; those reads go to another node after 2 s.
+TEST(Disks, PagesInMemoryAreServedWhileTheirDiskHangs) {
+  for (const auto seed : seeds(2)) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    virtual_cluster cluster{seed, one_partition + "[objects]\npage_bytes = \"64KiB\"\n"};
+    cluster.start_all();
+    ASSERT_TRUE(cluster.wait_until_ready(20s));
+    const node_id victim = cluster.leader_of(1) == "n1" ? "n2" : "n1";
+    ASSERT_EQ(cluster.call(victim, "PUT", "/work").status, 200);
+    const std::map<std::string, std::string> objects{
+        {"/work/one-page", "small"}, {"/work/two-pages", std::string(65'536, 'a') + "b"}};
+    for (const auto& [key, body] : objects)
+      ASSERT_EQ(cluster.call(victim, "PUT", key, "", body).status, 200);
+    cluster.time().run_for(2s);
+    cluster.slow_disk(victim, 1h);
+    for (const auto& [key, body] : objects) {
+      int at_once = 0;
+      for (int i = 0; i < 12; ++i) {
+        const auto begun = cluster.time().now();
+        EXPECT_TRUE(cluster.call(victim, "GET", key).body == body) << key;
+        at_once += cluster.time().now() - begun < 500ms ? 1 : 0;
+      }
+      EXPECT_GE(at_once, 4) << key;
+    }
+    cluster.slow_disk(victim, {});
+  }
+}
+
 // The next life of a node finds in the machine's memory what its disk never got. It may promise
 // that to others only when it has written it anew.
 TEST(Disks, FailedSyncsAndThenThePowerTakeNothingThatWasAcknowledged) {

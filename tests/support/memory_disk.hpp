@@ -17,6 +17,8 @@ struct memory_content {
   std::string now;
   std::string durable;
   int syncs = 0;
+  int reads = 0;                                  ///< that may wait
+  std::map<std::uint64_t, std::uint64_t> absent;  ///< from memory: begin and end
 };
 
 class memory_disk : public disk {
@@ -74,8 +76,20 @@ public:
       : disk_(owner), content_(std::move(content)) {}
 
   result<std::string> pread(std::uint64_t offset, std::size_t size) override {
+    ++content_->reads;
+    std::erase_if(content_->absent, overlap{offset, size});
     const auto& now = content_->now;
     return offset >= now.size() ? std::string() : now.substr(offset, size);
+  }
+  std::optional<std::string> pread_at_hand(std::uint64_t offset, std::size_t size) override {
+    const auto& absent = content_->absent;
+    if (offset + size > content_->now.size() ||
+        std::any_of(absent.begin(), absent.end(), overlap{offset, size}))
+      return std::nullopt;
+    return content_->now.substr(offset, size);
+  }
+  void drop_from_memory(std::uint64_t offset, std::uint64_t size) override {
+    content_->absent[offset] = offset + size;
   }
   result<std::size_t> pread(std::uint64_t offset, char* target, std::size_t size) override {
     const auto bytes = *pread(offset, size);
@@ -110,6 +124,13 @@ public:
   }
 
 private:
+  struct overlap {
+    std::uint64_t offset, size;
+    bool operator()(const std::pair<const std::uint64_t, std::uint64_t>& range) const {
+      return range.first < offset + size && offset < range.second;
+    }
+  };
+
   memory_disk& disk_;
   std::shared_ptr<memory_content> content_;
 };

@@ -34,6 +34,18 @@ TEST_P(Disk, ReadsBackWhatWasWritten) {
   EXPECT_EQ(storage->open("a", disk::mode::read).value()->pread(3, 5).value(), "hello");
 }
 
+TEST_P(Disk, HasAtHandAllThatIsAskedForOrNothing) {
+  auto file = storage->open("a", disk::mode::create).value();
+  ASSERT_TRUE(file->pwrite(0, "hello"));
+  ASSERT_TRUE(file->sync());
+  EXPECT_EQ(file->pread_at_hand(3, 3), std::nullopt);
+  const auto some = file->pread_at_hand(1, 3);
+  if (!some) GTEST_SKIP() << "this file system has no reads that do not wait";
+  EXPECT_EQ(some, "ell");
+  file->drop_from_memory(0, 4096);
+  EXPECT_EQ(file->pread(0, 5).value(), "hello");
+}
+
 TEST_P(Disk, CreateKeepsWhatIsThere) {
   ASSERT_TRUE(storage->open("a", disk::mode::create).value()->pwrite(0, "kept"));
   EXPECT_EQ(storage->open("a", disk::mode::create).value()->pread(0, 9).value(), "kept");

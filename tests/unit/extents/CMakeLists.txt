@@ -1,2 +1,2 @@
-dunlin_test(test_extents SOURCES extent_renewal_test.cpp extent_store_test.cpp page_header_test.cpp
+dunlin_test(test_extents SOURCES extent_renewal_test.cpp extent_store_test.cpp page_header_test.cpp pages_at_hand_test.cpp
   LINK dunlin::extents dunlin::sim_disk)

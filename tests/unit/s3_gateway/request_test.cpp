@@ -190,6 +190,13 @@ TEST_F(Requests, Q16WhatIsWrittenHereTheOtherServicesOfTheNodeForgetAtOnce) {
   EXPECT_FALSE(look_up_beside("other").record);
 }
 
+TEST_F(Requests, OneThatIsAnsweredInItsFirstTurnEnds) {
+  const auto got = send({"GET", "/bucket/%zz", "", {}});
+  EXPECT_EQ(got->got.status, 400);
+  EXPECT_TRUE(got->dropped);
+  EXPECT_EQ(counts().in_flight, 0u);
+}
+
 TEST_F(Requests, ASilentPartitionEndsIn503InTime) {
   roles.router_silent = true;
   const auto got = send({"GET", "/bucket/k", "", {}});

@@ -1,0 +1,62 @@
+#include "runtime/extents/pages_at_hand.hpp"
+
+#include "runtime/extents/page_reading.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace dunlin::extents {
+
+std::optional<pages_at_hand::key> pages_at_hand::key_of(const std::string& page) {
+  key id{};
+  if (page.size() != id.size()) return std::nullopt;
+  std::copy(page.begin(), page.end(), id.begin());
+  return id;
+}
+
+void pages_at_hand::keep(const key& id, place at) {
+  old_.erase(id);
+  young_.insert_or_assign(id, std::move(at));
+  if (young_.size() < generation_max_) return;
+  young_.swap(old_);
+  young_.clear();
+}
+
+void pages_at_hand::note(const std::string& page, place at) {
+  const auto lock = std::scoped_lock{guard_};
+  if (const auto id = key_of(page)) keep(*id, std::move(at));
+}
+
+void pages_at_hand::forget(const std::string& page) {
+  const auto id = key_of(page);
+  if (!id) return;
+  const auto lock = std::scoped_lock{guard_};
+  young_.erase(*id);
+  old_.erase(*id);
+}
+
+std::optional<pages_at_hand::place> pages_at_hand::find(const std::string& page) {
+  const auto id = key_of(page);
+  if (!id) return std::nullopt;
+  const auto lock = std::scoped_lock{guard_};
+  if (const auto young = young_.find(*id); young != young_.end()) return young->second;
+  const auto old = old_.find(*id);
+  if (old == old_.end()) return std::nullopt;
+  auto at = old->second;
+  keep(*id, at);
+  return at;
+}
+
+buffer pages_at_hand::read(const std::string& page, std::uint64_t offset, std::uint64_t length) {
+  const auto at = find(page);
+  if (!at || length == 0 || offset > at->where.length || length > at->where.length - offset)
+    return nullptr;
+  const auto data = at->extent.lock();
+  if (!data) return nullptr;
+  const auto header = read_header(*data, at->where, at->salt, page, patience::at_hand);
+  if (!header) return nullptr;
+  auto bytes = read_blocks(*data, at->where, *header, offset, length, patience::at_hand);
+  return bytes ? std::move(*bytes) : nullptr;
+}
+
+}  // namespace dunlin::extents
