@@ -6,6 +6,7 @@ import json
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import tempfile
 import time
@@ -195,6 +196,36 @@ def stop(process):
     except subprocess.TimeoutExpired:
         process.kill()
         process.wait()
+
+
+def await_listener(port, patience=60):
+    deadline = time.monotonic() + patience
+    while True:
+        try:
+            return socket.create_connection(("127.0.0.1", port), timeout=1).close()
+        except OSError:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(0.1)
+
+
+def processor_seconds(pids):
+    ticks = 0
+    for pid in pids:
+        with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
+            ticks += sum(map(int, file.read().rpartition(")")[2].split()[11:13]))
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+def take_peak_mib(pids):
+    """Of the largest process, since the last call (proc(5), clear_refs)."""
+    peaks = []
+    for pid in pids:
+        with open(f"/proc/{pid}/status", encoding="utf-8") as file:
+            peaks += [int(line.split()[1]) / 1024 for line in file if line.startswith("VmHWM")]
+        with open(f"/proc/{pid}/clear_refs", "w", encoding="utf-8") as file:
+            file.write("5")
+    return max(peaks)
 
 
 def conditions():

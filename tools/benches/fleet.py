@@ -10,7 +10,7 @@ import tempfile
 import time
 
 from .common import DUNLIN, stop
-from .s3 import signed_headers
+from .signing import signed_headers
 
 
 def wait_for(port, seconds=30):

@@ -5,7 +5,7 @@ import threading
 import time
 
 from .common import Cluster, conditions, counted, figure
-from .s3 import signed_headers
+from .signing import signed_headers
 
 OBJECTS, NODES = 100, 3
 TYPES = ("user", "bucket", "policy", "object")

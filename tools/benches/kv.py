@@ -87,7 +87,7 @@ class Uploads:
     """Puts objects of 8 MiB at a fixed rate while it is open; counts those that were stored."""
 
     def __init__(self, nodes):
-        from .s3 import signed_headers
+        from .signing import signed_headers
         environment = nodes.environment()
         self.endpoint = nodes.cluster.endpoint
         body = os.urandom(UPLOAD_BYTES)

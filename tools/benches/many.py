@@ -13,7 +13,7 @@ from contextlib import closing
 from http.client import HTTPConnection
 
 from .common import DUNLIN, Cluster, conditions, figure, guarded, install, show
-from .s3 import signed_headers
+from .signing import signed_headers
 
 PART_BYTES = (50 << 30) // 10_000 + 1
 PROBES_A_SECOND = 30  # over one connection, which must be idle most of the time

@@ -12,7 +12,7 @@ import threading
 import time
 
 from .common import DUNLIN, ROOT, Cluster, conditions, figure, ratio
-from .s3 import signed_headers
+from .signing import signed_headers
 
 DRIVER = os.path.join(ROOT, "build/release/apps/bench/dunlin-overload")
 BRIDGE = 32

@@ -1,182 +1,144 @@
-"""S3: signed PUT and GET of 4 KiB, 64 KiB and 8 MiB at 1 and 16 connections, beside nginx (WebDAV PUT, static GET),
-without and with fsync before its rename. Driven by wrk with requests signed beforehand."""
+"""S3: signed GET, PUT, listing and a mix, beside nginx and Ceph's gateway. All servers are up at once and take turns, so that a
+machine whose speed drifts treats them alike; each figure is the median of its rounds."""
 import contextlib
-import http.client
-import os
-import shutil
-import subprocess
-import tempfile
+import statistics
+from typing import NamedTuple
 
-from .common import Cluster, conditions, figure, install, ratio, stop
+from . import rgw
+from .common import Cluster, conditions, figure, install, processor_seconds, ratio, show, take_peak_mib
+from .nginx import Nginx
+from .wrk import Failed, drive, put_each
 
-SIZES = [(4 << 10, "4 KiB", 256), (64 << 10, "64 KiB", 64), (8 << 20, "8 MiB", 2)]
-CONNECTIONS = [1, 16]
-
-NGINX = """daemon off; master_process off; pid {folder}/pid; error_log {folder}/error.log;
-events {{ worker_connections 256; }}
-http {{ access_log off; client_body_temp_path {folder}/body; sendfile on; client_max_body_size 0;
- client_body_buffer_size 64k; keepalive_requests 1000000;
- server {{ listen 127.0.0.1:{port}; root {folder}/files; location / {{ dav_methods PUT DELETE; create_full_put_path on; }} }} }}
-"""
-
-# nginx has no way to sync what it stores; this makes its rename wait for the disk, as a store must.
-SYNC_SHIM = r"""
-#define _GNU_SOURCE
-#include <dlfcn.h>
-#include <fcntl.h>
-#include <unistd.h>
-int rename(const char* from, const char* to) {
-  int (*next)(const char*, const char*) = (int (*)(const char*, const char*))dlsym(RTLD_NEXT, "rename");
-  int fd = open(from, O_RDONLY);
-  if (fd >= 0) { fdatasync(fd); close(fd); }
-  return next(from, to);
+KIB, MIB = 1 << 10, 1 << 20
+SIZES = {"4KiB": (4 * KIB, 1000), "64KiB": (64 * KIB, 64), "8MiB": (8 * MIB, 4), "64MiB": (64 * MIB, 2)}  # bytes, keys
+CONNECTIONS = (1, 16, 128)
+# What is on its way when a step ends is not counted, so a step lasts a second for so many bytes in flight.
+IN_FLIGHT_A_SECOND = {"GET": 128 * MIB, "PUT": 16 * MIB}
+LONG_STEP_SECONDS = 8  # who needs more is left out: its PUTs would fill the disk
+ROLES = '["database", "storage", "access", "queue"]'
+ONE_PARTITION = "[metadata]\npartitions = 1\n"
+BOUNDED = '[cache.object]\nmode = "bounded"\n'
+# Of the rate at 16 connections: (who, over whom) -> load -> size -> at least.
+TARGETS = {
+    ("dunlin", "nginx"): {"GET": {"4KiB": 0.4, "64KiB": 0.5, "8MiB": 0.9}, "PUT": {"4KiB": 1.0, "64KiB": 0.5, "8MiB": 0.3}},
+    ("dunlin", "rgw"): {"GET": {"4KiB": 5, "8MiB": 1.5}, "PUT": {"4KiB": 2.5, "8MiB": 1.5}},
+    ("dunlin, bounded", "nginx"): {"GET": {"4KiB": 0.5}},
 }
-"""
-
-# Every thread walks through requests that were made before the clock started.
-LUA = """
-local requests, at = {{}}, 0
-local body = {body}
-function init(args)
-{adds}
-end
-function request()
-  at = at % #requests + 1
-  return requests[at]
-end
-function done(summary, latency, _)
-  io.write(string.format("RESULT %d %d %d %d %d %d\\n", summary.requests, summary.duration,
-    latency:percentile(50), latency:percentile(99), summary.errors.status,
-    summary.errors.connect + summary.errors.read + summary.errors.write + summary.errors.timeout))
-end
-"""
 
 
-def signed_headers(env, method, url, payload):
-    from botocore.auth import S3SigV4Auth
-    from botocore.awsrequest import AWSRequest
-    from botocore.credentials import Credentials
-    request = AWSRequest(method=method, url=url, data=payload)
-    credentials = Credentials(env["AWS_ACCESS_KEY_ID"], env["AWS_SECRET_ACCESS_KEY"])
-    S3SigV4Auth(credentials, "s3", env["AWS_DEFAULT_REGION"]).add_auth(request)
-    return dict(request.headers.items())
+class Server(NamedTuple):
+    name: str
+    url: str
+    env: dict
+    pids: list
+    loads: tuple
 
 
-def paths_of(keys, size):
-    return [f"/bench/{size}-{i}" for i in range(keys)]
+class Taken(NamedTuple):
+    per_second: float
+    p50_ms: float
+    p99_ms: float
+    processor_us: float
+    peak_mib: float
 
 
-def wrk(url, method, keys, size, connections, seconds, env, folder, paths=None):
-    """Answers (requests/s, p50 ms, p99 ms), or None with the reason when requests failed. `paths`: instead of the bench's keys."""
-    payload = ("x" * size).encode() if method == "PUT" else b""
-    adds = []
-    for i, path in enumerate(paths or paths_of(keys, size)):
-        headers = signed_headers(env, method, url + path, payload) if env else {}
-        listed = ", ".join(f'["{name}"]={value!r}' for name, value in headers.items() if name.lower() != "content-length")
-        adds.append(f'  requests[{i + 1}] = wrk.format("{method}", "{path}", {{{listed}}}, body)')
-    body = f'string.rep("x", {size})' if method == "PUT" else "nil"
-    script = os.path.join(folder, "load.lua")
-    with open(script, "w", encoding="utf-8") as out:
-        out.write(LUA.format(body=body, adds="\n".join(adds)))
-    run = subprocess.run(["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "30s", "-s", script, url],
-                         capture_output=True, text=True, check=False)
-    for line in run.stdout.splitlines():
-        if line.startswith("RESULT"):
-            requests, duration, p50, p99, bad, broken = map(int, line.split()[1:])
-            if bad or broken or not requests:
-                return None, f"{requests} requests, {bad} refused, {broken} broken"
-            return (requests / (duration / 1e6), p50 / 1e3, p99 / 1e3), ""
-    return None, (run.stderr or run.stdout).strip()[-120:]
+def loads_of(size_name, paths):
+    loads = {"GET": [("GET", path) for path in paths], "PUT": [("PUT", path) for path in paths]}
+    if size_name == "4KiB":
+        loads["list"] = [("GET", f"/bench?list-type=2&prefix={size_name}")]
+        loads["mixed"] = [("GET" if i % 10 else "PUT", path) for i, path in enumerate(paths)]
+    return loads
 
 
-def fill(url, keys, size, env):
-    """Every key once: the timed PUTs of a slow machine do not reach them all."""
-    payload = b"x" * size
-    with contextlib.closing(http.client.HTTPConnection(url.removeprefix("http://"), timeout=60)) as connection:
-        for path in paths_of(keys, size):
-            connection.request("PUT", path, payload, signed_headers(env, "PUT", url + path, payload) if env else {})
-            connection.getresponse().read()  # a refusal shows in the GETs
+def entries(cluster):
+    """Through the node that leads the bucket's partition, and through another."""
+    status = cluster.status()
+    pids = [node["pid"] for node in status["nodes"]]
+    leads = int(status["partitions"][1]["leader"].removeprefix("n")) - 1
+    put_each(cluster.endpoint, cluster.env, ["/bench"], 0)
+    return [(f"http://127.0.0.1:{cluster.s3_ports[at]}", cluster.env, pids) for at in (leads, leads - 1)]
 
 
-def load(url, env, seconds, folder):
-    """All sizes: PUTs first, then GETs of the same keys."""
-    results = {}
-    for size, name, keys in SIZES:
-        for method in ("PUT", "GET"):
-            if method == "GET":
-                fill(url, keys, size, env)
-            for connections in CONNECTIONS:
-                results[method, name, connections] = wrk(url, method, keys, size, connections, seconds, env, folder)
-    return results
+def start_servers(stack, gateway, size):
+    """New ones for each size: what one size has written is neither in the way of the next, nor freed under it."""
+    def dunlin(port, extra="", plain=False):
+        return entries(stack.enter_context(Cluster(port, plain=plain, roles=ROLES, extra=ONE_PARTITION + extra)))
+    every = ("GET", "PUT", "list", "mixed")
+    leader, follower = dunlin(21000)
+    nginx = stack.enter_context(Nginx(21200))
+    if size < MIB:  # there the way to the leader counts; for large objects, encrypting them between nodes
+        variants = [Server("dunlin, follower", *follower, ("GET", "PUT")), Server("dunlin, bounded", *dunlin(21100, BOUNDED)[0], ("GET",))]
+    else:
+        variants = [Server("dunlin, plain transport", *dunlin(21100, plain=True)[0], ("PUT",))]
+    return [Server("dunlin", *leader, every), *variants, Server("nginx", nginx.endpoint, None, nginx.pids, ("GET", "PUT", "mixed")),
+            Server("rgw", gateway.endpoint, gateway.env, gateway.pids, every)]
 
 
-def nginx(folder, port, sync):
-    os.makedirs(os.path.join(folder, "files/bench"), exist_ok=True)
-    os.makedirs(os.path.join(folder, "body"), exist_ok=True)
-    config = os.path.join(folder, "nginx.conf")
-    with open(config, "w", encoding="utf-8") as out:
-        out.write(NGINX.format(folder=folder, port=port))
-    environment = dict(os.environ)
-    if sync:
-        source = os.path.join(folder, "sync.c")
-        with open(source, "w", encoding="utf-8") as out:
-            out.write(SYNC_SHIM)
-        subprocess.run(["gcc", "-shared", "-fPIC", "-O2", "-o", source + ".so", source, "-ldl"], check=True)
-        environment["LD_PRELOAD"] = source + ".so"
-    os.chmod(folder, 0o755)
-    with open(config, "a", encoding="utf-8") as out:
-        out.write("user root;\n" if os.geteuid() == 0 else "")
-    return subprocess.Popen(["/usr/sbin/nginx", "-c", config, "-p", folder], env=environment,
-                            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+def take(server, requests, size, connections, seconds):
+    take_peak_mib(server.pids)
+    before = processor_seconds(server.pids)
+    rate = drive(server.url, server.env, requests, size, connections, seconds)
+    used = processor_seconds(server.pids) - before
+    return Taken(rate.per_second, rate.p50_ms, rate.p99_ms, used * 1e6 / rate.requests, take_peak_mib(server.pids))
 
 
-def measure_nginx(seconds, sync, port):
-    folder = tempfile.mkdtemp(prefix="dunlin-bench-nginx-")
-    server = nginx(folder, port, sync)
-    try:
-        subprocess.run(["curl", "-s", "--retry", "30", "--retry-connrefused", "--retry-delay", "1", "-o", "/dev/null",
-                        f"http://127.0.0.1:{port}/"], check=True)
-        return load(f"http://127.0.0.1:{port}", None, seconds, folder)
-    finally:
-        stop(server)
-        shutil.rmtree(folder, ignore_errors=True)
+def in_turns(servers, rounds, step):
+    """By server: the medians of step(server), or why there are none."""
+    taken, failed = {one.name: [] for one in servers}, {}
+    for _ in range(rounds):
+        for server in servers:
+            try:
+                taken[server.name].append(step(server))
+            except Failed as why:
+                failed[server.name] = str(why)
+    return {name: failed.get(name) or Taken(*map(statistics.median, zip(*each))) for name, each in taken.items()}
 
 
-def make_bucket(cluster):
-    import boto3
-    from botocore.config import Config
-    client = boto3.client("s3", endpoint_url=cluster.endpoint, region_name=cluster.env["AWS_DEFAULT_REGION"],
-                          aws_access_key_id=cluster.env["AWS_ACCESS_KEY_ID"],
-                          aws_secret_access_key=cluster.env["AWS_SECRET_ACCESS_KEY"],
-                          config=Config(s3={"addressing_style": "path"}))
-    client.create_bucket(Bucket="bench")
-
-
-def measure_dunlin(seconds, plain, base_port):
-    with Cluster(base_port, plain=plain) as cluster:
-        make_bucket(cluster)
-        return load(cluster.endpoint, cluster.env, seconds, cluster.folder)
-
-
-def run(seconds):
-    install("nginx-light", "wrk", "gcc", "libc6-dev", "curl", "python3-boto3")
-    where = conditions()
-    columns = {
-        "dunlin": measure_dunlin(seconds, False, 21000),
-        "dunlin, plain transport": measure_dunlin(seconds, True, 21100),
-        "nginx": measure_nginx(seconds, False, 21200),
-        "nginx, fsync": measure_nginx(seconds, True, 21201),
-    }
+def figures_of(load, size_name, connections, results):
+    title = f"{load} {size_name}, {connections} conn"
+    rates = {name: one.per_second for name, one in results.items() if isinstance(one, Taken)}
     figures = []
-    for key in columns["dunlin"]:
-        method, size, connections = key
-        title = f"{method} {size}, {connections} conn"
-        for column, results in columns.items():
-            value, why = results[key]
-            note = f"p50 {value[1]:.2f} ms, p99 {value[2]:.2f} ms; {where}" if value else "not taken: " + why
-            figures.append(figure(f"{title}: {column}", value and value[0], "req/s", conditions=note))
-        peer = "nginx, fsync" if method == "PUT" else "nginx"
-        ours, theirs = columns["dunlin"][key][0], columns[peer][key][0]
-        figures.append(figure(f"{title}: ratio to {peer}", ratio(ours and ours[0], theirs and theirs[0]), "x",
-                              conditions="3 replicas, TLS between nodes, signatures checked; nginx: one copy, none"))
+    for name, one in results.items():
+        note = one if name not in rates else (f"p50 {one.p50_ms:.2f} ms, p99 {one.p99_ms:.2f} ms, {one.processor_us:.0f} us CPU, "
+                                              f"{one.peak_mib:.0f} MiB")
+        figures.append(figure(f"{title}: {name}", rates.get(name), "req/s", conditions=note))
+    for (ours, peer), targets in TARGETS.items():
+        if ours not in results or peer not in results:
+            continue
+        target = targets.get(load, {}).get(size_name) if connections == 16 else None
+        share = ratio(rates.get(ours), rates.get(peer))
+        figures.append(figure(f"{title}: {ours} / {peer}", share, "x", target, target and (share or 0) >= target, conditions()))
+    return figures
+
+
+def measure_size(size_name, gateway, seconds, quick):
+    size, keys = SIZES[size_name]
+    paths = [f"/bench/{size_name}-{i}" for i in range(keys)]
+    with contextlib.ExitStack() as stack:
+        servers = start_servers(stack, gateway, size)
+        for server in servers:
+            if "GET" in server.loads:
+                put_each(server.url, server.env, paths, size)
+        for load, requests in loads_of(size_name, paths).items():
+            for connections in (16,) if quick else CONNECTIONS:
+                needs = size * connections // IN_FLIGHT_A_SECOND.get(load, IN_FLIGHT_A_SECOND["GET"])
+                if needs > LONG_STEP_SECONDS:
+                    continue
+                results = in_turns([one for one in servers if load in one.loads], 1 if quick else 3,
+                                   lambda server: take(server, requests, size, connections, max(seconds, needs)))
+                yield from figures_of(load, size_name, connections, results)
+
+
+def run(seconds, quick=False, only=None):
+    names = only.split(",") if only else list(SIZES)
+    if unknown := set(names) - set(SIZES):
+        raise SystemExit(f"there is no part {', '.join(sorted(unknown))}; there are {', '.join(SIZES)}")
+    install("nginx-light", "wrk", "gcc", "libc6-dev", "python3-boto3", *rgw.PACKAGES)
+    figures = []
+    for name in names:
+        with rgw.Rgw(21400) as gateway:
+            put_each(gateway.endpoint, gateway.env, ["/bench"], 0)
+            for one in measure_size(name, gateway, seconds, quick):
+                show(one)
+                figures.append(one)
     return figures

@@ -9,7 +9,7 @@ import tempfile
 
 from .common import figure, install, stop
 from .fleet import DATABASE, Fleet, wait_for
-from .s3 import wrk
+from .wrk import Failed, drive
 
 SIZES = [(4 << 10, "4 KiB", 0.7), (8 << 20, "8 MiB", 0.9)]
 CONNECTIONS = 16
@@ -45,8 +45,10 @@ def certificate(folder):
 
 def rate(fleet, port, scheme, path, seconds):
     """Requests a second, or why there are none."""
-    got, why = wrk(f"{scheme}://127.0.0.1:{port}", "GET", 1, 0, CONNECTIONS, seconds, fleet.credentials, fleet.folder, paths=[path])
-    return (got and got[0]), why
+    try:
+        return drive(f"{scheme}://127.0.0.1:{port}", fleet.credentials, [("GET", path)], 0, CONNECTIONS, seconds).per_second, ""
+    except Failed as why:
+        return None, str(why)
 
 
 class Ways:

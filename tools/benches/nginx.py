@@ -1,0 +1,54 @@
+"""nginx as a limit for an object store: one process, one copy, no signatures. Static GET and WebDAV PUT, which waits for the disk."""
+import os
+import shutil
+import subprocess
+import tempfile
+
+from .common import await_listener, stop
+
+CONFIG = """daemon off; master_process off; pid {folder}/pid; error_log {folder}/error.log; {user}
+events {{ worker_connections 512; }}
+http {{ access_log off; client_body_temp_path {folder}/body; sendfile on; client_max_body_size 0;
+ client_body_buffer_size 64k; keepalive_requests 1000000;
+ server {{ listen 127.0.0.1:{port}; root {folder}/files; location / {{ dav_methods PUT DELETE; create_full_put_path on; }} }} }}
+"""
+
+# nginx has no way to sync what it stores; this makes its rename wait for the disk, as a store must.
+SYNC_SHIM = r"""
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <fcntl.h>
+#include <unistd.h>
+int rename(const char* from, const char* to) {
+  int (*next)(const char*, const char*) = (int (*)(const char*, const char*))dlsym(RTLD_NEXT, "rename");
+  int fd = open(from, O_RDONLY);
+  if (fd >= 0) { fdatasync(fd); close(fd); }
+  return next(from, to);
+}
+"""
+
+
+class Nginx:
+    env = None
+
+    def __init__(self, port):
+        self.port, self.endpoint = port, f"http://127.0.0.1:{port}"
+
+    def __enter__(self):
+        self.folder = tempfile.mkdtemp(prefix="dunlin-bench-nginx-")
+        os.chmod(self.folder, 0o755)
+        for name in ("files", "body"):
+            os.mkdir(os.path.join(self.folder, name))
+        config, shim = os.path.join(self.folder, "nginx.conf"), os.path.join(self.folder, "sync.so")
+        with open(config, "w", encoding="utf-8") as out:
+            out.write(CONFIG.format(folder=self.folder, port=self.port, user="user root;" if os.geteuid() == 0 else ""))
+        subprocess.run(["gcc", "-shared", "-fPIC", "-O2", "-o", shim, "-x", "c", "-", "-ldl"], input=SYNC_SHIM, text=True, check=True)
+        self.process = subprocess.Popen(["/usr/sbin/nginx", "-c", config, "-p", self.folder], env=dict(os.environ, LD_PRELOAD=shim),
+                                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.pids = [self.process.pid]
+        await_listener(self.port)
+        return self
+
+    def __exit__(self, *_):
+        stop(self.process)
+        shutil.rmtree(self.folder, ignore_errors=True)

@@ -1,0 +1,74 @@
+"""Load by wrk, with requests that were made and signed before the clock starts. A request is (method, path); each PUT has
+`size` bytes. Without `env` nothing is signed."""
+import contextlib
+import http.client
+import subprocess
+import tempfile
+from typing import NamedTuple
+
+from .signing import signed_headers
+
+LUA = """
+local requests, at = {{}}, 0
+local body = string.rep("x", {size})
+function init(args)
+{adds}
+end
+function request()
+  at = at % #requests + 1
+  return requests[at]
+end
+function done(summary, latency, _)
+  io.write(string.format("RESULT %d %d %d %d %d %d\\n", summary.requests, summary.duration,
+    latency:percentile(50), latency:percentile(99), summary.errors.status,
+    summary.errors.connect + summary.errors.read + summary.errors.write + summary.errors.timeout))
+end
+"""
+
+
+class Failed(RuntimeError):
+    """Not every request was answered well: a rate would mean nothing."""
+
+
+class Rate(NamedTuple):
+    requests: int
+    per_second: float
+    p50_ms: float
+    p99_ms: float
+
+
+def headers_of(url, env, method, path, payload):
+    return signed_headers(env, method, url + path, payload if method == "PUT" else b"") if env else {}
+
+
+def drive(url, env, requests, size, connections, seconds):
+    payload = b"x" * size
+    adds = []
+    for method, path in requests:
+        headers = headers_of(url, env, method, path, payload)
+        listed = ", ".join(f'["{name}"]={value!r}' for name, value in headers.items() if name.lower() != "content-length")
+        adds.append(f'  table.insert(requests, wrk.format("{method}", "{path}", {{{listed}}}, {"body" if method == "PUT" else "nil"}))')
+    with tempfile.NamedTemporaryFile("w", suffix=".lua", encoding="utf-8") as script:
+        script.write(LUA.format(size=size, adds="\n".join(adds)))
+        script.flush()
+        run = subprocess.run(["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "60s", "-s", script.name, url],
+                             capture_output=True, text=True, check=False)
+    for line in run.stdout.splitlines():
+        if line.startswith("RESULT"):
+            count, microseconds, p50, p99, refused, broken = map(int, line.split()[1:])
+            if refused or broken or not count:
+                raise Failed(f"{count} requests, {refused} refused, {broken} broken")
+            return Rate(count, count / (microseconds / 1e6), p50 / 1e3, p99 / 1e3)
+    raise Failed((run.stderr or run.stdout).strip()[-120:])
+
+
+def put_each(url, env, paths, size):
+    """Once, whatever it takes: timed PUTs may not reach them all. With size 0 and the path of a bucket it makes that."""
+    payload = b"x" * size
+    with contextlib.closing(http.client.HTTPConnection(url.removeprefix("http://"), timeout=120)) as connection:
+        for path in paths:
+            connection.request("PUT", path, payload, headers_of(url, env, "PUT", path, payload))
+            answer = connection.getresponse()
+            said = answer.read()
+            if answer.status >= 300:
+                raise Failed(f"PUT {path}: {answer.status} {said[:120]}")
