@@ -69,19 +69,24 @@ TEST_F(FrugalScheduler, ARequestThatNobodyAnswersTimesOut) {
 }
 
 TEST_F(FrugalScheduler, DelayedMessagesComeInTheOrderOfTheirTimes) {
-  std::promise<std::string> heard;
-  system->spawn([&, text = std::string{}](caf::event_based_actor* self) mutable -> caf::behavior {
-    self->delayed_send(self, 9ms, 3);
-    self->delayed_send(self, 6ms, 2);
-    self->delayed_send(self, 3ms, 1);
-    return {[&heard, text, self](int which) mutable {
-      text += std::to_string(which);
-      if (which < 3) return;
-      heard.set_value(text);
-      self->quit();
-    }};
-  });
-  EXPECT_EQ(heard.get_future().get(), "123");
+  // A round says nothing if the machine held this thread up until the first message was due.
+  for (bool in_time = false; !in_time;) {
+    std::promise<std::string> heard;
+    system->spawn([&](caf::event_based_actor* self) -> caf::behavior {
+      const auto began = self->clock().now();
+      for (const int which : {3, 2, 1})
+        self->scheduled_send(self, began + which * 3ms, which);
+      in_time = self->clock().now() < began + 3ms;
+      return {[&heard, text = std::string{}, self](int which) mutable {
+        text += std::to_string(which);
+        if (text.size() < 3) return;
+        heard.set_value(text);
+        self->quit();
+      }};
+    });
+    const auto order = heard.get_future().get();
+    EXPECT_TRUE(!in_time || order == "123") << order;
+  }
 }
 
 TEST_F(FrugalScheduler, AskingLeavesNoTimeoutBehind) {
