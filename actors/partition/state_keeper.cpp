@@ -213,8 +213,12 @@ static void reopen(self_pointer self, partition_id id, state_installed done) {
   auto& of = self->state.states.at(id);
   of.incoming.reset();
   if (auto opened = self->state.options.open(id)) {
-    done.store = std::move(*opened);
-    of.background = done.store->background();
+    try {
+      of.background = (*opened)->background();
+      done.store = std::move(*opened);
+    } catch (const store_error& error) {
+      done.refusal = error.code();  // without a store the replica stops, and says why
+    }
   }
   self->send(of.owner, std::move(done));
 }
