@@ -151,7 +151,9 @@ def guarded(titles, take):
 class Cluster:
     """A Dunlin cluster of `nodes` processes on loopback, in a temporary folder, stopped on exit."""
 
-    def __init__(self, base_port, plain=False, extra="", roles='["database", "storage", "access"]', nodes=3, driver=False):
+    def __init__(self, base_port, plain=False, extra="", roles='["database", "storage", "access"]', nodes=3, driver=False,
+                 binary=None):
+        self.binary = binary or DUNLIN
         self.folder = tempfile.mkdtemp(prefix="dunlin-bench-")
         self.file = os.path.join(self.folder, "bench.toml")
         lines = ["[cluster]", 'name = "bench"', 'folder = "data"', f"plain_transport = {str(plain).lower()}", extra]
@@ -168,20 +170,20 @@ class Cluster:
 
     def __enter__(self):
         try:
-            subprocess.run([DUNLIN, "up", self.file, "--detach"], check=True, stdout=subprocess.DEVNULL)
+            subprocess.run([self.binary, "up", self.file, "--detach"], check=True, stdout=subprocess.DEVNULL)
         except Exception:
             self.__exit__()
             raise
-        text = subprocess.run([DUNLIN, "env", self.file], check=True, capture_output=True, text=True).stdout
+        text = subprocess.run([self.binary, "env", self.file], check=True, capture_output=True, text=True).stdout
         self.env = dict(word.split("=", 1) for word in text.split() if "=" in word)
         return self
 
     def __exit__(self, *_):
-        subprocess.run([DUNLIN, "down", self.file], stdout=subprocess.DEVNULL, check=False)
+        subprocess.run([self.binary, "down", self.file], stdout=subprocess.DEVNULL, check=False)
         shutil.rmtree(self.folder, ignore_errors=True)
 
     def status(self):
-        text = subprocess.run([DUNLIN, "status", self.file, "--json"], capture_output=True, text=True, check=False).stdout
+        text = subprocess.run([self.binary, "status", self.file, "--json"], capture_output=True, text=True, check=False).stdout
         return json.loads(text)
 
 

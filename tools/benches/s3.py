@@ -4,7 +4,7 @@ import contextlib
 import statistics
 from typing import NamedTuple
 
-from . import rgw
+from . import rgw, transfers
 from .common import Cluster, conditions, figure, install, processor_seconds, ratio, show, take_peak_mib
 from .nginx import Nginx
 from .wrk import Failed, drive, put_each
@@ -18,11 +18,13 @@ LONG_STEP_SECONDS = 8  # who needs more is left out: its PUTs would fill the dis
 ROLES = '["database", "storage", "access", "queue"]'
 ONE_PARTITION = "[metadata]\npartitions = 1\n"
 BOUNDED = '[cache.object]\nmode = "bounded"\n'
+LARGER_BODIES = '[objects]\nsmall_bytes = "64KiB"\n'
 # Of the rate at 16 connections: (who, over whom) -> load -> size -> at least.
 TARGETS = {
     ("dunlin", "nginx"): {"GET": {"4KiB": 0.4, "64KiB": 0.5, "8MiB": 0.9}, "PUT": {"4KiB": 1.0, "64KiB": 0.5, "8MiB": 0.3}},
     ("dunlin", "rgw"): {"GET": {"4KiB": 5, "8MiB": 1.5}, "PUT": {"4KiB": 2.5, "8MiB": 1.5}},
     ("dunlin, bounded", "nginx"): {"GET": {"4KiB": 0.5}},
+    ("dunlin", "before"): {},
 }
 
 
@@ -59,10 +61,10 @@ def entries(cluster):
     return [(f"http://127.0.0.1:{cluster.s3_ports[at]}", cluster.env, pids) for at in (leads, leads - 1)]
 
 
-def start_servers(stack, gateway, size):
+def start_servers(stack, gateway, size, before):
     """New ones for each size: what one size has written is neither in the way of the next, nor freed under it."""
-    def dunlin(port, extra="", plain=False):
-        return entries(stack.enter_context(Cluster(port, plain=plain, roles=ROLES, extra=ONE_PARTITION + extra)))
+    def dunlin(port, extra="", **how):
+        return entries(stack.enter_context(Cluster(port, roles=ROLES, extra=ONE_PARTITION + extra, **how)))
     every = ("GET", "PUT", "list", "mixed")
     leader, follower = dunlin(21000)
     nginx = stack.enter_context(Nginx(21200))
@@ -70,6 +72,10 @@ def start_servers(stack, gateway, size):
         variants = [Server("dunlin, follower", *follower, ("GET", "PUT")), Server("dunlin, bounded", *dunlin(21100, BOUNDED)[0], ("GET",))]
     else:
         variants = [Server("dunlin, plain transport", *dunlin(21100, plain=True)[0], ("PUT",))]
+    if size == 64 * KIB:
+        variants.append(Server("dunlin, beside its row", *dunlin(21300, LARGER_BODIES)[0], ("PUT",)))
+    if before:
+        variants.append(Server("before", *dunlin(21500, binary=before)[0], every))
     return [Server("dunlin", *leader, every), *variants, Server("nginx", nginx.endpoint, None, nginx.pids, ("GET", "PUT", "mixed")),
             Server("rgw", gateway.endpoint, gateway.env, gateway.pids, every)]
 
@@ -111,11 +117,11 @@ def figures_of(load, size_name, connections, results):
     return figures
 
 
-def measure_size(size_name, gateway, seconds, quick):
+def measure_size(size_name, gateway, seconds, quick, before):
     size, keys = SIZES[size_name]
     paths = [f"/bench/{size_name}-{i}" for i in range(keys)]
     with contextlib.ExitStack() as stack:
-        servers = start_servers(stack, gateway, size)
+        servers = start_servers(stack, gateway, size, before)
         for server in servers:
             if "GET" in server.loads:
                 put_each(server.url, server.env, paths, size)
@@ -129,16 +135,25 @@ def measure_size(size_name, gateway, seconds, quick):
                 yield from figures_of(load, size_name, connections, results)
 
 
-def run(seconds, quick=False, only=None):
-    names = only.split(",") if only else list(SIZES)
-    if unknown := set(names) - set(SIZES):
-        raise SystemExit(f"there is no part {', '.join(sorted(unknown))}; there are {', '.join(SIZES)}")
+def measure(part, seconds, quick, before):
+    if part == "1GiB":
+        with Cluster(21000, roles=ROLES, extra=ONE_PARTITION) as cluster:
+            yield transfers.peak_memory(*entries(cluster)[0])
+        return
+    with rgw.Rgw(21400) as gateway:
+        put_each(gateway.endpoint, gateway.env, ["/bench"], 0)
+        yield from measure_size(part, gateway, seconds, quick, before)
+
+
+def run(seconds, quick=False, only=None, before=None):
+    parts = [*SIZES, "1GiB"]
+    names = only.split(",") if only else list(SIZES) if quick else parts
+    if unknown := set(names) - set(parts):
+        raise SystemExit(f"there is no part {', '.join(sorted(unknown))}; there are {', '.join(parts)}")
     install("nginx-light", "wrk", "gcc", "libc6-dev", "python3-boto3", *rgw.PACKAGES)
     figures = []
     for name in names:
-        with rgw.Rgw(21400) as gateway:
-            put_each(gateway.endpoint, gateway.env, ["/bench"], 0)
-            for one in measure_size(name, gateway, seconds, quick):
-                show(one)
-                figures.append(one)
+        for one in measure(name, seconds, quick, before):
+            show(one)
+            figures.append(one)
     return figures

@@ -8,7 +8,10 @@
 #include <stdlib.h>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
+#include <boost/asio/read_until.hpp>
 #include <boost/asio/ssl/context.hpp>
+#include <boost/asio/ssl/stream.hpp>
+#include <boost/asio/write.hpp>
 
 #include <gmock/gmock.h>
 
@@ -229,6 +232,31 @@ TEST_P(RealLine, TlsEndsHere_B1) {
   raw_socket plain{listening};
   plain.say(get("/plain"));
   EXPECT_TRUE(plain.ends());
+}
+
+TEST_P(RealLine, AClientThatComesAgainResumesItsTlsSession) {
+  namespace asio = boost::asio;
+  char pattern[] = "/tmp/dunlin-line-XXXXXX";
+  const std::string folder = ::mkdtemp(pattern);
+  EXPECT_TRUE(crypto::cluster_ca::create(folder, "test").value().write_bundle("s3"));
+  open(GetParam(),
+       sockets::server_context(folder + "/s3/certificate.pem", folder + "/s3/key.pem").value());
+  std::filesystem::remove_all(folder);
+  asio::io_context context;
+  asio::ssl::context tls{asio::ssl::context::tls_client};
+  std::unique_ptr<SSL_SESSION, decltype(&SSL_SESSION_free)> kept{nullptr, SSL_SESSION_free};
+  for (const int resumed : {0, 1}) {
+    asio::ssl::stream<sockets::tcp::socket> client{context, tls};
+    SSL_set_session(client.native_handle(), kept.get());
+    client.next_layer().connect({asio::ip::make_address("127.0.0.1"), listening});
+    client.handshake(asio::ssl::stream_base::client);
+    asio::write(client, asio::buffer(get("/end")));
+    std::string heard;
+    asio::read_until(client, asio::dynamic_buffer(heard), "GET /end ");
+    EXPECT_EQ(SSL_session_reused(client.native_handle()), resumed);
+    // A copy: OpenSSL gives up the session of a connection that ends without a word.
+    kept.reset(SSL_SESSION_dup(SSL_get_session(client.native_handle())));
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Threads, RealLine, testing::Values(1, 3));
