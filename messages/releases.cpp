@@ -44,10 +44,14 @@ std::uint32_t release_needed(const v1::Command& command) {
     case v1::Command::kCompareStates:
     case v1::Command::kRestoreRows: return 1;
     case v1::Command::kSetQuota: return release_of_quotas;
+    case v1::Command::kPutObject:
+      if (command.put_object().record().has_body()) return release_of_small_bodies;
+      break;
     case v1::Command::kEnvelope:
       return std::max(release_of_versions, release_needed(command.envelope()));
-    default: return came_with_versions(command) ? release_of_versions : 0;
+    default: break;
   }
+  return came_with_versions(command) ? release_of_versions : 0;
 }
 
 v1::Command enveloped(v1::Command command) {

@@ -1,9 +1,10 @@
 /// CLOCK and RANDOM: ports (decision 2). Timers are the actors' own (delayed_send on the system's
-/// clock, virtual in simulation); this port gives the time of day only.
+/// clock, virtual in simulation); this port gives the machine's own times.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace dunlin {
@@ -13,6 +14,9 @@ public:
   virtual ~wall_clock() = default;
   /// Milliseconds since the epoch, UTC. May jump: nothing is ordered by it alone.
   virtual std::int64_t now_ms() const = 0;
+  /// Never jumps, and goes on while the machine is suspended. None: there is no such clock, and so
+  /// no lease.
+  virtual std::optional<std::chrono::microseconds> since_boot() const { return std::nullopt; }
 };
 
 /// Thread safe. Seeded in simulation; the system's entropy otherwise.

@@ -71,7 +71,8 @@ right needed_for(const v1::AskActor& wish) {
 bool is_secret(const FieldDescriptor& field) {
   return field.cpp_type() == FieldDescriptor::CPPTYPE_STRING &&
          (field.name() == "secret" || field.name() == "token" || field.name() == "wrapped_key" ||
-          field.full_name() == "dunlin.v1.StateRow.value");
+          field.full_name() == "dunlin.v1.StateRow.value" ||
+          field.full_name() == "dunlin.v1.SmallBody.bytes");
 }
 
 }  // namespace

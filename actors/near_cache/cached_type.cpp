@@ -1,6 +1,7 @@
 #include "actors/near_cache/cached_type.hpp"
 
 #include "messages/cache_types.hpp"
+#include "messages/small_body.hpp"
 
 #include <algorithm>
 #include <array>
@@ -136,7 +137,9 @@ constexpr auto types = std::to_array<cached_type>({
     {cached::policy, ask_policy, read_policy,
      [](const v1::CachedRecord& record) { return record.has_policy(); }},
     {cached::object, ask_object, read_object,
-     [](const v1::CachedRecord& record) { return record.has_object(); }},
+     [](const v1::CachedRecord& record) {
+       return record.has_object() && !lacks_its_body(record.object());
+     }},
     {cached::cluster_map, ask_cluster_map, read_cluster_map,
      [](const v1::CachedRecord& record) { return record.has_cluster_map(); }},
 });

@@ -45,6 +45,9 @@ struct partition_replica_options {
 
   std::chrono::milliseconds heartbeat{100};
   std::chrono::milliseconds election{1000};
+  bool read_lease = true;
+  /// All small bodies are verified once in so long, if there are not too many; 0: never.
+  std::chrono::milliseconds scrub_interval{0};
   std::size_t commit_entries_max = 512;
   std::size_t entry_bytes_max = 1u << 20;  ///< of one log entry; never more than the log takes
   std::size_t inflight_bytes_max = 0;  ///< appends on the way to one follower; 0: the core's own
@@ -69,6 +72,9 @@ struct partition_replica_options {
   /// Whether the disk has room for what commands add to the store; asked now and then. Null:
   /// always.
   std::function<bool()> has_room;
+  /// What the disk has free before it refuses pages. Small bodies end there too, or they would fill
+  /// it until not even a delete is taken. Null: no end.
+  std::function<std::uint64_t()> room_for_objects;
   /// How often to look for room. A leader without leaves the leadership after as long, and then
   /// ever more rarely, since the others may have none either.
   std::chrono::milliseconds room_interval{1000};

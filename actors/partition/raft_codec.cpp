@@ -77,6 +77,8 @@ v1::RaftMessage encode(const message& from, partition_id partition) {
   to.set_settled(from.settled);
   to.set_life(from.life);
   to.set_life_of_receiver(from.life_of_receiver);
+  to.set_lease_from_us(from.lease_from.count());
+  to.set_promise_us(from.promise.count());
   if (from.snapshot) encode(*from.snapshot, *to.mutable_snapshot());
   to.mutable_entries()->Reserve(static_cast<int>(from.entries.size()));
   for (const auto& e : from.entries) {
@@ -108,6 +110,8 @@ std::optional<message> decode(const v1::RaftMessage& from) {
   to.settled = from.settled();
   to.life = from.life();
   to.life_of_receiver = from.life_of_receiver();
+  to.lease_from = lease_time{from.lease_from_us()};
+  to.promise = lease_time{from.promise_us()};
   if (from.has_snapshot()) to.snapshot = decode(from.snapshot());
   to.entries.reserve(static_cast<std::size_t>(from.entries_size()));
   for (const auto& e : from.entries()) {

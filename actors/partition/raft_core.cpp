@@ -1,6 +1,5 @@
 // How a core lives: input checks, terms, time, and the owner's work. Elections, replication,
-// snapshots and reads are in raft_election.cpp, raft_replication.cpp, raft_snapshots.cpp and
-// raft_reads.cpp.
+// snapshots, reads and leases have files of their own.
 #include "actors/partition/raft_core.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -34,6 +33,7 @@ raft_core::raft_core(options config, std::function<std::uint64_t()> random, rest
   DUNLIN_ASSERT(hard_.term >= log_.last_term());
   DUNLIN_ASSERT(from.applied >= log_.snapshot_index() && from.applied <= log_.last_index());
   commit_ = handed_to_apply_ = applied_ = from.applied;
+  keep_former_promise();
   reset_election_timer();
 }
 
@@ -47,7 +47,7 @@ void raft_core::reset_election_timer() {
 void raft_core::tick() {
   ++election_elapsed_;
   if (leads()) return tick_leader();
-  if (election_elapsed_ >= election_timeout_) return campaign(false);
+  if (election_elapsed_ >= election_timeout_ && !is_promised()) return campaign(false);
   if (role_ == role::pre_candidate && election_elapsed_ % config_.heartbeat_ticks == 0)
     ask_for_pre_votes();
 }

@@ -2,7 +2,7 @@
 /// Ousterhout 2014, Ongaro's thesis for pre-vote, transfer and ReadIndex; the
 /// step/tick/propose/ready shape of etcd). No clock, socket, disk or library: the owner feeds
 /// messages, ticks and the completion of its own writes, and performs what `take_ready()` hands
-/// out.
+/// out. Only leases ask for the time, by a function of the owner's.
 ///
 /// Nothing that a peer sends stops the process: what contradicts itself or this log is ignored.
 /// What the owner gets wrong, and what the disk gives back wrong, does (DUNLIN_ASSERT).
@@ -45,8 +45,14 @@ public:
   result<position> propose(buffer command);
 
   /// Asks for a linearizable read; the id comes back in reads or reads_failed (batched: one round
-  /// of heartbeats serves all waiting). Errors: not_leader, overloaded.
+  /// of heartbeats serves all waiting; none is needed under a lease). Errors: not_leader,
+  /// overloaded.
   result<std::uint64_t> read();
+
+  /// Whether a leader asks for leases: not while a voter might come back as one that forgets them.
+  void let_lease(bool yes) { asks_for_lease_ = yes; }
+  /// Nobody else can have been elected by now.
+  bool has_lease() const;
 
   void on_stored(std::uint64_t token);
   void on_applied(index_t index);
@@ -198,6 +204,13 @@ private:
   void on_snapshot_reply(const message& m);
   void offer_to(const node_id& name, progress& peer);
 
+  // raft_lease.cpp
+  void keep_former_promise();
+  void ask_for_lease(message& heartbeat) const;
+  void promise_lease(const message& heartbeat, message& reply);
+  bool is_promised() const;
+  void take_promise(const message& reply, progress& peer) const;
+
   // raft_reads.cpp
   bool may_read() const;
   bool round_is_due() const { return !gathering_.empty() && round_.empty() && may_read(); }
@@ -228,6 +241,7 @@ private:
   };
   std::map<node_id, ballot> ballots_;
   std::uint64_t own_vote_token_ = 0;  // counts when this is stored; 0: nothing waits
+  lease_time promised_until_{};
 
   // Leader only.
   std::map<node_id, progress> peers_;
@@ -238,6 +252,8 @@ private:
   int transfer_elapsed_ = 0;
   bool timeout_now_sent_ = false;
   bool lets_newcomers_in_ = true;
+  bool asks_for_lease_ = false;
+  term_t handed_over_in_ = 0;  // the newest term in which it told another to campaign
   std::uint64_t read_id_ = 0;
   std::uint64_t read_context_ = 0;  // of the newest round
   index_t round_index_ = 0;

@@ -57,7 +57,7 @@ void raft_core::ask_for_vote(const node_id& peer, message_kind kind, term_t term
 }
 
 void raft_core::on_pre_vote(const message& m) {
-  if (in_lease() || !may_vote_for(m)) return;
+  if (in_lease() || is_promised() || !may_vote_for(m)) return;
   auto reply = make(message_kind::pre_vote_reply, m.from);
   const auto covered = log_.is_covered_by(m.log_index, m.log_term);
   reply.reject = m.term <= hard_.term || !covered;
@@ -84,7 +84,7 @@ void raft_core::give_way(const message& m) {
 }
 
 void raft_core::on_vote(const message& m) {
-  if (!may_vote_for(m)) return;
+  if (!may_vote_for(m) || (is_promised() && !m.transfer)) return;
   auto reply = make(message_kind::vote_reply, m.from);
   const auto free = hard_.vote.empty() ? leader_.empty() : hard_.vote == m.from;
   if (!free || role_ == role::leader || !log_.is_covered_by(m.log_index, m.log_term)) {
@@ -185,6 +185,7 @@ void raft_core::continue_transfer(const node_id& peer) {
   if (peer != transferee_ || timeout_now_sent_) return;
   if (peers_.at(peer).match() != log_.last_index()) return;
   timeout_now_sent_ = true;
+  handed_over_in_ = hard_.term;
   send(make(message_kind::timeout_now, peer));
 }
 

@@ -27,6 +27,8 @@ void raft_invariants::observe(const node_id& node, const raft_core& core) {
   check_commits(node, before, core);
   if (core.leads() && (before.as != role::leader || before.term != core.term()))
     check_new_leader(node, core);
+  if (core.has_lease() && leaders_.rbegin()->first > core.term())
+    report(node + ": has a lease though a later leader is elected" + in(core.term()));
   before.term = core.term();
   before.vote = core.vote();
   before.commit = core.commit();

@@ -16,7 +16,8 @@ class raft_invariants {
 public:
   /// The state of one replica after a step. Checks election safety, log matching, leader
   /// completeness, append-only leaders, that leaders commit by entries of their own term, and that
-  /// term, vote and commit never go back in one life, nor what was promised in any.
+  /// term, vote and commit never go back in one life, nor what was promised in any; and that no
+  /// lease outlasts the next election.
   void observe(const node_id& node, const raft_core& core);
 
   /// A message leaves a node: no node votes twice in a term, in all its lives; no state is offered

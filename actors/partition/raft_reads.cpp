@@ -11,6 +11,11 @@ namespace dunlin::raft {
 
 result<std::uint64_t> raft_core::read() {
   if (!leads()) return ec::not_leader;
+  if (has_lease()) {
+    DUNLIN_REACHED("raft.read_under_lease");
+    reads_done_.push_back({++read_id_, commit_});
+    return read_id_;
+  }
   if (gathering_.size() + round_.size() >= config_.reads_max) return ec::overloaded;
   if (!may_read()) DUNLIN_REACHED("raft.read_before_own_entry");
   gathering_.push_back(++read_id_);

@@ -81,6 +81,7 @@ void raft_core::reject_append(const message& m) {
 void raft_core::answer_append(const message& m, index_t matched) {
   auto reply = make(message_kind::append_reply, m.from);
   reply.read_context = m.read_context;
+  promise_lease(m, reply);
   // A heartbeat is answered at once, since reads wait for it: with what is durable now.
   if (m.entries.empty()) matched = std::min(matched, log_.stored());
   reply.log_index = matched;
@@ -96,6 +97,7 @@ void raft_core::on_append_reply(const message& m) {
   auto& peer = found->second;
   if (m.log_index > log_.last_index()) return;
   peer.active = true;
+  take_promise(m, peer);
   if (m.read_context <= read_context_ && m.read_context > peer.read_context) {
     peer.read_context = m.read_context;
     confirm_reads();
@@ -177,6 +179,7 @@ void raft_core::send_heartbeat(const node_id& name, const progress& peer) {
   beat.commit = commit_;
   beat.settled = settled_;
   beat.read_context = round_.empty() ? 0 : read_context_;
+  ask_for_lease(beat);
   send(std::move(beat));
 }
 

@@ -3,7 +3,9 @@
 
 #include "messages/vocabulary.hpp"
 
+#include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -14,6 +16,8 @@ namespace dunlin::raft {
 
 using term_t = std::uint64_t;
 using index_t = std::uint64_t;
+/// Of one replica's own clock, or a span of it.
+using lease_time = std::chrono::microseconds;
 
 /// One life of a replica's disk, drawn at random when its log began. 0: of a group that was founded
 /// before lives had numbers.
@@ -89,7 +93,9 @@ struct message {
   index_t settled = 0;          ///< append: every voter has this much on disk
   life_t life = 0;              ///< the sender's
   life_t life_of_receiver = 0;  ///< votes: as the sender's log has it
-  snapshot_ptr snapshot;        ///< snapshot: what is offered; null in all others
+  lease_time lease_from{};      ///< heartbeats and their answers; 0: no lease is asked for
+  lease_time promise{};
+  snapshot_ptr snapshot;  ///< snapshot: what is offered; null in all others
 };
 
 enum class role : std::uint8_t { follower, pre_candidate, candidate, leader };
@@ -110,6 +116,11 @@ struct options {
   std::size_t reads_max = 4096;                   ///< waiting ReadIndex requests
   int snapshot_ticks = 10;  ///< a snapshot is offered again after so many, three times as many
                             ///< after a refusal
+  /// Above 0, and never goes back. Null: this replica neither has a lease nor grants one.
+  std::function<lease_time()> clock;
+  /// For so long after a heartbeat it helps no other to lead. More than an election timeout would
+  /// delay elections.
+  lease_time promise{};
 };
 
 /// What was found on disk. Entries are contiguous and start at first_index.

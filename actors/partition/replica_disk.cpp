@@ -19,6 +19,7 @@ void replica_turns::on_refused(const log_refused& no) {
 
 void replica_turns::look_for_room() {
   room_looked_for_ = now();
+  room_for_bodies_ = 0;
   disk_full_ = options_.has_room && !options_.has_room();
   tell_of_room();
   if (!full()) {
@@ -36,6 +37,34 @@ void replica_turns::look_for_room() {
   }
   for (const auto& step : unstored_.all())
     self_->send(options_.writer, step);
+}
+
+bool replica_turns::take_room_for_body(const v1::Command& command) try {
+  // Little, since the node's other partitions count on the same room.
+  constexpr std::uint64_t bytes_a_look = 1u << 20;
+  const auto& meant = command.has_envelope() ? command.envelope() : command;
+  const auto bytes = meant.put_object().record().body().bytes().size();
+  if (bytes == 0 || !options_.room_for_objects) return true;
+  if (room_for_bodies_ < bytes)
+    room_for_bodies_ =
+        std::min(bytes_a_look, options_.room_for_objects() + options_.store->spare_bytes());
+  if (room_for_bodies_ < bytes) return false;
+  room_for_bodies_ -= bytes;
+  return true;
+} catch (const store_error& error) {
+  stop("room", error.code(), error.what());
+  return false;
+}
+
+// Not beside a copy for a snapshot, which gives way to a log that grows.
+void replica_turns::give_back_room() try {
+  if (installing_ || copy_floor_ != 0 || full()) return;
+  const auto goes_on = options_.store->shrink();
+  if (goes_on) ++uncommitted_entries_;
+  shrunk_ = shrunk_ || goes_on;
+  if (shrunk_ && (!goes_on || options_.store->wants_checkpoint())) checkpoint();
+} catch (const store_error& error) {
+  stop("shrink", error.code(), error.what());
 }
 
 // Heartbeats need no disk: a leader whose disk hangs would lead on, and nothing written would ever

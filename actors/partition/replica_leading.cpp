@@ -48,6 +48,9 @@ caf::result<v1::CommandReply> replica_turns::on_command(const v1::PartitionComma
     const auto moving = !core_->transfer_target().empty();
     return make_error(moving ? ec::unavailable : ec::disk_full, "no room on disk");
   }
+  // As before release 4: its sender writes pages instead, for which other disks may have room.
+  if (!take_room_for_body(wish.command()))
+    return make_error(ec::unsupported, "no room for small bodies");
   return self_->delegate(leader_, wish);
 }
 
@@ -74,6 +77,11 @@ void replica_turns::answer_applied(const raft::entry& e, std::vector<v1::Command
 }
 
 caf::result<v1::QueryReply> replica_turns::on_query(const v1::PartitionQuery& wish) {
+  if (wish.has_get_body()) {
+    auto reply = look_up(wish);
+    if (!reply) return make_error(reply.error());
+    return std::move(*reply);
+  }
   const auto id = core_->read();
   if (!id) return make_error(id.error(), core_->leader());
   auto promise = self_->make_response_promise<v1::QueryReply>();
@@ -95,6 +103,8 @@ void replica_turns::answer(waiting_reads::read& one) {
   if (options_.looked_up) options_.looked_up(one.query);
   auto reply = one.query.has_get_change_age() ? change_age(one.query.get_change_age())
                                               : machine_->answer(one.query);
+  if (reply.status() == v1::CommandReply::BODY_DAMAGED)
+    return mend_and_answer(reply.damaged_row(), std::move(one));
   // A map from before layouts were kept does not say who votes here.
   if (reply.cluster_map().epoch() > 0 && reply.cluster_map().root_nodes_size() == 0)
     reply.mutable_cluster_map()->mutable_root_nodes()->Assign(options_.voters.begin(),

@@ -64,7 +64,8 @@ void replica_turns::checkpoint() {
   if (checkpointing_) return;
   commit();
   const auto applied = machine_->applied();
-  if (stopped_ || applied == checkpointed_) return;
+  if (stopped_ || (applied == checkpointed_ && !shrunk_)) return;
+  shrunk_ = false;
   bytes_since_checkpoint_ = 0;
   if (options_.keeper) {
     checkpointing_ = true;
@@ -204,6 +205,9 @@ void replica_turns::on_installed(const state_installed& done) try {
   bytes_since_checkpoint_ = 0;
   checkpointed_ = at.index;
   checkpointing_ = false;
+  // It has brought along whatever damage its sender had.
+  scrub_from_.clear();
+  scrub_next_ = {};
   core_->on_snapshot_installed(accepted());
   turn();
 } catch (const store_error& error) {

@@ -39,6 +39,10 @@ void replica_turns::start() try {
   config.founding = options_.founding;
   config.codec = raft::stored_lives();
   config.election_ticks = std::max(2, static_cast<int>(options_.election / options_.heartbeat));
+  if (options_.clock->since_boot())
+    config.clock = [clock = options_.clock] { return clock->since_boot().value(); };
+  // The first of the ticks before an election may come at once.
+  config.promise = (config.election_ticks - 1) * options_.heartbeat;
   // What comes in one message is stored under one token: a log with little room takes it piecemeal.
   config.append_bytes_max = options_.entry_bytes_max;
   if (options_.inflight_bytes_max > 0) config.inflight_bytes_max = options_.inflight_bytes_max;
@@ -116,6 +120,8 @@ void replica_turns::on_tick() {
   watch_disk();
   if (installing_) DUNLIN_REACHED("partition.tick_without_a_state");
   core_->let_newcomers_in(machine_ && machine_->agreed_release() >= release_of_lives);
+  core_->let_lease(options_.read_lease && machine_ &&
+                   machine_->agreed_release() >= release_of_leases);
   // Who cannot store a vote had better not ask for any: the others would wait for it.
   if (core_->leads() || !disk_.is_silent()) core_->tick();
   // A leader that steps down for want of a quorum may have nothing else to do.
@@ -124,6 +130,8 @@ void replica_turns::on_tick() {
   cut_log(false);
   follow_snapshots();
   turn();
+  if (!stopped_) scrub_bodies();
+  if (!stopped_) give_back_room();
   if (!stopped_) commit();
 }
 

@@ -71,12 +71,22 @@ private:
   void answer_reads(const raft::ready& work);
   void answer(waiting_reads::read& one);
 
+  // replica_mending.cpp
+  void scrub_bodies();
+  void mend_and_answer(const std::string& row, waiting_reads::read one);
+  /// `done` hears false if a peer that may have the bytes has not answered.
+  void mend(const std::string& row, std::function<void(bool settled)> done);
+  bool take_body(const std::string& row, const v1::QueryReply& said);
+  result<v1::QueryReply> look_up(const v1::PartitionQuery& query);
+
   // replica_disk.cpp
   void watch_disk();
   void tell_of_disk() const;
   void look_for_room();
   void leave_to_one_with_room();
   void tell_of_room();
+  bool take_room_for_body(const v1::Command& command);
+  void give_back_room();
 
   // replica_announcing.cpp
   void start_announcing();
@@ -119,9 +129,14 @@ private:
   std::uint64_t outbox_shown_ = 0;
   waiting_reads reads_;
 
+  std::string scrub_from_;  // empty: between two rounds
+  std::chrono::milliseconds scrub_next_{};
+
   unstored_steps unstored_;
   bool log_full_ = false;
   bool disk_full_ = false;
+  std::uint64_t room_for_bodies_ = 0;  // before the disk is looked at again
+  bool shrunk_ = false;                // since the last checkpoint
   disk_watch disk_;
   std::chrono::milliseconds room_looked_for_{};
   std::chrono::milliseconds step_aside_next_{}, step_aside_wait_{};

@@ -33,6 +33,7 @@ bool is_final(ec reason) {
     case ec::bad_message:
     case ec::unsupported:
     case ec::refused:
+    case ec::damaged:
     case ec::unknown_outcome: return true;
     default: return false;
   }

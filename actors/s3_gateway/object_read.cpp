@@ -6,7 +6,9 @@
 #include "messages/bucket_settings.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/part_marks.hpp"
+#include "messages/small_body.hpp"
 #include "runtime/crypto/cipher.hpp"
+#include "runtime/disk/crc32c.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -146,6 +148,13 @@ task<void> part_cursor::advance_to_part(int n) {
 }
 
 task<void> range_reader::open() {
+  if (record_.has_body()) {
+    const auto& body = record_.body();
+    if (lacks_its_body(record_) || crc32c(body.bytes()) != body.crc32c())
+      throw unreadable{ec::damaged};
+    open_bytes_ = left_.length;
+    co_return;
+  }
   const auto* layout = &record_.layout();
   auto within = left_;
   // Of very many parts the record names only the numbers, and of none the nonces.
@@ -173,7 +182,11 @@ buffer range_reader::decrypted(const std::string& piece) const {
 task<buffer> range_reader::next(std::size_t size) {
   if (open_bytes_ == 0) co_await open();
   const auto wanted = std::min<std::uint64_t>(size, open_bytes_);
-  auto piece = co_await c_.world.next(wanted);
+  result<buffer> piece = buffer();
+  if (record_.has_body())
+    piece = std::make_shared<const std::string>(record_.body().bytes(), left_.offset, wanted);
+  else
+    piece = co_await c_.world.next(wanted);
   if (!piece) throw unreadable{piece.error()};
   const auto got = *piece ? (*piece)->size() : 0;
   // A layout that is shorter than its record would end the bytes early.

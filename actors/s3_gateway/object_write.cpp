@@ -24,8 +24,9 @@ effect effect_of(const v1::Command& command) {
                                                                    : effect::unsaid;
 }
 
-/// What the outcome of a command says of each of its objects.
-cache_written outcome_of(const result<v1::CommandReply>& reply, effect does) {
+/// What the outcome of a command says of each of its objects. `body`: the small one that it
+/// brought.
+cache_written outcome_of(const result<v1::CommandReply>& reply, effect does, std::string body) {
   const bool removes = does == effect::removes;
   cache_written what;
   what.outcome = cache_outcome::refused;
@@ -47,12 +48,15 @@ cache_written outcome_of(const result<v1::CommandReply>& reply, effect does) {
   if (removes || what.partition == 0 || !reply->has_object()) return what;
   auto record = std::make_shared<v1::CachedRecord>();
   *record->mutable_object() = reply->object();
+  if (record->object().has_body())
+    record->mutable_object()->mutable_body()->set_bytes(std::move(body));
   what.record = std::move(record);
   return what;
 }
 
 task<v1::CommandReply> run(context& c, std::vector<std::string> keys, v1::Command command) {
   const auto does = effect_of(command);
+  auto body = command.put_object().record().body().bytes();
   std::vector<std::uint64_t> tickets(keys.size());
   // A cache that does not answer takes nothing from the write itself.
   for (std::size_t i = 0; i < keys.size(); ++i) {
@@ -64,7 +68,7 @@ task<v1::CommandReply> run(context& c, std::vector<std::string> keys, v1::Comman
   }
   auto route = to_bucket(c.bucket.id());
   auto reply = co_await send_command(c, std::move(route), std::move(command));
-  const auto what = outcome_of(reply, does);
+  const auto what = outcome_of(reply, does, std::move(body));
   const bool untouched = what.outcome == cache_outcome::refused;
   for (std::size_t i = 0; i < keys.size(); ++i) {
     if (untouched && tickets[i] == 0) continue;

@@ -13,6 +13,7 @@
 #include "runtime/policy/document_shelf.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,8 @@ struct options {
   std::size_t piece_bytes = 1u << 20;       ///< pulled, hashed and passed on at a time: one page
   std::string host_id{};                    ///< which node has answered
   std::vector<std::string> sealing_keys{};  ///< the first is for new objects; none: no SSE-S3
+  /// Up to which size a new object lies beside its row, as things stand. Null: none does.
+  std::function<std::uint64_t()> small_bytes{};
 };
 
 class services {

@@ -8,8 +8,10 @@
 #include "messages/bucket_settings.hpp"
 #include "messages/releases.hpp"
 #include "runtime/crypto/cipher.hpp"
+#include "runtime/disk/crc32c.hpp"
 #include "runtime/observe/planted.hpp"
 
+#include <optional>
 #include <utility>
 
 namespace dunlin::s3 {
@@ -39,44 +41,65 @@ task<void> expect_quota(context& c, std::string upload_id, std::uint32_t part,
   expect_ok(reply.status());
 }
 
-/// All of `body`, durable at the write quorum and proven; nothing refers to it yet. Fills in what
-/// an object and a part have alike.
-template <class Record>
-task<void> store_bytes(context& c, std::string upload_id, byte_source& body, const data_key& key,
-                       std::string nonce, Record& record) {
-  auto piece = co_await body.next();
-  if (!piece.empty()) {
-    auto item = item_named(c, std::move(upload_id));
-    auto opened = co_await c.world.open_write(std::move(item));
-    if (!opened) throw error_of(opened.error());
+/// A body as it is stored: encrypted, if there is a key.
+class stored_pieces {
+public:
+  stored_pieces(byte_source& body, const data_key& key, std::string nonce)
+      : body_(body), key_(key), nonce_(std::move(nonce)) {}
+
+  /// Empty from its end on.
+  task<std::string> next() {
+    std::string piece;
+    if (!ended_) piece = co_await body_.next();
+    ended_ = piece.empty();
+    if (key_ && !ended_) crypto::apply_keystream(key_.secret, nonce_, size_, piece);
+    size_ += piece.size();
+    co_return piece;
   }
+
+  /// After its end: fills in what an object and a part have alike.
+  template <class Record>
+  void describe(Record& record) const {
+    record.set_size(size_);
+    record.set_etag(etag_under(key_, body_.digests.etag()));
+    if (body_.digests.checksum()) *record.mutable_checksum() = *body_.digests.checksum();
+  }
+
+private:
+  byte_source& body_;
+  const data_key& key_;
+  std::string nonce_;
+  std::uint64_t size_ = 0;
+  bool ended_ = false;
+};
+
+/// `piece` and all the rest, durable at the write quorum and proven; nothing refers to it yet.
+task<v1::Layout> store_pages(context& c, std::string upload_id, std::string piece,
+                             stored_pieces& rest) {
+  if (piece.empty()) co_return v1::Layout();
+  auto item = item_named(c, std::move(upload_id));
+  auto opened = co_await c.world.open_write(std::move(item));
+  if (!opened) throw error_of(opened.error());
   while (!piece.empty()) {
-    if (key) crypto::apply_keystream(key.secret, nonce, record.size(), piece);
-    record.set_size(record.size() + piece.size());
     auto bytes = std::make_shared<const std::string>(std::move(piece));
     auto written = co_await c.world.write(std::move(bytes));
     if (!written) throw error_of(written.error());
-    piece = co_await body.next();
+    piece = co_await rest.next();
   }
-  auto& layout = *record.mutable_layout();
-  if (record.size() > 0) {
-    auto finished = co_await c.world.finish_write();
-    if (!finished) throw error_of(finished.error());
-    layout = std::move(*finished);
-  }
-  record.set_etag(etag_under(key, body.digests.etag()));
-  if (body.digests.checksum()) *record.mutable_checksum() = *body.digests.checksum();
+  auto finished = co_await c.world.finish_write();
+  if (!finished) throw error_of(finished.error());
+  co_return std::move(*finished);
 }
 
-}  // namespace
+/// Only a piece that is not full is known to be the last.
+bool is_small(const context& c, const std::string& first) {
+  const auto& set = c.world.options();
+  return !first.empty() && first.size() < set.piece_bytes && set.small_bytes &&
+         first.size() <= set.small_bytes();
+}
 
-task<v1::ObjectRecord> store_object(context& c, v1::ObjectRecord record, data_key key,
-                                    v1::Precondition wanted, byte_source& body) {
-  std::string no_upload;
-  co_await expect_quota(c, no_upload, 0, body.least_bytes());
-  co_await store_bytes(c, no_upload, body, key, key.stored.nonce(), record);
+task<v1::ObjectRecord> name_object(context& c, v1::ObjectRecord record, v1::Precondition wanted) {
   record.set_owner(c.bucket.owner());
-
   v1::Command command;
   auto& put = *command.mutable_put_object();
   put.set_bucket_id(c.bucket.id());
@@ -89,6 +112,41 @@ task<v1::ObjectRecord> store_object(context& c, v1::ObjectRecord record, data_ke
   expect_ok(reply.status());
   record.set_version(reply.version());
   record.set_modified_ms(reply.has_object() ? reply.object().modified_ms() : c.world.now_ms());
+  co_return record;
+}
+
+/// None, and nothing done: the partition has not agreed to small bodies yet, or has no room.
+task<std::optional<v1::ObjectRecord>> store_beside_row(context& c, v1::ObjectRecord record,
+                                                       std::string bytes, v1::Precondition wanted) {
+  record.mutable_body()->set_crc32c(crc32c(bytes));
+  record.mutable_body()->set_bytes(std::move(bytes));
+  std::optional<v1::ObjectRecord> stored;
+  try {
+    stored = co_await name_object(c, std::move(record), std::move(wanted));
+  } catch (const failure& why) {
+    if (why.code != "NotImplemented") throw;
+  }
+  co_return stored;
+}
+
+}  // namespace
+
+task<v1::ObjectRecord> store_object(context& c, v1::ObjectRecord record, data_key key,
+                                    v1::Precondition wanted, byte_source& body) {
+  std::string no_upload;
+  co_await expect_quota(c, no_upload, 0, body.least_bytes());
+  stored_pieces pieces(body, key, key.stored.nonce());
+  auto first = co_await pieces.next();
+  if (is_small(c, first)) {
+    co_await pieces.next();  // its end, which proves it
+    pieces.describe(record);
+    auto stored = co_await store_beside_row(c, record, first, wanted);
+    if (stored) co_return std::move(*stored);
+  }
+  auto layout = co_await store_pages(c, no_upload, std::move(first), pieces);
+  *record.mutable_layout() = std::move(layout);
+  pieces.describe(record);
+  record = co_await name_object(c, std::move(record), std::move(wanted));
   co_return record;
 }
 
@@ -114,7 +172,11 @@ task<stored_part> store_part(context& c, std::string upload_id, std::uint32_t nu
   // Anew for each try: the part that it replaces may have had other bytes.
   if (key) part.record.set_nonce(c.world.random_bytes(crypto::nonce_bytes));
   co_await expect_quota(c, upload_id, number, body.least_bytes());
-  co_await store_bytes(c, upload_id, body, key, part.record.nonce(), part.record);
+  stored_pieces pieces(body, key, part.record.nonce());
+  auto first = co_await pieces.next();
+  auto layout = co_await store_pages(c, upload_id, std::move(first), pieces);
+  *part.record.mutable_layout() = std::move(layout);
+  pieces.describe(part.record);
 
   v1::Command command;
   auto& put = *command.mutable_put_part();

@@ -275,6 +275,10 @@ private:
     options.protocol.names = names_of(of_.cluster);
     options.protocol.object_bytes_max = of_.cluster.options.object_bytes_max;
     options.protocol.piece_bytes = of_.cluster.options.page_bytes;
+    // Partitions agree on a release among their voters, but every access node must be able to read.
+    options.protocol.small_bytes = [links = of_.links, bytes = of_.cluster.options.small_bytes] {
+      return links->all_peers_run(release_of_small_bodies) ? bytes : 0;
+    };
     s3_gateway_parts parts;
     parts.router = router_;
     parts.coordinator = coordinating;
@@ -456,9 +460,10 @@ result<std::unique_ptr<node>> node::start(caf::actor_system& system, const topol
     return incarnation.error();
   }
   auto hops = of.options.hops_kept > 0 ? std::make_shared<hop_log>(of.options.hops_kept) : nullptr;
-  auto links = std::make_shared<links::node_links>(
-      system, link_options_of(of, name, *incarnation, hops), ports.wires, ports.identity,
-      *ports.random, *ports.counts);
+  auto linking = link_options_of(of, name, *incarnation, hops);
+  linking.release = options.tuning.release.value_or(newest_release);
+  auto links = std::make_shared<links::node_links>(system, std::move(linking), ports.wires,
+                                                   ports.identity, *ports.random, *ports.counts);
   auto loss = make_loss(of, ports);
   auto made = std::make_unique<running_node>(
       node_context{system, of, *self, std::move(ports), std::move(options), *incarnation,

@@ -126,6 +126,10 @@ result<partition_replica_actor> start_replica(const node_context& of,
   };
   // A recycled log never fills by itself; the store beside it does.
   options.has_room = [room = of.room] { return room->has_room(); };
+  options.room_for_objects = [storage = &of.ports.storage, kept = disk_reserve(of.ports.storage)] {
+    const auto space = storage->space();
+    return space && space->free_bytes > kept ? space->free_bytes - kept : 0;
+  };
   options.entry_bytes_max = std::min(options.entry_bytes_max, log.log->entry_bytes_max());
   options.announcing = announcing_of(of);
   options.announcing.hops = of.hops;
@@ -147,6 +151,8 @@ result<partition_replica_actor> start_replica(const node_context& of,
   options.random = of.ports.random.get();
   options.heartbeat = of.cluster.options.heartbeat;
   options.election = of.cluster.options.election;
+  options.read_lease = of.cluster.options.read_lease;
+  options.scrub_interval = of.cluster.options.scrub_interval;
   if (of.options.checkpoint_bytes > 0) options.checkpoint_bytes = of.options.checkpoint_bytes;
   if (of.options.observer)
     options.observer = [observe = of.options.observer, id](const raft::raft_core& core,

@@ -325,6 +325,17 @@ void draw_rarities(drawer& from, knobs& to) {
         from.one_of<std::uint64_t>("wal segment bytes", {to.wal_segment_bytes, 4u << 10});
 }
 
+/// The shorter ways are on in most clusters, but pages and rounds of heartbeats must be met too.
+void draw_shortcuts(drawer& from, std::string& topology) {
+  const auto set = [&](const std::string& section, const std::string& line) {
+    topology.insert(topology.find(section) + section.size(), line);
+  };
+  const auto small = from.one_of<int>("small bytes", {16 << 10, 0, 0, 256});
+  set("[objects]\n", fmt::format("small_bytes = {}\n", small));
+  set("[metadata]\n",
+      fmt::format("read_lease = {}\n", from.one_of<int>("read lease", {1, 1, 0}) == 1));
+}
+
 }  // namespace
 
 knobs draw_knobs(std::uint64_t seed) {
@@ -351,6 +362,7 @@ knobs draw_knobs(std::uint64_t seed) {
   if (from.told["last resort"] == "false") drawn.clients.refusals = 6;
   drawn.streams = from.one_of<int>("entries over streams", {0, 1}) == 1;
   draw_rarities(from, drawn);
+  draw_shortcuts(from, drawn.topology);
   drawn.told = std::move(from.told);
   return drawn;
 }

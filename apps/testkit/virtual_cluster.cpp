@@ -64,9 +64,10 @@ virtual_cluster::virtual_cluster(std::uint64_t seed, knobs shape)
   for (const auto& node : topology_.nodes) {
     auto& machine = machines_[node.name];
     const auto timers = shape_.timers_permille;
-    machine.topology = drifted(topology_, group < timers.size() ? timers[group] : 1000);
+    const auto permille = group < timers.size() ? timers[group] : 1000;
+    machine.topology = drifted(topology_, permille);
     machine.group = ++group;
-    machine.clock = std::make_shared<node_clock>(time_);
+    machine.clock = std::make_shared<node_clock>(time_, permille);
     machine.disk = std::make_unique<simulation::sim_disk>(++part * 7919, shape_.disk_bytes);
     machine.disk_luck.seed(part);
     machine.identity =

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ctime>
 
 namespace dunlin::crypto {
 
@@ -42,6 +43,12 @@ std::string seeded_random::bytes(std::size_t size) {
 std::int64_t system_wall_clock::now_ms() const {
   using namespace std::chrono;
   return duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
+}
+
+std::optional<std::chrono::microseconds> system_wall_clock::since_boot() const {
+  timespec now{};
+  if (::clock_gettime(CLOCK_BOOTTIME, &now) != 0) return std::nullopt;
+  return std::chrono::seconds(now.tv_sec) + std::chrono::microseconds(now.tv_nsec / 1000);
 }
 
 }  // namespace dunlin::crypto

@@ -32,6 +32,7 @@ private:
 class system_wall_clock final : public wall_clock {
 public:
   std::int64_t now_ms() const override;
+  std::optional<std::chrono::microseconds> since_boot() const override;
 };
 
 }  // namespace dunlin::crypto

@@ -17,6 +17,7 @@ buffer encode(const greeting& words) {
   hello.set_incarnation(words.incarnation);
   hello.set_wire_min(words.wire_min);
   hello.set_wire_max(words.wire_max);
+  hello.set_release(words.release);
   hello.set_nonce(words.nonce);
   hello.set_certificate(words.certificate);
   return encode(frame);
@@ -50,7 +51,7 @@ buffer encode_goodbye(ec reason, const std::string& detail) {
 
 greeting to_greeting(const v1::Hello& hello) {
   return {hello.cluster(),  hello.node(),  hello.incarnation(), hello.wire_min(),
-          hello.wire_max(), hello.nonce(), hello.certificate()};
+          hello.wire_max(), hello.nonce(), hello.certificate(), hello.release()};
 }
 
 ec to_ec(std::uint32_t code) {

@@ -25,8 +25,8 @@ bool send_frame(self_pointer self, std::uint64_t wire, buffer frame) {
 
 void set_status(self_pointer self) {
   const auto& core = *self->state.core;
-  self->state.shared->table->set_status(
-      {self->state.peer, core.live().has_value(), core.incarnation(), core.last_error()});
+  self->state.shared->table->set_status({self->state.peer, core.live().has_value(),
+                                         core.incarnation(), core.last_error(), core.release()});
 }
 
 void fail(self_pointer self, std::uint64_t call, ec reason, const std::string& detail) {

@@ -147,9 +147,9 @@ link_core::effects link_core::on_proof(time now, wire_id wire, const std::string
 }
 
 greeting link_core::make_greeting() {
-  return {options_.cluster,       options_.self,    options_.incarnation,
-          wire_version_min,       wire_version_max, random_.bytes(nonce_bytes),
-          identity_.certificate()};
+  return {options_.cluster,        options_.self,    options_.incarnation,
+          wire_version_min,        wire_version_max, random_.bytes(nonce_bytes),
+          identity_.certificate(), options_.release};
 }
 
 std::optional<link_core::refused> link_core::judge(const candidate& wire,
@@ -188,6 +188,7 @@ link_core::effects link_core::prove(wire_id wire, const candidate& side, bool by
 
 link_core::effects link_core::promote(time now, wire_id wire) {
   const auto life = candidates_[wire].theirs->incarnation;
+  release_ = candidates_[wire].theirs->release;
   candidates_.erase(wire);
   // The newest wire wins: its peer would not have made it if the older one were alive to it.
   effects out;

@@ -28,6 +28,7 @@ struct greeting {
   std::uint32_t wire_max = 0;
   std::string nonce;
   std::string certificate;
+  std::uint32_t release = 0;
 };
 
 /// What a proof signs: both sides' words, and who of them dialed.
@@ -125,6 +126,7 @@ public:
 
   std::size_t calls() const { return calls_.size(); }
   std::uint64_t incarnation() const { return incarnation_; }
+  std::uint32_t release() const { return release_; }
   const std::string& last_error() const { return last_error_; }
 
 private:
@@ -155,6 +157,7 @@ private:
   std::map<wire_id, candidate> candidates_;
   std::optional<wire_id> live_;
   std::uint64_t incarnation_ = 0;  ///< newest life of the peer that proved itself
+  std::uint32_t release_ = 0;      ///< of that life
   time last_received_{}, last_sent_{}, up_since_{};
   std::uint64_t pings_ = 0;
   std::string last_error_ = "not connected yet";

@@ -21,6 +21,7 @@ struct link_options {
   node_id self;
   std::vector<node_id> peers;     ///< all other nodes; of a pair, the smaller name dials
   std::uint64_t incarnation = 1;  ///< greater at every start of the node
+  std::uint32_t release = 0;      ///< that it runs
 
   std::chrono::milliseconds tick{250};             ///< granularity of all that follows
   std::chrono::milliseconds hello_deadline{5000};  ///< an ungreeted wire is closed

@@ -1,5 +1,7 @@
 #include "runtime/links/link_table.hpp"
 
+#include <algorithm>
+
 namespace dunlin::links {
 
 void link_table::serve(const role_key& key, std::shared_ptr<const served_role> role) {
@@ -39,6 +41,12 @@ std::vector<peer_status> link_table::peers() const {
   for (const auto& [name, status] : peers_)
     all.push_back(status);
   return all;
+}
+
+bool link_table::all_peers_run(std::uint32_t release) const {
+  const auto lock = std::scoped_lock{guard_};
+  return std::ranges::all_of(peers_,
+                             [&](const auto& one) { return one.second.release >= release; });
 }
 
 void link_table::watch(peer_watcher watcher) {

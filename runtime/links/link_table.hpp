@@ -19,6 +19,7 @@ struct peer_status {
   bool connected = false;
   std::uint64_t incarnation = 0;  ///< of the newest life that was greeted
   std::string last_error;         ///< why it is not connected, for people
+  std::uint32_t release = 0;      ///< of that life; 0: none was greeted, or it did not say
 };
 
 /// A peer came (its life was greeted) or went (its calls in flight have failed).
@@ -44,6 +45,7 @@ public:
 
   void set_status(peer_status status);
   std::vector<peer_status> peers() const;
+  bool all_peers_run(std::uint32_t release) const;
 
   void watch(peer_watcher watcher);
   void tell(const peer_event& event) const;

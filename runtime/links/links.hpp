@@ -94,6 +94,8 @@ public:
 
   const node_id& self() const { return options_.self; }
   std::vector<peer_status> peers() const;
+  /// This release or a later one, as each said when it was last greeted.
+  bool all_peers_run(std::uint32_t release) const { return table_->all_peers_run(release); }
 
 private:
   template <class Role>

@@ -36,8 +36,9 @@ enum class table : std::uint8_t {
   fence_times = 18,    ///< fences by age, to forget them
   policies = 19,       ///< root: by the key under which caches hold them
   user_keys = 20,      ///< root: (user, access key)
+  bodies = 21,         ///< of small objects, under the keys of their rows
 };
-inline constexpr int table_count = 21;
+inline constexpr int table_count = 22;
 
 /// The store cannot go on (I/O error, no space, damage). Whoever owns the store stops: its memory
 /// and disk may disagree. The one exception of the state machines; it never crosses a message.
@@ -77,6 +78,12 @@ public:
   virtual void checkpoint() = 0;
   /// So much was committed since the last one that the next had better not wait for long.
   virtual bool wants_checkpoint() const { return false; }
+
+  /// What erased entries have left for new ones, besides a little that is always kept.
+  virtual std::uint64_t spare_bytes() { return 0; }
+  /// A step of giving that back to the disk, which has it after the next commit and checkpoint.
+  /// False: there is nothing to do.
+  virtual bool shrink() { return false; }
 
   /// Null: this kind of store has none.
   virtual std::unique_ptr<store_background> background() { return nullptr; }

@@ -29,7 +29,7 @@ result<void> check_header(std::string_view header, std::uint64_t file_bytes) {
     return ec::damaged;
   const auto tables = number_at(header, 60, 4);
   if (tables == 0) return ec::damaged;
-  if (tables > table_count) return ec::unsupported;
+  if (tables > sqlite_counted_tables) return ec::unsupported;
   return {};
 }
 

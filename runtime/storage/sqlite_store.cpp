@@ -65,6 +65,8 @@ struct sqlite_store::parts {
     if (std::exchange(in_transaction, true)) return;
     connection.begin_write();
   }
+  /// Free ones that are kept, and those that one step gives back.
+  std::int64_t shrink_pages() const { return std::max(options.log_pages_a_checkpoint / 8, 1u); }
   void setup();
   void learn_page_size();
   void make_tables();
@@ -81,14 +83,19 @@ struct sqlite_store::parts {
 
 namespace {
 
+/// With a rowid: without, SQLite reads every long value that it passes in its search for a key.
+const std::string table_of_bodies = "CREATE TABLE IF NOT EXISTS t" +
+                                    std::to_string(static_cast<int>(table::bodies)) +
+                                    "(key BLOB PRIMARY KEY, value BLOB NOT NULL)";
+
 /// What makes a store of `known` tables one of today.
 std::vector<std::string> tables_from(std::int64_t known) {
-  std::vector<std::string> all;
-  for (auto at = known; at < table_count; ++at)
+  std::vector<std::string> all{table_of_bodies};
+  for (auto at = known; at < sqlite_counted_tables; ++at)
     all.push_back("CREATE TABLE t" + std::to_string(at) +
                   "(key BLOB PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID");
   all.push_back("PRAGMA application_id=" + std::to_string(sqlite_application_id));
-  all.push_back("PRAGMA user_version=" + std::to_string(table_count));
+  all.push_back("PRAGMA user_version=" + std::to_string(sqlite_counted_tables));
   return all;
 }
 
@@ -102,7 +109,7 @@ sqlite3* empty_store() {
     sqlite3* opened = nullptr;
     DUNLIN_ASSERT(sqlite3_open(":memory:", &opened) == SQLITE_OK);
     auto steps = tables_from(0);
-    steps.insert(steps.begin(), page_size_of_new);
+    steps.insert(steps.begin(), {page_size_of_new, "PRAGMA auto_vacuum=INCREMENTAL"});
     for (const auto& text : steps)
       DUNLIN_ASSERT(sqlite3_exec(opened, text.c_str(), nullptr, nullptr, nullptr) == SQLITE_OK);
     return std::unique_ptr<sqlite3, close_database>(opened);
@@ -184,11 +191,14 @@ void sqlite_store::parts::setup() {
 
 void sqlite_store::parts::make_tables() {
   const auto known = connection.number("PRAGMA user_version");
-  if (known > table_count) connection.stop(ec::unsupported, "made by a later release");
+  if (known > sqlite_counted_tables) connection.stop(ec::unsupported, "made by a later release");
   const auto owner = connection.number("PRAGMA application_id");
   if (owner != 0 && owner != sqlite_application_id)
     connection.stop(ec::damaged, "made by another application");
-  if (known == table_count && owner == sqlite_application_id) return;
+  if (known == sqlite_counted_tables && owner == sqlite_application_id) {
+    connection.run(table_of_bodies);
+    return bound_log();
+  }
   if (known == 0 && page_bytes == page_bytes_of_new) return copy_empty();
   begin();
   for (const auto& text : tables_from(known))
@@ -292,6 +302,20 @@ void sqlite_store::checkpoint() {
   // Moving pages is impossible within a transaction; syncing what is committed is not.
   state_->connection.sync_log();
   if (!state_->in_transaction) state_->connection.move_pages();
+}
+
+std::uint64_t sqlite_store::spare_bytes() {
+  const auto pages = state_->connection.number("PRAGMA freelist_count") - state_->shrink_pages();
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(pages, 0) * state_->page_bytes);
+}
+
+bool sqlite_store::shrink() {
+  if (spare_bytes() == 0 || state_->connection.number("PRAGMA auto_vacuum") == 0) return false;
+  DUNLIN_REACHED("sqlite.shrunk");
+  state_->begin();
+  state_->connection.run("PRAGMA incremental_vacuum(" + std::to_string(state_->shrink_pages()) +
+                         ")");
+  return true;
 }
 
 std::unique_ptr<store_background> sqlite_store::background() {

@@ -35,6 +35,9 @@ struct sqlite_options {
 
 /// In the header of every database of ours ("DUNL").
 inline constexpr std::int32_t sqlite_application_id = 0x44554e4c;
+/// Its `user_version`: a release that knows fewer tables refuses the file. That of bodies is not
+/// counted, so that an upgrade can be taken back until the partition has agreed to it.
+inline constexpr int sqlite_counted_tables = table_count - 1;
 
 class sqlite_store final : public kv_store {
 public:
@@ -55,6 +58,9 @@ public:
   bool wants_checkpoint() const override;
   /// Leaves an open transaction open.
   void checkpoint() override;
+  std::uint64_t spare_bytes() override;
+  /// A database that was made before release 4 cannot.
+  bool shrink() override;
   std::unique_ptr<store_background> background() override;
 
 private:

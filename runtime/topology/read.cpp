@@ -84,6 +84,7 @@ private:
     note(from, "metadata", "replicas", from.number("replicas", to.partition_replicas, 1, 9));
     note(from, "metadata", "heartbeat", from.duration("heartbeat", to.heartbeat, 10ms, 10s));
     note(from, "metadata", "election", from.duration("election", to.election, 50ms, 60s));
+    from.flag("read_lease", to.read_lease);
     from.finish();
   }
 
@@ -108,6 +109,7 @@ private:
     std::uint64_t page = to.page_bytes;
     if (from.size("page_bytes", page, 64u << 10, 4u << 20))
       to.page_bytes = static_cast<std::uint32_t>(page);
+    from.size("small_bytes", to.small_bytes, 0, 128u << 10);
     from.size("repair_per_second", to.repair_per_second, 1u << 20, std::uint64_t(1) << 40);
     from.duration("scrub_interval", to.scrub_interval, std::chrono::milliseconds{0},
                   std::chrono::hours(24 * 365));

@@ -96,9 +96,11 @@ struct settings {
 
   std::chrono::milliseconds heartbeat{200};
   std::chrono::milliseconds election{1000};
+  bool read_lease = true;
   std::uint64_t wal_segment_bytes = 16u << 20;
   std::uint64_t wal_bytes_max = 1ull << 30;
   std::uint32_t page_bytes = 1u << 20;
+  std::uint64_t small_bytes = 16u << 10;        ///< objects up to it lie beside their rows
   std::uint32_t requests_max = 256;             ///< S3 requests in flight at one access node
   std::uint32_t connections_max = 1024;         ///< S3 connections at one access node
   std::uint64_t object_bytes_max = 5ull << 30;  ///< one PUT or part

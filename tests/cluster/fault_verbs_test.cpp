@@ -104,9 +104,9 @@ TEST_F(FaultVerbs, ALeaderWithoutAQuorumIsSeenToStepDown) {
 }
 
 TEST_F(FaultVerbs, ASlowDiskDelaysWhatWaitsForIt) {
-  const auto took = [this](const std::string& key) {
+  const auto took = [this](const std::string& key, std::size_t bytes = 20'000) {
     const auto begun = cluster.time().now();
-    EXPECT_EQ(put("n1", key), 200);
+    EXPECT_EQ(cluster.call("n1", "PUT", "/work/" + key, "", std::string(bytes, 'x')).status, 200);
     return cluster.time().now() - begun;
   };
   const auto usual = took("a");
@@ -114,6 +114,10 @@ TEST_F(FaultVerbs, ASlowDiskDelaysWhatWaitsForIt) {
     cluster.slow_disk(name, 200ms);
   // Pages at a quorum, then the log at a quorum.
   EXPECT_GE(took("b"), 400ms);
+  cluster.time().run_for(1s);
+  const auto only_the_log = took("small", 100);
+  EXPECT_GE(only_the_log, 200ms);
+  EXPECT_LT(only_the_log, 400ms);
   for (const auto& name : cluster.nodes())
     cluster.slow_disk(name, {});
   EXPECT_LT(took("c"), usual + 100ms);

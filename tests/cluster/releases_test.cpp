@@ -23,8 +23,9 @@ constexpr auto year = std::chrono::hours(365 * 24);
 testkit::knobs quick(const std::string& topology) {
   testkit::knobs shape;
   shape.topology = topology + "\n[metadata]\npartitions = 1\n";
-  if (topology.find("\"n2\"") == topology.npos)
-    shape.topology += "replicas = 1\n[objects]\nreplicas = 1\n";
+  const auto* replicas = topology.find("\"n2\"") == topology.npos ? "replicas = 1\n" : "";
+  // Pages, so that there is garbage.
+  shape.topology += std::string(replicas) + "[objects]\nsmall_bytes = 0\n" + replicas;
   shape.tuning.compare_interval = 1s;
   shape.tuning.collect_interval = 2s;
   shape.tuning.garbage_grace = 5s;

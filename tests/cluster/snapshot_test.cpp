@@ -156,6 +156,8 @@ TEST(SnapshotCrash, AtAnyDiskCallOfTheReceiverLeavesOneThatStarts) {
     one.cluster.time().run_for(std::chrono::milliseconds{1000});
     one.cluster.crash_at_call("n3", call);
     one.cluster.time().run_for(8s);
+    // If it has caught up in fewer calls: the checks that follow read its disk, too.
+    one.cluster.crash_at_call("n3", 1u << 30);
     one.cluster.start_all();
     ASSERT_TRUE(one.catches_up(60s));
     one.expect_all_well();

@@ -19,9 +19,9 @@ namespace {
 /// Seconds for what takes days.
 testkit::knobs soon_collected() {
   testkit::knobs shape;
-  shape.topology =
-      three_nodes +
-      "\n[metadata]\npartitions = 1\n[objects]\npage_bytes = 65536\nreplica_sets = 1\n";
+  shape.topology = three_nodes +
+                   "\n[metadata]\npartitions = 1\n[objects]\npage_bytes = 65536\nreplica_sets = 1\n"
+                   "small_bytes = 0\n";
   shape.tuning.collect_interval = 1s;
   shape.tuning.garbage_grace = 2s;
   shape.tuning.sweep_interval = 3s;

@@ -137,7 +137,7 @@ class Troubled(unittest.TestCase):
         s3.create_bucket(Bucket="troubled")
         # Which copy is read first is chance.
         for attempt in range(10):
-            body = content(attempt, 5000)
+            body = content(attempt, 20_000)
             s3.put_object(Bucket="troubled", Key=str(attempt), Body=body)
             for name in ("n1", "n2"):
                 wait_for(f"{name} has the page", 10, lambda: self.damage(cluster, name, body))

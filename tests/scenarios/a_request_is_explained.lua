@@ -2,7 +2,7 @@
 needs {balancer = 1, queue = 1}
 s3("n1"):put "/explained"
 local client = s3 "balancer"
-local written = client:put("/explained/key", "a few bytes")
+local written = client:put("/explained/key", ("too long to lie beside its row "):rep(1000))
 expect(written.ok, "the write fails")
 
 eventually("5s", "the write's tree is whole", function()

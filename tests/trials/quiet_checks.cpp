@@ -1,6 +1,7 @@
 #include "tests/trials/quiet_checks.hpp"
 
 #include "messages/page_id.hpp"
+#include "runtime/disk/crc32c.hpp"
 
 #include <fmt/format.h>
 
@@ -55,6 +56,7 @@ void compare(virtual_cluster& cluster, partition_id partition, const node_id& a,
   if (!one || !other) return wrong.push_back(fmt::format("no state of partition {}", partition));
   for (int number = 0; number < table_count; ++number) {
     const auto where = static_cast<table>(number);
+    if (where == table::bodies) continue;  // may be damaged until they are read: check_body()
     const auto here = rows_in(*one, where), there = rows_in(*other, where);
     if (here != there)
       wrong.push_back(fmt::format("partition {}, table {}, {} and {}: {}", partition, number, a, b,
@@ -79,6 +81,20 @@ void check_run(virtual_cluster& cluster, const v1::PageRun& run, std::size_t quo
       wrong.push_back(fmt::format("page {} of set {} is only at{}", page_text(page),
                                   run.replica_set(), whole.empty() ? " no node" : whole));
   }
+}
+
+void check_body(virtual_cluster& cluster, partition_id partition, const std::string& row,
+                const v1::ObjectRecord& object, std::size_t quorum,
+                std::vector<std::string>& wrong) {
+  const auto nodes = cluster.topology().partition_nodes(partition);
+  const auto whole = std::ranges::count_if(nodes, [&](const node_id& name) {
+    const auto state = cluster.state(name, partition);
+    const auto bytes = state ? state->get(table::bodies, row) : std::nullopt;
+    return bytes && crc32c(*bytes) == object.body().crc32c();
+  });
+  if (static_cast<std::size_t>(whole) < std::min(quorum, nodes.size() - 1))
+    wrong.push_back(fmt::format("the body of tick {} of partition {} is whole at {} nodes only",
+                                object.tick(), partition, whole));
 }
 
 }  // namespace
@@ -115,6 +131,7 @@ std::vector<std::string> check_pages(virtual_cluster& cluster, std::size_t quoru
       v1::ObjectRecord object;
       object.ParseFromString(value);
       check(object.layout());
+      if (object.has_body()) check_body(cluster, id, key, object, quorum, wrong);
     }
     for (const auto& [key, value] : rows_in(*state, table::parts)) {
       v1::PartRecord part;

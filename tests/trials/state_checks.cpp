@@ -41,6 +41,7 @@ public:
     check_outbox();
     check_ordinals();
     check_pages();
+    check_bodies();
     check_garbage_items();
     check_parts();
     check_seals();
@@ -258,6 +259,19 @@ private:
       if (found != named_.end() && found->first <= last)
         fail("page {} of {} is fenced", page_text(found->first), found->second);
     });
+  }
+
+  void check_bodies() {
+    const auto& bodies = rows_.of(table::bodies);
+    std::size_t named = 0;
+    each<v1::ObjectRecord>(table::objects, [&](const std::string& row, const auto& one) {
+      if (!one.has_body()) return;
+      ++named;
+      const auto found = bodies.find(row);
+      if (found == bodies.end() || found->second.size() != one.size() || !one.body().bytes().empty())
+        fail("the body of tick {} is not beside its row", one.tick());
+    });
+    if (named != bodies.size()) fail("there are {} bodies, named are {}", bodies.size(), named);
   }
 
   void check_garbage_items() {

@@ -1,5 +1,6 @@
 // What caches hear of: the outbox, its ordinals, and what an announced item is now (decision 13,
 // docs/decisions/0011).
+#include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/partition_machine.hpp"
 #include "messages/cache_types.hpp"
@@ -103,12 +104,14 @@ status::Status answer(const context& at, const v1::GetNews&, v1::QueryReply& rep
 
 using item_now = partition_machine::item_now;
 
-static item_now object_now(const context& at, std::string_view item) {
-  if (item.size() <= keys::id_bytes) return {};
+static std::optional<item_now> object_now(const context& at, std::string_view item) {
+  if (item.size() <= keys::id_bytes) return item_now{};
   const auto bucket_id = item.substr(0, keys::id_bytes);
   const auto key = item.substr(keys::id_bytes);
   auto found = find_object(at, bucket_id, key);
-  if (!found) return {};
+  if (!found) return item_now{};
+  if (found->record.has_body() && found->record.size() >= carried_bytes_max) return std::nullopt;
+  if (!load_body(at, *found)) return std::nullopt;
   lay_out_parts(at, bucket_id, key, found->record);
   item_now now{found->record.tick(), v1::CachedRecord{}};
   *now.record->mutable_object() = std::move(found->record);
@@ -172,7 +175,7 @@ void partition_machine::on_announced(announcement_listener listener) {
 std::optional<item_now> partition_machine::current(std::string_view type,
                                                    std::string_view key) const {
   const auto& at = *context_;
-  item_now now;
+  std::optional<item_now> now;
   if (type == cached::object)
     now = object_now(at, key);
   else if (type == cached::bucket)
@@ -183,10 +186,9 @@ std::optional<item_now> partition_machine::current(std::string_view type,
     now = policy_now(at, key);
   else if (type == cached::cluster_map)
     now = cluster_map_now(at);
-  else
-    return std::nullopt;
-  if (!now.record) now.tick = tick();
-  if (now.record && now.record->ByteSizeLong() > carried_bytes_max) return std::nullopt;
+  if (!now) return std::nullopt;
+  if (!now->record) now->tick = tick();
+  if (now->record && now->record->ByteSizeLong() > carried_bytes_max) return std::nullopt;
   return now;
 }
 

@@ -17,6 +17,9 @@ static constexpr std::uint32_t bytes_max = 512u << 10;
 static constexpr std::size_t erased_at_once = 20'000;
 static constexpr std::string_view state_row = "state";
 static constexpr std::string_view compared_row = "compared";  // where the newest range began
+/// Not bodies: their records say what they must be, and a majority may hold the same damage, since
+/// snapshots copy it.
+static constexpr int compared_tables = static_cast<int>(table::bodies);
 
 using place = std::pair<int, std::string>;  // table, key
 
@@ -24,14 +27,14 @@ static place to_place(const v1::RowPlace& from) {
   return {static_cast<int>(from.table()), from.key()};
 }
 
-static bool is_place(const v1::RowPlace& where) { return where.table() < table_count; }
+static bool is_place(const v1::RowPlace& where) { return where.table() < compared_tables; }
 
 /// Rows from one place on until `visit` answers false. Without the record of the state, which
 /// changes with every entry: its counters are compared by themselves.
 template <class Visit>
 static void each_from(kv_store& store, const place& from, Visit visit) {
   bool more = true;
-  for (int number = from.first; more && number < table_count; ++number) {
+  for (int number = from.first; more && number < compared_tables; ++number) {
     const auto where = static_cast<table>(number);
     store.scan(where, number == from.first ? from.second : std::string{},
                [&](std::string_view key, std::string_view value) {
@@ -115,7 +118,7 @@ static void take_state(context& at, v1::PartitionState is) {
 v1::CommandReply apply(context& at, const v1::RestoreRows& command) {
   const auto& range = command.range();
   const auto strays = std::any_of(range.rows().begin(), range.rows().end(),
-                                  [](const auto& row) { return row.table() >= table_count; });
+                                  [](const auto& row) { return row.table() >= compared_tables; });
   if (strays || !is_place(range.from()) || !is_place(range.end())) return reply(status::INVALID);
   if (range.index() != at.state.applied_index()) return reply(status::PRECONDITION_FAILED);
   std::map<place, std::string_view> wanted;
@@ -132,8 +135,10 @@ v1::CommandReply apply(context& at, const v1::RestoreRows& command) {
     return strange.size() < erased_at_once;
   });
   if (!strange.empty() || !wanted.empty()) DUNLIN_REACHED("machine.rows_restored");
-  for (const auto& [where, key] : strange)
+  for (const auto& [where, key] : strange) {
     at.store.erase(static_cast<table>(where), key);
+    if (static_cast<table>(where) == table::objects) at.store.erase(table::bodies, key);
+  }
   for (const auto& [row, value] : wanted)
     at.store.put(static_cast<table>(row.first), row.second, value);
   take_state(at, range.state());

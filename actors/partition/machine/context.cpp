@@ -77,8 +77,8 @@ void each(kv_store& store, table where, std::string_view prefix, const kv_store:
   });
 }
 
-bool small_enough(const google::protobuf::MessageLite& record) {
-  return record.ByteSizeLong() + key_bytes_max <= record_bytes_max;
+bool small_enough(const google::protobuf::MessageLite& record, std::size_t apart) {
+  return record.ByteSizeLong() - apart + key_bytes_max <= record_bytes_max;
 }
 
 bool is_name(std::string_view text) {

@@ -108,8 +108,9 @@ private:
 /// The rows of `where` that start with `prefix`, in order, until `visit` answers false.
 void each(kv_store& store, table where, std::string_view prefix, const kv_store::visitor& visit);
 
-/// Whether the record and its key are within the 64 KiB of decision 10.
-bool small_enough(const google::protobuf::MessageLite& record);
+/// Whether the record and its key are within the 64 KiB of decision 10, without so many bytes that
+/// are stored apart.
+bool small_enough(const google::protobuf::MessageLite& record, std::size_t apart = 0);
 
 /// Printable ASCII without blanks, 1 to 256 bytes.
 bool is_name(std::string_view text);

@@ -1,3 +1,4 @@
+#include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
@@ -43,10 +44,15 @@ v1::CommandReply reply_with(v1::ObjectRecord stored) {
   return answer;
 }
 
-static bool well_formed(const v1::ObjectRecord& record) {
+static bool has_sound_bytes(const context& at, const v1::ObjectRecord& record) {
+  return record.has_body() ? has_sound_body(at, record)
+                           : page_run::fits(record.layout(), record.size());
+}
+
+static bool well_formed(const context& at, const v1::ObjectRecord& record) {
   return record.upload_id().empty() && record.parts_size() == 0 && !record.etag().empty() &&
-         !record.delete_marker() && page_run::fits(record.layout(), record.size()) &&
-         small_enough(record);
+         !record.delete_marker() && has_sound_bytes(at, record) &&
+         small_enough(record, record.body().bytes().size());
 }
 
 static bool same_pages(const v1::Layout& a, const v1::Layout& b) {
@@ -56,7 +62,7 @@ static bool same_pages(const v1::Layout& a, const v1::Layout& b) {
 v1::CommandReply apply(context& at, const v1::PutObject& command) {
   const auto& [bucket_id, key] = std::tie(command.bucket_id(), command.key());
   if (const auto code = at.owns(bucket_id, key); code != status::OK) return reply(code);
-  if (!well_formed(command.record())) return reply(status::INVALID);
+  if (!well_formed(at, command.record())) return reply(status::INVALID);
   if (at.sealed(bucket_id) && !planted(bug::seal_ignored)) {
     DUNLIN_REACHED("machine.sealed_put_refused");
     return reply(status::SEALED);
@@ -95,6 +101,10 @@ status::Status answer(const context& at, const v1::GetObject& query, v1::QueryRe
   }
   reply.set_unchanged(query.known_tick() != 0 && query.known_tick() == found->record.tick());
   if (reply.unchanged()) return status::OK;
+  if (!load_body(at, *found)) {
+    reply.set_damaged_row(found->row);
+    return status::BODY_DAMAGED;
+  }
   lay_out_parts(at, query.bucket_id(), query.key(), found->record);
   *reply.mutable_object() = std::move(found->record);
   return status::OK;

@@ -1,5 +1,6 @@
 #include "actors/partition/machine/partition_machine.hpp"
 
+#include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "runtime/observe/planted.hpp"
 
@@ -143,6 +144,7 @@ static status::Status dispatch(const context& at, const v1::PartitionQuery& quer
     case v1::PartitionQuery::kListGarbage: return answer(at, query.list_garbage(), reply);
     case v1::PartitionQuery::kGetBucketRules: return answer(at, query.get_bucket_rules(), reply);
     case v1::PartitionQuery::kFitQuota: return answer(at, query.fit_quota(), reply);
+    case v1::PartitionQuery::kGetBody: return answer(at, query.get_body(), reply);
     case v1::PartitionQuery::kGetBucket: return answer(at, query.get_bucket(), reply);
     case v1::PartitionQuery::kListBuckets: return answer(at, query.list_buckets(), reply);
     case v1::PartitionQuery::kGetAccessKey: return answer(at, query.get_access_key(), reply);

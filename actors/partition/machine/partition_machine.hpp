@@ -28,8 +28,9 @@ struct context;
 /// field of one that changes what becomes of it, has the next number; release_needed() names what
 /// it brought, and whatever old code would do otherwise asks for PartitionState.release.
 /// 0: the first; 1: time that can be set right, comparison of replicas; 2: versions, locks, tags,
-/// checksums and encryption of objects, settings of buckets, groups and roles; 3: quotas.
-inline constexpr std::uint32_t newest_release = 3;
+/// checksums and encryption of objects, settings of buckets, groups and roles; 3: quotas;
+/// 4: small bodies, leases.
+inline constexpr std::uint32_t newest_release = 4;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);
@@ -100,6 +101,16 @@ public:
   };
   /// As applied so far; nullopt: of no type that can be sent along, or larger than 4 KiB.
   std::optional<item_now> current(std::string_view type, std::string_view key) const;
+
+  /// Verifies up to `count` small bodies, of the versions from the row `from` on.
+  struct scrubbed {
+    std::vector<std::string> damaged;  ///< rows
+    std::string next;                  ///< empty: that was the last
+  };
+  scrubbed scrub_bodies(const std::string& from, std::size_t count) const;
+  /// Beside the log, since it only brings back what that has made. False, and nothing done: these
+  /// are not the bytes of that row, or it is gone.
+  bool mend_body(const std::string& row, std::string_view bytes);
 
   std::uint64_t applied() const;       ///< index of the newest applied entry; 0: none
   std::uint64_t applied_term() const;  ///< its term

@@ -1,5 +1,6 @@
 #include "actors/partition/machine/versions.hpp"
 
+#include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
 #include "messages/cache_types.hpp"
@@ -133,6 +134,7 @@ static void bury_version(context& at, object_name name, const current_object& ol
     at.bury(item_of(name.bucket_id, name.key), old.record.layout());
   else
     bury_parts(at, item_of(name.bucket_id, name.key, old.record.upload_id()), nullptr);
+  erase_body(at, old);
   at.store.erase(table::objects, old.row);
   recount(at, name.bucket_id, table::objects, old.row, usage_of(old.record), {});
 }
@@ -172,6 +174,7 @@ v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord rec
   record.set_null_place(enabled && newest ? null_place_of(newest->record) : 0);
   retain_by_default(at, rules.lock(), record);
   const auto row = keys::version(name.bucket_id, name.key, tick);
+  store_body(at, row, record);
   at.put(table::objects, row, record);
   if (rules.has_quota()) recount(at, name.bucket_id, table::objects, row, {}, usage_of(record));
   at.announce(tick, cached::object, object_item(name.bucket_id, name.key));

@@ -47,7 +47,7 @@ enum class fault : std::uint8_t {
   disk_error,   ///< in one call, by and by
   disk_errors,  ///< in many calls for a while
   slow_disk,
-  flip_bits,     ///< in extents of the unlucky node
+  flip_bits,     ///< in extents and small bodies of the unlucky node
   failed_sync,   ///< of files that are written on; the node ends, and starts with what the cache
                  ///< shows
   hung_disk,     ///< no call comes back for a while
@@ -120,6 +120,7 @@ private:
   void fail_disk(const node_id& victim, bool once);
   void slow_disk(const node_id& victim);
   void flip_bits();
+  void flip_bodies(kv_store& state);
   void fail_sync(const node_id& victim);
   void hang_disk(const node_id& victim);
 

@@ -59,6 +59,25 @@ void chaos::flip_bits() {
     tell(fmt::format("a bit of {} flips at {}, offset {}", path, unlucky_, offset));
     disk.flip_bit(path, offset, static_cast<int>(random_() % 8));
   }
+  if (!cluster_.runs(unlucky_)) return;
+  for (partition_id id = 1; id <= cluster_.topology().options.partitions; ++id)
+    if (const auto state = cluster_.state(unlucky_, id)) flip_bodies(*state);
+}
+
+/// Through the store: in its file the bit might as well be of a row, which has no checksum.
+void chaos::flip_bodies(kv_store& state) try {
+  std::map<std::string, std::string> struck;
+  state.scan(table::bodies, "", [&](std::string_view row, std::string_view bytes) {
+    if (random_() % 2 == 0) struck.emplace(row, bytes);
+    return true;
+  });
+  if (!struck.empty()) tell(fmt::format("bits of {} small bodies flip at {}", struck.size(), unlucky_));
+  for (auto& [row, bytes] : struck) {
+    bytes[random_() % bytes.size()] ^= 1;
+    state.put(table::bodies, row, bytes);
+  }
+} catch (const store_error&) {
+  tell(fmt::format("the disk of {} has other troubles", unlucky_));
 }
 
 /// Some syncs fail at once, on one node or on all; who relies on them ends, and is started again on

@@ -22,6 +22,11 @@ simulation::simulation(std::uint64_t seed, int nodes) : random_{seed} {
     config.life = 1 + below(1'000'000);
     config.founding = true;
     config.codec = text_codec();
+    // A tick is 100 ms. The fastest clock runs just under twice as fast as the slowest.
+    config.clock = [this, rate = below(2) == 0 ? 7'100 : 14'100] {
+      return lease_time{static_cast<std::int64_t>(now_ + 1) * rate};
+    };
+    config.promise = std::chrono::milliseconds(800);
     auto node = std::make_unique<member>(
         config, [this] { return random_(); }, watch_);
     node->on_applied = [this, name](const entry& e) {
@@ -81,6 +86,7 @@ void simulation::schedule_tick(const node_id& name) {
     schedule_tick(name);
     auto& node = *members_.at(name);
     if (!node.up()) return;
+    node.core->let_lease(true);
     node.core->tick();
     work(node);
   });
@@ -111,6 +117,7 @@ void simulation::client_acts(member& node) {
     const auto done = node.core->propose(text("w" + std::to_string(++written_)));
     if (done) proposed_[name][done->index] = done->term;
   } else if (dice < 97) {
+    reads_leased += node.core->has_lease() ? 1 : 0;
     const auto id = node.core->read();
     if (id) reads_[{name, *id}] = {acked_.empty() ? 0 : acked_.rbegin()->first};
   } else if (dice < 99) {

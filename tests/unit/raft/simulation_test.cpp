@@ -16,12 +16,13 @@ void run_seeds(int nodes, std::uint64_t first, std::uint64_t count) {
   } else if (const auto* more = std::getenv("DUNLIN_SEEDS")) {
     count = std::strtoull(more, nullptr, 10);
   }
-  std::uint64_t reads = 0, writes = 0, elections = 0, installed = 0, renewed = 0;
+  std::uint64_t reads = 0, leased = 0, writes = 0, elections = 0, installed = 0, renewed = 0;
   for (auto seed = first; seed < first + count; ++seed) {
     simulation world{seed, nodes};
     const auto failure = world.run();
     ASSERT_EQ(failure, "") << nodes << " nodes, DUNLIN_SEED=" << seed;
     reads += world.reads_served;
+    leased += world.reads_leased;
     writes += world.acknowledged;
     elections += world.elections;
     installed += world.installed;
@@ -31,7 +32,9 @@ void run_seeds(int nodes, std::uint64_t first, std::uint64_t count) {
   EXPECT_GT(writes, 20 * count);
   EXPECT_GT(reads, 20 * count);
   EXPECT_GE(elections, static_cast<std::uint64_t>(nodes - 1) * count);
+  EXPECT_GT(leased, 10 * count);
   if (nodes > 1) {
+    EXPECT_GT(reads - leased, 10 * count);
     EXPECT_GT(installed, count / 2);
     EXPECT_GT(renewed, count / 2);
   }

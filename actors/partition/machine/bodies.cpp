@@ -1,0 +1,94 @@
+#include "actors/partition/machine/bodies.hpp"
+
+#include "actors/partition/machine/partition_machine.hpp"
+#include "runtime/disk/crc32c.hpp"
+
+#include <utility>
+
+namespace dunlin::machine {
+
+namespace {
+
+/// The most that a topology may ask for.
+constexpr std::size_t body_bytes_max = 128u << 10;
+
+/// Of objects without one, which cost as much to pass over.
+constexpr std::size_t rows_a_body = 16;
+
+bool is_body_of(const v1::ObjectRecord& record, std::string_view bytes) {
+  return record.has_body() && bytes.size() == record.size() &&
+         crc32c(bytes) == record.body().crc32c();
+}
+
+std::optional<current_object> version_at(const context& at, const std::string& row) {
+  auto record = at.get<v1::ObjectRecord>(table::objects, row);
+  if (!record || !record->has_body()) return std::nullopt;
+  return current_object{row, std::move(*record)};
+}
+
+}  // namespace
+
+bool has_sound_body(const context& at, const v1::ObjectRecord& record) {
+  return at.state.release() >= release_of_small_bodies && record.layout().runs().empty() &&
+         record.size() > 0 && record.size() <= body_bytes_max &&
+         is_body_of(record, record.body().bytes());
+}
+
+void store_body(context& at, const std::string& row, v1::ObjectRecord& record) {
+  if (!record.has_body()) return;
+  at.store.put(table::bodies, row, record.body().bytes());
+  record.mutable_body()->clear_bytes();
+}
+
+void erase_body(context& at, const current_object& version) {
+  if (version.record.has_body()) at.store.erase(table::bodies, version.row);
+}
+
+bool load_body(const context& at, current_object& version) {
+  if (!version.record.has_body()) return true;
+  auto bytes = at.store.get(table::bodies, version.row);
+  if (!bytes || !is_body_of(version.record, *bytes)) return false;
+  version.record.mutable_body()->set_bytes(std::move(*bytes));
+  return true;
+}
+
+status::Status answer(const context& at, const v1::GetBody& query, v1::QueryReply& reply) {
+  auto version = version_at(at, query.row());
+  if (!version) return status::NO_SUCH_KEY;
+  if (!load_body(at, *version)) return status::BODY_DAMAGED;
+  reply.mutable_object()->mutable_body()->Swap(version->record.mutable_body());
+  return status::OK;
+}
+
+}  // namespace dunlin::machine
+
+namespace dunlin {
+
+partition_machine::scrubbed partition_machine::scrub_bodies(const std::string& from,
+                                                            std::size_t count) const {
+  using namespace machine;
+  scrubbed done;
+  auto rows_left = count * rows_a_body;
+  context_->store.scan(table::objects, from, [&](std::string_view row, std::string_view value) {
+    if (count == 0 || rows_left-- == 0) {
+      done.next = row;
+      return false;
+    }
+    // A record that cannot be read is the comparison's to mend.
+    current_object version{std::string(row), {}};
+    if (!version.record.ParseFromArray(value.data(), static_cast<int>(value.size()))) return true;
+    if (version.record.has_body()) --count;
+    if (!load_body(*context_, version)) done.damaged.push_back(version.row);
+    return true;
+  });
+  return done;
+}
+
+bool partition_machine::mend_body(const std::string& row, std::string_view bytes) {
+  const auto version = machine::version_at(*context_, row);
+  if (!version || !machine::is_body_of(version->record, bytes)) return false;
+  context_->store.put(table::bodies, row, bytes);
+  return true;
+}
+
+}  // namespace dunlin

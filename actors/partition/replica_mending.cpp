@@ -1,0 +1,111 @@
+// What a replica does about small bodies that its disk has changed: it finds them, and takes the
+// bytes from whichever peer has them right (docs/decisions/0027).
+#include "actors/partition/replica_turns.hpp"
+
+#include "messages/error.hpp"
+#include "runtime/ask.hpp"
+#include "runtime/observe/log.hpp"
+#include "runtime/observe/reached.hpp"
+
+#include <utility>
+
+namespace dunlin {
+
+namespace {
+
+/// Few, since each may wait for the disk in the replica's own turn.
+constexpr std::size_t bodies_a_tick = 4;
+
+/// Less than a router waits for one attempt.
+constexpr std::chrono::milliseconds body_timeout{1000};
+
+/// All peers are asked at once; the first good answer ends it.
+struct body_search {
+  std::size_t unanswered = 0;
+  bool all_heard = true;
+  std::function<void(bool settled)> done;  ///< null: it is over
+
+  void end(bool settled) {
+    if (const auto tell = std::exchange(done, nullptr)) tell(settled);
+  }
+  void miss(bool heard) {
+    all_heard = all_heard && heard;
+    if (--unanswered == 0) end(all_heard);
+  }
+};
+
+}  // namespace
+
+void replica_turns::scrub_bodies() try {
+  if (!machine_ || options_.scrub_interval.count() == 0) return;
+  if (machine_->agreed_release() < release_of_small_bodies) return;
+  if (scrub_from_.empty()) {
+    if (now() < scrub_next_) return;
+    scrub_next_ = now() + options_.scrub_interval;
+  }
+  auto found = machine_->scrub_bodies(scrub_from_, bodies_a_tick);
+  scrub_from_ = std::move(found.next);
+  for (const auto& row : found.damaged)
+    mend(row, [](bool) {});
+} catch (const store_error& error) {
+  stop("scrub", error.code(), error.what());
+}
+
+// The read has been confirmed, so any later state may answer it, also that of a follower.
+void replica_turns::mend_and_answer(const std::string& row, waiting_reads::read one) {
+  mend(row, [this, row, one = std::move(one)](bool settled) mutable {
+    auto reply = look_up(one.query);
+    if (reply && reply->status() == v1::CommandReply::BODY_DAMAGED)
+      reply = settled && reply->damaged_row() == row ? ec::damaged : ec::unavailable;
+    if (reply)
+      one.promise.deliver(std::move(*reply));
+    else
+      one.promise.deliver(make_error(reply.error(), "a small body is damaged"));
+  });
+}
+
+void replica_turns::mend(const std::string& row, std::function<void(bool settled)> done) {
+  log::warn("partition.body_damaged", {{"partition", options_.id}});
+  const auto search = std::make_shared<body_search>();
+  search->unanswered = 1 + peers_.size();
+  search->done = std::move(done);
+  v1::PartitionQuery query;
+  query.set_partition(options_.id);
+  query.mutable_get_body()->set_row(row);
+  for (const auto& [name, peer] : peers_) {
+    if (!peer) {
+      search->miss(false);
+      continue;
+    }
+    ask(
+        self_, peer, body_timeout, query,
+        [this, row, search](const v1::QueryReply& said) {
+          if (search->done && take_body(row, said)) search->end(true);
+          search->miss(said.status() == v1::CommandReply::BODY_DAMAGED);
+        },
+        [search](const caf::error&) { search->miss(false); });
+  }
+  search->miss(true);  // its own
+}
+
+bool replica_turns::take_body(const std::string& row, const v1::QueryReply& said) try {
+  if (stopped_ || !machine_ || !machine_->mend_body(row, said.object().body().bytes()))
+    return false;
+  DUNLIN_REACHED("partition.body_mended");
+  log::info("partition.body_mended", {{"partition", options_.id}});
+  ++uncommitted_entries_;
+  return true;
+} catch (const store_error& error) {
+  stop("mend", error.code(), error.what());
+  return false;
+}
+
+result<v1::QueryReply> replica_turns::look_up(const v1::PartitionQuery& query) try {
+  if (stopped_ || !machine_) return ec::unavailable;
+  return machine_->answer(query);
+} catch (const store_error& error) {
+  stop("read", error.code(), error.what());
+  return ec::stopping;
+}
+
+}  // namespace dunlin

@@ -1,0 +1,140 @@
+// Small bodies on disks that change them, and in clusters that are being upgraded.
+#include "apps/testkit/virtual_cluster.hpp"
+#include "tests/cluster/topologies.hpp"
+
+#include <gtest/gtest.h>
+
+namespace dunlin::testkit {
+namespace {
+
+using namespace std::chrono_literals;
+
+/// n4 serves clients and has nothing else to do. No cache holds what another node has written.
+knobs with_an_entrance() {
+  knobs shape;
+  shape.topology = three_nodes + R"(
+[[node]]
+name = "n4"
+roles = ["access"]
+control = "127.0.0.1:7141"
+bulk = "127.0.0.1:7142"
+admin = "127.0.0.1:7143"
+s3 = "127.0.0.1:7140"
+
+[metadata]
+partitions = 1
+[objects]
+scrub_interval = "1m"
+)";
+  return shape;
+}
+
+struct StoredBodies : testing::Test {
+  void start() {
+    cluster.start_all();
+    ASSERT_TRUE(cluster.wait_until_ready(20s));
+    ASSERT_EQ(cluster.call("n1", "PUT", "/work").status, 200);
+    cluster.time().run_for(8s);
+    ASSERT_EQ(cluster.call("n1", "PUT", "/work/k", "", "bytes").status, 200);
+    cluster.time().run_for(1s);
+  }
+
+  /// The first one, and its row; empty: there is none.
+  std::pair<std::string, std::string> body_at(const node_id& name) {
+    std::pair<std::string, std::string> found;
+    cluster.state(name, 1)->scan(table::bodies, "", [&](auto row, auto bytes) {
+      found = {std::string(bytes), std::string(row)};
+      return false;
+    });
+    return found;
+  }
+  void damage(const node_id& name) {
+    cluster.state(name, 1)->put(table::bodies, body_at(name).second, "bites");
+  }
+  node_id follower(std::size_t which) {
+    auto all = cluster.topology().partition_nodes(1);
+    std::erase(all, cluster.leader_of(1));
+    return all.at(which);
+  }
+  virtual_cluster::answer read() { return cluster.call("n4", "GET", "/work/k"); }
+
+  virtual_cluster cluster{1, with_an_entrance()};
+};
+
+TEST_F(StoredBodies, OneGoodCopyAnswersAReadAndMendsTheLeader) {
+  start();
+  damage(cluster.leader_of(1));
+  damage(follower(0));
+  EXPECT_EQ(read().body, "bytes");
+  EXPECT_EQ(body_at(cluster.leader_of(1)).first, "bytes");
+}
+
+TEST_F(StoredBodies, WhatNobodyReadsIsMendedWithinTheScrubInterval) {
+  start();
+  damage(follower(0));
+  cluster.state(follower(1), 1)->erase(table::bodies, body_at(follower(1)).second);
+  cluster.time().run_for(61s);
+  EXPECT_EQ(body_at(follower(0)).first, "bytes");
+  EXPECT_EQ(body_at(follower(1)).first, "bytes");
+}
+
+TEST_F(StoredBodies, WithoutAGoodCopyNothingIsServedAndTheKeyCanBeWrittenAgain) {
+  start();
+  for (const auto& name : cluster.topology().partition_nodes(1))
+    damage(name);
+  EXPECT_EQ(read().status, 500);
+  EXPECT_EQ(cluster.call("n1", "PUT", "/work/k", "", "others").status, 200);
+  EXPECT_EQ(read().body, "others");
+}
+
+TEST_F(StoredBodies, AGoodCopyThatIsAwayMeansTryAgain) {
+  start();
+  const auto away = follower(1);
+  damage(cluster.leader_of(1));
+  damage(follower(0));
+  cluster.pause(away);
+  EXPECT_EQ(read().status, 503);
+  cluster.resume(away);
+  cluster.time().run_for(3s);
+  EXPECT_EQ(read().body, "bytes");
+}
+
+TEST_F(StoredBodies, FillADiskNoFurtherThanPagesDoAndGiveItsRoomBack) {
+  start();
+  constexpr std::uint64_t reserve = 64u << 20;
+  for (const auto& name : cluster.topology().partition_nodes(1))
+    cluster.fill_disk(name, reserve + (40u << 20));
+  const auto put = [this](int key, std::size_t bytes) {
+    return cluster.call("n1", "PUT", "/work/" + std::to_string(key), "", std::string(bytes, 'x'))
+        .status;
+  };
+  int stored = 0;
+  while (stored < 5000 && put(stored, 16u << 10) == 200)
+    ++stored;
+  cluster.time().run_for(3s);
+  EXPECT_GT(stored, 500);
+  EXPECT_EQ(put(stored, 16u << 10), 507);
+  EXPECT_EQ(put(stored, 1u << 20), 507);
+  for (int key = 0; key < stored; ++key)
+    ASSERT_EQ(cluster.call("n1", "DELETE", "/work/" + std::to_string(key)).status, 204);
+  cluster.time().run_for(30s);
+  EXPECT_EQ(put(0, 16u << 10), 200);
+  EXPECT_EQ(put(1, 1u << 20), 200);
+}
+
+TEST_F(StoredBodies, NoneIsMadeWhileAnAccessNodeCouldNotReadIt) {
+  cluster.set_release("n4", release_of_small_bodies - 1);
+  start();
+  EXPECT_EQ(body_at("n1").first, "");
+  cluster.crash("n4");
+  cluster.set_release("n4", release_of_small_bodies);
+  ASSERT_TRUE(cluster.start("n4"));
+  ASSERT_TRUE(cluster.wait_until_ready(20s));
+  cluster.time().run_for(3s);
+  ASSERT_EQ(cluster.call("n1", "PUT", "/work/later", "", "more").status, 200);
+  EXPECT_EQ(body_at(cluster.leader_of(1)).first, "more");
+  EXPECT_EQ(read().body, "bytes");
+}
+
+}  // namespace
+}  // namespace dunlin::testkit
