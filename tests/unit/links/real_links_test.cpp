@@ -136,8 +136,13 @@ TEST_F(RealLinks, ShortTurnsAreTakenWhereANoteIsRead) {
     if (size > 0) message.add_entries()->set_data(std::string(size, 'x'));
     smaller.links->tell<partition_actor>("n2", "partition", to, message);
   };
+  // On a busy machine a worker may lose its core between the end of a handler and that of the turn.
+  auto& mailbox =
+      static_cast<caf::scheduled_actor*>(caf::actor_cast<caf::abstract_actor*>(here))->mailbox();
   // Small ones of both roles, then one that is too large to be handled where it is read.
   for (int round = 1; round <= 25; ++round) {
+    while (!mailbox.blocked())
+      std::this_thread::yield();
     tell(1, 2, 0);
     tell(2, 3, 0);
     tell(3, 2, 0);
