@@ -67,6 +67,7 @@ void replica_turns::commit() try {
   if (std::exchange(uncommitted_entries_, 0) == 0 || !machine_) return;
   scheduling::others_may_go_on();
   options_.store->commit();
+  store_changed_ = true;
 } catch (const store_error& error) {
   stop("commit", error.code(), error.what());
 }

@@ -20,6 +20,7 @@ void replica_turns::on_refused(const log_refused& no) {
 void replica_turns::look_for_room() {
   room_looked_for_ = now();
   room_for_bodies_ = 0;
+  refuses_bodies_ = false;
   disk_full_ = options_.has_room && !options_.has_room();
   tell_of_room();
   if (!full()) {
@@ -39,18 +40,24 @@ void replica_turns::look_for_room() {
     self_->send(options_.writer, step);
 }
 
+std::uint64_t replica_turns::find_room_for_bodies() const {
+  // Bodies would use up the log that is kept for a voter who lags within seconds. It would need a
+  // snapshot, and after that the next one.
+  if (core_->settled() < core_->index_keeping(options_.laggard_bytes_max / 2)) return 0;
+  // Little at a time, since the node's other partitions count on the same disk.
+  const auto most = std::min<std::uint64_t>(1u << 20, options_.laggard_bytes_max / 4);
+  if (!options_.room_for_objects) return most;
+  return std::min(most, options_.room_for_objects() + options_.store->spare_bytes());
+}
+
 bool replica_turns::take_room_for_body(const v1::Command& command) try {
-  // Little, since the node's other partitions count on the same room.
-  constexpr std::uint64_t bytes_a_look = 1u << 20;
   const auto& meant = command.has_envelope() ? command.envelope() : command;
   const auto bytes = meant.put_object().record().body().bytes().size();
-  if (bytes == 0 || !options_.room_for_objects) return true;
-  if (room_for_bodies_ < bytes)
-    room_for_bodies_ =
-        std::min(bytes_a_look, options_.room_for_objects() + options_.store->spare_bytes());
-  if (room_for_bodies_ < bytes) return false;
-  room_for_bodies_ -= bytes;
-  return true;
+  if (bytes == 0) return true;
+  if (room_for_bodies_ == 0 && !refuses_bodies_) room_for_bodies_ = find_room_for_bodies();
+  refuses_bodies_ = room_for_bodies_ == 0;
+  room_for_bodies_ -= std::min<std::uint64_t>(room_for_bodies_, bytes);
+  return !refuses_bodies_;
 } catch (const store_error& error) {
   stop("room", error.code(), error.what());
   return false;
@@ -59,7 +66,7 @@ bool replica_turns::take_room_for_body(const v1::Command& command) try {
 // Not beside a copy for a snapshot, which gives way to a log that grows.
 void replica_turns::give_back_room() try {
   if (installing_ || copy_floor_ != 0 || full()) return;
-  const auto goes_on = options_.store->shrink();
+  const auto goes_on = std::exchange(store_changed_, false) && options_.store->shrink();
   if (goes_on) ++uncommitted_entries_;
   shrunk_ = shrunk_ || goes_on;
   if (shrunk_ && (!goes_on || options_.store->wants_checkpoint())) checkpoint();

@@ -85,6 +85,7 @@ private:
   void look_for_room();
   void leave_to_one_with_room();
   void tell_of_room();
+  std::uint64_t find_room_for_bodies() const;
   bool take_room_for_body(const v1::Command& command);
   void give_back_room();
 
@@ -136,6 +137,8 @@ private:
   bool log_full_ = false;
   bool disk_full_ = false;
   std::uint64_t room_for_bodies_ = 0;  // before the disk is looked at again
+  bool refuses_bodies_ = false;        // until the next look for room
+  bool store_changed_ = true;          // since it was last asked to shrink
   bool shrunk_ = false;                // since the last checkpoint
   disk_watch disk_;
   std::chrono::milliseconds room_looked_for_{};

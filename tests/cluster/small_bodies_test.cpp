@@ -1,6 +1,8 @@
 // Small bodies on disks that change them, and in clusters that are being upgraded.
 #include "apps/testkit/virtual_cluster.hpp"
+#include "runtime/observe/reached.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/quiet_checks.hpp"
 
 #include <gtest/gtest.h>
 
@@ -12,6 +14,7 @@ using namespace std::chrono_literals;
 /// n4 serves clients and has nothing else to do. No cache holds what another node has written.
 knobs with_an_entrance() {
   knobs shape;
+  shape.checkpoint_bytes = 256u << 10;
   shape.topology = three_nodes + R"(
 [[node]]
 name = "n4"
@@ -109,9 +112,10 @@ TEST_F(StoredBodies, FillADiskNoFurtherThanPagesDoAndGiveItsRoomBack) {
         .status;
   };
   int stored = 0;
-  while (stored < 5000 && put(stored, 16u << 10) == 200)
-    ++stored;
-  cluster.time().run_for(3s);
+  // A checkpoint may make a little room again.
+  for (int before = -1; stored != before; cluster.time().run_for(3s))
+    for (before = stored; stored < 5000 && put(stored, 16u << 10) == 200;)
+      ++stored;
   EXPECT_GT(stored, 500);
   EXPECT_EQ(put(stored, 16u << 10), 507);
   EXPECT_EQ(put(stored, 1u << 20), 507);
@@ -120,6 +124,24 @@ TEST_F(StoredBodies, FillADiskNoFurtherThanPagesDoAndGiveItsRoomBack) {
   cluster.time().run_for(30s);
   EXPECT_EQ(put(0, 16u << 10), 200);
   EXPECT_EQ(put(1, 1u << 20), 200);
+}
+
+TEST_F(StoredBodies, DoNotCostAVoterThatIsAwayForAMomentASnapshot) {
+  start();
+  const auto away = follower(0);
+  const auto snapshots = reached_places()["partition.snapshot_installed"];
+  cluster.crash(away);
+  cluster.time().run_for(4s);
+  // More than the 1 MiB of log that this cluster keeps for it.
+  for (int key = 0; key < 200; ++key)
+    ASSERT_EQ(
+        cluster.call("n4", "PUT", "/work/" + std::to_string(key), "", std::string(16'000, 'x'))
+            .status,
+        200);
+  ASSERT_TRUE(cluster.start(away));
+  ASSERT_TRUE(cluster.wait_until_ready(20s));
+  EXPECT_EQ(joined(check_states(cluster, 20s)), "");
+  EXPECT_EQ(reached_places()["partition.snapshot_installed"], snapshots);
 }
 
 TEST_F(StoredBodies, NoneIsMadeWhileAnAccessNodeCouldNotReadIt) {
