@@ -4,10 +4,11 @@ local stopped, acknowledged = false, 0
 for client = 1, 8 do
   go(function()
     local store = s3(pick(nodes "access"))
+    local repeats = client % 2 == 0 and 100 or 5000  -- beside their rows, or in pages
     for i = 1, math.huge do
       if stopped then return end
       -- A key of its own for each write, so that no later one hides its loss.
-      if store:put(("/power/%d/%d"):format(client, i), ("%d.%d "):format(client, i):rep(100)).ok then
+      if store:put(("/power/%d/%d"):format(client, i), ("%d.%d "):format(client, i):rep(repeats)).ok then
         acknowledged = acknowledged + 1
       end
       sleep(random() * 0.02)

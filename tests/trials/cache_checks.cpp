@@ -93,6 +93,9 @@ void check_cache(virtual_cluster& cluster, const node_id& name, const expectatio
     if (has_changed(cluster, wanted, key, tick))
       cluster.time().run_for(wanted.how.staleness_max + 1s);
     auto first = cluster.look_up(name, std::string(wanted.type), key);
+    // The cache may be ahead: the state is a follower's, which hears of a commit with a heartbeat.
+    if (!differs(name, wanted, key, tick, first).empty())
+      cluster.time().run_for(2 * cluster.topology().options.heartbeat);
     if (has_changed(cluster, wanted, key, tick)) {
       cluster.time().run_for(wanted.how.staleness_max + 1s);
       first = cluster.look_up(name, std::string(wanted.type), key);

@@ -197,13 +197,17 @@ TEST_P(RealLine, ItsEndEndsItsClients) {
   EXPECT_TRUE(silent.ends());
 }
 
-TEST_P(RealLine, TlsEndsHere_B1) {
+sockets::tls_context with_a_certificate() {
   char pattern[] = "/tmp/dunlin-line-XXXXXX";
   const std::string folder = ::mkdtemp(pattern);
   EXPECT_TRUE(crypto::cluster_ca::create(folder, "test").value().write_bundle("s3"));
-  open(GetParam(),
-       sockets::server_context(folder + "/s3/certificate.pem", folder + "/s3/key.pem").value());
+  auto made = sockets::server_context(folder + "/s3/certificate.pem", folder + "/s3/key.pem");
   std::filesystem::remove_all(folder);
+  return made.value();
+}
+
+TEST_P(RealLine, TlsEndsHere_B1) {
+  open(GetParam(), with_a_certificate());
   boost::asio::io_context context;
   auto tls = std::make_shared<boost::asio::ssl::context>(boost::asio::ssl::context::tls_client);
   const auto client =
@@ -236,12 +240,7 @@ TEST_P(RealLine, TlsEndsHere_B1) {
 
 TEST_P(RealLine, AClientThatComesAgainResumesItsTlsSession) {
   namespace asio = boost::asio;
-  char pattern[] = "/tmp/dunlin-line-XXXXXX";
-  const std::string folder = ::mkdtemp(pattern);
-  EXPECT_TRUE(crypto::cluster_ca::create(folder, "test").value().write_bundle("s3"));
-  open(GetParam(),
-       sockets::server_context(folder + "/s3/certificate.pem", folder + "/s3/key.pem").value());
-  std::filesystem::remove_all(folder);
+  open(GetParam(), with_a_certificate());
   asio::io_context context;
   asio::ssl::context tls{asio::ssl::context::tls_client};
   std::unique_ptr<SSL_SESSION, decltype(&SSL_SESSION_free)> kept{nullptr, SSL_SESSION_free};
