@@ -7,6 +7,7 @@
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace dunlin {
@@ -15,6 +16,9 @@ namespace {
 
 /// Few, since each may wait for the disk in the replica's own turn.
 constexpr std::size_t bodies_a_tick = 4;
+
+/// Damage for which a peer could not be asked.
+constexpr std::chrono::milliseconds scrub_again_after{60'000};
 
 /// Less than a router waits for one attempt.
 constexpr std::chrono::milliseconds body_timeout{1000};
@@ -46,7 +50,9 @@ void replica_turns::scrub_bodies() try {
   auto found = machine_->scrub_bodies(scrub_from_, bodies_a_tick);
   scrub_from_ = std::move(found.next);
   for (const auto& row : found.damaged)
-    mend(row, [](bool) {});
+    mend(row, [this](bool settled) {
+      if (!settled) scrub_next_ = std::min(scrub_next_, now() + scrub_again_after);
+    });
 } catch (const store_error& error) {
   stop("scrub", error.code(), error.what());
 }

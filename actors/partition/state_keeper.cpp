@@ -223,6 +223,28 @@ static void reopen(self_pointer self, partition_id id, state_installed done) {
   self->send(of.owner, std::move(done));
 }
 
+/// A step of it; true: it is over.
+static result<bool> salvage_bodies(self_pointer self, partition_id id) {
+  const auto& options = self->state.options;
+  auto& at = *self->state.states.at(id).incoming;
+  if (!options.open_received) return true;
+  if (!at.salvage) {
+    auto received = options.open_received(at.file->path());
+    if (!received) return received.error();
+    at.salvage = std::make_unique<body_salvage>(std::move(*received), [&options, id] {
+      auto own = options.open(id);
+      return own ? std::move(*own) : nullptr;
+    });
+  }
+  try {
+    if (!at.salvage->step()) return false;
+  } catch (const store_error& error) {
+    return error.code();
+  }
+  at.salvage.reset();
+  return true;
+}
+
 static void install(self_pointer self, const install_state& wish) {
   auto& of = self->state.states.at(wish.id);
   DUNLIN_ASSERT(of.incoming && of.incoming->file->received());
@@ -230,6 +252,12 @@ static void install(self_pointer self, const install_state& wish) {
   of.background.reset();
   const auto& file = *of.incoming->file;
   state_installed done{file.offered().identity, nullptr, {}};
+  const auto salvaged = salvage_bodies(self, wish.id);
+  if (!salvaged) {
+    done.refusal = salvaged.error();
+    return reopen(self, wish.id, std::move(done));
+  }
+  if (!*salvaged) return self->send(self, wish);
   if (const auto marked = mark(self, wish.id, file); !marked) {
     done.refusal = marked.error();
     return reopen(self, wish.id, std::move(done));

@@ -7,6 +7,7 @@
 /// flight. A full disk refuses a copy or a fetch; what was made of it is removed.
 #pragma once
 
+#include "actors/partition/body_salvage.hpp"
 #include "actors/partition/state_files.hpp"
 #include "messages/storage.hpp"
 
@@ -113,6 +114,8 @@ struct state_keeper_options {
   /// Puts a received file in the place of a closed state.
   std::function<result<void>(partition_id, const std::string& received)> install;
   std::function<result<std::shared_ptr<kv_store>>(partition_id)> open;
+  /// Null: small bodies are not verified before they replace the own ones.
+  std::function<result<std::shared_ptr<kv_store>>(const std::string& path)> open_received;
 
   std::uint64_t reserve_bytes = 0;              ///< of the disk, not for snapshots
   std::uint64_t step_bytes = 1u << 20;          ///< of a copy, at once
@@ -131,6 +134,7 @@ struct state_keeper_state {
     bool opened = false;
     bool running = false;  ///< counts against fetches_max
     int failures = 0;
+    std::unique_ptr<body_salvage> salvage;  ///< has the file open
   };
   struct kept {
     state_owner_actor owner;

@@ -63,6 +63,11 @@ state_keeper_actor start_keeper(const node_context& of, const links::page_link_s
   options.open = [storage, config = store_options(of)](partition_id id) {
     return open_state(*storage, id, config);
   };
+  options.open_received = [storage](const std::string& path) -> result<std::shared_ptr<kv_store>> {
+    auto opened = sqlite_store::open(*storage, path);
+    if (!opened) return opened.error();
+    return std::shared_ptr<kv_store>(std::move(*opened));
+  };
   options.reserve_bytes = disk_reserve(*storage);
   if (const auto bytes = of.options.tuning.snapshot_piece_bytes; bytes > 0)
     options.step_bytes = options.piece_bytes = bytes;

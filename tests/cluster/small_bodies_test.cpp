@@ -144,6 +144,34 @@ TEST_F(StoredBodies, DoNotCostAVoterThatIsAwayForAMomentASnapshot) {
   EXPECT_EQ(reached_places()["partition.snapshot_installed"], snapshots);
 }
 
+TEST_F(StoredBodies, ASnapshotDoesNotReplaceTheLastGoodCopy) {
+  start();
+  const auto away = follower(0);
+  const auto other = follower(1);
+  // Enough for the body to be in its state on disk, and then for a snapshot.
+  const auto fill_log = [this](int rows) {
+    for (int key = 0; key < rows; ++key)
+      ASSERT_EQ(
+          cluster.call("n4", "PUT", "/work/z", "", "", {{"x-amz-meta-a", std::string(2000, 'a')}})
+              .status,
+          200);
+    cluster.time().run_for(2s);
+  };
+  fill_log(200);
+  cluster.crash(away);
+  cluster.time().run_for(4s);
+  fill_log(1000);
+  damage(cluster.leader_of(1));
+  damage(other);
+  const auto snapshots = reached_places()["partition.snapshot_installed"];
+  ASSERT_TRUE(cluster.start(away));
+  ASSERT_TRUE(cluster.wait_until_ready(20s));
+  EXPECT_EQ(joined(check_states(cluster, 20s)), "");
+  EXPECT_GT(reached_places()["partition.snapshot_installed"], snapshots);
+  EXPECT_EQ(body_at(away).first, "bytes");
+  EXPECT_EQ(read().body, "bytes");
+}
+
 TEST_F(StoredBodies, NoneIsMadeWhileAnAccessNodeCouldNotReadIt) {
   cluster.set_release("n4", release_of_small_bodies - 1);
   start();
