@@ -53,6 +53,7 @@ struct StoredBodies : testing::Test {
   }
   void damage(const node_id& name) {
     cluster.state(name, 1)->put(table::bodies, body_at(name).second, "bites");
+    cluster.state(name, 1)->commit();
   }
   node_id follower(std::size_t which) {
     auto all = cluster.topology().partition_nodes(1);

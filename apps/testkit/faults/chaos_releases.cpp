@@ -15,6 +15,9 @@ using namespace std::chrono_literals;
 void chaos::shift_year(const node_id&) {
   side able, leaders;
   for (const auto& node : cluster_.topology().nodes) {
+    // One at a time: where most clocks are wrong, the log is right to follow them.
+    if (std::chrono::milliseconds(std::abs(cluster_.wall_ms(node.name) - cluster_.wall_ms())) > 24h)
+      return;
     if (node.roles.contains(topology::role::access) || node.roles.contains(topology::role::storage))
       continue;
     able.push_back(node.name);
