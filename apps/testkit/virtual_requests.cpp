@@ -117,7 +117,7 @@ void virtual_cluster::send_broken(const node_id& through, const std::string& pat
 void virtual_cluster::submit(const node_id& through, simulation::sim_request request,
                              on_answer done, std::chrono::milliseconds begins) {
   ++open_requests_;
-  // A node answers later by as long as it stands still; a session does not wait for that.
+  // A node answers later by as long as it stands still; a session does not wait longer for that.
   const auto still = [this, through] {
     return clients_ ? std::chrono::nanoseconds{0} : stood_still(through);
   };
@@ -128,8 +128,10 @@ void virtual_cluster::submit(const node_id& through, simulation::sim_request req
   if (clients_)
     return submit_over_stream(
         through, std::move(request),
-        [heard, begins](const simulation::client_answer& came) {
-          heard({came.status, came.body, came.headers, came.took - begins});
+        [this, heard, begins, through,
+         before = stood_still(through)](const simulation::client_answer& came) {
+          const auto paused = stood_still(through) - before;
+          heard({came.status, came.body, came.headers, came.took - begins - paused});
         },
         begins);
   auto soon = [this](std::function<void()> what) { time_.events().after({}, std::move(what)); };

@@ -124,7 +124,11 @@ void quota_workload::fill_up() {
   const auto room =
       tight_bytes - std::min(tight_bytes, bytes_listed(cluster_.call(through, "GET", "/tight")));
   const auto put = [&](std::uint64_t bytes) {
-    return cluster_.call(through, "PUT", "/tight/last", "", std::string(bytes, 'q'));
+    // A connection that has rested since its access node lost power is reset when it is used.
+    virtual_cluster::answer seen;
+    for (int tries = 0; tries < 3 && seen.status == 0; ++tries)
+      seen = cluster_.call(through, "PUT", "/tight/last", "", std::string(bytes, 'q'));
+    return seen;
   };
   if (const auto seen = put(room + 1); !is_over_quota(seen))
     mistakes_.push_back(fmt::format("a byte more than its room answered {}", seen.status));
