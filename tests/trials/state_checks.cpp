@@ -268,7 +268,8 @@ private:
       if (!one.has_body()) return;
       ++named;
       const auto found = bodies.find(row);
-      if (found == bodies.end() || found->second.size() != one.size() || !one.body().bytes().empty())
+      if (found == bodies.end() || found->second.size() != one.size() ||
+          !one.body().bytes().empty())
         fail("the body of tick {} is not beside its row", one.tick());
     });
     if (named != bodies.size()) fail("there are {} bodies, named are {}", bodies.size(), named);

@@ -71,7 +71,8 @@ void chaos::flip_bodies(kv_store& state) try {
     if (random_() % 2 == 0) struck.emplace(row, bytes);
     return true;
   });
-  if (!struck.empty()) tell(fmt::format("bits of {} small bodies flip at {}", struck.size(), unlucky_));
+  if (!struck.empty())
+    tell(fmt::format("bits of {} small bodies flip at {}", struck.size(), unlucky_));
   for (auto& [row, bytes] : struck) {
     bytes[random_() % bytes.size()] ^= 1;
     state.put(table::bodies, row, bytes);

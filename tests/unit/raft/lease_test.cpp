@@ -23,7 +23,8 @@ struct RaftLease : testing::Test {
   bool leased() { return bench.core("a").has_lease(); }
   bool votes_for_c(const node_id& asked) {
     bench.passed.clear();
-    bench.core(asked).step(letter(message_kind::vote, "c", asked, bench.core(asked).term() + 1).log(1, 1));
+    bench.core(asked).step(
+        letter(message_kind::vote, "c", asked, bench.core(asked).term() + 1).log(1, 1));
     bench.settle();
     return std::ranges::any_of(bench.passed, [](const message& m) {
       return m.kind == message_kind::vote_reply && !m.reject;

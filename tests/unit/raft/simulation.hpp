@@ -16,7 +16,8 @@ public:
   /// Faults and clients for a while, then peace; checks everything. Empty: all is well.
   std::string run();
 
-  std::uint64_t reads_served = 0, reads_leased = 0, acknowledged = 0, elections = 0, installed = 0, renewed = 0;
+  std::uint64_t reads_served = 0, reads_leased = 0, acknowledged = 0, elections = 0, installed = 0,
+                renewed = 0;
 
 private:
   using moment = std::uint64_t;
