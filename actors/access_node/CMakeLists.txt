@@ -1,3 +1,3 @@
 dunlin_library(access_node
-  SOURCES access_node.cpp
+  SOURCES access_node.cpp request_gate.cpp
   LINK dunlin::messages)

@@ -13,7 +13,6 @@ using self_pointer = access_node_actor::stateful_pointer<access_node_state>;
 void accept(self_pointer self, const http::exchange_ptr& exchange) {
   auto& state = self->state;
   if (state.counts.draining) {
-    state.options.gate->leave();
     ++state.counts.refused;
     state.options.refuse(exchange);
     return;
@@ -26,21 +25,12 @@ void accept(self_pointer self, const http::exchange_ptr& exchange) {
 void on_ended(self_pointer self) {
   auto& state = self->state;
   --state.counts.in_flight;
-  state.options.gate->leave();
   if (state.counts.in_flight > 0) return;
   for (auto& waiting : std::exchange(state.drained, {}))
     waiting.deliver(accepted{});
 }
 
 }  // namespace
-
-bool request_gate::enter(const http::exchange_ptr& exchange) {
-  if (open_.fetch_add(1) < requests_max_) return true;
-  --open_;
-  ++refused_;
-  refuse_(exchange);
-  return false;
-}
 
 access_node_actor::behavior_type access_node(self_pointer self, access_node_options options) {
   self->state.options = std::move(options);
@@ -66,8 +56,8 @@ access_node_actor::behavior_type access_node(self_pointer self, access_node_opti
 
 http::acceptor acceptor_of(access_node_actor bridge, std::shared_ptr<request_gate> gate) {
   return [bridge, gate](http::exchange_ptr exchange) {
-    if (!gate->enter(exchange)) return;
-    caf::anon_send(bridge, incoming_request{std::move(exchange)});
+    if (auto admitted = gate->admit(std::move(exchange)))
+      caf::anon_send(bridge, incoming_request{std::move(admitted)});
   };
 }
 

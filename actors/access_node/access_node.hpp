@@ -2,6 +2,7 @@
 /// actor for each request, a bounded number at a time; what comes above is refused at once.
 #pragma once
 
+#include "actors/access_node/request_gate.hpp"
 #include "messages/storage.hpp"
 #include "runtime/http/exchange.hpp"
 
@@ -11,7 +12,6 @@
 #include <caf/typed_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -37,25 +37,6 @@ struct request_counts {
 using access_node_actor = caf::typed_actor<caf::reacts_to<incoming_request>,
                                            caf::replies_to<drain_requests>::with<accepted>,
                                            caf::replies_to<count_requests>::with<request_counts>>;
-
-/// Where requests are counted before they reach the actor, so that refusing one costs a thread of
-/// the entry a few instructions and no turn: under overload most are refused. Thread safe.
-class request_gate {
-public:
-  request_gate(std::uint32_t requests_max, std::function<void(const http::exchange_ptr&)> refuse)
-      : requests_max_{requests_max}, refuse_{std::move(refuse)} {}
-
-  /// False: it has been refused; else leave() must follow.
-  bool enter(const http::exchange_ptr& exchange);
-  void leave() { --open_; }
-  std::uint64_t refused() const { return refused_; }
-
-private:
-  const std::uint32_t requests_max_;
-  const std::function<void(const http::exchange_ptr&)> refuse_;
-  std::atomic<std::uint32_t> open_ = 0;
-  std::atomic<std::uint64_t> refused_ = 0;
-};
 
 struct access_node_options {
   /// All requests pass it: that of acceptor_of.

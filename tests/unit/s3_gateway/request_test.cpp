@@ -274,6 +274,35 @@ TEST_F(Requests, MoreThanTheBoundAreRefusedWithSlowDown) {
   EXPECT_EQ(send({"GET", "/bucket/c", "", {}})->got.status, 404);
 }
 
+// On a busy node the next request of a client comes before the actor of its last has had its turn.
+TEST_F(Requests, OneWhoseAnswerHasLeftNoLongerCountsThoughItsActorLives) {
+  std::vector<http::exchange_ptr> admitted;
+  access_node_options options;
+  options.gate = gate = std::make_shared<request_gate>(1, refuse_s3_request);
+  options.start = [&](caf::local_actor&, http::exchange_ptr exchange) {
+    admitted.push_back(std::move(exchange));
+    return caf::actor_cast<caf::actor>(router);
+  };
+  caf::anon_send_exit(std::exchange(bridge, system.spawn(access_node, options)),
+                      caf::exit_reason::kill);
+  const auto admits = [&](const char* method) {
+    return send({method, "/bucket/k", "", {}})->got.status == 0;
+  };
+  const auto half = std::make_shared<const std::string>("half");
+  const auto ignored = [](const result<void>&) {};
+  ASSERT_TRUE(admits("GET"));
+  admitted.back()->respond({200, {}, 8}, half, ignored);
+  EXPECT_FALSE(admits("GET"));
+  admitted.back()->write(half, ignored);
+  ASSERT_TRUE(admits("HEAD"));
+  admitted.back()->respond({200, {}, 8}, half, ignored);
+  ASSERT_TRUE(admits("GET"));
+  admitted.erase(admitted.begin(), admitted.end() - 1);  // none gives its place back twice
+  EXPECT_FALSE(admits("GET"));
+  admitted.clear();
+  EXPECT_TRUE(admits("GET"));
+}
+
 TEST_F(Requests, DrainingLetsThoseInFlightEndAndRefusesTheRest) {
   roles.router_silent = true;
   const auto running = send({"GET", "/bucket/a", "", {}});
