@@ -27,17 +27,22 @@ sqlite_options store_options(const node_context& of) {
   return options;
 }
 
+result<std::shared_ptr<kv_store>> open_store(disk& storage, const std::string& path,
+                                             const sqlite_options& config = {}) {
+  auto opened = sqlite_store::open(storage, path, config);
+  if (!opened) return opened.error();
+  return std::shared_ptr<kv_store>(std::move(*opened));
+}
+
 result<std::shared_ptr<kv_store>> open_state(disk& storage, partition_id id,
                                              const sqlite_options& config) {
   const auto path = state_file(id);
   if (auto done = storage.make_folder(folder_of(path)); !done) return done.error();
-  auto opened = sqlite_store::open(storage, path, config);
-  if (!opened) {
+  auto opened = open_store(storage, path, config);
+  if (!opened)
     log::error("partition.state_not_opened",
                {{"file", path}, {"reason", to_string(opened.error())}});
-    return opened.error();
-  }
-  return std::shared_ptr<kv_store>(std::move(*opened));
+  return opened;
 }
 
 /// What a database file says of itself; not one that is in use.
@@ -63,11 +68,7 @@ state_keeper_actor start_keeper(const node_context& of, const links::page_link_s
   options.open = [storage, config = store_options(of)](partition_id id) {
     return open_state(*storage, id, config);
   };
-  options.open_received = [storage](const std::string& path) -> result<std::shared_ptr<kv_store>> {
-    auto opened = sqlite_store::open(*storage, path);
-    if (!opened) return opened.error();
-    return std::shared_ptr<kv_store>(std::move(*opened));
-  };
+  options.open_received = [storage](const std::string& path) { return open_store(*storage, path); };
   options.reserve_bytes = disk_reserve(*storage);
   if (const auto bytes = of.options.tuning.snapshot_piece_bytes; bytes > 0)
     options.step_bytes = options.piece_bytes = bytes;
