@@ -141,8 +141,7 @@ TEST_F(RealLinks, ShortTurnsAreTakenWhereANoteIsRead) {
       static_cast<caf::scheduled_actor*>(caf::actor_cast<caf::abstract_actor*>(here))->mailbox();
   // Small ones of both roles, then one that is too large to be handled where it is read.
   for (int round = 1; round <= 25; ++round) {
-    while (!mailbox.blocked())
-      std::this_thread::yield();
+    ASSERT_TRUE(view.soon([&] { return mailbox.blocked(); }));
     tell(1, 2, 0);
     tell(2, 3, 0);
     tell(3, 2, 0);
