@@ -8,7 +8,7 @@ from .common import await_listener, stop
 
 CONFIG = """daemon off; master_process off; pid {folder}/pid; error_log {folder}/error.log; {user}
 events {{ worker_connections 512; }}
-http {{ access_log off; client_body_temp_path {folder}/body; sendfile on; client_max_body_size 0;
+http {{ access_log off; client_body_temp_path {folder}/body; sendfile {sendfile}; output_buffers 1 128k; client_max_body_size 0;
  client_body_buffer_size 64k; keepalive_requests 1000000;
  server {{ listen 127.0.0.1:{port}; root {folder}/files; location / {{ dav_methods PUT DELETE; create_full_put_path on; }} }} }}
 """
@@ -31,7 +31,8 @@ int rename(const char* from, const char* to) {
 class Nginx:
     env = None
 
-    def __init__(self, port):
+    def __init__(self, port, sendfile=True):
+        self.sendfile = "on" if sendfile else "off"
         self.port, self.endpoint = port, f"http://127.0.0.1:{port}"
 
     def __enter__(self):
@@ -41,7 +42,8 @@ class Nginx:
             os.mkdir(os.path.join(self.folder, name))
         config, shim = os.path.join(self.folder, "nginx.conf"), os.path.join(self.folder, "sync.so")
         with open(config, "w", encoding="utf-8") as out:
-            out.write(CONFIG.format(folder=self.folder, port=self.port, user="user root;" if os.geteuid() == 0 else ""))
+            out.write(CONFIG.format(folder=self.folder, port=self.port, sendfile=self.sendfile,
+                                    user="user root;" if os.geteuid() == 0 else ""))
         subprocess.run(["gcc", "-shared", "-fPIC", "-O2", "-o", shim, "-x", "c", "-", "-ldl"], input=SYNC_SHIM, text=True, check=True)
         self.process = subprocess.Popen(["/usr/sbin/nginx", "-c", config, "-p", self.folder], env=dict(os.environ, LD_PRELOAD=shim),
                                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

@@ -1,10 +1,11 @@
 """S3: signed GET, PUT, listing and a mix, beside nginx and Ceph's gateway. All servers are up at once and take turns, so that a
 machine whose speed drifts treats them alike; each figure is the median of its rounds."""
 import contextlib
+import os
 import statistics
 from typing import NamedTuple
 
-from . import rgw, transfers
+from . import bare, rgw, transfers
 from .common import Cluster, conditions, figure, install, processor_seconds, ratio, show, take_peak_mib
 from .nginx import Nginx
 from .wrk import Failed, drive, put_each
@@ -25,6 +26,7 @@ TARGETS = {
     ("dunlin", "rgw"): {"GET": {"4KiB": 5, "8MiB": 1.5}, "PUT": {"4KiB": 2.5, "8MiB": 1.5}},
     ("dunlin, bounded", "nginx"): {"GET": {"4KiB": 0.5}},
     ("dunlin", "before"): {},
+    ("nginx, copying", "nginx"): {},
 }
 
 
@@ -74,6 +76,8 @@ def start_servers(stack, gateway, size, before):
         variants = [Server("dunlin, plain transport", *dunlin(21100, plain=True)[0], ("PUT",))]
     if size == 64 * KIB:
         variants.append(Server("dunlin, beside its row", *dunlin(21300, LARGER_BODIES)[0], ("PUT",)))
+        copying = stack.enter_context(Nginx(21210, sendfile=False))  # as whoever verifies the bytes must
+        variants.append(Server("nginx, copying", copying.endpoint, None, copying.pids, ("GET",)))
     if before:
         variants.append(Server("before", *dunlin(21500, binary=before)[0], every))
     return [Server("dunlin", *leader, every), *variants, Server("nginx", nginx.endpoint, None, nginx.pids, ("GET", "PUT", "mixed")),
@@ -117,6 +121,16 @@ def figures_of(load, size_name, connections, results):
     return figures
 
 
+def limit_of_puts(size_name, results):
+    """With all cores busy in the bare steps, and nothing else to do."""
+    steps = bare.put_steps(SIZES[size_name][0])
+    rate = len(os.sched_getaffinity(0)) / sum(steps.values())
+    title = f"PUT {size_name}: the bare steps"
+    yield figure(title, rate, "req/s", conditions=", ".join(f"{name} {seconds * 1e3:.1f} ms" for name, seconds in steps.items()))
+    if isinstance(results["rgw"], Taken):
+        yield figure(f"{title} / rgw", ratio(rate, results["rgw"].per_second), "x")
+
+
 def measure_size(size_name, gateway, seconds, quick, before):
     size, keys = SIZES[size_name]
     paths = [f"/bench/{size_name}-{i}" for i in range(keys)]
@@ -133,6 +147,8 @@ def measure_size(size_name, gateway, seconds, quick, before):
                 results = in_turns([one for one in servers if load in one.loads], 1 if quick else 3,
                                    lambda server: take(server, requests, size, connections, max(seconds, needs)))
                 yield from figures_of(load, size_name, connections, results)
+                if (load, size_name, connections) == ("PUT", "8MiB", 16):
+                    yield from limit_of_puts(size_name, results)
 
 
 def measure(part, seconds, quick, before):
@@ -150,7 +166,7 @@ def run(seconds, quick=False, only=None, before=None):
     names = only.split(",") if only else list(SIZES) if quick else parts
     if unknown := set(names) - set(parts):
         raise SystemExit(f"there is no part {', '.join(sorted(unknown))}; there are {', '.join(parts)}")
-    install("nginx-light", "wrk", "gcc", "libc6-dev", "python3-boto3", *rgw.PACKAGES)
+    install("nginx-light", "wrk", "openssl", "gcc", "libc6-dev", "python3-boto3", *rgw.PACKAGES)
     figures = []
     for name in names:
         for one in measure(name, seconds, quick, before):
