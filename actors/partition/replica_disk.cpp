@@ -19,8 +19,7 @@ void replica_turns::on_refused(const log_refused& no) {
 
 void replica_turns::look_for_room() {
   room_looked_for_ = now();
-  room_for_bodies_ = 0;
-  refuses_bodies_ = false;
+  body_room_.forget();
   disk_full_ = options_.has_room && !options_.has_room();
   tell_of_room();
   if (!full()) {
@@ -53,11 +52,7 @@ std::uint64_t replica_turns::find_room_for_bodies() const {
 bool replica_turns::take_room_for_body(const v1::Command& command) try {
   const auto& meant = command.has_envelope() ? command.envelope() : command;
   const auto bytes = meant.put_object().record().body().bytes().size();
-  if (bytes == 0) return true;
-  if (room_for_bodies_ == 0 && !refuses_bodies_) room_for_bodies_ = find_room_for_bodies();
-  refuses_bodies_ = room_for_bodies_ == 0;
-  room_for_bodies_ -= std::min<std::uint64_t>(room_for_bodies_, bytes);
-  return !refuses_bodies_;
+  return bytes == 0 || body_room_.take(bytes, [this] { return find_room_for_bodies(); });
 } catch (const store_error& error) {
   stop("room", error.code(), error.what());
   return false;

@@ -2,6 +2,7 @@
 // bytes from whichever peer has them right (docs/decisions/0027).
 #include "actors/partition/replica_turns.hpp"
 
+#include "actors/partition/machine/key_codec.hpp"
 #include "messages/error.hpp"
 #include "runtime/ask.hpp"
 #include "runtime/observe/log.hpp"
@@ -23,6 +24,9 @@ constexpr std::chrono::milliseconds scrub_again_after{60'000};
 /// Less than a router waits for one attempt.
 constexpr std::chrono::milliseconds body_timeout{1000};
 
+/// More change nothing about what `status` says; the next round of the scrub finds them again.
+constexpr std::size_t lost_bodies_max = 100;
+
 /// All peers are asked at once; the first good answer ends it.
 struct body_search {
   std::size_t unanswered = 0;
@@ -41,7 +45,9 @@ struct body_search {
 }  // namespace
 
 void replica_turns::scrub_bodies() try {
-  if (!machine_ || options_.scrub_interval.count() == 0) return;
+  if (!machine_) return;
+  if (!lost_bodies_.empty()) tell_of_lost_bodies();
+  if (stopped_ || options_.scrub_interval.count() == 0) return;
   if (machine_->agreed_release() < release_of_small_bodies) return;
   if (scrub_from_.empty()) {
     if (now() < scrub_next_) return;
@@ -55,6 +61,32 @@ void replica_turns::scrub_bodies() try {
     });
 } catch (const store_error& error) {
   stop("scrub", error.code(), error.what());
+}
+
+bool replica_turns::is_damaged(const std::string& row) {
+  v1::PartitionQuery query;
+  query.mutable_get_body()->set_row(row);
+  const auto reply = look_up(query);
+  return reply && reply->status() == v1::CommandReply::BODY_DAMAGED;
+}
+
+void replica_turns::note_if_lost(const std::string& row) {
+  if (lost_bodies_.contains(row) || !is_damaged(row)) return;
+  log::error("partition.body_lost", {{"partition", options_.id},
+                                     {"key", keys::read_tail(row).value_or(keys::tail{}).key}});
+  if (lost_bodies_.size() < lost_bodies_max) lost_bodies_.insert(row);
+}
+
+// Until each has been written again or deleted.
+void replica_turns::tell_of_lost_bodies() {
+  while (!lost_bodies_.empty() && !is_damaged(*lost_bodies_.begin()))
+    lost_bodies_.erase(lost_bodies_.begin());
+  if (!options_.board) return;
+  const auto partition = "partition " + std::to_string(options_.id);
+  if (lost_bodies_.empty()) return options_.board->withdraw("bodies of " + partition);
+  options_.board->post("bodies of " + partition, notices::weight::trouble,
+                       "small objects of " + partition +
+                           " are damaged on every replica: see partition.body_lost in the log");
 }
 
 // The read has been confirmed, so any later state may answer it, also that of a follower.
@@ -74,7 +106,10 @@ void replica_turns::mend(const std::string& row, std::function<void(bool settled
   log::warn("partition.body_damaged", {{"partition", options_.id}});
   const auto search = std::make_shared<body_search>();
   search->unanswered = 1 + peers_.size();
-  search->done = std::move(done);
+  search->done = [this, row, done = std::move(done)](bool settled) {
+    if (settled) note_if_lost(row);
+    done(settled);
+  };
   v1::PartitionQuery query;
   query.set_partition(options_.id);
   query.mutable_get_body()->set_row(row);

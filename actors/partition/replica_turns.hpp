@@ -2,6 +2,7 @@
 /// all the work that the core has ready. Internal to the replica.
 #pragma once
 
+#include "actors/partition/body_room.hpp"
 #include "actors/partition/change_memory.hpp"
 #include "actors/partition/disk_watch.hpp"
 #include "actors/partition/partition_replica.hpp"
@@ -9,6 +10,7 @@
 #include "actors/partition/waiting_reads.hpp"
 
 #include <map>
+#include <set>
 #include <string>
 
 namespace dunlin {
@@ -73,6 +75,9 @@ private:
 
   // replica_mending.cpp
   void scrub_bodies();
+  void note_if_lost(const std::string& row);
+  void tell_of_lost_bodies();
+  bool is_damaged(const std::string& row);
   void mend_and_answer(const std::string& row, waiting_reads::read one);
   /// `done` hears false if a peer that may have the bytes has not answered.
   void mend(const std::string& row, std::function<void(bool settled)> done);
@@ -132,14 +137,14 @@ private:
 
   std::string scrub_from_;  // empty: between two rounds
   std::chrono::milliseconds scrub_next_{};
+  std::set<std::string> lost_bodies_;  // rows of which no replica has a good copy
 
   unstored_steps unstored_;
   bool log_full_ = false;
   bool disk_full_ = false;
-  std::uint64_t room_for_bodies_ = 0;  // before the disk is looked at again
-  bool refuses_bodies_ = false;        // until the next look for room
-  bool store_changed_ = true;          // since it was last asked to shrink
-  bool shrunk_ = false;                // since the last checkpoint
+  body_room body_room_;
+  bool store_changed_ = true;  // since it was last asked to shrink
+  bool shrunk_ = false;        // since the last checkpoint
   disk_watch disk_;
   std::chrono::milliseconds room_looked_for_{};
   std::chrono::milliseconds step_aside_next_{}, step_aside_wait_{};

@@ -61,6 +61,12 @@ struct StoredBodies : testing::Test {
     return all.at(which);
   }
   virtual_cluster::answer read() { return cluster.call("n4", "GET", "/work/k"); }
+  /// What the leader's status says a moment later.
+  std::string troubles() {
+    cluster.time().run_for(1s);
+    const auto status = cluster.status(cluster.leader_of(1));
+    return joined({status.troubles().begin(), status.troubles().end()});
+  }
 
   virtual_cluster cluster{1, with_an_entrance()};
 };
@@ -71,6 +77,7 @@ TEST_F(StoredBodies, OneGoodCopyAnswersAReadAndMendsTheLeader) {
   damage(follower(0));
   EXPECT_EQ(read().body, "bytes");
   EXPECT_EQ(body_at(cluster.leader_of(1)).first, "bytes");
+  EXPECT_EQ(troubles(), "");
 }
 
 TEST_F(StoredBodies, WhatNobodyReadsIsMendedWithinTheScrubInterval) {
@@ -87,8 +94,10 @@ TEST_F(StoredBodies, WithoutAGoodCopyNothingIsServedAndTheKeyCanBeWrittenAgain) 
   for (const auto& name : cluster.topology().partition_nodes(1))
     damage(name);
   EXPECT_EQ(read().status, 500);
+  EXPECT_NE(troubles().find("damaged on every replica"), std::string::npos);
   EXPECT_EQ(cluster.call("n1", "PUT", "/work/k", "", "others").status, 200);
   EXPECT_EQ(read().body, "others");
+  EXPECT_EQ(troubles(), "");
 }
 
 TEST_F(StoredBodies, AGoodCopyThatIsAwayMeansTryAgain) {
