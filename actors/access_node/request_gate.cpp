@@ -7,6 +7,10 @@ namespace dunlin {
 
 namespace {
 
+/// Under overload an answer waits behind refusals for its turn at the socket, and the cluster would
+/// stand idle if it kept its place meanwhile. A connection holds one such piece at a time.
+constexpr std::size_t uncounted_bytes_max = 64u << 10;
+
 /// One of those that are counted; it is given back once.
 class gate_place {
 public:
@@ -53,6 +57,10 @@ private:
   sent leaving_after_last(const buffer& piece, sent done) {
     if (piece) unsent_ -= std::min<std::uint64_t>(unsent_, piece->size());
     if (unsent_ > 0) return done;
+    if (!piece || piece->size() <= uncounted_bytes_max) {
+      place_->leave();
+      return done;
+    }
     return [place = place_, done = std::move(done)](const result<void>& outcome) {
       place->leave();
       done(outcome);

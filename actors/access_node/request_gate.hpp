@@ -19,8 +19,8 @@ public:
       : requests_max_{requests_max}, refuse_{std::move(refuse)} {}
 
   /// Null: it has been refused. Else what to use in its place. That counts until its answer has
-  /// left or it is dropped, and not until its actor ends: the client's next request may come
-  /// sooner, and would find its place taken by the last one.
+  /// left, but for a short last piece, or it is dropped; and not until its actor ends: the client's
+  /// next request may come sooner, and would find its place taken by the last one.
   http::exchange_ptr admit(http::exchange_ptr exchange);
   [[nodiscard]] std::uint64_t refused() const { return refused_; }
 

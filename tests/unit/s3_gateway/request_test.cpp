@@ -26,7 +26,7 @@ struct counting_random final : random_source {
   }
 };
 
-/// Answers each read with the next piece; reads wait while `held`.
+/// Answers each read with the next piece; reads and writes wait while `held`.
 class fake_exchange final : public http::exchange {
 public:
   struct log {
@@ -59,6 +59,7 @@ public:
   }
   void write(buffer body, std::function<void(result<void>)> done) override {
     if (gone) return done(ec::closed);
+    if (held) return void(leaving = std::move(done));
     log_->got.body += *body;
     done(result<void>());
   }
@@ -67,6 +68,7 @@ public:
   bool held = false;
   bool gone = false;
   std::function<void(result<std::string>)> waiting;
+  std::function<void(result<void>)> leaving;
 
 private:
   http::request request_;
@@ -301,6 +303,21 @@ TEST_F(Requests, OneWhoseAnswerHasLeftNoLongerCountsThoughItsActorLives) {
   EXPECT_FALSE(admits("GET"));
   admitted.clear();
   EXPECT_TRUE(admits("GET"));
+}
+
+TEST_F(Requests, AShortEndOfAnAnswerDoesNotCountWhileItWaitsToLeaveALongOneDoes) {
+  for (const std::size_t bytes : {64u << 10, (64u << 10) + 1}) {
+    request_gate one{1, refuse_s3_request};
+    const auto slow = make({"GET", "/bucket/k", "", {}});
+    slow->held = true;
+    const auto admitted = one.admit(slow);
+    const auto ignored = [](const result<void>&) {};
+    admitted->respond({200, {}, bytes}, std::make_shared<const std::string>(), ignored);
+    admitted->write(std::make_shared<const std::string>(bytes, 'x'), ignored);
+    EXPECT_EQ(one.admit(make({"GET", "/bucket/k", "", {}})) != nullptr, bytes == 64u << 10);
+    slow->leaving({});
+    EXPECT_TRUE(one.admit(make({"GET", "/bucket/k", "", {}})));
+  }
 }
 
 TEST_F(Requests, DrainingLetsThoseInFlightEndAndRefusesTheRest) {
