@@ -1,5 +1,6 @@
 #include "runtime/crypto/cluster_ca.hpp"
 
+#include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/pem_files.hpp"
 #include "runtime/crypto/x509.hpp"
 
@@ -150,6 +151,18 @@ result<node_id> certificate_name(std::string_view certificate_der) {
   const auto certificate = certificate_of_der(certificate_der);
   if (certificate == nullptr) return ec::bad_message;
   return name_of(certificate.get());
+}
+
+std::string authority_of(const bundle& from) {
+  const auto ca = certificate_of_pem(from.ca);
+  return ca ? hex(sha256::of(to_der(ca.get()))) : std::string{};
+}
+
+std::string authority_over(std::string_view certificate_der, std::string_view ca_der) {
+  const auto certificate = certificate_of_der(certificate_der);
+  const auto ca = certificate_of_der(ca_der);
+  if (!certificate || !ca || !issued_by(certificate.get(), ca.get())) return {};
+  return hex(sha256::of(to_der(ca.get())));
 }
 
 result<std::shared_ptr<identity>> make_identity(const bundle& from) {

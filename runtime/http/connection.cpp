@@ -86,6 +86,7 @@ connection::task connection::serve() {
 asio::awaitable<bool> connection::shake_hands() {
   stream_->expires_after(options_.header_timeout);
   const auto shaken = co_await stream_->handshake(true);
+  if (shaken) authority_ = stream_->peer_authority();
   if (shaken) co_return true;
   host_->count_refused("tls");
   close();
@@ -204,6 +205,7 @@ connection::task connection::begin_request(std::size_t head_bytes) {
   auto& request = made->parsed;
   request.peer = peer_;
   request.secure = secure_;
+  request.authority = authority_;
   request.id = host_->request_id();
   body_ = make_body_reader(*made, request.content_length);
   without_body_ = without_body;

@@ -110,6 +110,7 @@ protected:
   connection_account account_;
   std::string peer_;
   bool secure_;
+  std::string authority_;
   receive_buffer received_;
   std::string put_back_;  // received after that, and not to be given back after all
   enum class waiting : std::uint8_t { nothing, head, body, unread };

@@ -27,6 +27,10 @@ struct request {
   std::string peer;                             ///< "address:port" of the client
   bool secure = false;
   std::string id;  ///< request id, made by the entry: 16 upper-case hex digits; also the trace id
+  std::string authority{};  ///< of the client's certificate (sockets::stream::peer_authority)
+  /// The region through which the client has come; empty: it has come here. Set by gates alone.
+  std::string entrance{};
+  std::string bucket_of_host{};  ///< as that entrance has read the Host
 
   /// Value of the first header of that name, case-insensitive; null if absent.
   const std::string* find(std::string_view name) const;

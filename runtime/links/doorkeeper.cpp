@@ -110,7 +110,7 @@ result<node_id> doorkeeper::name_of(byte_stream& stream) const {
   if (!stream.secure()) return node_id{};
   auto name = crypto::certificate_name(stream.peer_certificate());
   if (!name) return name.error();
-  if (*name == options_.self || !address_of(*name)) return ec::refused;
+  if (*name == options_.self || (!options_.guests && !address_of(*name))) return ec::refused;
   return name;
 }
 

@@ -30,6 +30,7 @@ struct doorkeeper_options {
   std::size_t open_max = 1024;  ///< admitted and not yet let go
   std::chrono::milliseconds handshake_timeout{5000};
   std::chrono::milliseconds connect_timeout{3000};
+  bool guests = false;  ///< a certificate of the CA is enough to come in, whatever its name
 };
 
 class doorkeeper : public std::enable_shared_from_this<doorkeeper> {

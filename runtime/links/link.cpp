@@ -129,7 +129,8 @@ void perform(self_pointer self, const link_core::lost& news) {
   self->state.lane->close();
   self->state.figures->connected.set(0);
   set_status(self);
-  self->state.shared->table->tell({self->state.peer, news.incarnation, false});
+  self->state.shared->table->tell(
+      {self->state.peer, news.incarnation, false, news.reason == ec::timed_out});
 }
 
 void perform(self_pointer self, const link_core::fail_call& out) {
@@ -246,6 +247,7 @@ void take_words(self_pointer self, const wire_words& words) {
       for (auto& next : *frame.mutable_more())
         take_envelope(self, wire, next);
       return;
+    case v1::LinkFrame::kKnock:
     case v1::LinkFrame::BODY_NOT_SET: return perform_all(self, core.on_garbage(now(self), wire));
   }
 }

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,9 @@ struct link_options {
   std::size_t coalesce_bytes = 256u << 10;  ///< a frame is sent early when it holds as much
 
   std::shared_ptr<hop_log> hops{};  ///< of calls that carry a request's id; null: none
+  /// A node with a certificate of the cluster has knocked (links.hpp); on a thread of the actors.
+  /// Null: nobody may.
+  std::function<void(const node_id& node, const std::string& about)> on_knock{};
 };
 
 }  // namespace dunlin::links

@@ -27,6 +27,7 @@ struct peer_event {
   node_id node;
   std::uint64_t incarnation = 0;
   bool up = false;
+  bool silent = false;  ///< it went because nothing was heard; else its end was closed
 };
 using peer_watcher = std::function<void(const peer_event&)>;
 

@@ -48,6 +48,21 @@ void node_links::add_peer(const node_id& peer) {
   if (inside_->started) caf::anon_send(made, flush_atom::value);
 }
 
+void node_links::knock(const node_id& at, const std::string& about) {
+  v1::LinkFrame frame;
+  auto& words = *frame.mutable_knock();
+  words.set_node(self());
+  words.set_about(about);
+  words.set_certificate(inside_->shared->own.certificate());
+  words.set_signature(inside_->shared->own.sign(knock_text(options_.cluster, words)));
+  const auto lock = std::scoped_lock{inside_->guard};
+  if (!inside_->started || inside_->stopped) return;
+  inside_->shared->port.dial(
+      at, [to = inside_->reception, bytes = encode(frame)](result<wire_ptr> made) {
+        if (made) caf::anon_send(to, wire_to_knock{std::move(*made), bytes});
+      });
+}
+
 result<void> node_links::start() {
   const auto lock = std::scoped_lock{inside_->guard};
   auto listening = inside_->shared->port.listen([to = inside_->reception](wire_ptr wire) {

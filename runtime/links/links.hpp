@@ -44,6 +44,10 @@ public:
   /// port must know its address. One that is known already stays as it is.
   void add_peer(const node_id& peer);
 
+  /// Tells a peer that does not know this node yet `about` it, on a connection for that alone.
+  /// Nothing is answered: if it is let in, their link comes up.
+  void knock(const node_id& at, const std::string& about);
+
   /// Peers' calls to (role, instance) reach `handle` from now on; a dead handle answers
   /// unavailable.
   ///

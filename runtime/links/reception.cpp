@@ -72,14 +72,38 @@ void accept(self_pointer self, const wire_ptr& wire) {
                [relay](ec reason) { relay->on_closed(reason); }});
 }
 
+void hear_knock(self_pointer self, std::uint64_t id, const v1::Knock& words) {
+  const auto& shared = *self->state.shared;
+  if (!shared.options.on_knock)
+    return refuse(self, id, ec::refused, "a node would join, but discovery.join is not set here");
+  if (!shared.own.verify(words.certificate(), words.node(),
+                         knock_text(shared.options.cluster, words), words.signature()))
+    return refuse(self, id, ec::refused, "who knocks has no certificate of this cluster");
+  self->state.guests.extract(id).mapped().wire->close();
+  shared.options.on_knock(words.node(), words.about());
+}
+
+void knock(self_pointer self, const wire_to_knock& made) {
+  if (const auto last = std::exchange(self->state.knocking, made.wire)) last->close();
+  made.wire->start({[](const std::string& bytes) {
+                      v1::LinkFrame frame;
+                      if (frame.ParseFromString(bytes) && frame.has_goodbye())
+                        log::warn("link.knock_refused",
+                                  {{"detail", frame.goodbye().reason().detail().substr(0, 200)}});
+                    },
+                    [](ec) {}});
+  made.wire->send(made.knock);
+}
+
 void greet(self_pointer self, const wire_frame& first) {
   auto& state = self->state;
   // Whoever says more than a hello before it is answered does not speak this protocol; its link
   // never sees the extra frames.
   if (!state.guests.contains(first.wire_id)) return state.refused->add();
   v1::LinkFrame frame;
-  if (first.bytes.size() > hello_bytes_max || !frame.ParseFromString(first.bytes) ||
-      !frame.has_hello())
+  const bool read = first.bytes.size() <= hello_bytes_max && frame.ParseFromString(first.bytes);
+  if (read && frame.has_knock()) return hear_knock(self, first.wire_id, frame.knock());
+  if (!read || !frame.has_hello())
     return refuse(self, first.wire_id, ec::bad_message, "the first frame is no hello");
   const auto link = state.links.find(frame.hello().node());
   if (link == state.links.end())
@@ -99,6 +123,10 @@ void forget(self_pointer self, const wire_closed& news) {
 
 }  // namespace
 
+std::string knock_text(const std::string& cluster, const v1::Knock& words) {
+  return "dunlin knock\n" + cluster + "\n" + words.node() + "\n" + words.about();
+}
+
 reception_actor::behavior_type reception(self_pointer self, std::shared_ptr<link_context> shared,
                                          std::map<node_id, link_actor> links) {
   auto& state = self->state;
@@ -110,11 +138,13 @@ reception_actor::behavior_type reception(self_pointer self, std::shared_ptr<link
     for (const auto& [id, guest] : self->state.guests)
       guest.wire->close();
     self->state.guests.clear();
+    if (self->state.knocking) self->state.knocking->close();
     self->quit(std::move(order.reason));
   });
   return {
       [self](const wire_accepted& made) { accept(self, made.wire); },
       [self](const peer_added& made) { self->state.links[made.peer] = made.link; },
+      [self](const wire_to_knock& made) { knock(self, made); },
       [self](const wire_frame& first) { greet(self, first); },
       [self](const wire_closed& news) { forget(self, news); },
       [self](const wire_overdue& late) {

@@ -308,7 +308,8 @@ result<std::unique_ptr<tls_wire_port>> make_tls_wire(tls_wire_options options, m
                                   .handshakes_max = options.handshakes_max,
                                   .open_max = options.wires_max,
                                   .handshake_timeout = options.handshake_timeout,
-                                  .connect_timeout = options.connect_timeout},
+                                  .connect_timeout = options.connect_timeout,
+                                  .guests = options.guests},
                                  threads, counts);
   if (!keeper) return keeper.error();
   return std::unique_ptr<tls_wire_port>(

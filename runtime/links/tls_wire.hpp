@@ -38,6 +38,7 @@ struct tls_wire_options {
   /// Of other ports too, so that many fit into a process: the first that stops stops them all.
   /// Null: the port has one of its own.
   std::shared_ptr<sockets::io_threads> threads;
+  bool guests = false;  ///< who is not among `peers` comes as far as the reception, to knock
 };
 
 class tls_wire_port : public wire_port {

@@ -44,6 +44,10 @@ void sim_streams::set_address(const node_id& name, std::string address) {
   at(name).address = std::move(address);
 }
 
+void sim_streams::set_authority(const node_id& name, std::string authority) {
+  at(name).authority = std::move(authority);
+}
+
 bool sim_streams::run_one_handler() {
   const auto name_of = [this](const sim_turns::queue& whose) -> const node_id& {
     return in_order_[whose.number - 1]->name;

@@ -64,6 +64,9 @@ public:
   /// What others see of those whom the node dials; by default one of 10.0.0.0/8, by first use.
   void set_address(const node_id& node, std::string address);
 
+  /// What the node's streams show as their CA; none by default.
+  void set_authority(const node_id& node, std::string authority);
+
   /// All streams between the two break, as after a reset; they may dial again.
   void break_streams(const node_id& a, const node_id& b);
 

@@ -95,6 +95,7 @@ struct sim_streams::place {
   const node_id name;
   const std::shared_ptr<sim_turns::queue> turns;
   std::string address;
+  std::string authority;
   std::map<sim_streams::address, listener> listeners;
 };
 
@@ -125,6 +126,9 @@ public:
   bool open() const override { return open_; }
   bool readable_now() override { return !mine().unread.empty(); }
   std::string peer_address() override { return line_->ends[1 - side_].address; }
+  std::string peer_authority() override {
+    return *over_ ? std::string{} : streams_.at(line_->ends[1 - side_].name).authority;
+  }
   bool secure() const override { return !*over_ && streams_.options().secure; }
   asio::any_io_executor executor() override { return executor_; }
 

@@ -361,6 +361,11 @@ std::string byte_stream::peer_certificate() {
   return session_ ? session_->peer_certificate() : std::string{};
 }
 
+std::string byte_stream::peer_authority() {
+  const auto lock = std::scoped_lock{session_guard_};
+  return session_ ? session_->peer_authority() : std::string{};
+}
+
 std::string byte_stream::peer_address() {
   boost::system::error_code error;
   const auto peer = socket_.remote_endpoint(error);

@@ -61,6 +61,7 @@ public:
   /// DER; empty without TLS or certificate.
   std::string peer_certificate();
   std::string peer_address() override;
+  std::string peer_authority() override;
   bool secure() const override { return context_ != nullptr; }
   asio::any_io_executor executor() override { return executor_; }
 

@@ -78,6 +78,9 @@ public:
 
   virtual std::string peer_address() = 0;  ///< "address:port"; empty if it is gone
   virtual bool secure() const = 0;
+  /// After the handshake: the fingerprint of the CA that the peer has shown with its certificate,
+  /// if that CA has issued it; else empty. Whether that CA counts is for the caller to say.
+  virtual std::string peer_authority() { return {}; }
   virtual asio::any_io_executor executor() = 0;
 
 protected:

@@ -3,6 +3,7 @@
 #include "runtime/sockets/renewed_certificate.hpp"
 
 #include <openssl/ssl.h>
+#include <openssl/x509_vfy.h>
 #include <boost/asio/buffer.hpp>
 
 namespace dunlin::sockets {
@@ -22,6 +23,36 @@ result<tls_context> peer_context(const crypto::bundle& identity) {
   if (!error) context->add_certificate_authority(boost::asio::buffer(identity.ca), error);
   if (!error) context->set_verify_mode(ssl::verify_peer | ssl::verify_fail_if_no_peer_cert, error);
   if (error || SSL_CTX_check_private_key(native) != 1) return ec::damaged;
+  return context;
+}
+
+result<tls_context> gate_context(const crypto::bundle& identity) {
+  auto context = peer_context(identity);
+  if (!context) return context;
+  boost::system::error_code error;
+  const auto chain = identity.certificate + identity.ca;
+  (*context)->use_certificate_chain(boost::asio::buffer(chain), error);
+  auto* native = (*context)->native_handle();
+  if (error || SSL_CTX_check_private_key(native) != 1) return ec::damaged;
+  SSL_CTX_set_cert_verify_callback(
+      native, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
+  return context;
+}
+
+result<tls_context> client_context(const std::string& host, const std::string& ca_file) {
+  auto context = std::make_shared<ssl::context>(ssl::context::tls_client);
+  auto* native = context->native_handle();
+  boost::system::error_code error;
+  if (ca_file.empty())
+    context->set_default_verify_paths(error);
+  else
+    context->load_verify_file(ca_file, error);
+  if (!error) context->set_verify_mode(ssl::verify_peer, error);
+  auto* wanted = SSL_CTX_get0_param(native);
+  const bool named = X509_VERIFY_PARAM_set1_ip_asc(wanted, host.c_str()) == 1 ||
+                     X509_VERIFY_PARAM_set1_host(wanted, host.data(), host.size()) == 1;
+  if (error || !named || SSL_CTX_set_min_proto_version(native, TLS1_2_VERSION) != 1)
+    return ec::invalid_argument;
   return context;
 }
 

@@ -119,16 +119,24 @@ void tls_session::add_input(const char* from, std::size_t size) {
 
 void tls_session::take_output(std::string& to) { to += std::exchange(output_.kept, {}); }
 
-std::string tls_session::peer_certificate() const {
-  std::unique_ptr<X509, decltype(&X509_free)> certificate{SSL_get1_peer_certificate(ssl_.get()),
-                                                          &X509_free};
-  if (!certificate) return {};
-  const auto size = i2d_X509(certificate.get(), nullptr);
+static std::string der_of(X509* certificate) {
+  const auto size = certificate == nullptr ? 0 : i2d_X509(certificate, nullptr);
   if (size <= 0) return {};
   std::string der(static_cast<std::size_t>(size), '\0');
   auto* target = reinterpret_cast<unsigned char*>(der.data());
-  i2d_X509(certificate.get(), &target);
+  i2d_X509(certificate, &target);
   return der;
+}
+
+std::string tls_session::peer_certificate() const {
+  return der_of(SSL_get0_peer_certificate(ssl_.get()));
+}
+
+std::string tls_session::peer_authority() const {
+  const auto* shown = SSL_get_peer_cert_chain(ssl_.get());
+  if (shown == nullptr || sk_X509_num(shown) == 0) return {};
+  return crypto::authority_over(peer_certificate(),
+                                der_of(sk_X509_value(shown, sk_X509_num(shown) - 1)));
 }
 
 }  // namespace dunlin::sockets

@@ -47,6 +47,8 @@ public:
 
   /// DER; empty without one.
   std::string peer_certificate() const;
+  /// As stream::peer_authority.
+  std::string peer_authority() const;
 
   /// For the session's own use.
   struct output_state {

@@ -78,6 +78,12 @@ words described(const settings& what) {
   // Only where it is set: nodes that do not know the key would seem to differ from every file.
   if (what.hops_kept != settings{}.hops_kept)
     into["admin.hops_kept"] = fmt::format("{}", what.hops_kept);
+  if (what.joins_by_seed) into["discovery.join"] = show(true);
+  const auto& among = what.among_regions;
+  if (among.forwards_at_once) into["region.redirect"] = "proxy";
+  if (among.offline_max != region_settings{}.offline_max)
+    into["region.offline_max"] = show_duration(among.offline_max);
+  if (!among.endpoint.empty()) into["region.endpoint"] = among.endpoint;
   describe_caches(what, into);
   describe_balance(what, into);
   return into;
@@ -95,6 +101,8 @@ words described(const node& what) {
   if (what.s3) into["s3"] = what.s3->text();
   if (what.balancer) into["balancer"] = what.balancer->text();
   if (what.leg) into["leg"] = what.leg->text();
+  if (what.gate) into["gate"] = what.gate->text();
+  if (what.pages) into["pages"] = what.pages->text();
   if (what.roles.contains(role::access)) {
     into["capacity"] = fmt::format("{}", what.capacity);
     into["peer_group"] = what.peer_group;

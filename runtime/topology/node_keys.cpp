@@ -27,6 +27,9 @@ public:
     read_address("s3", node_.value.s3);
     read_address("balancer", node_.value.balancer);
     read_address("leg", node_.value.leg);
+    read_address("gate", node_.value.gate);
+    read_address("pages", node_.value.pages);
+    read_address("seed", node_.value.seed);
     if (from_.real("capacity", node_.value.capacity, 0.01, 1000))
       node_.places["capacity"] = from_.where("capacity");
     from_.size("network_per_second", node_.value.network_per_second, 1u << 10,

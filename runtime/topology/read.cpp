@@ -37,6 +37,8 @@ public:
     cache_sections();
     balance_section();
     faults_section();
+    discovery_section();
+    region_section();
     nodes();
     root_.finish();
   }
@@ -196,6 +198,29 @@ private:
     from.finish();
   }
 
+  void discovery_section() {
+    auto from = section("discovery");
+    from.flag("join", into_.value.options.joins_by_seed);
+    from.finish();
+  }
+
+  void region_section() {
+    auto from = section("region");
+    auto& to = into_.value.options.among_regions;
+    if (std::string how; from.text("redirect", how)) {
+      to.forwards_at_once = how == "proxy";
+      if (how != "proxy" && how != "permanent")
+        from.refuse("redirect", fmt::format("'{}' is no way to redirect", how),
+                    "give \"permanent\" or \"proxy\"");
+    }
+    from.duration("offline_max", to.offline_max, std::chrono::milliseconds{0},
+                  std::chrono::hours(24 * 365));
+    if (from.text("endpoint", to.endpoint) && !parse_url(to.endpoint))
+      from.refuse("endpoint", fmt::format("'{}' is no URL of S3", to.endpoint),
+                  "give for example \"https://s3.eu.example.org\"");
+    from.finish();
+  }
+
   void nodes() {
     const auto* value = root_.take("node", toml::node_type::array, "[[node]] once for each node");
     const auto* list = value ? value->as_array() : nullptr;
@@ -263,7 +288,35 @@ std::optional<toml::table> parse(std::string text, const std::string& path, draf
   return {};
 }
 
+std::optional<std::vector<std::string>> regions_in(const std::string& text) {
+  if (text.find("regions") == text.npos) return {};
+  try {
+    const auto root = toml::parse(text);
+    const auto* list = root["regions"].as_array();
+    if (root.size() != 1 || !list || !list->is_homogeneous(toml::node_type::string)) return {};
+    std::vector<std::string> files;
+    for (const auto& one : *list)
+      files.push_back(one.as_string()->get());
+    return files;
+  } catch (const toml::parse_error&) {
+    return {};
+  }
+}
+
 }  // namespace
+
+std::optional<std::vector<std::string>> read_world_file(const std::string& path) {
+  std::error_code error;
+  std::ostringstream text;
+  std::ifstream in{path};
+  if (fs::file_size(path, error) > file_bytes_max || !(text << in.rdbuf())) return {};
+  const auto readable = to_utf8(text.str());
+  auto files = readable ? regions_in(*readable) : std::nullopt;
+  if (files)
+    for (auto& one : *files)
+      one = (fs::path(path).parent_path() / one).lexically_normal().string();
+  return files;
+}
 
 outcome read_text(const std::string& text, const std::string& path) {
   report mistakes{path};
@@ -273,6 +326,9 @@ outcome read_text(const std::string& text, const std::string& path) {
     mistakes.add({}, "the file is larger than 1MiB", "is it a topology file?");
   } else if (const auto readable = to_utf8(text); !readable) {
     mistakes.add({}, "the file is UTF-16, but not whole", "save it as UTF-8");
+  } else if (regions_in(*readable)) {
+    mistakes.add({}, "the file names regions, and this is about one cluster",
+                 "name one of the files that it lists");
   } else if (const auto root = parse(*readable, path, file, mistakes)) {
     file_reader{*root, file, mistakes}.read();
     check_rules(file, mistakes);

@@ -24,7 +24,8 @@ std::vector<mistake> report::take() {
 
 namespace {
 
-constexpr const char* planes[] = {"control", "bulk", "admin", "s3", "balancer", "leg"};
+constexpr const char* planes[] = {"control",  "bulk", "admin", "s3",
+                                  "balancer", "leg",  "gate",  "pages"};
 
 const endpoint* address(const draft_node& node, const std::string& plane) {
   if (!node.places.contains(plane)) return nullptr;
@@ -33,6 +34,8 @@ const endpoint* address(const draft_node& node, const std::string& plane) {
   if (plane == "admin") return &node.value.admin;
   if (plane == "balancer") return &*node.value.balancer;
   if (plane == "leg") return &*node.value.leg;
+  if (plane == "gate") return &*node.value.gate;
+  if (plane == "pages") return &*node.value.pages;
   return &*node.value.s3;
 }
 
@@ -103,9 +106,12 @@ void door(const draft& file, const std::string& plane, const endpoint& where, pl
           report& mistakes) {
   const auto& options = file.value.options;
   const auto shared = plane == "control" || plane == "bulk" || plane == "leg";
-  const auto clients = plane == "s3" || plane == "balancer";
+  const auto clients = plane == "s3" || plane == "balancer" || plane == "pages";
   if (wildcard(where)) {
-    if (shared)
+    if (plane == "gate" || plane == "pages")
+      mistakes.add(here, fmt::format("{} binds every address of the machine", plane),
+                   "give the address that others dial: it is told to them");
+    else if (shared)
       mistakes.add(here, fmt::format("{} binds every address of the machine", plane),
                    "give the address that the other nodes dial");
     else if (!file.allow_wildcard)
@@ -146,6 +152,8 @@ void keys_of_roles(const draft& file, report& mistakes) {
     if (!node.roles_known) continue;
     for (const auto& [key, shown, needs] :
          {bound{"s3", "an s3 address", role::access}, bound{"leg", "a leg address", role::access},
+          bound{"gate", "a gate address", role::access},
+          bound{"pages", "a pages address", role::storage},
           bound{"capacity", "a capacity", role::access},
           bound{"peer_group", "a peer_group", role::access},
           bound{"balancer", "a balancer address", role::balancer}})
@@ -175,6 +183,23 @@ void ways_for_clients(const draft& file, report& mistakes) {
     if (access && !balanced && !has("s3"))
       mistakes.add(node.where, fmt::format("{} has role access but no 's3'", show(node)),
                    "add s3 = \"127.0.0.1:7110\"");
+  }
+}
+
+void seeds(const draft& file, report& mistakes) {
+  for (const auto& node : file.nodes) {
+    if (!node.value.seed) continue;
+    const auto is_it = [&](const draft_node& other) {
+      return &other != &node && other.value.control.text() == node.value.seed->text();
+    };
+    if (std::none_of(file.nodes.begin(), file.nodes.end(), is_it))
+      mistakes.add(node.places.at("seed"), "seed is the control address of no other node",
+                   "give that of a node of this file that runs");
+    for (const auto which : node.value.roles)
+      if (which != role::access && which != role::balancer)
+        mistakes.add(node.places.at("seed"),
+                     fmt::format("a node with role {} cannot join by a seed", to_string(which)),
+                     "give it no other roles than access and balancer");
   }
 }
 
@@ -290,6 +315,7 @@ void check_rules(const draft& file, report& mistakes) {
     roles_present(file, mistakes);
     queue_somewhere(file, mistakes);
     ways_for_clients(file, mistakes);
+    seeds(file, mistakes);
     check_map_rules(file, mistakes);
   }
 }

@@ -60,6 +60,10 @@ std::vector<node_id> cluster::nodes_with(role which) const {
   return names;
 }
 
+bool cluster::gated() const {
+  return std::any_of(nodes.begin(), nodes.end(), [](const node& one) { return one.gate; });
+}
+
 bool cluster::balanced() const { return !nodes_with(role::balancer).empty(); }
 
 std::string mistake::render() const {

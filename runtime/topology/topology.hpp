@@ -44,6 +44,9 @@ struct node {
   std::string rack = "default";
   std::uint64_t network_per_second = 1u << 30;  ///< bytes to and from clients
   std::string folder;  ///< absolute after reading; relative ones start at the file's folder
+  std::optional<endpoint> gate{};   ///< access nodes only: where other regions come in
+  std::optional<endpoint> pages{};  ///< storage nodes only: clients with tickets
+  std::optional<endpoint> seed{};   ///< control address of the node through which it joins
 };
 
 /// Of the near caches of one type (docs/decisions/0011).
@@ -73,6 +76,13 @@ struct queue_settings {
 /// What goes wrong on purpose, for trials.
 struct fault_settings {
   double cache_update_loss = 0;  ///< of the messages between queues and subscribers, this fraction
+};
+
+/// Among other clusters (docs/regions.md).
+struct region_settings {
+  bool forwards_at_once = false;  ///< else who has signed for another region hears 301 first
+  std::chrono::milliseconds offline_max{7 * 24 * 3600'000ll};  ///< users as last known; 0: for ever
+  std::string endpoint;  ///< URL of S3 as others tell it; empty: of the first node that has one
 };
 
 struct settings {
@@ -112,6 +122,8 @@ struct settings {
   balance::settings balance;  ///< of connections (B13); live changes lie over it
   fault_settings faults;
   std::uint32_t hops_kept = 32'768;  ///< by each node, for `dunlin explain`; 0: none
+  bool joins_by_seed = false;        ///< who has a certificate may join without being in the file
+  region_settings among_regions;
 };
 
 struct cluster {
@@ -123,6 +135,7 @@ struct cluster {
   std::vector<node> nodes;  ///< in file order
   const node* find(const node_id& name) const;
   std::vector<node_id> nodes_with(role which) const;  ///< in file order
+  bool gated() const;                                 ///< some node has a gate
   bool balanced() const;                              ///< some node is a balancer
 
   /// Seed placement, the same on every node: which nodes hold a partition (0 = root) or a replica
@@ -146,6 +159,10 @@ struct outcome {
   std::optional<cluster> read;    ///< set if there is no mistake
   std::vector<mistake> mistakes;  ///< all of them, in file order
 };
+
+/// Of a file that has nothing but `regions = ["a.toml", …]`: these files, the home's first. None:
+/// it is no such file.
+std::optional<std::vector<std::string>> read_world_file(const std::string& path);
 
 outcome read_file(const std::string& path);
 outcome read_text(const std::string& text, const std::string& path);

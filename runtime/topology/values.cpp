@@ -93,6 +93,17 @@ std::optional<std::uint16_t> parse_port(std::string_view text) {
 
 }  // namespace
 
+std::optional<url> parse_url(std::string_view text) {
+  const bool secure = text.starts_with("https://");
+  if (!secure && !text.starts_with("http://")) return {};
+  text.remove_prefix(text.find("//") + 2);
+  if (text.ends_with('/')) text.remove_suffix(1);
+  auto at = parse_endpoint(text);
+  if (!at) at = parse_endpoint(std::string(text) + (secure ? ":443" : ":80"));
+  if (!at || wildcard(*at)) return {};
+  return url{secure, *at, std::string(text)};
+}
+
 bool good_domain(const std::string& name) {
   return name != "*" && !numeric(AF_INET, name) && good_host(name);
 }

@@ -19,6 +19,14 @@ std::optional<std::uint64_t> parse_size(std::string_view text);
 /// "127.0.0.1:7101", "[::1]:7101", "n1.example.org:7101", "*:7101"; the port is 1–65535.
 std::optional<endpoint> parse_endpoint(std::string_view text);
 
+struct url {
+  bool secure = false;
+  endpoint at;
+  std::string host;  ///< as the header Host has it
+};
+/// "https://s3.example.org", "http://127.0.0.1:7110/": no path, no user.
+std::optional<url> parse_url(std::string_view text);
+
 /// "s3.example.org": a name, no address.
 bool good_domain(const std::string& name);
 

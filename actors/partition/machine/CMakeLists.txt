@@ -2,5 +2,5 @@
 dunlin_library(partition_machine
   SOURCES announcements.cpp bodies.cpp clients.cpp comparing.cpp complete.cpp context.cpp garbage.cpp key_codec.cpp listing.cpp objects.cpp
     page_run.cpp partition_machine.cpp policies.cpp releases.cpp replies.cpp root.cpp seals.cpp times.cpp uploads.cpp users.cpp
-    bucket_changes.cpp iam_changes.cpp object_changes.cpp quotas.cpp removals.cpp versions.cpp
+    bucket_changes.cpp iam_changes.cpp object_changes.cpp quotas.cpp removals.cpp versions.cpp directory_copy.cpp directory_log.cpp world.cpp
   LINK dunlin::crc32c dunlin::releases dunlin::vocabulary dunlin::planted dunlin::protocol ALONE policies.cpp)

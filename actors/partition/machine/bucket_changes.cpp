@@ -1,5 +1,6 @@
 // The settings of a bucket, which are bytes here: whoever sends a command has understood them.
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/directory.hpp"
 
 #include <map>
 
@@ -27,7 +28,8 @@ bool change_settings(v1::BucketRecord& bucket, const v1::ChangeBucket& by) {
 v1::CommandReply apply(context& at, const v1::ChangeBucket& command) {
   if (!at.root()) return reply(status::WRONG_PARTITION);
   auto bucket = find_bucket(at, command.name());
-  if (!bucket || bucket->id() != command.id()) return reply(status::NO_SUCH_BUCKET);
+  if (!bucket || bucket->id() != command.id() || !is_served(*bucket))
+    return reply(status::NO_SUCH_BUCKET);
   if (command.if_tick() != 0 && command.if_tick() != bucket->tick())
     return reply(status::PRECONDITION_FAILED);
   if (!change_settings(*bucket, command)) return reply(status::AT_LIMIT);

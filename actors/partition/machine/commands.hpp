@@ -6,6 +6,7 @@
 #include "messages/dunlin/v1/partition.pb.h"
 
 #include <functional>
+#include <vector>
 
 namespace dunlin::machine {
 
@@ -90,6 +91,9 @@ v1::CommandReply apply(context& at, const v1::FencePages& command);
 v1::CommandReply apply(context& at, const v1::ForgetGarbage& command);
 status::Status answer(const context& at, const v1::ListGarbage& query, v1::QueryReply& reply);
 
+/// Whether a page of the layout is garbage of this item, or of one of its older versions.
+bool buried(const context& at, const v1::Item& item, const v1::Layout& layout);
+
 /// Whether a page of the layout was fenced for this item.
 bool fenced(const context& at, const v1::Item& item, const v1::Layout& layout);
 
@@ -108,6 +112,8 @@ status::Status answer(const context& at, const v1::GetClusterMap& query, v1::Que
 std::optional<v1::BucketRecord> find_bucket(const context& at, std::string_view name);
 /// At a new tick, and announces it.
 void store_bucket(context& at, v1::BucketRecord& bucket);
+/// Takes its row away, and announces that; the record gets the tick.
+void erase_bucket(context& at, v1::BucketRecord& bucket);
 /// The key and its user, which may be absent.
 std::optional<v1::CachedUser> find_user(const context& at, std::string_view access_key);
 std::optional<v1::ClusterMap> find_cluster_map(const context& at);
@@ -137,6 +143,13 @@ std::optional<v1::UserRecord> find_user_named(const context& at, std::string_vie
 /// of its access keys a greater one and announces it (messages/cache_types.hpp).
 std::uint64_t store_user(context& at, v1::UserRecord& user);
 
+/// In the order of their names.
+std::vector<v1::AccessKeyRecord> keys_of(const context& at, std::string_view user);
+/// The user as it is given, with just these keys; one that is another user's becomes this one's.
+void replace_user(context& at, v1::UserRecord user, const std::vector<v1::AccessKeyRecord>& all);
+/// With its keys, whatever depends on it.
+void remove_user(context& at, const std::string& name);
+
 // policies.cpp
 v1::CommandReply apply(context& at, const v1::PutPolicy& command);
 v1::CommandReply apply(context& at, const v1::DeletePolicy& command);
@@ -148,6 +161,8 @@ status::Status answer(const context& at, const v1::ListPolicies& query, v1::Quer
 std::optional<v1::PolicyRecord> find_policy(const context& at, std::string_view key);
 /// At a new tick, which it answers, and announces it.
 std::uint64_t store_policy(context& at, v1::PolicyRecord& policy);
+
+void erase_policy(context& at, const std::string& key);
 
 // replies.cpp
 /// Adds to the answer of a command on buckets, users and policies what there is of them now, and to

@@ -86,6 +86,12 @@ static bool of_noncurrent_version(const context& at, const v1::Item& item, const
   return noncurrent_pages(at, {item.bucket_id(), item.key()}, range).runs_size() > 0;
 }
 
+bool buried(const context& at, const v1::Item& item, const v1::Layout& layout) {
+  return std::any_of(layout.runs().begin(), layout.runs().end(), [&](const v1::PageRun& run) {
+    return in_garbage(at, item_row(item), run) || of_noncurrent_version(at, item, run);
+  });
+}
+
 static void fence(context& at, std::string_view of_item, const v1::PageRun& run) {
   auto first = run.first_page();
   auto last = *page_run::last_page(run);

@@ -81,6 +81,9 @@ v1::CommandReply apply(context& at, const v1::PutObject& command) {
   // Pages are never shared between objects (decision 19), so equal pages are this very write again.
   if (current && same_pages(current->record.layout(), command.record().layout()))
     return reply_with(current->record);
+  if (command.precondition().unless_buried() &&
+      buried(at, item_of(bucket_id, key), command.record().layout()))
+    return reply(status::FENCED, at.state.tick());
   if (!version_fits(at, {bucket_id, key}, command.record().size()))
     return reply(status::OVER_QUOTA);
   return add_version(at, {bucket_id, key}, command.record(), newest);

@@ -2,6 +2,7 @@
 
 #include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/directory.hpp"
 #include "runtime/observe/planted.hpp"
 
 namespace dunlin {
@@ -37,6 +38,7 @@ v1::PartitionState stored_state(kv_store& store) {
 partition_machine::~partition_machine() = default;
 
 static v1::CommandReply dispatch(context& at, const v1::Command& command) {
+  if (is_for_the_home(at, command)) return reply(status::INVALID);
   switch (command.body_case()) {
     case v1::Command::kExpireClients: return apply(at, command.expire_clients());
     case v1::Command::kSeedCluster: return apply(at, command.seed_cluster());
@@ -74,6 +76,7 @@ static v1::CommandReply dispatch(context& at, const v1::Command& command) {
     case v1::Command::kChangeObject: return apply(at, command.change_object());
     case v1::Command::kRemoveVersions: return apply(at, command.remove_versions());
     case v1::Command::kSetQuota: return apply(at, command.set_quota());
+    case v1::Command::kWorld: return apply(at, command.world());
     case v1::Command::kEnvelope:
       // Until all have agreed, as the first release answers what it does not know.
       if (at.state.release() < release_of_versions || command.envelope().has_raise_release() ||
@@ -154,6 +157,7 @@ static status::Status dispatch(const context& at, const v1::PartitionQuery& quer
     case v1::PartitionQuery::kListUsers: return answer(at, query.list_users(), reply);
     case v1::PartitionQuery::kGetPolicy: return answer(at, query.get_policy(), reply);
     case v1::PartitionQuery::kListPolicies: return answer(at, query.list_policies(), reply);
+    case v1::PartitionQuery::kWorld: return answer(at, query.world(), reply);
     case v1::PartitionQuery::kGetChangeAge: break;
     case v1::PartitionQuery::BODY_NOT_SET: break;
   }

@@ -30,7 +30,7 @@ struct context;
 /// 0: the first; 1: time that can be set right, comparison of replicas; 2: versions, locks, tags,
 /// checksums and encryption of objects, settings of buckets, groups and roles; 3: quotas;
 /// 4: small bodies, leases.
-inline constexpr std::uint32_t newest_release = 4;
+inline constexpr std::uint32_t newest_release = 5;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);

@@ -1,6 +1,7 @@
 // Policies, of users alone and managed ones that users have attached (docs/decisions/0012).
 // Documents are bytes here: whoever sends a command has understood them.
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/directory.hpp"
 #include "messages/cache_types.hpp"
 
 #include <algorithm>
@@ -27,7 +28,14 @@ std::uint64_t store_policy(context& at, v1::PolicyRecord& policy) {
   policy.set_tick(at.next_tick());
   at.put(table::policies, key, policy);
   at.announce(policy.tick(), cached::policy, key);
+  note_change(at, v1::DirectoryItem::POLICY, key);
   return policy.tick();
+}
+
+void erase_policy(context& at, const std::string& key) {
+  at.store.erase(table::policies, key);
+  at.announce(at.next_tick(), cached::policy, key);
+  note_change(at, v1::DirectoryItem::POLICY, key);
 }
 
 // ---- lists of names in a user, ascending ----
@@ -111,10 +119,8 @@ v1::CommandReply apply(context& at, const v1::DeletePolicy& command) {
     erase(*user->mutable_inline_policies(), policy->name());
     store_user(at, *user);
   }
-  at.store.erase(table::policies, key_of(*policy));
-  const auto removed = at.next_tick();
-  at.announce(removed, cached::policy, key_of(*policy));
-  return reply(status::OK, removed);
+  erase_policy(at, key_of(*policy));
+  return reply(status::OK, at.state.tick());
 }
 
 v1::CommandReply apply(context& at, const v1::AttachPolicy& command) {

@@ -1,4 +1,5 @@
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/directory.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/releases.hpp"
@@ -105,6 +106,15 @@ void store_bucket(context& at, v1::BucketRecord& bucket) {
   bucket.set_tick(at.next_tick());
   at.put(table::buckets, bucket.name(), bucket);
   at.announce(bucket.tick(), cached::bucket, bucket.name());
+  note_change(at, v1::DirectoryItem::BUCKET, bucket.name());
+}
+
+void erase_bucket(context& at, v1::BucketRecord& bucket) {
+  at.store.erase(table::buckets, bucket.name());
+  at.store.erase(table::bucket_owners, keys::owned_bucket(bucket.owner(), bucket.name()));
+  bucket.set_tick(at.next_tick());
+  at.announce(bucket.tick(), cached::bucket, bucket.name());
+  note_change(at, v1::DirectoryItem::BUCKET, bucket.name());
 }
 
 /// A key may sign for as long as caches hold it, also when its user is gone: whoever gets the name
@@ -135,6 +145,7 @@ v1::CommandReply apply(context& at, const v1::CreateBucket& command) {
   bucket.set_id(command.id());
   bucket.set_owner(command.owner());
   bucket.set_region(command.region());
+  if (follows_a_home(at)) bucket.set_state(v1::BucketRecord::CLAIMING);
   bucket.set_created_ms(at.state.leader_time_ms());
   v1::ChangeBucket first;
   *first.mutable_set() = command.settings();
@@ -148,7 +159,7 @@ v1::CommandReply apply(context& at, const v1::BeginDeleteBucket& command) {
   if (!at.root()) return reply(status::WRONG_PARTITION);
   if (!is_name(command.name())) return reply(status::INVALID);
   auto bucket = find_bucket(at, command.name());
-  if (!bucket) return reply(status::NO_SUCH_BUCKET, at.state.tick());
+  if (!bucket || !is_served(*bucket)) return reply(status::NO_SUCH_BUCKET, at.state.tick());
   if (bucket->state() != v1::BucketRecord::DELETING) {
     bucket->set_state(v1::BucketRecord::DELETING);
     bucket->set_deleting_ms(at.state.leader_time_ms());
@@ -162,14 +173,12 @@ v1::CommandReply apply(context& at, const v1::EndDeleteBucket& command) {
   if (!is_name(command.name())) return reply(status::INVALID);
   auto bucket = find_bucket(at, command.name());
   // The name may belong to a younger bucket by now.
-  if (!bucket || bucket->id() != command.id())
+  if (!bucket || bucket->id() != command.id() || !is_served(*bucket))
     return reply(status::NO_SUCH_BUCKET, at.state.tick());
   if (command.removed()) {
     // Also from ACTIVE: of two deleters one may have put it back before the other sealed it.
-    at.store.erase(table::buckets, bucket->name());
-    at.store.erase(table::bucket_owners, keys::owned_bucket(bucket->owner(), bucket->name()));
-    bucket->set_tick(at.next_tick());
-    at.announce(bucket->tick(), cached::bucket, bucket->name());
+    erase_bucket(at, *bucket);
+    show_name(at, bucket->name());
   } else if (bucket->state() == v1::BucketRecord::DELETING) {
     bucket->set_state(v1::BucketRecord::ACTIVE);
     bucket->clear_deleting_ms();
@@ -183,7 +192,7 @@ v1::CommandReply apply(context& at, const v1::PutBucketPolicy& command) {
   if (!is_name(command.name()) || command.policy().size() > bucket_policy_bytes_max)
     return reply(status::INVALID);
   auto bucket = find_bucket(at, command.name());
-  if (!bucket || bucket->id() != command.id())
+  if (!bucket || bucket->id() != command.id() || !is_served(*bucket))
     return reply(status::NO_SUCH_BUCKET, at.state.tick());
   // Also while it is being deleted: the deletion may yet be called off.
   // From release 2 on the same text anew may mean other users, or also who has no key.

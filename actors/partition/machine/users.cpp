@@ -1,6 +1,7 @@
 // Users and their access keys (docs/decisions/0012). Every change of a user, its keys or what is
 // attached to it goes through store_user().
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/directory.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/releases.hpp"
 #include "runtime/observe/planted.hpp"
@@ -65,8 +66,7 @@ static std::vector<v1::AccessKeyRecord> all_keys_of(const context& at, std::stri
   return found;
 }
 
-/// In the order of their names.
-static std::vector<v1::AccessKeyRecord> keys_of(const context& at, std::string_view user) {
+std::vector<v1::AccessKeyRecord> keys_of(const context& at, std::string_view user) {
   if (index_is_empty(at)) return all_keys_of(at, user);
   std::vector<std::string> names;
   const auto start = keys::keys_of_user(user);
@@ -97,6 +97,7 @@ std::uint64_t store_user(context& at, v1::UserRecord& user) {
   at.put(table::users, user.name(), user);
   for (auto& key : keys_of(at, user.name()))
     announce_key(at, std::move(key));
+  note_change(at, v1::DirectoryItem::USER, user.name());
   return user.tick();
 }
 
@@ -127,6 +128,30 @@ static std::uint64_t erase_key(context& at, const v1::AccessKeyRecord& key) {
   if (!planted(bug::deleted_key_not_announced))
     at.announce(removed, cached::user, key.access_key());
   return removed;
+}
+
+void replace_user(context& at, v1::UserRecord user, const std::vector<v1::AccessKeyRecord>& all) {
+  complete_index(at);
+  if (!find_user_named(at, user.name())) at.count_one_more(counted::users);
+  for (const auto& held : keys_of(at, user.name()))
+    if (std::ranges::none_of(all, [&](auto& one) { return one.access_key() == held.access_key(); }))
+      erase_key(at, held);
+  for (auto key : all) {
+    if (const auto held = find_key(at, key.access_key()))
+      at.store.erase(table::user_keys, keys::user_key(held->user(), held->access_key()));
+    key.set_user(user.name());
+    at.put(table::access_keys, key.access_key(), key);
+    at.store.put(table::user_keys, keys::user_key(key.user(), key.access_key()), {});
+  }
+  store_user(at, user);
+}
+
+void remove_user(context& at, const std::string& name) {
+  if (!find_user_named(at, name)) return;
+  for (const auto& key : keys_of(at, name))
+    erase_key(at, key);
+  at.count_one_less(counted::users);
+  at.store.erase(table::users, name);
 }
 
 v1::CommandReply apply(context& at, const v1::CreateUser& command) {
@@ -172,6 +197,7 @@ v1::CommandReply apply(context& at, const v1::DeleteUser& command) {
   if (only_its_own) erase_key(at, all_keys.front());
   at.store.erase(table::users, user->name());
   at.count_one_less(counted::users);
+  note_change(at, v1::DirectoryItem::USER, user->name());
   // No cache holds a user that has no key, so nobody need hear of it.
   return reply(status::OK, at.next_tick());
 }

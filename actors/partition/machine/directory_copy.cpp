@@ -1,0 +1,193 @@
+// The directory in a region that is not its home. Users and policies are copied into the rows that
+// they have anywhere, so caches hear of them as ever. Names have rows of their own, since a bucket
+// of this cluster may stand in the way of one for a while.
+#include "actors/partition/machine/directory.hpp"
+
+#include <set>
+
+namespace dunlin::machine {
+
+namespace {
+
+using copied_item = v1::DirectoryItem;
+
+constexpr std::string_view name_rows = "name/";
+
+std::string name_row(std::string_view name) { return std::string(name_rows).append(name); }
+
+std::optional<v1::BucketRecord> find_name(const context& at, std::string_view name) {
+  return at.get<v1::BucketRecord>(table::settings, name_row(name));
+}
+
+/// Keys of the kind behind `after`, at most `most`.
+std::vector<std::string> held_keys(const context& at, copied_item::Kind kind,
+                                   const std::string& after, std::size_t most = SIZE_MAX,
+                                   const std::optional<std::string>& last = {}) {
+  const auto prefix = kind == copied_item::BUCKET ? name_row({}) : std::string{};
+  const auto rows = kind == copied_item::POLICY ? table::policies
+                    : kind == copied_item::USER ? table::users
+                                                : table::settings;
+  std::vector<std::string> all;
+  at.store.scan(rows, prefix + after + '\0', [&](std::string_view row, std::string_view) {
+    if (!row.starts_with(prefix) || (last && row.substr(prefix.size()) > *last)) return false;
+    all.emplace_back(row.substr(prefix.size()));
+    return all.size() < most;
+  });
+  return all;
+}
+
+void copy_user(context& at, const copied_item& item) {
+  if (!item.has_user()) return remove_user(at, item.key());
+  auto user = item.user();
+  const auto held = find_user_named(at, user.name());
+  // Policies of this cluster's buckets mean whoever had the name when they were put.
+  const auto world = *find_world(at);
+  auto same = held && held->has_home_born() && held->home_born() == user.born();
+  for (const auto& region : world.world().regions())
+    if (held && !held->has_home_born() && region.name() == world.self())
+      same = user.root() || user.born() == region.admitted_tick();
+  user.set_home_born(user.born());
+  user.set_born(same ? held->born() : at.state.tick() + 1);
+  replace_user(at, std::move(user), {item.keys().begin(), item.keys().end()});
+}
+
+void copy_policy(context& at, const copied_item& item) {
+  const auto held = find_policy(at, item.key());
+  const bool managed = item.key().find('/') == std::string::npos;
+  if (auto policy = item.policy(); item.has_policy()) {
+    if (!held && managed) at.count_one_more(counted::policies);
+    store_policy(at, policy);
+  } else if (held) {
+    if (managed) at.count_one_less(counted::policies);
+    erase_policy(at, item.key());
+  }
+}
+
+void copy_item(context& at, const copied_item& item) {
+  if (item.kind() == copied_item::USER) return copy_user(at, item);
+  if (item.kind() == copied_item::POLICY) return copy_policy(at, item);
+  if (item.kind() != copied_item::BUCKET) return;
+  if (item.has_bucket())
+    at.put(table::settings, name_row(item.key()), item.bucket());
+  else
+    at.store.erase(table::settings, name_row(item.key()));
+  show_name(at, item.key());
+}
+
+/// What a page of a listing passes over is no more.
+void drop_unlisted(context& at, const v1::DirectoryPage& page) {
+  const auto kind = page.from().listing();
+  std::set<std::string> listed;
+  for (const auto& item : page.items())
+    listed.insert(item.key());
+  std::optional<std::string> last;
+  if (page.to().listing() == kind) last = page.to().after();
+  for (const auto& key : held_keys(at, kind, page.from().after(), SIZE_MAX, last)) {
+    if (listed.contains(key)) continue;
+    copied_item gone;
+    gone.set_kind(kind);
+    gone.set_key(key);
+    copy_item(at, gone);
+  }
+}
+
+}  // namespace
+
+void show_name(context& at, const std::string& name) {
+  const auto state = find_world(at);
+  if (!state || is_home(*state)) return;
+  auto shown = find_bucket(at, name);
+  if (shown && shown->state() != v1::BucketRecord::ELSEWHERE) return;
+  auto said = find_name(at, name);
+  if (said && said->region() == state->self()) said.reset();
+  if (shown && said && shown->id() == said->id()) return;
+  if (shown) erase_bucket(at, *shown);
+  if (said) store_elsewhere(at, *said);
+}
+
+v1::CommandReply copy(context& at, v1::WorldState state, const v1::DirectoryPage& page) {
+  if (state.importing() || state.place().SerializeAsString() != page.from().SerializeAsString())
+    return reply(status::PRECONDITION_FAILED);
+  if (page.from().listing() != copied_item::NONE) drop_unlisted(at, page);
+  for (const auto& item : page.items()) {
+    if (item.has_world()) *state.mutable_world() = item.world();
+    copy_item(at, item);
+  }
+  *state.mutable_place() = page.to();
+  if (!page.more()) state.set_heard_ms(at.state.leader_time_ms());
+  store_world(at, state);
+  return reply(status::OK);
+}
+
+v1::CommandReply settle(context& at, const v1::WorldCommand::Settle& outcome) {
+  using row = v1::BucketRecord;
+  auto bucket = find_bucket(at, outcome.name());
+  if (!bucket || bucket->tick() != outcome.if_tick() || bucket->state() == row::ELSEWHERE ||
+      bucket->state() == row::DELETING)
+    return reply(status::PRECONDITION_FAILED);
+  if (!outcome.granted() && bucket->state() == row::CLAIMING) {
+    erase_bucket(at, *bucket);
+    show_name(at, outcome.name());
+    return reply(status::OK);
+  }
+  const auto becomes = outcome.granted() ? row::ACTIVE : row::DISPUTED;
+  if (bucket->state() == becomes) return reply(status::OK);
+  bucket->set_state(becomes);
+  store_bucket(at, *bucket);
+  return reply(status::OK);
+}
+
+v1::CommandReply leave(context& at) {
+  for (const auto& name : held_keys(at, copied_item::BUCKET, {}))
+    at.store.erase(table::settings, name_row(name));
+  std::vector<v1::BucketRecord> unserved;
+  at.store.scan(table::buckets, {}, [&](std::string_view, std::string_view value) {
+    auto bucket = context::parse<v1::BucketRecord>(value);
+    if (!is_served(bucket)) unserved.push_back(std::move(bucket));
+    return true;
+  });
+  for (auto& bucket : unserved) {
+    const bool own = bucket.state() != v1::BucketRecord::ELSEWHERE;
+    bucket.set_state(v1::BucketRecord::ACTIVE);
+    own ? store_bucket(at, bucket) : erase_bucket(at, bucket);
+  }
+  const auto now = at.state.tick();
+  for (const auto& name : held_keys(at, copied_item::USER, {})) {
+    auto user = *find_user_named(at, name);
+    user.clear_home_born();
+    user.set_trust_tick(now);
+    store_user(at, user);
+  }
+  forget_world(at);
+  return reply(status::OK);
+}
+
+void list_unsettled(const context& at, const v1::WorldState& state, const std::string& after,
+                    v1::WorldReply& to) {
+  const auto first = held_keys(at, copied_item::BUCKET, after, items_max);
+  std::set<std::string> names{first.begin(), first.end()};
+  std::size_t rows = 0;
+  at.store.scan(table::buckets, after + '\0', [&](std::string_view name, std::string_view) {
+    names.emplace(name);
+    return ++rows < items_max;
+  });
+  // Up to there both scans have seen all.
+  if (names.size() >= items_max) {
+    names.erase(std::next(names.begin(), items_max), names.end());
+    to.set_next_after(*names.rbegin());
+  }
+  for (const auto& name : names) {
+    auto own = find_bucket(at, name);
+    if (own && own->state() == v1::BucketRecord::ELSEWHERE) continue;
+    const auto said = find_name(at, name);
+    const bool ours = said && said->region() == state.self();
+    const bool same = own && ours && own->id() == said->id();
+    if (ours && !same) *to.add_left_over() = *said;
+    if (!own || own->state() == v1::BucketRecord::DELETING) continue;
+    own->clear_policy();
+    own->clear_settings();
+    if (!same || own->state() != v1::BucketRecord::ACTIVE) *to.add_unclaimed() = std::move(*own);
+  }
+}
+
+}  // namespace dunlin::machine

@@ -1,0 +1,82 @@
+/// THE WORLD as a node knows it: the regions, and what its requests may want of them
+/// (docs/decisions/0029). No CAF.
+#pragma once
+
+#include "messages/dunlin/v1/stored.pb.h"
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string_view>
+
+namespace dunlin {
+
+/// Without `world`: the cluster stands alone.
+using shared_world = std::shared_ptr<const v1::WorldState>;
+
+/// In whatever state; null: none has the name.
+inline const v1::Region* find_region(const v1::World& in, std::string_view name) {
+  for (const auto& one : in.regions())
+    if (one.name() == name) return &one;
+  return nullptr;
+}
+
+inline bool has_joined(const v1::Region* region) {
+  return region != nullptr && region->state() == v1::Region::JOINED;
+}
+
+/// Of those that have shown this CA, one that has not been revoked if there is any.
+inline const v1::Region* region_of_authority(const v1::World& in, std::string_view authority) {
+  const v1::Region* found = nullptr;
+  for (const auto& one : in.regions())
+    if (!authority.empty() && one.authority() == authority && !has_joined(found)) found = &one;
+  return found;
+}
+
+/// Its directory is a copy.
+inline bool is_away_from_home(const v1::WorldState& state) {
+  return state.self() != state.world().home();
+}
+
+/// Written by the node's envoy, read by any thread.
+class world_board {
+public:
+  /// Null: not known yet.
+  shared_world get() const {
+    const auto lock = std::scoped_lock{guard_};
+    return state_;
+  }
+  void set(shared_world state) {
+    const auto lock = std::scoped_lock{guard_};
+    state_.swap(state);
+  }
+
+private:
+  mutable std::mutex guard_;
+  shared_world state_;
+};
+
+struct envoy_wish {
+  enum class kind : std::uint8_t {
+    look,      ///< at the cluster's own root partition
+    catch_up,  ///< until the copy has all that the home had when this was asked
+    claim,     ///< the name of a row that is CLAIMING, which then is ACTIVE or gone
+    release,   ///< the name of a bucket that is gone
+  };
+  kind what = kind::look;
+  v1::BucketRecord bucket{};
+};
+struct envoy_answer {
+  bool granted = true;  ///< of a claim
+};
+
+/// What an entrance adds to a request that it forwards. Only gates believe them.
+namespace forwarded {
+inline constexpr std::string_view prefix = "x-dunlin-via-";
+inline constexpr std::string_view peer = "x-dunlin-via-peer";
+inline constexpr std::string_view secure = "x-dunlin-via-secure";
+inline constexpr std::string_view id = "x-dunlin-via-id";
+inline constexpr std::string_view bucket_of_host = "x-dunlin-via-bucket";
+}  // namespace forwarded
+
+}  // namespace dunlin

@@ -1,0 +1,1 @@
+dunlin_library(tickets SOURCES tickets.cpp LINK dunlin::crypto dunlin::protocol fmt::fmt)
