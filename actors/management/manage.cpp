@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/body.hpp"
 #include "actors/s3_gateway/ending.hpp"
+#include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/sign_in.hpp"
 #include "runtime/policy/arn.hpp"
 
@@ -137,11 +138,14 @@ const service& service_of(const call& at) {
 
 task<void> serve(s3::context& c) {
   call at{c};
+  co_await s3::find_regions(c);
   const auto body = co_await read_request(at);
   const auto& at_service = service_of(at);
-  c.proof = s3::read_iam_claim(c.request(), c.where, c.world.options().region, c.world.now_ms(),
-                               body, at_service.name);
+  c.proof = s3::read_iam_claim(c.request(), c.where, s3::regions_taken(c), c.world.now_ms(), body,
+                               at_service.name);
   co_await s3::prove(c);
+  // Sessions are stored nowhere, so any region makes them, also one that is cut off.
+  if (&at_service == &of_iam && s3::has_a_home(c)) throw s3::elsewhere(c.regions->world().home());
   const auto& chosen = action_of(at, at_service);
   at.kind = chosen.kind;
   check_parameters(at, chosen);
@@ -190,6 +194,7 @@ task<s3::outcome> manage(s3::services& world) {
   s3::context c{world};
   auto served = serve(c);
   auto met = co_await s3::failure_of(std::move(served));
+  if (met) met = co_await s3::pass_on(c, std::move(met));
   if (!met) co_return s3::outcome();
   const auto why = to_iam(std::move(*met));
   auto said = error_answer(why, c.request().id);

@@ -1,6 +1,7 @@
 // STS: who has signed, and temporary keys.
 #include "actors/management/actions.hpp"
 #include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/session.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "runtime/policy/read_document.hpp"
@@ -33,10 +34,14 @@ void write_credentials(call& at, v1::Session session, const v1::AccessKeyRecord&
 /// The role's trust names the user; or it names the account, and the user's policies allow it.
 task<void> expect_trusted(call& at, const v1::UserRecord& role, s3::permission wanted) {
   const auto trust = policy::read_trust_document(role.particulars().trust());
+  auto who = s3::asker_of(at.c, role.trust_tick());
+  // Of a copy, trust_tick is the home's.
+  if (const auto& user = at.c.signed_in.record->user().user(); user.has_home_born())
+    who.newer = user.home_born() > role.trust_tick();
   auto said = policy::verdict::silent;
   if (trust.read)
-    said = policy::judge(*trust.read, {s3::asker_of(at.c, role.trust_tick()), wanted.action,
-                                       wanted.resource, s3::facts_of(at.c, wanted.facts)});
+    said = policy::judge(*trust.read,
+                         {who, wanted.action, wanted.resource, s3::facts_of(at.c, wanted.facts)});
   if (said == policy::verdict::silent || said == policy::verdict::denied)
     throw s3::denied(at.c, wanted);
   std::vector<s3::permission> one(1, std::move(wanted));
@@ -86,6 +91,7 @@ task<void> assume_role(call& at) {
   s3::permission wanted{"sts:AssumeRole", arn};
   wanted.facts.push_back({"sts:rolesessionname", session.name()});
   if (const auto* id = at.find("ExternalId")) wanted.facts.push_back({"sts:externalid", *id});
+  co_await s3::ask_home(at.c);  // else the role is as last known
   v1::PartitionQuery query;
   query.mutable_get_user()->set_name(policy::holder_of_arn(policy::holder::role, arn));
   const auto found = co_await ask_root(at, std::move(query));

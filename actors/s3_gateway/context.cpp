@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/context.hpp"
 
 #include "actors/s3_gateway/older_form.hpp"
+#include "actors/s3_gateway/regions.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/releases.hpp"
 #include "runtime/observe/reached.hpp"
@@ -53,14 +54,21 @@ void expect_ok(v1::CommandReply::Status status) {
 task<cache_answer> look_up(context& c, std::string_view type, std::string key) {
   auto said = co_await c.world.look_up(type, std::move(key), false);
   if (!said) throw error_of(said.error());
+  // This cluster's leader has but a copy.
+  if (has_a_home(c) && !c.home_heard) said->confirmed = false;
   co_return std::move(*said);
 }
 
-task<cache_answer> confirm(context& c, std::string_view type, std::string key) {
+static void expect_few_refusals(context& c) {
   if (!c.world.confirmations().take(c.request().peer, c.world.now_ms()))
     throw error("SlowDown",
                 "Too many requests from this address were refused within a second; the cluster is "
                 "not overloaded: check the client's key, bucket and rights.");
+}
+
+task<cache_answer> confirm(context& c, std::string_view type, std::string key) {
+  expect_few_refusals(c);
+  if (type != cached::bucket) co_await ask_home(c);
   auto said = co_await c.world.look_up(type, std::move(key), true);
   if (!said) throw error_of(said.error());
   co_return std::move(*said);
@@ -71,16 +79,42 @@ namespace {
 /// Why the bucket is not the one that the client means, if that is so.
 std::optional<failure> refusal_of(const context& c, const cache_answer& said) {
   if (!said.record) return error("NoSuchBucket");
-  const auto& owner = said.record->bucket().owner();
+  const auto& bucket = said.record->bucket();
+  if (bucket.state() == v1::BucketRecord::ELSEWHERE) return elsewhere(bucket.region());
+  if (bucket.state() == v1::BucketRecord::CLAIMING)
+    return error("ServiceUnavailable",
+                 "The bucket is being made, and its name is not granted yet.");
+  if (bucket.state() == v1::BucketRecord::DISPUTED)
+    return error("InvalidBucketState",
+                 "The bucket is frozen: another region has one of the same name.");
+  const auto& owner = bucket.owner();
   const auto* expected = find_header(c.request(), "x-amz-expected-bucket-owner");
   if (expected && *expected != owner && *expected != policy::account) return error("AccessDenied");
   return {};
+}
+
+/// If that is old the other region says so; but it must not be told so to another region.
+bool may_pass_on(const context& c, const cache_answer& said) {
+  return said.record && said.record->bucket().state() == v1::BucketRecord::ELSEWHERE &&
+         c.request().entrance.empty();
 }
 
 void use_bucket(context& c, const cache_answer& said) {
   if (auto refused = refusal_of(c, said)) throw std::move(*refused);
   c.bucket = said.record->bucket();
   c.bucket_sure = said.confirmed;
+}
+
+/// That a name is nobody's only the home can say. Its silence is no 404.
+task<void> use_bucket_if_home_agrees(context& c, cache_answer said) {
+  if (!said.record && has_a_home(c)) {
+    if (!c.home_heard) expect_few_refusals(c);
+    co_await expect_home(c);
+    auto again = co_await c.world.look_up(cached::bucket, c.where.bucket, true);
+    if (!again) throw error_of(again.error());
+    said = std::move(*again);
+  }
+  use_bucket(c, said);
 }
 
 }  // namespace
@@ -90,17 +124,20 @@ task<void> find_bucket(context& c, bool sure) {
   auto asked = co_await c.world.look_up(cached::bucket, c.where.bucket, sure);
   if (!asked) throw error_of(asked.error());
   auto said = std::move(*asked);
-  if (!said.confirmed && refusal_of(c, said)) {
+  if (!said.confirmed && !may_pass_on(c, said) && refusal_of(c, said)) {
     DUNLIN_REACHED("gateway.bucket_confirmed_before_a_no");
     said = co_await confirm(c, cached::bucket, c.where.bucket);
   }
-  use_bucket(c, said);
+  if (said.record)
+    use_bucket(c, said);
+  else
+    co_await use_bucket_if_home_agrees(c, std::move(said));
 }
 
 task<void> confirm_bucket(context& c) {
   if (c.bucket_sure) co_return;
-  const auto said = co_await confirm(c, cached::bucket, c.where.bucket);
-  use_bucket(c, said);
+  auto said = co_await confirm(c, cached::bucket, c.where.bucket);
+  co_await use_bucket_if_home_agrees(c, std::move(said));
   c.bucket_sure = true;
 }
 

@@ -41,6 +41,8 @@ struct context {
   /// The object whose tags have decided: no other may be served or changed.
   std::optional<cache_answer> judged{};
   std::vector<http::header> cors{};  ///< for whatever is answered
+  shared_world regions{};            ///< null: the cluster stands alone
+  std::optional<bool> home_heard{};  ///< since the request came; none: it was not asked
 
   bool anonymous() const { return !signed_in.record; }
   const http::request& request() const { return meant ? *meant : world.request(); }
@@ -66,7 +68,8 @@ task<cache_answer> look_up(context& c, std::string_view type, std::string key);
 task<cache_answer> confirm(context& c, std::string_view type, std::string key);
 
 /// Fills context::bucket. Throws InvalidBucketName, NoSuchBucket, and AccessDenied if the client
-/// expected another owner; the latter two never for what only a cache said. `sure`: as its leader
+/// expected another owner; the latter two never for what only a cache said. And `elsewhere`
+/// (regions.hpp). `sure`: as its leader
 /// says from now on.
 task<void> find_bucket(context& c, bool sure = false);
 

@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/copy_source.hpp"
 
 #include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/version_id.hpp"
 
 #include <algorithm>
@@ -78,7 +79,14 @@ copy_source::copy_source(const context& c) : from_(c) {
 // Leaders are asked in every mode of the caches: a move is a copy and a delete, and would lose the
 // newest bytes for good.
 task<void> copy_source::open() {
-  co_await find_bucket(from_, true);
+  try {
+    co_await find_bucket(from_, true);
+  } catch (const failure& why) {
+    if (!is_elsewhere(why)) throw;
+    throw error("NotImplemented",
+                "The source is in another region, and no region reads the objects of another: "
+                "download it, and upload it again.");
+  }
   std::vector<permission> wanted(1, permission_of(operation_named("GetObject"), where()));
   co_await expect_rights(from_, std::move(wanted));
   std::optional<failure> met;

@@ -101,6 +101,8 @@ constexpr auto known_errors = std::to_array<known_error>({
      "try "
      "again."},
     {"OwnershipControlsNotFoundError", 404, "The bucket has no ownership controls."},
+    {"PermanentRedirect", 301,
+     "The bucket is in another region: sign for that one, here or at its endpoint."},
     {"PreconditionFailed", 412, "At least one of the pre-conditions you specified did not hold"},
     // Not of S3 itself; Ceph's name and status, which clients do not retry.
     {"QuotaExceeded", 403,

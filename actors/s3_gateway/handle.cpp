@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/body.hpp"
 #include "actors/s3_gateway/ending.hpp"
 #include "actors/s3_gateway/one_reading.hpp"
+#include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/sign_in.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "runtime/observe/reached.hpp"
@@ -76,7 +77,11 @@ task<void> serve(context& c) {
   const auto* host = find_header(c.request(), "host");
   // Before the Host of S3 Control stands the account, not a bucket.
   const bool control = is_s3_control(c.request());
-  if (host && !control) c.host = read_host(*host, c.world.options().names);
+  if (!c.request().entrance.empty())
+    c.host.bucket = c.request().bucket_of_host;
+  else if (host && !control)
+    c.host = read_host(*host, c.world.options().names);
+  co_await find_regions(c);
   c.where = parse_target(c.request().target, c.host.bucket);
   if (c.request().method == "OPTIONS") {
     co_await preflight(c);
@@ -129,13 +134,14 @@ refusal error_answer(const failure& what, const http::request& request,
 task<outcome> handle(services& world) {
   context c{world};
   auto served = serve(c);
-  const auto met = co_await failure_of(std::move(served));
+  auto met = co_await failure_of(std::move(served));
+  if (met) met = co_await pass_on(c, std::move(met));
   if (!met) co_return outcome{0, {}, false, c.what};
   auto said = error_answer(*met, c.request(), c.host.bucket, world.options().host_id);
   auto& headers = said.head.headers;
   headers.insert(headers.end(), c.cors.begin(), c.cors.end());
   // SDKs that have signed for another region try again with this one.
-  if (!c.where.bucket.empty() && met->code != "NoSuchBucket")
+  if (!c.where.bucket.empty() && met->code != "NoSuchBucket" && !is_elsewhere(*met))
     headers.push_back({"x-amz-bucket-region", world.options().region});
   auto out = co_await end_failed(c, *met, std::move(said));
   co_return out;

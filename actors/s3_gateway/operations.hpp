@@ -66,6 +66,7 @@ struct operation {
   rights_check rights = rights_check::before_verb;
   bucket_source bucket = bucket_source::cache;
   misreading misread = misreading::harmless;
+  bool at_any_entrance = false;  ///< clients learn by it where a bucket is: it is never redirected
   task<void> (*verb)(context&) = nullptr;
 
   bool reads() const { return method == "GET" || method == "HEAD"; }

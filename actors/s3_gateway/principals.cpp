@@ -1,5 +1,7 @@
 #include "actors/s3_gateway/principals.hpp"
 
+#include "actors/s3_gateway/regions.hpp"
+
 #include <fmt/format.h>
 
 #include <utility>
@@ -13,6 +15,7 @@ task<std::string> unknown_principal(context& c, const policy::document& in) {
   if (users.size() > principals_max)
     co_return fmt::format("The policy names more than {} users: use a group's policies.",
                           principals_max);
+  if (!users.empty()) co_await ask_home(c);
   for (const auto& name : users) {
     v1::PartitionQuery query;
     query.mutable_get_user()->set_name(name);

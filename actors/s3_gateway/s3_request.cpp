@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/s3_request.hpp"
 
+#include "actors/s3_gateway/patience.hpp"
 #include "messages/body_name.hpp"
 #include "messages/error.hpp"
 #include "messages/query_type.hpp"
@@ -181,6 +182,7 @@ public:
   }
 
   s3::async<result<void>> write(buffer bytes) override {
+    patience_.moved(bytes->size());
     return call<void, accepted>(writer_.get(), options_->object_timeout,
                                 object_bytes{std::move(bytes)},
                                 [](accepted) { return result<void>(); });
@@ -206,8 +208,41 @@ public:
 
   s3::async<result<buffer>> next(std::size_t size) override {
     if (at_hand_) return s3::ready(result<buffer>(next_at_hand(size)));
+    patience_.moved(size);
     return call<buffer, object_bytes>(reader_.get(), options_->object_timeout, next_bytes{size},
                                       [](const object_bytes& piece) { return piece.bytes; });
+  }
+
+  shared_world regions() const override {
+    return parts_->world ? parts_->world->get() : services::regions();
+  }
+
+  s3::async<result<envoy_answer>> ask_envoy(envoy_wish wish) override {
+    return call<envoy_answer, envoy_answer>(parts_->envoy, options_->metadata_timeout,
+                                            std::move(wish),
+                                            [](envoy_answer said) { return said; });
+  }
+
+  s3::async<http::relayed> forward(http::relay_order order) override {
+    if (!parts_->forwards) return services::forward(std::move(order));
+    order.client = exchange_;
+    using answer = s3::async<http::relayed>;
+    return answer{[this, order = std::move(order)](answer::resume done) {
+      on_relayed_ = std::move(done);
+      parts_->forwards->pass(order, [me = s3_request_actor(self_)](const http::relayed& outcome) {
+        caf::anon_send(me, outcome);
+      });
+    }};
+  }
+
+  void on_relayed(const http::relayed& outcome) {
+    status_ = outcome.status;
+    if (parts_->numbers)
+      parts_->numbers
+          ->counter("dunlin_s3_forwarded_total", "Requests that were passed on to another region",
+                    {{"outcome", outcome.failure ? "failed" : "answered"}})
+          .add();
+    std::exchange(on_relayed_, nullptr)(outcome);
   }
 
   void on_body(body_arrived arrived) {
@@ -298,7 +333,8 @@ private:
   }
 
   template <class Reply>
-  void add_hop(const call_name& name, std::chrono::nanoseconds began, const Reply& reply) const {
+  void end_step(const call_name& name, std::chrono::nanoseconds began, const Reply& reply) {
+    patience_.step_took(std::chrono::duration_cast<s3::patience::time>(hop_time(self_) - began));
     if (name.what.empty()) return;
     auto done = hop_since(name, began);
     if constexpr (std::is_same_v<Reply, ec>) done.error = reply;
@@ -321,6 +357,8 @@ private:
   buffer at_hand_;  // instead of a reader: what is left of the range
   std::function<void(result<std::string>)> on_body_;
   std::function<void(result<void>)> on_left_;
+  std::function<void(http::relayed)> on_relayed_;
+  s3::patience patience_;
   int status_ = 0;
   caf::actor_clock::time_point began_ = self_->clock().now();
   std::optional<caf::timespan> answered_after_;
@@ -359,7 +397,7 @@ void report(const s3_request_state& state, const s3::outcome& out) {
   state.world->add_own_hop(out.what->name, status);
   if (out.code.empty()) return;
   // Misses and failed conditions are ordinary answers; other refusals deserve a line (checklist).
-  const bool ordinary = status == 404 || status == 412 || status == 416;
+  const bool ordinary = status == 301 || status == 404 || status == 412 || status == 416;
   const auto severity = ordinary                         ? log::level::debug
                         : status >= 500 && status != 501 ? log::level::warn
                                                          : log::level::info;
@@ -388,16 +426,16 @@ s3::async<result<Value>> request_services::call(Handle to, std::chrono::millisec
   return answer{[this, to = std::move(to), timeout, message = std::move(message), convert,
                  name](typename answer::resume done) {
     if (!to) return done(ec::unavailable);
-    const auto began = name.what.empty() ? std::chrono::nanoseconds{} : hop_time(self_);
+    const auto began = hop_time(self_);
     dunlin::ask(
-        self_, to, timeout, message,
+        self_, to, patience_.allows(timeout), message,
         [this, done, convert, name, began](const Reply& reply) {
-          add_hop(name, began, reply);
+          end_step(name, began, reply);
           done(convert(reply));
           turned_();
         },
         [this, done, name, began](const caf::error& error) {
-          add_hop(name, began, code_of(error));
+          end_step(name, began, code_of(error));
           done(code_of(error));
           turned_();
         });
@@ -421,6 +459,10 @@ s3_request_actor::behavior_type s3_request(self_pointer self, http::exchange_ptr
       },
       [self](const bytes_left& left) {
         self->state.world->on_left(left);
+        end_if_done(self);
+      },
+      [self](const http::relayed& outcome) {
+        self->state.world->on_relayed(outcome);
         end_if_done(self);
       },
   };

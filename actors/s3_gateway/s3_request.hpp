@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/s3_gateway/handle.hpp"
+#include "messages/envoy.hpp"
 #include "messages/near_cache.hpp"
 #include "messages/partition.hpp"
 #include "messages/storage.hpp"
@@ -34,7 +35,9 @@ struct bytes_left {
   std::optional<ec> code;
 };
 
-using s3_request_actor = caf::typed_actor<caf::reacts_to<body_arrived>, caf::reacts_to<bytes_left>>;
+using s3_request_actor = caf::typed_actor<caf::reacts_to<body_arrived>, caf::reacts_to<bytes_left>,
+                                          // INTERNAL: of forward().
+                                          caf::reacts_to<http::relayed>>;
 
 struct s3_gateway_options {
   s3::options protocol;
@@ -63,6 +66,10 @@ struct s3_gateway_parts {
   std::shared_ptr<hop_log> hops{};  ///< null: none are kept
   /// A range of an object, if this node has it at once; else null. May be null itself.
   std::function<buffer(const v1::Layout&, std::uint64_t offset, std::uint64_t length)> at_hand{};
+  /// These three of a cluster with gates; else null.
+  std::shared_ptr<const world_board> world{};
+  envoy_actor envoy{};
+  std::shared_ptr<http::relay> forwards{};
 };
 
 /// How access_node starts and refuses requests, without knowing this folder. The first turn follows
@@ -77,3 +84,4 @@ void refuse_s3_request(const http::exchange_ptr& exchange);
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::body_arrived)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::bytes_left)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::http::relayed)

@@ -9,16 +9,26 @@
 #include "messages/dunlin/v1/partition.pb.h"
 #include "messages/dunlin/v1/stored.pb.h"
 #include "messages/vocabulary.hpp"
-#include "runtime/http/exchange.hpp"
+#include "messages/world.hpp"
+#include "runtime/http/relay.hpp"
 #include "runtime/policy/document_shelf.hpp"
+#include "runtime/tickets/tickets.hpp"
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace dunlin::s3 {
+
+/// Of clients that go straight to storage nodes.
+struct direct_options {
+  tickets::sealer seals;
+  std::map<node_id, std::string> doors;  ///< URLs
+  std::function<bool(const node_id&)> is_up;
+};
 
 struct options {
   std::string region = "us-east-1";
@@ -29,6 +39,9 @@ struct options {
   std::vector<std::string> sealing_keys{};  ///< the first is for new objects; none: no SSE-S3
   /// Up to which size a new object lies beside its row, as things stand. Null: none does.
   std::function<std::uint64_t()> small_bytes{};
+  bool forwards_at_once = false;             ///< what is for another region; else 301 first
+  std::chrono::milliseconds offline_max{0};  ///< without a word of the home; 0: for ever
+  std::optional<direct_options> direct{};    ///< none: no storage node takes tickets
 };
 
 class services {
@@ -69,6 +82,19 @@ public:
   virtual async<result<void>> open_read(v1::Layout layout, std::uint64_t offset,
                                         std::uint64_t length) = 0;
   virtual async<result<buffer>> next(std::size_t size) = 0;
+
+  /// Other regions; as given here, of a cluster without gates. Null: not known yet, ask the envoy.
+  virtual shared_world regions() const {
+    static const v1::WorldState alone;
+    return {shared_world(), &alone};
+  }
+  virtual async<result<envoy_answer>> ask_envoy(envoy_wish) {
+    return ready(result<envoy_answer>(ec::unavailable));
+  }
+  /// The order's client is the request's.
+  virtual async<http::relayed> forward(http::relay_order) {
+    return ready(http::relayed{0, ec::unavailable});
+  }
 };
 
 inline v1::Route to_root() {

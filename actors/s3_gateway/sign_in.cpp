@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/sign_in.hpp"
 
+#include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/session.hpp"
 #include "actors/s3_gateway/sigv2.hpp"
 #include "messages/cache_types.hpp"
@@ -60,12 +61,13 @@ claim claim_of(const context& c) {
   if (by == signed_by::nobody) return read_anonymous_claim(c.request());
   if (by == signed_by::url_v2) return read_v2_claim(c.where, c.world.now_ms());
   const auto read = by == signed_by::url_v4 ? read_url_claim : read_claim;
-  return read(c.request(), c.where, c.world.options().region, c.world.now_ms());
+  return read(c.request(), c.where, regions_taken(c), c.world.now_ms());
 }
 
 }  // namespace
 
 task<void> prove(context& c) {
+  expect_fresh_users(c);
   c.as_signed = c.where;
   if (!c.proof.by_form()) c.proof.token = header_text(c.request(), "x-amz-security-token");
   c.session.reset();

@@ -53,7 +53,9 @@ std::string field(const std::vector<std::string>& fields, std::string_view name)
 
 /// What a request must be signed for: a service of the cluster's region, or of a second one.
 struct signed_for {
-  std::string_view service, region, second_region;
+  std::string_view service;
+  signed_regions regions;
+  std::string_view second_region;
 };
 
 void read_scope(claim& out, const std::string& credential, const signed_for& expected,
@@ -70,10 +72,10 @@ void read_scope(claim& out, const std::string& credential, const signed_for& exp
                   std::string(expected.service) + "\".");
   if (parts[4] != "aws4_request")
     throw refused("incorrect terminal \"" + parts[4] + "\". This endpoint uses \"aws4_request\".");
-  if (parts[2] != expected.region && parts[2] != expected.second_region) {
+  if (!expected.regions.has(parts[2]) && parts[2] != expected.second_region) {
     auto wrong = refused("the region '" + parts[2] + "' is wrong; expecting '" +
-                         std::string(expected.region) + "'");
-    wrong.details.emplace_back("Region", std::string(expected.region));
+                         std::string(expected.regions.own) + "'");
+    wrong.details.emplace_back("Region", std::string(expected.regions.own));
     throw wrong;
   }
   out.access_key = parts[0];
@@ -264,19 +266,20 @@ void read_url_time(claim& out, const target& where, std::int64_t now_ms) {
 
 }  // namespace
 
-claim read_claim(const http::request& request, const target& where, std::string_view region,
+claim read_claim(const http::request& request, const target& where, signed_regions regions,
                  std::int64_t now_ms) {
-  auto out = read_authorization(request, where, {"s3", region, region}, now_ms);
+  auto out = read_authorization(request, where, {"s3", regions, regions.own}, now_ms);
   read_payload_hash(out, request);
   return out;
 }
 
-claim read_url_claim(const http::request& request, const target& where, std::string_view region,
+claim read_url_claim(const http::request& request, const target& where, signed_regions regions,
                      std::int64_t now_ms) {
   if (url_field(where, "X-Amz-Algorithm") != algorithm)
     throw malformed_url("X-Amz-Algorithm must be AWS4-HMAC-SHA256.");
   claim out{.payload_hash = std::string(unsigned_payload), .by = signed_by::url_v4};
-  read_scope(out, url_field(where, "X-Amz-Credential"), {"s3", region, region}, malformed_url);
+  read_scope(out, url_field(where, "X-Amz-Credential"), {"s3", regions, regions.own},
+             malformed_url);
   out.signed_headers = split(url_field(where, "X-Amz-SignedHeaders"), ';');
   if (repeats_a_name(out.signed_headers))
     throw malformed_url("X-Amz-SignedHeaders repeats a name.");
@@ -288,9 +291,9 @@ claim read_url_claim(const http::request& request, const target& where, std::str
   return out;
 }
 
-claim read_iam_claim(const http::request& request, const target& where, std::string_view region,
+claim read_iam_claim(const http::request& request, const target& where, signed_regions regions,
                      std::int64_t now_ms, std::string_view body, std::string_view service) {
-  auto out = read_authorization(request, where, {service, region, "us-east-1"}, now_ms);
+  auto out = read_authorization(request, where, {service, regions, "us-east-1"}, now_ms);
   out.payload_hash = crypto::hex(crypto::sha256::of(body));
   const auto* said = find_header(request, "x-amz-content-sha256");
   if (said && trimmed(*said) != out.payload_hash) throw error("XAmzContentSHA256Mismatch");
@@ -305,7 +308,7 @@ claim read_anonymous_claim(const http::request& request) {
   return out;
 }
 
-claim read_form_claim(const form_fields& form, std::string_view region) {
+claim read_form_claim(const form_fields& form, signed_regions regions) {
   const auto field = [&](const std::string& name) {
     auto value = form.value(name);
     if (value.empty()) throw error("InvalidArgument", "A signed form needs a field " + name + ".");
@@ -322,7 +325,7 @@ claim read_form_claim(const form_fields& form, std::string_view region) {
   }
   if (field("x-amz-algorithm") != algorithm)
     throw error("InvalidArgument", "x-amz-algorithm must be AWS4-HMAC-SHA256.");
-  read_scope(out, field("x-amz-credential"), {"s3", region, region}, [](std::string why) {
+  read_scope(out, field("x-amz-credential"), {"s3", regions, regions.own}, [](std::string why) {
     return error("InvalidArgument", "x-amz-credential is malformed; " + std::move(why));
   });
   out.time = field("x-amz-date");

@@ -5,6 +5,7 @@
 #include "actors/s3_gateway/form_data.hpp"
 #include "actors/s3_gateway/presigned.hpp"
 #include "actors/s3_gateway/target.hpp"
+#include "messages/world.hpp"
 #include "runtime/http/exchange.hpp"
 
 #include <cstdint>
@@ -41,25 +42,36 @@ struct claim {
   bool in_chunks() const { return payload_hash.starts_with("STREAMING-"); }
 };
 
+/// For which a request may be signed.
+struct signed_regions {
+  signed_regions(std::string_view region, const v1::World* known) : own{region}, others{known} {}
+  signed_regions(const char* region) : own{region} {}  // NOLINT: of a cluster that stands alone
+  bool has(std::string_view name) const {
+    return name == own || (others && has_joined(find_region(*others, name)));
+  }
+  std::string_view own;
+  const v1::World* others = nullptr;
+};
+
 /// Reads and checks everything that needs no secret: the header's shape, scope, date and skew, that
 /// host and every x-amz-* header are signed, the form of the payload hash. Throws S3 failures.
-claim read_claim(const http::request& request, const target& where, std::string_view region,
+claim read_claim(const http::request& request, const target& where, signed_regions regions,
                  std::int64_t now_ms);
 
 /// The same of a presigned URL, whose age is judged by X-Amz-Expires.
-claim read_url_claim(const http::request& request, const target& where, std::string_view region,
+claim read_url_claim(const http::request& request, const target& where, signed_regions regions,
                      std::int64_t now_ms);
 
 /// The same of a request to IAM or STS, which have one endpoint for all regions and sign their
 /// small `body` itself.
-claim read_iam_claim(const http::request& request, const target& where, std::string_view region,
+claim read_iam_claim(const http::request& request, const target& where, signed_regions regions,
                      std::int64_t now_ms, std::string_view body, std::string_view service);
 
 /// Of a request without a signature: only what it says of its body.
 claim read_anonymous_claim(const http::request& request);
 
 /// Of a form that has a policy, signed by either version.
-claim read_form_claim(const form_fields& form, std::string_view region);
+claim read_form_claim(const form_fields& form, signed_regions regions);
 std::string form_signature_of(const claim& claimed, std::string_view secret);
 
 /// The signature that the holder of `secret` makes of this request.

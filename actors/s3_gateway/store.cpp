@@ -98,23 +98,6 @@ bool is_small(const context& c, const std::string& first) {
          first.size() <= set.small_bytes();
 }
 
-task<v1::ObjectRecord> name_object(context& c, v1::ObjectRecord record, v1::Precondition wanted) {
-  record.set_owner(c.bucket.owner());
-  v1::Command command;
-  auto& put = *command.mutable_put_object();
-  put.set_bucket_id(c.bucket.id());
-  put.set_key(c.where.key);
-  *put.mutable_record() = record;
-  if (!empty(wanted)) *put.mutable_precondition() = std::move(wanted);
-  if (planted(bug::condition_checked_early)) co_await judge_condition_by_a_read(c, put);
-  auto name = c.where.key;
-  const auto reply = co_await execute_on_object(c, std::move(name), std::move(command));
-  expect_ok(reply.status());
-  record.set_version(reply.version());
-  record.set_modified_ms(reply.has_object() ? reply.object().modified_ms() : c.world.now_ms());
-  co_return record;
-}
-
 /// None, and nothing done: the partition has not agreed to small bodies yet, or has no room.
 task<std::optional<v1::ObjectRecord>> store_beside_row(context& c, v1::ObjectRecord record,
                                                        std::string bytes, v1::Precondition wanted) {
@@ -130,6 +113,25 @@ task<std::optional<v1::ObjectRecord>> store_beside_row(context& c, v1::ObjectRec
 }
 
 }  // namespace
+
+task<v1::ObjectRecord> name_object(context& c, v1::ObjectRecord record, v1::Precondition wanted) {
+  record.set_owner(c.bucket.owner());
+  v1::Command command;
+  auto& put = *command.mutable_put_object();
+  put.set_bucket_id(c.bucket.id());
+  put.set_key(c.where.key);
+  *put.mutable_record() = record;
+  if (!empty(wanted) || wanted.unless_buried()) *put.mutable_precondition() = std::move(wanted);
+  if (planted(bug::condition_checked_early)) co_await judge_condition_by_a_read(c, put);
+  auto name = c.where.key;
+  const auto reply = co_await execute_on_object(c, std::move(name), std::move(command));
+  expect_ok(reply.status());
+  record.set_version(reply.version());
+  record.set_modified_ms(reply.has_object() ? reply.object().modified_ms() : c.world.now_ms());
+  co_return record;
+}
+
+task<void> expect_room(context& c, std::uint64_t bytes) { return expect_quota(c, {}, 0, bytes); }
 
 task<v1::ObjectRecord> store_object(context& c, v1::ObjectRecord record, data_key key,
                                     v1::Precondition wanted, byte_source& body) {

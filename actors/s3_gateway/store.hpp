@@ -28,6 +28,10 @@ data_key describe_new(context& c, Record& record) {
 task<v1::ObjectRecord> store_object(context& c, v1::ObjectRecord record, data_key key,
                                     v1::Precondition wanted, byte_source& body);
 
+/// Of store_object() the first step and the last, for bytes that others store.
+task<void> expect_room(context& c, std::uint64_t bytes);
+task<v1::ObjectRecord> name_object(context& c, v1::ObjectRecord record, v1::Precondition wanted);
+
 /// Version, encryption and expiry of an object that was just written.
 std::vector<http::header> written_headers(const context& c, const v1::ObjectRecord& record);
 

@@ -38,6 +38,13 @@ task<void> abort_upload(context& c);
 task<void> post_object(context& c);
 task<void> get_attributes(context& c);
 
+// In verbs/places.cpp and verbs/direct_write.cpp.
+task<void> get_world_map(context& c);
+task<void> get_bucket_place(context& c);
+task<void> get_object_place(context& c);
+task<void> plan_object(context& c);
+task<void> commit_object(context& c);
+
 // In verbs/versioning.cpp.
 task<void> get_versioning(context& c);
 task<void> put_versioning(context& c);

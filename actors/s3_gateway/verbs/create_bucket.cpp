@@ -1,9 +1,11 @@
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/body.hpp"
 #include "actors/s3_gateway/bucket_write.hpp"
+#include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/tags.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/xml.hpp"
+#include "messages/cache_types.hpp"
 
 #include <utility>
 
@@ -14,8 +16,8 @@ namespace {
 constexpr std::uint64_t configuration_bytes_max = 64 * 1024;
 constexpr std::size_t bucket_id_bytes = 16;
 
-/// The body may be absent; what it asks for must be what the cluster is. Answers its tags.
-v1::TagSet read_configuration(const std::string& body, const std::string& region) {
+/// The body may be absent; the region that it asks for makes the bucket. Answers its tags.
+v1::TagSet read_configuration(const context& c, const std::string& body) {
   v1::TagSet tags;
   if (body.empty()) return tags;
   const auto document = read_xml(body, "CreateBucketConfiguration");
@@ -29,11 +31,12 @@ v1::TagSet read_configuration(const std::string& body, const std::string& region
       throw error("NotImplemented",
                   "CreateBucketConfiguration with " + child.name + " is not implemented");
     const auto wanted = trimmed(child.text);
-    if (!wanted.empty() && wanted != region)
-      throw error("IllegalLocationConstraintException",
-                  "The " + std::string(wanted) +
-                      " location constraint is incompatible for the region specific endpoint this "
-                      "request was sent to.");
+    if (wanted.empty() || wanted == c.world.options().region) continue;
+    if (regions_taken(c).has(wanted)) throw elsewhere(std::string(wanted));
+    throw error("IllegalLocationConstraintException",
+                "The " + std::string(wanted) +
+                    " location constraint is incompatible for the region specific endpoint this "
+                    "request was sent to.");
   }
   return tags;
 }
@@ -65,6 +68,28 @@ task<void> add_lock(context& c, v1::CreateBucket& to) {
   to.add_settings()->set_kind(v1::BucketSetting::VERSIONS);
 }
 
+/// Of a row that waits for the home's word, be it this request's or that of an earlier try. The
+/// node's cache has that row, and must look again.
+task<bool> win_name(context& c, v1::BucketRecord bucket) {
+  bucket_write write(c);
+  co_await write.begin();
+  std::optional<failure> met;
+  bool granted = false;
+  try {
+    granted = co_await tell_home(c, envoy_wish::kind::claim, bucket);
+  } catch (const failure& why) {
+    met = why;
+  }
+  co_await write.end_lost();
+  if (met) throw std::move(*met);
+  if (!granted) co_return false;
+  // Another who claimed for the same row may have been refused a moment earlier, and dropped it.
+  const auto now = co_await c.world.look_up(cached::bucket, c.where.bucket, true);
+  if (!now || !now->record || now->record->bucket().id() != bucket.id())
+    throw error("ServiceUnavailable");
+  co_return true;
+}
+
 }  // namespace
 
 task<void> create_bucket(context& c) {
@@ -73,10 +98,11 @@ task<void> create_bucket(context& c) {
   v1::TagSet tags;
   if (c.request().content_length.value_or(0) > 0) {
     const auto body = co_await read_all(c, configuration_bytes_max);
-    tags = read_configuration(body, region);
+    tags = read_configuration(c, body);
   } else {
     expect_no_body(c);
   }
+  co_await expect_home(c);
   v1::Command command;
   auto& body = *command.mutable_create_bucket();
   body.set_name(c.where.bucket);
@@ -87,6 +113,13 @@ task<void> create_bucket(context& c) {
   if (wants_lock(c.request())) co_await add_lock(c, body);
   const bool plain = body.settings().empty();
   const auto reply = co_await execute_on_bucket(c, std::move(command));
+  const auto state = reply.bucket().state();
+  bool taken = state == v1::BucketRecord::ELSEWHERE || state == v1::BucketRecord::DISPUTED;
+  if (state == v1::BucketRecord::CLAIMING) {
+    const bool won = co_await win_name(c, reply.bucket());
+    taken = !won;
+  }
+  if (taken) throw error("BucketAlreadyOwnedByYou", "Another region has a bucket of this name.");
   // One of an earlier release belongs to its maker.
   const bool there = reply.status() == v1::CommandReply::BUCKET_ALREADY_OWNED ||
                      (reply.status() == v1::CommandReply::BUCKET_ALREADY_EXISTS &&

@@ -1,4 +1,5 @@
 #include "actors/s3_gateway/bucket_write.hpp"
+#include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 
 #include <optional>
@@ -60,6 +61,7 @@ task<v1::CommandReply> remove(context& c) {
 }  // namespace
 
 task<void> delete_bucket(context& c) {
+  co_await expect_home(c);
   bucket_write write(c);
   co_await write.begin();
   std::optional<v1::CommandReply> ended;
@@ -76,6 +78,8 @@ task<void> delete_bucket(context& c) {
   else
     co_await write.end_lost();
   if (failed) throw std::move(*failed);
+  // Last: whoever has the name next must not meet this bucket. A name that is left is freed later.
+  if (has_a_home(c)) co_await tell_home(c, envoy_wish::kind::release, c.bucket);
   std::vector<http::header> headers;
   co_await answer(c, 204, std::move(headers), std::string());
 }

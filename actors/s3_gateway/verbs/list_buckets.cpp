@@ -1,3 +1,4 @@
+#include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/xml.hpp"
@@ -11,11 +12,11 @@ namespace {
 constexpr std::uint64_t buckets_max = 10'000;
 constexpr std::uint32_t page_items = 1000;
 
-void write_bucket(xml_writer& xml, const v1::BucketRecord& bucket) {
+void write_bucket(xml_writer& xml, const v1::BucketRecord& bucket, const std::string& region) {
   xml.open("Bucket");
   xml.text("Name", bucket.name());
   xml.text("CreationDate", iso_time(bucket.created_ms()));
-  xml.text("BucketRegion", bucket.region());
+  xml.text("BucketRegion", region);
   xml.close();
 }
 
@@ -31,6 +32,7 @@ task<void> list_buckets(context& c) {
     limit = *number;
   }
   std::string after = c.where.value("continuation-token");  // the last name: nothing to hide
+  co_await ask_home(c);                                     // else as last known
   xml_writer xml;
   xml.open_root("ListAllMyBucketsResult");
   xml.open("Owner");
@@ -55,9 +57,10 @@ task<void> list_buckets(context& c) {
         break;
       }
       after = bucket.name();
-      if (!bucket.name().starts_with(prefix)) continue;
-      if (!region.empty() && bucket.region() != region) continue;
-      write_bucket(xml, bucket);
+      if (!bucket.name().starts_with(prefix) || bucket.state() == v1::BucketRecord::CLAIMING)
+        continue;
+      if (!region.empty() && region_of(c, bucket) != region) continue;
+      write_bucket(xml, bucket, region_of(c, bucket));
       ++listed;
     }
   }

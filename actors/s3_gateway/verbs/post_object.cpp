@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/documents.hpp"
 #include "actors/s3_gateway/form_policy.hpp"
 #include "actors/s3_gateway/header_guard.hpp"
+#include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/sign_in.hpp"
 #include "actors/s3_gateway/store.hpp"
 #include "actors/s3_gateway/verbs.hpp"
@@ -168,7 +169,7 @@ task<void> post_object(context& c) {
   const auto form = co_await file.read_fields();
   take_as_put(c, form);
   if (is_signed_form(form)) {
-    c.proof = read_form_claim(form, c.world.options().region);
+    c.proof = read_form_claim(form, regions_taken(c));
     co_await prove(c);
     file.allowed = judge_form(form, c.where.bucket, c.world.now_ms());
   }

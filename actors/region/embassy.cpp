@@ -1,0 +1,88 @@
+#include "actors/region/embassy.hpp"
+
+#include "runtime/topology/gates.hpp"
+
+namespace dunlin::region {
+
+namespace {
+
+constexpr std::chrono::milliseconds root_time{4000};
+/// Of one call, which may wait for a change and for the other side's root partition.
+constexpr std::chrono::milliseconds call_time{6000};
+
+setback own_root_fails(ec why) {
+  if (why == ec::unsupported)
+    return {why, "regions need release 5 on all nodes: finish the upgrade of the cluster"};
+  return {why, "this cluster's root partition does not answer: " + std::string(to_string(why))};
+}
+
+}  // namespace
+
+task<v1::WorldReply> embassy::ask(v1::WorldQuery query) {
+  v1::RoutedQuery wish;
+  wish.mutable_route()->set_partition(0);
+  *wish.mutable_query()->mutable_world() = std::move(query);
+  wish.set_timeout_ms(static_cast<std::uint32_t>(root_time.count()));
+  auto asking = work.request<v1::QueryReply>(options.router, 2 * root_time, std::move(wish));
+  auto reply = co_await asking;
+  if (!reply) throw own_root_fails(reply.error());
+  // A leader of an older release says INVALID, and has no world.
+  if (reply->tick() >= root_tick) {
+    root_tick = reply->tick();
+    options.world->set(std::make_shared<const v1::WorldState>(reply->world().state()));
+  }
+  co_return std::move(*reply->mutable_world());
+}
+
+task<v1::WorldState> embassy::look() {
+  auto asking = ask();
+  auto reply = co_await asking;
+  co_return std::move(*reply.mutable_state());
+}
+
+task<v1::CommandReply::Status> embassy::tell(v1::WorldCommand command) {
+  v1::RoutedCommand wish;
+  wish.mutable_route()->set_partition(0);
+  *wish.mutable_command()->mutable_world() = std::move(command);
+  wish.set_timeout_ms(static_cast<std::uint32_t>(root_time.count()));
+  auto asking = work.request<v1::CommandReply>(options.router, 2 * root_time, std::move(wish));
+  const auto reply = co_await asking;
+  if (!reply) throw own_root_fails(reply.error());
+  if (reply->status() == v1::CommandReply::UNKNOWN_CLIENT)
+    throw own_root_fails(ec::unknown_outcome);
+  co_return reply->status();
+}
+
+coro::async<result<http::whole_answer>> embassy::post(const v1::Region& whom,
+                                                      const v1::GateCall& what) {
+  http::request head{"POST", std::string(call_target), {{"Host", "gate"}}};
+  return work.outside<result<http::whole_answer>>([through = options.calls,
+                                                   to = topology::gates_of(whom), head,
+                                                   body = what.SerializeAsString()](auto done) {
+    http::call_through(*through, to, head, body, call_time, done);
+  });
+}
+
+task<v1::GateReply> embassy::call(v1::Region whom, v1::GateCall what) {
+  auto posting = post(whom, what);
+  const auto answer = co_await posting;
+  const auto region = "region " + whom.name();
+  if (!answer && answer.error() == ec::refused)
+    throw setback{ec::refused, "another cluster than " + region + " answers at its gates"};
+  if (!answer)
+    throw setback{answer.error(),
+                  region + " cannot be reached: " + std::string(to_string(answer.error()))};
+  v1::GateReply reply;
+  if (answer->head.status != 200 || !reply.ParseFromString(answer->body))
+    throw setback{ec::unavailable, region + " answers HTTP " + std::to_string(answer->head.status)};
+  if (!reply.refusal().empty()) throw setback{ec::refused, region + " says: " + reply.refusal()};
+  co_return reply;
+}
+
+task<v1::GateReply> embassy::call_home(v1::WorldState state, v1::GateCall what) {
+  const auto* home = find_region(state.world(), state.world().home());
+  if (!home) throw setback{ec::refused, "this cluster has no home"};
+  return call(*home, std::move(what));
+}
+
+}  // namespace dunlin::region

@@ -1,0 +1,54 @@
+/// ENVOY: all that a node has to do with other regions, but for the requests that it forwards
+/// (docs/decisions/0029). It keeps the node's world_board; beside the root's leader it follows the
+/// home; at the home it answers the others' calls.
+#pragma once
+
+#include "messages/envoy.hpp"
+#include "messages/partition.hpp"
+#include "runtime/clock.hpp"
+#include "runtime/errands.hpp"
+#include "runtime/http/relay.hpp"
+#include "runtime/observe/notices.hpp"
+
+#include <caf/actor_system.hpp>
+
+namespace dunlin {
+
+struct envoy_options {
+  node_id node;
+  v1::Region self;  ///< as the topology file has it
+  std::chrono::milliseconds offline_max{0};
+  partition_router_actor router;
+  std::shared_ptr<http::relay> calls;
+  std::shared_ptr<world_board> world;
+  std::shared_ptr<notices> board;
+  std::shared_ptr<const wall_clock> clock;
+  std::shared_ptr<random_source> random;
+  /// Older nodes would take other regions' buckets for their own.
+  std::function<bool()> all_know_regions;
+};
+
+/// Whether this node's replica leads the root partition.
+struct root_office {
+  bool leads = false;
+};
+/// Another region calls.
+struct gate_call {
+  http::exchange_ptr exchange;
+};
+
+using envoy_shell = envoy_actor::extend<caf::reacts_to<root_office>, caf::reacts_to<gate_call>,
+                                        // INTERNAL
+                                        caf::reacts_to<errand_turn>>;
+
+envoy_shell spawn_envoy(caf::actor_system& system, envoy_options options);
+
+/// For the gate's entry: requests that a region has forwarded go to `s3` as their clients have sent
+/// them, other calls to the envoy.
+http::acceptor gate_acceptor(envoy_shell envoy, std::shared_ptr<const world_board> world,
+                             http::acceptor s3);
+
+}  // namespace dunlin
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::root_office)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::gate_call)

@@ -1,0 +1,154 @@
+// What operators want of their region: `dunlin region`.
+#include "actors/region/embassy.hpp"
+#include "runtime/crypto/hash.hpp"
+#include "runtime/observe/log.hpp"
+#include "runtime/topology/values.hpp"
+
+namespace dunlin::region {
+
+namespace {
+
+constexpr std::size_t invitation_bytes = 24;
+constexpr int clashes_shown_max = 1000;
+
+setback cannot(std::string sentence) { return {ec::refused, std::move(sentence)}; }
+
+void expect_home(const v1::WorldState& state) {
+  if (is_away_from_home(state))
+    throw cannot("only the home does that: ask region " + state.world().home());
+}
+
+void expect_release(const embassy& at) {
+  if (!at.options.all_know_regions())
+    throw cannot("regions need release 5 on all nodes, and not all have been heard to run it");
+}
+
+task<void> invite(embassy& at, const std::string& name, v1::RegionReport& to) {
+  if (!topology::good_name(name))
+    throw cannot("'" + name + "' is no region: use lower-case letters, digits and inner dashes");
+  const auto state = co_await at.look();
+  expect_home(state);
+  expect_release(at);
+  v1::Invitation made;
+  made.set_region(name);
+  made.set_secret(crypto::hex(at.options.random->bytes(invitation_bytes)));
+  *made.mutable_home() = at.options.self;
+  v1::WorldCommand command;
+  *command.mutable_invite()->mutable_home() = at.options.self;
+  command.mutable_invite()->set_region(name);
+  command.mutable_invite()->set_invitation(crypto::sha256::of(made.secret()));
+  const auto status = co_await at.tell(std::move(command));
+  if (status == v1::CommandReply::ALREADY_EXISTS)
+    throw cannot("there is a region " + name +
+                 " already: give the other cluster another s3.region");
+  if (status == v1::CommandReply::AT_LIMIT) throw cannot("there are 64 regions already");
+  if (status != v1::CommandReply::OK)
+    throw cannot("the directory answers " + v1::CommandReply::Status_Name(status));
+  to.set_token(crypto::base64(made.SerializeAsString()));
+}
+
+v1::Invitation read_invitation(const embassy& at, const std::string& token) {
+  const auto bytes = crypto::from_base64(token);
+  v1::Invitation read;
+  if (!bytes || !read.ParseFromString(*bytes) || read.home().authority().empty())
+    throw cannot("that is no token of `dunlin region invite`, or not all of it");
+  if (read.region() != at.options.self.name())
+    throw cannot("the invitation is for region " + read.region() + ", and this cluster's is " +
+                 at.options.self.name() + ": set region under [s3], and start it again");
+  return read;
+}
+
+task<void> join(embassy& at, const v1::RegionOrder& order, v1::RegionReport& to) {
+  const auto invitation = read_invitation(at, order.token());
+  const auto state = co_await at.look();
+  if (state.has_world())
+    throw cannot("this cluster is one of the regions of " + state.world().home() + " already");
+  expect_release(at);
+  v1::GateCall::Newcomer who;
+  who.set_secret(invitation.secret());
+  *who.mutable_region() = at.options.self;
+  v1::DirectoryPlace place;
+  place.set_listing(v1::DirectoryItem::POLICY);
+  while (place.listing() != v1::DirectoryItem::NONE && to.clashes_size() < clashes_shown_max) {
+    v1::GateCall wish;
+    *wish.mutable_check() = who;
+    auto items = co_await own_items(at, place);
+    *wish.mutable_check()->mutable_items() = std::move(items);
+    const auto reply = co_await at.call(invitation.home(), std::move(wish));
+    to.mutable_clashes()->MergeFrom(reply.clashes());
+  }
+  if (!to.clashes().empty())
+    throw cannot(
+        "nothing was changed: both clusters have these names; delete or rename each in one");
+  if (order.action() == "check") co_return;
+  v1::GateCall wish;
+  *wish.mutable_join() = who;
+  const auto reply = co_await at.call(invitation.home(), std::move(wish));
+  v1::WorldCommand command;
+  *command.mutable_enter()->mutable_world() = reply.world();
+  command.mutable_enter()->set_self(invitation.region());
+  const auto status = co_await at.tell(std::move(command));
+  if (status != v1::CommandReply::OK) throw cannot("this cluster has joined others meanwhile");
+}
+
+task<void> revoke(embassy& at, const std::string& name) {
+  const auto state = co_await at.look();
+  expect_home(state);
+  v1::WorldCommand command;
+  command.set_revoke(name);
+  const auto status = co_await at.tell(std::move(command));
+  if (status == v1::CommandReply::IN_USE) throw cannot("the home cannot be revoked");
+  if (status != v1::CommandReply::OK) throw cannot("there is no region '" + name + "'");
+}
+
+task<void> leave(embassy& at) {
+  v1::WorldCommand command;
+  command.mutable_leave();
+  const auto status = co_await at.tell(std::move(command));
+  if (status != v1::CommandReply::OK) throw cannot("this cluster has no other home to leave");
+}
+
+void describe(const v1::WorldState& state, v1::RegionReport& to) {
+  static constexpr std::array states{"invited", "joined", "revoked"};
+  if (state.has_world()) to.set_region(state.self());
+  to.set_settled(!is_away_from_home(state) || (state.place().sequence() > 0 &&
+                                               state.place().listing() == v1::DirectoryItem::NONE));
+  for (const auto& region : state.world().regions()) {
+    auto& one = *to.add_regions();
+    one.set_name(region.name());
+    one.set_state(region.name() == state.world().home() ? "home" : states.at(region.state() % 3));
+    one.set_endpoint(region.endpoint());
+    one.set_authority(region.authority());
+    *one.mutable_gates() = region.gates();
+  }
+}
+
+}  // namespace
+
+task<v1::RegionReport> carry_out(embassy& at, v1::RegionOrder order) {
+  v1::RegionReport report;
+  report.set_name(at.options.node);
+  report.set_region(at.options.self.name());
+  const auto& action = order.action();
+  try {
+    if (action == "invite")
+      co_await invite(at, order.region(), report);
+    else if (action == "check" || action == "join")
+      co_await join(at, order, report);
+    else if (action == "revoke")
+      co_await revoke(at, order.region());
+    else if (action == "leave")
+      co_await leave(at);
+    else if (action != "list")
+      throw cannot("the action is one of list, invite, check, join, revoke, leave");
+    if (action != "list")
+      log::info("region.ordered", {{"action", action}, {"region", order.region()}});
+    const auto state = co_await at.look();
+    describe(state, report);
+  } catch (const setback& met) {
+    report.set_refusal(met.sentence);
+  }
+  co_return report;
+}
+
+}  // namespace dunlin::region
