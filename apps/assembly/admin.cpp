@@ -5,6 +5,7 @@
 #include "apps/assembly/admin_http.hpp"
 #include "apps/assembly/admin_inspect.hpp"
 #include "apps/assembly/admin_quota.hpp"
+#include "apps/assembly/admin_world.hpp"
 #include "apps/assembly/cache_change_status.hpp"
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/fault_status.hpp"
@@ -177,6 +178,23 @@ void show_nodes(const admin_options& options, const http::exchange_ptr& exchange
                to_json(describe(options.fixed.name, options.topology.options, options.nodes())));
 }
 
+void show_status(caf::actor_system& system, const admin_options& options,
+                 const http::exchange_ptr& exchange, std::vector<member_doubt> doubts) {
+  ask_manager(
+      system, options.manager, exchange, [exchange, options, doubts](const v1::NodeStatus& from) {
+        auto status = to_status(from, options.fixed);
+        status.doubts = doubts;
+        if (auto warning = certificate_warning(options.topology))
+          status.warnings.push_back(std::move(*warning));
+        if (!options.keys || from.state() != v1::NodeStatus::READY)
+          return respond_json(exchange, to_json(status));
+        options.keys->check([exchange, status](const std::optional<std::string>& warning) mutable {
+          if (warning) status.warnings.push_back(*warning);
+          respond_json(exchange, to_json(status));
+        });
+      });
+}
+
 void show(caf::actor_system& system, metrics& counts, const admin_options& options,
           const std::string& path, const http::exchange_ptr& exchange) {
   if (path == "/faults") return show_faults(options, exchange);
@@ -189,16 +207,10 @@ void show(caf::actor_system& system, metrics& counts, const admin_options& optio
         system, counts, options,
         [exchange](const coherence_status& status) { respond_json(exchange, to_json(status)); },
         [exchange](const caf::error& error) { refuse(exchange, 503, dunlin::render(error)); });
-  ask_manager(system, options.manager, exchange, [exchange, options](const v1::NodeStatus& from) {
-    auto status = to_status(from, options.fixed);
-    if (auto warning = certificate_warning(options.topology))
-      status.warnings.push_back(std::move(*warning));
-    if (!options.keys || from.state() != v1::NodeStatus::READY)
-      return respond_json(exchange, to_json(status));
-    options.keys->check([exchange, status](const std::optional<std::string>& warning) mutable {
-      if (warning) status.warnings.push_back(*warning);
-      respond_json(exchange, to_json(status));
-    });
+  if (path == "/region")
+    return serve_region(system, options.envoy, exchange, R"({"action": "list"})");
+  ask_doubts(system, options.discovery, [&system, options, exchange](auto doubts) {
+    show_status(system, options, exchange, std::move(doubts));
   });
 }
 
@@ -248,12 +260,21 @@ void change(caf::actor_system& system, const admin_options& options,
 
 bool is_shown(const std::string& path) {
   return path == "/status" || path == "/coherence" || path == "/metrics" || path == "/faults" ||
-         path == "/balance" || path == "/nodes";
+         path == "/balance" || path == "/nodes" || path == "/region";
 }
 
 bool is_changed(const std::string& path) {
   return path == "/faults" || path == "/cache" || path == "/balance" || path == "/nodes" ||
-         path == "/quota" || path == "/inspect";
+         path == "/quota" || path == "/inspect" || path == "/duty" || path == "/region";
+}
+
+void take_for_groups(caf::actor_system& system, const admin_options& options,
+                     const http::exchange_ptr& exchange, const std::string& path) {
+  const auto& request = exchange->request();
+  if (!authorised(request, options.token) && !authorised(request, groups_token(options.token)) &&
+      !(request.method == "GET" && authorised(request, reading_token(options.token))))
+    return refuse(exchange, 401, "send what `dunlin members token` prints as a bearer token");
+  serve_groups(system, options.discovery, exchange, path);
 }
 
 void take(caf::actor_system& system, metrics& counts, const admin_options& options,
@@ -262,6 +283,8 @@ void take(caf::actor_system& system, metrics& counts, const admin_options& optio
   const auto path = request.target.substr(0, request.target.find('?'));
   const auto gets = request.method == "GET";
   if (gets && show_health(system, options, path, exchange)) return;
+  if (options.discovery && is_groups_path(path))
+    return take_for_groups(system, options, exchange, path);
   if (!gets && !(request.method == "POST" && is_changed(path)))
     return refuse(exchange, 405, "GET, or of some paths POST, is served here");
   if (gets && !is_shown(path)) return refuse(exchange, 404, "no such path");
@@ -286,6 +309,8 @@ void take(caf::actor_system& system, metrics& counts, const admin_options& optio
     if (path == "/cache") return change(system, options, exchange, body);
     if (path == "/quota")
       return serve_quota(system, options.fixed.name, options.balance.router, exchange, body);
+    if (path == "/duty") return serve_duty(system, options.discovery, exchange, body);
+    if (path == "/region") return serve_region(system, options.envoy, exchange, body);
     if (path == "/nodes") return join(options, exchange, body);
     if (path == "/balance")
       return change_balance(system, options.topology, options.fixed.name, options.balance, exchange,

@@ -15,6 +15,9 @@
 ///   POST /cache         an instruction to near caches (admin_cache.hpp), until the node ends;
 ///                       answered with cache_change_status as JSON; bearer token
 ///   POST /inspect       the shell's calls (admin_inspect.hpp); bearer token
+///   /v1/groups…         members of groups (admin_world.hpp); bearer token, or that of applications
+///   POST /duty          what people say of a member; bearer token
+///   GET, POST /region   the regions, and orders about them (region.proto); bearer token
 /// The reading token (cluster_files.hpp) does for every GET, and for calls of the shell that read.
 #pragma once
 
@@ -55,6 +58,8 @@ struct admin_options {
   std::function<std::vector<topology::node>()> nodes;
   std::function<result<void>(const topology::node&)> join;
   inspector_actor inspector{};  ///< null: the shell is not served
+  discovery_actor discovery{};  ///< null: no groups are
+  envoy_actor envoy{};
 };
 
 /// Takes the requests of the admin listener. `system` and `counts` must outlive the listener.

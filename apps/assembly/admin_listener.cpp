@@ -60,6 +60,8 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   if (self.roles.contains(topology::role::access)) admin.fixed.sealing_keys = sealing_key_names(of);
   admin.inspector = running.inspector();
   admin.balance = running.balance();
+  admin.discovery = running.discovery();
+  admin.envoy = running.envoy();
   admin.nodes = [&running] { return running.nodes(); };
   admin.join = [&running](const topology::node& joined) { return running.add_node(joined); };
   auto done = (*server)->serve(admin_plane(system, *ports.counts, std::move(admin)));

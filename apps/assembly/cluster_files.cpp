@@ -144,6 +144,10 @@ std::string reading_token(const std::string& admin_token) {
   return "read." + crypto::hex(crypto::hmac_sha256(admin_token, "dunlin reading token"));
 }
 
+std::string groups_token(const std::string& admin_token) {
+  return "groups-" + crypto::hex(crypto::hmac_sha256(admin_token, "groups"));
+}
+
 bool is_reading_token(std::string_view token) { return token.starts_with("read."); }
 
 result<credentials> read_credentials(const topology::cluster& of) {

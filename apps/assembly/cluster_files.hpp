@@ -36,6 +36,8 @@ std::string make_token(random_source& random);
 /// The token that only reads. It follows from the admin token, so every node knows it.
 std::string reading_token(const std::string& admin_token);
 bool is_reading_token(std::string_view token);
+/// The same for applications, which may register in groups and list them, and nothing else.
+std::string groups_token(const std::string& admin_token);
 
 /// ec::not_found before `init`; ec::damaged if either key is missing.
 result<credentials> read_credentials(const topology::cluster& of);

@@ -8,8 +8,11 @@
 #include "actors/s3_gateway/s3_request.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "apps/assembly/incarnation.hpp"
+#include "apps/assembly/node_discovery.hpp"
 #include "apps/assembly/node_inspection.hpp"
 #include "apps/assembly/node_parts.hpp"
+#include "apps/assembly/node_regions.hpp"
+#include "apps/assembly/nodes_status.hpp"
 #include "apps/assembly/seed.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/services.hpp"
@@ -41,30 +44,56 @@ s3::endpoint_names names_of(const topology::cluster& cluster) {
   return out;
 }
 
+/// Where those who would join are taken to the node. Actors hold it, and may outlive the node.
+class join_desk {
+public:
+  void open(node* at) {
+    const auto lock = std::scoped_lock{guard_};
+    node_ = at;
+  }
+
+  void take(const node_id& name, const std::string& about) {
+    const auto lock = std::scoped_lock{guard_};
+    if (!node_) return;
+    const auto comes = parse_node(about);
+    if (!comes || comes->name != name || !node_->add_node(*comes))
+      log::warn("node.join_refused",
+                {{"node", name}, {"reason", "it is known with other keys, or would hold data"}});
+  }
+
+private:
+  std::mutex guard_;
+  node* node_ = nullptr;
+};
+
 class running_node final : public node {
 public:
-  explicit running_node(node_context context)
-      : of_(std::move(context)), nodes_(of_.cluster.nodes) {}
+  running_node(node_context context, std::shared_ptr<join_desk> joins)
+      : of_(std::move(context)), joins_(std::move(joins)), nodes_(of_.cluster.nodes) {}
   ~running_node() override { stop(); }
 
   result<void> start() {
     if (auto done = open_log(of_, log_); !done) return done;
     if (auto done = find_home(); !done) return done;
     start_router();
+    keep("discovery", discovery_ = start_discovery(of_, std::bind_front(&join_desk::take, joins_)));
     if (asks_others()) {
       keep("layout seeker", start_asking(of_, router_));
       start_manager();
       return of_.links->start();
     }
+    region_ = start_region(of_, router_);
+    keep("envoy", region_.envoy);
     link_ = of_.system.spawn(links::page_link, of_.self.name, &of_.ports.bulk);
     keep("page link", link_);
     auto opened = start_log(of_, log_);
     keep("log writer", log_.writer);
     if (!opened) return opened;
     if (has(role::database)) {
-      const auto tell = [router = router_](partition_id id, const node_id& leader,
-                                           std::uint64_t term) {
+      const auto tell = [router = router_, envoy = region_.envoy, self = of_.self.name](
+                            partition_id id, const node_id& leader, std::uint64_t term) {
         caf::anon_send(router, leader_news{id, leader, term});
+        if (id == 0 && envoy) caf::anon_send(envoy, root_office{leader == self});
       };
       auto done = start_database(of_, link_, tell, log_, database_);
       keep_database();  // what was spawned before an error ends with the node, too
@@ -78,6 +107,7 @@ public:
       auto done = start_storage(of_, link_, map_for(services::background), storage_);
       keep_storage();
       if (!done) return done;
+      keep("page door", door_ = start_page_door(of_, storage_.service.node, link_));
     }
     auto bulk = start_bulk(of_, storage_, database_);
     if (!bulk) return bulk.error();
@@ -97,10 +127,13 @@ public:
   balance_roles balance() const override {
     return {router_, balance_.source, balance_.admission, balance_.balancer};
   }
+  discovery_actor discovery() const override { return discovery_; }
+  envoy_actor envoy() const override { return region_.envoy; }
   inspector_actor inspector() override {
     if (!inspector_)
-      inspector_ = start_inspector(of_, {manager_, manager_, router_, database_, queue_, caches_,
-                                         storage_.service.node, balance_, kept_, leaving_});
+      inspector_ =
+          start_inspector(of_, {manager_, manager_, router_, database_, queue_, caches_,
+                                storage_.service.node, balance_, kept_, leaving_, discovery_});
     return inspector_;
   }
   std::uint64_t incarnation() const override { return of_.incarnation; }
@@ -152,12 +185,14 @@ public:
 
   void begin_drain() override {
     caf::anon_send(manager_, v1::BeginDrain{});
+    caf::anon_send(discovery_, discovery_leave{});
     for (const auto& [id, replica] : database_.replicas)
       caf::anon_send(replica, step_aside{});
   }
 
   void stop() override {
     if (std::exchange(stopped_, true)) return;
+    joins_->open(nullptr);
     // The manager first: it would report every role that dies now.
     caf::anon_send_exit(manager_, caf::exit_reason::kill);
     if (inspector_) caf::anon_send_exit(inspector_, caf::exit_reason::kill);
@@ -279,7 +314,13 @@ private:
     options.protocol.small_bytes = [links = of_.links, bytes = of_.cluster.options.small_bytes] {
       return links->all_peers_run(release_of_small_bodies) ? bytes : 0;
     };
+    options.protocol.forwards_at_once = of_.cluster.options.among_regions.forwards_at_once;
+    options.protocol.offline_max = of_.cluster.options.among_regions.offline_max;
+    options.protocol.direct = direct_options_of(of_);
     s3_gateway_parts parts;
+    parts.world = region_.world;
+    parts.envoy = region_.envoy;
+    parts.forwards = of_.ports.forwards;
     parts.router = router_;
     parts.coordinator = coordinating;
     parts.clock = of_.ports.clock;
@@ -377,13 +418,19 @@ private:
 
   /// Last: whoever comes in finds every role in its place.
   result<void> listen() {
+    joins_->open(this);
     if (auto done = of_.links->start(); !done) {
       log::error("node.control_not_listening",
                  {{"address", of_.self.control.text()}, {"reason", to_string(done.error())}});
       return done.error();
     }
     if (auto done = assembly::listen(of_, balance_); !done) return done;
-    if (!of_.ports.s3 || !access_) return {};
+    if (auto done = assembly::listen(of_, door_); !done) return done;
+    // A node that joins has nobody to hear from until it has knocked.
+    caf::anon_send(discovery_, caf::tick_atom_v, std::int64_t{-1});
+    if (!access_) return {};
+    if (auto done = assembly::listen(of_, region_, acceptor_of(access_, gate_)); !done) return done;
+    if (!of_.ports.s3) return {};
     auto done = of_.ports.s3->serve(acceptor_of(access_, gate_));
     if (!done)
       log::error("node.s3_not_listening",
@@ -393,7 +440,11 @@ private:
   }
 
   node_context of_;
+  std::shared_ptr<join_desk> joins_;
   kept_actors kept_;
+  discovery_shell discovery_;
+  region_part region_;
+  page_door_actor door_;
   partition_router_shell router_;
   log_part log_;
   database_part database_;
@@ -462,12 +513,15 @@ result<std::unique_ptr<node>> node::start(caf::actor_system& system, const topol
   auto hops = of.options.hops_kept > 0 ? std::make_shared<hop_log>(of.options.hops_kept) : nullptr;
   auto linking = link_options_of(of, name, *incarnation, hops);
   linking.release = options.tuning.release.value_or(newest_release);
+  auto joins = std::make_shared<join_desk>();
+  if (of.options.joins_by_seed) linking.on_knock = std::bind_front(&join_desk::take, joins);
   auto links = std::make_shared<links::node_links>(system, std::move(linking), ports.wires,
                                                    ports.identity, *ports.random, *ports.counts);
   auto loss = make_loss(of, ports);
   auto made = std::make_unique<running_node>(
       node_context{system, of, *self, std::move(ports), std::move(options), *incarnation,
-                   std::move(links), std::move(room), std::move(loss), std::move(hops)});
+                   std::move(links), std::move(room), std::move(loss), std::move(hops)},
+      std::move(joins));
   if (auto done = made->start(); !done) return done.error();
   return std::unique_ptr<node>(std::move(made));
 }

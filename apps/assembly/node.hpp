@@ -13,6 +13,8 @@
 #include "messages/balance.hpp"
 #include "messages/cache_control.hpp"
 #include "messages/coherence.hpp"
+#include "messages/discovery.hpp"
+#include "messages/envoy.hpp"
 #include "messages/inspector.hpp"
 #include "messages/near_cache.hpp"
 #include "messages/node.hpp"
@@ -22,7 +24,7 @@
 #include "runtime/disk/disk.hpp"
 #include "runtime/faults/fault_switch.hpp"
 #include "runtime/http/client_traffic.hpp"
-#include "runtime/http/exchange.hpp"
+#include "runtime/http/relay.hpp"
 #include "runtime/links/bulk/bulk.hpp"
 #include "runtime/links/wire.hpp"
 #include "runtime/observe/metrics.hpp"
@@ -71,6 +73,12 @@ struct node_ports {
   std::function<void(const topology::node&)> learn;
   /// Of `storage`, `wires` and `bulk`; null: whoever simulates them makes their faults.
   std::shared_ptr<faults::fault_switch> faults;
+
+  // To other regions (gate_ports.hpp); null in a cluster without gates.
+  std::string authority;  ///< by which they know this cluster
+  std::shared_ptr<http::relay> forwards, calls;
+  http::entry* gate = nullptr;
+  http::entry* pages = nullptr;  ///< for clients with tickets; null: none come
 };
 
 /// Sizes and times that no topology file sets. Zero: the part's own default. Small ones let seconds
@@ -165,6 +173,9 @@ public:
   /// Knows how stale what they served was; null: nobody measures.
   virtual coherence_sampler_actor sampler() const = 0;
   virtual balance_roles balance() const = 0;
+  virtual discovery_actor discovery() const = 0;
+  /// Null in a cluster without gates.
+  virtual envoy_actor envoy() const = 0;
   /// Spawned when it is first asked for.
   virtual inspector_actor inspector() = 0;
   virtual std::uint64_t incarnation() const = 0;

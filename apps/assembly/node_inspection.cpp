@@ -90,6 +90,7 @@ inspection::directory::entries typed_actors(const node_context& of, const inspec
     for (const auto& [type, cache] : caches)
       all[fmt::format("cache/{}/{}", services::name_of(service), type)] =
           named(cache_status_actor(cache), "GetCacheStatus");
+  all["discovery"] = named(roles.discovery, "GetMembers");
   if (roles.storage) all["storage"] = named(roles.storage, "GetStorageStatus");
   if (roles.balance.admission)
     all["admission"] = named(admission_actor(roles.balance.admission), "GetAdmissionStatus");

@@ -28,6 +28,7 @@ struct inspected_roles {
   const kept_actors& kept;
   /// The node drains because it is to end: the end of a lease must not undo that.
   std::shared_ptr<const std::atomic<bool>> leaving;
+  discovery_actor discovery;
 };
 
 inspector_actor start_inspector(const node_context& of, const inspected_roles& roles);

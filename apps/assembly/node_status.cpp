@@ -63,6 +63,13 @@ std::string to_json(const node_status& status) {
         json::object{{"node", peer.node}, {"connected", peer.connected}, {"error", peer.error}});
   for (const auto& replica : status.partitions)
     partitions.push_back(to_object(replica));
+  json::array doubts;
+  for (const auto& one : status.doubts)
+    doubts.push_back(json::object{{"node", one.node},
+                                  {"state", one.state},
+                                  {"since_ms", one.since_ms},
+                                  {"duty", one.duty},
+                                  {"accusers", list(one.accusers)}});
   json::object storage;
   for (const auto& [key, amount] : status.storage)
     storage[key] = amount;
@@ -81,6 +88,7 @@ std::string to_json(const node_status& status) {
       {"storage", std::move(storage)},
       {"warnings", list(status.warnings)},
       {"troubles", list(status.troubles)},
+      {"doubts", std::move(doubts)},
       {"sealing_keys",
        status.sealing_keys ? json::value(list(*status.sealing_keys)) : json::value(nullptr)}});
 }
@@ -105,6 +113,13 @@ result<node_status> parse_node_status(std::string_view text) {
   from.each("partitions", [&](const auto& one) { status.partitions.push_back(read_replica(one)); });
   from.read("warnings", status.warnings);
   from.read("troubles", status.troubles);
+  from.read_all("doubts", status.doubts, [](const json_reader& one, member_doubt& into) {
+    one.read("node", into.node);
+    one.read("state", into.state);
+    one.read("since_ms", into.since_ms);
+    one.read("duty", into.duty);
+    one.read("accusers", into.accusers);
+  });
   if (const auto* keys = from.find("sealing_keys"); keys && keys->is_array())
     from.read("sealing_keys", status.sealing_keys.emplace());
   if (const auto* storage = from.find("storage"); storage && storage->is_object())

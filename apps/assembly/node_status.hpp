@@ -38,6 +38,15 @@ struct replica_status {
   std::uint32_t release = 0;       ///< whose commands the partition takes
 };
 
+/// What the node's discovery daemon says of one that is not plainly well, or not in service.
+struct member_doubt {
+  node_id node;
+  std::string state;  ///< as in discovery.proto
+  std::uint64_t since_ms = 0;
+  std::string duty;
+  std::vector<node_id> accusers;
+};
+
 struct node_status {
   node_id name;
   std::int64_t pid = 0;
@@ -57,6 +66,7 @@ struct node_status {
   /// Their names, that for new objects first. None: no access node, or of a release that does not
   /// tell.
   std::optional<std::vector<std::string>> sealing_keys;
+  std::vector<member_doubt> doubts;
 };
 
 std::string to_json(const node_status& status);

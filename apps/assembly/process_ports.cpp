@@ -54,6 +54,7 @@ result<void> open_links(process_ports& made, const topology::cluster& of,
   wire.peers = addresses(of, &topology::node::control);
   wire.identity = tls;
   wire.threads = std::move(threads);
+  wire.guests = of.options.joins_by_seed;
   auto wires = links::make_tls_wire(wire, *made.counts);
   if (!wires) return failed("node.control_not_made", self.control.text(), wires.error());
   made.wires = std::move(*wires);
@@ -135,7 +136,40 @@ result<void> open_balancer(process_ports& made, const topology::cluster& of,
   return {};
 }
 
+result<void> open_gates(process_ports& made, const topology::cluster& of,
+                        const topology::node& self) {
+  if (!of.gated()) return {};
+  const auto bundle = crypto::load_bundle(tls_folder(of), self.name);
+  const auto tls = bundle ? sockets::gate_context(*bundle) : bundle.error();
+  if (!tls) return failed("node.bundle_not_read", self.name, tls.error());
+  const auto& threads = made.gate_threads = std::make_shared<sockets::io_threads>(1);
+  made.gates = open_gate_ports(of, self, crypto::authority_of(*bundle),
+                               std::make_shared<sockets::socket_port>(threads, *tls, *tls),
+                               threads->executor_for_one(), *made.random, *made.counts);
+  return {};
+}
+
+result<void> open_pages(process_ports& made, const topology::cluster& of,
+                        const topology::node& self) {
+  if (!self.pages) return {};
+  http::server_options options;
+  options.listen = to_socket(*self.pages);
+  if (!of.options.s3_certificate.empty())
+    options.tls = http::server_options::tls_files{of.options.s3_certificate, of.options.s3_key};
+  options.connections_max = of.options.connections_max;
+  auto server = http::make_server(options, *made.random, *made.counts);
+  if (!server) return failed("node.pages_not_made", self.pages->text(), server.error());
+  made.pages = std::move(*server);
+  return {};
+}
+
 }  // namespace
+
+void process_ports::stop_gates_and_pages() {
+  if (pages) pages->stop();
+  gates.stop();
+  if (gate_threads) gate_threads->stop();
+}
 
 sockets::endpoint to_socket(const topology::endpoint& from) { return {from.host, from.port}; }
 
@@ -143,6 +177,8 @@ node_ports process_ports::ports() {
   node_ports made{*faulty_storage, *faulty_wires, *faulty_bulk, *identity,
                   s3.get(),        clock,         random,       counts};
   made.faults = faults;
+  made.pages = pages.get();
+  gates.lend(made);
   made.clients = clients.get();
   made.legs = legs.get();
   made.book = book;
@@ -176,6 +212,8 @@ result<process_ports> open_process_ports(const topology::cluster& of, const topo
   made.faulty_bulk = faults::make_faulty_bulk(*made.bulk, *made.faults);
   if (auto done = open_s3(made, of, self); !done) return done.error();
   if (auto done = open_balancer(made, of, self); !done) return done.error();
+  if (auto done = open_gates(made, of, self); !done) return done.error();
+  if (auto done = open_pages(made, of, self); !done) return done.error();
   return made;
 }
 

@@ -2,6 +2,7 @@
 /// entropy.
 #pragma once
 
+#include "apps/assembly/gate_ports.hpp"
 #include "apps/assembly/node.hpp"
 #include "runtime/disk/posix_disk.hpp"
 #include "runtime/http/server.hpp"
@@ -35,8 +36,13 @@ struct process_ports {
   std::shared_ptr<sockets::io_threads> line_threads;  ///< these three of a balancer, else null
   std::unique_ptr<sockets::stream_port> clients;
   std::unique_ptr<sockets::stream_port> legs;
+  std::unique_ptr<http::server> pages;  ///< null without the address
+  gate_ports gates;                     ///< these two of a cluster with gates
+  std::shared_ptr<sockets::io_threads> gate_threads;
 
   node_ports ports();
+  /// After `s3`, whose requests these may wait for.
+  void stop_gates_and_pages();
 };
 
 /// Opens the node's folder and reads its bundle; nothing listens yet. What is wrong is logged with

@@ -78,13 +78,16 @@ void drain(node& running, process_ports& ports) {
   log::info("node.drain_began");
   const auto end = monotonic_now() + drain_time;
   running.begin_drain();
+  if (ports.gates.gate) ports.gates.gate->begin_drain();
   // Shared: an answer may come when nobody waits any more.
   const auto given_away = std::make_shared<std::promise<void>>();
   running.drain_connections(legs_time, [given_away] { given_away->set_value(); });
   given_away->get_future().wait_for(legs_time + 1s);
   const auto left = std::chrono::ceil<std::chrono::seconds>(end - monotonic_now());
   if (ports.s3) ports.s3->drain(static_cast<int>(std::max(left, 1s).count()));
-  for (; running.lines() > 0 && monotonic_now() < end; std::this_thread::sleep_for(50ms))
+  const auto at_gate = [&] { return ports.gates.gate ? ports.gates.gate->connections() : 0; };
+  for (; running.lines() + at_gate() > 0 && monotonic_now() < end;
+       std::this_thread::sleep_for(50ms))
     running.drain_lines();
 }
 

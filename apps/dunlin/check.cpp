@@ -1,5 +1,6 @@
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/dunlin/load.hpp"
+#include "apps/dunlin/regions.hpp"
 #include "runtime/topology/doubts.hpp"
 
 #include <fmt/format.h>
@@ -28,7 +29,7 @@ void add_check(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
       "check", "Tell all mistakes of a topology file, each with its place and mend.");
   auto file = optional_file(*command);
-  command->callback([&chosen, file] { chosen = [file] { return check(*file); }; });
+  command->callback([&chosen, file] { chosen = [file] { return for_each_region(*file, check); }; });
 }
 
 }  // namespace dunlin::commands

@@ -94,6 +94,27 @@ std::string list(const std::vector<std::string>& words) {
   return fmt::format("{}", fmt::join(words, ", "));
 }
 
+/// Of equal ones that which has been held longest.
+void add_doubts(std::vector<node_view>& nodes, const std::vector<node_answer>& answers) {
+  const auto weight = [](const assembly::member_doubt& one) {
+    return std::tuple{one.state == "failed", one.state == "suspected", one.since_ms};
+  };
+  for (const auto& answer : answers) {
+    if (!answer.status) continue;
+    for (const auto& said : answer.status->doubts)
+      for (auto& node : nodes)
+        if (node.name == said.node && (!node.doubt || weight(said) > weight(*node.doubt)))
+          node.doubt = said;
+  }
+}
+
+std::string doubt_text(const assembly::member_doubt& doubt) {
+  auto text = fmt::format("{} for {} s", doubt.state, doubt.since_ms / 1000);
+  if (!doubt.accusers.empty()) text += ", by the word of " + list(doubt.accusers);
+  if (doubt.duty != "in_service") text += "; set to " + doubt.duty;
+  return text;
+}
+
 /// In one line of reasons.
 constexpr std::size_t troubles_max = 4;
 
@@ -170,6 +191,7 @@ cluster_view view_of(const topology::cluster& of, const std::vector<node_answer>
   for (std::size_t i = 0; i < of.nodes.size(); ++i)
     view.nodes.push_back(
         view_node(of, of.nodes[i], i < answers.size() ? answers[i] : node_answer{}));
+  add_doubts(view.nodes, answers);
   view.partitions = view_partitions(of, answers, view.nodes);
   compare_access_nodes(view);
   judge(view, want_of_room(of, answers));
@@ -192,6 +214,11 @@ std::string to_json(const cluster_view& view) {
       entry["used_bytes"] = node.disk->used_bytes;
       entry["free_bytes"] = node.disk->free_bytes;
     }
+    if (const auto& doubt = node.doubt)
+      entry["discovery"] = json::object{{"state", doubt->state},
+                                        {"since_ms", doubt->since_ms},
+                                        {"duty", doubt->duty},
+                                        {"accusers", array(doubt->accusers)}};
     if (!node.error.empty()) entry["error"] = node.error;
     nodes.push_back(std::move(entry));
   }
@@ -221,6 +248,7 @@ std::string to_text(const cluster_view& view) {
                         node.disk ? amount(node.disk->free_bytes) : "-",
                         node.balancer.value_or(node.s3.value_or("-")), list(node.roles));
     if (!node.error.empty()) text += fmt::format("{:<12} {}\n", "", node.error);
+    if (node.doubt) text += fmt::format("{:<12} discovery: {}\n", "", doubt_text(*node.doubt));
     for (const auto& trouble : node.troubles)
       text += fmt::format("{:<12} trouble: {}\n", "", trouble);
     for (const auto& warning : node.warnings)

@@ -24,6 +24,7 @@ struct node_view {
   std::vector<std::string> warnings;
   std::vector<std::string> troubles;  ///< copies and replicas that are not whole, and the like
   std::optional<std::vector<std::string>> sealing_keys;  ///< as in node_status
+  std::optional<assembly::member_doubt> doubt;           ///< the gravest of any daemon
 };
 
 struct partition_view {

@@ -40,6 +40,11 @@ void add_quota(CLI::App& admin, action& chosen);          ///< under `dunlin adm
 void add_reading_token(CLI::App& admin, action& chosen);  ///< the same
 void add_apply(CLI::App& app, action& chosen);
 void add_env(CLI::App& app, action& chosen);
+void add_members(CLI::App& app, action& chosen);
+void add_register(CLI::App& app, action& chosen);
+void add_region(CLI::App& app, action& chosen);
+void add_proxy(CLI::App& app, action& chosen);
+void add_light_client(CLI::App& app, action& chosen);  ///< get, put, ls
 void add_run(CLI::App& app, action& chosen);
 void add_shell(CLI::App& app, action& chosen);
 void add_explain(CLI::App& app, action& chosen);

@@ -34,6 +34,9 @@ int dispatch(int argc, char** argv, node_runner run,
   add_balance(app, chosen);
   add_admin(app, chosen);
   add_apply(app, chosen);
+  add_members(app, chosen);
+  add_register(app, chosen);
+  add_region(app, chosen);
   add_env(app, chosen);
   add_check(app, chosen);
   add_init(app, chosen);

@@ -1,5 +1,6 @@
 #include "apps/dunlin/launch.hpp"
 #include "apps/dunlin/load.hpp"
+#include "apps/dunlin/regions.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -42,7 +43,7 @@ void add_down(CLI::App& app, action& chosen) {
   auto* command =
       app.add_subcommand("down", "Stop what `up` started: drain, wait up to 15 s, then kill.");
   auto file = optional_file(*command);
-  command->callback([&chosen, file] { chosen = [file] { return down(*file); }; });
+  command->callback([&chosen, file] { chosen = [file] { return for_each_region(*file, down); }; });
 }
 
 }  // namespace dunlin::commands

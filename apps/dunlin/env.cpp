@@ -1,5 +1,6 @@
 #include "apps/dunlin/card.hpp"
 #include "apps/dunlin/load.hpp"
+#include "apps/dunlin/regions.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -31,7 +32,7 @@ void add_env(CLI::App& app, action& chosen) {
       "env",
       "Print the shell line that points S3 clients at the cluster: eval \"$(dunlin env FILE)\".");
   auto file = optional_file(*command);
-  command->callback([&chosen, file] { chosen = [file] { return env(*file); }; });
+  command->callback([&chosen, file] { chosen = [file] { return env(home_file(*file)); }; });
 }
 
 }  // namespace dunlin::commands

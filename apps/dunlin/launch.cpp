@@ -170,6 +170,8 @@ std::vector<std::string> unusable_addresses(const topology::cluster& of) {
     if (node.s3) look(node, "s3", *node.s3);
     if (node.leg) look(node, "leg", *node.leg);
     if (node.balancer) look(node, "balancer", *node.balancer);
+    if (node.gate) look(node, "gate", *node.gate);
+    if (node.pages) look(node, "pages", *node.pages);
   }
   return sentences;
 }

@@ -1,5 +1,6 @@
 #include "apps/dunlin/poll.hpp"
 
+#include "apps/assembly/proto_json.hpp"
 #include "apps/dunlin/hold.hpp"
 #include "apps/dunlin/launch.hpp"
 #include "runtime/http/client.hpp"
@@ -135,6 +136,26 @@ std::vector<nodes_answer> ask_topology(const topology::cluster& of, const std::s
     call.body = assembly::to_json(*joined);
   }
   return ask_all<assembly::nodes_status>(of, call, assembly::parse_nodes_status);
+}
+
+std::string ask_any(const topology::cluster& of, const http::call& call,
+                    google::protobuf::Message& into) {
+  std::string last;
+  for (const auto& node : of.nodes) {
+    auto where = node.admin;
+    if (topology::wildcard(where)) where.host = "127.0.0.1";
+    const auto answer = http::send({where.host, where.port}, call);
+    last = fmt::format("no node answers; {}: ", node.name);
+    if (!answer) {
+      last += to_string(answer.error());
+      continue;
+    }
+    if (answer->status != 200) return reason_of(*answer);
+    boost::system::error_code error;
+    assembly::read_object(boost::json::parse(answer->body, error), into);
+    return error ? "the answer is no JSON: is something else listening there?" : "";
+  }
+  return last;
 }
 
 std::vector<fault_answer> ask_faults(const topology::cluster& of, const std::string& token,

@@ -8,7 +8,10 @@
 #include "apps/assembly/node_status.hpp"
 #include "apps/assembly/nodes_status.hpp"
 #include "apps/assembly/quota_status.hpp"
+#include "runtime/http/client.hpp"
 #include "runtime/topology/topology.hpp"
+
+#include <google/protobuf/message.h>
 
 #include <chrono>
 #include <optional>
@@ -66,5 +69,9 @@ quota_answer ask_quota(const topology::cluster& of, const std::string& token,
 std::vector<nodes_answer> ask_topology(const topology::cluster& of, const std::string& token,
                                        std::chrono::milliseconds timeout,
                                        const topology::node* joined = nullptr);
+
+/// To the first node that can be reached; its JSON goes `into` the message. Empty, or why not.
+std::string ask_any(const topology::cluster& of, const http::call& call,
+                    google::protobuf::Message& into);
 
 }  // namespace dunlin::commands

@@ -1,5 +1,6 @@
 #include "apps/dunlin/cluster_view.hpp"
 #include "apps/dunlin/load.hpp"
+#include "apps/dunlin/regions.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -26,8 +27,11 @@ void add_status(CLI::App& app, action& chosen) {
   auto file = optional_file(*command);
   auto as_json = std::make_shared<bool>(false);
   command->add_flag("--json", *as_json, "print one JSON object");
-  command->callback(
-      [&chosen, file, as_json] { chosen = [file, as_json] { return status(*file, *as_json); }; });
+  command->callback([&chosen, file, as_json] {
+    chosen = [file, as_json] {
+      return for_each_region(*file, [&](const auto& one) { return status(one, *as_json); });
+    };
+  });
 }
 
 }  // namespace dunlin::commands

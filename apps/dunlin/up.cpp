@@ -4,6 +4,7 @@
 #include "apps/dunlin/launch.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/own_cluster.hpp"
+#include "apps/dunlin/regions.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/monotonic.hpp"
 
@@ -210,6 +211,8 @@ bool find_own_cluster(const std::string& file) {
 }
 
 int up(const up_options& options) {
+  if (const auto files = topology::read_world_file(options.file))
+    return up_all_regions(*files, options.detach, options.no_restart, options.wait_s);
   if (!find_own_cluster(options.file)) return failed;
   const auto cluster = load(options.file);
   if (!cluster || !fits_data(*cluster)) return called_wrongly;

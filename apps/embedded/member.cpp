@@ -51,6 +51,7 @@ member::~member() {
   if (node_) node_->stop();
   if (ports_.faults) ports_.faults->stop();
   if (ports_.s3) ports_.s3->stop();
+  ports_.stop_gates_and_pages();
   if (ports_.wires) ports_.wires->stop();
   if (ports_.bulk) ports_.bulk->stop();
   node_.reset();

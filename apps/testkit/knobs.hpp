@@ -17,6 +17,8 @@ namespace dunlin::testkit {
 
 struct knobs {
   std::string topology;  ///< text of a topology file without mistakes
+  /// The same of further clusters in the same world; no two nodes have one name or address.
+  std::vector<std::string> regions;
 
   /// So small that seconds of virtual time fill, cut and recycle segments; a file may not say so.
   std::uint64_t wal_segment_bytes = 512u << 10;

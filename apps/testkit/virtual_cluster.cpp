@@ -19,8 +19,8 @@ namespace dunlin::testkit {
 
 namespace {
 
-topology::cluster read_topology(const knobs& shape) {
-  auto outcome = topology::read_text(shape.topology, "virtual.toml");
+topology::cluster read_topology(const knobs& shape, const std::string& text) {
+  auto outcome = topology::read_text(text, "virtual.toml");
   if (!outcome.mistakes.empty()) throw std::invalid_argument(outcome.mistakes.front().render());
   auto& options = outcome.read->options;
   options.wal_segment_bytes = shape.wal_segment_bytes;
@@ -51,27 +51,34 @@ virtual_cluster::virtual_cluster(std::uint64_t seed, const std::string& topology
 virtual_cluster::virtual_cluster(std::uint64_t seed, knobs shape)
     : seed_(seed),
       shape_(std::move(shape)),
-      topology_(read_topology(shape_)),
+      topology_(read_topology(shape_, shape_.topology)),
       time_(seed),
       network_(time_.events(), seed ^ 0x9e3779b97f4a7c15ull, shape_.network),
       root_{"VIRTUALROOTACCESSKEY", "virtual-root-secret", topology_.options.region},
       watch_(std::make_unique<raft_watch>()) {
   log::set_sink([this](log::level severity, const std::string& line) { hear(severity, line); });
   network_.set_faults(shape_.weather);
-  if (shape_.streams || topology_.balanced()) begin_streams();
+  if (shape_.streams || topology_.balanced() || topology_.gated()) begin_streams();
   std::uint64_t part = seed;
-  simulation::virtual_time::group group = 0;
-  for (const auto& node : topology_.nodes) {
+  add_machines(topology_, part);
+  for (const auto& text : shape_.regions)
+    add_machines(read_topology(shape_, text), part);
+}
+
+void virtual_cluster::add_machines(const topology::cluster& of, std::uint64_t& part) {
+  auto group = static_cast<simulation::virtual_time::group>(machines_.size());
+  const auto first_partition = static_cast<partition_id>(machines_.size()) << 16;
+  for (const auto& node : of.nodes) {
     auto& machine = machines_[node.name];
     const auto timers = shape_.timers_permille;
     const auto permille = group < timers.size() ? timers[group] : 1000;
-    machine.topology = drifted(topology_, permille);
+    machine.topology = drifted(of, permille);
+    machine.first_partition = first_partition;
     machine.group = ++group;
     machine.clock = std::make_shared<node_clock>(time_, permille);
     machine.disk = std::make_unique<simulation::sim_disk>(++part * 7919, shape_.disk_bytes);
     machine.disk_luck.seed(part);
-    machine.identity =
-        std::make_unique<simulation::sim_identity>(topology_.options.name, node.name);
+    machine.identity = std::make_unique<simulation::sim_identity>(of.options.name, node.name);
     machine.random = std::make_shared<crypto::seeded_random>(++part * 104729);
     machine.load = std::make_shared<virtual_load>(part * 86028121);
     machine.counts = std::make_shared<metrics>();
@@ -90,6 +97,8 @@ virtual_cluster::~virtual_cluster() {
     if (machine.node) machine.node->stop();
     machine.node.reset();
     if (machine.front) machine.front->stop();
+    if (machine.page_entry) machine.page_entry->stop();
+    machine.gates.stop();
   }
   // What was in flight gives up in its own time; the actor system would wait for it for ever.
   time_.run_until([this] { return time_.system().registry().running() == 0; },
@@ -104,6 +113,23 @@ std::vector<node_id> virtual_cluster::nodes() const {
   for (const auto& node : topology_.nodes)
     names.push_back(node.name);
   return names;
+}
+
+std::vector<node_id> virtual_cluster::nodes_of(const std::string& region) const {
+  std::vector<node_id> names;
+  for (const auto& [name, machine] : machines_)
+    if (machine.topology.options.region == region) names.push_back(name);
+  return names;
+}
+
+credentials virtual_cluster::root_of(const node_id& name) const {
+  const auto& region = machines_.at(name).topology.options.region;
+  if (region == root_.region) return root_;
+  return {root_.access_key + region, root_.secret + region, region};
+}
+
+void virtual_cluster::set_topology(const node_id& name, const std::string& text) {
+  machines_.at(name).topology = read_topology(shape_, text);
 }
 
 std::vector<node_id> virtual_cluster::access_nodes() const {
@@ -166,7 +192,7 @@ assembly::node_options virtual_cluster::options_of(const node_id& name) {
   options.ballast_bytes_max = shape_.ballast_bytes_max;
   options.own_threads = false;
   options.sealing_keys = {std::string(32, 'k')};
-  options.seed = assembly::credentials{root_.access_key, root_.secret};
+  options.seed = assembly::credentials{root_of(name).access_key, root_of(name).secret};
   options.checkpoint_bytes = shape_.checkpoint_bytes;
   options.tuning = shape_.tuning;
   options.tuning.release = machine.release;
@@ -174,7 +200,7 @@ assembly::node_options virtual_cluster::options_of(const node_id& name) {
                                                                  const raft::raft_core& core,
                                                                  const raft::ready& work) {
     if (machine.life != life) return;  // the power is off: what it does now nobody sees
-    watch_->step(name, partition, core, work);
+    watch_->step(name, machine.first_partition + partition, core, work);
     const auto led = std::exchange(machine.leads[partition], core.leads());
     if (!led && core.leads() && on_leader_) on_leader_(name, partition);
     note(partition ^ core.term() << 8 ^ core.commit() << 24 ^ work.messages.size() << 56);
@@ -242,6 +268,9 @@ bool virtual_cluster::start(const node_id& name) {
   ports.book = machine.book;
   ports.direct = machine.direct;
   ports.load = machine.load;
+  open_gates_and_pages(name);
+  machine.gates.lend(ports);
+  ports.pages = machine.page_entry.get();
   auto started = time_.driver().as(machine.group, [&] {
     return assembly::node::start(time_.system(), machine.topology, name, ports, options_of(name));
   });
@@ -263,6 +292,9 @@ void virtual_cluster::start_all() {
   for (const auto& name : nodes())
     while (!runs(name))
       start(name);
+  for (const auto& [name, machine] : machines_)
+    while (!runs(name))
+      start(name);
 }
 
 void virtual_cluster::crash(const node_id& name, bool silent) {
@@ -278,6 +310,8 @@ void virtual_cluster::power_off(const node_id& name, bool silent) {
   network_.crash(name, silent);
   machine.s3.crash();
   if (machine.front) machine.front->stop();
+  if (machine.page_entry) machine.page_entry->stop();
+  machine.gates.stop();
   // The disk goes first: what its actors still try to write is not written.
   machine.disk->crash();
   if (machine.node) machine.node->stop();
@@ -289,6 +323,8 @@ void virtual_cluster::power_off(const node_id& name, bool silent) {
   set_services();
   time_.settle();
   machine.front.reset();
+  machine.page_entry.reset();
+  machine.gates = {};
   crashing_ = false;
   set_services();
 }
@@ -336,7 +372,7 @@ bool virtual_cluster::wait_until_ready(std::chrono::seconds limit) {
   const auto end = time_.now() + limit;
   while (time_.now() < end) {
     bool all = true;
-    for (const auto& name : nodes())
+    for (const auto& [name, machine] : machines_)
       if (runs(name)) all = all && status(name).state() == v1::NodeStatus::READY;
     if (all) return true;
     time_.run_for(std::chrono::milliseconds(200));

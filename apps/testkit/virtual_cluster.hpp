@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/partition/machine/partition_machine.hpp"
+#include "apps/assembly/gate_ports.hpp"
 #include "apps/assembly/node.hpp"
 #include "apps/testkit/knobs.hpp"
 #include "apps/testkit/lookup_watch.hpp"
@@ -56,7 +57,9 @@ public:
   virtual_time& time() { return time_; }
   simulation::sim_network& network() { return network_; }
   simulation::sim_disk& disk(const node_id& name) { return *machines_.at(name).disk; }
+  /// Of the first cluster, as is all that names no node.
   std::vector<node_id> nodes() const;
+  std::vector<node_id> nodes_of(const std::string& region) const;
   /// Those that serve S3.
   std::vector<node_id> access_nodes() const;
   /// One of them that runs; if none does, one that refuses.
@@ -127,6 +130,19 @@ public:
   /// The node that leads the partition, as a running replica of the highest term says; empty: none.
   node_id leader_of(partition_id partition);
   const credentials& root() const { return root_; }
+  /// With which the node's cluster was founded.
+  credentials root_of(const node_id& name) const;
+
+  /// Of a running node, for ask().
+  discovery_actor discovery(const node_id& name) const {
+    return machines_.at(name).node->discovery();
+  }
+  envoy_actor envoy(const node_id& name) const { return machines_.at(name).node->envoy(); }
+  /// From its next start on the node has another topology file than the others.
+  void set_topology(const node_id& name, const std::string& text);
+  std::vector<topology::node> nodes_known_to(const node_id& name) const {
+    return machines_.at(name).node->nodes();
+  }
 
   /// As the admin plane would ask the node's inspector; lets no time pass. A node that does not run
   /// answers ec::unavailable.
@@ -289,6 +305,9 @@ private:
     std::shared_ptr<leg_table> book;                                // of the entry's legs
     std::shared_ptr<http::client_traffic> direct;                   // of the entry's own clients
     std::shared_ptr<virtual_load> load;
+    assembly::gate_ports gates;
+    std::unique_ptr<http::stream_entry> page_entry;
+    partition_id first_partition = 0;  // as the watch of Raft counts them
     http::entry* entry() { return front ? static_cast<http::entry*>(front.get()) : &s3; }
     std::shared_ptr<random_source> random;
     std::shared_ptr<metrics> counts;
@@ -306,6 +325,8 @@ private:
     caf::actor_addr router;
   };
   void power_off(const node_id& name, bool silent);
+  void add_machines(const topology::cluster& of, std::uint64_t& part);
+  void open_gates_and_pages(const node_id& name);
   void begin_streams();
   void open_streams(const node_id& name);
   void open_front(const node_id& name);

@@ -42,7 +42,7 @@ void virtual_cluster::begin_streams() {
 
 void virtual_cluster::open_streams(const node_id& name) {
   auto& machine = machines_.at(name);
-  const auto& self = *topology_.find(name);
+  const auto& self = *machine.topology.find(name);
   auto& streams = network_.streams();
   machine.line_clients = self.balancer ? streams.port(name) : nullptr;
   machine.line_legs = self.balancer ? streams.port(name) : nullptr;
@@ -51,9 +51,27 @@ void virtual_cluster::open_streams(const node_id& name) {
   if (self.s3 || self.leg) open_front(name);
 }
 
+void virtual_cluster::open_gates_and_pages(const node_id& name) {
+  auto& machine = machines_.at(name);
+  const auto& self = *machine.topology.find(name);
+  if (machine.topology.gated()) {
+    auto& streams = network_.streams();
+    const auto authority = "authority of " + machine.topology.options.name;
+    streams.set_authority(name, authority);
+    machine.gates =
+        assembly::open_gate_ports(machine.topology, self, authority, streams.port(name),
+                                  streams.executor(name), *machine.random, *machine.counts);
+  }
+  if (!self.pages) return;
+  http::server_options options;
+  options.listen = {self.pages->host, self.pages->port};
+  machine.page_entry = http::make_entry(options, {network_.streams().port(name), nullptr},
+                                        *machine.random, *machine.counts);
+}
+
 void virtual_cluster::open_front(const node_id& name) {
   auto& machine = machines_.at(name);
-  const auto& self = *topology_.find(name);
+  const auto& self = *machine.topology.find(name);
   http::server_options options;
   options.direct = self.s3.has_value();
   if (self.s3) options.listen = {self.s3->host, self.s3->port};
@@ -136,7 +154,7 @@ std::vector<sockets::endpoint> virtual_cluster::balancer_doors() const {
 virtual_clients::doors virtual_cluster::doors_for(const node_id& through,
                                                   const http::request& what) {
   auto doors = balancer_doors();
-  const auto& straight = topology_.find(through)->s3;
+  const auto& straight = machines_.at(through).topology.find(through)->s3;
   const auto* signer = what.find("Authorization");
   const auto of_node = what.target.find('/', 1) == what.target.npos || !signer ||
                        signer->find(root_.access_key) == signer->npos;

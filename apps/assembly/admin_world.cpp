@@ -1,0 +1,164 @@
+#include "apps/assembly/admin_world.hpp"
+
+#include "apps/assembly/admin_http.hpp"
+#include "apps/assembly/json_reader.hpp"
+#include "apps/assembly/proto_json.hpp"
+#include "messages/error.hpp"
+#include "runtime/topology/values.hpp"
+
+#include <caf/event_based_actor.hpp>
+
+#include <algorithm>
+
+namespace dunlin::assembly {
+
+namespace {
+
+constexpr std::string_view groups_path = "/v1/groups";
+constexpr std::chrono::seconds daemon_time{5};
+constexpr std::chrono::seconds order_time{50};
+
+template <class Answer, class Role, class Question, class Failed>
+void answer_by(caf::actor_system& system, const Role& role, std::chrono::seconds time,
+               Question question, const http::exchange_ptr& exchange, Failed failed) {
+  system.spawn([=](caf::event_based_actor* self) {
+    self->request(role, time, question)
+        .then(
+            [exchange](const Answer& said) {
+              respond_json(exchange, boost::json::serialize(to_object(said)));
+            },
+            [failed](const caf::error& why) { failed(why); });
+  });
+}
+
+template <class Question>
+void ask_daemon(caf::actor_system& system, const discovery_actor& daemon, Question question,
+                const http::exchange_ptr& exchange, std::string if_invalid = {}) {
+  answer_by<v1::Members>(system, daemon, daemon_time, std::move(question), exchange,
+                         [exchange, if_invalid](const caf::error& why) {
+                           const auto code = code_of(why);
+                           if (code == ec::invalid_argument)
+                             return refuse(exchange, 400, if_invalid);
+                           if (code == ec::not_found)
+                             return refuse(exchange, 404, "no such member");
+                           if (code == ec::overloaded)
+                             return refuse(exchange, 503, "4096 instances are registered already");
+                           refuse(exchange, 503, dunlin::render(why));
+                         });
+}
+
+boost::json::value json_of(const std::string& body) {
+  boost::system::error_code error;
+  return boost::json::parse(body, error);
+}
+
+/// Those of nodes are not for applications to join.
+bool is_own_group(std::string_view name) {
+  return name == "node" || std::ranges::any_of(topology::all_roles,
+                                               [&](auto role) { return to_string(role) == name; });
+}
+
+bool is_plain_name(std::string_view text) {
+  return !text.empty() && text.size() <= 100 && std::ranges::all_of(text, [](unsigned char c) {
+    return std::isalnum(c) != 0 ||
+           std::string_view("-_.:").find(static_cast<char>(c)) != std::string_view::npos;
+  });
+}
+
+void register_instance(caf::actor_system& system, const discovery_actor& daemon,
+                       const http::exchange_ptr& exchange, v1::RegisterInstance wish,
+                       const std::string& body) {
+  const auto said = json_of(body);
+  std::string ttl = "10s";
+  json_reader{said}.read("address", *wish.mutable_address());
+  const auto* given = json_reader{said}.find("ttl");
+  if (given) ttl = given->is_string() ? given->get_string().c_str() : "";
+  const auto lease = said.is_object() ? topology::parse_duration(ttl) : std::nullopt;
+  wish.set_ttl_ms(lease ? static_cast<std::uint64_t>(lease->count()) : 0);
+  ask_daemon(system, daemon, std::move(wish), exchange,
+             R"(send {"address": at most 256 bytes, "ttl": "1s" to "24h"})");
+}
+
+}  // namespace
+
+bool is_groups_path(std::string_view path) {
+  return path.starts_with(groups_path) &&
+         (path.size() == groups_path.size() || path[groups_path.size()] == '/');
+}
+
+void serve_groups(caf::actor_system& system, const discovery_actor& daemon,
+                  const http::exchange_ptr& exchange, std::string_view path) {
+  path.remove_prefix(std::min(path.size(), groups_path.size() + 1));
+  const auto slash = std::min(path.find('/'), path.size());
+  const std::string group{path.substr(0, slash)}, id{path.substr(std::min(slash + 1, path.size()))};
+  const auto& method = exchange->request().method;
+  if (method == "GET" && id.empty()) {
+    v1::GetMembers wish;
+    wish.set_group(group);
+    return ask_daemon(system, daemon, std::move(wish), exchange);
+  }
+  if (method != "PUT" && method != "DELETE")
+    return refuse(exchange, 405, "GET a group; PUT or DELETE /v1/groups/GROUP/ID");
+  if (!is_plain_name(group) || !is_plain_name(id))
+    return refuse(exchange, 400, "group and id have 1 to 100 letters, digits and - _ . :");
+  if (is_own_group(group))
+    return refuse(exchange, 409, "the group '" + group + "' is the cluster's own");
+  if (method == "DELETE") {
+    v1::DeregisterInstance wish;
+    wish.set_group(group);
+    wish.set_id(id);
+    return ask_daemon(system, daemon, std::move(wish), exchange);
+  }
+  v1::RegisterInstance wish;
+  wish.set_group(group);
+  wish.set_id(id);
+  read_body(exchange, [&system, daemon, exchange, wish](const std::string& body) {
+    register_instance(system, daemon, exchange, wish, body);
+  });
+}
+
+void serve_duty(caf::actor_system& system, const discovery_actor& daemon,
+                const http::exchange_ptr& exchange, const std::string& body) {
+  v1::SetDuty wish;
+  read_object(json_of(body), wish);
+  ask_daemon(system, daemon, std::move(wish), exchange,
+             R"(send {"member": NAME, "duty": "in_service", "draining" or "maintenance"})");
+}
+
+void serve_region(caf::actor_system& system, const envoy_actor& envoy,
+                  const http::exchange_ptr& exchange, const std::string& body) {
+  if (!envoy)
+    return refuse(exchange, 409,
+                  "no node has a gate: add gate = \"HOST:PORT\" to the access nodes, and start all "
+                  "nodes again");
+  v1::RegionOrder order;
+  read_object(json_of(body), order);
+  answer_by<v1::RegionReport>(
+      system, envoy, order_time, std::move(order), exchange,
+      [exchange](const caf::error& why) { refuse(exchange, 503, dunlin::render(why)); });
+}
+
+void ask_doubts(caf::actor_system& system, const discovery_actor& daemon,
+                std::function<void(std::vector<member_doubt>)> done) {
+  if (!daemon) return done({});
+  system.spawn([daemon, done](caf::event_based_actor* self) {
+    v1::GetMembers wish;
+    wish.set_group("node");
+    self->request(daemon, daemon_time, wish)
+        .then(
+            [done](const v1::Members& said) {
+              std::vector<member_doubt> all;
+              for (const auto& one : said.instances())
+                if ((one.state() != "ok" && one.state() != "new") || one.duty() != "in_service")
+                  all.push_back({one.id(),
+                                 one.state(),
+                                 one.since_ms(),
+                                 one.duty(),
+                                 {one.accusers().begin(), one.accusers().end()}});
+              done(std::move(all));
+            },
+            [done](const caf::error&) { done({}); });
+  });
+}
+
+}  // namespace dunlin::assembly

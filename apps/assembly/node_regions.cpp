@@ -1,0 +1,100 @@
+#include "apps/assembly/node_regions.hpp"
+
+#include "actors/access_node/request_gate.hpp"
+#include "messages/releases.hpp"
+#include "runtime/observe/log.hpp"
+#include "runtime/topology/values.hpp"
+
+#include <algorithm>
+
+namespace dunlin::assembly {
+
+namespace {
+
+/// Each holds a page.
+constexpr std::uint32_t page_requests_max = 64;
+
+std::string endpoint_of(const topology::cluster& of) {
+  if (!of.options.among_regions.endpoint.empty()) return of.options.among_regions.endpoint;
+  for (const auto which : {&topology::node::balancer, &topology::node::s3})
+    for (const auto& node : of.nodes)
+      if (const auto& at = node.*which; at && !topology::wildcard(*at))
+        return of.s3_scheme() + "://" + at->text();
+  return {};
+}
+
+tickets::sealer sealer_of(const node_context& of) {
+  return tickets::sealer{of.options.client_key.empty() ? of.cluster.options.name
+                                                       : of.options.client_key};
+}
+
+result<void> serve_at(http::entry& entry, const topology::endpoint& at, http::acceptor requests) {
+  auto done = entry.serve(std::move(requests));
+  if (!done)
+    log::error("node.not_listening", {{"address", at.text()}, {"reason", to_string(done.error())}});
+  return done;
+}
+
+}  // namespace
+
+region_part start_region(const node_context& of, const partition_router_actor& router) {
+  if (!of.ports.calls) return {};
+  envoy_options options;
+  options.node = of.self.name;
+  options.self.set_name(of.cluster.options.region);
+  options.self.set_authority(of.ports.authority);
+  options.self.set_endpoint(endpoint_of(of.cluster));
+  for (const auto& node : of.cluster.nodes)
+    if (node.gate) options.self.add_gates(node.gate->text());
+  options.offline_max = of.cluster.options.among_regions.offline_max;
+  options.router = router;
+  options.calls = of.ports.calls;
+  options.world = std::make_shared<world_board>();
+  options.board = of.board;
+  options.clock = of.ports.clock;
+  options.random = of.ports.random;
+  options.all_know_regions = [links = of.links] {
+    return links->all_peers_run(release_of_regions);
+  };
+  auto world = options.world;
+  return {std::move(world), spawn_envoy(of.system, std::move(options))};
+}
+
+result<void> listen(const node_context& of, const region_part& part, http::acceptor s3) {
+  if (!of.ports.gate || !part.envoy) return {};
+  return serve_at(*of.ports.gate, *of.self.gate,
+                  gate_acceptor(part.envoy, part.world, std::move(s3)));
+}
+
+std::optional<s3::direct_options> direct_options_of(const node_context& of) {
+  std::map<node_id, std::string> doors;
+  for (const auto& node : of.cluster.nodes)
+    if (node.pages) doors[node.name] = of.cluster.s3_scheme() + "://" + node.pages->text();
+  if (doors.empty()) return std::nullopt;
+  return s3::direct_options{
+      sealer_of(of), std::move(doors),
+      [self = of.self.name, peers = of.connected_peers()](const node_id& node) {
+        return node == self || peers().contains(node);
+      }};
+}
+
+page_door_actor start_page_door(const node_context& of, const storage_node_actor& storage,
+                                const page_link_actor& pages) {
+  if (!of.ports.pages) return {};
+  return spawn_page_door(
+      of.system, {of.self.name, sealer_of(of), storage, pages, of.ports.clock, of.ports.counts});
+}
+
+result<void> listen(const node_context& of, const page_door_actor& door) {
+  if (!door) return {};
+  const auto gate = std::make_shared<request_gate>(page_requests_max, [](const auto& exchange) {
+    http::answer_whole(exchange, 503, {{"Retry-After", "1"}},
+                       std::make_shared<const std::string>("too many pages at once\n"));
+  });
+  return serve_at(*of.ports.pages, *of.self.pages, [door, gate](http::exchange_ptr exchange) {
+    if (auto admitted = gate->admit(std::move(exchange)))
+      caf::anon_send(door, page_request{std::move(admitted)});
+  });
+}
+
+}  // namespace dunlin::assembly

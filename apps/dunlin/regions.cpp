@@ -1,0 +1,212 @@
+#include "apps/dunlin/regions.hpp"
+
+#include "apps/assembly/proto_json.hpp"
+#include "apps/dunlin/launch.hpp"
+#include "apps/dunlin/load.hpp"
+#include "apps/dunlin/poll.hpp"
+#include "messages/dunlin/v1/region.pb.h"
+#include "runtime/monotonic.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include <CLI/CLI.hpp>
+
+#include <csignal>
+#include <iostream>
+#include <span>
+#include <thread>
+
+namespace dunlin::commands {
+
+namespace {
+
+constexpr std::chrono::seconds settling_time{60};
+/// Within which every node looks at the regions anew.
+constexpr std::chrono::milliseconds look_time{600};
+
+v1::RegionOrder order_of(std::string action, std::string region = {}, std::string token = {}) {
+  v1::RegionOrder order;
+  order.set_action(std::move(action));
+  order.set_region(std::move(region));
+  order.set_token(std::move(token));
+  return order;
+}
+
+/// What cannot be done is in its refusal.
+v1::RegionReport give_order(const topology::cluster& to, const v1::RegionOrder& order) {
+  v1::RegionReport report;
+  const auto token = load_token(to, to.file);
+  if (!token) return report.set_refusal("nothing was asked"), report;
+  http::call call{"GET", "/region", *token};
+  if (order.action() != "list")
+    call = {"POST", "/region", *token, boost::json::serialize(assembly::to_object(order))};
+  call.timeout = std::chrono::seconds(60);
+  if (auto error = ask_any(to, call, report); !error.empty()) report.set_refusal(std::move(error));
+  return report;
+}
+
+/// And waits until the cluster has its copy of the directory.
+v1::RegionReport join_with(const topology::cluster& guest, const std::string& token) {
+  auto report = give_order(guest, order_of("join", {}, token));
+  const auto deadline = monotonic_now() + settling_time;
+  while (report.refusal().empty() && !report.settled()) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    report = give_order(guest, order_of("list"));
+    if (monotonic_now() > deadline)
+      report.set_refusal(
+          "it has joined, and still exchanges names with the home: see dunlin status");
+  }
+  if (report.refusal().empty()) std::this_thread::sleep_for(look_time);
+  return report;
+}
+
+std::string regions_text(const v1::RegionReport& report) {
+  if (report.regions().empty()) return fmt::format("region {} stands alone\n", report.region());
+  constexpr auto line = "{:<16} {:<8} {:<28} {:<17} {}\n";
+  auto text = fmt::format(line, "region", "state", "endpoint", "authority", "gates");
+  for (const auto& one : report.regions())
+    text +=
+        fmt::format(line, one.name() + (one.name() == report.region() ? " *" : ""), one.state(),
+                    one.endpoint(), one.authority().substr(0, 16), fmt::join(one.gates(), ", "));
+  return text;
+}
+
+int tell_report(const v1::RegionReport& report, const v1::RegionOrder& order,
+                bool as_json = false) {
+  if (as_json) std::cout << boost::json::serialize(assembly::to_object(report)) << "\n";
+  for (const auto& clash : report.clashes())
+    std::cerr << "  " << clash << "\n";
+  if (!report.refusal().empty()) return complain(report.refusal());
+  if (as_json) return done;
+  if (order.action() == "invite")
+    std::cout << report.token() << "\n";
+  else if (order.action() == "check")
+    std::cout << "no name is in both clusters: it can join\n";
+  else
+    std::cout << regions_text(report);
+  return done;
+}
+
+struct region_words {
+  std::shared_ptr<std::string> file;
+  std::string region, token;
+  bool only_check = false, as_json = false;
+};
+
+int run_order(const std::string& action, const region_words& words) {
+  const auto cluster = load(home_file(*words.file));
+  if (!cluster) return called_wrongly;
+  auto order = order_of(words.only_check ? "check" : action, words.region, words.token);
+  if (words.token == "-") std::cin >> *order.mutable_token();
+  return tell_report(
+      order.action() == "join" ? join_with(*cluster, order.token()) : give_order(*cluster, order),
+      order, words.as_json);
+}
+
+/// In a process of its own: a supervisor must not inherit the lock of another cluster.
+int run_own_binary(std::vector<std::string> words) {
+  words.insert(words.begin(), own_binary());
+  std::vector<char*> pointers;
+  for (auto& word : words)
+    pointers.push_back(word.data());
+  pointers.push_back(nullptr);
+  std::cout << std::flush;
+  pid_t child = 0;
+  int status = 0;
+  if (::posix_spawn(&child, pointers.front(), nullptr, nullptr, pointers.data(), environ) != 0 ||
+      ::waitpid(child, &status, 0) != child)
+    return complain("cannot start a process");
+  return WIFEXITED(status) ? WEXITSTATUS(status) : failed;
+}
+
+int join_all(const std::vector<topology::cluster>& regions) {
+  for (const auto& guest : std::span{regions}.subspan(1)) {
+    auto report = give_order(guest, order_of("list"));
+    if (report.refusal().empty() && report.regions().empty()) {
+      report = give_order(regions.front(), order_of("invite", guest.options.region));
+      if (report.refusal().empty()) report = join_with(guest, report.token());
+    }
+    if (!report.refusal().empty()) return tell_report(report, {});
+  }
+  return tell_report(give_order(regions.front(), order_of("list")), {});
+}
+
+void await_ending() {
+  sigset_t endings{};
+  sigemptyset(&endings);
+  sigaddset(&endings, SIGINT);
+  sigaddset(&endings, SIGTERM);
+  sigset_t before{};
+  sigprocmask(SIG_BLOCK, &endings, &before);
+  std::cout << "\nCtrl-C stops all regions." << std::endl;
+  int which = 0;
+  sigwait(&endings, &which);
+  sigprocmask(SIG_SETMASK, &before, nullptr);
+}
+
+}  // namespace
+
+int for_each_region(const std::string& file, const std::function<int(const std::string&)>& run) {
+  int worst = done;
+  for (const auto& one : topology::read_world_file(file).value_or(std::vector{file}))
+    worst = std::max(worst, run(one));
+  return worst;
+}
+
+std::string home_file(const std::string& file) {
+  return topology::read_world_file(file).value_or(std::vector{file}).front();
+}
+
+int up_all_regions(const std::vector<std::string>& files, bool detach, bool no_restart,
+                   int wait_s) {
+  std::vector<topology::cluster> regions;
+  for (const auto& file : files) {
+    auto cluster = load(file);
+    if (!cluster) return called_wrongly;
+    regions.push_back(std::move(*cluster));
+  }
+  for (const auto& one : regions) {
+    if (running_processes(one).size() > one.nodes.size()) continue;  // all, and their supervisor
+    std::vector<std::string> words{"up", one.file, "--detach", "--wait", std::to_string(wait_s)};
+    if (no_restart) words.emplace_back("--no-restart");
+    if (const auto code = run_own_binary(std::move(words)); code != done) return code;
+  }
+  if (const auto code = join_all(regions); code != done || detach) return code;
+  await_ending();
+  int worst = done;
+  for (const auto& one : regions)
+    worst = std::max(worst, run_own_binary({"down", one.file}));
+  return worst;
+}
+
+void add_region(CLI::App& app, action& chosen) {
+  auto* region = app.add_subcommand("region", "Make clusters one store (docs/regions.md).");
+  region->require_subcommand(1);
+  const auto add = [&](const std::string& name, const std::string& what, const auto& more) {
+    auto* command = region->add_subcommand(name, what);
+    auto words = std::make_shared<region_words>();
+    words->file = file_argument(*command);
+    more(*command, *words);
+    command->add_flag("--json", words->as_json, "print one JSON object");
+    command->callback([&chosen, name, words] { chosen = [=] { return run_order(name, *words); }; });
+  };
+  const auto nothing = [](CLI::App&, region_words&) {};
+  const auto named = [](CLI::App& command, region_words& words) {
+    command.add_option("REGION", words.region, "s3.region of the other cluster")->required();
+  };
+  add("list", "Show the regions as this cluster knows them.", nothing);
+  add("invite", "At the home: print a token with which one cluster can join, within a day.", named);
+  add("join", "Join the home that has made the token. Names that both have are listed first.",
+      [](CLI::App& command, region_words& words) {
+        command.add_option("TOKEN", words.token, "of `dunlin region invite`; -: from stdin")
+            ->required();
+        command.add_flag("--check", words.only_check, "only list those names");
+      });
+  add("revoke", "At the home: no region answers that one any more. Its names stay taken.", named);
+  add("leave", "Stand alone again, with the own buckets and the users as last known.", nothing);
+}
+
+}  // namespace dunlin::commands
