@@ -16,7 +16,7 @@ constexpr int life_shift = 20;
 /// Nobody could refute a claim at the greatest number.
 constexpr std::uint64_t claim_version_max = 1ull << 62;
 constexpr std::size_t accusers_max = 4;
-constexpr std::size_t rumours_at_once = 64;
+constexpr std::size_t rumours_at_once = 64, rumour_rounds_max = 5;
 constexpr std::size_t word_bytes_max = 256, about_bytes_max = 2048, functions_max = 16;
 constexpr time sweep_interval = 250ms;
 constexpr time late = 1s;
@@ -74,7 +74,10 @@ discovery_core::discovery_core(member self, std::uint64_t life,
   self.state = health::alive;
   self.since = now;
   const auto* listed = view_.find(name_);
-  if (!listed || rank_of(*listed) != rank_of(self)) believe(std::move(self));
+  if (listed && rank_of(*listed) == rank_of(self))
+    view_.put(std::move(self));
+  else
+    believe(std::move(self));
   out_.clear();
 }
 
@@ -135,7 +138,7 @@ discovery_core::effects discovery_core::on_gossip(time now, const node_id& from,
     learn(from, one);
   switch (said.what) {
     case gossip::kind::ping:
-      out_.emplace_back(send{from, {gossip::kind::ack, said.sequence, name_}});
+      out_.emplace_back(send{from, {gossip::kind::ack, said.sequence, name_, {self()}}});
       break;
     case gossip::kind::ack:
     case gossip::kind::no_ack: take_answer(from, said); break;
@@ -189,7 +192,7 @@ void discovery_core::believe(member one) {
   if (one.state == health::suspected) suspects_.emplace(one.key, now_);
   if (!held || held->version != one.version) renewals_.erase(one.key);
   // Enough rounds for all to hear, though most that are told know it already.
-  rumours_[one.key] = 1 + std::bit_width(view_.nodes()) / 2;
+  rumours_[one.key] = std::clamp<std::size_t>(std::bit_width(view_.nodes()), 2, rumour_rounds_max);
   if (shows) out_.emplace_back(changed{one});
   view_.put(std::move(one));
 }

@@ -18,6 +18,9 @@ constexpr int doubt_max = 7;
 void discovery_core::probe_next() {
   probe_at_ = now_ + times_.probe_interval * (1 + doubt_);
   if (self().state == health::left) return;
+  // The rumour of a refutation may pass this daemon by.
+  for (const auto& [key, since] : suspects_)
+    if (view_.find(key)->is_node() && !unlinked_.contains(key)) ping(key, 0);
   for (std::size_t passed = 0; passed < view_.nodes(); ++passed) {
     const auto& one = view_.node(next_target_++ % view_.nodes());
     if (one.key == name_ || one.is_gone() || one.state == health::unheard) continue;

@@ -188,7 +188,7 @@ TEST_F(BalancedCluster, R11_WhenAnAccessNodeDiesNoIdleClientIsClosed) {
   simulation::client_options once;
   once.tries = 1;  // whatever goes wrong is seen
   std::vector<session> all;
-  for (int i = 0; i < 15; ++i) {
+  for (int i = 0; i < 15 || (i < 60 && cluster->legs("n1").open < 3); ++i) {
     all.push_back(client(once));
     EXPECT_EQ(call(all.back(), ask("PUT", "/box/k", "body")).status, 200);
   }
@@ -231,7 +231,7 @@ protected:
     ASSERT_EQ(put("/box/k", "body").status, 200);
     simulation::client_options once;
     once.tries = 1;
-    for (int i = 0; i < 15; ++i) {
+    for (int i = 0; i < 15 || (i < 60 && there < 3); ++i) {
       all.push_back(client(once));
       EXPECT_EQ(call(all.back(), ask("GET", "/box/k")).status, 200);
       const auto here = cluster->legs("n1").open;

@@ -14,6 +14,7 @@ namespace dunlin::s3::test {
 struct roles_log {
   cluster& world;
   bool router_silent = false;
+  std::chrono::seconds router_takes{0};  ///< for each query
   bool coordinator_silent = false;
   bool writer_dies = false;
   int writers_alive = 0;
@@ -36,7 +37,17 @@ inline partition_router_actor::behavior_type fake_router(partition_router_actor:
       [=](const v1::RoutedQuery& routed) -> caf::result<v1::QueryReply> {
         log->last_trace = routed.query().trace_id();
         if (log->router_silent) return self->make_response_promise<v1::QueryReply>();
-        return log->world.ask(routed.route(), routed.query());
+        auto reply = log->world.ask(routed.route(), routed.query());
+        if (log->router_takes.count() == 0) return reply;
+        auto promise = self->make_response_promise<v1::QueryReply>();
+        self->spawn([promise, reply,
+                     takes = log->router_takes](caf::event_based_actor* late) -> caf::behavior {
+          return {caf::after(takes) >> [late, promise, reply]() mutable {
+            promise.deliver(reply);
+            late->quit();
+          }};
+        });
+        return promise;
       },
       [](const v1::GetMap&) { return v1::ClusterMap(); },
   };

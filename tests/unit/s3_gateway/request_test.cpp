@@ -335,6 +335,14 @@ TEST_F(Requests, DrainingLetsThoseInFlightEndAndRefusesTheRest) {
   EXPECT_TRUE(done);
 }
 
+TEST_F(Requests, HoweverManyStepsAreSlowTheClientHearsSomethingWithinHalfAMinute) {
+  roles.router_takes = 14s;  // user, bucket, object
+  const auto slow = send({"GET", "/bucket/a", "", {}});
+  advance(30s, 500ms);
+  EXPECT_EQ(slow->got.status, 503);
+  advance(15s, 500ms);
+}
+
 TEST_F(Requests, ADeadBridgeCutsWhatArrives) {
   caf::anon_send_exit(bridge, caf::exit_reason::kill);
   run();

@@ -1,0 +1,1 @@
+dunlin_test(test_discovery SOURCES discovery_core_test.cpp LINK dunlin::discovery_core fmt::fmt)
