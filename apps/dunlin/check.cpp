@@ -25,11 +25,17 @@ static int check(const std::string& file) {
   return done;
 }
 
+static int check_all(const std::string& file) {
+  const auto code = for_each_region(file, check);
+  const auto files = topology::read_world_file(file);
+  return code == done && files && load_regions(*files).empty() ? called_wrongly : code;
+}
+
 void add_check(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
       "check", "Tell all mistakes of a topology file, each with its place and mend.");
   auto file = optional_file(*command);
-  command->callback([&chosen, file] { chosen = [file] { return for_each_region(*file, check); }; });
+  command->callback([&chosen, file] { chosen = [file] { return check_all(*file); }; });
 }
 
 }  // namespace dunlin::commands

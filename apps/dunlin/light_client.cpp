@@ -105,7 +105,8 @@ std::optional<std::string> read_page(light_transfers& net, const boost::json::va
   std::vector<std::string> urls;
   for (std::size_t step = 0; step < nodes.size(); ++step)
     urls.push_back(text_of(nodes[(index + step) % nodes.size()], "url"));
-  std::ranges::stable_partition(urls, [&](const auto& url) { return !silent.contains(url); });
+  std::stable_partition(urls.begin(), urls.end(),
+                        [&](const auto& url) { return !silent.contains(url); });
   const light_call call{
       "GET", fmt::format("/v1/pages/{}", index), {"x-dunlin-ticket: " + text_of(run, "ticket")}};
   for (const auto& url : urls) {

@@ -122,6 +122,29 @@ int run_own_binary(std::vector<std::string> words) {
   return WIFEXITED(status) ? WEXITSTATUS(status) : failed;
 }
 
+/// Empty: it can be one store with the others.
+std::string misfit(const topology::cluster& one, const std::vector<topology::cluster>& others) {
+  if (!one.gated()) return "no node has a gate; give one to some nodes with role access";
+  for (const auto& other : others) {
+    if (other.options.region == one.options.region)
+      return fmt::format("{} is region {} too; give each its own region under [s3]", other.file,
+                         one.options.region);
+    if (other.options.folder == one.options.folder)
+      return other.file + " has the same folder; give each its own under [cluster]";
+  }
+  return {};
+}
+
+int start_each(const std::vector<topology::cluster>& regions, bool no_restart, int wait_s) {
+  for (const auto& one : regions) {
+    if (running_processes(one).size() > one.nodes.size()) continue;  // all, and their supervisor
+    std::vector<std::string> words{"up", one.file, "--detach", "--wait", std::to_string(wait_s)};
+    if (no_restart) words.emplace_back("--no-restart");
+    if (const auto code = run_own_binary(std::move(words)); code != done) return code;
+  }
+  return done;
+}
+
 int join_all(const std::vector<topology::cluster>& regions) {
   for (const auto& guest : std::span{regions}.subspan(1)) {
     auto report = give_order(guest, order_of("list"));
@@ -160,21 +183,28 @@ std::string home_file(const std::string& file) {
   return topology::read_world_file(file).value_or(std::vector{file}).front();
 }
 
-int up_all_regions(const std::vector<std::string>& files, bool detach, bool no_restart,
-                   int wait_s) {
+std::vector<topology::cluster> load_regions(const std::vector<std::string>& files) {
   std::vector<topology::cluster> regions;
   for (const auto& file : files) {
     auto cluster = load(file);
-    if (!cluster) return called_wrongly;
+    if (!cluster) return {};
+    if (const auto why = misfit(*cluster, regions); !why.empty()) {
+      complain(file + ": " + why);
+      return {};
+    }
     regions.push_back(std::move(*cluster));
   }
-  for (const auto& one : regions) {
-    if (running_processes(one).size() > one.nodes.size()) continue;  // all, and their supervisor
-    std::vector<std::string> words{"up", one.file, "--detach", "--wait", std::to_string(wait_s)};
-    if (no_restart) words.emplace_back("--no-restart");
-    if (const auto code = run_own_binary(std::move(words)); code != done) return code;
-  }
-  if (const auto code = join_all(regions); code != done || detach) return code;
+  return regions;
+}
+
+int up_all_regions(const std::vector<std::string>& files, bool detach, bool no_restart,
+                   int wait_s) {
+  const auto regions = load_regions(files);
+  if (regions.empty()) return called_wrongly;
+  auto code = start_each(regions, no_restart, wait_s);
+  if (code == done) code = join_all(regions);
+  if (code != done) complain("regions that have started go on running, until `dunlin down`");
+  if (code != done || detach) return code;
   await_ending();
   int worst = done;
   for (const auto& one : regions)

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "apps/dunlin/commands.hpp"
+#include "runtime/topology/topology.hpp"
 
 #include <vector>
 
@@ -12,6 +13,8 @@ namespace dunlin::commands {
 int for_each_region(const std::string& file, const std::function<int(const std::string&)>& run);
 /// The first that it names, or itself.
 std::string home_file(const std::string& file);
+/// Empty, with the reason told: one has mistakes, or they cannot be one store.
+std::vector<topology::cluster> load_regions(const std::vector<std::string>& files);
 /// Starts those that do not run, and joins the others to the first where they have not yet.
 int up_all_regions(const std::vector<std::string>& files, bool detach, bool no_restart, int wait_s);
 

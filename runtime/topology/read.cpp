@@ -330,8 +330,13 @@ outcome read_text(const std::string& text, const std::string& path) {
     mistakes.add({}, "the file names regions, and this is about one cluster",
                  "name one of the files that it lists");
   } else if (const auto root = parse(*readable, path, file, mistakes)) {
-    file_reader{*root, file, mistakes}.read();
-    check_rules(file, mistakes);
+    if (root->contains("regions") && !root->contains("cluster")) {
+      mistakes.add({}, "a file of regions has one key, with a list of topology files",
+                   R"(write regions = ["east.toml", "west.toml"])");
+    } else {
+      file_reader{*root, file, mistakes}.read();
+      check_rules(file, mistakes);
+    }
   }
   if (!mistakes.empty()) return {{}, mistakes.take()};
   for (auto& node : file.nodes)

@@ -145,6 +145,16 @@ class Regions(InTheWest):
             self.assertIn(why, done.stderr)
         self.assertIn("joined", world.up())
 
+    def test_a_file_of_regions_that_cannot_be_one_store_says_why(self):
+        file, solo = self.folder / "wrong.toml", os.path.join(ROOT, "tools/topologies/solo.toml")
+        for files, why in (([], "a list of topology files"), ("east.toml", "a list of topology files"), (["gone.toml"], "no such file"),
+                           ([world.east.file] * 2, f"is region {EAST} too"), ([world.west.file, solo], "no node has a gate")):
+            file.write_text(f"regions = {json.dumps(files)}\n")
+            for words in (["check"], ["up", "--detach"]):
+                done = dunlin(*words, str(file))
+                self.assertEqual(done.returncode, 2, (words, files))
+                self.assertIn(why, done.stderr)
+
 
 class Proxies(InTheWest):
     def start(self, *words, wrap=(), **env):
