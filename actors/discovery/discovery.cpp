@@ -20,6 +20,7 @@ constexpr discovery::time knock_interval{1000};
 struct discovery_state {
   discovery_options options;
   std::optional<discovery_core> core;
+  discovery::time started{};
   wake_timer timer;
   std::optional<discovery::time> knock_at;
   counter* sent = nullptr;
@@ -66,8 +67,10 @@ void perform_each(daemon_pointer self, const discovery_core::effects& all) {
 v1::Members members_of(daemon_pointer self, const std::string& group) {
   v1::Members all;
   all.set_name(self->state.options.self.key);
-  self->state.core->view().each(
-      [&](const discovery::member& one) { add_instances(all, one, group, clock_of(self)); });
+  self->state.core->view().each([&](discovery::member one) {
+    if (one.state == discovery::health::unheard) one.since = self->state.started;
+    add_instances(all, one, group, clock_of(self));
+  });
   std::sort(all.mutable_instances()->pointer_begin(), all.mutable_instances()->pointer_end(),
             [](const auto* a, const auto* b) {
               return std::tie(a->group(), a->id()) < std::tie(b->group(), b->id());
@@ -87,7 +90,8 @@ caf::result<v1::Members> change(daemon_pointer self, const std::string& key,
 
 discovery_shell::behavior_type discovery_daemon(daemon_pointer self, discovery_options options) {
   auto& state = self->state;
-  state.core.emplace(options.self, options.life, options.founders, options.seed, clock_of(self));
+  state.started = clock_of(self);
+  state.core.emplace(options.self, options.life, options.founders, options.seed, state.started);
   state.sent = &options.counts->counter("dunlin_discovery_sent_bytes_total",
                                         "Gossip that was sent, without the frames of links.");
   if (!options.joins_through.empty()) state.knock_at = clock_of(self);

@@ -150,6 +150,10 @@ std::string ask_any(const topology::cluster& of, const http::call& call,
       last += to_string(answer.error());
       continue;
     }
+    if (answer->status == 404 && reason_of(*answer) == "no such path") {
+      last += "it runs a release that does not know this command";
+      continue;
+    }
     if (answer->status != 200) return reason_of(*answer);
     boost::system::error_code error;
     assembly::read_object(boost::json::parse(answer->body, error), into);

@@ -59,6 +59,17 @@ TEST(Daemons, D5AnyDaemonTellsAGroupsMembersAndTheirStates) {
   EXPECT_EQ(group_at(cluster, "n2", "web"), "one ok");
 }
 
+TEST(Daemons, WhoWasNeverHeardIsNewSinceTheDaemonsStart) {
+  virtual_cluster cluster{1, three_nodes};
+  cluster.time().run_for(100s);
+  cluster.start("n1");
+  cluster.time().run_for(30s);
+  EXPECT_EQ(group_at(cluster, "n1", "node"), "n1 ok, n2 new, n3 new");
+  const auto said = ask_role<v1::Members>(cluster, cluster.discovery("n1"), v1::GetMembers{});
+  for (const auto& one : said.value().instances())
+    EXPECT_EQ((one.since_ms() + 500) / 1000, 30U) << one.id();
+}
+
 TEST(Daemons, ANodeThatPausesForFourSecondsHasNotFailed) {
   for (const auto seed : seeds(5)) {
     virtual_cluster cluster{seed, three_nodes};
