@@ -7,6 +7,7 @@ import hashlib
 import http.client
 import json
 import os
+import pathlib
 import random
 import shutil
 import signal
@@ -58,6 +59,14 @@ def start_of(pid):
         return None if fields[0] in "ZX" and int(fields[17]) <= 1 else fields[19]
     except OSError:
         return None
+
+
+def stands_still(pid):
+    """All its threads are stopped."""
+    try:
+        return all(stat.read_text().rpartition(")")[2].split()[0] == "T" for stat in pathlib.Path(f"/proc/{pid}/task").glob("*/stat"))
+    except (FileNotFoundError, ProcessLookupError):
+        return False  # a thread has just ended
 
 
 def wait_for(what, seconds, look, every=0.1):
@@ -160,6 +169,9 @@ class Cluster:
         """Signals a node and returns its pid."""
         pid = self.pid(name)
         os.kill(pid, which)
+        if which == signal.SIGSTOP:
+            # One thread takes the signal when it is next run; until then the others go on answering.
+            wait_for(f"{name} stands still", 5, lambda: stands_still(pid), every=0.005)
         return pid
 
     def kill(self, name):
