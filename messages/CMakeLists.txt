@@ -1,4 +1,4 @@
-set(protos balance cache common direct discovery inspect link node partition raft region settings spool storage stored)
+set(protos balance cache common direct discovery inspect layout link node partition raft region settings spool storage stored)
 foreach(name ${protos})
   list(APPEND proto_files ${CMAKE_CURRENT_SOURCE_DIR}/dunlin/v1/${name}.proto)
   list(APPEND generated ${CMAKE_CURRENT_BINARY_DIR}/dunlin/v1/${name}.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/dunlin/v1/${name}.pb.h)
@@ -28,4 +28,5 @@ dunlin_library(vocabulary SOURCES page_id.cpp vocabulary.cpp bucket_hash.cpp run
   ALONE unfilled.cpp)
 dunlin_library(query_type SOURCES query_type.cpp LINK dunlin::protocol)
 dunlin_library(releases SOURCES releases.cpp LINK dunlin::protocol)
-dunlin_library(messages SOURCES error.cpp LINK dunlin::releases dunlin::vocabulary dunlin::protocol caf::core)
+dunlin_library(cluster_map SOURCES cluster_map.cpp LINK dunlin::protocol dunlin::vocabulary)
+dunlin_library(messages SOURCES error.cpp LINK dunlin::cluster_map dunlin::releases dunlin::vocabulary dunlin::protocol caf::core)

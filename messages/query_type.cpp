@@ -23,6 +23,7 @@ std::string_view type_of(const v1::PartitionQuery& query) {
     case q::kGetClusterMap: return "cluster_map";
     case q::kWorld:
     case q::kGetBody:
+    case q::kReadRange:
     case q::kGetNews:
     case q::kGetChangeAge:
     case q::BODY_NOT_SET: break;

@@ -86,6 +86,32 @@ public:
     }};
   }
 
+  /// All at the same time; who does not answer in time is left out.
+  template <class Reply, class Key, class To, class Message>
+  async<std::map<Key, Reply>> request_all(std::map<Key, std::pair<To, Message>> all,
+                                          std::chrono::milliseconds timeout) {
+    using answer = async<std::map<Key, Reply>>;
+    struct gathering {
+      std::map<Key, Reply> heard;
+      std::size_t open = 0;
+    };
+    return answer{[this, all = std::move(all), timeout](typename answer::resume done) {
+      if (all.empty()) return done({});
+      const auto so_far = std::make_shared<gathering>(gathering{{}, all.size()});
+      const auto one_less = [this, so_far, done] {
+        if (--so_far->open == 0) take({[&] { done(std::move(so_far->heard)); }});
+      };
+      for (const auto& one : all)
+        dunlin::ask(
+            self_, one.second.first, timeout, one.second.second,
+            [so_far, one_less, key = one.first](const Reply& reply) {
+              so_far->heard.emplace(key, reply);
+              one_less();
+            },
+            [one_less](const caf::error&) { one_less(); });
+    }};
+  }
+
   /// ec::overloaded: it is longer.
   coro::task<result<std::string>> whole_body(http::exchange_ptr from, std::size_t bytes_max) {
     std::string all;

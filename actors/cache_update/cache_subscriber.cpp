@@ -219,6 +219,13 @@ cache_subscriber_shell::behavior_type cache_subscriber(self_pointer self,
           self->state.core->on_peer_lost(now(self), peer.node);
         arm(self);
       },
+      [self](const grid_changed& grid) {
+        auto& state = self->state;
+        state.options.queues = grid.queues;
+        std::erase_if(state.proven,
+                      [&](const auto& one) { return !grid.partitions.contains(one.first.second); });
+        perform_all(self, state.core->on_grid(now(self), grid.queues, grid.partitions));
+      },
       [self](const v1::GetSubscriberStatus&) { return status(self); },
       [self](caf::tick_atom, std::int64_t armed_for) {
         if (!self->state.timer.fires(armed_for)) return;

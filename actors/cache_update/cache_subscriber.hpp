@@ -20,6 +20,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -49,11 +50,17 @@ struct queue_peer {
   bool connected = false;
 };
 
+/// The queues and partitions that there are from now on.
+struct grid_changed {
+  std::vector<node_id> queues;
+  std::set<partition_id> partitions;
+};
+
 /// What is spawned; it converts to cache_subscriber_actor and to subscriber_status_actor.
 using cache_subscriber_shell = cache_subscriber_actor::extend<
     caf::replies_to<v1::GetSubscriberStatus>::with<v1::SubscriberStatus>,
     // In order for one peer; for queues as for others, which are not looked at.
-    caf::reacts_to<queue_peer>,
+    caf::reacts_to<queue_peer>, caf::reacts_to<grid_changed>,
     // INTERNAL: some wait is over; when it was armed for.
     caf::reacts_to<caf::tick_atom, std::int64_t>>;
 
@@ -74,3 +81,4 @@ cache_subscriber_shell::behavior_type cache_subscriber(
 }  // namespace dunlin
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::queue_peer)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::grid_changed)

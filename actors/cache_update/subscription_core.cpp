@@ -1,6 +1,7 @@
 #include "actors/cache_update/subscription_core.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace dunlin {
 
@@ -55,6 +56,20 @@ void subscription_core::on_peer_lost(time now, const node_id& queue) {
 subscription_core::effects subscription_core::on_peer_up(time now, const node_id& queue) {
   effects out;
   if (auto* with = session(queue)) with->on_up(now);
+  ask_and_say(now, out);
+  return out;
+}
+
+subscription_core::effects subscription_core::on_grid(time now, const std::vector<node_id>& queues,
+                                                      const std::set<partition_id>& partitions) {
+  std::erase_if(sessions_, [&](auto& one) { return std::ranges::count(queues, one.first) == 0; });
+  for (const auto& queue : queues)
+    sessions_.try_emplace(queue, limits_, now);
+  for (const auto id : std::exchange(partitions_, partitions))
+    if (!partitions.contains(id)) ended_.insert(id);
+  std::erase_if(coverage_, [&](const auto& one) { return ended_.contains(one.first.first); });
+  std::erase_if(holes_, [&](const place& one) { return ended_.contains(one.first); });
+  effects out;
   ask_and_say(now, out);
   return out;
 }
@@ -115,7 +130,7 @@ subscription_core::coverage_entry* subscription_core::track(partition_id partiti
                                                             const std::string& type) {
   const auto found = coverage_.find({partition, type});
   if (found != coverage_.end()) return &*found;
-  if (coverage_.size() >= limits_.tracked_max) return nullptr;
+  if (coverage_.size() >= limits_.tracked_max || ended_.contains(partition)) return nullptr;
   return &*coverage_.emplace(place{partition, type}, type_coverage{limits_.runs_max}).first;
 }
 

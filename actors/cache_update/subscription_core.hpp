@@ -96,6 +96,9 @@ public:
   effects on_news(time now, const cache_update::news& said);
   void on_peer_lost(time now, const node_id& queue);
   effects on_peer_up(time now, const node_id& queue);
+  /// Ordinals are the partitions', so whatever a queue that goes has kept is missed like any loss.
+  effects on_grid(time now, const std::vector<node_id>& queues,
+                  const std::set<partition_id>& partitions);
   effects on_timer(time now);
   /// When on_timer() has work.
   time next_wake() const;
@@ -129,6 +132,7 @@ private:
   std::map<node_id, cache_update::queue_session> sessions_;
   std::map<place, cache_update::type_coverage> coverage_;
   std::set<place> holes_;
+  std::set<partition_id> partitions_, ended_;  ///< as on_grid() has said
   figures count_;
 };
 

@@ -1,5 +1,6 @@
 #include "actors/collector/collector_plan.hpp"
 
+#include "messages/cluster_map.hpp"
 #include "messages/page_id.hpp"
 
 #include <algorithm>
@@ -49,7 +50,17 @@ v1::ForgetGarbage garbage_plan::forget(const std::set<node_id>& freed) const {
   return command;
 }
 
-using places = std::map<std::uint32_t, const v1::ReplicaSetRecord*>;
+using places = std::map<std::uint32_t, std::vector<node_id>>;
+
+/// Nothing waits for a lost node that is on its way out: should it return, it asks what is named.
+static std::vector<node_id> freeing_nodes(const v1::ClusterMap& map,
+                                          const v1::ReplicaSetRecord& set) {
+  auto all = maps::holders(set);
+  std::erase_if(all, [&](const node_id& name) {
+    return !maps::has(set.nodes(), name) && maps::is_lost(map, name);
+  });
+  return all;
+}
 
 /// Whether every run's replica set is known.
 static bool placed(const v1::Layout& layout, const places& sets) {
@@ -61,7 +72,7 @@ static void add(garbage_plan& plan, const v1::GarbageRecord& garbage, const plac
   auto& row = plan.rows.emplace_back();
   row.tick = garbage.tick();
   for (const auto& run : garbage.layout().runs())
-    for (const auto& node : sets.at(run.replica_set())->nodes()) {
+    for (const auto& node : sets.at(run.replica_set())) {
       row.nodes.insert(node);
       auto& range = *plan.by_node[node].add_ranges();
       range.set_first_page(run.first_page());
@@ -73,7 +84,7 @@ garbage_plan plan_garbage(const v1::QueryReply& listed, const v1::ClusterMap& ma
                           std::int64_t due_ms, std::size_t ranges_max) {
   places sets;
   for (const auto& set : map.replica_sets())
-    sets[set.id()] = &set;
+    sets[set.id()] = freeing_nodes(map, set);
   garbage_plan plan;
   plan.more = listed.truncated();
   std::size_t ranges = 0;

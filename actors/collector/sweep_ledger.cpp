@@ -13,7 +13,7 @@ void sweep_ledger::begin(const v1::ClusterMap& map) {
   epoch_ = map.epoch();
   owners_.clear();
   for (const auto& partition : map.partitions())
-    owners_[partition.last_hash()] = partition;
+    if (partition.first_hash() <= partition.last_hash()) owners_[partition.last_hash()] = partition;
   notes_.clear();
   tallies_.clear();
   strangers_.clear();

@@ -31,18 +31,29 @@ std::set<node_id> object_context::up() const {
   return nodes;
 }
 
+std::optional<v1::ReplicaSetRecord> object_context::newer_set(std::uint32_t id) const {
+  const auto newest = parts.newest ? parts.newest->get() : nullptr;
+  const auto* set = newest && newest->epoch() > map->epoch ? maps::find_set(*newest, id) : nullptr;
+  return set != nullptr ? std::optional{*set} : std::nullopt;
+}
+
 static std::shared_ptr<const object_map> read_map(const v1::ClusterMap& map) {
   auto made = std::make_shared<object_map>();
   made->epoch = map.epoch();
   made->write_quorum = std::max(map.write_quorum(), 1u);
   for (const auto& set : map.replica_sets())
-    made->sets.push_back({set.id(), {set.nodes().begin(), set.nodes().end()}});
+    made->sets.push_back({set.id(),
+                          {set.nodes().begin(), set.nodes().end()},
+                          {set.going().begin(), set.going().end()}});
   return made;
 }
 
 /// Calls `then(context)` with the map of at least `epoch`, or fails the promise.
 template <class Promise, class Then>
 static void with_map(self_pointer self, std::uint64_t epoch, Promise promise, Then then) {
+  // A near cache may be a second behind, in which nodes have left sets.
+  if (const auto& board = self->state.parts.newest)
+    if (const auto newest = board->get()) epoch = std::max(epoch, newest->epoch());
   ask_for_map(
       self, self->state.parts.map, self->state.options.map_timeout, epoch,
       [self, then](const shared_map& map) mutable {
@@ -69,6 +80,7 @@ static result<std::vector<resolved_run>> resolve(const object_map& map, const v1
     if (!set) return ec::unavailable;
     runs.push_back(
         {run.replica_set(), set->nodes, run.first_page(), run.page_bytes(), run.length()});
+    runs.back().nodes.insert(runs.back().nodes.end(), set->going.begin(), set->going.end());
   }
   return runs;
 }

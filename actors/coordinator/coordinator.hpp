@@ -10,6 +10,7 @@
 #include "messages/partition.hpp"
 #include "messages/storage.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/map_board.hpp"
 #include "runtime/map_source.hpp"
 #include "runtime/observe/hop_log.hpp"
 #include "runtime/performer.hpp"
@@ -57,9 +58,10 @@ struct coordinator_parts {
   std::function<std::map<node_id, std::uint64_t>()> peers;
   page_link_actor link;
   map_source map;
-  random_source* random = nullptr;  ///< outlives the actors
-  std::shared_ptr<hop_log> hops{};  ///< null: none are kept
-  page_at_hand at_hand{};           ///< null: this node stores no pages
+  random_source* random = nullptr;            ///< outlives the actors
+  std::shared_ptr<hop_log> hops{};            ///< null: none are kept
+  page_at_hand at_hand{};                     ///< null: this node stores no pages
+  std::shared_ptr<const map_board> newest{};  ///< null: nothing ever moves
 };
 
 /// A cluster map, ready for use; shared by the objects that began under it.
@@ -74,6 +76,8 @@ struct object_context {
   coordinator_parts parts;
   std::shared_ptr<const object_map> map;
   std::set<node_id> up() const;
+  /// As the node knows the set by now; none: no better than `map`.
+  std::optional<v1::ReplicaSetRecord> newer_set(std::uint32_t id) const;
 };
 using shared_context = std::shared_ptr<const object_context>;
 

@@ -102,10 +102,11 @@ object_reader_service::behavior_type object_reader(self_pointer self, shared_con
                                                    std::vector<resolved_run> runs, open_read wish) {
   self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); });
   auto& state = self->state;
-  auto order = [context](const std::vector<node_id>& nodes,
-                         const std::map<node_id, std::uint32_t>& failures) {
-    return reading_order(nodes, context->options.self, context->up(), failures,
-                         context->parts.random->next());
+  auto order = [context](const resolved_run& of, const std::map<node_id, std::uint32_t>& failures) {
+    // A download may last longer than its set stays where it was.
+    const auto moved = context->newer_set(of.replica_set);
+    return reading_order(moved ? maps::sources(*moved) : of.nodes, context->options.self,
+                         context->up(), failures, context->parts.random->next());
   };
   state.core.emplace(context->options.reading, read_plan(std::move(runs), wish.offset, wish.length),
                      std::move(order));

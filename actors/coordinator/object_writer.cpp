@@ -100,6 +100,8 @@ static void perform(self_pointer self, core::arm_linger) {
   self->delayed_send(self, options_of(self).linger, caf::close_atom::value);
 }
 
+static void tell_new_nodes(self_pointer self, const v1::PageRun& run);
+
 static void perform(self_pointer self, const core::finished& done) {
   auto& state = self->state;
   v1::Layout layout;
@@ -110,6 +112,7 @@ static void perform(self_pointer self, const core::finished& done) {
     run.set_first_page(attempt.first_page);
     run.set_page_bytes(options_of(self).writing.page_bytes);
     run.set_length(done.length);
+    tell_new_nodes(self, run);
   }
   if (state.finish) state.finish->deliver(std::move(layout));
   state.finish.reset();
@@ -134,6 +137,21 @@ static void tell(self_pointer self, const storage_node_actor& node, const Messag
   ask(
       self, node, options_of(self).control_timeout, message, [](const Reply&) {},
       [](const caf::error&) {});
+}
+
+/// They have joined the set while the object was written, and would learn of it minutes later.
+static void tell_new_nodes(self_pointer self, const v1::PageRun& run) {
+  const auto& state = self->state;
+  const auto moved = state.context->newer_set(run.replica_set());
+  if (!moved) return;
+  v1::RepairPages message;
+  message.set_replica_set(run.replica_set());
+  message.mutable_range()->set_first_page(run.first_page());
+  message.mutable_range()->set_pages((run.length() - 1) / run.page_bytes() + 1);
+  for (const auto& name : moved->nodes())
+    if (!maps::has(state.attempts.at(state.core->attempt()).set.nodes, name))
+      if (const auto node = state.context->parts.storage_at(name))
+        tell<v1::RepairPagesReply>(self, node, message);
 }
 
 static void perform(self_pointer self, const core::repair& wish) {

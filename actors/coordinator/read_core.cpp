@@ -33,7 +33,7 @@ void read_core::read_ahead(effects& out) {
     fetching of;
     of.sequence = ++sequences_;
     of.what = *part;
-    of.candidates = order_(plan_.run(part->run).nodes, failures_);
+    of.candidates = order_(plan_.run(part->run), failures_);
     if (of.candidates.empty()) {
       broken_ = ec::unavailable;
       return;

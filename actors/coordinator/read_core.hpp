@@ -76,7 +76,7 @@ public:
 
   /// Puts the replicas of a run in the order to try them, knowing how often each has failed here.
   using order_nodes = std::function<std::vector<node_id>(
-      const std::vector<node_id>& nodes, const std::map<node_id, std::uint32_t>& failures)>;
+      const resolved_run& of, const std::map<node_id, std::uint32_t>& failures)>;
 
   read_core(limits bounds, read_plan plan, order_nodes order)
       : limits_(bounds), plan_(std::move(plan)), order_(std::move(order)) {}

@@ -228,6 +228,7 @@ message_queue_shell::behavior_type message_queue(self_pointer self, message_queu
       [self](const log_stored& done) { on_stored(self, done.token); },
       [self](const log_refused& no) { on_refused(self, no.token); },
       [self](const queue_peer_lost& news) { self->state.core->on_peer_lost(news.node); },
+      [self](const queue_partitions& now) { self->state.options.partitions = now.all; },
       [self](const v1::GetQueueStatus&) {
         return queue_status(*self->state.core, self->state.options.incarnation, now(self));
       },

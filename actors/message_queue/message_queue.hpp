@@ -57,10 +57,15 @@ struct queue_peer_lost {
   node_id node;
 };
 
+/// Whose news are asked for from now on.
+struct queue_partitions {
+  std::vector<partition_id> all;
+};
+
 /// What is spawned; it converts to message_queue_actor, log_client_actor and queue_status_actor.
 using message_queue_shell =
     message_queue_actor::extend<caf::reacts_to<log_stored>, caf::reacts_to<log_refused>,
-                                caf::reacts_to<queue_peer_lost>,
+                                caf::reacts_to<queue_peer_lost>, caf::reacts_to<queue_partitions>,
                                 caf::replies_to<v1::GetQueueStatus>::with<v1::QueueStatus>,
                                 // INTERNAL: some wait is over; when it was armed for.
                                 caf::reacts_to<caf::tick_atom, std::int64_t>>;
@@ -107,3 +112,4 @@ message_queue_shell::behavior_type message_queue(
 }  // namespace dunlin
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::queue_peer_lost)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::queue_partitions)

@@ -28,6 +28,16 @@ static void watch(self_pointer self) {
   });
 }
 
+static void host(self_pointer self, const replica_hosted& news) {
+  auto& state = self->state;
+  if (const auto former = state.roles.replicas.extract(news.id))
+    state.names.erase(former.mapped().address());
+  if (!news.replica) return;
+  state.roles.replicas.emplace(news.id, news.replica);
+  state.names.emplace(news.replica.address(), "partition " + std::to_string(news.id));
+  self->monitor(news.replica);
+}
+
 /// Proposes the seed once the root partition answers that it has none. Safe on several nodes at
 /// once: the first one applied wins, the others are told ALREADY_EXISTS.
 static void propose_seed(self_pointer self) {
@@ -74,7 +84,10 @@ static void look_for_leaders(self_pointer self) {
     self->request(replica, self->state.options.answer_timeout, v1::GetReplicaStatus{})
         .then(
             [one_is_ready](const v1::ReplicaStatus& status) {
-              if (!status.leader().empty()) one_is_ready();
+              // Nobody waits for one that is no voter yet, or has no buckets.
+              if (!status.leader().empty() || status.coming() ||
+                  status.first_hash() > status.last_hash())
+                one_is_ready();
             },
             [](const caf::error&) {});
 }
@@ -150,6 +163,8 @@ static caf::result<v1::NodeStatus> gather(self_pointer self) {
   if (state.options.peers)
     for (auto& peer : state.options.peers())
       *status.add_peers() = std::move(peer);
+  if (state.options.roster)
+    if (auto roster = state.options.roster()) *status.mutable_roster() = std::move(*roster);
   auto promise = self->make_response_promise<v1::NodeStatus>();
   all->promise = promise;
   all->open = 1;  // until all are asked
@@ -204,6 +219,7 @@ node_manager_shell::behavior_type node_manager(self_pointer self, node_manager_o
         return v1::BeginDrainReply{};
       },
       [self](const change_caches& wish) { return instruct(self, wish); },
+      [self](const replica_hosted& news) { host(self, news); },
       [self](caf::tick_atom) {
         if (self->state.state != v1::NodeStatus::STARTING || self->state.options.waits) return;
         if (!self->state.seeded)

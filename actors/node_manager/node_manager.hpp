@@ -32,6 +32,8 @@ struct node_manager_options {
   std::function<std::vector<v1::PeerStatus>()> peers;
   /// A role died: the node must stop. Called at most once, from the actor.
   std::function<void(const std::string& role, const std::string& reason)> on_fatal;
+  /// What the node's map says, if anything has moved; called from the actor.
+  std::function<std::optional<v1::Roster>()> roster;
   bool waits = false;  ///< it cannot become ready in this life
   /// What an empty root partition is seeded with; none on nodes that may not seed.
   std::optional<v1::SeedCluster> seed;
@@ -54,10 +56,16 @@ struct node_roles {
   std::vector<std::pair<std::string, caf::actor_addr>> watched;
 };
 
+/// A replica has begun on the node; or, without one, the partition's is about to end.
+struct replica_hosted {
+  partition_id id = 0;
+  partition_actor replica;
+};
+
 /// What is spawned; it converts to node_manager_actor and to cache_control_actor.
 using node_manager_shell = node_manager_actor::extend<
     // To every near cache of the node's services; what becomes of it there comes back (Q16).
-    caf::replies_to<change_caches>::with<caches_changed>,
+    caf::replies_to<change_caches>::with<caches_changed>, caf::reacts_to<replica_hosted>,
     // INTERNAL: time to look whether the cluster is seeded and the replicas have leaders.
     caf::reacts_to<caf::tick_atom>>;
 
@@ -76,3 +84,5 @@ node_manager_shell::behavior_type node_manager(
     node_roles roles);
 
 }  // namespace dunlin
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::replica_hosted)

@@ -67,6 +67,7 @@ static void show_clocks(self_pointer self) {
 
 static void on_status(self_pointer self, const node_id& of, const v1::ReplicaStatus& said) {
   auto& group = self->state.group;
+  if (of != self->state.options.self && !self->state.options.peers.contains(of)) return;
   group.knows[of] = said.release();
   if (of == self->state.options.self) {
     group.agreed = std::max(group.agreed, said.agreed_release());
@@ -114,6 +115,16 @@ void begin(self_pointer self, std::function<void()> ready) {
     --self->state.group.unanswered;
     if (may_propose(self)) ready();
   });
+}
+
+void take_peers(self_pointer self, const std::map<node_id, partition_actor>& peers) {
+  auto& state = self->state;
+  for (const auto& [name, replica] : std::exchange(state.options.peers, peers)) {
+    if (peers.contains(name)) continue;
+    state.group.knows.erase(name);
+    withdraw(self, "clock of " + name);
+    withdraw(self, "release of " + name);
+  }
 }
 
 // A leader whose clock says another time than the log must hear first who is right.

@@ -25,6 +25,7 @@ void look(self_pointer self);
 /// Goes on with putting rows right if no round is in flight any more: the log must hold nothing
 /// between the rows as they are and the command that restores them.
 void restore_when_alone(self_pointer self);
+void take_peers(self_pointer self, const std::map<node_id, partition_actor>& peers);
 /// Ends what was posted.
 void end(self_pointer self);
 

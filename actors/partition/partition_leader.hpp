@@ -28,15 +28,14 @@
 
 namespace dunlin {
 
-using partition_leader_actor =
-    caf::typed_actor<caf::replies_to<v1::PartitionCommand>::with<v1::CommandReply>,
-                     caf::reacts_to<round_refused>, caf::reacts_to<round_applied>,
-                     caf::reacts_to<leadership_lost>, caf::reacts_to<rows_announced>,
-                     caf::replies_to<v1::GetLeaderStatus>::with<v1::LeaderStatus>,
-                     // INTERNAL: what has arrived makes a round.
-                     caf::reacts_to<caf::flush_atom>,
-                     // INTERNAL: look for requests that waited too long, and for clients to expire.
-                     caf::reacts_to<caf::tick_atom>>;
+using partition_leader_actor = caf::typed_actor<
+    caf::replies_to<v1::PartitionCommand>::with<v1::CommandReply>, caf::reacts_to<round_refused>,
+    caf::reacts_to<round_applied>, caf::reacts_to<leadership_lost>, caf::reacts_to<rows_announced>,
+    caf::reacts_to<voters_changed>, caf::replies_to<v1::GetLeaderStatus>::with<v1::LeaderStatus>,
+    // INTERNAL: what has arrived makes a round.
+    caf::reacts_to<caf::flush_atom>,
+    // INTERNAL: look for requests that waited too long, and for clients to expire.
+    caf::reacts_to<caf::tick_atom>>;
 
 struct leader_options {
   partition_id partition = 0;

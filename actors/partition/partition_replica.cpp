@@ -36,6 +36,8 @@ partition_replica_actor::behavior_type partition_replica(replica_turns::self_poi
       [&it](const state_fetched& done) { it.on_fetched(done); },
       [&it](const state_installed& done) { it.on_installed(done); },
       [&it](const step_aside&) { it.on_step_aside(); },
+      [&it](const replica_duty& duty) { it.on_duty(duty); },
+      [&it](const retire&) { it.on_retire(); },
       [&it](caf::tick_atom) { it.on_tick(); },
   };
 }

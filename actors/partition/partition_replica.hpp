@@ -28,10 +28,12 @@ namespace dunlin {
 
 struct partition_replica_options {
   partition_id id = 0;
-  std::uint64_t first_hash = 0;
+  /// Its number in the node's log and at the keeper; none: the partition's.
+  std::optional<std::uint32_t> seat;
+  std::uint64_t first_hash = 0;  ///< that the partition began with, as the next
   std::uint64_t last_hash = 0;
   node_id self;
-  std::vector<node_id> voters;  ///< self among them
+  std::vector<node_id> voters;  ///< until state or log names others
   raft::life_t life = 0;        ///< of this node's log
   bool founding = false;        ///< that log began with the cluster
 

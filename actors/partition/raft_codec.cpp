@@ -34,28 +34,39 @@ static snapshot_ptr decode(const v1::RaftSnapshot& from) {
   return to;
 }
 
-lives lives_of(const v1::RaftConfiguration& from) {
+using members = google::protobuf::RepeatedPtrField<v1::RaftMember>;
+
+static lives lives_of(const members& from) {
   lives all;
-  for (const auto& member : from.members())
+  for (const auto& member : from)
     all.insert_or_assign(member.node(), member.life());
   return all;
 }
 
-lives_codec stored_lives() {
-  return {[](const lives& all) {
+static void add_members(const lives& all, members& to) {
+  for (const auto& [node, life] : all) {
+    auto& member = *to.Add();
+    member.set_node(node);
+    member.set_life(life);
+  }
+}
+
+std::optional<configuration> configuration_of(const v1::RaftConfiguration& from) {
+  if (from.members().empty()) return std::nullopt;
+  return configuration{lives_of(from.members()), lives_of(from.outgoing()), from.order()};
+}
+
+configuration_codec stored_configurations() {
+  return {[](const configuration& all) {
             v1::RaftConfiguration to;
-            for (const auto& [node, life] : all) {
-              auto& member = *to.add_members();
-              member.set_node(node);
-              member.set_life(life);
-            }
+            add_members(all.voters, *to.mutable_members());
+            add_members(all.outgoing, *to.mutable_outgoing());
+            to.set_order(all.order);
             return buffer(std::make_shared<const std::string>(to.SerializeAsString()));
           },
           [](const std::string& bytes) {
             v1::RaftConfiguration from;
-            if (!from.ParseFromString(bytes) || from.members().empty())
-              return std::optional<lives>{};
-            return std::optional{lives_of(from)};
+            return from.ParseFromString(bytes) ? configuration_of(from) : std::nullopt;
           }};
 }
 
@@ -79,6 +90,7 @@ v1::RaftMessage encode(const message& from, partition_id partition) {
   to.set_life_of_receiver(from.life_of_receiver);
   to.set_lease_from_us(from.lease_from.count());
   to.set_promise_us(from.promise.count());
+  to.set_regrouped(from.regrouped);
   if (from.snapshot) encode(*from.snapshot, *to.mutable_snapshot());
   to.mutable_entries()->Reserve(static_cast<int>(from.entries.size()));
   for (const auto& e : from.entries) {
@@ -112,6 +124,7 @@ std::optional<message> decode(const v1::RaftMessage& from) {
   to.life_of_receiver = from.life_of_receiver();
   to.lease_from = lease_time{from.lease_from_us()};
   to.promise = lease_time{from.promise_us()};
+  to.regrouped = from.regrouped();
   if (from.has_snapshot()) to.snapshot = decode(from.snapshot());
   to.entries.reserve(static_cast<std::size_t>(from.entries_size()));
   for (const auto& e : from.entries()) {

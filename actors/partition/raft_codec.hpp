@@ -15,7 +15,8 @@ v1::RaftMessage encode(const message& from, partition_id partition);
 std::optional<message> decode(const v1::RaftMessage& from);
 
 /// Entries of kind configuration hold a dunlin.v1.RaftConfiguration.
-lives_codec stored_lives();
-lives lives_of(const v1::RaftConfiguration& from);
+configuration_codec stored_configurations();
+/// None: it names nobody.
+std::optional<configuration> configuration_of(const v1::RaftConfiguration& from);
 
 }  // namespace dunlin::raft

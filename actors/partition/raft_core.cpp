@@ -24,8 +24,8 @@ raft_core::raft_core(options config, std::function<std::uint64_t()> random, rest
     : config_{std::move(config)},
       random_{std::move(random)},
       log_{from},
-      roster_{config_.codec, from.accepted, from.applied, from.entries} {
-  DUNLIN_ASSERT(std::count(config_.voters.begin(), config_.voters.end(), config_.self) == 1);
+      roster_{config_.codec, config_.voters, from.accepted, from.applied, from.entries} {
+  DUNLIN_ASSERT(std::count(config_.voters.begin(), config_.voters.end(), config_.self) <= 1);
   DUNLIN_ASSERT(config_.heartbeat_ticks >= 1 && config_.election_ticks > config_.heartbeat_ticks);
   hard_ = std::move(from.hard);
   // A state may be installed before the term in which it came is stored: it proves that term.
@@ -41,7 +41,7 @@ void raft_core::reset_election_timer() {
   election_elapsed_ = 0;
   const auto base = static_cast<std::uint64_t>(config_.election_ticks);
   // A lone voter has nobody to wait for.
-  election_timeout_ = config_.voters.size() == 1 ? 1 : static_cast<int>(base + random_() % base);
+  election_timeout_ = is_alone() ? 1 : static_cast<int>(base + random_() % base);
 }
 
 void raft_core::tick() {
@@ -66,6 +66,7 @@ void raft_core::tick_leader() {
     transferee_.clear();
   }
   accept_newcomer();
+  follow_order();
   if (++heartbeat_elapsed_ < config_.heartbeat_ticks) return;
   heartbeat_elapsed_ = 0;
   send_heartbeats();
@@ -80,7 +81,7 @@ static bool is_whole(const message& m) {
 
 bool raft_core::is_plausible(const message& m) const {
   if (m.to != config_.self || m.from == config_.self) return false;
-  if (std::find(config_.voters.begin(), config_.voters.end(), m.from) == config_.voters.end())
+  if (!m.regrouped && !peers_.contains(m.from) && std::ranges::count(voters(), m.from) == 0)
     return false;
   if (m.term == 0 || m.term > term_max) return false;
   auto index = m.log_index;
@@ -173,6 +174,7 @@ message raft_core::make(message_kind kind, const node_id& to) const {
   m.to = to;
   m.term = hard_.term;
   m.life = config_.life;
+  m.regrouped = roster_.in_force().order > 0;
   return m;
 }
 
@@ -275,6 +277,10 @@ index_t raft_core::match_of(const node_id& peer) const {
 bool raft_core::needs_snapshot(const node_id& peer) const {
   const auto found = peers_.find(peer);
   return found != peers_.end() && found->second.needs_snapshot();
+}
+
+bool raft_core::anybody_needs_snapshot() const {
+  return std::ranges::any_of(peers_, [](const auto& peer) { return peer.second.needs_snapshot(); });
 }
 
 bool raft_core::is_reachable(const node_id& peer) const {

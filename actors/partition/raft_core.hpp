@@ -16,6 +16,9 @@
 /// it takes entries and states as everybody does, but neither votes nor counts until the leader,
 /// once it has caught up, has had its new life committed by a majority without it. Empty logs elect
 /// a leader only where all of them began with the group, and only unanimously.
+///
+/// Voters change by orders, which have numbers: the log says the newest that was carried out, and
+/// no earlier one is afterwards.
 #pragma once
 
 #include "actors/partition/raft_log.hpp"
@@ -63,6 +66,10 @@ public:
   /// Whether newcomers may be made members: not while a replica would not keep what says so.
   void let_newcomers_in(bool yes) { lets_newcomers_in_ = yes; }
 
+  /// These are to be the voters, whenever this replica leads. Not while a replica would pass over
+  /// the entries that say so.
+  void regroup(std::uint64_t order, std::vector<node_id> voters);
+
   /// Leader with a log that cannot grow (full disk): hands leadership to the most advanced voter.
   void step_aside();
 
@@ -95,7 +102,7 @@ public:
   /// until on_snapshot_…. False: no longer wanted.
   bool begin_install(const std::string& identity);
   /// The wanted state is this replica's own now, and durable; `accepted` is what it says of lives.
-  void on_snapshot_installed(std::optional<lives> accepted = {});
+  void on_snapshot_installed(std::optional<configuration> accepted = {});
   /// It could not be fetched, was not what it was said to be, or there is no room. The leader
   /// offers again later.
   void on_snapshot_failed(const std::string& identity);
@@ -111,7 +118,9 @@ public:
   /// None: compacted (first_index() - 1 still has one) or beyond the end.
   std::optional<term_t> term_at(index_t index) const { return log_.term_at(index); }
   index_t match_of(const node_id& peer) const;  ///< leader only; 0: unknown
-  const std::vector<node_id>& voters() const { return config_.voters; }
+  const std::vector<node_id>& voters() const { return roster_.voters(); }
+  const configuration& in_force() const { return roster_.in_force(); }
+  life_t life() const { return config_.life; }
   /// Whether this replica votes and counts: as far as it knows, its life is the accepted one.
   bool is_member() const;
   /// Whether the group has accepted this life of a voter, as far as this replica knows.
@@ -133,6 +142,7 @@ public:
   /// Leader only: the peer needs entries that the log no longer holds. It gets heartbeats and
   /// nothing else until a snapshot has brought it to first_index() - 1.
   bool needs_snapshot(const node_id& peer) const;
+  bool anybody_needs_snapshot() const;
   /// Leader only: the peer has been heard of in the present or the last check-quorum window.
   bool is_reachable(const node_id& peer) const;
   /// Empty: no transfer is under way.
@@ -146,7 +156,15 @@ private:
   void become_follower(term_t term, const node_id& leader);
   void reset_election_timer();
   void tick_leader();
-  std::size_t quorum() const { return config_.voters.size() / 2 + 1; }
+  bool is_alone() const { return voters().size() == 1 && voters().front() == config_.self; }
+  /// Leader only: itself, and the peers that count and of whose progress it `holds`.
+  template <class Holds>
+  bool is_quorum_with(Holds holds) const {
+    return roster_.is_quorum([&](const node_id& name) {
+      const auto peer = peers_.find(name);
+      return peer == peers_.end() ? name == config_.self : holds(peer->second) && counts(*peer);
+    });
+  }
   void append(entry e);
   message make(message_kind kind, const node_id& to) const;
   void send(message m) { outbox_.push_back(std::move(m)); }
@@ -166,8 +184,18 @@ private:
   void accept_newcomer();
   entry first_of_term() const;
 
+  // raft_regroup.cpp
+  bool has_order() const;
+  void choose_peers();
+  bool may_configure() const;
+  bool keeps_up(const progress& peer) const;
+  void append_configuration(const configuration& next);
+  void follow_order();
+  void enter_joint();
+  void leave_joint();
+
   // raft_election.cpp
-  std::size_t ballots_needed() const;
+  bool would_win(bool with_the_silent) const;
   bool in_lease() const;
   void campaign(bool transfer);
   void become_candidate(bool transfer);
@@ -188,6 +216,7 @@ private:
   void reject_append(const message& m);
   void answer_append(const message& m, index_t matched);
   void on_append_reply(const message& m);
+  index_t stored_by_quorum() const;
   void advance_commit();
   void commit_to(index_t index);
   void settle();
@@ -242,6 +271,8 @@ private:
   std::map<node_id, ballot> ballots_;
   std::uint64_t own_vote_token_ = 0;  // counts when this is stored; 0: nothing waits
   lease_time promised_until_{};
+  std::uint64_t ordered_ = 0;
+  std::vector<node_id> ordered_voters_;
 
   // Leader only.
   std::map<node_id, progress> peers_;

@@ -27,7 +27,7 @@ void raft_core::campaign(bool transfer) {
 // Asked again until they answer: one that has heard the old leader a moment longer is silent at
 // first, and to wait for the next timeout would double the time without a leader.
 void raft_core::ask_for_pre_votes() {
-  for (const auto& peer : config_.voters)
+  for (const auto& peer : voters())
     if (!ballots_.contains(peer)) ask_for_vote(peer, message_kind::pre_vote, hard_.term + 1, false);
 }
 
@@ -38,7 +38,7 @@ void raft_core::become_candidate(bool transfer) {
   ballots_.clear();
   // The own vote is a vote like any other: it counts when it is on disk.
   own_vote_token_ = token_of_pending();
-  for (const auto& peer : config_.voters)
+  for (const auto& peer : voters())
     if (peer != config_.self) ask_for_vote(peer, message_kind::vote, hard_.term, transfer);
 }
 
@@ -48,8 +48,7 @@ void raft_core::ask_for_vote(const node_id& peer, message_kind kind, term_t term
   request.log_index = log_.last_index();
   request.log_term = log_.last_term();
   request.transfer = transfer;
-  if (const auto* known = roster_.accepted(); known && known->contains(peer))
-    request.life_of_receiver = known->at(peer);
+  request.life_of_receiver = roster_.life_of(peer);
   if (kind == message_kind::pre_vote)
     send(std::move(request));
   else
@@ -118,18 +117,20 @@ void raft_core::count_own_vote() {
 }
 
 // Empty logs prove nothing: together, and only together, they are a group that begins.
-std::size_t raft_core::ballots_needed() const {
-  return is_founding() ? config_.voters.size() : quorum();
+bool raft_core::would_win(bool with_the_silent) const {
+  const auto grants = [&](const node_id& name) {
+    const auto given = ballots_.find(name);
+    return given == ballots_.end() ? with_the_silent : given->second.granted;
+  };
+  return is_founding() ? std::ranges::all_of(voters(), grants) : roster_.is_quorum(grants);
 }
 
 void raft_core::count_ballots() {
-  const auto granted = static_cast<std::size_t>(std::count_if(
-      ballots_.begin(), ballots_.end(), [](const auto& b) { return b.second.granted; }));
-  if (granted >= ballots_needed()) {
+  if (would_win(false)) {
     if (role_ == role::pre_candidate) return become_candidate(false);
     return become_leader();
   }
-  if (ballots_.size() - granted + ballots_needed() <= config_.voters.size()) return;
+  if (would_win(true)) return;
   if (role_ == role::candidate)
     DUNLIN_REACHED("raft.election_lost");
   else
@@ -148,12 +149,10 @@ void raft_core::become_leader() {
   election_elapsed_ = heartbeat_elapsed_ = 0;
   peers_.clear();
   commit_of_window_ = commit_;
-  for (const auto& peer : config_.voters)
-    if (peer != config_.self) peers_.emplace(peer, progress{log_.last_index() + 1});
+  choose_peers();
   append(std::move(first));
-  if (const auto* known = roster_.accepted())
-    for (auto& [name, peer] : peers_)
-      if (const auto life = known->find(name); life != known->end()) peer.life = life->second;
+  for (auto& [name, peer] : peers_)
+    peer.life = roster_.life_of(name);
   uncommitted_bytes_ = log_.bytes_between(commit_, log_.last_index());
   appends_pending_ = true;
 }
@@ -175,7 +174,8 @@ void raft_core::step_aside() {
   if (!leads() || !transferee_.empty()) return;
   const std::pair<const node_id, progress>* best = nullptr;
   for (const auto& candidate : peers_)
-    if (counts(candidate) && is_reachable(candidate.first) && !candidate.second.needs_snapshot() &&
+    if (counts(candidate) && roster_.in_force().voters.contains(candidate.first) &&
+        is_reachable(candidate.first) && !candidate.second.needs_snapshot() &&
         (!best || candidate.second.match() > best->second.match()))
       best = &candidate;
   if (best) (void)transfer(best->first);

@@ -25,6 +25,7 @@ void raft_invariants::observe(const node_id& node, const raft_core& core) {
   check_promise(node, core);
   check_log(node, before, core);
   check_commits(node, before, core);
+  check_majorities(node, before, core);
   if (core.leads() && (before.as != role::leader || before.term != core.term()))
     check_new_leader(node, core);
   if (core.has_lease() && leaders_.rbegin()->first > core.term())
@@ -33,6 +34,7 @@ void raft_invariants::observe(const node_id& node, const raft_core& core) {
   before.vote = core.vote();
   before.commit = core.commit();
   before.as = core.current_role();
+  before.in_force = core.in_force();
 }
 
 void raft_invariants::check_progress(const node_id& node, const seen& before,
@@ -99,6 +101,24 @@ void raft_invariants::check_commits(const node_id& node, const seen& before,
   }
 }
 
+// Between two looks the commit may have moved under either configuration.
+void raft_invariants::check_majorities(const node_id& node, const seen& before,
+                                       const raft_core& core) {
+  if (!core.leads() || before.as != role::leader || core.commit() <= before.commit ||
+      core.life() == 0)
+    return;
+  const auto have_it = [&](const lives& half) {
+    return half.empty() || raft_roster::is_majority(half, [&](const node_id& name) {
+             const auto said = acknowledged_.find({name, half.at(name), core.term()});
+             return name == node ? core.stored_index() >= core.commit()
+                                 : said != acknowledged_.end() && said->second >= core.commit();
+           });
+  };
+  for (const auto* group : {&before.in_force, &core.in_force()})
+    if (have_it(group->voters) && have_it(group->outgoing)) return;
+  report(node + ": committed without a majority of each half of the voters" + at(core.commit()));
+}
+
 void raft_invariants::check_new_leader(const node_id& node, const raft_core& core) {
   const auto [known, fresh] = leaders_.try_emplace(core.term(), node);
   if (!fresh && known->second != node)
@@ -120,6 +140,11 @@ void raft_invariants::check_offer(const message& what) {
 
 void raft_invariants::sent(const message& what) {
   if (what.kind == message_kind::snapshot) return check_offer(what);
+  if ((what.kind == message_kind::append_reply || what.kind == message_kind::snapshot_reply) &&
+      !what.reject) {
+    auto& most = acknowledged_[{what.from, what.life, what.term}];
+    most = std::max(most, what.log_index);
+  }
   if (what.kind == message_kind::append_reply && !what.reject) {
     auto& made = promises_[what.from];
     if (what.term > made.term) made = {what.term, 0};

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -17,7 +18,7 @@ public:
   /// The state of one replica after a step. Checks election safety, log matching, leader
   /// completeness, append-only leaders, that leaders commit by entries of their own term, and that
   /// term, vote and commit never go back in one life, nor what was promised in any; and that no
-  /// lease outlasts the next election.
+  /// lease outlasts the next election. A leader's commits are counted again from what was sent.
   void observe(const node_id& node, const raft_core& core);
 
   /// A message leaves a node: no node votes twice in a term, in all its lives; no state is offered
@@ -57,6 +58,7 @@ private:
     role as = role::follower;
     index_t applied = 0;
     std::map<index_t, term_t> log;
+    configuration in_force;
   };
 
   void check_progress(const node_id& node, const seen& before, const raft_core& core);
@@ -64,6 +66,7 @@ private:
   void check_log(const node_id& node, seen& before, const raft_core& core);
   void check_link(const node_id& node, const raft_core& core, const entry& e);
   void check_commits(const node_id& node, const seen& before, const raft_core& core);
+  void check_majorities(const node_id& node, const seen& before, const raft_core& core);
   void check_offer(const message& what);
   void check_new_leader(const node_id& node, const raft_core& core);
   void report(const std::string& text);
@@ -76,6 +79,7 @@ private:
     index_t index = 0;
   };
   std::map<node_id, promise> promises_;  // newest: what a leader may count on, over all lives
+  std::map<std::tuple<node_id, life_t, term_t>, index_t> acknowledged_;
   std::map<std::pair<index_t, term_t>, link> links_;
   std::map<index_t, committed_entry> committed_;
   std::map<index_t, std::pair<term_t, std::size_t>> applied_;

@@ -19,7 +19,7 @@ constexpr int rate_ratio_max = 2;
 
 // No promise leaves before a term is stored.
 void raft_core::keep_former_promise() {
-  if (config_.clock && hard_.term > 0 && config_.voters.size() > 1)
+  if (config_.clock && hard_.term > 0 && !is_alone())
     promised_until_ = config_.clock() + promise_max;
 }
 
@@ -48,9 +48,7 @@ bool raft_core::has_lease() const {
   if (!asks_for_lease_ || !config_.clock || !may_read() || handed_over_in_ == hard_.term)
     return false;
   const auto now = config_.clock();
-  const auto promised = std::ranges::count_if(
-      peers_, [&](const auto& peer) { return now < peer.second.lease_until && counts(peer); });
-  return 1 + static_cast<std::size_t>(promised) >= quorum();
+  return is_quorum_with([&](const progress& peer) { return now < peer.lease_until; });
 }
 
 }  // namespace dunlin::raft

@@ -18,8 +18,7 @@ bool raft_core::is_member() const {
 }
 
 // Whoever is not sure of itself, since its log has just begun or lacks the commit of its life, may
-// trust a candidate that knows it: what a candidate says here is committed, or its group's
-// founding.
+// trust a candidate that knows it: a life that is named has forgotten nothing.
 bool raft_core::may_vote_for(const message& candidate) const {
   if (candidate.life != 0 && candidate.log_index == 0) return is_founding();
   if (is_member() && !is_founding()) return true;
@@ -41,21 +40,15 @@ void raft_core::follow_life(const message& m) {
 
 // One at a time, and only who keeps up: what the others commit meanwhile they commit without it.
 void raft_core::accept_newcomer() {
-  if (!lets_newcomers_in_ || !roster_.speaks() || roster_.undecided() || !may_read() ||
-      !transferee_.empty())
-    return;
+  if (!lets_newcomers_in_ || !may_configure() || roster_.in_force().is_joint()) return;
+  auto next = roster_.in_force();
   for (const auto& peer : peers_) {
-    if (counts(peer) || !peer.second.active || peer.second.match() < commit_of_window_) continue;
+    if (counts(peer) || !next.voters.contains(peer.first) || !peer.second.active ||
+        peer.second.match() < commit_of_window_)
+      continue;
     DUNLIN_REACHED("raft.newcomer_accepted");
-    lives next;
-    if (const auto* known = roster_.accepted()) next = *known;
-    for (const auto& voter : config_.voters)
-      next.try_emplace(voter, 0);
-    next[peer.first] = peer.second.life;
-    append({hard_.term, log_.last_index() + 1, entry_kind::configuration, roster_.encode(next)});
-    uncommitted_bytes_ += bytes_of(*log_.find(log_.last_index()));
-    appends_pending_ = true;
-    return;
+    next.voters[peer.first] = peer.second.life;
+    return append_configuration(next);
   }
 }
 
@@ -68,7 +61,7 @@ entry raft_core::first_of_term() const {
   lives founders{{config_.self, config_.life}};
   for (const auto& [name, ballot] : ballots_)
     founders.emplace(name, ballot.life);
-  return {hard_.term, index, entry_kind::configuration, roster_.encode(founders)};
+  return {hard_.term, index, entry_kind::configuration, roster_.encode({founders})};
 }
 
 }  // namespace dunlin::raft

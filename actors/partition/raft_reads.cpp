@@ -38,10 +38,9 @@ void raft_core::start_read_round() {
 
 void raft_core::confirm_reads() {
   if (round_.empty()) return;
-  auto confirmed = std::size_t{1};
-  for (const auto& peer : peers_)
-    confirmed += peer.second.read_context == read_context_ && counts(peer) ? 1 : 0;
-  if (confirmed < quorum() && !planted(bug::stale_read_after_leadership)) return;
+  const auto confirmed =
+      is_quorum_with([&](const progress& peer) { return peer.read_context == read_context_; });
+  if (!confirmed && !planted(bug::stale_read_after_leadership)) return;
   for (const auto id : std::exchange(round_, {}))
     reads_done_.push_back({id, round_index_});
 }

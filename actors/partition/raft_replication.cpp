@@ -112,12 +112,27 @@ void raft_core::on_append_reply(const message& m) {
   continue_transfer(m.from);
 }
 
+index_t raft_core::stored_by_quorum() const {
+  const auto stored_by_majority = [&](const lives& half) {
+    std::vector<index_t> matched;
+    for (const auto& [name, life] : half) {
+      const auto peer = peers_.find(name);
+      matched.push_back(peer == peers_.end() || peer->second.life == life ? match_of(name) : 0);
+    }
+    if (planted(bug::learner_counted))
+      for (const auto& peer : peers_)
+        if (!counts(peer)) matched.push_back(peer.second.match());
+    std::sort(matched.begin(), matched.end(), std::greater<>{});
+    return matched[half.size() / 2];
+  };
+  const auto& group = roster_.in_force();
+  const auto index = stored_by_majority(group.voters);
+  if (!group.is_joint() || planted(bug::outgoing_half_ignored)) return index;
+  return std::min(index, stored_by_majority(group.outgoing));
+}
+
 void raft_core::advance_commit() {
-  std::vector<index_t> matched{log_.stored()};
-  for (const auto& peer : peers_)
-    matched.push_back(counts(peer) ? peer.second.match() : 0);
-  std::sort(matched.begin(), matched.end(), std::greater<>{});
-  const auto index = matched[quorum() - 1];
+  const auto index = stored_by_quorum();
   const auto own_term = log_.term_at(index) == hard_.term;
   if (index > commit_ && !own_term) DUNLIN_REACHED("raft.older_term_not_counted");
   if (index <= commit_ || !(own_term || planted(bug::old_term_commit_by_counting))) return;
@@ -190,12 +205,10 @@ void raft_core::send_heartbeats() {
 }
 
 void raft_core::check_quorum() {
-  std::size_t heard = 1;
-  for (auto& peer : peers_) {
-    heard += peer.second.active && counts(peer) ? 1 : 0;
-    peer.second.was_active = std::exchange(peer.second.active, false);
-  }
-  if (heard >= quorum()) return;
+  const auto heard = is_quorum_with([](const progress& peer) { return peer.active; });
+  for (auto& [name, peer] : peers_)
+    peer.was_active = std::exchange(peer.active, false);
+  if (heard) return;
   DUNLIN_REACHED("raft.stepped_down_without_quorum");
   become_follower(hard_.term, {});
 }

@@ -93,7 +93,7 @@ bool raft_core::begin_install(const std::string& identity) {
   return true;
 }
 
-void raft_core::on_snapshot_installed(std::optional<lives> accepted) {
+void raft_core::on_snapshot_installed(std::optional<configuration> accepted) {
   DUNLIN_ASSERT(installing_);
   auto at = std::exchange(wanted_, nullptr)->at;
   if (planted(bug::wrong_snapshot_index)) ++at.index;

@@ -23,10 +23,17 @@ using lease_time = std::chrono::microseconds;
 /// before lives had numbers.
 using life_t = std::uint64_t;
 using lives = std::map<node_id, life_t>;
+
+struct configuration {
+  lives voters;
+  lives outgoing{};         ///< while the voters change: a majority of these is needed too
+  std::uint64_t order = 0;  ///< that made these voters; 0: the group began with them
+  bool is_joint() const { return !outgoing.empty(); }
+};
 /// How entries of kind configuration say it. Null: they are not read, nor written.
-struct lives_codec {
-  buffer (*encode)(const lives&) = nullptr;
-  std::optional<lives> (*decode)(const std::string&) = nullptr;
+struct configuration_codec {
+  buffer (*encode)(const configuration&) = nullptr;
+  std::optional<configuration> (*decode)(const std::string&) = nullptr;
 };
 
 enum class entry_kind : std::uint8_t { noop, command, configuration };
@@ -68,7 +75,7 @@ struct position {
 /// bulk link.
 struct snapshot {
   position at;                  ///< the last entry that the state holds
-  std::vector<node_id> voters;  ///< the configuration there
+  std::vector<node_id> voters;  ///< the configuration there; none: they have changed
   std::uint64_t tick = 0;       ///< of the newest change in it
   std::uint64_t bytes = 0;      ///< of the file
   std::string hash;             ///< of all its bytes
@@ -96,17 +103,18 @@ struct message {
   lease_time lease_from{};      ///< heartbeats and their answers; 0: no lease is asked for
   lease_time promise{};
   snapshot_ptr snapshot;  ///< snapshot: what is offered; null in all others
+  bool regrouped = false;
 };
 
 enum class role : std::uint8_t { follower, pre_candidate, candidate, leader };
 
 struct options {
   node_id self;
-  std::vector<node_id> voters;
+  std::vector<node_id> voters;  ///< until state or log names others; without self: a learner
   life_t life = 0;
   /// Its log began with the group: it helps to elect the first leader, which takes every voter.
   bool founding = false;
-  lives_codec codec;
+  configuration_codec codec;
   int election_ticks = 10;  ///< randomised to 1x to 2x
   int heartbeat_ticks = 1;
   std::size_t append_bytes_max = 1u << 20;    ///< entries in one message
@@ -130,7 +138,7 @@ struct restored {
   term_t snapshot_term = 0;
   index_t applied = 0;  ///< the state machine's own applied index
   std::vector<entry> entries;
-  std::optional<lives> accepted;  ///< as the state machine has it
+  std::optional<configuration> accepted;  ///< as the state machine has it
 };
 
 /// The state machine holds all up to `at`, beyond what the log may know of: it was installed, and

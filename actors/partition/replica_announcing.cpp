@@ -140,6 +140,7 @@ void replica_turns::offer_rows() {
 
 void replica_turns::on_announced(const rows_announced& done) try {
   if (!announcer_ || done.term != led_term_) return;
+  if (const auto& from = self_->current_sender(); from && from->id() != announcer_.id()) return;
   offer_room_ += done.rows;
   offer_rows();
 } catch (const store_error& error) {

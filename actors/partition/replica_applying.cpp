@@ -56,10 +56,8 @@ void replica_turns::configure(const raft::entry& e, const v1::RaftConfiguration&
   log::info("partition.members_changed", {{"partition", options_.id}, {"index", e.index}});
 }
 
-std::optional<raft::lives> replica_turns::accepted() const {
-  const auto& stored = machine_->configuration();
-  if (stored.members().empty()) return std::nullopt;
-  return raft::lives_of(stored);
+std::optional<raft::configuration> replica_turns::accepted() const {
+  return raft::configuration_of(machine_->configuration());
 }
 
 void replica_turns::commit() try {

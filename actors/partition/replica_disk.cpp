@@ -32,7 +32,7 @@ void replica_turns::look_for_room() {
   cut_log(true);
   if (!unstored_.unblock()) {
     // Nothing is under way whose answer would tell that there is room again.
-    self_->send(options_.writer, log_append{self_, options_.id, 0, {}, {}, {}});
+    self_->send(options_.writer, log_append{self_, seat(), 0, {}, {}, {}});
     return;
   }
   for (const auto& step : unstored_.all())

@@ -31,7 +31,7 @@ void replica_turns::follow_role() {
   options.limits.bytes_max = options_.entry_bytes_max;
   options.client_lifetime = options_.client_lifetime;
   options.self = options_.self;
-  options.peers = peers_;
+  options.peers = peers_of(led_voters_ = core_->voters());
   options.board = options_.board;
   if (options_.compare_interval.count() > 0) options.comparing.interval = options_.compare_interval;
   options.comparing.bytes_max =
@@ -51,6 +51,7 @@ caf::result<v1::CommandReply> replica_turns::on_command(const v1::PartitionComma
   // As before release 4: its sender writes pages instead, for which other disks may have room.
   if (!take_room_for_body(wish.command()))
     return make_error(ec::unsupported, "no room for small bodies");
+  ++requests_;
   return self_->delegate(leader_, wish);
 }
 
@@ -100,6 +101,7 @@ void replica_turns::answer_reads(const raft::ready& work) {
 }
 
 void replica_turns::answer(waiting_reads::read& one) {
+  ++requests_;
   if (options_.looked_up) options_.looked_up(one.query);
   auto reply = one.query.has_get_change_age() ? change_age(one.query.get_change_age())
                                               : machine_->answer(one.query);

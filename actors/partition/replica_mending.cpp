@@ -18,6 +18,9 @@ namespace {
 /// Few, since each may wait for the disk in the replica's own turn.
 constexpr std::size_t bodies_a_tick = 4;
 
+/// Of a new replica, for which nobody waits.
+constexpr std::size_t new_bodies_a_tick = 512;
+
 /// Damage for which a peer could not be asked.
 constexpr std::chrono::milliseconds scrub_again_after{60'000};
 
@@ -63,6 +66,23 @@ void replica_turns::scrub_bodies() try {
   stop("scrub", error.code(), error.what());
 }
 
+void replica_turns::verify_bodies() try {
+  auto& pass = *verifying_;
+  if (!duty_.coming || !machine_ || pass.mending > 0) return;
+  if (!pass.from && std::exchange(pass.again, false)) pass.from = "";
+  if (!pass.from) return;
+  auto found = machine_->scrub_bodies(*pass.from, new_bodies_a_tick);
+  pass.from = found.next.empty() ? std::nullopt : std::optional{std::move(found.next)};
+  pass.mending = found.damaged.size();
+  for (const auto& row : found.damaged)
+    mend(row, [of = verifying_](bool settled) {
+      --of->mending;
+      of->again = of->again || !settled;
+    });
+} catch (const store_error& error) {
+  stop("verify", error.code(), error.what());
+}
+
 bool replica_turns::is_damaged(const std::string& row) {
   v1::PartitionQuery query;
   query.mutable_get_body()->set_row(row);
@@ -105,7 +125,8 @@ void replica_turns::mend_and_answer(const std::string& row, waiting_reads::read 
 void replica_turns::mend(const std::string& row, std::function<void(bool settled)> done) {
   log::warn("partition.body_damaged", {{"partition", options_.id}});
   const auto search = std::make_shared<body_search>();
-  search->unanswered = 1 + peers_.size();
+  const auto asked = peers_of(duty_.holders.empty() ? core_->voters() : duty_.holders);
+  search->unanswered = 1 + asked.size();
   search->done = [this, row, done = std::move(done)](bool settled) {
     if (settled) note_if_lost(row);
     done(settled);
@@ -113,13 +134,13 @@ void replica_turns::mend(const std::string& row, std::function<void(bool settled
   v1::PartitionQuery query;
   query.set_partition(options_.id);
   query.mutable_get_body()->set_row(row);
-  for (const auto& [name, peer] : peers_) {
-    if (!peer) {
+  for (const auto& [name, replica] : asked) {
+    if (!replica) {
       search->miss(false);
       continue;
     }
     ask(
-        self_, peer, body_timeout, query,
+        self_, replica, body_timeout, query,
         [this, row, search](const v1::QueryReply& said) {
           if (search->done && take_body(row, said)) search->end(true);
           search->miss(said.status() == v1::CommandReply::BODY_DAMAGED);

@@ -35,17 +35,30 @@ struct rows_announced {
 };
 /// The node is about to stop: leave the leadership to another.
 struct step_aside {};
+/// What the node's newest map says of the partition.
+struct replica_duty {
+  std::uint64_t order = 0;
+  std::vector<node_id> ordered;  ///< the voters that are to be; empty: there is no order
+  std::vector<node_id> holders;  ///< who has a replica and is not lost
+  bool coming = false;           ///< this one is new
+  std::vector<node_id> queues;
+};
+/// The partition has left this node: the replica ends, and its log and state go.
+struct retire {};
+/// To the leader: the other voters' replicas from now on.
+struct voters_changed {
+  std::map<node_id, partition_actor> peers;
+};
 
 /// The replica as the actors of its own node see it.
-using partition_replica_actor =
-    partition_actor::extend<caf::reacts_to<log_stored>, caf::reacts_to<log_refused>,
-                            caf::reacts_to<propose_round>, caf::reacts_to<rows_announced>,
-                            caf::reacts_to<state_checkpointed>, caf::reacts_to<state_copied>,
-                            caf::reacts_to<state_fetched>, caf::reacts_to<state_installed>,
-                            // Best effort; nothing to do for one that does not lead.
-                            caf::reacts_to<step_aside>,
-                            // INTERNAL: a heartbeat interval has passed.
-                            caf::reacts_to<caf::tick_atom>>;
+using partition_replica_actor = partition_actor::extend<
+    caf::reacts_to<log_stored>, caf::reacts_to<log_refused>, caf::reacts_to<propose_round>,
+    caf::reacts_to<rows_announced>, caf::reacts_to<state_checkpointed>,
+    caf::reacts_to<state_copied>, caf::reacts_to<state_fetched>, caf::reacts_to<state_installed>,
+    // Best effort; nothing to do for one that does not lead.
+    caf::reacts_to<step_aside>, caf::reacts_to<replica_duty>, caf::reacts_to<retire>,
+    // INTERNAL: a heartbeat interval has passed.
+    caf::reacts_to<caf::tick_atom>>;
 
 }  // namespace dunlin
 
@@ -55,3 +68,6 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::round_applied)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::leadership_lost)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::rows_announced)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::step_aside)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::replica_duty)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::retire)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::voters_changed)

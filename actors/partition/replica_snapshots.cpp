@@ -34,7 +34,7 @@ bool replica_turns::begin_where_log_and_state_agree(raft::restored& from) {
     DUNLIN_REACHED("partition.started_from_installed_state");
     begin_at(from, at);
     checkpointed_ = at.index;
-    self_->send(options_.writer, log_compact{options_.id, at.index, at.term});
+    self_->send(options_.writer, log_compact{seat(), at.index, at.term});
     return true;
   }
   stop("start", ec::damaged,
@@ -55,7 +55,7 @@ void replica_turns::cut_log(bool force) try {
   if (through > core_->settled()) DUNLIN_REACHED("partition.log_cut_past_a_laggard");
   const auto term = *core_->term_at(through);
   core_->compact(through);
-  self_->send(options_.writer, log_compact{options_.id, through, term});
+  self_->send(options_.writer, log_compact{seat(), through, term});
 } catch (const store_error& error) {
   stop("checkpoint", error.code(), error.what());
 }
@@ -69,7 +69,7 @@ void replica_turns::checkpoint() {
   bytes_since_checkpoint_ = 0;
   if (options_.keeper) {
     checkpointing_ = true;
-    self_->send(options_.keeper, checkpoint_state{options_.id, applied});
+    self_->send(options_.keeper, checkpoint_state{seat(), applied});
     return;
   }
   options_.store->checkpoint();
@@ -105,16 +105,13 @@ void replica_turns::follow_snapshots() {
   if (fetching_ && core_->wanted() != fetching_ && !installing_) {
     DUNLIN_REACHED("partition.snapshot_not_wanted_any_more");
     fetching_ = nullptr;
-    self_->send(options_.keeper, drop_fetch{options_.id});
+    self_->send(options_.keeper, drop_fetch{seat()});
   }
-  const auto needed = [&](const node_id& peer) { return core_->needs_snapshot(peer); };
-  const auto& voters = core_->voters();
-  const auto anybody = std::any_of(voters.begin(), voters.end(), needed);
-  if (!copy_.empty() && (!core_->offered() || !anybody)) {
+  if (!copy_.empty() && (!core_->offered() || !core_->anybody_needs_snapshot())) {
     copy_.clear();
     copy_floor_ = 0;
     core_->withdraw_snapshot();
-    self_->send(options_.keeper, drop_copy{options_.id});
+    self_->send(options_.keeper, drop_copy{seat()});
   }
   const auto making = copy_floor_ > 0 && copy_.empty();
   if (core_->wants_snapshot() && !making && now() >= copy_next_) make_copy();
@@ -126,7 +123,7 @@ void replica_turns::make_copy() {
   copy_next_ = now() + options_.copy_interval;
   copy_.clear();
   copy_floor_ = std::max<raft::index_t>(machine_->applied(), 1);
-  self_->send(options_.keeper, copy_state{options_.id, options_.random->bytes(identity_bytes)});
+  self_->send(options_.keeper, copy_state{seat(), options_.random->bytes(identity_bytes)});
 }
 
 void replica_turns::on_copied(const state_copied& done) {
@@ -136,7 +133,7 @@ void replica_turns::on_copied(const state_copied& done) {
   }
   copy_ = done.copy->identity;
   auto offer = std::make_shared<raft::snapshot>(*done.copy);
-  offer->voters = core_->voters();
+  if (core_->in_force().order == 0) offer->voters = core_->voters();
   core_->offer_snapshot(std::move(offer));
   copy_next_ = now();
   if (core_->offered()) DUNLIN_REACHED("partition.snapshot_offered");
@@ -146,15 +143,14 @@ void replica_turns::on_copied(const state_copied& done) {
 // ---- taking ----
 
 void replica_turns::fetch(const raft::ready& work) {
-  // Which nodes vote does not change yet: others mean another cluster, or a release that this one
-  // does not understand.
+  // Until the voters have changed, others mean another cluster.
   const auto& own = core_->voters();
   const auto& theirs = work.fetch->voters;
-  if (!options_.keeper ||
-      !std::is_permutation(own.begin(), own.end(), theirs.begin(), theirs.end()))
+  if (!options_.keeper || (!theirs.empty() && !std::is_permutation(own.begin(), own.end(),
+                                                                   theirs.begin(), theirs.end())))
     return refuse_fetch(*work.fetch);
   fetching_ = work.fetch;
-  self_->send(options_.keeper, fetch_state{options_.id, work.fetch_from, work.fetch});
+  self_->send(options_.keeper, fetch_state{seat(), work.fetch_from, work.fetch});
 }
 
 void replica_turns::refuse_fetch(const raft::snapshot& offered) {
@@ -171,7 +167,7 @@ void replica_turns::on_fetched(const state_fetched& done) {
   }
   if (!core_->begin_install(done.identity)) {
     fetching_ = nullptr;
-    self_->send(options_.keeper, drop_fetch{options_.id});
+    self_->send(options_.keeper, drop_fetch{seat()});
     return;
   }
   installing_ = true;
@@ -182,7 +178,7 @@ void replica_turns::on_fetched(const state_fetched& done) {
   machine_ = nullptr;
   options_.store = nullptr;
   if (options_.store_changed) options_.store_changed(nullptr);
-  self_->send(options_.keeper, install_state{options_.id});
+  self_->send(options_.keeper, install_state{seat()});
 }
 
 void replica_turns::on_installed(const state_installed& done) try {
@@ -208,6 +204,7 @@ void replica_turns::on_installed(const state_installed& done) try {
   // It has brought along whatever damage its sender had.
   scrub_from_.clear();
   scrub_next_ = {};
+  verifying_ = std::make_shared<verification>();
   core_->on_snapshot_installed(accepted());
   turn();
 } catch (const store_error& error) {

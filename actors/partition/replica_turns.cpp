@@ -1,6 +1,7 @@
 #include "actors/partition/replica_turns.hpp"
 
 #include "actors/partition/raft_codec.hpp"
+#include "messages/cluster_map.hpp"
 #include "messages/error.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
@@ -37,7 +38,7 @@ void replica_turns::start() try {
   config.voters = options_.voters;
   config.life = options_.life;
   config.founding = options_.founding;
-  config.codec = raft::stored_lives();
+  config.codec = raft::stored_configurations();
   config.election_ticks = std::max(2, static_cast<int>(options_.election / options_.heartbeat));
   if (options_.clock->since_boot())
     config.clock = [clock = options_.clock] { return clock->since_boot().value(); };
@@ -50,11 +51,10 @@ void replica_turns::start() try {
     config.inflight_messages_max = options_.inflight_messages_max;
   auto random = [source = options_.random] { return source->next(); };
   core_ = std::make_unique<raft::raft_core>(std::move(config), random, std::move(restored));
-  for (const auto& voter : options_.voters)
-    if (voter != options_.self) peers_[voter] = options_.peer(voter);
   step_aside_wait_ = options_.room_interval;
   if (options_.keeper)
-    self_->send(options_.keeper, keep_state{options_.id, self_, options_.store->background()});
+    self_->send(options_.keeper,
+                keep_state{seat(), self_, options_.store->background(), options_.id});
   arm_tick();
 } catch (const store_error& error) {
   stop("start", error.code(), error.what());
@@ -88,14 +88,16 @@ void replica_turns::on_message(const v1::RaftMessage& incoming) {
   if (incoming.partition() != options_.id) return;
   auto decoded = raft::decode(incoming);
   if (!decoded) return;
-  tell_of_stranger(decoded->from);
+  if (!decoded->regrouped) tell_of_stranger(decoded->from);
   core_->step(std::move(*decoded));
   turn();
 }
 
 /// Two files that disagreed when the cluster was founded: neither side would ever find a quorum.
 void replica_turns::tell_of_stranger(const node_id& from) {
-  if (!options_.board || from == options_.self || peers_.contains(from)) return;
+  if (!options_.board || from == options_.self || core_->in_force().order > 0 ||
+      maps::has(core_->voters(), from) || maps::has(duty_.holders, from) || peers_.contains(from))
+    return;
   options_.board->post("voters of partition " + std::to_string(options_.id),
                        notices::weight::trouble,
                        from + " votes on partition " + std::to_string(options_.id) +
@@ -110,18 +112,21 @@ void replica_turns::on_stored(const log_stored& done) {
   core_->on_stored(done.token);
   if (reset_token_ != 0 && reset_token_ <= done.token) {
     reset_token_ = 0;
-    self_->send(options_.keeper, forget_mark{options_.id});
+    self_->send(options_.keeper, forget_mark{seat()});
   }
   turn();
 }
 
 void replica_turns::on_tick() {
   arm_tick();
+  if (retiring_ && !installing_) return on_retire();
   watch_disk();
   if (installing_) DUNLIN_REACHED("partition.tick_without_a_state");
   core_->let_newcomers_in(machine_ && machine_->agreed_release() >= release_of_lives);
   core_->let_lease(options_.read_lease && machine_ &&
                    machine_->agreed_release() >= release_of_leases);
+  if (machine_ && machine_->agreed_release() >= release_of_moves)
+    core_->regroup(duty_.order, duty_.ordered);
   // Who cannot store a vote had better not ask for any: the others would wait for it.
   if (core_->leads() || !disk_.is_silent()) core_->tick();
   // A leader that steps down for want of a quorum may have nothing else to do.
@@ -131,6 +136,7 @@ void replica_turns::on_tick() {
   follow_snapshots();
   turn();
   if (!stopped_) scrub_bodies();
+  if (!stopped_) verify_bodies();
   if (!stopped_) give_back_room();
   if (!stopped_) commit();
 }
@@ -149,6 +155,7 @@ void replica_turns::turn() {
   }
   if (stopped_) return;
   follow_role();
+  follow_voters();
   tell_leader();
 }
 
@@ -156,7 +163,7 @@ void replica_turns::perform(raft::ready work) {
   if (options_.observer) options_.observer(*core_, work);
   store(work);
   for (const auto& m : work.messages)
-    if (const auto& to = peers_.at(m.to)) self_->send(to, raft::encode(m, options_.id));
+    if (const auto& to = peer(m.to)) self_->send(to, raft::encode(m, options_.id));
   apply_all(work);
   answer_reads(work);
   offer_rows();
@@ -170,7 +177,7 @@ void replica_turns::store(raft::ready& work) {
     reset_token_ = work.token;
   }
   const auto& step = unstored_.add(
-      {self_, options_.id, work.token, std::move(work.hard), work.reset, std::move(work.entries)});
+      {self_, seat(), work.token, std::move(work.hard), work.reset, std::move(work.entries)});
   if (!unstored_.blocked()) self_->send(options_.writer, step);
 }
 
@@ -181,7 +188,7 @@ void replica_turns::tell_leader() {
   options_.leader_known(core_->leader(), term);
 }
 
-v1::ReplicaStatus replica_turns::status() const {
+v1::ReplicaStatus replica_turns::status() {
   v1::ReplicaStatus now;
   now.set_partition(options_.id);
   switch (core_->current_role()) {
@@ -207,6 +214,7 @@ v1::ReplicaStatus replica_turns::status() const {
     now.add_members(voter);
   now.set_first_hash(options_.first_hash);
   now.set_last_hash(options_.last_hash);
+  describe_for_steward(now);
   return now;
 }
 

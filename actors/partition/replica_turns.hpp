@@ -31,6 +31,9 @@ public:
   void on_stored(const log_stored& done);
   void on_tick();
   void on_step_aside();
+  // replica_moving.cpp
+  void on_duty(const replica_duty& duty);
+  void on_retire();
   // replica_leading.cpp
   caf::result<v1::CommandReply> on_command(const v1::PartitionCommand& wish);
   caf::result<v1::QueryReply> on_query(const v1::PartitionQuery& wish);
@@ -45,7 +48,7 @@ public:
   void on_fetched(const state_fetched& done);
   void on_installed(const state_installed& done);
   const state_keeper_actor& keeper() const { return options_.keeper; }
-  v1::ReplicaStatus status() const;
+  v1::ReplicaStatus status();
 
 private:
   struct proposal {
@@ -58,14 +61,21 @@ private:
   void store(raft::ready& work);
   void tell_of_stranger(const node_id& from);
   void tell_leader();
+  std::uint32_t seat() const { return options_.seat.value_or(options_.id); }
   bool full() const { return log_full_ || disk_full_; }
 
   // replica_applying.cpp
   void apply_all(const raft::ready& work);
   void apply(const raft::entry& e);
   void configure(const raft::entry& e, const v1::RaftConfiguration& members);
-  std::optional<raft::lives> accepted() const;
+  std::optional<raft::configuration> accepted() const;
   void commit();
+
+  // replica_moving.cpp
+  const partition_actor& peer(const node_id& name);
+  std::map<node_id, partition_actor> peers_of(const std::vector<node_id>& names);
+  void follow_voters();
+  void describe_for_steward(v1::ReplicaStatus& to);
 
   // replica_leading.cpp
   void follow_role();
@@ -75,6 +85,7 @@ private:
 
   // replica_mending.cpp
   void scrub_bodies();
+  void verify_bodies();
   void note_if_lost(const std::string& row);
   void tell_of_lost_bodies();
   bool is_damaged(const std::string& row);
@@ -120,11 +131,15 @@ private:
   partition_replica_options options_;
   std::unique_ptr<partition_machine> machine_;
   std::unique_ptr<raft::raft_core> core_;
-  std::map<node_id, partition_actor> peers_;
+  std::map<node_id, partition_actor> peers_;  // whom it has had to do with
+  replica_duty duty_;
   bool stopped_ = false;
+  bool retiring_ = false;
 
   partition_leader_actor leader_;  // of led_term_; null: this replica does not lead
   raft::term_t led_term_ = 0;
+  std::vector<node_id> led_voters_;  // as the leader was told
+  std::uint64_t requests_ = 0;
   raft::term_t told_term_ = 0;  // whose leader leader_known has heard of
   std::map<raft::index_t, proposal> proposals_;
   change_memory changes_;              // that are announced
@@ -138,6 +153,13 @@ private:
   std::string scrub_from_;  // empty: between two rounds
   std::chrono::milliseconds scrub_next_{};
   std::set<std::string> lost_bodies_;  // rows of which no replica has a good copy
+  /// A snapshot brings its sender's damage along: a new replica looks for it before old ones go.
+  struct verification {
+    std::optional<std::string> from{""};  ///< none: through
+    std::size_t mending = 0;
+    bool again = false;  ///< some peer was not heard
+  };
+  std::shared_ptr<verification> verifying_ = std::make_shared<verification>();
 
   unstored_steps unstored_;
   bool log_full_ = false;

@@ -40,9 +40,10 @@ static void checkpoint(self_pointer self, const checkpoint_state& wish) {
 
 // ---- copies ----
 
-static void give_up_copy(self_pointer self, kept& of, partition_id id, ec reason) {
+static void give_up_copy(self_pointer self, kept& of, ec reason) {
   DUNLIN_REACHED("partition.snapshot_not_made");
-  log::warn("partition.snapshot_not_made", {{"partition", id}, {"reason", to_string(reason)}});
+  log::warn("partition.snapshot_not_made",
+            {{"partition", of.partition}, {"reason", to_string(reason)}});
   of.copy.reset();
   self->send(of.owner, state_copied{});
 }
@@ -55,7 +56,7 @@ static void begin_copy(self_pointer self, const copy_state& wish) {
     of.copy = std::make_unique<outgoing_state>(
         *self->state.options.storage, file_of(self, "out", wish.id), wish.identity, *of.background);
   } catch (const store_error& error) {
-    return give_up_copy(self, of, wish.id, error.code());
+    return give_up_copy(self, of, error.code());
   }
   self->send(self, copy_more{wish.id, wish.identity});
 }
@@ -65,9 +66,9 @@ static void continue_copy(self_pointer self, const copy_more& next) {
   if (!of.copy || of.copy->descriptor().identity != next.identity) return;
   const auto& options = self->state.options;
   const auto made = of.copy->step(options.step_bytes, options.inspect);
-  if (!made) return give_up_copy(self, of, next.id, made.error());
+  if (!made) return give_up_copy(self, of, made.error());
   if (!*made) return self->delayed_send(self, options.step_interval, next);
-  say("partition.snapshot_made", next.id, of.copy->descriptor());
+  say("partition.snapshot_made", of.partition, of.copy->descriptor());
   self->send(of.owner, state_copied{std::make_shared<raft::snapshot>(of.copy->descriptor())});
 }
 
@@ -113,8 +114,9 @@ static void end_fetch(self_pointer self, partition_id id, std::optional<ec> refu
   const auto identity = of.incoming->file->offered().identity;
   if (refusal) {
     DUNLIN_REACHED("partition.snapshot_not_fetched");
-    log::warn("partition.snapshot_not_fetched",
-              {{"partition", id}, {"from", of.incoming->from}, {"reason", to_string(*refusal)}});
+    log::warn("partition.snapshot_not_fetched", {{"partition", of.partition},
+                                                 {"from", of.incoming->from},
+                                                 {"reason", to_string(*refusal)}});
   }
   of.incoming->running = false;
   of.incoming->failures = stopped_fetch;
@@ -138,7 +140,7 @@ static void begin_fetch(self_pointer self, const fetch_state& wish) {
     fresh.from = wish.from;
     fresh.file = std::make_unique<incoming_state>(*self->state.options.storage,
                                                   file_of(self, "in", wish.id), wish.offered);
-    say("partition.snapshot_wanted", wish.id, *wish.offered);
+    say("partition.snapshot_wanted", of.partition, *wish.offered);
   }
   start_waiting(self);
 }
@@ -265,13 +267,22 @@ static void install(self_pointer self, const install_state& wish) {
   const auto installed = self->state.options.install(wish.id, file.path());
   if (!installed) {
     log::warn("partition.snapshot_not_installed",
-              {{"partition", wish.id}, {"reason", to_string(installed.error())}});
+              {{"partition", of.partition}, {"reason", to_string(installed.error())}});
     done.refusal = installed.error();
     // Anything but a file that was not taken at all leaves open which state is on disk.
     const auto untouched = installed.error() == ec::damaged || installed.error() == ec::unsupported;
     if (!untouched) return self->send(of.owner, std::move(done));
   }
   reopen(self, wish.id, std::move(done));
+}
+
+/// An empty entry stays, for steps of a copy or a fetch that are under way.
+static void discard(self_pointer self, partition_id id) {
+  const auto& options = self->state.options;
+  self->state.states[id] = {};
+  remove_state(*options.storage, options.path_of(id));
+  (void)options.storage->remove(mark_of(options.path_of(id)));
+  start_waiting(self);
 }
 
 static void remove_leftovers(const state_keeper_options& options) {
@@ -288,8 +299,10 @@ state_keeper_actor::behavior_type state_keeper(self_pointer self, state_keeper_o
   return {
       [self](const page_transfer& wish) { return serve(self, wish); },
       [self](const keep_state& what) {
-        self->state.states[what.id] = {what.owner, what.background, nullptr, std::nullopt};
+        self->state.states[what.id] = {what.owner, what.background, nullptr, std::nullopt,
+                                       what.partition};
       },
+      [self](const discard_state& wish) { discard(self, wish.id); },
       [self](const checkpoint_state& wish) { checkpoint(self, wish); },
       [self](const copy_state& wish) { begin_copy(self, wish); },
       [self](const drop_copy& wish) { self->state.states.at(wish.id).copy.reset(); },

@@ -49,13 +49,18 @@ using state_owner_actor =
     caf::typed_actor<caf::reacts_to<state_checkpointed>, caf::reacts_to<state_copied>,
                      caf::reacts_to<state_fetched>, caf::reacts_to<state_installed>>;
 
-// ---- what a replica asks ----
+// ---- what a replica asks; `id` is its seat ----
 
 /// First of all. The store has no other background than this.
 struct keep_state {
   partition_id id = 0;
   state_owner_actor owner;
   std::shared_ptr<store_background> background;
+  partition_id partition = 0;  ///< for the log
+};
+/// Last of all: the state, which the owner has closed, is removed.
+struct discard_state {
+  partition_id id = 0;
 };
 struct checkpoint_state {
   partition_id id = 0;
@@ -97,12 +102,11 @@ struct fetch_more {
   std::string identity;
 };
 
-using state_keeper_actor =
-    page_transfers_actor::extend<caf::reacts_to<keep_state>, caf::reacts_to<checkpoint_state>,
-                                 caf::reacts_to<copy_state>, caf::reacts_to<drop_copy>,
-                                 caf::reacts_to<fetch_state>, caf::reacts_to<drop_fetch>,
-                                 caf::reacts_to<install_state>, caf::reacts_to<forget_mark>,
-                                 caf::reacts_to<copy_more>, caf::reacts_to<fetch_more>>;
+using state_keeper_actor = page_transfers_actor::extend<
+    caf::reacts_to<keep_state>, caf::reacts_to<checkpoint_state>, caf::reacts_to<copy_state>,
+    caf::reacts_to<drop_copy>, caf::reacts_to<fetch_state>, caf::reacts_to<drop_fetch>,
+    caf::reacts_to<install_state>, caf::reacts_to<forget_mark>, caf::reacts_to<discard_state>,
+    caf::reacts_to<copy_more>, caf::reacts_to<fetch_more>>;
 
 struct state_keeper_options {
   disk* storage = nullptr;  ///< outlives the actor
@@ -141,6 +145,7 @@ struct state_keeper_state {
     std::shared_ptr<store_background> background;
     std::unique_ptr<outgoing_state> copy;
     std::optional<fetch> incoming;
+    partition_id partition = 0;
   };
   state_keeper_options options;
   std::map<partition_id, kept> states;
@@ -169,3 +174,4 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::install_state)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::forget_mark)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::copy_more)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::fetch_more)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::discard_state)

@@ -38,7 +38,11 @@ public:
     places_.clear();
     places_[0] = std::move(root);
     for (auto& place : places)
-      if (place.id != 0) places_[place.id] = std::move(place);
+      places_[place.id] = std::move(place);
+    std::erase_if(leaders_, [&](const auto& guess) {
+      const auto* all = nodes(guess.first);
+      return !all || std::find(all->begin(), all->end(), guess.second) == all->end();
+    });
     return true;
   }
 

@@ -2,6 +2,7 @@
 
 #include "messages/bucket_hash.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/cluster_map.hpp"
 #include "messages/error.hpp"
 #include "messages/releases.hpp"
 #include "runtime/ask.hpp"
@@ -39,9 +40,9 @@ core::verdict judge(const v1::QueryReply& reply) {
 
 std::vector<partition_place> places(const v1::ClusterMap& map) {
   std::vector<partition_place> all;
-  for (const auto& one : map.partitions())
-    all.push_back(
-        {one.id(), one.first_hash(), one.last_hash(), {one.nodes().begin(), one.nodes().end()}});
+  for (const auto& one : maps::all_partitions(map))
+    if (one.id() != 0 || !maps::is_as_founded(map))
+      all.push_back({one.id(), one.first_hash(), one.last_hash(), maps::holders(one)});
   return all;
 }
 
@@ -298,6 +299,13 @@ partition_router_shell::behavior_type partition_router(self_pointer self,
       [self](const leader_news& news) {
         perform_all(self,
                     self->state.core->on_leader(now(self), news.partition, news.leader, news.term));
+      },
+      [self](const v1::ClusterMap& map) {
+        auto& state = self->state;
+        if (map.epoch() <= state.map_epoch) return;
+        state.map = caf::make_message(map);
+        state.map_epoch = map.epoch();
+        perform_all(self, state.core->on_newer_map(now(self), map.epoch(), places(map)));
       },
       [self](caf::tick_atom, std::int64_t armed_for) {
         if (!self->state.timer.fires(armed_for)) return;

@@ -75,6 +75,8 @@ struct leader_news {
 using partition_router_shell = partition_router_actor::extend<
     // From the replicas of this node, each in the order of its terms.
     caf::reacts_to<leader_news>,
+    // The map that the node has been given.
+    caf::reacts_to<v1::ClusterMap>,
     // INTERNAL: the time of some task has come; when it was armed for.
     caf::reacts_to<caf::tick_atom, std::int64_t>>;
 

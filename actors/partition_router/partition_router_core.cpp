@@ -3,6 +3,8 @@
 
 #include "runtime/observe/planted.hpp"
 
+#include <utility>
+
 namespace dunlin {
 
 namespace {
@@ -108,16 +110,22 @@ void core::run(time now, task_entry& of, effects& out) {
     target = view_.owner(bucket->hash);
   else
     target = std::get<to_partition>(it.where).id;
+  // Only the partition that may have run a command can say so; its answer ends the stamp.
+  if (target && *target != it.partition && it.sequence != 0) {
+    if (!it.may_have_run || planted(bug::retry_follows_the_range))
+      end_stamp(it);
+    else if (view_.nodes(it.partition))
+      target = it.partition;
+    else
+      return give_up(now, of, ec::unknown_outcome, "its partition has ended", out);
+  }
   if (!target || !view_.nodes(*target)) {
     if (!it.map_refreshed) return await_map(now, of, out);
     it.map_refreshed = false;  // the newest map does not help: ask again a little later
     it.last_detail = "no partition for it is known";
     return back_off(now, of, out);
   }
-  // Only an answered wrong_partition moves a command, and that ended its stamp.
-  if (it.partition != *target && it.sequence != 0)
-    return give_up(now, of, ec::unknown_outcome, "its bucket moved", out);
-  it.partition = *target;
+  if (std::exchange(it.partition, *target) != *target) it.asked.clear();
   auto node = view_.leader(*target);
   if (it.asked.contains(node)) return back_off(now, of, out);
   if (it.what == kind::command && !stamp_it(now, of, out)) return;
@@ -235,6 +243,15 @@ core::effects core::on_map(time now, task_id id, std::uint64_t attempt, std::uin
   return out;
 }
 
+core::effects core::on_newer_map(time now, std::uint64_t epoch,
+                                 std::vector<partition_place> places) {
+  effects out;
+  if (!view_.take(epoch, std::move(places))) return out;
+  release(now, waiting::map, out);
+  release(now, waiting::backoff, out);
+  return out;
+}
+
 core::effects core::on_error(time now, task_id id, std::uint64_t attempt, ec reason,
                              const std::string& detail) {
   effects out;
@@ -317,11 +334,12 @@ void core::wrong_partition(time now, task_entry& of, effects& out) {
   end_stamp(it);
   it.may_have_run = false;
   it.asked.clear();
-  // The caller named the partition, or the newest map says the same: the answer is the caller's.
-  if (it.map_refreshed || std::holds_alternative<to_partition>(it.where))
-    finish(now, of, out);
-  else
-    await_map(now, of, out);
+  if (std::holds_alternative<to_partition>(it.where)) return finish(now, of, out);
+  if (!std::exchange(it.map_refreshed, false)) return await_map(now, of, out);
+  // The newest map says the same: the range has been cut off, and the next map says whose it is.
+  DUNLIN_REACHED("router.waited_for_a_cut");
+  it.last_detail = "its bucket is on its way to another partition";
+  back_off(now, of, out);
 }
 
 void core::unknown_client(time now, task_entry& of, effects& out) {

@@ -83,6 +83,8 @@ public:
   /// The reply to a fetch_map, if it held a map.
   effects on_map(time now, task_id task, std::uint64_t attempt, std::uint64_t epoch,
                  std::vector<partition_place> places);
+  /// A map that nobody here has asked for.
+  effects on_newer_map(time now, std::uint64_t epoch, std::vector<partition_place> places);
   /// The node's own replica knows who leads: whoever waits for another asks it at once, instead of
   /// when the silence of a peer has lasted long enough to be noticed.
   effects on_leader(time now, partition_id partition, const node_id& leader, std::uint64_t term);

@@ -20,8 +20,8 @@ boost::json::array doors_of(const context& c, const v1::ReplicaSetRecord& set) {
   boost::json::array all;
   const auto& direct = c.world.options().direct;
   for (const auto& node : set.nodes())
-    if (direct && direct->doors.contains(node))
-      all.push_back(boost::json::object{{"node", node}, {"url", direct->doors.at(node)}});
+    if (const auto url = direct ? direct->door_of(node) : std::string{}; !url.empty())
+      all.push_back(boost::json::object{{"node", node}, {"url", url}});
   return all;
 }
 

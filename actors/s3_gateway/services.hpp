@@ -26,7 +26,7 @@ namespace dunlin::s3 {
 /// Of clients that go straight to storage nodes.
 struct direct_options {
   tickets::sealer seals;
-  std::map<node_id, std::string> doors;  ///< URLs
+  std::function<std::string(const node_id&)> door_of;  ///< its URL; empty: it has none
   std::function<bool(const node_id&)> is_up;
 };
 

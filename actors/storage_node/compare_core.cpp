@@ -40,6 +40,8 @@ bool compare_core::on_peers(const std::map<node_id, std::uint64_t>& connected, s
   bool any_came = false;
   const auto before = std::exchange(shared_, std::move(shared));
   std::erase_if(open_, [&](const node_id& peer) { return !shared_.contains(peer); });
+  for (const auto& [peer, sets] : before)
+    if (!shared_.contains(peer)) drop(peer);
   for (const auto& [peer, sets] : shared_) {
     const auto known = before.find(peer);
     const auto others = known == before.end() || known->second != sets;

@@ -20,12 +20,22 @@ public:
   explicit freed_pages(std::size_t ranges_max = 16'384) : ranges_max_(ranges_max) {}
 
   void add(const std::string& first_page, std::uint64_t pages) {
-    auto& known = ranges_[first_page];
-    if (known == 0) order_.push_back(first_page);
-    known = std::max(known, pages);
+    const auto [known, fresh] = ranges_.try_emplace(first_page, 0);
+    if (fresh) order_.push_back(first_page);
+    known->second = std::max(known->second, pages);
     if (order_.size() <= ranges_max_) return;
     ranges_.erase(order_.front());
     order_.pop_front();
+  }
+
+  /// Every range that has one of these pages is forgotten.
+  void remove(const std::string& first_page, std::uint64_t pages) {
+    if (contains(first_page)) std::prev(ranges_.upper_bound(first_page))->second = 0;
+    for (auto at = ranges_.lower_bound(first_page); at != ranges_.end(); ++at) {
+      const auto distance = page_distance(first_page, at->first);
+      if (!distance || *distance >= pages) return;
+      at->second = 0;
+    }
   }
 
   bool contains(const std::string& page) const {

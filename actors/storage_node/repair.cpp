@@ -49,6 +49,7 @@ static bool add(self_pointer self, std::uint32_t replica_set, const std::string&
 static caf::result<v1::RepairPagesReply> on_report(self_pointer self, const v1::RepairPages& wish) {
   const auto& range = wish.range();
   if (range.first_page().size() != page_id_bytes) return make_error(ec::invalid_argument, "page");
+  self->state.fetches.revive(range.first_page(), range.pages());
   v1::RepairPagesReply reply;
   if (add(self, wish.replica_set(), range.first_page(), range.pages(), wish.source()))
     reply.set_accepted(range.pages());

@@ -49,7 +49,13 @@ public:
   bool add(std::uint32_t replica_set, const std::string& first_page, std::uint64_t pages,
            const node_id& source);
 
-  /// These pages are freed: nothing may bring them back.
+  /// They are asked for by name, so they may come again: the node may have freed them only because
+  /// their set had left it.
+  void revive(const std::string& first_page, std::uint64_t pages) {
+    freed_.remove(first_page, pages);
+  }
+
+  /// These pages are freed: no comparison may bring them back.
   void forget(const std::string& first_page, std::uint64_t pages);
 
   /// What to begin now.

@@ -25,6 +25,10 @@ static const extent_reader_actor& next_reader(storage_node_state& state) {
 
 static caf::error not_open() { return make_error(ec::unavailable, "the pages are being opened"); }
 
+static bool has_left(const storage_node_state& state, std::uint32_t replica_set) {
+  return state.options.has_left && state.options.has_left(replica_set);
+}
+
 // ---- tickets ----
 
 static caf::result<v1::Ticket> open_transfer(self_pointer self, const v1::OpenTransfer& wish) {
@@ -38,6 +42,7 @@ static caf::result<v1::Ticket> open_transfer(self_pointer self, const v1::OpenTr
   const auto writes = wish.operation() == v1::OpenTransfer::WRITE;
   // Told now, before a megabyte is on its way.
   if (writes && store->status().full) return make_error(ec::disk_full);
+  if (writes && has_left(state, wish.replica_set())) return make_error(ec::stale, "replica set");
   transfer_grant grant{writes ? transfer_kind::write : transfer_kind::read,
                        wish.first_page(),
                        wish.pages(),
@@ -67,6 +72,7 @@ static auto fail_transfer(self_pointer self, answer_promise promise) {
 
 static caf::result<page_answer> write_page(self_pointer self, const page_transfer& transfer,
                                            const transfer_grant& grant) {
+  if (has_left(self->state, grant.replica_set)) return make_error(ec::stale, "replica set");
   auto body = transfer.body ? transfer.body : std::make_shared<const std::string>();
   if (crc32c(*body) != transfer.head.crc32c()) return make_error(ec::damaged, "on the way here");
   store_page wish{{transfer.head.page(),
@@ -188,7 +194,8 @@ storage_node_service::behavior_type storage_node(self_pointer self, storage_node
       [self](const v1::ListPages& wish) {
         return hand_on<v1::ListPagesReply>(self, next_reader(self->state), wish);
       },
-      [self](const v1::RepairPages& wish) {
+      [self](const v1::RepairPages& wish) -> caf::result<v1::RepairPagesReply> {
+        if (has_left(self->state, wish.replica_set())) return v1::RepairPagesReply{};
         return self->delegate(self->state.parts.repair, wish);
       },
       [self](const v1::GetStorageStatus&) { return status(self); },

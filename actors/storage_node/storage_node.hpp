@@ -27,6 +27,8 @@ struct storage_node_options {
   std::chrono::milliseconds disk_timeout{8000};
   std::uint32_t transfers_max = 128;
   ticket_table::limits tickets;
+  /// Whether the set is no longer this node's: it takes no pages of it then. Null: none ever is.
+  std::function<bool(std::uint32_t replica_set)> has_left;
 };
 
 struct storage_node_parts {

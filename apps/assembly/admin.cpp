@@ -4,6 +4,7 @@
 #include "apps/assembly/admin_cache.hpp"
 #include "apps/assembly/admin_http.hpp"
 #include "apps/assembly/admin_inspect.hpp"
+#include "apps/assembly/admin_layout.hpp"
 #include "apps/assembly/admin_quota.hpp"
 #include "apps/assembly/admin_world.hpp"
 #include "apps/assembly/cache_change_status.hpp"
@@ -59,7 +60,9 @@ void ask_manager(caf::actor_system& system, const node_manager_actor& manager,
 std::vector<std::string> troubles_of(const v1::NodeStatus& from) {
   std::vector<std::string> all{from.troubles().begin(), from.troubles().end()};
   for (const auto& replica : from.replicas()) {
-    if (!replica.learner()) continue;
+    // What moves as it was told to is no trouble.
+    if (!replica.learner() || replica.coming() || replica.first_hash() > replica.last_hash())
+      continue;
     all.push_back(
         replica.known_commit() == 0 && replica.leader().empty()
             ? fmt::format("partition {} has a new disk here and waits for its other replicas; if "
@@ -118,6 +121,11 @@ node_status to_status(const v1::NodeStatus& from, node_status fixed) {
   }
   status.warnings.insert(status.warnings.end(), from.warnings().begin(), from.warnings().end());
   status.troubles = troubles_of(from);
+  const auto& roster = from.roster();
+  status.roster = {roster.epoch(),
+                   {roster.holders().begin(), roster.holders().end()},
+                   {roster.removed().begin(), roster.removed().end()},
+                   {roster.partitions().begin(), roster.partitions().end()}};
   return status;
 }
 
@@ -207,6 +215,8 @@ void show(caf::actor_system& system, metrics& counts, const admin_options& optio
         system, counts, options,
         [exchange](const coherence_status& status) { respond_json(exchange, to_json(status)); },
         [exchange](const caf::error& error) { refuse(exchange, 503, dunlin::render(error)); });
+  if (path == "/layout")
+    return serve_layout(system, options.steward, exchange, R"({"action": "SHOW"})");
   if (path == "/region")
     return serve_region(system, options.envoy, exchange, R"({"action": "list"})");
   ask_doubts(system, options.discovery, [&system, options, exchange](auto doubts) {
@@ -260,12 +270,13 @@ void change(caf::actor_system& system, const admin_options& options,
 
 bool is_shown(const std::string& path) {
   return path == "/status" || path == "/coherence" || path == "/metrics" || path == "/faults" ||
-         path == "/balance" || path == "/nodes" || path == "/region";
+         path == "/balance" || path == "/nodes" || path == "/region" || path == "/layout";
 }
 
 bool is_changed(const std::string& path) {
   return path == "/faults" || path == "/cache" || path == "/balance" || path == "/nodes" ||
-         path == "/quota" || path == "/inspect" || path == "/duty" || path == "/region";
+         path == "/quota" || path == "/inspect" || path == "/duty" || path == "/region" ||
+         path == "/layout";
 }
 
 void take_for_groups(caf::actor_system& system, const admin_options& options,
@@ -311,6 +322,7 @@ void take(caf::actor_system& system, metrics& counts, const admin_options& optio
       return serve_quota(system, options.fixed.name, options.balance.router, exchange, body);
     if (path == "/duty") return serve_duty(system, options.discovery, exchange, body);
     if (path == "/region") return serve_region(system, options.envoy, exchange, body);
+    if (path == "/layout") return serve_layout(system, options.steward, exchange, body);
     if (path == "/nodes") return join(options, exchange, body);
     if (path == "/balance")
       return change_balance(system, options.topology, options.fixed.name, options.balance, exchange,

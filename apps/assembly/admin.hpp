@@ -18,6 +18,8 @@
 ///   /v1/groups…         members of groups (admin_world.hpp); bearer token, or that of applications
 ///   POST /duty          what people say of a member; bearer token
 ///   GET, POST /region   the regions, and orders about them (region.proto); bearer token
+///   GET, POST /layout   what moves, and orders about members and partitions (layout.proto);
+///                       bearer token
 /// The reading token (cluster_files.hpp) does for every GET, and for calls of the shell that read.
 #pragma once
 
@@ -60,6 +62,7 @@ struct admin_options {
   inspector_actor inspector{};  ///< null: the shell is not served
   discovery_actor discovery{};  ///< null: no groups are
   envoy_actor envoy{};
+  steward_actor steward{};
 };
 
 /// Takes the requests of the admin listener. `system` and `counts` must outlive the listener.

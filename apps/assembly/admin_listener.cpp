@@ -61,6 +61,7 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   admin.inspector = running.inspector();
   admin.balance = running.balance();
   admin.discovery = running.discovery();
+  admin.steward = running.steward();
   admin.envoy = running.envoy();
   admin.nodes = [&running] { return running.nodes(); };
   admin.join = [&running](const topology::node& joined) { return running.add_node(joined); };

@@ -2,6 +2,7 @@
 
 #include "actors/partition/machine/partition_machine.hpp"
 #include "apps/assembly/node_parts.hpp"
+#include "messages/cluster_map.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/storage/sqlite_store.hpp"
 
@@ -40,18 +41,12 @@ result<std::optional<layout>> stored_map(disk& storage) try {
   v1::PartitionQuery question;
   question.mutable_get_cluster_map();
   auto reply = partition_machine(**opened, 0, 0, 0).answer(question);
-  if (reply.cluster_map().epoch() == 0) return std::optional<layout>{};
+  // One that has changed may be older than what the node has worked by.
+  if (reply.cluster_map().epoch() == 0 || !maps::is_as_founded(reply.cluster_map()))
+    return std::optional<layout>{};
   return std::optional{std::move(*reply.mutable_cluster_map())};
 } catch (const store_error& error) {
   return error.code();
-}
-
-/// Settings that change while the cluster runs are none of it.
-layout lasting(layout map) {
-  map.clear_tick();
-  map.clear_balance();
-  map.clear_balance_version();
-  return map;
 }
 
 void tell(const std::vector<std::string>& sentences) {
@@ -99,10 +94,10 @@ result<std::optional<layout>> find_layout(disk& storage, const topology::cluster
     tell({layout_file() +
           " is damaged: remove it, and this node asks the others what it is to hold"});
   if (!kept) return kept.error();
-  const auto begins = founds && life.blank;
+  const auto begins = founds && life.blank && (!*kept || maps::is_as_founded(**kept));
   if (begins) kept = founds;
   if (*kept) {
-    if (auto found = disagreements(file, **kept); !found.empty()) {
+    if (auto found = begins ? misfits(file, **kept) : disagreements(file, **kept); !found.empty()) {
       if (begins) found.push_back("if no node has started yet: dunlin init " + file.file);
       return tell(found), ec::refused;
     }
@@ -132,7 +127,7 @@ result<std::vector<std::string>> adopt_layout(disk& storage, const topology::clu
     return std::vector<std::string>{
         "the file places partitions or copies on other nodes than the cluster has them on: start "
         "once with nodes, racks and their order as they were when the cluster was founded"};
-  if (auto found = disagreements(file, *whole); !found.empty()) return found;
+  if (auto found = misfits(file, *whole); !found.empty()) return found;
   if (auto done = write_layout(storage, *whole); !done) return done.error();
   return std::vector<std::string>{};
 }

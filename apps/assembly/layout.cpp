@@ -2,6 +2,7 @@
 
 #include "apps/assembly/seed.hpp"
 #include "apps/assembly/whole_file.hpp"
+#include "messages/cluster_map.hpp"
 #include "runtime/disk/crc32c.hpp"
 
 #include <fmt/format.h>
@@ -31,21 +32,6 @@ bool places_alike(const Records& one, const Records& other) {
                     });
 }
 
-names database_nodes(const layout& founded) {
-  auto all = names_of(founded.database_nodes());
-  all.merge(names_of(founded.root_nodes()));
-  for (const auto& partition : founded.partitions())
-    all.merge(names_of(partition.nodes()));
-  return all;
-}
-
-names storage_nodes(const layout& founded) {
-  names all;
-  for (const auto& set : founded.replica_sets())
-    all.merge(names_of(set.nodes()));
-  return all;
-}
-
 class comparison {
 public:
   comparison(const topology::cluster& file, const layout& founded)
@@ -56,14 +42,17 @@ public:
     if (says.name != founded_.cluster())
       add("cluster.name is '{}', but this is the data of cluster '{}'", says.name,
           founded_.cluster());
-    number("metadata.partitions", says.partitions, founded_.partitions_size());
+    number("metadata.partitions", says.partitions, maps::founded_partitions(founded_));
     number("metadata.replicas", says.partition_replicas, voters_of(founded_, 0).size());
     number("objects.replica_sets", says.replica_sets, founded_.replica_sets_size());
     number("objects.replicas", says.object_replicas, founded_.object_replicas());
     number("objects.write_quorum", says.write_quorum, founded_.write_quorum());
-    present(database_nodes(founded_), role::database, "votes on metadata");
-    present(storage_nodes(founded_), role::storage, "holds copies of objects");
-    newcomers();
+    return std::move(found_);
+  }
+
+  std::vector<std::string> omissions() {
+    present(maps::partition_holders(founded_), role::database, "votes on metadata");
+    present(maps::set_holders(founded_), role::storage, "holds copies of objects");
     return std::move(found_);
   }
 
@@ -83,22 +72,21 @@ private:
   void present(const names& wanted, role which, std::string_view what) {
     for (const auto& name : wanted) {
       const auto* node = file_.find(name);
+      // The cluster has been told, and is relieving it.
+      if (const auto* is = maps::find_member(founded_, name);
+          is != nullptr && (node == nullptr           ? is->state() == v1::Member::LEAVING
+                            : which == role::database ? !is->database()
+                                                      : !is->storage()))
+        continue;
       if (!node)
-        add("node {} is missing, but it {}: put it back", name, what);
+        add("node {} is missing, but it {}: put it back, or have the running cluster apply the "
+            "file",
+            name, what);
       else if (!node->roles.contains(which))
-        add("node {} has not the role {} any more, but it {}: give it back", name, to_string(which),
-            what);
+        add("node {} has not the role {} any more, but it {}: give it back, or have the running "
+            "cluster apply the file",
+            name, to_string(which), what);
     }
-  }
-
-  void newcomers() {
-    const auto known = database_nodes(founded_);
-    for (const auto& name : file_.nodes_with(role::database))
-      if (!known.contains(name))
-        add("node {} is new and has the role database: only the nodes that founded the cluster "
-            "have "
-            "it; give it other roles",
-            name);
   }
 
   const topology::cluster& file_;
@@ -152,6 +140,24 @@ std::vector<node_id> voters_of(const layout& founded, partition_id id) {
 
 std::vector<std::string> disagreements(const topology::cluster& file, const layout& founded) {
   return comparison{file, founded}.run();
+}
+
+std::vector<std::string> omissions(const topology::cluster& file, const layout& newest) {
+  return comparison{file, newest}.omissions();
+}
+
+std::vector<std::string> misfits(const topology::cluster& file, const layout& newest) {
+  auto all = disagreements(file, newest);
+  for (auto& one : omissions(file, newest))
+    all.push_back(std::move(one));
+  return all;
+}
+
+layout lasting(layout map) {
+  map.clear_tick();
+  map.clear_balance();
+  map.clear_balance_version();
+  return map;
 }
 
 bool places_alike(const layout& one, const layout& other) {

@@ -1,6 +1,6 @@
-/// LAYOUT: which nodes vote on which range of buckets, and which hold copies together. Decided
-/// once, from the topology file that founds a cluster; every database node keeps it, and it rules
-/// from then on: a file that says otherwise is refused, since nothing moves data by itself yet.
+/// LAYOUT: which nodes vote on which range of buckets, and which hold copies together. The topology
+/// file that founds a cluster decides the first; from then on only stewards change it
+/// (docs/decisions/0016, 0031). Nodes keep the newest that they know, and start by it.
 #pragma once
 
 #include "messages/dunlin/v1/stored.pb.h"
@@ -24,6 +24,16 @@ std::vector<node_id> voters_of(const layout& founded, partition_id id);
 
 /// What the file says otherwise: a sentence each, with the mend. Empty: it fits.
 std::vector<std::string> disagreements(const topology::cluster& file, const layout& founded);
+
+/// The nodes and roles that hold data, and that the file has not; likewise. They may have been
+/// taken away since, where the layout is that of a node that was away.
+std::vector<std::string> omissions(const topology::cluster& file, const layout& newest);
+
+/// Both together.
+std::vector<std::string> misfits(const topology::cluster& file, const layout& newest);
+
+/// Without the settings that change while the cluster runs.
+layout lasting(layout map);
 
 /// Whether both place partitions and copies on the same nodes.
 bool places_alike(const layout& one, const layout& other);

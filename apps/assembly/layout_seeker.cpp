@@ -38,7 +38,7 @@ void wait(self_pointer self, const parts& with, std::string why) {
 }
 
 void compare(const parts& with, const layout& heard) {
-  if (places_alike(*with.own, heard)) return;
+  if (!maps::is_as_founded(heard) || places_alike(*with.own, heard)) return;
   log::error("node.layout_differs");
   with.board->post(about, notices::weight::trouble,
                    "this node was founded with another topology file than the cluster, and holds "
@@ -79,7 +79,8 @@ void ask(self_pointer self, const parts& with) {
               wait(
                   self, with,
                   "this disk is empty: it waits for the cluster's root partition to say what it is "
-                  "to hold; are the other database nodes up? A new cluster: dunlin init --found");
+                  "to hold; are the other database nodes up? A new node: dunlin apply. A new "
+                  "cluster: dunlin init --found");
             });
 }
 

@@ -1,15 +1,12 @@
 #include "apps/assembly/node.hpp"
 
-#include "actors/access_node/access_node.hpp"
-#include "actors/coordinator/coordinator.hpp"
-#include "actors/management/manage.hpp"
 #include "actors/node_manager/node_manager.hpp"
 #include "actors/partition_router/partition_router.hpp"
-#include "actors/s3_gateway/s3_request.hpp"
-#include "actors/s3_gateway/target.hpp"
 #include "apps/assembly/incarnation.hpp"
+#include "apps/assembly/node_desk.hpp"
 #include "apps/assembly/node_discovery.hpp"
 #include "apps/assembly/node_inspection.hpp"
+#include "apps/assembly/node_layout.hpp"
 #include "apps/assembly/node_parts.hpp"
 #include "apps/assembly/node_regions.hpp"
 #include "apps/assembly/nodes_status.hpp"
@@ -17,13 +14,12 @@
 #include "messages/cache_types.hpp"
 #include "messages/services.hpp"
 #include "runtime/observe/log.hpp"
-#include "runtime/topology/describe.hpp"
 
 #include <fmt/format.h>
 #include <caf/event_based_actor.hpp>
 
 #include <algorithm>
-#include <mutex>
+#include <atomic>
 
 namespace dunlin::assembly {
 
@@ -31,52 +27,33 @@ namespace {
 
 using topology::role;
 
-/// By which names clients may come, besides numeric addresses.
-s3::endpoint_names names_of(const topology::cluster& cluster) {
-  s3::endpoint_names out{cluster.options.s3_domains, {}};
-  const auto add = [&](const topology::endpoint& at) { out.nodes.push_back(s3::lower(at.host)); };
-  for (const auto& node : cluster.nodes) {
-    for (const auto& at : {node.control, node.bulk, node.admin})
-      add(at);
-    for (const auto& at : {node.s3, node.balancer, node.leg})
-      if (at) add(*at);
-  }
-  return out;
+using join_desk = node_desk<node>;
+
+/// Of one who would join.
+joiner joiner_at(std::shared_ptr<join_desk> desk) {
+  return [desk = std::move(desk)](const node_id& name, const std::string& about) {
+    desk->with([&](node* at) {
+      if (!at) return;
+      const auto comes = parse_node(about);
+      if (!comes || comes->name != name || !at->add_node(*comes))
+        log::warn("node.join_refused",
+                  {{"node", name}, {"reason", "it is known with other keys, or would hold data"}});
+    });
+  };
 }
-
-/// Where those who would join are taken to the node. Actors hold it, and may outlive the node.
-class join_desk {
-public:
-  void open(node* at) {
-    const auto lock = std::scoped_lock{guard_};
-    node_ = at;
-  }
-
-  void take(const node_id& name, const std::string& about) {
-    const auto lock = std::scoped_lock{guard_};
-    if (!node_) return;
-    const auto comes = parse_node(about);
-    if (!comes || comes->name != name || !node_->add_node(*comes))
-      log::warn("node.join_refused",
-                {{"node", name}, {"reason", "it is known with other keys, or would hold data"}});
-  }
-
-private:
-  std::mutex guard_;
-  node* node_ = nullptr;
-};
 
 class running_node final : public node {
 public:
   running_node(node_context context, std::shared_ptr<join_desk> joins)
-      : of_(std::move(context)), joins_(std::move(joins)), nodes_(of_.cluster.nodes) {}
+      : of_(std::move(context)), joins_(std::move(joins)) {}
   ~running_node() override { stop(); }
 
   result<void> start() {
     if (auto done = open_log(of_, log_); !done) return done;
     if (auto done = find_home(); !done) return done;
+    recall_map(of_);
     start_router();
-    keep("discovery", discovery_ = start_discovery(of_, std::bind_front(&join_desk::take, joins_)));
+    keep("discovery", discovery_ = start_discovery(of_, joiner_at(joins_)));
     if (asks_others()) {
       keep("layout seeker", start_asking(of_, router_));
       start_manager();
@@ -84,19 +61,22 @@ public:
     }
     region_ = start_region(of_, router_);
     keep("envoy", region_.envoy);
+    keep("steward", steward_ = start_steward(of_, router_, discovery_));
     link_ = of_.system.spawn(links::page_link, of_.self.name, &of_.ports.bulk);
     keep("page link", link_);
     auto opened = start_log(of_, log_);
     keep("log writer", log_.writer);
     if (!opened) return opened;
     if (has(role::database)) {
-      const auto tell = [router = router_, envoy = region_.envoy, self = of_.self.name](
-                            partition_id id, const node_id& leader, std::uint64_t term) {
+      database_.leader_known = [router = router_, envoy = region_.envoy, steward = steward_,
+                                self = of_.self.name](partition_id id, const node_id& leader,
+                                                      std::uint64_t term) {
         caf::anon_send(router, leader_news{id, leader, term});
         if (id == 0 && envoy) caf::anon_send(envoy, root_office{leader == self});
+        if (id == 0 && steward) caf::anon_send(steward, steward_office{leader == self});
       };
-      auto done = start_database(of_, link_, tell, log_, database_);
-      keep_database();  // what was spawned before an error ends with the node, too
+      auto done = start_database(of_, link_, log_, database_);
+      keep("state keeper", database_.keeper);
       if (!done) return done;
       keep("layout seeker", start_asking(of_, router_));
     }
@@ -112,8 +92,11 @@ public:
     auto bulk = start_bulk(of_, storage_, database_);
     if (!bulk) return bulk.error();
     keep("page server", *bulk);
-    if (has(role::access)) start_access();
+    if (has(role::access)) access_ = start_access(of_, router_, link_, caches_, storage_, region_);
+    keep("coordinator", access_.coordinator);
+    keep("access node", access_.entry);
     keep_balance();
+    keep_warden();
     start_manager();
     return listen();
   }
@@ -128,6 +111,7 @@ public:
     return {router_, balance_.source, balance_.admission, balance_.balancer};
   }
   discovery_actor discovery() const override { return discovery_; }
+  steward_actor steward() const override { return steward_; }
   envoy_actor envoy() const override { return region_.envoy; }
   inspector_actor inspector() override {
     if (!inspector_)
@@ -140,26 +124,15 @@ public:
   std::shared_ptr<message_loss> loss() const override { return of_.loss; }
 
   result<void> add_node(const topology::node& joined) override {
-    const auto lock = std::scoped_lock{nodes_guard_};
-    for (const auto& one : nodes_)
-      if (one.name == joined.name) {
-        if (described(one) != described(joined)) return ec::refused;
-        return {};
-      }
-    for (const auto which : joined.roles)
-      if (which != role::access && which != role::balancer) return ec::refused;
-    nodes_.push_back(joined);
-    if (of_.ports.learn) of_.ports.learn(joined);
-    of_.links->add_peer(joined.name);
-    balance_.use(of_, nodes_);
-    log::info("node.joined", {{"node", joined.name}, {"control", joined.control.text()}});
+    const auto is_new = of_.nodes->join(joined);
+    if (!is_new) return is_new.error();
+    if (!*is_new) return {};
+    link_with(of_, joined);
+    balance_.use(of_, nodes());
     return {};
   }
 
-  std::vector<topology::node> nodes() const override {
-    const auto lock = std::scoped_lock{nodes_guard_};
-    return nodes_;
-  }
+  std::vector<topology::node> nodes() const override { return of_.nodes->all(); }
 
   void drain_connections(std::chrono::milliseconds within, std::function<void()> done) override {
     *leaving_ = true;
@@ -186,16 +159,19 @@ public:
   void begin_drain() override {
     caf::anon_send(manager_, v1::BeginDrain{});
     caf::anon_send(discovery_, discovery_leave{});
-    for (const auto& [id, replica] : database_.replicas)
-      caf::anon_send(replica, step_aside{});
+    for (const auto& [id, one] : database_.replicas->all())
+      caf::anon_send(one.replica, step_aside{});
   }
 
   void stop() override {
     if (std::exchange(stopped_, true)) return;
     joins_->open(nullptr);
+    maps_->open(nullptr);
     // The manager first: it would report every role that dies now.
     caf::anon_send_exit(manager_, caf::exit_reason::kill);
     if (inspector_) caf::anon_send_exit(inspector_, caf::exit_reason::kill);
+    for (const auto& [id, one] : database_.replicas->all())
+      caf::anon_send_exit(one.replica, caf::exit_reason::kill);
     // Who writes and serves for others ends after them: else they would report its end.
     for (auto one = kept_.rbegin(); one != kept_.rend(); ++one)
       caf::anon_send_exit(one->second, caf::exit_reason::kill);
@@ -234,8 +210,8 @@ private:
     // Without a layout: where the file would place it, unless racks or nodes have changed since.
     // And the others: a node that was founded with another file hears of its mistake from them.
     auto all = of_.founded ? voters_of(*of_.founded, 0) : of_.cluster.partition_nodes(0);
-    for (auto& name : of_.cluster.nodes_with(role::database))
-      if (std::count(all.begin(), all.end(), name) == 0) all.push_back(std::move(name));
+    for (const auto& one : nodes())
+      if (one.roles.contains(role::database) && !maps::has(all, one.name)) all.push_back(one.name);
     return all;
   }
 
@@ -260,11 +236,36 @@ private:
     if (of_.options.opened_router) of_.options.opened_router(router_);
   }
 
-  void keep_database() {
-    for (const auto& [id, replica] : database_.replicas)
-      keep("partition " + std::to_string(id), replica);
-    keep("state keeper", database_.keeper);
+  void keep_warden() {
+    keep("warden", start_warden(of_, database_, storage_, [desk = maps_](const layout& map) {
+           return desk->with([&](running_node* at) -> result<void> {
+             if (!at) return ec::unavailable;
+             return at->follow(map);
+           });
+         }));
   }
+
+  /// On the warden's thread. The map is on disk first: by it the next start knows the replicas.
+  result<void> follow(const layout& map) {
+    if (auto done = write_layout(of_.ports.storage, lasting(map)); !done) return done;
+    caf::anon_send(router_, map);
+    const auto known = nodes();
+    post_map(of_, map);
+    if (!std::ranges::equal(known, nodes(), {}, to_json_of, to_json_of)) balance_.use(of_, nodes());
+    const auto ids = of_.partition_ids();
+    if (queue_) caf::anon_send(queue_, queue_partitions{ids});
+    if (caches_.subscriber)
+      caf::anon_send(caches_.subscriber,
+                     grid_changed{of_.nodes->queues(), {ids.begin(), ids.end()}});
+    caf::anon_send(steward_, steward_wake{});
+    if (!database_.keeper) return {};
+    return host_replicas(of_, map, log_, database_, [&](partition_id id, const auto& replica) {
+      caf::anon_send(manager_, replica_hosted{id, replica});
+      if (replica) name_replica(*of_.actors, id, replica);
+    });
+  }
+
+  static std::string to_json_of(const topology::node& one) { return to_json(one); }
 
   void keep_storage() {
     keep("storage node", storage_.service.node);
@@ -272,6 +273,7 @@ private:
     keep("extent writer", storage_.service.writer);
     for (const auto& reader : storage_.service.readers)
       keep("extent reader", reader);
+    keep("carrier", storage_.carrier);
     for (const auto& collector : storage_.collectors)
       keep("collector", collector);
   }
@@ -300,71 +302,6 @@ private:
     keep("coherence sampler", caches_.sampler);
   }
 
-  /// Of one of the services that answer at the S3 listener.
-  request_starter start_requests(std::uint64_t service, const coordinator_actor& coordinating,
-                                 decltype(s3_gateway_parts::handle) handle) {
-    s3_gateway_options options;
-    options.protocol.region = of_.cluster.options.region;
-    options.protocol.host_id = of_.self.name;
-    options.protocol.sealing_keys = of_.options.sealing_keys;
-    options.protocol.names = names_of(of_.cluster);
-    options.protocol.object_bytes_max = of_.cluster.options.object_bytes_max;
-    options.protocol.piece_bytes = of_.cluster.options.page_bytes;
-    // Partitions agree on a release among their voters, but every access node must be able to read.
-    options.protocol.small_bytes = [links = of_.links, bytes = of_.cluster.options.small_bytes] {
-      return links->all_peers_run(release_of_small_bodies) ? bytes : 0;
-    };
-    options.protocol.forwards_at_once = of_.cluster.options.among_regions.forwards_at_once;
-    options.protocol.offline_max = of_.cluster.options.among_regions.offline_max;
-    options.protocol.direct = direct_options_of(of_);
-    s3_gateway_parts parts;
-    parts.world = region_.world;
-    parts.envoy = region_.envoy;
-    parts.forwards = of_.ports.forwards;
-    parts.router = router_;
-    parts.coordinator = coordinating;
-    parts.clock = of_.ports.clock;
-    parts.random = of_.ports.random;
-    parts.numbers = of_.ports.counts;
-    parts.handle = handle;
-    parts.hops = of_.hops;
-    if (storage_.at_hand) parts.at_hand = std::bind_front(range_at_hand, storage_.at_hand);
-    parts.name = std::string(services::name_of(service));
-    const auto& own = caches_.of(service);
-    for (const auto& [type, cache] : own)
-      parts.caches.emplace(type, cache);
-    for (const auto& [other, caches] : caches_.services)
-      for (const auto& [type, cache] : caches)
-        if (&caches != &own) parts.beside.emplace(type, cache);
-    return s3_request_starter(std::move(options), std::move(parts));
-  }
-
-  void start_access() {
-    coordinator_options options;
-    options.self = of_.self.name;
-    options.writing.page_bytes = of_.cluster.options.page_bytes;
-    coordinator_parts parts{of_.storage_at(),      of_.connected_peers(),  link_,
-                            map_for(services::s3), of_.ports.random.get(), of_.hops,
-                            storage_.at_hand};
-    const auto coordinating = of_.system.spawn(coordinator, options, parts);
-    keep("coordinator", coordinating);
-
-    access_node_options access;
-    gate_ = std::make_shared<request_gate>(of_.cluster.options.requests_max, refuse_s3_request);
-    access.gate = gate_;
-    access.start = [s3 = start_requests(services::s3, coordinating, s3::handle),
-                    iam = start_requests(services::management, coordinating, iam::manage),
-                    actors = of_.actors,
-                    book = of_.ports.book](caf::local_actor& parent, http::exchange_ptr exchange) {
-      show_request(*actors, book.get(), exchange->request());
-      const bool manages = iam::is_management_request(exchange->request());
-      return (manages ? iam : s3)(parent, std::move(exchange));
-    };
-    access.refuse = refuse_s3_request;
-    access_ = of_.system.spawn(access_node, std::move(access));
-    keep("access node", access_);
-  }
-
   void start_manager() {
     node_manager_options options;
     options.self = of_.self.name;
@@ -381,9 +318,11 @@ private:
     };
     options.troubles = [board = of_.board] { return board->all(notices::weight::trouble); };
     options.on_fatal = of_.options.on_fatal;
-    options.peers = [links = of_.links] {
+    options.roster = roster_teller(of_);
+    options.peers = [links = of_.links, nodes = of_.nodes] {
       std::vector<v1::PeerStatus> all;
       for (const auto& peer : links->peers()) {
+        if (nodes->is_removed(peer.node)) continue;
         auto& one = all.emplace_back();
         one.set_node(peer.node);
         one.set_connected(peer.connected);
@@ -395,15 +334,18 @@ private:
     if (const auto given = of_.options.tuning.ready_interval; given.count() > 0)
       options.look_interval = given;
     // A seed may be large, and those who lead or elect the root partition are enough to propose it.
-    if (of_.options.seed && !options.waits && database_.replicas.contains(0)) {
+    if (of_.options.seed && !options.waits && !of_.map->get() &&
+        database_.replicas->all().contains(0)) {
       options.seed = make_seed(of_.cluster, *of_.options.seed);
       if (of_.founded) *options.seed->mutable_map() = *of_.founded;
     }
 
     node_roles roles;
     roles.router = router_;
-    for (const auto& [id, replica] : database_.replicas)
-      roles.replicas.emplace(id, replica);
+    for (const auto& [id, one] : database_.replicas->all()) {
+      roles.replicas.emplace(id, one.replica);
+      roles.watched.emplace_back("partition " + std::to_string(id), one.replica.address());
+    }
     if (storage_.service.node) roles.storage = storage_.service.node;
     roles.queue = queue_;
     if (caches_.subscriber) roles.subscribers.push_back(caches_.subscriber);
@@ -419,6 +361,7 @@ private:
   /// Last: whoever comes in finds every role in its place.
   result<void> listen() {
     joins_->open(this);
+    maps_->open(this);
     if (auto done = of_.links->start(); !done) {
       log::error("node.control_not_listening",
                  {{"address", of_.self.control.text()}, {"reason", to_string(done.error())}});
@@ -428,10 +371,11 @@ private:
     if (auto done = assembly::listen(of_, door_); !done) return done;
     // A node that joins has nobody to hear from until it has knocked.
     caf::anon_send(discovery_, caf::tick_atom_v, std::int64_t{-1});
-    if (!access_) return {};
-    if (auto done = assembly::listen(of_, region_, acceptor_of(access_, gate_)); !done) return done;
+    if (!access_.entry) return {};
+    const auto requests = acceptor_of(access_.entry, access_.gate);
+    if (auto done = assembly::listen(of_, region_, requests); !done) return done;
     if (!of_.ports.s3) return {};
-    auto done = of_.ports.s3->serve(acceptor_of(access_, gate_));
+    auto done = of_.ports.s3->serve(requests);
     if (!done)
       log::error("node.s3_not_listening",
                  {{"address", of_.self.s3 ? of_.self.s3->text() : of_.self.leg->text()},
@@ -441,6 +385,7 @@ private:
 
   node_context of_;
   std::shared_ptr<join_desk> joins_;
+  std::shared_ptr<node_desk<running_node>> maps_ = std::make_shared<node_desk<running_node>>();
   kept_actors kept_;
   discovery_shell discovery_;
   region_part region_;
@@ -452,14 +397,12 @@ private:
   cache_part caches_;
   links::page_link_service link_;
   storage_part storage_;
-  access_node_actor access_;
-  std::shared_ptr<request_gate> gate_;
+  access_part access_;
+  steward_shell steward_;
   balance_part balance_;
   node_manager_shell manager_;
   inspector_actor inspector_;
   std::shared_ptr<std::atomic<bool>> leaving_ = std::make_shared<std::atomic<bool>>(false);
-  mutable std::mutex nodes_guard_;
-  std::vector<topology::node> nodes_;  // those of the file, and those that have joined since
   bool stopped_ = false;
 };
 
@@ -514,7 +457,7 @@ result<std::unique_ptr<node>> node::start(caf::actor_system& system, const topol
   auto linking = link_options_of(of, name, *incarnation, hops);
   linking.release = options.tuning.release.value_or(newest_release);
   auto joins = std::make_shared<join_desk>();
-  if (of.options.joins_by_seed) linking.on_knock = std::bind_front(&join_desk::take, joins);
+  if (of.options.joins_by_seed) linking.on_knock = joiner_at(joins);
   auto links = std::make_shared<links::node_links>(system, std::move(linking), ports.wires,
                                                    ports.identity, *ports.random, *ports.counts);
   auto loss = make_loss(of, ports);

@@ -16,6 +16,7 @@
 #include "messages/discovery.hpp"
 #include "messages/envoy.hpp"
 #include "messages/inspector.hpp"
+#include "messages/layout.hpp"
 #include "messages/near_cache.hpp"
 #include "messages/node.hpp"
 #include "messages/partition.hpp"
@@ -99,6 +100,7 @@ struct node_tuning {
   std::chrono::seconds orphan_age{0};
   std::chrono::milliseconds compare_interval{0};  ///< between comparisons of replicas' rows
   std::chrono::milliseconds ready_interval{0};    ///< between looks whether the node is ready
+  std::chrono::milliseconds survey_interval{0};   ///< of a steward, while nothing moves
   /// The newest release whose commands the node's replicas know: those of others refuse them.
   std::optional<std::uint32_t> release;
 };
@@ -174,6 +176,8 @@ public:
   virtual coherence_sampler_actor sampler() const = 0;
   virtual balance_roles balance() const = 0;
   virtual discovery_actor discovery() const = 0;
+  /// Null: the node still asks what it is to hold, or plays an older release.
+  virtual steward_actor steward() const = 0;
   /// Null in a cluster without gates.
   virtual envoy_actor envoy() const = 0;
   /// Spawned when it is first asked for.

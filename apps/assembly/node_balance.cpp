@@ -59,7 +59,7 @@ admission_shell start_admission(const node_context& of,
   options.incarnation = of.incarnation;
   options.capacity = of.self.capacity;
   options.legs_max = of.cluster.options.connections_max;
-  options.peers = peers_of(of.self, of.cluster.nodes);
+  options.peers = peers_of(of.self, of.nodes->all());
   options.settings = of.cluster.options.balance;
   options.load = of.ports.load;
   options.legs = of.ports.book;
@@ -88,7 +88,7 @@ void start_balancer(const node_context& of, balance_part& made) {
   balancer_options options;
   options.node = of.self.name;
   options.rack = of.self.rack;
-  options.access_nodes = places_of(of.cluster.nodes);
+  options.access_nodes = places_of(of.nodes->all());
   options.settings = of.cluster.options.balance;
   options.lines = made.lines;
   options.hops = of.hops;

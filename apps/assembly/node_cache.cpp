@@ -93,7 +93,7 @@ cache_subscriber_shell start_subscriber(const node_context& of, const cache_part
   options.node = of.self.name;
   options.service = services::all;
   options.incarnation = of.incarnation;
-  options.queues = of.cluster.nodes_with(role::queue);
+  options.queues = of.nodes->queues();
   options.find = queue_at(of);
   std::set<caf::actor_id> short_turns;
   for (const auto& [service, caches] : made.services)
@@ -112,6 +112,9 @@ cache_subscriber_shell start_subscriber(const node_context& of, const cache_part
   short_turns.insert(subscriber.id());
   of.links->serve("cache_subscriber", services::all, cache_subscriber_actor(subscriber),
                   std::move(short_turns));
+  const auto ids = of.partition_ids();
+  if (of.map->get())
+    caf::anon_send(subscriber, grid_changed{of.nodes->queues(), {ids.begin(), ids.end()}});
   of.links->on_peer([subscriber](const links::peer_event& event) {
     caf::anon_send(subscriber, queue_peer{event.node, event.up});
   });
@@ -155,8 +158,7 @@ message_queue_shell start_queue(const node_context& of, const partition_router_a
   options.self = of.self.name;
   options.incarnation = of.incarnation;
   options.limits = queue_limits(of);
-  for (partition_id id = 0; id <= of.cluster.options.partitions; ++id)
-    options.partitions.push_back(id);
+  options.partitions = of.partition_ids();
   options.spool = std::move(log.spool);
   options.append = [writer = log.writer](const log_client_actor& from, std::uint64_t token,
                                          std::vector<wal::entry> entries) {
@@ -238,7 +240,7 @@ cache_part start_caches(const node_context& of, const partition_router_actor& ro
 
 announcing_options announcing_of(const node_context& of) {
   announcing_options options;
-  options.queues = of.cluster.nodes_with(role::queue);
+  options.queues = of.nodes->queues();
   options.find = queue_at(of);
   options.counts = of.ports.counts;
   options.time_to_live_ms =

@@ -1,9 +1,13 @@
 #include "apps/assembly/node_inspection.hpp"
 #include "apps/assembly/node_parts.hpp"
+#include "apps/assembly/seed.hpp"
+#include "messages/bucket_hash.hpp"
 #include "messages/query_type.hpp"
 #include "runtime/disk/path.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/storage/sqlite_store.hpp"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -34,9 +38,9 @@ result<std::shared_ptr<kv_store>> open_store(disk& storage, const std::string& p
   return std::shared_ptr<kv_store>(std::move(*opened));
 }
 
-result<std::shared_ptr<kv_store>> open_state(disk& storage, partition_id id,
+result<std::shared_ptr<kv_store>> open_state(disk& storage, std::uint32_t seat,
                                              const sqlite_options& config) {
-  const auto path = state_file(id);
+  const auto path = state_file(seat);
   if (auto done = storage.make_folder(folder_of(path)); !done) return done.error();
   auto opened = open_store(storage, path, config);
   if (!opened)
@@ -98,27 +102,53 @@ std::function<void(const v1::PartitionQuery&)> count_lookups(metrics& into) {
   };
 }
 
-result<partition_replica_actor> start_replica(const node_context& of,
-                                              const leader_listener& leader_known,
+/// Entries must mean to a replica that comes later what they meant to the first ones.
+v1::HashRange first_range(const layout& map, const v1::PartitionRecord& is) {
+  if (is.id() == 0 || maps::is_as_founded(map)) return maps::range_of(is);
+  if (is.id() > map.founded_partitions()) return maps::no_hashes();
+  const auto range = range_of(is.id(), map.founded_partitions());
+  return maps::hashes(range.first, range.last);
+}
+
+/// A partition that comes back to a node has forgotten its votes there, as after an emptied disk.
+raft::life_t life_on(std::uint32_t seat, const log_life& disk) {
+  if (seat < maps::first_seat) return disk.number;
+  return std::max<raft::life_t>(1, bucket_hash(fmt::format("{} {}", disk.number, seat)));
+}
+
+replica_duty duty_of(const node_context& of, const layout& map, const v1::PartitionRecord& is) {
+  replica_duty duty{is.order(),
+                    {is.ordered().begin(), is.ordered().end()},
+                    maps::holders(is),
+                    maps::has(is.coming(), of.self.name),
+                    of.nodes->queues()};
+  std::erase_if(duty.holders, [&](const node_id& name) { return maps::is_lost(map, name); });
+  return duty;
+}
+
+result<partition_replica_actor> start_replica(const node_context& of, const layout& map,
                                               const log_part& log, const database_part& made,
                                               const v1::PartitionRecord& is) {
   const partition_id id = is.id();
-  auto store = open_state(of.ports.storage, id, store_options(of));
+  const auto seat = maps::seat_of(is, of.self.name);
+  auto store = open_state(of.ports.storage, seat, store_options(of));
   if (!store) return store.error();
   if (of.options.opened_state) of.options.opened_state(id, *store);
   partition_replica_options options;
   options.id = id;
-  options.first_hash = is.first_hash();
-  options.last_hash = is.last_hash();
+  options.seat = seat;
+  options.first_hash = first_range(map, is).first();
+  options.last_hash = first_range(map, is).last();
   options.self = of.self.name;
   options.voters.assign(is.nodes().begin(), is.nodes().end());
-  options.life = of.life.number;
-  options.founding = of.life.founding;
+  options.life = life_on(seat, of.life);
+  options.founding = seat < maps::first_seat ? of.life.founding : is.founding();
   options.store = *store;
-  options.recovered = log.log->take_recovered(id);
+  // Once the node runs, a seat that has no replica yet is new.
+  if (log.log) options.recovered = log.log->take_recovered(seat);
   options.writer = log.writer;
   options.keeper = made.keeper;
-  const auto mark = read_mark(of.ports.storage, mark_of(state_file(id)));
+  const auto mark = read_mark(of.ports.storage, mark_of(state_file(seat)));
   if (!mark) return mark.error();
   options.installed = *mark;
   options.laggard_bytes_max = laggard_bytes(of);
@@ -127,7 +157,8 @@ result<partition_replica_actor> start_replica(const node_context& of,
   options.peer = [links = of.links, id](const node_id& peer) {
     return links->at<partition_actor>(peer, "partition", id);
   };
-  options.leader_known = [leader_known, id](const node_id& leader, std::uint64_t term) {
+  options.leader_known = [leader_known = made.leader_known, id](const node_id& leader,
+                                                                std::uint64_t term) {
     leader_known(id, leader, term);
   };
   // A recycled log never fills by itself; the store beside it does.
@@ -136,7 +167,7 @@ result<partition_replica_actor> start_replica(const node_context& of,
     const auto space = storage->space();
     return space && space->free_bytes > kept ? space->free_bytes - kept : 0;
   };
-  options.entry_bytes_max = std::min(options.entry_bytes_max, log.log->entry_bytes_max());
+  options.entry_bytes_max = std::min(options.entry_bytes_max, made.entry_bytes_max);
   options.announcing = announcing_of(of);
   options.announcing.hops = of.hops;
   options.took_office = [actors = of.actors, id](const auto& leader, const auto& announcer) {
@@ -168,10 +199,43 @@ result<partition_replica_actor> start_replica(const node_context& of,
   return of.system.spawn(partition_replica, std::move(options));
 }
 
+/// Of partitions that have left: a crash may have come before their replicas had removed them.
+void remove_former_seats(const node_context& of, const log_part& log, const database_part& in) {
+  std::set<std::string> kept;
+  for (const auto& [id, one] : in.replicas->all())
+    kept.insert(std::to_string(one.seat));
+  for (const auto& [seat, left] : log.log->recovered())
+    if (seat < queue::spool_group - 1 && !left.entries.empty())
+      caf::anon_send(log.writer, log_compact{seat, left.entries.back().index + 1, left.term});
+  auto& storage = of.ports.storage;
+  const auto folders = storage.list("partitions");
+  for (const auto& name : folders ? *folders : std::vector<std::string>{}) {
+    const auto folder = "partitions/" + name;
+    const auto files = kept.contains(name) ? ec::refused : storage.list(folder);
+    for (const auto& file : files ? *files : std::vector<std::string>{})
+      (void)storage.remove(fmt::format("{}/{}", folder, file));
+  }
+}
+
 }  // namespace
 
-std::string state_file(partition_id id) {
-  return "partitions/" + std::to_string(id) + "/state.sqlite";
+std::map<partition_id, replica_table::hosted> replica_table::all() const {
+  const auto lock = std::scoped_lock{guard_};
+  return all_;
+}
+
+void replica_table::put(partition_id id, hosted one) {
+  const auto lock = std::scoped_lock{guard_};
+  all_[id] = std::move(one);
+}
+
+void replica_table::erase(partition_id id) {
+  const auto lock = std::scoped_lock{guard_};
+  all_.erase(id);
+}
+
+std::string state_file(std::uint32_t seat) {
+  return "partitions/" + std::to_string(seat) + "/state.sqlite";
 }
 
 std::uint64_t disk_reserve(disk& storage) {
@@ -181,22 +245,38 @@ std::uint64_t disk_reserve(disk& storage) {
 }
 
 result<void> start_database(const node_context& of, const links::page_link_service& link,
-                            const leader_listener& leader_known, const log_part& log,
-                            database_part& made) {
+                            const log_part& log, database_part& made) {
   made.keeper = start_keeper(of, link);
+  made.entry_bytes_max = log.log->entry_bytes_max();
   DUNLIN_ASSERT(of.founded);
-  v1::PartitionRecord root;
-  *root.mutable_nodes() = of.founded->root_nodes();
-  std::vector<const v1::PartitionRecord*> all{&root};
-  for (const auto& partition : of.founded->partitions())
-    all.push_back(&partition);
-  for (const auto* one : all) {
-    const auto& members = one->nodes();
-    if (std::find(members.begin(), members.end(), of.self.name) == members.end()) continue;
-    auto replica = start_replica(of, leader_known, log, made, *one);
-    if (!replica) return replica.error();
-    of.links->serve("partition", one->id(), partition_actor(*replica));
-    made.replicas.emplace(one->id(), std::move(*replica));
+  const auto done = host_replicas(of, *of.founded, log, made, [](auto, const auto&) {});
+  if (done && !maps::is_as_founded(*of.founded)) remove_former_seats(of, log, made);
+  return done;
+}
+
+result<void> host_replicas(const node_context& of, const layout& map, const log_part& log,
+                           const database_part& in, const replica_listener& hosted) {
+  std::map<partition_id, v1::PartitionRecord> mine;
+  for (auto& one : maps::all_partitions(map))
+    if (maps::has(maps::holders(one), of.self.name)) mine[one.id()].Swap(&one);
+  for (const auto& [id, one] : in.replicas->all()) {
+    if (mine.contains(id) && maps::seat_of(mine.at(id), of.self.name) == one.seat) continue;
+    of.links->withdraw("partition", id);
+    in.replicas->erase(id);
+    hosted(id, {});
+    caf::anon_send(one.replica, retire{});
+  }
+  auto running = in.replicas->all();
+  for (const auto& [id, is] : mine) {
+    auto& one = running[id];
+    if (!one.replica) {
+      auto replica = start_replica(of, map, log, in, is);
+      if (!replica) return replica.error();
+      in.replicas->put(id, one = {maps::seat_of(is, of.self.name), std::move(*replica)});
+      of.links->serve("partition", id, partition_actor(one.replica));
+      hosted(id, one.replica);
+    }
+    if (!maps::is_as_founded(map)) caf::anon_send(one.replica, duty_of(of, map, is));
   }
   return {};
 }

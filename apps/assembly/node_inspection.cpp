@@ -78,8 +78,6 @@ inspection::directory::entries typed_actors(const node_context& of, const inspec
   inspection::directory::entries all;
   all["manager"] = named_manager(of, roles);
   all["router"] = named(roles.router, "GetMap");
-  for (const auto& [id, replica] : roles.database.replicas)
-    all[fmt::format("partition/{}", id)] = named(partition_actor(replica), "GetReplicaStatus");
   if (roles.queue)
     all["queue"] =
         named_with_status<message_queue_actor, queue_status_actor>(roles.queue, "GetQueueStatus");
@@ -116,6 +114,11 @@ void add_untyped(inspection::directory::entries& all, const kept_actors& kept) {
 
 }  // namespace
 
+void name_replica(inspection::directory& in, partition_id partition,
+                  const partition_actor& replica) {
+  in.add(fmt::format("partition/{}", partition), named(replica, "GetReplicaStatus"));
+}
+
 void name_office(inspection::directory& in, partition_id partition,
                  const leader_status_actor& leader, const announcer_status_actor& announcer) {
   in.add(fmt::format("leader/{}", partition), named(leader, "GetLeaderStatus"));
@@ -141,6 +144,8 @@ inspector_actor start_inspector(const node_context& of, const inspected_roles& r
   add_untyped(all, roles.kept);
   for (auto& [name, one] : all)
     of.actors->add(name, std::move(one));
+  for (const auto& [id, one] : roles.database.replicas->all())
+    name_replica(*of.actors, id, one.replica);
   if (of.ports.book)
     of.actors->set_passing([book = of.ports.book] {
       inspection::directory::entries open;

@@ -40,4 +40,7 @@ void name_office(inspection::directory& in, partition_id partition,
 /// To whoever watches the connection that it came on.
 void show_request(inspection::directory& to, const leg_table* legs, const http::request& what);
 
+void name_replica(inspection::directory& in, partition_id partition,
+                  const partition_actor& replica);
+
 }  // namespace dunlin::assembly

@@ -1,6 +1,7 @@
 /// NODE PARTS: the roles of a node, each spawned by one function. Internal to apps/assembly.
 #pragma once
 
+#include "actors/access_node/access_node.hpp"
 #include "actors/admission/admission.hpp"
 #include "actors/balancer/balancer.hpp"
 #include "actors/cache_update/cache_subscriber.hpp"
@@ -17,14 +18,18 @@
 #include "apps/assembly/ballast.hpp"
 #include "apps/assembly/home.hpp"
 #include "apps/assembly/node.hpp"
+#include "apps/assembly/node_roster.hpp"
+#include "messages/layout.hpp"
 #include "runtime/links/links.hpp"
 #include "runtime/links/pages/page_link.hpp"
 #include "runtime/links/pages/page_server.hpp"
+#include "runtime/map_board.hpp"
 #include "runtime/map_source.hpp"
 #include "runtime/observe/notices.hpp"
 
 #include <map>
 #include <memory>
+#include <mutex>
 #include <set>
 #include <string>
 #include <vector>
@@ -45,11 +50,16 @@ struct node_context {
   std::shared_ptr<message_loss> loss;
   std::shared_ptr<hop_log> hops;  ///< null: none are kept
   log_life life;                  ///< of database nodes
-  std::optional<layout> founded;  ///< what rules on a database node; none: it asks others
+  std::optional<layout> founded;  ///< that a database node starts by; none: it asks others
   /// What is not as it should be, for the status.
   std::shared_ptr<notices> board = std::make_shared<notices>();
   std::shared_ptr<inspection::directory> actors =
       std::make_shared<inspection::directory>(system.clock());
+  std::shared_ptr<node_roster> nodes = std::make_shared<node_roster>(cluster.nodes);
+  std::shared_ptr<map_board> map = std::make_shared<map_board>();
+
+  /// The root partition's id and all others, as far as the node knows them.
+  std::vector<partition_id> partition_ids() const;
 
   std::function<storage_node_actor(const node_id&)> storage_at() const;
   std::function<std::map<node_id, std::uint64_t>()> connected_peers() const;
@@ -66,19 +76,41 @@ result<void> open_log(const node_context& of, log_part& made);
 /// Spawns its writer, if it is open.
 result<void> start_log(const node_context& of, log_part& made);
 
-std::string state_file(partition_id id);  ///< of a replica
+std::string state_file(std::uint32_t seat);  ///< of a replica
 
+/// The replicas that run on a node. Thread safe.
+class replica_table {
+public:
+  struct hosted {
+    std::uint32_t seat = 0;
+    partition_replica_actor replica;
+  };
+  std::map<partition_id, hosted> all() const;
+  void put(partition_id id, hosted one);
+  void erase(partition_id id);
+
+private:
+  mutable std::mutex guard_;
+  std::map<partition_id, hosted> all_;
+};
+
+using leader_listener =
+    std::function<void(partition_id, const node_id& leader, std::uint64_t term)>;
 /// Partition replicas on the node's log.
 struct database_part {
   state_keeper_actor keeper;
-  std::map<partition_id, partition_replica_actor> replicas;
+  leader_listener leader_known;
+  std::uint64_t entry_bytes_max = 0;  ///< that the log takes
+  std::shared_ptr<replica_table> replicas = std::make_shared<replica_table>();
 };
-using leader_listener =
-    std::function<void(partition_id, const node_id& leader, std::uint64_t term)>;
 /// What was spawned before an error is in `made`, and is the caller's to end.
 result<void> start_database(const node_context& of, const links::page_link_service& link,
-                            const leader_listener& leader_known, const log_part& log,
-                            database_part& made);
+                            const log_part& log, database_part& made);
+/// Ends and starts replicas as the map says, which is on disk; `hosted` hears of each, of one that
+/// ends beforehand and without its handle.
+using replica_listener = std::function<void(partition_id, const partition_replica_actor&)>;
+result<void> host_replicas(const node_context& of, const layout& map, const log_part& log,
+                           const database_part& in, const replica_listener& hosted);
 
 /// Asks the root partition for the cluster's layout until somebody has told it. A node that has
 /// none keeps it and calls node_options.start_again; one that has another says so: a file that was
@@ -120,6 +152,7 @@ struct storage_part {
   storage_service service;
   std::vector<collector_actor> collectors;
   page_at_hand at_hand;
+  carrier_actor carrier;
 };
 result<void> start_storage(const node_context& of, const links::page_link_service& link,
                            const map_source& map, storage_part& made);
@@ -140,6 +173,17 @@ struct balance_part {
 balance_part start_balance(const node_context& of, const map_source& map);
 /// The balancer's listener; the last step, when all roles are there.
 result<void> listen(const node_context& of, const balance_part& part);
+
+/// Takes S3 requests and those of management.
+struct access_part {
+  coordinator_actor coordinator;
+  access_node_actor entry;
+  std::shared_ptr<request_gate> gate;
+};
+struct region_part;
+access_part start_access(const node_context& of, const partition_router_actor& router,
+                         const links::page_link_service& link, const cache_part& caches,
+                         const storage_part& storage, const region_part& region);
 
 /// Disk kept free: the smaller of 64 MiB and 5 %, so that small test disks work too.
 std::uint64_t disk_reserve(disk& storage);

@@ -67,12 +67,14 @@ result<void> listen(const node_context& of, const region_part& part, http::accep
 }
 
 std::optional<s3::direct_options> direct_options_of(const node_context& of) {
-  std::map<node_id, std::string> doors;
-  for (const auto& node : of.cluster.nodes)
-    if (node.pages) doors[node.name] = of.cluster.s3_scheme() + "://" + node.pages->text();
-  if (doors.empty()) return std::nullopt;
+  if (std::ranges::none_of(of.cluster.nodes, [](const auto& one) { return one.pages.has_value(); }))
+    return std::nullopt;
   return s3::direct_options{
-      sealer_of(of), std::move(doors),
+      sealer_of(of),
+      [nodes = of.nodes, scheme = of.cluster.s3_scheme()](const node_id& name) {
+        const auto node = nodes->find(name);
+        return node && node->pages ? scheme + "://" + node->pages->text() : std::string{};
+      },
       [self = of.self.name, peers = of.connected_peers()](const node_id& node) {
         return node == self || peers().contains(node);
       }};

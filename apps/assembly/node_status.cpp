@@ -89,6 +89,11 @@ std::string to_json(const node_status& status) {
       {"warnings", list(status.warnings)},
       {"troubles", list(status.troubles)},
       {"doubts", std::move(doubts)},
+      {"roster", json::object{{"epoch", status.roster.epoch},
+                              {"holders", list(status.roster.holders)},
+                              {"removed", list(status.roster.removed)},
+                              {"partitions", json::array(status.roster.partitions.begin(),
+                                                         status.roster.partitions.end())}}},
       {"sealing_keys",
        status.sealing_keys ? json::value(list(*status.sealing_keys)) : json::value(nullptr)}});
 }
@@ -120,6 +125,15 @@ result<node_status> parse_node_status(std::string_view text) {
     one.read("duty", into.duty);
     one.read("accusers", into.accusers);
   });
+  if (const auto* roster = from.find("roster")) {
+    const json_reader said{*roster};
+    said.read("epoch", status.roster.epoch);
+    said.read("holders", status.roster.holders);
+    said.read("removed", status.roster.removed);
+    said.each("partitions", [&](const json::value& one) {
+      status.roster.partitions.push_back(one.to_number<partition_id>(error));
+    });
+  }
   if (const auto* keys = from.find("sealing_keys"); keys && keys->is_array())
     from.read("sealing_keys", status.sealing_keys.emplace());
   if (const auto* storage = from.find("storage"); storage && storage->is_object())

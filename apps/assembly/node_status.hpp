@@ -47,6 +47,14 @@ struct member_doubt {
   std::vector<node_id> accusers;
 };
 
+/// What the node's map says; at epoch 0 nothing: the cluster is as it was founded.
+struct roster_status {
+  std::uint64_t epoch = 0;
+  std::vector<node_id> holders;  ///< of replicas or copies
+  std::vector<node_id> removed;
+  std::vector<partition_id> partitions;  ///< that own buckets
+};
+
 struct node_status {
   node_id name;
   std::int64_t pid = 0;
@@ -67,6 +75,7 @@ struct node_status {
   /// tell.
   std::optional<std::vector<std::string>> sealing_keys;
   std::vector<member_doubt> doubts;
+  roster_status roster;
 };
 
 std::string to_json(const node_status& status);

@@ -1,3 +1,4 @@
+#include "actors/collector/carrier.hpp"
 #include "apps/assembly/node_parts.hpp"
 #include "apps/assembly/note_keeper.hpp"
 #include "messages/cache_types.hpp"
@@ -57,6 +58,9 @@ storage_service_options options_of(const node_context& of) {
   storage_service_options options;
   options.detached = of.options.own_threads;
   options.writer.open = opener(of);
+  options.node.has_left = [map = of.map, self = of.self.name](std::uint32_t set) {
+    return map->has_left(set, self);
+  };
   options.repair.self = of.self.name;
   options.repair.storage_at = of.storage_at();
   options.repair.peers = of.connected_peers();
@@ -66,6 +70,16 @@ storage_service_options options_of(const node_context& of) {
     if (node.roles.contains(topology::role::storage) && node.name != of.self.name)
       options.repair.expected.insert(node.name);
   return options;
+}
+
+carrier_actor start_carrier(const node_context& of, const late_store& store,
+                            const links::page_link_service& link, const map_source& map) {
+  const auto held = [store]() -> std::optional<held_sets> {
+    const auto open = store.get();
+    if (!open) return std::nullopt;
+    return held_sets{open->bytes_by_set(), open->status().full};
+  };
+  return spawn_carrier(of.system, {of.self.name, of.map, held, of.storage_at(), link, map.router});
 }
 
 }  // namespace
@@ -111,6 +125,7 @@ result<void> start_storage(const node_context& of, const links::page_link_servic
   if (tuning.garbage_grace.count() > 0) collecting.grace = tuning.garbage_grace;
   if (tuning.sweep_interval.count() > 0) collecting.sweep_interval = tuning.sweep_interval;
   if (tuning.orphan_age.count() > 0) collecting.orphan_age = tuning.orphan_age;
+  made.carrier = start_carrier(of, store, link, map);
   made.collectors = spawn_collectors(of.system, collecting);
   return {};
 }

@@ -109,6 +109,18 @@ std::string to_json(const topology::node& node) {
   return json::serialize(to_object(node.name, topology::described(node)));
 }
 
+v1::Member to_member(const topology::node& node) {
+  v1::Member made;
+  made.set_name(node.name);
+  made.set_about(to_json(node));
+  made.set_database(node.roles.contains(topology::role::database));
+  made.set_storage(node.roles.contains(topology::role::storage));
+  made.set_rack(node.rack);
+  if (!node.control.loopback()) made.set_host(node.control.host);
+  made.set_weight(node.weight);
+  return made;
+}
+
 result<topology::node> parse_node(std::string_view text) {
   boost::system::error_code error;
   const auto value = json::parse(text, error);
@@ -125,6 +137,7 @@ result<topology::node> parse_node(std::string_view text) {
   words.address("balancer", made.balancer);
   words.address("leg", made.leg);
   words.address("gate", made.gate);
+  words.address("pages", made.pages);
   if (made.roles.contains(topology::role::access)) words.number("capacity", made.capacity);
   if (words.keys.contains("rack")) made.rack = words.keys["rack"];
   if (words.keys.contains("peer_group")) made.peer_group = words.keys["peer_group"];

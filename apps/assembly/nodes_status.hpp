@@ -4,6 +4,7 @@
 /// {"name","settings":{"objects.replicas":"3",…},"nodes":[{"name":"n1","roles":"access","control":"…",…}]}
 #pragma once
 
+#include "messages/dunlin/v1/stored.pb.h"
 #include "messages/vocabulary.hpp"
 #include "runtime/topology/topology.hpp"
 
@@ -34,5 +35,8 @@ std::string to_json(const topology::node& node);
 
 /// ec::bad_message: a key is missing, or its value cannot be read.
 result<topology::node> parse_node(std::string_view json);
+
+/// As the cluster map has it.
+v1::Member to_member(const topology::node& node);
 
 }  // namespace dunlin::assembly

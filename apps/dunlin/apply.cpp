@@ -1,11 +1,11 @@
-#include "apps/assembly/cluster_files.hpp"
 #include "apps/dunlin/apply_plan.hpp"
 #include "apps/dunlin/load.hpp"
-#include "runtime/crypto/random.hpp"
+#include "apps/dunlin/steward_line.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include <algorithm>
 #include <iostream>
 
 namespace dunlin::commands {
@@ -13,16 +13,6 @@ namespace dunlin::commands {
 using namespace std::chrono_literals;
 
 namespace {
-
-/// The certificate of a node is made before the others let it in.
-bool make_bundles(const topology::cluster& of) {
-  crypto::system_random random;
-  const auto outcome = assembly::init_cluster(of, random);
-  for (const auto& path : outcome.made)
-    std::cout << "made " << path << "\n";
-  if (!outcome.error.empty()) complain(outcome.error);
-  return outcome.error.empty();
-}
 
 /// To every node that answers; false: one has said no, and that was told.
 bool tell_all(const topology::cluster& of, const std::string& token, const topology::node& node) {
@@ -38,31 +28,76 @@ bool tell_all(const topology::cluster& of, const std::string& token, const topol
   return fine;
 }
 
-int apply(const std::string& file, bool only_show) {
-  const auto cluster = load(file);
+/// Nodes that hold no data join at each node, so also where no steward answers.
+int let_in(const steward_line& to, const apply_plan& plan) {
+  if (plan.joining.empty()) return done;
+  auto fine = true;
+  for (const auto* node : plan.joining)
+    fine = tell_all(to.of, to.token, *node) && fine;
+  if (!fine) return failed;
+  std::cout << fmt::format(
+      "{} let in; start what does not run yet: dunlin up {}, or dunlin node {} NAME\n",
+      plan.joining.size() == 1 ? "1 node is" : fmt::format("{} nodes are", plan.joining.size()),
+      to.of.file, to.of.file);
+  return done;
+}
+
+v1::LayoutOrder order_of(const topology::cluster& file,
+                         const std::vector<const topology::node*>& but = {}) {
+  v1::LayoutOrder order;
+  order.set_action(v1::LayoutOrder::APPLY);
+  for (const auto& node : file.nodes)
+    if (std::ranges::count(but, &node) == 0) *order.add_members() = assembly::to_member(node);
+  return order;
+}
+
+/// Until data are to move the map names no members, and earlier releases can read it.
+bool concerns_steward(const steward_line& to, const apply_plan& plan) {
+  const auto knows_members = [](const node_answer& one) {
+    return one.status && one.status->roster.epoch > 0;
+  };
+  if (plan.places) return true;
+  if (plan.differs() && std::ranges::any_of(ask_nodes(to.of, to.token, 3s), knows_members))
+    return true;
+  auto order = order_of(to.of, plan.joining);
+  order.set_only_plan(true);
+  return !to.ask(order, 0s).changes().empty();
+}
+
+struct apply_words {
+  bool only_show = false;
+  std::string expected;
+};
+
+int apply(const std::string& file, const apply_words& said) {
+  auto cluster = load(file);
   if (!cluster) return called_wrongly;
   const auto token = load_token(*cluster, file);
   if (!token) return failed;
-  const auto plan = plan_of(*cluster, ask_topology(*cluster, *token, 3s));
+  const steward_line to{std::move(*cluster), *token};
+  const auto plan = plan_of(to.of, ask_topology(to.of, *token, 3s));
   if (plan.nobody)
     return complain(fmt::format("no node of the cluster answers; start it: dunlin up {}", file));
-  std::cout << to_text(*cluster, plan);
+  const auto orders = plan.refused.empty() && concerns_steward(to, plan);
+  if (!orders || plan.differs()) std::cout << to_text(to.of, plan);
   if (!plan.refused.empty())
     return complain(
         "nothing was applied: what was decided when the cluster was founded stays; mend the lines "
         "with ! in " +
         file);
-  if (plan.joining.empty() || only_show) return done;
-  if (!make_bundles(*cluster)) return failed;
-  auto fine = true;
-  for (const auto* node : plan.joining)
-    fine = tell_all(*cluster, *token, *node) && fine;
-  if (!fine) return failed;
-  std::cout << fmt::format(
-      "{} let in; start what does not run yet: dunlin up {}, or dunlin node {} NAME\n",
-      plan.joining.size() == 1 ? "1 node is" : fmt::format("{} nodes are", plan.joining.size()),
-      file, file);
-  return done;
+  const auto brings_nodes = !plan.joining.empty() || !plan.placed.empty();
+  if (brings_nodes && !said.only_show && !make_bundles(to.of)) return failed;
+  if (orders) {
+    auto order = order_of(to.of);
+    order.set_only_plan(said.only_show);
+    order.set_plan(said.expected);
+    const auto outcome = to.give(order);
+    if (outcome == done && brings_nodes && !said.only_show)
+      std::cout << fmt::format(
+          "start what does not run yet: dunlin up {0}, or dunlin node {0} NAME\n", file);
+    return outcome;
+  }
+  return said.only_show ? done : let_in(to, plan);
 }
 
 }  // namespace
@@ -70,14 +105,14 @@ int apply(const std::string& file, bool only_show) {
 void add_apply(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
       "apply",
-      "Show what FILE says that the running cluster does not work with, and let new nodes with "
-      "roles access and balancer join it. Nothing is restarted.");
+      "Show what FILE says that the running cluster does not work with, let new nodes join, let "
+      "missing ones leave, and move data accordingly. Nothing is restarted.");
   auto file = optional_file(*command);
-  auto only_show = std::make_shared<bool>(false);
-  command->add_flag("--plan", *only_show, "only show it");
-  command->callback([&chosen, file, only_show] {
-    chosen = [file, only_show] { return commands::apply(*file, *only_show); };
-  });
+  auto said = std::make_shared<apply_words>();
+  command->add_flag("--plan", said->only_show, "only show it");
+  command->add_option("--expect", said->expected, "carry out the plan of this name, and no other");
+  command->callback(
+      [&chosen, file, said] { chosen = [file, said] { return commands::apply(*file, *said); }; });
 }
 
 }  // namespace dunlin::commands

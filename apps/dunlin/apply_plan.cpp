@@ -38,7 +38,7 @@ bool may_join(const topology::node& node) {
   });
 }
 
-/// Of "database, access": those that place data, which stay where the cluster was founded.
+/// Of "database, access": those that place data.
 std::vector<std::string_view> placing_roles(const described_keys& node) {
   const auto found = node.find("roles");
   std::vector<std::string_view> held;
@@ -57,10 +57,8 @@ public:
     for (const auto& [name, keys] : said.nodes)
       if (const auto* own = of_.find(name))
         compare(name, keys, topology::described(*own));
-      else if (const auto held = placing_roles(keys); !held.empty())
-        add(plan.refused,
-            fmt::format("node {} is not in the file, but has the role {}: put it back", name,
-                        fmt::join(held, " and ")));
+      else if (!placing_roles(keys).empty())
+        plan.places = true;
       else
         add(plan.later, fmt::format("node {} is not in the file", name));
     for (const auto& node : of_.nodes)
@@ -88,10 +86,13 @@ private:
   }
 
   void compare(const node_id& name, const described_keys& in_use, const described_keys& file) {
-    const auto stays = placing_roles(in_use) == placing_roles(file);
+    const auto holds = !placing_roles(in_use).empty();
+    if (placing_roles(in_use) != placing_roles(file)) plan.places = true;
     for (const auto& one : differences(in_use, file))
-      add(stays || !one.starts_with("roles: ") ? plan.later : plan.refused,
-          fmt::format("node {}: {}", name, one));
+      if (holds && (one.starts_with("rack: ") || one.starts_with("weight: ")))
+        plan.places = true;
+      else
+        add(plan.later, fmt::format("node {}: {}", name, one));
   }
 
   static void add(std::vector<std::string>& to, const std::string& sentence) {
@@ -99,21 +100,9 @@ private:
   }
 
   void join(const topology::node& node) {
-    if (node.roles.contains(topology::role::database))
-      return add(
-          plan.refused,
-          fmt::format("node {} is new and has the role database: only the nodes that founded "
-                      "the cluster have it",
-                      node.name));
-    if (!may_join(node))
-      return add(plan.later,
-                 fmt::format("node {} is new{}", node.name,
-                             node.roles.contains(topology::role::storage)
-                                 ? "; it gets no copies of objects: they stay on the nodes that "
-                                   "founded the cluster"
-                                 : ""));
-    if (std::find(plan.joining.begin(), plan.joining.end(), &node) == plan.joining.end())
-      plan.joining.push_back(&node);
+    auto& among = may_join(node) ? plan.joining : plan.placed;
+    if (std::find(among.begin(), among.end(), &node) == among.end()) among.push_back(&node);
+    if (!may_join(node)) plan.places = true;
   }
 
   const topology::cluster& of_;
@@ -130,9 +119,9 @@ apply_plan plan_of(const topology::cluster& of, const std::vector<nodes_answer>&
     }
   for (std::size_t i = 0; i < of.nodes.size() && i < answers.size(); ++i) {
     const auto* node = &of.nodes[i];
-    const auto& joining = all.plan.joining;
-    if (!answers[i].status && std::find(joining.begin(), joining.end(), node) == joining.end())
-      all.plan.silent.push_back(node->name);
+    const auto is_new =
+        std::ranges::count(all.plan.joining, node) + std::ranges::count(all.plan.placed, node) > 0;
+    if (!answers[i].status && !is_new) all.plan.silent.push_back(node->name);
   }
   return std::move(all.plan);
 }
@@ -156,7 +145,7 @@ std::string to_text(const topology::cluster& of, const apply_plan& plan) {
         "~ is in use when nodes start again; settings of [balance] at once: dunlin "
         "admin balance set {} KEY=VALUE\n",
         of.file);
-  if (text.empty()) text = "the cluster works with what the file says\n";
+  if (text.empty() && !plan.places) text = "the cluster works with what the file says\n";
   return text;
 }
 

@@ -10,10 +10,16 @@ namespace dunlin::commands {
 
 struct apply_plan {
   std::vector<const topology::node*> joining;  ///< nodes of the file that some node does not know
+  std::vector<const topology::node*> placed;   ///< the same, with roles that a steward gives work
   std::vector<std::string> later;    ///< differences that wait for a restart of nodes, for people
   std::vector<std::string> refused;  ///< differences that cannot be applied, for people
   std::vector<node_id> silent;       ///< known nodes that do not answer: they read the file anyway
   bool nobody = true;                ///< not one node answers
+  bool places = false;  ///< data or queues are to lie elsewhere: that is an order to the steward
+
+  bool differs() const {
+    return !joining.empty() || !placed.empty() || !later.empty() || !refused.empty();
+  }
 };
 
 /// `answers` are in the order of `of.nodes`; `of` outlives the plan.

@@ -59,11 +59,20 @@ partition_view view_partition(const assembly::replica_status& said,
   view.release = said.release;
   view.replicas = said.members;
   // Followers name a leader that died until they miss it: a leader is one who can be asked.
-  const auto alive = std::any_of(nodes.begin(), nodes.end(), [&](const node_view& n) {
-    return n.name == said.leader && n.state != "down";
+  // One that is leaving may be out of the file already.
+  const auto dead = std::any_of(nodes.begin(), nodes.end(), [&](const node_view& n) {
+    return n.name == said.leader && n.state == "down";
   });
-  if (alive) view.leader = said.leader;
+  if (!said.leader.empty() && !dead) view.leader = said.leader;
   return view;
+}
+
+/// That of the newest map that a node knows.
+assembly::roster_status newest_roster(const std::vector<node_answer>& answers) {
+  assembly::roster_status newest;
+  for (const auto& answer : answers)
+    if (answer.status && answer.status->roster.epoch > newest.epoch) newest = answer.status->roster;
+  return newest;
 }
 
 std::vector<partition_view> view_partitions(const topology::cluster& of,
@@ -78,12 +87,22 @@ std::vector<partition_view> view_partitions(const topology::cluster& of,
     }
   }
   std::map<partition_id, partition_view> views;
+  auto roster = newest_roster(answers);
+  const auto as_founded = roster.epoch == 0;
   for (const auto& [id, said] : best)
-    views[id] = view_partition(said, nodes);
-  // Those that nobody speaks of are where the file seeded them.
-  for (partition_id id = 0; id <= of.options.partitions; ++id)
+    if (as_founded || id == 0 || std::ranges::count(roster.partitions, id) > 0)
+      views[id] = view_partition(said, nodes);
+  // Those that nobody speaks of are where the file seeded them, unless they have moved.
+  for (partition_id id = 1; as_founded && id <= of.options.partitions; ++id)
+    roster.partitions.push_back(id);
+  roster.partitions.push_back(0);
+  for (const auto id : roster.partitions)
     if (!views.contains(id))
-      views[id] = {id, id == 0 ? "root" : "unknown", {}, 0, of.partition_nodes(id)};
+      views[id] = {id,
+                   id == 0 ? "root" : "unknown",
+                   {},
+                   0,
+                   as_founded ? of.partition_nodes(id) : std::vector<node_id>{}};
   std::vector<partition_view> list;
   for (auto& [id, view] : views)
     list.push_back(std::move(view));
@@ -131,6 +150,7 @@ void judge(cluster_view& view, const std::string& full_disks) {
   std::vector<std::string> absent, unfit, leaderless;
   auto serves = false, balances = false, takes_legs = false;
   for (const auto& node : view.nodes) {
+    if (node.state == "removed") continue;
     if (node.state == "down")
       absent.push_back(node.name);
     else if (node.state != "ready")
@@ -193,6 +213,13 @@ cluster_view view_of(const topology::cluster& of, const std::vector<node_answer>
         view_node(of, of.nodes[i], i < answers.size() ? answers[i] : node_answer{}));
   add_doubts(view.nodes, answers);
   view.partitions = view_partitions(of, answers, view.nodes);
+  const auto removed = newest_roster(answers).removed;
+  for (auto& node : view.nodes)
+    if (std::ranges::count(removed, node.name) > 0) {
+      node.state = "removed";
+      node.error.clear();
+      node.doubt.reset();
+    }
   compare_access_nodes(view);
   judge(view, want_of_room(of, answers));
   return view;

@@ -3,6 +3,8 @@
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/layout.hpp"
 #include "apps/dunlin/own_cluster.hpp"
+#include "apps/dunlin/poll.hpp"
+#include "runtime/crypto/random.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -60,21 +62,38 @@ static std::optional<assembly::layout> kept_layout(const topology::node& of) {
   return assembly::parse_layout(bytes.str());
 }
 
+static bool is_overtaken(const topology::cluster& of, const assembly::layout& kept) {
+  const auto token = assembly::read_token(of);
+  if (!token) return false;
+  return std::ranges::any_of(ask_nodes(of, *token, std::chrono::seconds{2}), [&](const auto& one) {
+    return one.status && one.status->roster.epoch > kept.epoch();
+  });
+}
+
 bool fits_data(const topology::cluster& of, const node_id& only) {
   std::vector<std::string> told;
-  for (const auto& node : of.nodes) {
-    const auto kept = only.empty() || node.name == only ? kept_layout(node) : std::nullopt;
-    if (!kept) continue;
-    for (auto& sentence : assembly::disagreements(of, *kept))
+  const auto tell = [&](std::vector<std::string> sentences) {
+    for (auto& sentence : sentences)
       if (std::find(told.begin(), told.end(), sentence) == told.end())
         told.push_back(std::move(sentence));
+  };
+  std::optional<assembly::layout> newest;
+  for (const auto& node : of.nodes) {
+    auto kept = kept_layout(node);
+    if (!kept) continue;
+    if (only.empty() || node.name == only) tell(assembly::disagreements(of, *kept));
+    if (!newest || kept->epoch() > newest->epoch()) newest = std::move(kept);
   }
+  // A node that was away knows of holders that have left since; those that run know better.
+  if (newest && !assembly::omissions(of, *newest).empty() && !is_overtaken(of, *newest))
+    tell(assembly::omissions(of, *newest));
   if (told.empty()) return true;
   for (const auto& sentence : told)
     std::cerr << of.file << ": " << sentence << "\n";
   complain(
       "the file does not fit the data that is stored, and nothing was started. What may change: "
-      "addresses, racks, settings, and new nodes with any role but database");
+      "addresses, racks, settings and new nodes; a node that holds data leaves while the cluster "
+      "runs");
   return false;
 }
 
@@ -105,6 +124,15 @@ std::optional<std::string> load_token(const topology::cluster& of, const std::st
           ? fmt::format("{} is not there: the cluster was never up; run: dunlin up {}", path, file)
           : fmt::format("cannot read the admin token {}: {}", path, to_string(token.error())));
   return {};
+}
+
+bool make_bundles(const topology::cluster& of) {
+  crypto::system_random random;
+  const auto outcome = assembly::init_cluster(of, random);
+  for (const auto& path : outcome.made)
+    std::cout << "made " << path << "\n";
+  if (!outcome.error.empty()) complain(outcome.error);
+  return outcome.error.empty();
 }
 
 int complain(std::string_view sentence) {

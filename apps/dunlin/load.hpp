@@ -36,4 +36,7 @@ std::optional<std::string> load_token(const topology::cluster& of, const std::st
 /// "dunlin: …" on stderr; returns `failed`.
 int complain(std::string_view sentence);
 
+/// The certificate of a node is made before the others let it in. False, with the reason told.
+bool make_bundles(const topology::cluster& of);
+
 }  // namespace dunlin::commands

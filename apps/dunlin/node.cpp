@@ -90,6 +90,7 @@ void add_node(CLI::App& app, action& chosen, node_runner run) {
        command->get_options([](const auto* one) { return one->get_positional(); }))
     positional->required(false);
   add_stop(*command, chosen);
+  add_node_orders(*command, chosen);
   command->callback([&chosen, command, file, name, run = std::move(run)] {
     if (!command->get_subcommands().empty()) return;
     if (file->empty()) throw CLI::RequiredError("FILE");

@@ -150,8 +150,12 @@ std::string ask_any(const topology::cluster& of, const http::call& call,
       last += to_string(answer.error());
       continue;
     }
-    if (answer->status == 404 && reason_of(*answer) == "no such path") {
+    if (answer->status == 405 || (answer->status == 404 && reason_of(*answer) == "no such path")) {
       last += "it runs a release that does not know this command";
+      continue;
+    }
+    if (answer->status == 503 && call.target == "/layout") {
+      last += reason_of(*answer);
       continue;
     }
     if (answer->status != 200) return reason_of(*answer);

@@ -8,6 +8,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace dunlin::testkit {
@@ -17,6 +18,12 @@ public:
   void step(const node_id& node, partition_id partition, const raft::raft_core& core,
             const raft::ready& work) {
     auto& invariants = partitions_[partition];
+    // A partition that has left the node and comes back is another replica.
+    if (const auto was = std::exchange(lives_[{node, partition}], core.life());
+        was != 0 && was != core.life()) {
+      invariants.renewed(node);
+      fresh_.erase({node, partition});
+    }
     // The first step of a life: what was not on disk may be gone.
     if (fresh_.insert({node, partition}).second)
       invariants.restarted(node, core.applied());
@@ -51,6 +58,7 @@ public:
 private:
   std::map<partition_id, raft::raft_invariants> partitions_;
   std::set<std::pair<node_id, partition_id>> fresh_;
+  std::map<std::pair<node_id, partition_id>, raft::life_t> lives_;
 };
 
 }  // namespace dunlin::testkit

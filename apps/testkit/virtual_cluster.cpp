@@ -393,6 +393,25 @@ v1::NodeStatus virtual_cluster::status(const node_id& name) {
   return heard->value_or(v1::NodeStatus{});
 }
 
+v1::LayoutReport virtual_cluster::order(const node_id& through, const v1::LayoutOrder& what) {
+  constexpr std::chrono::seconds patience{50};
+  auto heard = std::make_shared<std::optional<v1::LayoutReport>>();
+  v1::LayoutReport silence;
+  silence.set_refusal("no answer");
+  silence.set_for_now(true);
+  const auto steward = runs(through) ? machines_.at(through).node->steward() : steward_actor{};
+  if (!steward) return silence;
+  if (what.action() != v1::LayoutOrder::SHOW)
+    tell(fmt::format("order {} through {}", what.ShortDebugString(), through));
+  time_.system().spawn([=](caf::event_based_actor* self) {
+    self->request(steward, patience, what)
+        .then([heard](const v1::LayoutReport& report) { *heard = report; },
+              [heard, silence](const caf::error&) { *heard = silence; });
+  });
+  time_.run_until([&] { return heard->has_value(); }, patience);
+  return heard->value_or(silence);
+}
+
 std::optional<cache_answer> virtual_cluster::look_up(const node_id& name, const std::string& type,
                                                      const std::string& key,
                                                      std::uint64_t service) {

@@ -122,6 +122,9 @@ public:
   void lose_cache_updates(const node_id& name, double fraction);
   /// As `dunlin cache`: to the near caches of every service of the node; what became of it.
   caches_changed instruct(const node_id& name, const change_caches& wish);
+  /// As `dunlin apply`, `node drain` and their kin; waits in virtual time. No answer is a refusal
+  /// for now.
+  v1::LayoutReport order(const node_id& through, const v1::LayoutOrder& what);
   /// Every running node says READY, within `limit` of virtual time.
   bool wait_until_ready(std::chrono::seconds limit);
 

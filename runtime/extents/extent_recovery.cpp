@@ -104,6 +104,7 @@ void extent_store::count_rows(const lock& held) {
     digest_at(held, where->replica_set, *page).add(*page);
     ++pages_;
     bytes_ += where->length;
+    set_bytes_[where->replica_set] += where->length;
     if (auto at = extents_.find(where->extent); at != extents_.end())
       ++at->second.pages;
     else

@@ -46,6 +46,7 @@ void extent_store::put_row(const lock& held, const std::string& page, const plac
   ++extents_[where.extent].pages;
   ++pages_;
   bytes_ += where.length;
+  set_bytes_[where.replica_set] += where.length;
   row_written(held);
 }
 
@@ -58,7 +59,14 @@ void extent_store::erase_row(const lock& held, const std::string& page, const pl
   digest_at(held, where.replica_set, page).remove(page);
   --pages_;
   bytes_ -= where.length;
+  set_bytes_[where.replica_set] -= where.length;
   row_written(held);
+}
+
+std::map<std::uint32_t, std::uint64_t> extent_store::bytes_by_set() {
+  const lock held{mutex_};
+  std::erase_if(set_bytes_, [](const auto& one) { return one.second == 0; });
+  return set_bytes_;
 }
 
 void extent_store::put_indexed_through(const lock& held, std::uint32_t number,

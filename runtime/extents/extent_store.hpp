@@ -138,6 +138,9 @@ public:
   std::string read_through();
   result<void> set_read_through(const std::string& page);
 
+  /// Of each set of which any page is held.
+  std::map<std::uint32_t, std::uint64_t> bytes_by_set();
+
   /// Pages, of all sets.
   std::uint64_t held();
 
@@ -222,6 +225,7 @@ private:
   std::list<std::pair<std::uint32_t, std::shared_ptr<file>>> open_files_;  // newest use first
   std::uint64_t pages_ = 0;
   std::uint64_t bytes_ = 0;
+  std::map<std::uint32_t, std::uint64_t> set_bytes_;
   std::uint64_t damaged_ = 0;
   std::size_t rows_waiting_ = 0;
   std::size_t commits_waiting_ = 0;

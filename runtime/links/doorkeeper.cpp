@@ -96,7 +96,7 @@ void doorkeeper::forget(const byte_stream_ptr& greeted) {
 
 void doorkeeper::add_peer(const node_id& peer, const endpoint& where) {
   const auto lock = std::scoped_lock{guard_};
-  options_.peers.emplace(peer, where);
+  options_.peers.insert_or_assign(peer, where);
 }
 
 std::optional<endpoint> doorkeeper::address_of(const node_id& peer) const {

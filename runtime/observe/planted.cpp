@@ -11,7 +11,7 @@ namespace dunlin {
 
 namespace {
 
-constexpr std::array<std::string_view, 43> names = {
+constexpr std::array<std::string_view, 49> names = {
     "none",
     "old_term_commit_by_counting",
     "answer_before_fsync",
@@ -55,6 +55,12 @@ constexpr std::array<std::string_view, 43> names = {
     "leader_clock_trusted",
     "bypass_lifts_a_hold",
     "freed_part_still_counted",
+    "learner_counted",
+    "outgoing_half_ignored",
+    "stray_freed_unseen",
+    "changed_row_not_carried",
+    "cut_not_announced",
+    "retry_follows_the_range",
 };
 
 bug chosen() {

@@ -51,6 +51,12 @@ enum class bug : std::uint8_t {
   leader_clock_trusted,
   bypass_lifts_a_hold,
   freed_part_still_counted,
+  learner_counted,
+  outgoing_half_ignored,
+  stray_freed_unseen,
+  changed_row_not_carried,
+  cut_not_announced,
+  retry_follows_the_range,
 };
 
 #ifdef DUNLIN_PLANTED

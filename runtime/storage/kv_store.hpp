@@ -79,6 +79,8 @@ public:
   /// So much was committed since the last one that the next had better not wait for long.
   virtual bool wants_checkpoint() const { return false; }
 
+  /// What its entries take on disk, about; 0: unknown.
+  virtual std::uint64_t used_bytes() { return 0; }
   /// What erased entries have left for new ones, besides a little that is always kept.
   virtual std::uint64_t spare_bytes() { return 0; }
   /// A step of giving that back to the disk, which has it after the next commit and checkpoint.

@@ -304,6 +304,12 @@ void sqlite_store::checkpoint() {
   if (!state_->in_transaction) state_->connection.move_pages();
 }
 
+std::uint64_t sqlite_store::used_bytes() {
+  const auto pages = state_->connection.number("PRAGMA page_count") -
+                     state_->connection.number("PRAGMA freelist_count");
+  return static_cast<std::uint64_t>(pages * state_->page_bytes);
+}
+
 std::uint64_t sqlite_store::spare_bytes() {
   const auto pages = state_->connection.number("PRAGMA freelist_count") - state_->shrink_pages();
   return static_cast<std::uint64_t>(std::max<std::int64_t>(pages, 0) * state_->page_bytes);

@@ -58,6 +58,7 @@ public:
   bool wants_checkpoint() const override;
   /// Leaves an open transaction open.
   void checkpoint() override;
+  std::uint64_t used_bytes() override;
   std::uint64_t spare_bytes() override;
   /// A database that was made before release 4 cannot.
   bool shrink() override;

@@ -79,6 +79,12 @@ words described(const settings& what) {
   if (what.hops_kept != settings{}.hops_kept)
     into["admin.hops_kept"] = fmt::format("{}", what.hops_kept);
   if (what.joins_by_seed) into["discovery.join"] = show(true);
+  if (what.lost_after != settings{}.lost_after)
+    into["cluster.lost_after"] = show_duration(what.lost_after);
+  if (what.split_bytes != settings{}.split_bytes)
+    into["metadata.split_bytes"] = show_size(what.split_bytes);
+  if (what.split_rate != settings{}.split_rate)
+    into["metadata.split_rate"] = fmt::format("{}", what.split_rate);
   const auto& among = what.among_regions;
   if (among.forwards_at_once) into["region.redirect"] = "proxy";
   if (among.offline_max != region_settings{}.offline_max)
@@ -103,6 +109,7 @@ words described(const node& what) {
   if (what.leg) into["leg"] = what.leg->text();
   if (what.gate) into["gate"] = what.gate->text();
   if (what.pages) into["pages"] = what.pages->text();
+  if (what.weight != 1) into["weight"] = fmt::format("{}", what.weight);
   if (what.roles.contains(role::access)) {
     into["capacity"] = fmt::format("{}", what.capacity);
     into["peer_group"] = what.peer_group;

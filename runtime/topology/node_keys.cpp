@@ -34,6 +34,8 @@ public:
       node_.places["capacity"] = from_.where("capacity");
     from_.size("network_per_second", node_.value.network_per_second, 1u << 10,
                std::uint64_t(1) << 40);
+    if (from_.number("weight", node_.value.weight, 1, 1000))
+      node_.places["weight"] = from_.where("weight");
     read_peer_group();
     if (from_.text("rack", node_.value.rack) && node_.value.rack.empty())
       from_.refuse("rack", "is empty", "name the rack, or leave the key out");

@@ -75,6 +75,8 @@ private:
     to.folder = absolute_path(folder_of_file().string(), folder);
     note(from, "cluster", "plain_transport", from.flag("plain_transport", to.plain_transport));
     from.flag("allow_wildcard", into_.allow_wildcard);
+    from.duration("lost_after", to.lost_after, std::chrono::milliseconds{0},
+                  std::chrono::hours(24 * 365));
     from.finish();
   }
 
@@ -87,6 +89,8 @@ private:
     note(from, "metadata", "heartbeat", from.duration("heartbeat", to.heartbeat, 10ms, 10s));
     note(from, "metadata", "election", from.duration("election", to.election, 50ms, 60s));
     from.flag("read_lease", to.read_lease);
+    from.size("split_bytes", to.split_bytes, 0, std::uint64_t(1) << 40);
+    from.number("split_rate", to.split_rate, 0, 10'000'000);
     from.finish();
   }
 

@@ -154,7 +154,7 @@ void keys_of_roles(const draft& file, report& mistakes) {
          {bound{"s3", "an s3 address", role::access}, bound{"leg", "a leg address", role::access},
           bound{"gate", "a gate address", role::access},
           bound{"pages", "a pages address", role::storage},
-          bound{"capacity", "a capacity", role::access},
+          bound{"weight", "a weight", role::storage}, bound{"capacity", "a capacity", role::access},
           bound{"peer_group", "a peer_group", role::access},
           bound{"balancer", "a balancer address", role::balancer}})
       if (node.places.contains(key) && !node.value.roles.contains(needs))

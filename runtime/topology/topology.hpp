@@ -47,6 +47,7 @@ struct node {
   std::optional<endpoint> gate{};   ///< access nodes only: where other regions come in
   std::optional<endpoint> pages{};  ///< storage nodes only: clients with tickets
   std::optional<endpoint> seed{};   ///< control address of the node through which it joins
+  std::uint32_t weight = 1;         ///< of a storage node: its share of the replica sets
 };
 
 /// Of the near caches of one type (docs/decisions/0011).
@@ -124,6 +125,10 @@ struct settings {
   std::uint32_t hops_kept = 32'768;  ///< by each node, for `dunlin explain`; 0: none
   bool joins_by_seed = false;        ///< who has a certificate may join without being in the file
   region_settings among_regions;
+  /// Others take over what a node holds that has not answered for so long; 0: never.
+  std::chrono::milliseconds lost_after{0};
+  std::uint64_t split_bytes = 0;  ///< a larger partition is split; 0: never
+  std::uint32_t split_rate = 0;   ///< so is one with more requests a second; 0: never
 };
 
 struct cluster {

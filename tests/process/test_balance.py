@@ -233,7 +233,7 @@ class Balance(ClusterTest):
         self.assertIsNone(said["admission"])
         self.assertEqual({name: pid for name, pid in self.pids().items() if name != "n9"}, pids)
 
-    def test_f1_database_nodes_are_not_let_in_and_storage_nodes_come_with_a_restart(self):
+    def test_f1_nodes_that_hold_data_come_with_a_plan(self):
         with open(self.cluster.file, encoding="utf-8") as file:
             before = file.read()
         other = self.cluster.file + ".more.toml"
@@ -241,15 +241,13 @@ class Balance(ClusterTest):
         def apply_with(role):
             with open(other, "w", encoding="utf-8") as file:
                 file.write(before + f'[[node]]\nname = "x9"\nroles = ["{role}"]\ncontrol = "127.0.0.1:1"\nbulk = "127.0.0.1:2"\nadmin = "127.0.0.1:3"\n')
-            return dunlin("apply", other)
+            return dunlin("apply", other, "--plan")
 
-        done = apply_with("database")
-        self.assertEqual(done.returncode, 1)
-        self.assertIn("! node x9 is new and has the role database", done.stdout)
-        self.assertIn("nothing was applied", done.stderr)
-        done = apply_with("storage")
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("~ node x9 is new", done.stdout)
+        for role, takes in (("database", "partitions"), ("storage", "copies")):
+            done = apply_with(role)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertIn(f"+ node x9 takes {takes}", done.stdout)
+            self.assertIn("nothing was done", done.stdout)
 
 
 if __name__ == "__main__":

@@ -16,7 +16,7 @@ def formats():
     return sorted(name for name in os.listdir(RELEASED) if os.path.isdir(os.path.join(RELEASED, name)))
 
 
-class ReleasedData(unittest.TestCase):
+class Opening(unittest.TestCase):
     def environment(self, file):
         line = dunlin("env", file).stdout.strip()
         return {**os.environ, **dict(word.split("=", 1) for word in line[len("export "):].split())}
@@ -38,6 +38,8 @@ class ReleasedData(unittest.TestCase):
         done = dunlin("up", file, "--detach")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
+
+class ReleasedData(Opening):
     def test_each_opens_whole(self):
         self.assertIn("8d01fb8", formats())
         for release in formats():

@@ -6,7 +6,7 @@ import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
-from tests.support.cluster import Cluster, ROLES, content, dunlin  # noqa: E402
+from tests.support.cluster import Cluster, content, dunlin  # noqa: E402
 
 OBJECTS = 60
 
@@ -58,12 +58,7 @@ class TopologyEdits(unittest.TestCase):
         self.write(self.founded)
         self.whole()
 
-    def test_new_and_missing_database_nodes_are_refused(self):
-        self.write(self.founded)
-        self.cluster.add_to_file("n4", ROLES)
-        self.cluster.names.remove("n4")
-        with open(self.cluster.file, encoding="utf-8") as file:
-            self.refused(file.read(), "node n4 is new and has the role database")
+    def test_missing_database_nodes_are_refused(self):
         renamed = self.founded.replace('name = "n3"', 'name = "n9"')
         self.refused(renamed, "node n3 is missing")
 

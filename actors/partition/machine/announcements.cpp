@@ -48,6 +48,20 @@ void context::announce(std::uint64_t tick, std::string_view type, std::string_vi
   if (heard) heard(tick, type, key);
 }
 
+// Under an ordinal of its own: else nobody would miss it if it were lost.
+void context::announce_all(std::string_view type) {
+  v1::OutboxRecord row;
+  row.set_tick(next_tick());
+  row.set_type(std::string(cached::dropped_rows));
+  row.set_key(keys::number(state.announced_through()));
+  auto& all = *row.add_dropped_through();
+  all.set_type(std::string(type));
+  all.set_ordinal(next_ordinal(type));
+  put(table::outbox, keys::number(row.tick()), row);
+  state.set_outbox_rows(state.outbox_rows() + 1);
+  if (state.outbox_rows() > outbox_rows_max) collapse_outbox();
+}
+
 void context::collapse_outbox() {
   std::vector<std::string> rows;
   std::uint64_t unchanged_through = state.announced_through();
@@ -55,8 +69,8 @@ void context::collapse_outbox() {
   each(store, table::outbox, {}, [&](std::string_view key, std::string_view value) {
     const auto row = parse<v1::OutboxRecord>(value);
     if (row.type() == cached::dropped_rows) {
-      // An earlier collapse, always the oldest row, reaches further back than the trim.
-      unchanged_through = keys::read_number(row.key());
+      // An earlier collapse reaches further back than the trim.
+      unchanged_through = std::min(unchanged_through, keys::read_number(row.key()));
       for (const auto& one : row.dropped_through())
         dropped[one.type()] = one.ordinal();
     } else {
@@ -108,6 +122,7 @@ static std::optional<item_now> object_now(const context& at, std::string_view it
   if (item.size() <= keys::id_bytes) return item_now{};
   const auto bucket_id = item.substr(0, keys::id_bytes);
   const auto key = item.substr(keys::id_bytes);
+  if (at.owns(bucket_id) != status::OK) return std::nullopt;  // not any more
   auto found = find_object(at, bucket_id, key);
   if (!found) return item_now{};
   if (found->record.has_body() && found->record.size() >= carried_bytes_max) return std::nullopt;

@@ -83,6 +83,12 @@ bool knows_all(const context& at, std::uint64_t index, const v1::CommandBatch& b
 v1::CommandReply apply(context& at, const v1::CompareStates& command);
 v1::CommandReply apply(context& at, const v1::RestoreRows& command);
 
+// ranges.cpp
+v1::CommandReply apply(context& at, const v1::RangeCommand& command);
+
+// range_giving.cpp
+status::Status answer(const context& at, const v1::ReadRange& query, v1::QueryReply& reply);
+
 // seals.cpp
 v1::CommandReply apply(context& at, const v1::SealBucket& command);
 
@@ -90,6 +96,10 @@ v1::CommandReply apply(context& at, const v1::SealBucket& command);
 v1::CommandReply apply(context& at, const v1::FencePages& command);
 v1::CommandReply apply(context& at, const v1::ForgetGarbage& command);
 status::Status answer(const context& at, const v1::ListGarbage& query, v1::QueryReply& reply);
+
+/// Of another partition; its time begins anew.
+void take_fence(context& at, const std::string& row, v1::FenceRecord record);
+void take_garbage(context& at, const v1::GarbageRecord& record);
 
 /// Whether a page of the layout is garbage of this item, or of one of its older versions.
 bool buried(const context& at, const v1::Item& item, const v1::Layout& layout);
@@ -100,6 +110,7 @@ bool fenced(const context& at, const v1::Item& item, const v1::Layout& layout);
 // root.cpp
 v1::CommandReply apply(context& at, const v1::SeedCluster& command);
 v1::CommandReply apply(context& at, const v1::SetBalance& command);
+v1::CommandReply apply(context& at, const v1::ChangeLayout& command);
 v1::CommandReply apply(context& at, const v1::CreateBucket& command);
 v1::CommandReply apply(context& at, const v1::BeginDeleteBucket& command);
 v1::CommandReply apply(context& at, const v1::EndDeleteBucket& command);

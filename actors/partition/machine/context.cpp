@@ -2,6 +2,7 @@
 
 #include "actors/partition/machine/page_run.hpp"
 #include "messages/bucket_hash.hpp"
+#include "messages/cluster_map.hpp"
 #include "messages/releases.hpp"
 
 #include <algorithm>
@@ -11,8 +12,11 @@ namespace dunlin::machine {
 status::Status context::owns(std::string_view bucket_id) const {
   if (bucket_id.size() != keys::id_bytes) return status::INVALID;
   const auto hash = bucket_hash(bucket_id);
-  if (root() || hash < first_hash || hash > last_hash) return status::WRONG_PARTITION;
-  return status::OK;
+  return !root() && maps::contains(own_range(), hash) ? status::OK : status::WRONG_PARTITION;
+}
+
+v1::HashRange context::own_range() const {
+  return state.has_ranges() ? state.ranges().own() : maps::hashes(first_hash, last_hash);
 }
 
 status::Status context::owns(std::string_view bucket_id, std::string_view key) const {

@@ -35,7 +35,7 @@ inline constexpr std::uint64_t counted_max = 10'000;  ///< of each; policies: ma
 
 struct context {
   kv_store& store;
-  std::uint64_t first_hash = 0;
+  std::uint64_t first_hash = 0;  ///< that it began with, as the next
   std::uint64_t last_hash = 0;
   std::uint32_t knows = 0;  ///< release; no later one's commands are applied
   v1::PartitionState state{};
@@ -43,6 +43,8 @@ struct context {
   std::function<void(std::uint64_t tick, std::string_view type, std::string_view key)> heard{};
 
   bool root() const { return state.partition() == 0; }
+
+  v1::HashRange own_range() const;
 
   /// OK, INVALID (no 16-byte id) or WRONG_PARTITION.
   status::Status owns(std::string_view bucket_id) const;
@@ -65,6 +67,9 @@ struct context {
   /// after next_tick(), so that ordinals rise with ticks. Over its bound the oldest rows collapse
   /// to one of type "partition". announcements.cpp.
   void announce(std::uint64_t tick, std::string_view type, std::string_view key);
+
+  /// Anything of the type may have changed.
+  void announce_all(std::string_view type);
 
   /// Takes rows away that a queue has (decision 13).
   void trim_outbox(std::uint64_t announced_through);

@@ -92,6 +92,22 @@ bool buried(const context& at, const v1::Item& item, const v1::Layout& layout) {
   });
 }
 
+void take_fence(context& at, const std::string& row, v1::FenceRecord record) {
+  record.set_since_ms(at.elapsed_ms());
+  at.put(table::fences, row, record);
+  const auto since = static_cast<std::uint64_t>(record.since_ms());
+  at.store.put(table::fence_times, keys::number(since) + row, {});
+}
+
+void take_garbage(context& at, const v1::GarbageRecord& record) {
+  const auto is_new = [&](const v1::PageRun& run) {
+    return page_run::last_page(run) && !in_garbage(at, item_row(record.item()), run);
+  };
+  if (record.item().bucket_id().size() == keys::id_bytes &&
+      std::ranges::all_of(record.layout().runs(), is_new))
+    at.bury(record.item(), record.layout());
+}
+
 static void fence(context& at, std::string_view of_item, const v1::PageRun& run) {
   auto first = run.first_page();
   auto last = *page_run::last_page(run);
@@ -102,11 +118,7 @@ static void fence(context& at, std::string_view of_item, const v1::PageRun& run)
   }
   v1::FenceRecord record;
   record.set_first_page(first);
-  record.set_since_ms(at.elapsed_ms());
-  const auto row = keys::pages(of_item, run.replica_set(), last);
-  at.put(table::fences, row, record);
-  const auto since = static_cast<std::uint64_t>(record.since_ms());
-  at.store.put(table::fence_times, keys::number(since) + row, {});
+  take_fence(at, keys::pages(of_item, run.replica_set(), last), std::move(record));
 }
 
 /// A few of the oldest fences go with every new one, so that the table stays bounded.

@@ -1,6 +1,7 @@
 #include "actors/partition/machine/partition_machine.hpp"
 
 #include "actors/partition/machine/bodies.hpp"
+#include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/directory.hpp"
 #include "runtime/observe/planted.hpp"
@@ -13,7 +14,9 @@ static constexpr std::string_view state_key = "state";
 
 partition_machine::partition_machine(kv_store& store, partition_id id, std::uint64_t first_hash,
                                      std::uint64_t last_hash, std::uint32_t knows)
-    : context_(new context{store, first_hash, last_hash, knows}) {
+    : notes_(std::make_unique<change_notes>(store)),
+      context_(new context{*notes_, first_hash, last_hash, knows}) {
+  notes_->follow(context_->state);
   if (const auto held = context_->get<v1::PartitionState>(table::meta, state_key)) {
     context_->state = *held;
     if (held->partition() != id)
@@ -77,6 +80,8 @@ static v1::CommandReply dispatch(context& at, const v1::Command& command) {
     case v1::Command::kRemoveVersions: return apply(at, command.remove_versions());
     case v1::Command::kSetQuota: return apply(at, command.set_quota());
     case v1::Command::kWorld: return apply(at, command.world());
+    case v1::Command::kRange: return apply(at, command.range());
+    case v1::Command::kChangeLayout: return apply(at, command.change_layout());
     case v1::Command::kEnvelope:
       // Until all have agreed, as the first release answers what it does not know.
       if (at.state.release() < release_of_versions || command.envelope().has_raise_release() ||
@@ -108,6 +113,8 @@ void partition_machine::apply(std::uint64_t index, std::uint64_t term,
   at.trim_outbox(batch.announced_through());
   replies.reserve(static_cast<std::size_t>(batch.commands_size()));
   for (const auto& command : batch.commands()) {
+    // Only some replicas change rows for it, and all must hold the same notes.
+    notes_->pause(command.has_restore_rows());
     replies.push_back(run(at, command));
     attach_records(at, command.has_envelope() ? command.envelope() : command, replies.back());
     // Every reply carries a tick (decision 12): of the change, else the newest.
@@ -148,6 +155,7 @@ static status::Status dispatch(const context& at, const v1::PartitionQuery& quer
     case v1::PartitionQuery::kGetBucketRules: return answer(at, query.get_bucket_rules(), reply);
     case v1::PartitionQuery::kFitQuota: return answer(at, query.fit_quota(), reply);
     case v1::PartitionQuery::kGetBody: return answer(at, query.get_body(), reply);
+    case v1::PartitionQuery::kReadRange: return answer(at, query.read_range(), reply);
     case v1::PartitionQuery::kGetBucket: return answer(at, query.get_bucket(), reply);
     case v1::PartitionQuery::kListBuckets: return answer(at, query.list_buckets(), reply);
     case v1::PartitionQuery::kGetAccessKey: return answer(at, query.get_access_key(), reply);
@@ -192,7 +200,7 @@ std::uint64_t partition_machine::announced_through() const {
 std::uint32_t partition_machine::agreed_release() const { return context_->state.release(); }
 std::int64_t partition_machine::leader_time_ms() const { return context_->state.leader_time_ms(); }
 partition_id partition_machine::id() const { return context_->state.partition(); }
-std::uint64_t partition_machine::first_hash() const { return context_->first_hash; }
-std::uint64_t partition_machine::last_hash() const { return context_->last_hash; }
+std::uint64_t partition_machine::first_hash() const { return context_->own_range().first(); }
+std::uint64_t partition_machine::last_hash() const { return context_->own_range().last(); }
 
 }  // namespace dunlin

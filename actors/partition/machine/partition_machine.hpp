@@ -22,15 +22,16 @@ namespace dunlin {
 
 namespace machine {
 struct context;
-}
+class change_notes;
+}  // namespace machine
 
 /// The newest release whose commands this code applies. Each release that brings a command, or a
 /// field of one that changes what becomes of it, has the next number; release_needed() names what
 /// it brought, and whatever old code would do otherwise asks for PartitionState.release.
 /// 0: the first; 1: time that can be set right, comparison of replicas; 2: versions, locks, tags,
 /// checksums and encryption of objects, settings of buckets, groups and roles; 3: quotas;
-/// 4: small bodies, leases.
-inline constexpr std::uint32_t newest_release = 5;
+/// 4: small bodies, leases; 5: regions; 6: members and ranges that change.
+inline constexpr std::uint32_t newest_release = 6;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);
@@ -38,10 +39,10 @@ std::string unknown_in(const google::protobuf::Message& message);
 /// Every call may throw store_error: the replica must stop then, and must not commit the store.
 class partition_machine {
 public:
-  /// Continues from what the store holds. The range is of bucket_hash values, both ends inclusive;
-  /// partition 0 (root) owns no bucket range whatever is passed. Throws store_error
-  /// (invalid_argument) if the store belongs to another partition, and (unsupported) if it holds
-  /// what a later release than `knows` has written.
+  /// Continues from what the store holds. The range, which it began with, is of bucket_hash values,
+  /// both ends inclusive; partition 0 (root) owns no bucket range whatever is passed. Throws
+  /// store_error (invalid_argument) if the store belongs to another partition, and (unsupported) if
+  /// it holds what a later release than `knows` has written.
   partition_machine(kv_store& store, partition_id id, std::uint64_t first_hash,
                     std::uint64_t last_hash, std::uint32_t knows = newest_release);
   ~partition_machine();
@@ -123,8 +124,11 @@ public:
   partition_id id() const;
   std::uint64_t first_hash() const;
   std::uint64_t last_hash() const;
+  /// From the first of its buckets that has objects to the last.
+  v1::HashRange used_hashes() const;
 
 private:
+  std::unique_ptr<machine::change_notes> notes_;
   std::unique_ptr<machine::context> context_;
 };
 

@@ -2,10 +2,13 @@
 #include "actors/partition/machine/directory.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/cluster_map.hpp"
 #include "messages/releases.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 namespace dunlin::machine {
@@ -76,6 +79,40 @@ v1::CommandReply apply(context& at, const v1::SetBalance& command) {
   at.put(table::settings, cluster_map_row, *map);
   at.announce(map->tick(), cached::cluster_map, cached::cluster_map_key);
   return reply(status::OK, map->tick());
+}
+
+/// Each bucket has one partition.
+static bool covers_all_hashes(const v1::ClusterMap& map) {
+  std::map<std::uint64_t, std::uint64_t> ranges;
+  for (const auto& one : map.partitions())
+    if (!maps::is_empty(maps::range_of(one)) &&
+        !ranges.emplace(one.first_hash(), one.last_hash()).second)
+      return false;
+  auto before = UINT64_MAX;
+  for (const auto& [first, last] : ranges)
+    if (first != std::exchange(before, last) + 1) return false;
+  return !ranges.empty() && before == UINT64_MAX;
+}
+
+static bool has_nodes_for_all(const v1::ClusterMap& map) {
+  const auto has_nodes = [](const auto& one) { return !one.nodes().empty(); };
+  return !map.members().empty() && has_nodes(map.root()) &&
+         std::ranges::all_of(map.partitions(), has_nodes) &&
+         std::ranges::all_of(map.replica_sets(), has_nodes);
+}
+
+v1::CommandReply apply(context& at, const v1::ChangeLayout& command) {
+  if (!at.root()) return reply(status::WRONG_PARTITION);
+  auto before = find_cluster_map(at);
+  if (!before || before->epoch() + 1 != command.changed().epoch())
+    return reply(status::PRECONDITION_FAILED, at.state.tick());
+  auto map = maps::changed(std::move(*before), command);
+  if (!covers_all_hashes(map) || !has_nodes_for_all(map) || !fits(at, map))
+    return reply(status::INVALID);
+  map.set_tick(at.next_tick());
+  at.put(table::settings, cluster_map_row, map);
+  at.announce(map.tick(), cached::cluster_map, cached::cluster_map_key);
+  return reply(status::OK, map.tick());
 }
 
 std::optional<v1::BucketRecord> find_bucket(const context& at, std::string_view name) {

@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/direct.hpp"
 #include "actors/s3_gateway/store.hpp"
 #include "actors/s3_gateway/verbs.hpp"
+#include "messages/cluster_map.hpp"
 #include "messages/page_id.hpp"
 
 #include <algorithm>
@@ -31,7 +32,7 @@ const v1::ReplicaSetRecord* choose_set(context& c, const v1::ClusterMap& map) {
   for (int step = 0; step < map.replica_sets_size(); ++step) {
     const auto& set = map.replica_sets((first + step) % map.replica_sets_size());
     const auto open = std::ranges::count_if(set.nodes(), [&](const auto& node) {
-      return direct.doors.contains(node) && direct.is_up(node);
+      return !direct.door_of(node).empty() && direct.is_up(node);
     });
     if (open > std::exchange(most, std::max<std::int64_t>(most, open))) best = &set;
   }
@@ -94,7 +95,7 @@ void expect_receipts(const context& c, const v1::ClusterMap& map, const v1::Page
   for (std::uint64_t index = 0; const auto& page : pages->get_array()) {
     const auto id = page_at(run.first_page(), index++);
     std::vector<std::uint32_t> crcs;
-    for (const auto& node : set->nodes()) {
+    for (const auto& node : maps::sources(*set)) {
       const auto text = page.is_object() ? text_in(page.get_object(), node) : std::string{};
       const auto receipt = c.world.options().direct->seals.check(node, id, text);
       if (!receipt) continue;

@@ -64,34 +64,40 @@ TEST(ApplyPlan, F1LetsAccessNodesAndBalancersJoin) {
   EXPECT_THAT(commands::to_text(file, plan), HasSubstr("+ node a1"));
 }
 
-TEST(ApplyPlan, F1AnotherRoleIsRefusedByItsName) {
+TEST(ApplyPlan, F1NewDatabaseStorageAndQueueNodesAreForTheSteward) {
   const auto running = cluster_of({{"n1", all_roles}});
-  const auto file = cluster_of({{"n1", all_roles}, {"n2", all_roles}, {"a1", {role::access}}});
+  const auto file = cluster_of(
+      {{"n1", all_roles}, {"n2", all_roles}, {"q1", {role::queue}}, {"a1", {role::access}}});
   const auto plan = commands::plan_of(file, answers(file, running));
-  EXPECT_THAT(plan.refused, ElementsAre(HasSubstr("node n2 is new and has the role database")));
+  EXPECT_TRUE(plan.places);
+  EXPECT_THAT(names(plan.placed), ElementsAre("n2", "q1"));
+  EXPECT_THAT(names(plan.joining), ElementsAre("a1"));
+  EXPECT_TRUE(plan.refused.empty() && plan.later.empty() && plan.silent.empty());
 }
 
-TEST(ApplyPlan, ChangedNodesWaitForARestartAndMissingDataIsRefusedOnce) {
-  const auto running = cluster_of({{"n1", all_roles}, {"n2", all_roles}, {"n3", all_roles}});
-  auto file = cluster_of({{"n1", all_roles}, {"n2", all_roles}});
-  file.nodes[0].rack = "r2";
-  const auto plan = commands::plan_of(file, answers(file, running));
-  EXPECT_THAT(plan.later, ElementsAre("node n1: rack: default in use, r2 in the file"));
-  EXPECT_THAT(plan.refused, ElementsAre("node n3 is not in the file, but has the role database and "
-                                        "storage: put it back"));
-  EXPECT_TRUE(plan.joining.empty());
+TEST(ApplyPlan, F1RacksWeightsAndMissingHoldersAreForTheSteward) {
+  const auto running = cluster_of({{"n1", all_roles}, {"n2", all_roles}});
+  const auto only_places = [&](auto edit) {
+    auto file = running;
+    edit(file.nodes);
+    const auto plan = commands::plan_of(file, answers(file, running));
+    return plan.places && !plan.differs();
+  };
+  EXPECT_TRUE(only_places([](auto& nodes) { nodes[0].rack = "r2"; }));
+  EXPECT_TRUE(only_places([](auto& nodes) { nodes[0].weight *= 2; }));
+  EXPECT_TRUE(only_places([](auto& nodes) { nodes.pop_back(); }));
+  EXPECT_FALSE(only_places([](auto&) {}));
 }
 
-TEST(ApplyPlan, OfRolesOnlyThoseThatPlaceDataStay) {
+TEST(ApplyPlan, RolesWaitForARestartAndThoseThatPlaceDataMoveIt) {
   const auto running = cluster_of({{"n1", all_roles}, {"a1", {role::access}}});
   auto file = cluster_of({{"n1", {role::database, role::storage, role::queue}}});
   const auto plan = commands::plan_of(file, answers(file, running));
-  EXPECT_THAT(plan.refused, ElementsAre());
+  EXPECT_FALSE(plan.places);
   EXPECT_THAT(plan.later, Contains("node a1 is not in the file"));
   EXPECT_THAT(plan.later, Contains(HasSubstr("node n1: roles: ")));
   file.nodes[0].roles = {role::database, role::access};
-  EXPECT_THAT(commands::plan_of(file, answers(file, running)).refused,
-              ElementsAre(HasSubstr("node n1: roles: ")));
+  EXPECT_TRUE(commands::plan_of(file, answers(file, running)).places);
 }
 
 TEST(ApplyPlan, SettingsWaitForARestartAndStopNobodyFromJoining) {
@@ -102,15 +108,6 @@ TEST(ApplyPlan, SettingsWaitForARestartAndStopNobodyFromJoining) {
   EXPECT_THAT(plan.later, ElementsAre("s3.requests_max: 256 in use, 7 in the file"));
   EXPECT_THAT(names(plan.joining), ElementsAre("a1"));
   EXPECT_THAT(commands::to_text(file, plan), HasSubstr("when nodes start again"));
-}
-
-TEST(ApplyPlan, F1NewQueueAndStorageNodesWaitForARestart) {
-  const auto running = cluster_of({{"n1", all_roles}});
-  const auto file =
-      cluster_of({{"n1", all_roles}, {"q1", {role::queue}}, {"s1", {role::storage, role::access}}});
-  const auto plan = commands::plan_of(file, answers(file, running));
-  EXPECT_THAT(plan.later, ElementsAre("node q1 is new", HasSubstr("node s1 is new; it gets no")));
-  EXPECT_TRUE(plan.joining.empty() && plan.refused.empty());
 }
 
 TEST(ApplyPlan, WhatWasDecidedWhenTheClusterWasFoundedIsRefusedWithTheReason) {

@@ -106,9 +106,10 @@ TEST_F(FindLayout, AMarkSaysWhatIsFoundedNotTheFileOfTheFirstStart) {
 TEST_F(FindLayout, AFileThatSaysOtherwiseThanTheDataIsRefusedWithEachReason) {
   ASSERT_TRUE(found());
   file.options.partitions = 5;
-  add_node(file, "n9", {topology::role::database});
+  file.options.replica_sets = 99;
   EXPECT_EQ(find(founded).error(), ec::refused);
-  EXPECT_THAT(errors, AllOf(HasSubstr("metadata.partitions is 5"), HasSubstr("n9 is new")));
+  EXPECT_THAT(errors,
+              AllOf(HasSubstr("metadata.partitions is 5"), HasSubstr("replica_sets is 99")));
   file = some_cluster();
   file.nodes[1].rack = "moved";
   EXPECT_TRUE(find(founded).value());

@@ -35,7 +35,7 @@ template <class Edit>
 std::vector<std::string> told_after(topology::cluster founding, Edit edit) {
   const auto founded = assembly::make_layout(founding);
   edit(founding);
-  return assembly::disagreements(founding, founded);
+  return assembly::misfits(founding, founded);
 }
 
 template <class Edit>
@@ -91,15 +91,14 @@ TEST(Layout, ARoleThatHoldsDataIsNotTakenAway) {
               ElementsAre(AllOf(HasSubstr("node n2"), HasSubstr("role storage"))));
 }
 
-TEST(Layout, AVoterIsNeitherAddedNorReplaced) {
-  const auto added = AllOf(HasSubstr("node n9 is new"), HasSubstr("role database"));
-  EXPECT_THAT(told_after([](auto& file) { add_node(file, "n9", {role::database}); }),
-              ElementsAre(added));
+TEST(Layout, AVoterIsNotRenamedButDatabaseNodesMayComeNew) {
   EXPECT_THAT(told_after([](auto& file) { file.nodes[2].name = "n9"; }),
               UnorderedElementsAre(HasSubstr("n3 is missing, but it votes"),
-                                   HasSubstr("n3 is missing, but it holds"), added));
+                                   HasSubstr("n3 is missing, but it holds")));
+  EXPECT_THAT(told_after([](auto& file) { add_node(file, "n9", {role::database}); }),
+              ElementsAre());
   EXPECT_THAT(told_after(with_s1(), [](auto& file) { file.nodes[3].roles.insert(role::database); }),
-              ElementsAre(HasSubstr("node s1 is new and has the role database")));
+              ElementsAre());
 }
 
 // ---- what may change ----
@@ -130,11 +129,11 @@ TEST(Layout, NodesThatVoteOnNothingMayComeAndGo) {
   auto grown = some_cluster();
   for (const auto which : {role::access, role::balancer, role::queue, role::storage})
     add_node(grown, "new-" + std::string(to_string(which)), {which});
-  EXPECT_THAT(assembly::disagreements(grown, assembly::make_layout(some_cluster())), IsEmpty());
+  EXPECT_THAT(assembly::misfits(grown, assembly::make_layout(some_cluster())), IsEmpty());
   auto founding = some_cluster();
   for (const auto which : {role::access, role::balancer, role::queue})
     add_node(founding, "old-" + std::string(to_string(which)), {which});
-  EXPECT_THAT(assembly::disagreements(some_cluster(), assembly::make_layout(founding)), IsEmpty());
+  EXPECT_THAT(assembly::misfits(some_cluster(), assembly::make_layout(founding)), IsEmpty());
 }
 
 TEST(Layout, RolesThatHoldNoDataMayChange) {

@@ -38,15 +38,14 @@ struct ReadCore : ::testing::Test {
   read_core::effects seen;
 
   static read_core over(std::uint64_t length) {
-    return read_core(
-        {}, read_plan({run(1, length)}, 0, length),
-        [](const std::vector<node_id>& nodes, const std::map<node_id, std::uint32_t>& failures) {
-          auto order = nodes;
-          std::stable_sort(order.begin(), order.end(), [&](auto& a, auto& b) {
-            return failures.contains(a) < failures.contains(b);
-          });
-          return order;
-        });
+    return read_core({}, read_plan({run(1, length)}, 0, length),
+                     [](const resolved_run& of, const std::map<node_id, std::uint32_t>& failures) {
+                       auto order = of.nodes;
+                       std::stable_sort(order.begin(), order.end(), [&](auto& a, auto& b) {
+                         return failures.contains(a) < failures.contains(b);
+                       });
+                       return order;
+                     });
   }
   template <class Effect>
   std::vector<Effect> all() const {

@@ -70,6 +70,8 @@ partition_replica_actor::behavior_type own_replica(partition_replica_actor::poin
       [](const state_checkpointed&) {},
       [](const state_copied&) {},
       [](const state_fetched&) {},
+      [](const replica_duty&) {},
+      [](const retire&) {},
       [](const state_installed&) {},
       [](caf::tick_atom) {},
   };

@@ -34,6 +34,8 @@ partition_replica_actor::behavior_type fake_replica(partition_replica_actor::poi
       [](const state_checkpointed&) {},
       [](const state_copied&) {},
       [](const state_fetched&) {},
+      [](const replica_duty&) {},
+      [](const retire&) {},
       [](const state_installed&) {},
       [](caf::tick_atom) {},
   };

@@ -285,12 +285,15 @@ TEST_F(RouterWithMap, FetchesTheMapWhenAPartitionDoesNotOwnTheBucket) {
   EXPECT_EQ(again->node, "b");
 }
 
-TEST_F(RouterWithMap, HandsOverWrongPartitionWhenTheNewestMapSaysTheSame) {
+TEST_F(RouterWithMap, Q3WaitsForTheNextMapWhileARangeIsCutOff) {
   const auto out = sent(router.on_wish(now, 1, core::kind::query, core::to_bucket{5}, 1s));
   const auto fetch = reply(*out, core::verdict::wrong_partition);
   const auto again = sent(router.on_map(now, fetch->task, fetch->attempt, 1, two_halves()));
   EXPECT_FALSE(reply(*again, core::verdict::wrong_partition));
-  EXPECT_THAT(delivered, testing::ElementsAre(1));
+  EXPECT_THAT(delivered, testing::IsEmpty());
+  const auto moved = sent(router.on_newer_map(now, 2, {{1, 50, 99, {"a"}}, {2, 0, 49, {"b"}}}));
+  ASSERT_TRUE(moved);
+  EXPECT_EQ(moved->partition, 2u);
 }
 
 TEST_F(RouterWithMap, ReportsAnUnknownOutcomeWhenTimeIsUpInMidFlight) {

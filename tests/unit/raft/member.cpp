@@ -84,27 +84,31 @@ void member::renew(life_t life) {
 }
 
 /// As the state up to `through` says it.
-static std::optional<lives> accepted_in(const member::state& state, index_t through) {
-  std::optional<lives> newest;
+static std::optional<configuration> accepted_in(const member::state& state, index_t through) {
+  std::optional<configuration> newest;
   for (const auto& [index, e] : state)
     if (index <= through && e.kind == entry_kind::configuration)
       newest = text_codec().decode(*e.data);
   return newest;
 }
 
-lives_codec text_codec() {
-  return {[](const lives& all) {
+configuration_codec text_codec() {
+  return {[](const configuration& all) {
             std::ostringstream out;
-            for (const auto& [name, life] : all)
-              out << name << ' ' << life << ' ';
+            out << all.order << ' ';
+            for (const auto& [name, life] : all.voters)
+              out << "in " << name << ' ' << life << ' ';
+            for (const auto& [name, life] : all.outgoing)
+              out << "out " << name << ' ' << life << ' ';
             return text(out.str());
           },
           [](const std::string& bytes) {
             std::istringstream in{bytes};
-            lives all;
-            node_id name;
-            for (life_t life = 0; in >> name >> life;)
-              all[name] = life;
+            configuration all;
+            in >> all.order;
+            node_id half, name;
+            for (life_t life = 0; in >> half >> name >> life;)
+              (half == "in" ? all.voters : all.outgoing)[name] = life;
             return std::optional{all};
           }};
 }

@@ -72,7 +72,7 @@ private:
 };
 
 /// "a 1 b 2", for tests.
-lives_codec text_codec();
+configuration_codec text_codec();
 
 inline buffer text(const std::string& bytes) { return std::make_shared<const std::string>(bytes); }
 

@@ -134,6 +134,17 @@ TEST(RepairCore, KeepsToItsRate) {
   EXPECT_LE(pages, 48);
 }
 
+TEST(RepairCore, WhatWasFreedComesAgainWhenItIsAskedForByName) {
+  repair_core core(two_at_a_time());
+  core.forget(id(10), 2);
+  core.forget(id(12), 1);
+  core.forget(id(13), 1);
+  core.revive(id(11), 2);
+  for (const std::uint64_t page : {11, 12, 13})
+    core.add(1, id(page), 1, "b");
+  EXPECT_EQ(core.lacking(), 2u);
+}
+
 TEST(RepairCore, WhatIsFreedIsNotFetchedAnyMore) {
   repair_core core(two_at_a_time());
   ASSERT_TRUE(core.add(1, id(10), 10, "b"));

@@ -1,0 +1,224 @@
+#include "actors/collector/carrier_rounds.hpp"
+
+#include "actors/collector/collector_plan.hpp"
+#include "messages/page_id.hpp"
+#include "runtime/observe/planted.hpp"
+#include "runtime/observe/reached.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace dunlin::collector {
+
+namespace {
+
+using namespace std::chrono_literals;
+using page_ids = std::set<std::string>;
+
+constexpr std::uint32_t pages_a_list = 256;
+constexpr auto step_timeout = 10'000ms;
+constexpr auto look_interval = 100ms;
+/// No page has come for so long: is anything wrong?
+constexpr auto stall = 3000ms;
+
+/// The pages behind `after`, up to `last`; empty: no bound.
+struct span {
+  std::string after, last;
+};
+
+template <class Reply, class Wish>
+coro::task<Reply> ask_node(const carrier_round& at, node_id node, Wish wish) {
+  const auto storage = at.options.storage_at(node);
+  if (!storage) throw hindrance{node + " is not known here"};
+  auto asking = at.work.request<Reply>(storage, step_timeout, std::move(wish));
+  auto reply = co_await asking;
+  if (!reply) throw hindrance{fmt::format("{}: {}", node, to_string(reply.error()))};
+  co_return std::move(*reply);
+}
+
+v1::ListPages list_of(const carrier_round& at, const span& within) {
+  v1::ListPages wish;
+  wish.set_replica_set(at.job.set);
+  wish.set_after(within.after);
+  wish.set_last(within.last);
+  return wish;
+}
+
+/// Takes out of `pages`, which lie within the span, those that the node has; or those that it
+/// lacks.
+coro::task<void> sift(const carrier_round& at, node_id node, span within, page_ids& pages,
+                      bool keep_held) {
+  page_ids held;
+  for (auto more = true; more;) {
+    const auto wish = list_of(at, within);
+    const auto listed = co_await ask_node<v1::ListPagesReply>(at, node, wish);
+    for (const auto& one : listed.pages())
+      if (pages.contains(within.after = one.page())) held.insert(one.page());
+    more = listed.truncated() && !listed.pages().empty();
+  }
+  std::erase_if(pages, [&](const auto& page) { return held.contains(page) != keep_held; });
+}
+
+coro::task<bool> is_damaged(const carrier_round& at, node_id node, std::string page) {
+  v1::OpenTransfer wish;
+  wish.set_operation(v1::OpenTransfer::READ);
+  wish.set_first_page(page);
+  wish.set_pages(1);
+  wish.set_replica_set(at.job.set);
+  const auto ticket = co_await ask_node<v1::Ticket>(at, node, wish);
+  exchange_page read{node, {}, step_timeout};
+  read.transfer.head.set_ticket(ticket.secret());
+  read.transfer.head.set_operation(v1::OpenTransfer::READ);
+  read.transfer.head.set_page(page);
+  auto reading = at.work.request<page_answer>(at.options.link, 2 * step_timeout, read);
+  const auto bytes = co_await reading;
+  co_return !bytes && bytes.error() == ec::damaged;
+}
+
+coro::task<void> order_copies(const carrier_round& at, node_id from, node_id to,
+                              const page_ids& pages) {
+  std::map<std::size_t, std::pair<storage_node_actor, v1::RepairPages>> wishes;
+  const auto storage = at.options.storage_at(to);
+  if (!storage) throw hindrance{to + " is not known here"};
+  for (auto& range : ranges_of(pages)) {
+    auto& [whom, wish] = wishes[wishes.size()];
+    whom = storage;
+    wish.set_replica_set(at.job.set);
+    wish.set_source(from);
+    *wish.mutable_range() = std::move(range);
+  }
+  // What it has not heard of does not come, and is asked for again.
+  auto asking = at.work.request_all<v1::RepairPagesReply>(std::move(wishes), step_timeout);
+  co_await asking;
+}
+
+/// Until the pages have come, or none has for a while.
+coro::task<void> await_copies(const carrier_round& at, node_id to, span within, page_ids& pages) {
+  for (auto since = at.work.now(); !pages.empty() && at.work.now() - since < stall;) {
+    co_await at.work.sleep(look_interval);
+    const auto before = pages.size();
+    co_await sift(at, to, within, pages, false);
+    if (pages.size() < before) since = at.work.now();
+  }
+}
+
+/// Afterwards `to` has each of the pages that `from` has whole.
+coro::task<void> bring(const carrier_round& at, node_id from, node_id to, span within,
+                       page_ids pages) {
+  co_await sift(at, to, within, pages, false);
+  const v1::GetStorageStatus question;
+  for (std::optional<std::uint64_t> repairs; !pages.empty();) {
+    co_await order_copies(at, from, to, pages);
+    co_await await_copies(at, to, within, pages);
+    if (pages.empty()) break;
+    if (!at.goes_on()) throw hindrance{};
+    co_await sift(at, from, within, pages, true);  // freed meanwhile
+    const auto status = co_await ask_node<v1::StorageStatus>(at, to, question);
+    if (status.full()) throw hindrance{"the disk of " + to + " is full"};
+    // Other pages have had its budget.
+    if (std::exchange(repairs, status.repairs_total()) != status.repairs_total()) continue;
+    while (!pages.empty()) {
+      const auto damaged = co_await is_damaged(at, from, *pages.begin());
+      if (!damaged) throw hindrance{fmt::format("no pages come from {} to {}", from, to)};
+      DUNLIN_REACHED("carrier.damaged_page_left");
+      pages.erase(pages.begin());
+    }
+  }
+}
+
+/// The next pages of a node, and the span that has just these; none: it has no more.
+coro::task<page_ids> next_pages(const carrier_round& at, node_id node, span& within) {
+  if (!at.goes_on()) throw hindrance{};
+  within = {within.last, {}};
+  auto wish = list_of(at, within);
+  wish.set_items_max(pages_a_list);
+  const auto listed = co_await ask_node<v1::ListPagesReply>(at, node, wish);
+  page_ids pages;
+  for (const auto& one : listed.pages())
+    pages.insert(within.last = one.page());
+  co_return pages;
+}
+
+coro::task<void> free_here(const carrier_round& at, const page_ids& pages) {
+  v1::FreePages wish;
+  for (auto& range : ranges_of(pages))
+    *wish.add_ranges() = std::move(range);
+  if (!pages.empty()) co_await ask_node<v1::FreePagesReply>(at, at.options.self, wish);
+}
+
+/// Answers what the partition lets go of the pages, which no commit can name afterwards.
+coro::task<page_ids> fence_unnamed(const carrier_round& at, held_item held) {
+  v1::RoutedCommand wish;
+  wish.mutable_route()->set_bucket_id(held.item.bucket_id());
+  *wish.mutable_command()->mutable_fence_pages() = fence(held);
+  wish.set_timeout_ms(static_cast<std::uint32_t>(step_timeout.count() / 2));
+  auto asking = at.work.request<v1::CommandReply>(at.options.router, step_timeout, wish);
+  const auto reply = co_await asking;
+  if (!reply) throw hindrance{"a partition does not say which pages it names"};
+  page_ids pages;
+  const auto let_go = unkept(wish.command().fence_pages(), *reply);
+  for (const auto& range : let_go.ranges())
+    for (std::uint64_t i = 0; i < range.pages(); ++i)
+      pages.insert(page_at(range.first_page(), i));
+  co_return pages;
+}
+
+/// What none of the set's nodes has was deleted while this one was away, or is its last copy: the
+/// first is freed, the second handed over. Both leave `pages`.
+coro::task<void> settle_lone_pages(const carrier_round& at, span within, page_ids& pages) {
+  auto lone = pages;
+  for (const auto& node : at.job.nodes)
+    if (!lone.empty()) co_await sift(at, node, within, lone, false);
+  if (lone.empty() || at.job.nodes.empty()) co_return;
+  std::erase_if(pages, [&](const auto& page) { return lone.contains(page); });
+  auto wish = list_of(at, within);
+  wish.set_with_items(true);
+  const auto listed = co_await ask_node<v1::ListPagesReply>(at, at.options.self, wish);
+  for (auto& held : group(listed, at.job.set)) {
+    std::erase_if(held.pages, [&](const auto& page) { return !lone.contains(page); });
+    if (held.pages.empty()) continue;
+    const auto unnamed = co_await fence_unnamed(at, held);
+    if (!unnamed.empty()) DUNLIN_REACHED("carrier.deleted_pages_not_brought_back");
+    co_await free_here(at, unnamed);
+    std::erase_if(lone, [&](const auto& page) { return unnamed.contains(page); });
+  }
+  for (const auto& node : at.job.nodes)
+    if (!lone.empty()) co_await bring(at, at.options.self, node, within, lone);
+}
+
+coro::task<void> fetch_from(const carrier_round& at, node_id node) {
+  for (span within;;) {
+    const auto pages = co_await next_pages(at, node, within);
+    if (pages.empty()) co_return;
+    co_await bring(at, node, at.options.self, within, pages);
+  }
+}
+
+coro::task<void> go_through_own(const carrier_round& at) {
+  using task = carrying::task;
+  const auto what = at.job.what;
+  for (span within;;) {
+    auto pages = co_await next_pages(at, at.options.self, within);
+    if (pages.empty()) co_return;
+    if (what == task::give_up && planted(bug::stray_freed_unseen)) co_await free_here(at, pages);
+    if (what != task::hand_over) co_await settle_lone_pages(at, within, pages);
+    if (what == task::fetch || what == task::offer || pages.empty()) continue;
+    for (const auto& node : at.job.nodes)
+      co_await bring(at, at.options.self, node, within, pages);
+    if (what == task::give_up) co_await free_here(at, pages);
+  }
+}
+
+}  // namespace
+
+// A disk that was away is rid of what was deleted meanwhile before anybody copies from it.
+coro::task<void> carry(carrier_round round) {
+  co_await go_through_own(round);
+  if (round.job.what != carrying::task::fetch) co_return;
+  for (const auto& node : round.job.nodes)
+    co_await fetch_from(round, node);
+}
+
+}  // namespace dunlin::collector

@@ -1,0 +1,29 @@
+/// CARRIER ROUNDS: one walk through the pages of one replica set. Internal to the carrier.
+#pragma once
+
+#include "actors/collector/carrier.hpp"
+#include "actors/collector/carrier_plan.hpp"
+#include "runtime/errands.hpp"
+
+#include <functional>
+#include <string>
+
+namespace dunlin::collector {
+
+using carrier_shell = carrier_actor::extend<caf::reacts_to<errand_turn>>;
+
+/// Thrown: it is to be begun again later.
+struct hindrance {
+  std::string sentence;  ///< empty: something else has become more important
+};
+
+struct carrier_round {
+  errands<carrier_shell>& work;
+  const carrier_options& options;
+  carrying job;
+  std::function<bool()> goes_on;  ///< asked between two lists of pages
+};
+
+coro::task<void> carry(carrier_round round);
+
+}  // namespace dunlin::collector

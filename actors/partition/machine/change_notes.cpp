@@ -1,0 +1,53 @@
+#include "actors/partition/machine/change_notes.hpp"
+
+#include "actors/partition/machine/context.hpp"
+#include "messages/bucket_hash.hpp"
+#include "messages/cluster_map.hpp"
+#include "runtime/observe/planted.hpp"
+
+#include <algorithm>
+
+namespace dunlin::machine {
+
+bool lies_in(const v1::HashRange& range, std::string_view row) {
+  constexpr auto hash_bytes = sizeof(std::uint64_t);
+  return row.size() >= hash_bytes &&
+         maps::contains(range, keys::read_number(row.substr(0, hash_bytes)));
+}
+
+bool lies_in(const v1::HashRange& range, const v1::GarbageRecord& garbage) {
+  return maps::contains(range, bucket_hash(garbage.item().bucket_id()));
+}
+
+std::string note_row(std::uint64_t number) {
+  return std::string(note_prefix) + keys::number(number);
+}
+
+bool change_notes::is_given(table where, std::string_view key) const {
+  return std::ranges::count(bucket_tables, where) > 0 && lies_in(state_->ranges().range(), key);
+}
+
+void change_notes::note(table where, std::string_view key) {
+  auto& ranges = *state_->mutable_ranges();
+  ranges.set_changes(ranges.changes() + 1);
+  v1::RowPlace place;
+  place.set_table(static_cast<std::uint32_t>(where));
+  place.set_key(std::string(key));
+  rows_.put(table::meta, note_row(ranges.changes()), place.SerializeAsString());
+}
+
+void change_notes::put(table where, std::string_view key, std::string_view value) {
+  rows_.put(where, key, value);
+  if (!gives()) return;
+  if (where == table::garbage
+          ? lies_in(state_->ranges().range(), context::parse<v1::GarbageRecord>(value))
+          : is_given(where, key))
+    note(where, key);
+}
+
+void change_notes::erase(table where, std::string_view key) {
+  rows_.erase(where, key);
+  if (gives() && is_given(where, key) && !planted(bug::changed_row_not_carried)) note(where, key);
+}
+
+}  // namespace dunlin::machine

@@ -1,0 +1,61 @@
+/// CHANGE NOTES: a partition's store, which notes each row that changes in the range that the
+/// partition is giving away: these are read again (docs/decisions/0032). Internal to the machine.
+#pragma once
+
+#include "messages/dunlin/v1/stored.pb.h"
+#include "runtime/storage/kv_store.hpp"
+
+#include <array>
+#include <string>
+#include <string_view>
+
+namespace dunlin::machine {
+
+/// Whose keys begin with the hash of their bucket, and which go with it. Small bodies go with their
+/// objects, and garbage, which lies by its age, after all these.
+inline constexpr std::array bucket_tables{table::settings, table::seals,   table::uploads,
+                                          table::parts,    table::objects, table::pages,
+                                          table::fences};
+
+/// Of a row of one of these.
+bool lies_in(const v1::HashRange& range, std::string_view row);
+bool lies_in(const v1::HashRange& range, const v1::GarbageRecord& garbage);
+
+/// In table::meta; a number follows, and the value is a v1::RowPlace.
+inline constexpr std::string_view note_prefix = "changed/";
+std::string note_row(std::uint64_t number);
+
+class change_notes final : public kv_store {
+public:
+  explicit change_notes(kv_store& rows) : rows_{rows} {}
+
+  /// It says what is given, counts the notes, and outlives this.
+  void follow(v1::PartitionState& state) { state_ = &state; }
+  void pause(bool yes) { paused_ = yes; }
+
+  void put(table where, std::string_view key, std::string_view value) override;
+  void erase(table where, std::string_view key) override;
+
+  std::optional<std::string> get(table where, std::string_view key) override {
+    return rows_.get(where, key);
+  }
+  void scan(table where, std::string_view from, const visitor& visit) override {
+    rows_.scan(where, from, visit);
+  }
+  void scan_back(table where, std::string_view from, const visitor& visit) override {
+    rows_.scan_back(where, from, visit);
+  }
+  void commit() override { rows_.commit(); }
+  void checkpoint() override { rows_.checkpoint(); }
+
+private:
+  bool gives() const { return state_->ranges().part() == v1::RangeState::GIVES && !paused_; }
+  bool is_given(table where, std::string_view key) const;
+  void note(table where, std::string_view key);
+
+  kv_store& rows_;
+  v1::PartitionState* state_ = nullptr;
+  bool paused_ = false;
+};
+
+}  // namespace dunlin::machine

@@ -1,0 +1,143 @@
+// How the rows of a range are read for its taker: each table once, then each row that has changed
+// since the handover began, as it is now (docs/decisions/0032).
+#include "actors/partition/machine/bodies.hpp"
+#include "actors/partition/machine/change_notes.hpp"
+#include "actors/partition/machine/partition_machine.hpp"
+#include "messages/cluster_map.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace dunlin {
+
+namespace machine {
+
+namespace {
+
+/// That one page looks at, whether it takes them or not.
+constexpr std::size_t page_rows_max = 1000;
+
+class range_reader {
+public:
+  range_reader(const context& at, const v1::ReadRange& query, v1::QueryReply& reply)
+      : at_{at},
+        query_{query},
+        reply_{reply},
+        page_{*reply.mutable_range_page()},
+        cursor_{*page_.mutable_to()} {
+    cursor_ = *page_.mutable_from() = query.from();
+  }
+
+  status::Status read() {
+    while (!full_ && cursor_.step() <= bucket_tables.size())
+      read_table();
+    if (!full_) read_notes();
+    if (!reply_.damaged_row().empty()) return status::BODY_DAMAGED;
+    page_.set_more(full_);
+    page_.set_last(!full_ && at_.state.ranges().part() == v1::RangeState::GAVE);
+    page_.set_tick(at_.state.tick());
+    return status::OK;
+  }
+
+private:
+  void read_table() {
+    const auto& range = at_.state.ranges().range();
+    const auto by_bucket = cursor_.step() < bucket_tables.size();
+    const auto where = by_bucket ? bucket_tables.at(cursor_.step()) : table::garbage;
+    const auto from =
+        by_bucket ? std::max(cursor_.from(), keys::number(range.first())) : cursor_.from();
+    at_.store.scan(where, from, [&](std::string_view row, std::string_view value) {
+      if (by_bucket && !lies_in(range, row)) return false;
+      cursor_.set_from(std::string(row));
+      if (by_bucket || lies_in(range, context::parse<v1::GarbageRecord>(value)))
+        return add(where, row, std::string(value));
+      return looks_on();
+    });
+    if (full_) return;
+    cursor_.set_step(cursor_.step() + 1);
+    cursor_.clear_from();
+  }
+
+  void read_notes() {
+    while (cursor_.change() < at_.state.ranges().changes()) {
+      const auto place = at_.get<v1::RowPlace>(table::meta, note_row(cursor_.change() + 1));
+      if (!place) throw store_error(ec::damaged, "the note of a changed row is missing");
+      const auto where = static_cast<table>(place->table());
+      if (!add(where, place->key(), at_.store.get(where, place->key()))) return;
+      cursor_.set_change(cursor_.change() + 1);
+    }
+  }
+
+  bool looks_on() {
+    full_ = full_ || ++looked_at_ > page_rows_max;
+    return !full_;
+  }
+
+  /// False: the row is the first of the next page.
+  bool add(table where, std::string_view key, std::optional<std::string> value) {
+    v1::RangePage::Row row;
+    row.set_table(static_cast<std::uint32_t>(where));
+    row.set_key(std::string(key));
+    if (value) row.set_value(std::move(*value));
+    const auto sound = where != table::objects || !row.has_value() || add_body(row);
+    bytes_ += row.ByteSizeLong();
+    // Damage would be copied to all replicas of the taker: this one has to mend it first.
+    if (page_.rows().empty() && !sound && !query_.with_damage()) reply_.set_damaged_row(row.key());
+    full_ = page_.rows().empty() ? !reply_.damaged_row().empty()
+                                 : !sound || bytes_ > query_.bytes_max();
+    if (!looks_on()) return false;
+    *page_.add_rows() = std::move(row);
+    return true;
+  }
+
+  bool add_body(v1::RangePage::Row& row) const {
+    current_object version{row.key(), context::parse<v1::ObjectRecord>(row.value())};
+    if (!version.record.has_body()) return true;
+    const auto sound = load_body(at_, version);
+    row.set_body(sound ? version.record.body().bytes()
+                       : at_.store.get(table::bodies, row.key()).value_or(""));
+    return sound;
+  }
+
+  const context& at_;
+  const v1::ReadRange& query_;
+  v1::QueryReply& reply_;
+  v1::RangePage& page_;
+  v1::RangeCursor& cursor_;
+  std::size_t bytes_ = 0;
+  std::size_t looked_at_ = 0;
+  bool full_ = false;
+};
+
+}  // namespace
+
+status::Status answer(const context& at, const v1::ReadRange& query, v1::QueryReply& reply) {
+  const auto& ranges = at.state.ranges();
+  if (ranges.order() != query.order() ||
+      (ranges.part() != v1::RangeState::GIVES && ranges.part() != v1::RangeState::GAVE))
+    return status::PRECONDITION_FAILED;
+  return range_reader{at, query, reply}.read();
+}
+
+}  // namespace machine
+
+v1::HashRange partition_machine::used_hashes() const {
+  const auto own = context_->own_range();
+  auto used = maps::no_hashes();
+  const auto hash_of = [](std::string_view row) {
+    return keys::read_number(row.substr(0, sizeof(std::uint64_t)));
+  };
+  context_->store.scan(table::objects, keys::number(own.first()), [&](std::string_view row, auto) {
+    if (machine::lies_in(own, row)) used = maps::hashes(hash_of(row), hash_of(row));
+    return false;
+  });
+  if (maps::is_empty(used)) return used;
+  const auto beyond = keys::number(own.last()) + std::string(keys::id_bytes + 1, '\xff');
+  context_->store.scan_back(table::objects, beyond, [&](std::string_view row, auto) {
+    if (machine::lies_in(own, row)) used.set_last(hash_of(row));
+    return false;
+  });
+  return used;
+}
+
+}  // namespace dunlin

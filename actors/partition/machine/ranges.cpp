@@ -1,0 +1,146 @@
+// How a range of buckets leaves one partition and becomes another's (docs/decisions/0032). The
+// giver serves it until the cut; the taker from the page that says that it was the last.
+#include "actors/partition/machine/change_notes.hpp"
+#include "actors/partition/machine/commands.hpp"
+#include "messages/cache_types.hpp"
+#include "messages/cluster_map.hpp"
+#include "runtime/observe/planted.hpp"
+#include "runtime/observe/reached.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace dunlin::machine {
+
+namespace {
+
+constexpr std::size_t rows_tidied_at_once = 1000;
+
+bool may_give(const v1::HashRange& own, const v1::HashRange& range) {
+  return !maps::is_empty(range) && range.last() == own.last() && range.first() >= own.first();
+}
+
+bool may_take(const v1::HashRange& own, const v1::HashRange& range) {
+  return !maps::is_empty(range) &&
+         (maps::is_empty(own) || (range.first() > 0 && own.last() == range.first() - 1));
+}
+
+void begin_part(context& at, std::uint64_t order, v1::RangeState::Part part,
+                const v1::HashRange& range) {
+  v1::RangeState next;
+  *next.mutable_own() = at.own_range();
+  next.set_order(order);
+  next.set_part(part);
+  *next.mutable_range() = range;
+  *at.state.mutable_ranges() = std::move(next);
+}
+
+status::Status begin_handover(context& at, const v1::RangeCommand& command) {
+  const auto& ranges = at.state.ranges();
+  if (ranges.part() != v1::RangeState::NONE || ranges.untidy()) return status::PRECONDITION_FAILED;
+  if (command.has_give() && may_give(at.own_range(), command.give()))
+    begin_part(at, command.order(), v1::RangeState::GIVES, command.give());
+  else if (command.has_take() && may_take(at.own_range(), command.take()))
+    begin_part(at, command.order(), v1::RangeState::TAKES, command.take());
+  else if (command.has_tidy())  // called off before it began here: it never will
+    begin_part(at, command.order(), v1::RangeState::NONE, maps::no_hashes());
+  else
+    return status::INVALID;
+  return status::OK;
+}
+
+void cut_range(context& at, v1::RangeState& ranges) {
+  DUNLIN_REACHED("machine.range_cut");
+  *ranges.mutable_own() = maps::without(ranges.own(), ranges.range());
+  ranges.set_part(v1::RangeState::GAVE);
+  // This partition's news would go on proving what caches have of the range.
+  if (!planted(bug::cut_not_announced)) at.announce_all(cached::object);
+}
+
+bool belongs(const v1::RangePage::Row& row, const v1::HashRange& range) {
+  const auto where = static_cast<table>(row.table());
+  if (row.table() >= static_cast<std::uint32_t>(table_count)) return false;
+  if (where == table::garbage) return v1::GarbageRecord{}.ParseFromString(row.value());
+  if (where == table::fences && !v1::FenceRecord{}.ParseFromString(row.value())) return false;
+  return std::ranges::count(bucket_tables, where) > 0 && lies_in(range, row.key());
+}
+
+void erase_row(context& at, table where, const std::string& key) {
+  at.store.erase(where, key);
+  if (where == table::objects) at.store.erase(table::bodies, key);
+}
+
+void take_row(context& at, const v1::RangePage::Row& row) {
+  const auto where = static_cast<table>(row.table());
+  if (where == table::garbage) {
+    if (row.has_value()) take_garbage(at, context::parse<v1::GarbageRecord>(row.value()));
+    return;
+  }
+  erase_row(at, where, row.key());
+  if (!row.has_value()) return;
+  if (where == table::fences)
+    return take_fence(at, row.key(), context::parse<v1::FenceRecord>(row.value()));
+  at.store.put(where, row.key(), row.value());
+  if (row.has_body()) at.store.put(table::bodies, row.key(), row.body());
+}
+
+status::Status take_page(context& at, v1::RangeState& ranges, const v1::RangePage& page) {
+  if (page.from().SerializeAsString() != ranges.cursor().SerializeAsString()) return status::OK;
+  if (!std::ranges::all_of(page.rows(), [&](auto& row) { return belongs(row, ranges.range()); }))
+    return status::INVALID;
+  // What it changes from now on must be newer than all that the giver has made.
+  at.state.set_tick(std::max(at.state.tick(), page.tick()));
+  for (const auto& row : page.rows())
+    take_row(at, row);
+  *ranges.mutable_cursor() = page.to();
+  if (!page.last()) return status::OK;
+  DUNLIN_REACHED("machine.range_taken");
+  *ranges.mutable_own() = maps::with(ranges.own(), ranges.range());
+  ranges.set_part(v1::RangeState::TOOK);
+  return status::OK;
+}
+
+/// Counts `left` down.
+template <class Goes>
+void erase_some(context& at, table where, const std::string& from, std::size_t& left, Goes goes) {
+  std::vector<std::string> rows;
+  at.store.scan(where, from, [&](std::string_view row, std::string_view) {
+    if (rows.size() == left || !goes(row)) return false;
+    rows.emplace_back(row);
+    return true;
+  });
+  left -= rows.size();
+  for (const auto& row : rows)
+    erase_row(at, where, row);
+}
+
+// Garbage stays with both: who frees it second frees nothing.
+void tidy_range(context& at, v1::RangeState& ranges) {
+  if (ranges.part() != v1::RangeState::NONE) ranges.set_untidy(true);
+  ranges.set_part(v1::RangeState::NONE);
+  if (!ranges.untidy()) return;
+  auto left = rows_tidied_at_once;
+  erase_some(at, table::meta, std::string(note_prefix), left,
+             [](std::string_view row) { return row.starts_with(note_prefix); });
+  if (!maps::contains(ranges.own(), ranges.range().first()))
+    for (const auto where : bucket_tables)
+      erase_some(at, where, keys::number(ranges.range().first()), left,
+                 [&](std::string_view row) { return lies_in(ranges.range(), row); });
+  ranges.set_untidy(left == 0);
+}
+
+}  // namespace
+
+v1::CommandReply apply(context& at, const v1::RangeCommand& command) {
+  if (at.root() || command.order() == 0) return reply(status::INVALID);
+  if (command.order() < at.state.ranges().order()) return reply(status::PRECONDITION_FAILED);
+  if (command.order() > at.state.ranges().order()) return reply(begin_handover(at, command));
+  auto& ranges = *at.state.mutable_ranges();
+  if (command.has_page() && ranges.part() == v1::RangeState::TAKES)
+    return reply(take_page(at, ranges, command.page()));
+  if (command.has_cut() && ranges.part() == v1::RangeState::GIVES) cut_range(at, ranges);
+  if (command.has_tidy()) tidy_range(at, ranges);
+  return reply(status::OK);
+}
+
+}  // namespace dunlin::machine

@@ -1,0 +1,73 @@
+// What a replica does when its partition comes to the node, changes its voters, or leaves
+// (docs/decisions/0031).
+#include "actors/partition/replica_turns.hpp"
+
+#include "messages/cluster_map.hpp"
+#include "runtime/observe/log.hpp"
+#include "runtime/observe/reached.hpp"
+
+#include <utility>
+
+namespace dunlin {
+
+const partition_actor& replica_turns::peer(const node_id& name) {
+  auto& known = peers_[name];
+  if (!known) known = options_.peer(name);
+  return known;
+}
+
+std::map<node_id, partition_actor> replica_turns::peers_of(const std::vector<node_id>& names) {
+  std::map<node_id, partition_actor> all;
+  for (const auto& name : names)
+    if (name != options_.self) all.emplace(name, peer(name));
+  return all;
+}
+
+void replica_turns::follow_voters() {
+  if (!leader_ || led_voters_ == core_->voters()) return;
+  self_->send(leader_, voters_changed{peers_of(led_voters_ = core_->voters())});
+}
+
+void replica_turns::on_duty(const replica_duty& duty) {
+  duty_ = duty;
+  if (duty.queues == options_.announcing.queues) return;
+  // What the announcer had is still in the outbox.
+  stop_announcing();
+  options_.announcing.queues = duty.queues;
+  if (!machine_) return;
+  remember_changes();
+  if (leader_) start_announcing();
+}
+
+// A crash may leave some of it: the next start of the node finds a seat that is not the map's.
+void replica_turns::on_retire() {
+  retiring_ = true;
+  if (installing_) return;  // the keeper is replacing the state
+  DUNLIN_REACHED("partition.retired");
+  log::info("partition.retired", {{"partition", options_.id}});
+  self_->send(options_.writer, log_compact{seat(), core_->last_index() + 1, core_->term()});
+  machine_ = nullptr;
+  options_.store = nullptr;
+  if (options_.keeper) self_->send(options_.keeper, discard_state{seat()});
+  if (options_.board)
+    for (const auto* about : {"voters", "disk", "room", "bodies"})
+      options_.board->withdraw(about + (" of partition " + std::to_string(options_.id)));
+  end({});
+}
+
+void replica_turns::describe_for_steward(v1::ReplicaStatus& to) try {
+  const auto verified = !verifying_->from && verifying_->mending == 0 && !verifying_->again;
+  to.set_coming(!maps::has(core_->voters(), options_.self) || (duty_.coming && !verified));
+  to.set_requests(requests_);
+  if (!machine_) return;
+  const auto& applied = machine_->configuration();
+  if (applied.outgoing().empty()) to.set_order(applied.order());
+  to.set_first_hash(machine_->first_hash());
+  to.set_last_hash(machine_->last_hash());
+  to.set_bytes(options_.store->used_bytes());
+  *to.mutable_used() = machine_->used_hashes();
+} catch (const store_error& error) {
+  stop("status", error.code(), error.what());
+}
+
+}  // namespace dunlin

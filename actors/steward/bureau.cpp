@@ -1,0 +1,148 @@
+#include "actors/steward/bureau.hpp"
+
+#include "messages/releases.hpp"
+#include "runtime/observe/log.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace dunlin::steward {
+
+namespace {
+
+constexpr std::chrono::milliseconds partition_timeout{5000}, survey_timeout{2000};
+/// Steps are taken several times a second meanwhile.
+constexpr int order_attempts = 8;
+
+bool is_same(const v1::ClusterMap& a, const v1::ClusterMap& b) {
+  return a.SerializeAsString() == b.SerializeAsString();
+}
+
+/// None: the map has changed meanwhile.
+coro::task<std::optional<v1::LayoutReport>> try_order(bureau& at, const v1::LayoutOrder& order) {
+  const auto map = co_await at.read_map();
+  const auto said = co_await at.survey_all(map);
+  const auto as_it_is = at.draft_from(map);
+  auto draft = as_it_is;
+  const auto changes = take_order(draft, order, said);
+  auto report = report_of(draft, said, at.options.budget);
+  report.mutable_changes()->Assign(changes.begin(), changes.end());
+  if (is_same(draft, as_it_is)) co_return report;
+  if (auto why = at.not_upgraded(map, said); !why.empty()) throw refusal{std::move(why), true};
+  if (!order.plan().empty() && order.plan() != report.plan())
+    throw refusal{fmt::format("the plan is {} by now, not {}", report.plan(), order.plan())};
+  if (order.only_plan()) co_return report;
+  // Who has waited for a silent node to answer must not lose to every step meanwhile.
+  const auto newer = co_await at.read_map();
+  draft = at.draft_from(newer);
+  take_order(draft, order, said);
+  if (report_of(draft, said, at.options.budget).plan() != report.plan()) co_return std::nullopt;
+  const auto written = co_await at.write_map(newer, draft);
+  if (!written) co_return std::nullopt;
+  log::info("steward.order_taken", {{"action", v1::LayoutOrder::Action_Name(order.action())},
+                                    {"plan", report.plan()},
+                                    {"epoch", draft.epoch()}});
+  report.set_epoch(draft.epoch());
+  co_await at.survey_all(draft);
+  co_return report;
+}
+
+}  // namespace
+
+coro::task<v1::CommandReply> bureau::command(partition_id partition, v1::Command what) {
+  v1::RoutedCommand wish;
+  wish.mutable_route()->set_partition(partition);
+  *wish.mutable_command() = std::move(what);
+  wish.set_timeout_ms(static_cast<std::uint32_t>(partition_timeout.count()));
+  auto asking = work.request<v1::CommandReply>(options.router, 2 * partition_timeout, wish);
+  auto reply = co_await asking;
+  if (!reply) throw setback{fmt::format("partition {}: {}", partition, to_string(reply.error()))};
+  co_return std::move(*reply);
+}
+
+coro::task<result<v1::QueryReply>> bureau::query(partition_id partition, v1::PartitionQuery what) {
+  v1::RoutedQuery wish;
+  wish.mutable_route()->set_partition(partition);
+  *wish.mutable_query() = std::move(what);
+  wish.set_timeout_ms(static_cast<std::uint32_t>(partition_timeout.count()));
+  auto asking = work.request<v1::QueryReply>(options.router, 2 * partition_timeout, wish);
+  co_return co_await asking;
+}
+
+coro::task<v1::ClusterMap> bureau::read_map() {
+  v1::PartitionQuery question;
+  question.mutable_get_cluster_map();
+  auto reply = co_await query(0, question);
+  if (!reply || !reply->has_cluster_map()) throw setback{"the root partition does not answer"};
+  co_return std::move(*reply->mutable_cluster_map());
+}
+
+coro::task<survey> bureau::survey_all(v1::ClusterMap map) {
+  auto nodes = options.peers();
+  nodes[options.self] = release_of_moves;
+  std::map<node_id, std::pair<warden_actor, v1::Survey>> questions;
+  for (const auto& [name, release] : nodes) {
+    auto warden = release >= release_of_moves ? options.warden_at(name) : warden_actor{};
+    if (!warden) continue;
+    auto& [to, question] = questions[name];
+    to = std::move(warden);
+    if (!maps::is_as_founded(map) && epochs_[name] < map.epoch()) *question.mutable_map() = map;
+  }
+  auto asking = work.request_all<v1::Holdings>(std::move(questions), survey_timeout);
+  auto answers = co_await asking;
+  for (const auto& [name, said] : answers)
+    epochs_[name] = said.epoch();
+  co_return survey{std::move(answers)};
+}
+
+coro::task<bool> bureau::write_map(v1::ClusterMap before, v1::ClusterMap draft) {
+  v1::Command change;
+  *change.mutable_change_layout() = maps::difference(before, draft);
+  const auto reply = co_await command(0, change);
+  if (reply.status() == v1::CommandReply::PRECONDITION_FAILED) co_return false;
+  if (reply.status() != v1::CommandReply::OK)
+    throw setback{"the root partition does not take the new map: it may be too large"};
+  co_return true;
+}
+
+v1::ClusterMap bureau::draft_from(const v1::ClusterMap& map) const {
+  return draft_of(map, maps::is_as_founded(map) ? options.members() : std::vector<v1::Member>{});
+}
+
+std::string bureau::not_upgraded(const v1::ClusterMap& map, const survey& said) const {
+  if (!maps::is_as_founded(map)) return {};
+  for (const auto& [name, release] : options.peers())
+    if (release < release_of_moves)
+      return fmt::format("{} runs a release before {}: upgrade it first", name, release_of_moves);
+  for (const auto& one : maps::all_partitions(map)) {
+    const auto has_agreed = [&](const node_id& name) {
+      const auto* replica = said.replica(name, one.id());
+      return replica != nullptr && replica->agreed_release() >= release_of_moves;
+    };
+    if (std::ranges::none_of(one.nodes(), has_agreed))
+      return fmt::format("partition {} has not agreed to release {} yet, which takes all its nodes",
+                         one.id(), release_of_moves);
+  }
+  return {};
+}
+
+coro::task<v1::LayoutReport> carry_out(bureau& at, v1::LayoutOrder order) {
+  refusal no{"the map changes all the time: try again", true};
+  try {
+    for (int attempt = 0; attempt < order_attempts; ++attempt) {
+      auto report = co_await try_order(at, order);
+      if (report) co_return std::move(*report);
+    }
+  } catch (const refusal& given) {
+    no = given;
+  } catch (const setback& met) {
+    no = {met.sentence, true};
+  }
+  v1::LayoutReport report;
+  report.set_refusal(no.sentence);
+  report.set_for_now(no.for_now);
+  co_return report;
+}
+
+}  // namespace dunlin::steward

@@ -1,0 +1,56 @@
+/// RANGE PLAN: when a partition is split or merged, and what the map says of that at each phase
+/// (Q3, docs/decisions/0032). Pure; drafts as in plan.hpp.
+#pragma once
+
+#include "actors/steward/survey.hpp"
+
+#include <chrono>
+#include <map>
+#include <string>
+
+namespace dunlin::steward {
+
+/// Both throw refusal, and answer what will happen, for people. The upper part of its range goes to
+/// a new partition on the same nodes.
+std::string begin_split(v1::ClusterMap& draft, const survey& said, partition_id id, bool by_itself);
+/// All its range goes to the partition below it.
+std::string begin_merge(v1::ClusterMap& draft, partition_id id);
+
+/// Does nothing once the cut has been decided.
+void call_off_handover(v1::ClusterMap& draft);
+void decide_cut(v1::ClusterMap& draft);
+/// The taker serves the range.
+void give_range(v1::ClusterMap& draft);
+/// Who is left without a range ends.
+void end_handover(v1::ClusterMap& draft, const survey& said);
+
+class range_watch {
+public:
+  using time = std::chrono::milliseconds;
+  struct limits {
+    std::uint64_t bytes = 0;  ///< 0: no partition is too large
+    std::uint32_t rate = 0;   ///< requests a second; 0: none is too busy
+    time busy_for{60'000};    ///< before it is split
+    time calm_for{600'000};   ///< both, before they are merged
+  };
+
+  explicit range_watch(limits bounds) : limits_{bounds} {}
+
+  /// Of each survey.
+  void observe(time now, const v1::ClusterMap& map, const survey& said);
+  /// Begins one split or merge, if any is due. Empty: none is.
+  std::string act(time now, v1::ClusterMap& draft, const survey& said) const;
+
+private:
+  struct seen {
+    time at{};
+    std::uint64_t term = 0, requests = 0;
+    time busy_since{}, calm_since{};
+  };
+  bool is_calm(time now, partition_id id) const;
+
+  limits limits_;
+  std::map<partition_id, seen> seen_;
+};
+
+}  // namespace dunlin::steward

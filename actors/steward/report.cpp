@@ -1,0 +1,147 @@
+// What operators are told of a map: what is still to move, how much that is, and what is in its
+// way.
+#include "actors/steward/plan.hpp"
+#include "messages/bucket_hash.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace dunlin::steward {
+
+namespace {
+
+class reporter {
+public:
+  reporter(const v1::ClusterMap& draft, const survey& said) : draft_{draft}, said_{said} {}
+
+  v1::LayoutReport report(std::uint64_t budget) {
+    for (const auto& one : draft_.members())
+      add(one);
+    for (const auto& one : maps::all_partitions(draft_))
+      add(one);
+    for (const auto& one : draft_.replica_sets())
+      add(one);
+    add_handover();
+    add_troubles();
+    for (auto& [name, one] : members_) {
+      if (one.state() == "drained" && one.partitions() + one.sets() > 0) one.set_state("draining");
+      made_.set_bytes_to_move(made_.bytes_to_move() + one.bytes_in());
+      // Nodes take in side by side.
+      made_.set_seconds(std::max(made_.seconds(), (one.bytes_in() + budget - 1) / budget));
+      *made_.add_members() = std::move(one);
+    }
+    made_.set_epoch(draft_.epoch() - 1);
+    made_.set_plan(fmt::format("{:08x}", bucket_hash(plan_) >> 32));
+    return std::move(made_);
+  }
+
+private:
+  void add(const v1::Member& is) {
+    static constexpr std::array states{"serving", "drained", "leaving", "removed"};
+    auto& one = members_[is.name()];
+    one.set_name(is.name());
+    one.set_state(states.at(std::min<std::size_t>(is.state(), states.size() - 1)));
+    one.set_lost(is.lost());
+    const auto* holds = said_.of(is.name());
+    one.set_answers(holds != nullptr);
+    if (holds != nullptr) one.set_release(holds->release());
+    plan_ += fmt::format("{} {} {}\n", is.name(), one.state(), is.about());
+  }
+
+  /// `has`: how much of it a node has already.
+  template <class Record, class Has>
+  void add_moves(const Record& one, Has has) {
+    auto goal = goal_of(one);
+    const auto bytes = said_.bytes(one);
+    for (const auto& name : one.nodes())
+      if (auto& from = members_[name]; !maps::has(goal, name))
+        from.set_bytes_out(from.bytes_out() + bytes);
+    for (const auto& name : goal) {
+      if (maps::has(one.nodes(), name)) continue;
+      auto& to = members_[name];
+      to.set_bytes_in(to.bytes_in() + bytes - std::min(bytes, has(name)));
+      if (said_.of(name) == nullptr) awaited_.insert(name);
+    }
+    std::sort(goal.begin(), goal.end());
+    plan_ += fmt::format("{} {}\n", one.id(), fmt::join(goal, " "));
+  }
+
+  void add(const v1::PartitionRecord& one) {
+    for (const auto& name : maps::holders(one))
+      members_[name].set_partitions(members_[name].partitions() + 1);
+    made_.set_partitions_to_move(made_.partitions_to_move() + (is_moving(one) ? 1 : 0));
+    add_moves(one, [&](const node_id& name) {
+      const auto* replica = said_.replica(name, one.id());
+      return replica != nullptr ? replica->bytes() : 0;
+    });
+  }
+
+  void add(const v1::ReplicaSetRecord& one) {
+    const auto bytes_at = [&](const node_id& name) {
+      const auto* held = said_.held(name, one.id());
+      return held != nullptr ? held->bytes() : 0;
+    };
+    for (const auto& name : maps::holders(one)) {
+      members_[name].set_sets(members_[name].sets() + 1);
+      members_[name].set_bytes(members_[name].bytes() + bytes_at(name));
+    }
+    made_.set_sets_to_move(made_.sets_to_move() + (is_moving(one) ? 1 : 0));
+    add_moves(one, bytes_at);
+    const auto answers = [&](const node_id& name) { return said_.of(name) != nullptr; };
+    const auto copies = static_cast<int>(std::ranges::count_if(one.nodes(), answers));
+    auto& by_copies = *made_.mutable_bytes_by_copies();
+    by_copies.Resize(std::max(by_copies.size(), one.nodes_size() + 1), 0);
+    by_copies[copies] += said_.bytes(one);
+    for (const auto& name : one.going())
+      if (maps::is_lost(draft_, name) && lost_sources(one) >= draft_.write_quorum() &&
+          !maps::find_member(draft_, name)->given_up())
+        needed_.insert(name);
+  }
+
+  std::size_t lost_sources(const v1::ReplicaSetRecord& of) const {
+    return static_cast<std::size_t>(std::ranges::count_if(
+        maps::sources(of), [&](const node_id& name) { return maps::is_lost(draft_, name); }));
+  }
+
+  void add_handover() {
+    if (!draft_.has_handover()) return;
+    static constexpr std::array phases{"copying", "cutting", "tidying"};
+    const auto& is = draft_.handover();
+    made_.set_handover(
+        fmt::format("buckets go from partition {} to {}: {}", is.giver(), is.taker(),
+                    phases.at(std::min<std::size_t>(is.phase(), phases.size() - 1))));
+  }
+
+  void add_troubles() {
+    for (const auto& name : unrelieved(draft_))
+      made_.add_troubles(fmt::format(
+          "no other node can take what {} holds: add one, or make room on the others", name));
+    if (!needed_.empty())
+      made_.add_troubles(fmt::format(
+          "some pages may be only on {}: bring one back, or give them up with dunlin node remove "
+          "--force",
+          fmt::join(needed_, ", ")));
+    for (const auto& name : awaited_)
+      made_.add_troubles(fmt::format("{} is to take data, and does not answer", name));
+    for (const auto& [name, holds] : said_.answers())
+      if (!holds.hindrance().empty())
+        made_.add_troubles(fmt::format("{} waits: {}", name, holds.hindrance()));
+  }
+
+  const v1::ClusterMap& draft_;
+  const survey& said_;
+  v1::LayoutReport made_;
+  std::map<node_id, v1::MemberReport> members_;
+  std::set<node_id> awaited_, needed_;
+  std::string plan_;
+};
+
+}  // namespace
+
+v1::LayoutReport report_of(const v1::ClusterMap& draft, const survey& said, std::uint64_t budget) {
+  return reporter{draft, said}.report(std::max<std::uint64_t>(budget, 1));
+}
+
+}  // namespace dunlin::steward

@@ -1,0 +1,149 @@
+#include "actors/steward/rounds.hpp"
+
+#include "runtime/observe/log.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <utility>
+
+namespace dunlin::steward {
+
+namespace {
+
+void tell_of_members(const v1::ClusterMap& before, const v1::ClusterMap& after) {
+  for (const auto& one : after.members()) {
+    const auto* was = maps::find_member(before, one.name());
+    if (was == nullptr) continue;
+    if (one.lost() && !was->lost()) log::warn("steward.node_lost", {{"member", one.name()}});
+    if (was->lost() && !one.lost()) log::info("steward.node_returned", {{"member", one.name()}});
+    if (one.state() != was->state()) log::info("steward.node_removed", {{"member", one.name()}});
+  }
+}
+
+void post_or_withdraw(notices& board, const std::string& about, notices::weight how,
+                      std::string text) {
+  if (text.empty()) return board.withdraw(about);
+  board.post(about, how, std::move(text));
+}
+
+}  // namespace
+
+void rounds::take_office(bool held) {
+  if (std::exchange(at_.in_office, held) == held) return;
+  silent_since_.clear();
+  ranges_ = range_watch{at_.options.ranges};
+  if (!held) return show({});
+  wake();
+}
+
+void rounds::wake() {
+  woken_ = true;
+  const auto soon = at_.options.busy_interval;
+  const auto now = at_.work.now();
+  if (at_.in_office && !running_ && (alarm_at_ <= now || alarm_at_ > now + soon)) set_alarm(soon);
+}
+
+void rounds::set_alarm(time wait) {
+  alarm_at_ = at_.work.now() + wait;
+  at_.work.start(run_after(wait, ++alarm_));
+}
+
+coro::task<void> rounds::run_after(time wait, std::uint64_t alarm) {
+  co_await at_.work.sleep(wait);
+  if (alarm != alarm_ || !at_.in_office) co_return;
+  running_ = true;
+  woken_ = false;
+  auto busy = true;
+  try {
+    busy = co_await one_round();
+  } catch (const setback& met) {
+    // It may be this node that is cut off.
+    silent_since_.clear();
+    log::debug("steward.round_delayed", {{"why", met.sentence}});
+  }
+  running_ = false;
+  set_alarm(busy || woken_ ? at_.options.busy_interval : at_.options.rest_interval);
+}
+
+coro::task<bool> rounds::one_round() {
+  const auto map = co_await at_.read_map();
+  if (map.has_handover() && !std::exchange(hands_over_, true))
+    at_.work.start(see_through(map.handover()));
+  const auto said = co_await at_.survey_all(map);
+  at_.newest = said;
+  if (!at_.in_office || !at_.not_upgraded(map, said).empty()) co_return false;
+  const auto as_it_is = at_.draft_from(map);
+  const auto late = co_await overdue(as_it_is);
+  auto draft = as_it_is;
+  take_steps(draft, said, late);
+  ranges_.observe(at_.work.now(), map, said);
+  const auto begun = ranges_.act(at_.work.now(), draft, said);
+  if (at_.in_office) show(report_of(draft, said, at_.options.budget));
+  if (draft.SerializeAsString() == as_it_is.SerializeAsString())
+    co_return is_moving(map) || (!maps::is_as_founded(map) && said.oldest_epoch() < map.epoch());
+  const auto written = co_await at_.write_map(map, draft);
+  if (!written) co_return true;
+  tell_of_members(as_it_is, draft);
+  if (!begun.empty()) log::info("steward.handover_began", {{"what", begun}});
+  co_return true;
+}
+
+coro::task<std::set<node_id>> rounds::overdue(v1::ClusterMap draft) {
+  const auto now = at_.work.now();
+  auto holders = maps::partition_holders(draft);
+  holders.merge(maps::set_holders(draft));
+  std::map<node_id, time> silent;
+  std::set<node_id> late;
+  for (const auto& one : draft.members()) {
+    const auto matters = holders.contains(one.name()) || takes_partitions(one) || takes_sets(one);
+    if (!matters || one.lost() || at_.newest.of(one.name()) != nullptr) continue;
+    const auto since = silent[one.name()] =
+        silent_since_.try_emplace(one.name(), now).first->second;
+    if (at_.options.lost_after > time{} && now - since >= at_.options.lost_after)
+      late.insert(one.name());
+  }
+  silent_since_ = std::move(silent);
+  if (late.empty() || !at_.options.discovery) co_return late;
+  v1::GetMembers question;
+  question.set_group("node");
+  auto asking = at_.work.request<v1::Members>(at_.options.discovery, time{1000}, question);
+  const auto known = co_await asking;
+  if (!known) co_return std::set<node_id>{};
+  for (const auto& one : known->instances())
+    if (one.duty() == "maintenance") late.erase(one.id());
+  co_return late;
+}
+
+coro::task<void> rounds::see_through(v1::Handover handover) {
+  co_await hand_over(at_, std::move(handover));
+  hands_over_ = false;
+}
+
+void rounds::show(const v1::LayoutReport& report) const {
+  std::vector<std::string> moves;
+  if (report.sets_to_move() + report.partitions_to_move() > 0)
+    moves.push_back(fmt::format("{} replica sets and {} partitions are moving: {} MiB to go, {} s",
+                                report.sets_to_move(), report.partitions_to_move(),
+                                report.bytes_to_move() >> 20, report.seconds()));
+  if (!report.handover().empty()) moves.push_back(report.handover());
+  post_or_withdraw(*at_.options.board, "moves", notices::weight::warning,
+                   fmt::format("{}", fmt::join(moves, "; ")));
+  post_or_withdraw(*at_.options.board, "moves that wait", notices::weight::trouble,
+                   fmt::format("{}", fmt::join(report.troubles(), "; ")));
+  const auto set = [&](const char* name, const char* help, std::uint64_t value) {
+    at_.options.counts->gauge(name, help).set(static_cast<double>(value));
+  };
+  const auto& by_copies = report.bytes_by_copies();
+  std::uint64_t short_of_copies = 0;
+  for (int copies = 0; copies + 1 < by_copies.size(); ++copies)
+    short_of_copies += by_copies[copies];
+  set("dunlin_moves_sets", "Replica sets that are not where they are to be.",
+      report.sets_to_move());
+  set("dunlin_moves_partitions", "The same of partitions.", report.partitions_to_move());
+  set("dunlin_moves_bytes", "What is still to be copied for both.", report.bytes_to_move());
+  set("dunlin_moves_short_bytes", "Of replica sets of which a node does not answer.",
+      short_of_copies);
+}
+
+}  // namespace dunlin::steward

@@ -1,0 +1,40 @@
+/// ROUNDS: what a steward does while it is in office: survey, decide, write. Internal to the
+/// steward.
+#pragma once
+
+#include "actors/steward/bureau.hpp"
+
+#include <chrono>
+#include <map>
+#include <set>
+
+namespace dunlin::steward {
+
+class rounds {
+public:
+  explicit rounds(bureau& at) : at_{at}, ranges_{at.options.ranges} {}
+
+  void take_office(bool held);
+  /// The next round comes soon.
+  void wake();
+
+private:
+  using time = std::chrono::milliseconds;
+
+  coro::task<void> run_after(time wait, std::uint64_t alarm);
+  /// True: there is more to do.
+  coro::task<bool> one_round();
+  coro::task<std::set<node_id>> overdue(v1::ClusterMap draft);
+  coro::task<void> see_through(v1::Handover handover);
+  void set_alarm(time wait);
+  void show(const v1::LayoutReport& report) const;
+
+  bureau& at_;
+  range_watch ranges_;
+  std::map<node_id, time> silent_since_;
+  std::uint64_t alarm_ = 0;  // the newest; the others do nothing
+  time alarm_at_{};
+  bool running_ = false, woken_ = false, hands_over_ = false;
+};
+
+}  // namespace dunlin::steward

@@ -1,0 +1,141 @@
+#include "actors/steward/seating.hpp"
+
+#include <algorithm>
+#include <map>
+#include <tuple>
+#include <utility>
+
+namespace dunlin::steward {
+
+namespace {
+
+class seating_plan {
+public:
+  seating_plan(std::vector<group>& groups, const std::vector<place>& places) : groups_{groups} {
+    for (const auto& one : places)
+      places_.emplace(one.name, taken{one, {}});
+    for (std::size_t id = 0; id < groups.size(); ++id)
+      for (const auto& name : groups[id].nodes)
+        if (auto* at = find(name)) at->groups.insert(id);
+  }
+
+  void fill() {
+    for (std::size_t id = 0; id < groups_.size(); ++id)
+      for (const auto& name : std::vector{groups_[id].nodes})
+        if (find(name) == nullptr)
+          if (auto* best = best_for(groups_[id], name)) give(id, name, *best);
+  }
+
+  void spread() {
+    for (std::size_t id = 0; id < groups_.size(); ++id)
+      for (const auto& name : std::vector{groups_[id].nodes}) {
+        const auto* now = find(name);
+        auto* best = best_for(groups_[id], name);
+        if (now != nullptr && best != nullptr &&
+            nearness(groups_[id], name, best->is) < nearness(groups_[id], name, now->is))
+          give(id, name, *best);
+      }
+  }
+
+  /// Each move leaves both with a smaller share than the giver had, so it ends.
+  void level() {
+    std::vector<taken*> all;
+    for (auto& [name, one] : places_)
+      all.push_back(&one);
+    const auto by_share = [](const taken* a, const taken* b) { return a->share(0) < b->share(0); };
+    for (auto moved = true; moved;) {
+      std::stable_sort(all.begin(), all.end(), by_share);
+      moved = std::any_of(all.begin(), all.end(), [&](taken* taker) {
+        return std::any_of(all.rbegin(), all.rend(),
+                           [&](taken* giver) { return move_one(*giver, *taker); });
+      });
+    }
+  }
+
+private:
+  struct taken {
+    place is;
+    std::set<std::size_t> groups;
+    double share(std::size_t more) const {
+      return static_cast<double>(groups.size() + more) / is.weight;
+    }
+  };
+
+  taken* find(const node_id& name) {
+    const auto found = places_.find(name);
+    return found == places_.end() ? nullptr : &found->second;
+  }
+
+  /// With how many of the group's others it would share a rack, and a host.
+  std::pair<int, int> nearness(const group& of, const node_id& instead_of, const place& one) {
+    std::pair<int, int> shared;
+    for (const auto& name : of.nodes)
+      if (const auto* other = name == instead_of ? nullptr : find(name)) {
+        shared.first += other->is.rack == one.rack ? 1 : 0;
+        shared.second += !one.host.empty() && other->is.host == one.host ? 1 : 0;
+      }
+    return shared;
+  }
+
+  static bool may_join(const group& of, const place& one) {
+    return std::ranges::count(of.nodes, one.name) == 0 &&
+           (of.familiar.contains(one.name) || one.room.value_or(of.bytes) >= of.bytes);
+  }
+
+  taken* best_for(const group& of, const node_id& instead_of) {
+    const auto cost = [&](const taken& one) {
+      return std::tuple{nearness(of, instead_of, one.is), !of.familiar.contains(one.is.name),
+                        one.share(1)};
+    };
+    taken* best = nullptr;
+    for (auto& [name, one] : places_)
+      if (may_join(of, one.is) && (best == nullptr || cost(one) < cost(*best))) best = &one;
+    return best;
+  }
+
+  bool move_one(taken& giver, taken& taker) {
+    if (taker.share(1) >= giver.share(0)) return false;
+    // Of equals one that changes least so far: a set takes its new nodes one after the other.
+    const auto cost = [&](const group& of) {
+      const auto is_new = [&](const node_id& name) { return !of.familiar.contains(name); };
+      return std::pair{int{is_new(taker.is.name)} - int{is_new(giver.is.name)},
+                       std::ranges::count_if(of.nodes, is_new)};
+    };
+    std::optional<std::size_t> best;
+    for (const auto id : giver.groups) {
+      const auto& of = groups_[id];
+      if (may_join(of, taker.is) &&
+          nearness(of, giver.is.name, taker.is) <= nearness(of, giver.is.name, giver.is) &&
+          (!best || cost(of) < cost(groups_[*best])))
+        best = id;
+    }
+    if (best) give(*best, giver.is.name, taker);
+    return best.has_value();
+  }
+
+  void give(std::size_t id, const node_id& from, taken& to) {
+    auto& of = groups_[id];
+    if (auto* giver = find(from)) giver->groups.erase(id);
+    std::replace(of.nodes.begin(), of.nodes.end(), from, to.is.name);
+    to.groups.insert(id);
+    if (to.is.room && !of.familiar.contains(to.is.name)) *to.is.room -= of.bytes;
+  }
+
+  std::vector<group>& groups_;
+  std::map<node_id, taken> places_;
+};
+
+}  // namespace
+
+void fill_seats(std::vector<group>& groups, const std::vector<place>& places) {
+  seating_plan{groups, places}.fill();
+}
+
+void even_out(std::vector<group>& groups, const std::vector<place>& places) {
+  seating_plan plan{groups, places};
+  plan.fill();
+  plan.spread();
+  plan.level();
+}
+
+}  // namespace dunlin::steward

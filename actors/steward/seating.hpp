@@ -1,0 +1,36 @@
+/// SEATING: on which nodes groups (partitions, or replica sets) are to be: apart first, then even,
+/// and with as little copying as that allows (F1, F2). Pure.
+#pragma once
+
+#include "messages/vocabulary.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace dunlin::steward {
+
+/// A node that takes groups.
+struct place {
+  node_id name;
+  std::string rack;
+  std::string host;  ///< empty: one of its own
+  std::uint32_t weight = 1;
+  std::optional<std::uint64_t> room{};  ///< none: not known
+};
+
+struct group {
+  std::vector<node_id> nodes;
+  std::uint64_t bytes = 0;
+  std::set<node_id> familiar{};  ///< have its data already, or some
+};
+
+/// Nodes that are no places give their seats to places, where there is one with room.
+void fill_seats(std::vector<group>& groups, const std::vector<place>& places);
+
+/// The same; then groups are spread over racks and hosts, and places get seats by their weights.
+void even_out(std::vector<group>& groups, const std::vector<place>& places);
+
+}  // namespace dunlin::steward

@@ -1,0 +1,106 @@
+// Where partitions and replica sets are to be.
+#include "actors/steward/plan.hpp"
+#include "actors/steward/seating.hpp"
+
+namespace dunlin::steward {
+
+namespace {
+
+using seater = void (*)(std::vector<group>&, const std::vector<place>&);
+enum class basis : std::uint8_t { nodes, targets };
+
+bool takes_anything(const v1::Member& one) {
+  return one.state() == v1::Member::SERVING && !one.lost();
+}
+
+std::vector<place> places_of(const v1::ClusterMap& draft, const survey& said,
+                             bool (*takes)(const v1::Member&)) {
+  std::vector<place> all;
+  for (const auto& one : draft.members()) {
+    if (!takes(one)) continue;
+    all.push_back({one.name(), one.rack(), one.host(), std::max(one.weight(), 1u)});
+    // Clients write on meanwhile.
+    if (const auto* holds = said.of(one.name())) all.back().room = holds->free_bytes() / 10 * 9;
+  }
+  return all;
+}
+
+template <class Record>
+group group_of(const Record& one, const survey& said, basis from) {
+  group made{goal_of(one), said.bytes(one)};
+  if (from == basis::nodes) made.nodes.assign(one.nodes().begin(), one.nodes().end());
+  for (auto& name : maps::holders(one))
+    made.familiar.insert(std::move(name));
+  return made;
+}
+
+template <class Record>
+void aim(Record& one, const group& at) {
+  one.clear_target();
+  if (!same_names(one.nodes(), at.nodes))
+    one.mutable_target()->Assign(at.nodes.begin(), at.nodes.end());
+}
+
+void seat_partitions(v1::ClusterMap& draft, const survey& said, basis from, seater seat) {
+  auto all = partitions_in(draft);
+  std::erase_if(all, [](const auto* one) { return one->founding(); });
+  std::vector<group> groups;
+  for (const auto* one : all)
+    groups.push_back(group_of(*one, said, from));
+  auto places = places_of(draft, said, takes_partitions);
+  for (auto& one : places)
+    one.weight = 1;
+  seat(groups, places);
+  for (std::size_t i = 0; i < all.size(); ++i)
+    aim(*all[i], groups[i]);
+}
+
+void seat_sets(v1::ClusterMap& draft, const survey& said, basis from, seater seat) {
+  std::vector<group> groups;
+  for (const auto& one : draft.replica_sets()) {
+    auto& made = groups.emplace_back(group_of(one, said, from));
+    for (const auto& [name, holds] : said.answers())
+      if (said.held(name, one.id()) != nullptr) made.familiar.insert(name);
+  }
+  seat(groups, places_of(draft, said, takes_sets));
+  for (std::size_t i = 0; auto& one : *draft.mutable_replica_sets())
+    aim(one, groups[i++]);
+}
+
+}  // namespace
+
+bool takes_partitions(const v1::Member& one) { return one.database() && takes_anything(one); }
+bool takes_sets(const v1::Member& one) { return one.storage() && takes_anything(one); }
+
+void plan_all(v1::ClusterMap& draft, const survey& said) {
+  seat_partitions(draft, said, basis::nodes, even_out);
+  seat_sets(draft, said, basis::nodes, even_out);
+}
+
+void mend_targets(v1::ClusterMap& draft, const survey& said) {
+  if (unrelieved(draft).empty()) return;
+  seat_partitions(draft, said, basis::targets, fill_seats);
+  seat_sets(draft, said, basis::targets, fill_seats);
+}
+
+void even_out_partitions(v1::ClusterMap& draft, const survey& said) {
+  seat_partitions(draft, said, basis::targets, even_out);
+}
+
+std::set<node_id> unrelieved(const v1::ClusterMap& draft) {
+  std::set<node_id> with_partitions, with_sets, all;
+  for (const auto& one : maps::all_partitions(draft))
+    if (!one.founding())
+      for (auto& name : goal_of(one))
+        with_partitions.insert(std::move(name));
+  for (const auto& one : draft.replica_sets())
+    for (auto& name : goal_of(one))
+      with_sets.insert(std::move(name));
+  for (const auto& one : draft.members())
+    if ((with_partitions.contains(one.name()) && !takes_partitions(one)) ||
+        (with_sets.contains(one.name()) && !takes_sets(one)))
+      all.insert(one.name());
+  return all;
+}
+
+}  // namespace dunlin::steward

@@ -1,0 +1,1 @@
+dunlin_library(warden SOURCES warden.cpp LINK dunlin::messages dunlin::observe)

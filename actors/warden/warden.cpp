@@ -1,0 +1,88 @@
+#include "actors/warden/warden.hpp"
+
+#include "runtime/errands.hpp"
+#include "runtime/observe/log.hpp"
+
+#include <caf/typed_event_based_actor.hpp>
+
+#include <optional>
+#include <utility>
+
+namespace dunlin {
+
+namespace {
+
+using warden_shell = warden_actor::extend<caf::reacts_to<errand_turn>>;
+
+/// Twice this is less than a steward waits.
+constexpr std::chrono::milliseconds role_timeout{700};
+
+struct warden_state {
+  warden_options options;
+  std::uint64_t followed = 0;  ///< epoch
+  std::string hindrance;
+  std::optional<errands<warden_shell>> work;
+  static inline const char* name = "warden";
+};
+
+void follow(warden_state& state, const v1::ClusterMap& map) {
+  if (maps::is_as_founded(map) || map.epoch() <= state.followed) return;
+  const auto done = state.options.follow(map);
+  if (done) {
+    state.followed = map.epoch();
+    return state.hindrance.clear();
+  }
+  const auto why = "it cannot work by the new map: " + std::string(to_string(done.error()));
+  if (std::exchange(state.hindrance, why) != why)
+    log::warn("node.map_not_followed", {{"reason", to_string(done.error())}});
+}
+
+coro::task<void> tell_holdings(warden_state& state, caf::typed_response_promise<v1::Holdings> to) {
+  auto all = state.options.fixed;
+  all.set_epoch(state.followed);
+  all.set_free_bytes(state.options.free_bytes());
+  if (state.options.carrier) {
+    auto asking =
+        state.work->request<v1::Holdings>(state.options.carrier, role_timeout, v1::Survey{});
+    const auto pages = co_await asking;
+    if (pages) all.MergeFrom(*pages);
+  }
+  std::map<partition_id, std::pair<partition_actor, v1::GetReplicaStatus>> questions;
+  for (auto& [id, replica] : state.options.replicas())
+    questions[id].first = std::move(replica);
+  auto asking = state.work->request_all<v1::ReplicaStatus>(std::move(questions), role_timeout);
+  auto replicas = co_await asking;
+  for (auto& [id, said] : replicas) {
+    said.clear_digests();
+    *all.add_replicas() = std::move(said);
+  }
+  if (!state.hindrance.empty()) all.set_hindrance(state.hindrance);
+  to.deliver(std::move(all));
+}
+
+warden_shell::behavior_type warden(warden_shell::stateful_pointer<warden_state> self,
+                                   warden_options options) {
+  auto& state = self->state;
+  state.options = std::move(options);
+  state.work.emplace(self);
+  if (const auto map = state.options.map->get()) state.followed = map->epoch();
+  return {
+      [self](const v1::Survey& wish) {
+        auto promise = self->make_response_promise<v1::Holdings>();
+        follow(self->state, wish.map());
+        self->state.work->start(tell_holdings(self->state, promise));
+        self->state.work->tidy();
+        return promise;
+      },
+      [self](const errand_turn& turn) { self->state.work->take(turn); },
+  };
+}
+
+}  // namespace
+
+warden_actor spawn_warden(caf::actor_system& system, warden_options options) {
+  if (options.detached) return system.spawn<caf::detached>(warden, std::move(options));
+  return system.spawn(warden, std::move(options));
+}
+
+}  // namespace dunlin

@@ -1,0 +1,113 @@
+// Who takes the requests of clients: the entry, the S3 and management services, the coordinator.
+#include "actors/coordinator/coordinator.hpp"
+#include "actors/management/manage.hpp"
+#include "actors/s3_gateway/s3_request.hpp"
+#include "actors/s3_gateway/target.hpp"
+#include "apps/assembly/node_inspection.hpp"
+#include "apps/assembly/node_parts.hpp"
+#include "apps/assembly/node_regions.hpp"
+#include "messages/cache_types.hpp"
+#include "messages/services.hpp"
+
+namespace dunlin::assembly {
+
+namespace {
+
+/// By which names clients may come, besides numeric addresses.
+s3::endpoint_names names_of(const topology::cluster& cluster) {
+  s3::endpoint_names out{cluster.options.s3_domains, {}};
+  const auto add = [&](const topology::endpoint& at) { out.nodes.push_back(s3::lower(at.host)); };
+  for (const auto& node : cluster.nodes) {
+    for (const auto& at : {node.control, node.bulk, node.admin})
+      add(at);
+    for (const auto& at : {node.s3, node.balancer, node.leg})
+      if (at) add(*at);
+  }
+  return out;
+}
+
+s3_gateway_options gateway_options(const node_context& of) {
+  s3_gateway_options options;
+  const auto& file = of.cluster.options;
+  options.protocol.region = file.region;
+  options.protocol.host_id = of.self.name;
+  options.protocol.sealing_keys = of.options.sealing_keys;
+  options.protocol.names = names_of(of.cluster);
+  options.protocol.object_bytes_max = file.object_bytes_max;
+  options.protocol.piece_bytes = file.page_bytes;
+  // Partitions agree on a release among their voters, but every access node must be able to read.
+  // Nothing has moved before all were upgraded; and who has been removed greets nobody.
+  options.protocol.small_bytes = [links = of.links, map = of.map, bytes = file.small_bytes] {
+    return map->get() || links->all_peers_run(release_of_small_bodies) ? bytes : 0;
+  };
+  options.protocol.forwards_at_once = file.among_regions.forwards_at_once;
+  options.protocol.offline_max = file.among_regions.offline_max;
+  options.protocol.direct = direct_options_of(of);
+  return options;
+}
+
+/// Of one of the services that answer at the S3 listener.
+request_starter start_requests(const node_context& of, const cache_part& caches,
+                               std::uint64_t service, s3_gateway_parts parts) {
+  parts.name = std::string(services::name_of(service));
+  const auto& own = caches.of(service);
+  for (const auto& [type, cache] : own)
+    parts.caches.emplace(type, cache);
+  for (const auto& [other, theirs] : caches.services)
+    for (const auto& [type, cache] : theirs)
+      if (&theirs != &own) parts.beside.emplace(type, cache);
+  return s3_request_starter(gateway_options(of), std::move(parts));
+}
+
+}  // namespace
+
+access_part start_access(const node_context& of, const partition_router_actor& router,
+                         const links::page_link_service& link, const cache_part& caches,
+                         const storage_part& storage, const region_part& region) {
+  access_part made;
+  coordinator_options options;
+  options.self = of.self.name;
+  options.writing.page_bytes = of.cluster.options.page_bytes;
+  made.coordinator =
+      of.system.spawn(coordinator, options,
+                      coordinator_parts{of.storage_at(),
+                                        of.connected_peers(),
+                                        link,
+                                        {router, caches.of(services::s3, cached::cluster_map)},
+                                        of.ports.random.get(),
+                                        of.hops,
+                                        storage.at_hand,
+                                        of.map});
+
+  s3_gateway_parts parts;
+  parts.world = region.world;
+  parts.envoy = region.envoy;
+  parts.forwards = of.ports.forwards;
+  parts.router = router;
+  parts.coordinator = made.coordinator;
+  parts.clock = of.ports.clock;
+  parts.random = of.ports.random;
+  parts.numbers = of.ports.counts;
+  parts.hops = of.hops;
+  if (storage.at_hand) parts.at_hand = std::bind_front(range_at_hand, storage.at_hand);
+  auto managing = parts;
+  parts.handle = s3::handle;
+  managing.handle = iam::manage;
+
+  access_node_options access;
+  access.gate = made.gate =
+      std::make_shared<request_gate>(of.cluster.options.requests_max, refuse_s3_request);
+  access.start = [s3 = start_requests(of, caches, services::s3, std::move(parts)),
+                  iam = start_requests(of, caches, services::management, std::move(managing)),
+                  actors = of.actors,
+                  book = of.ports.book](caf::local_actor& parent, http::exchange_ptr exchange) {
+    show_request(*actors, book.get(), exchange->request());
+    const bool manages = iam::is_management_request(exchange->request());
+    return (manages ? iam : s3)(parent, std::move(exchange));
+  };
+  access.refuse = refuse_s3_request;
+  made.entry = of.system.spawn(access_node, std::move(access));
+  return made;
+}
+
+}  // namespace dunlin::assembly

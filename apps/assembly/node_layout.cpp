@@ -1,0 +1,148 @@
+#include "apps/assembly/node_layout.hpp"
+
+#include "actors/warden/warden.hpp"
+#include "apps/assembly/nodes_status.hpp"
+#include "runtime/observe/log.hpp"
+#include "runtime/topology/map_size.hpp"
+
+#include <algorithm>
+
+namespace dunlin::assembly {
+
+namespace {
+
+std::uint32_t release_played(const node_context& of) {
+  return of.options.tuning.release.value_or(newest_release);
+}
+
+/// Half an entry: the command has to fit beside the last row.
+std::uint32_t range_page_bytes(const node_context& of) {
+  auto entry = topology::entry_bytes_max(of.cluster.options);
+  if (const auto tuned = of.options.tuning.entry_bytes_max; tuned > 0)
+    entry = std::min<std::uint64_t>(entry, tuned);
+  return static_cast<std::uint32_t>(entry / 2);
+}
+
+}  // namespace
+
+std::vector<partition_id> node_context::partition_ids() const {
+  std::vector<partition_id> all{0};
+  if (const auto newest = map->get())
+    for (const auto& one : newest->partitions())
+      all.push_back(one.id());
+  else
+    for (partition_id id = 1; id <= cluster.options.partitions; ++id)
+      all.push_back(id);
+  return all;
+}
+
+void link_with(const node_context& of, const topology::node& peer) {
+  if (peer.name == of.self.name) return;
+  if (of.ports.learn) of.ports.learn(peer);
+  of.links->add_peer(peer.name);
+  log::info("node.joined", {{"node", peer.name}, {"control", peer.control.text()}});
+}
+
+void post_map(const node_context& of, const layout& map) {
+  for (const auto& peer : of.nodes->follow(map))
+    link_with(of, peer);
+  of.map->post(std::make_shared<const layout>(map));
+  if (of.nodes->is_removed(of.self.name))
+    of.board->post("removed", notices::weight::warning,
+                   "it has been removed from the cluster: end it, and take it out of the file");
+  else
+    of.board->withdraw("removed");
+}
+
+// Without replicas nothing depends on the file: the next survey brings the map again.
+void recall_map(const node_context& of) {
+  auto kept = of.founded;
+  if (!of.self.roles.contains(topology::role::database))
+    if (auto read = read_layout(of.ports.storage)) kept = std::move(*read);
+  if (kept && !maps::is_as_founded(*kept)) post_map(of, *kept);
+}
+
+steward_shell start_steward(const node_context& of, const partition_router_actor& router,
+                            const discovery_actor& discovery) {
+  if (release_played(of) < release_of_moves) return {};
+  const auto& file = of.cluster.options;
+  steward_options options;
+  options.self = of.self.name;
+  options.router = router;
+  options.discovery = discovery;
+  options.warden_at = [links = of.links](const node_id& node) {
+    return links->at<warden_actor>(node, "warden");
+  };
+  options.peers = [links = of.links] {
+    std::map<node_id, std::uint32_t> all;
+    for (const auto& peer : links->peers())
+      if (peer.connected) all[peer.node] = peer.release;
+    return all;
+  };
+  options.members = [nodes = of.nodes] {
+    std::vector<v1::Member> all;
+    for (const auto& one : nodes->all())
+      all.push_back(to_member(one));
+    return all;
+  };
+  options.board = of.board;
+  options.counts = of.ports.counts;
+  options.lost_after = file.lost_after;
+  options.budget = file.repair_per_second;
+  options.page_bytes = range_page_bytes(of);
+  if (const auto given = of.options.tuning.survey_interval; given.count() > 0)
+    options.rest_interval = given;
+  options.ranges = {file.split_bytes, file.split_rate, 6 * options.rest_interval,
+                    60 * options.rest_interval};
+  // Else a node that is to be lost after seconds would be so after twenty.
+  if (file.lost_after.count() > 0)
+    options.rest_interval =
+        std::clamp(file.lost_after / 4, options.busy_interval, options.rest_interval);
+  return spawn_steward(of.system, std::move(options));
+}
+
+warden_actor start_warden(const node_context& of, const database_part& database,
+                          const storage_part& storage,
+                          std::function<result<void>(const layout&)> follow) {
+  if (release_played(of) < release_of_moves) return {};
+  warden_options options;
+  options.fixed.set_release(release_played(of));
+  options.fixed.set_database(database.keeper != nullptr);
+  options.fixed.set_storage(storage.carrier != nullptr);
+  options.map = of.map;
+  options.follow = std::move(follow);
+  options.replicas = [table = database.replicas] {
+    std::map<partition_id, partition_actor> all;
+    for (const auto& [id, one] : table->all())
+      all.emplace(id, one.replica);
+    return all;
+  };
+  options.free_bytes = [disk = &of.ports.storage, kept = disk_reserve(of.ports.storage)] {
+    const auto space = disk->space();
+    return space && space->free_bytes > kept ? space->free_bytes - kept : 0;
+  };
+  options.carrier = storage.carrier;
+  options.detached = of.options.own_threads;
+  auto warden = spawn_warden(of.system, std::move(options));
+  of.links->serve("warden", 0, warden);
+  return warden;
+}
+
+std::function<std::optional<v1::Roster>()> roster_teller(const node_context& of) {
+  return [board = of.map]() -> std::optional<v1::Roster> {
+    const auto map = board->get();
+    if (!map) return std::nullopt;
+    v1::Roster roster;
+    roster.set_epoch(map->epoch());
+    auto holders = maps::partition_holders(*map);
+    holders.merge(maps::set_holders(*map));
+    roster.mutable_holders()->Assign(holders.begin(), holders.end());
+    for (const auto& one : map->members())
+      if (one.state() == v1::Member::REMOVED) roster.add_removed(one.name());
+    for (const auto& one : map->partitions())
+      if (!maps::is_empty(maps::range_of(one))) roster.add_partitions(one.id());
+    return roster;
+  };
+}
+
+}  // namespace dunlin::assembly

@@ -1,0 +1,134 @@
+// dunlin moves, dunlin partition, dunlin node drain|remove|replace|resume: orders to the steward.
+#include "apps/assembly/proto_json.hpp"
+#include "apps/dunlin/launch.hpp"
+#include "apps/dunlin/load.hpp"
+#include "apps/dunlin/moves_view.hpp"
+#include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/steward_line.hpp"
+
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+
+#include <iostream>
+
+namespace dunlin::commands {
+
+namespace {
+
+int with_steward(const std::string& file, const std::function<int(const steward_line&)>& use) {
+  auto cluster = load(file);
+  if (!cluster) return called_wrongly;
+  auto token = load_token(*cluster, file);
+  return token ? use({std::move(*cluster), std::move(*token)}) : failed;
+}
+
+/// What the command line says of an order.
+struct order_words {
+  v1::LayoutOrder::Action action = v1::LayoutOrder::SHOW;
+  std::string node, successor, expected;
+  std::uint32_t partition = 0;
+  bool force = false, only_plan = false, watch = false;
+};
+
+int give_order(const steward_line& to, const order_words& said) {
+  v1::LayoutOrder order;
+  order.set_action(said.action);
+  order.set_node(said.node);
+  order.set_partition(said.partition);
+  order.set_force(said.force);
+  order.set_only_plan(said.only_plan);
+  order.set_plan(said.expected);
+  if (said.action == v1::LayoutOrder::REPLACE) {
+    const auto* successor = to.of.find(said.successor);
+    if (successor == nullptr) {
+      complain(fmt::format("write node '{}' into {} first", said.successor, to.of.file));
+      return called_wrongly;
+    }
+    *order.add_members() = assembly::to_member(*successor);
+    if (!said.only_plan && !make_bundles(to.of)) return failed;
+  }
+  const auto outcome = to.give(order);
+  return outcome == done && said.watch ? to.watch() : outcome;
+}
+
+struct order_command {
+  CLI::App* command;
+  std::shared_ptr<order_words> words;
+};
+
+order_command add_order(CLI::App& under, action& chosen, v1::LayoutOrder::Action what,
+                        const std::string& name, const std::string& help) {
+  auto* command = under.add_subcommand(name, help);
+  auto file = file_argument(*command);
+  auto words = std::make_shared<order_words>();
+  words->action = what;
+  auto* plan = command->add_flag("--plan", words->only_plan, "only show what would move");
+  command->add_option("--expect", words->expected, "carry out the plan of this name, and no other");
+  command->add_flag("--watch", words->watch, "return when nothing moves any more")->excludes(plan);
+  command->callback([=, &chosen] {
+    chosen = [=] {
+      return with_steward(*file, [&](const steward_line& to) { return give_order(to, *words); });
+    };
+  });
+  return {command, words};
+}
+
+int show_moves(const steward_line& of, bool as_json) {
+  const auto report = of.ask({});
+  if (!report.refusal().empty()) return complain(report.refusal());
+  std::cout << (as_json ? boost::json::serialize(assembly::to_object(report)) + "\n"
+                        : moves_text(report));
+  return done;
+}
+
+}  // namespace
+
+void add_node_orders(CLI::App& node, action& chosen) {
+  const auto add = [&](v1::LayoutOrder::Action what, const char* name, const char* help) {
+    auto made = add_order(node, chosen, what, name, help);
+    made.command->add_option("NAME", made.words->node, "name of the node")->required();
+    return made;
+  };
+  add(v1::LayoutOrder::DRAIN, "drain",
+      "Move a node's partitions and copies to the others. It stays in the cluster.");
+  add(v1::LayoutOrder::RESUME, "resume", "Let a drained or leaving node hold data again.");
+  const auto remove = add(v1::LayoutOrder::REMOVE, "remove",
+                          "Drain a node and take it out of the cluster. It need not run.");
+  const auto replace =
+      add(v1::LayoutOrder::REPLACE, "replace", "Remove a node, and let another take its place.");
+  replace.command->add_option("NEW", replace.words->successor, "a node of FILE")->required();
+  for (const auto& one : {remove, replace})
+    one.command->add_flag("--force", one.words->force,
+                          "give up pages that only nodes that do not answer may have");
+}
+
+void add_partition(CLI::App& app, action& chosen) {
+  auto* partition = app.add_subcommand("partition", "Change which partition has which buckets.");
+  partition->require_subcommand(1);
+  for (const auto& one : {add_order(*partition, chosen, v1::LayoutOrder::SPLIT, "split",
+                                    "Give a part of its buckets to a new partition."),
+                          add_order(*partition, chosen, v1::LayoutOrder::MERGE, "merge",
+                                    "Give all its buckets to a neighbour, and end it.")})
+    one.command->add_option("ID", one.words->partition, "as dunlin status shows it")->required();
+}
+
+void add_moves(CLI::App& app, action& chosen) {
+  auto* command = app.add_subcommand(
+      "moves", "Show what each node holds, what is on its way, and which copies are missing.");
+  auto file = optional_file(*command);
+  auto* as_json = command->add_flag("--json")->description("print one JSON object");
+  auto* watch = command->add_flag("--watch")->description("return when nothing moves any more");
+  auto* call_off =
+      command->add_flag("--abort")->description("what has not moved yet stays where it is");
+  as_json->excludes(watch)->excludes(call_off);
+  const auto run = [=](const steward_line& to) {
+    order_words said;
+    said.action = v1::LayoutOrder::ABORT;
+    said.watch = watch->count() > 0;
+    if (call_off->count() > 0) return give_order(to, said);
+    return said.watch ? to.watch() : show_moves(to, as_json->count() > 0);
+  };
+  command->callback([=, &chosen] { chosen = [=] { return with_steward(*file, run); }; });
+}
+
+}  // namespace dunlin::commands

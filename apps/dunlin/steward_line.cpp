@@ -1,0 +1,66 @@
+#include "apps/dunlin/steward_line.hpp"
+
+#include "apps/assembly/proto_json.hpp"
+#include "apps/dunlin/load.hpp"
+#include "apps/dunlin/moves_view.hpp"
+#include "apps/dunlin/poll.hpp"
+#include "runtime/monotonic.hpp"
+
+#include <fmt/format.h>
+
+#include <iostream>
+#include <thread>
+#include <utility>
+
+namespace dunlin::commands {
+
+namespace {
+
+constexpr std::chrono::milliseconds between_questions{500};
+/// Above the time that a node gives its steward.
+constexpr std::chrono::seconds order_timeout{60};
+
+}  // namespace
+
+v1::LayoutReport steward_line::ask(const v1::LayoutOrder& order,
+                                   std::chrono::seconds patience) const {
+  http::call call{"POST", "/layout", token, boost::json::serialize(assembly::to_object(order))};
+  call.timeout = order_timeout;
+  const auto deadline = monotonic_now() + patience;
+  for (;;) {
+    v1::LayoutReport report;
+    if (const auto error = ask_any(of, call, report); !error.empty()) report.set_refusal(error);
+    if (!report.for_now() || monotonic_now() >= deadline) return report;
+    std::this_thread::sleep_for(between_questions);
+  }
+}
+
+int steward_line::give(const v1::LayoutOrder& order) const {
+  const auto report = ask(order);
+  if (!report.refusal().empty()) return complain(report.refusal());
+  std::cout << moves_text(report);
+  if (order.only_plan())
+    std::cout << fmt::format("nothing was done; for this plan and no other: --expect {}\n",
+                             report.plan());
+  else if (is_moving(report))
+    std::cout << fmt::format("follow it: dunlin moves {} --watch\n", of.file);
+  return done;
+}
+
+int steward_line::watch() const {
+  std::string shown;
+  for (;; std::this_thread::sleep_for(between_questions)) {
+    const auto report = ask({});
+    if (!report.refusal().empty()) return complain(report.refusal());
+    if (!is_moving(report)) {
+      std::cout << moves_text(report);
+      return done;
+    }
+    auto text = progress_line(report);
+    for (const auto& one : report.troubles())
+      text += "trouble: " + one + "\n";
+    if (std::exchange(shown, text) != text) std::cout << text << std::flush;
+  }
+}
+
+}  // namespace dunlin::commands

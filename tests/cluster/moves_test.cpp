@@ -1,0 +1,266 @@
+// Nodes that leave, come and are lost, and partitions that split and merge, while clients write and
+// read (Q3, Q11, Q27, F1, F19). A failure prints its seed; DUNLIN_SEED=N replays it alone.
+#include "apps/testkit/virtual_cluster.hpp"
+#include "tests/cluster/topologies.hpp"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <iostream>
+#include <set>
+
+using namespace dunlin;
+using namespace std::chrono_literals;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testkit::seeds;
+using testkit::virtual_cluster;
+using order = v1::LayoutOrder;
+
+namespace {
+
+constexpr int bucket_count = 8;
+
+/// Clients come through a1 and a2, which hold nothing.
+std::string topology_of(int holders, const std::string& lost_after) {
+  auto text = fmt::format(
+      "[cluster]\nname = \"virtual\"\nfolder = \"/virtual\"\nlost_after = \"{}\"\n"
+      "[metadata]\npartitions = 2\n[objects]\nreplica_sets = 8\n",
+      lost_after);
+  for (int i = 1; i <= holders + 2; ++i) {
+    const auto holds = i <= holders;
+    text += fmt::format(
+        "[[node]]\nname = \"{0}\"\nroles = [{1}]\ncontrol = \"127.0.0.1:{2}1\"\n"
+        "bulk = \"127.0.0.1:{2}2\"\nadmin = \"127.0.0.1:{2}3\"\n",
+        holds ? fmt::format("n{}", i) : fmt::format("a{}", i - holders),
+        holds ? R"("database", "storage")" : R"("access")", 710 + i);
+    if (!holds) text += fmt::format("s3 = \"127.0.0.1:{}0\"\n", 710 + i);
+  }
+  return text;
+}
+
+/// A client a bucket: it writes one of its keys through one node and reads it through the other.
+class busy_cluster {
+public:
+  busy_cluster(std::uint64_t seed, int holders, const std::string& lost_after = "15m")
+      : cluster{seed, topology_of(holders, lost_after)}, random{seed} {
+    if (std::getenv("DUNLIN_EVENTS") != nullptr)
+      cluster.on_event([](const std::string& line) { std::cout << line << "\n"; });
+    cluster.start_all();
+    EXPECT_TRUE(cluster.wait_until_ready(30s));
+    for (int bucket = 0; bucket < bucket_count; ++bucket)
+      EXPECT_EQ(cluster.call("a1", "PUT", fmt::format("/work{}", bucket)).status, 200);
+    for (int bucket = 0; bucket < bucket_count; ++bucket)
+      write(bucket);
+    cluster.time().run_for(3s);
+  }
+
+  /// Asks again while it is refused for now.
+  v1::LayoutReport give(order::Action action, const node_id& node = {}, partition_id id = 0) {
+    order what;
+    what.set_action(action);
+    what.set_node(node);
+    what.set_partition(id);
+    auto report = cluster.order("a1", what);
+    for (int again = 0; report.for_now() && again < 60; ++again) {
+      cluster.time().run_for(1s);
+      report = cluster.order("a1", what);
+    }
+    return report;
+  }
+
+  v1::LayoutReport settle() {
+    const auto is_leaving = [](const v1::MemberReport& one) { return one.state() == "leaving"; };
+    v1::LayoutReport report;
+    for (int second = 0; second < 60; ++second) {
+      cluster.time().run_for(1s);
+      report = give(order::SHOW);
+      if (report.refusal().empty() && report.sets_to_move() + report.partitions_to_move() == 0 &&
+          report.handover().empty() && std::ranges::none_of(report.members(), is_leaving))
+        return report;
+    }
+    ADD_FAILURE() << "it still moves: " << report.DebugString();
+    return report;
+  }
+
+  void carry_out(order::Action action, const node_id& node = {}, partition_id id = 0) {
+    EXPECT_EQ(give(action, node, id).refusal(), "");
+    settle();
+  }
+
+  v1::MemberReport member(const node_id& name) {
+    const auto report = give(order::SHOW);
+    const auto found = std::ranges::find(report.members(), name, &v1::MemberReport::name);
+    return found == report.members().end() ? v1::MemberReport{} : *found;
+  }
+
+  std::set<partition_id> partitions() {
+    std::set<partition_id> all;
+    for (const auto& name : cluster.nodes()) {
+      const auto said = cluster.status(name);
+      for (const auto& replica : said.replicas())
+        all.insert(replica.partition());
+    }
+    return all;
+  }
+
+  /// Ends the clients; every key has a value that it may have, and is listed.
+  void expect_all_kept() {
+    stopped_ = true;
+    cluster.time().run_until([&] { return cluster.open_requests() == 0; }, 120s);
+    for (const auto& [path, may] : values_) {
+      if (may.contains("")) continue;
+      check(path, cluster.call("a2", "GET", path), true);
+      const auto slash = path.rfind('/');
+      EXPECT_THAT(cluster.call("a1", "GET", path.substr(0, slash), "list-type=2").body,
+                  HasSubstr("<Key>" + path.substr(slash + 1) + "</Key>"));
+    }
+    EXPECT_GT(written_, 50);
+    EXPECT_THAT(wrong_, IsEmpty());
+    EXPECT_THAT(cluster.violations(), IsEmpty());
+    EXPECT_THAT(cluster.own_ends(), IsEmpty());
+    EXPECT_THAT(cluster.error_lines(), IsEmpty());
+  }
+
+  virtual_cluster cluster;
+  std::mt19937_64 random;
+  std::vector<std::string> failed;
+
+private:
+  void write(int bucket) {
+    if (stopped_) return;
+    const auto path = fmt::format("/work{}/k{}", bucket, random() % 12);
+    // Some stand in their rows, some in pages.
+    const auto value = fmt::format("{}.", ++written_) + std::string(random() % 2 * 17'000, 'x');
+    values_.try_emplace(path, std::set<std::string>{""}).first->second.insert(value);
+    cluster.send("a1", "PUT", path, "", value, [=, this](const virtual_cluster::answer& said) {
+      if (said.status == 200)
+        values_[path] = {value};
+      else
+        failed.push_back(fmt::format("PUT {}: {} {}", path, said.status, said.body));
+      cluster.send("a2", "GET", path, "", "", [=, this](const virtual_cluster::answer& read) {
+        check(path, read, false);
+        cluster.time().events().after(300ms, [=, this] { write(bucket); });
+      });
+    });
+  }
+
+  void check(const std::string& path, const virtual_cluster::answer& read, bool must_answer) {
+    const auto answered = read.status == 200 || read.status == 404;
+    const auto text = fmt::format("GET {}: {} {}", path, read.status, read.body.substr(0, 200));
+    if (answered ? !values_[path].contains(read.status == 200 ? read.body : "") : must_answer)
+      wrong_.push_back(text);
+    if (!answered) failed.push_back(text);
+  }
+
+  std::map<std::string, std::set<std::string>> values_;  // that a key may have; "": none
+  std::vector<std::string> wrong_;
+  int written_ = 0;
+  bool stopped_ = false;
+};
+
+}  // namespace
+
+TEST(Moves, F19ADrainedNodeHoldsNothingAndMayGo) {
+  for (const auto seed : seeds(3)) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    busy_cluster it{seed, 4};
+    ASSERT_GT(it.member("n1").bytes(), 0U);
+    it.carry_out(order::DRAIN, "n1");
+    EXPECT_EQ(it.member("n1").state(), "drained");
+    it.cluster.time().run_for(10s);
+    EXPECT_EQ(it.cluster.status("n1").replicas_size(), 0);
+    EXPECT_THAT(it.failed, IsEmpty());
+    // One more may fail only if all copies have come.
+    it.cluster.crash("n1");
+    it.cluster.crash("n2");
+    it.cluster.time().run_for(10s);
+    it.expect_all_kept();
+  }
+}
+
+TEST(Moves, Q27EveryFounderIsReplacedAndNoRequestFails) {
+  for (const auto seed : seeds(2)) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    busy_cluster it{seed, 6};
+    for (const auto* name : {"n4", "n5", "n6"})
+      it.carry_out(order::DRAIN, name);
+    for (const auto* name : {"n4", "n5", "n6"})
+      it.carry_out(order::RESUME, name);
+    for (const auto* name : {"n1", "n2", "n3"}) {
+      it.carry_out(order::REMOVE, name);
+      EXPECT_EQ(it.member(name).state(), "removed");
+      it.cluster.crash(name);
+    }
+    EXPECT_THAT(it.failed, IsEmpty());
+    it.expect_all_kept();
+  }
+}
+
+TEST(Moves, F1ALostNodeIsReplacedByItself) {
+  for (const auto seed : seeds(3)) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    busy_cluster it{seed, 4, "20s"};
+    it.cluster.crash("n2");
+    it.cluster.time().run_for(10s);
+    EXPECT_FALSE(it.member("n2").lost());
+    it.cluster.time().run_for(30s);
+    it.settle();
+    EXPECT_TRUE(it.member("n2").lost());
+    EXPECT_EQ(it.member("n2").sets() + it.member("n2").partitions(), 0U);
+    it.cluster.crash("n3");
+    it.cluster.time().run_for(10s);
+    it.expect_all_kept();
+  }
+}
+
+TEST(Moves, ANodeThatNobodyCanRelieveIsNotDrained) {
+  busy_cluster it{1, 3};
+  EXPECT_THAT(it.give(order::DRAIN, "n1").refusal(), HasSubstr("add a node first"));
+  EXPECT_THAT(it.give(order::DRAIN, "n9").refusal(), HasSubstr("no node 'n9'"));
+  EXPECT_EQ(it.give(order::SHOW).epoch(), 1U);  // as it was founded
+}
+
+TEST(Moves, Q3Q11PartitionsSplitAndMergeAndNoRequestFails) {
+  for (const auto seed : seeds(3)) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    busy_cluster it{seed, 4};
+    it.carry_out(order::SPLIT, {}, 1);
+    it.carry_out(order::SPLIT, {}, 2);
+    EXPECT_EQ(it.partitions(), (std::set<partition_id>{0, 1, 2, 3, 4}));
+    EXPECT_THAT(it.give(order::MERGE, {}, 1).refusal(), HasSubstr("founded"));
+    it.carry_out(order::MERGE, {}, 3);
+    it.cluster.time().run_for(10s);
+    EXPECT_EQ(it.partitions().size(), 4U);
+    EXPECT_THAT(it.failed, IsEmpty());
+    it.expect_all_kept();
+  }
+}
+
+TEST(Moves, OrdersAtRandomAmongCrashesLoseNothing) {
+  constexpr std::array actions{order::DRAIN, order::RESUME, order::SPLIT, order::MERGE,
+                               order::ABORT, order::DRAIN,  order::RESUME};
+  for (const auto seed : seeds(6)) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    busy_cluster it{seed, 5};
+    const auto any_holder = [&] { return fmt::format("n{}", 1 + it.random() % 5); };
+    const auto a_while = [&] {
+      it.cluster.time().run_for(std::chrono::milliseconds(it.random() % 2500));
+    };
+    for (int round = 0; round < 10; ++round) {
+      const auto node = any_holder();
+      const auto id = static_cast<partition_id>(2 + it.random() % 3);
+      it.give(actions.at(it.random() % actions.size()), node, id);
+      a_while();
+      const auto victim = any_holder();
+      it.cluster.crash(victim);
+      a_while();
+      ASSERT_TRUE(it.cluster.start(victim));
+      a_while();
+    }
+    it.settle();
+    it.expect_all_kept();
+  }
+}
