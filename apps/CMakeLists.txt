@@ -1,3 +1,3 @@
-foreach(folder assembly testkit worlds scenario embedded balance_model dunlin check)
+foreach(folder assembly backup testkit worlds scenario embedded balance_model dunlin check)
   add_subdirectory(${folder})
 endforeach()

@@ -1,4 +1,4 @@
-set(protos balance cache common direct discovery inspect layout link node partition raft region settings spool storage stored)
+set(protos backup balance cache common direct discovery inspect layout link node partition raft region settings spool storage stored)
 foreach(name ${protos})
   list(APPEND proto_files ${CMAKE_CURRENT_SOURCE_DIR}/dunlin/v1/${name}.proto)
   list(APPEND generated ${CMAKE_CURRENT_BINARY_DIR}/dunlin/v1/${name}.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/dunlin/v1/${name}.pb.h)

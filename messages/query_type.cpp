@@ -24,6 +24,7 @@ std::string_view type_of(const v1::PartitionQuery& query) {
     case q::kWorld:
     case q::kGetBody:
     case q::kReadRange:
+    case q::kReadMoment:
     case q::kGetNews:
     case q::kGetChangeAge:
     case q::BODY_NOT_SET: break;

@@ -46,6 +46,8 @@ std::uint32_t release_needed(const v1::Command& command) {
     case v1::Command::kSetQuota: return release_of_quotas;
     case v1::Command::kRange:
     case v1::Command::kChangeLayout: return release_of_moves;
+    case v1::Command::kMoment:
+    case v1::Command::kRevival: return release_of_backups;
     case v1::Command::kWorld: return release_of_regions;
     case v1::Command::kPutObject:
       if (command.put_object().precondition().unless_buried()) return release_of_regions;

@@ -6,6 +6,7 @@
 #include "runtime/observe/reached.hpp"
 
 #include <fmt/format.h>
+#include <caf/typed_event_based_actor.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -61,7 +62,7 @@ coro::task<void> sift(const carrier_round& at, node_id node, span within, page_i
   std::erase_if(pages, [&](const auto& page) { return held.contains(page) != keep_held; });
 }
 
-coro::task<bool> is_damaged(const carrier_round& at, node_id node, std::string page) {
+coro::task<result<void>> try_to_read(const carrier_round& at, node_id node, std::string page) {
   v1::OpenTransfer wish;
   wish.set_operation(v1::OpenTransfer::READ);
   wish.set_first_page(page);
@@ -74,7 +75,7 @@ coro::task<bool> is_damaged(const carrier_round& at, node_id node, std::string p
   read.transfer.head.set_page(page);
   auto reading = at.work.request<page_answer>(at.options.link, 2 * step_timeout, read);
   const auto bytes = co_await reading;
-  co_return !bytes && bytes.error() == ec::damaged;
+  co_return bytes ? result<void>{} : bytes.error();
 }
 
 coro::task<void> order_copies(const carrier_round& at, node_id from, node_id to,
@@ -120,8 +121,9 @@ coro::task<void> bring(const carrier_round& at, node_id from, node_id to, span w
     // Other pages have had its budget.
     if (std::exchange(repairs, status.repairs_total()) != status.repairs_total()) continue;
     while (!pages.empty()) {
-      const auto damaged = co_await is_damaged(at, from, *pages.begin());
-      if (!damaged) throw hindrance{fmt::format("no pages come from {} to {}", from, to)};
+      const auto read = co_await try_to_read(at, from, *pages.begin());
+      if (read || read.error() != ec::damaged)
+        throw hindrance{fmt::format("no pages come from {} to {}", from, to)};
       DUNLIN_REACHED("carrier.damaged_page_left");
       pages.erase(pages.begin());
     }
@@ -188,6 +190,21 @@ coro::task<void> settle_lone_pages(const carrier_round& at, span within, page_id
     if (!lone.empty()) co_await bring(at, at.options.self, node, within, lone);
 }
 
+/// Others would count them as copies, and free their own. The index is written lazily: after a
+/// power failure it may list pages that were freed when the node left the set.
+coro::task<void> free_unreadable(const carrier_round& at, page_ids pages) {
+  page_ids unreadable;
+  for (const auto& page : pages) {
+    const auto read = co_await try_to_read(at, at.options.self, page);
+    if (read) continue;
+    if (read.error() != ec::damaged && read.error() != ec::not_found)
+      throw hindrance{fmt::format("its own pages: {}", to_string(read.error()))};
+    DUNLIN_REACHED("carrier.own_page_unreadable");
+    unreadable.insert(page);
+  }
+  co_await free_here(at, unreadable);
+}
+
 coro::task<void> fetch_from(const carrier_round& at, node_id node) {
   for (span within;;) {
     const auto pages = co_await next_pages(at, node, within);
@@ -204,6 +221,7 @@ coro::task<void> go_through_own(const carrier_round& at) {
     if (pages.empty()) co_return;
     if (what == task::give_up && planted(bug::stray_freed_unseen)) co_await free_here(at, pages);
     if (what != task::hand_over) co_await settle_lone_pages(at, within, pages);
+    if (what == task::fetch) co_await free_unreadable(at, pages);
     if (what == task::fetch || what == task::offer || pages.empty()) continue;
     for (const auto& node : at.job.nodes)
       co_await bring(at, at.options.self, node, within, pages);

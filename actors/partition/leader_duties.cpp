@@ -207,7 +207,9 @@ void look(self_pointer self) {
   judge_rows(self);
   restore_when_alone(self);
   if (state.group.proposed || state.group.restoring) return;
-  if (const auto known = known_by_all(state); known > state.group.agreed) {
+  // Who is on the way in has not been asked, and would end at the first entry of a later release.
+  const auto waits = state.options.others_come && state.group.agreed >= release_of_moves;
+  if (const auto known = known_by_all(state); known > state.group.agreed && !waits) {
     v1::Command command;
     command.mutable_raise_release()->set_release(known);
     state.group.raising = known;

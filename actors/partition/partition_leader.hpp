@@ -53,6 +53,7 @@ struct leader_options {
 
   node_id self;
   std::map<node_id, partition_actor> peers;      ///< the other voters' replicas
+  bool others_come = false;                      ///< as in voters_changed
   std::shared_ptr<notices> board;                ///< null: nowhere
   std::chrono::milliseconds ask_interval{5000};  ///< what the group's replicas know and show
   comparison_limits comparing;

@@ -77,11 +77,14 @@ v1::QueryReply replica_turns::change_age(const v1::GetChangeAge& of) const {
   reply.set_partition(options_.id);
   reply.set_tick(machine_->tick());
   reply.set_leader_time_ms(machine_->leader_time_ms());
-  if (options_.announcing.queues.empty()) {
+  const auto found = changes_.age_of(now_us(), of.type(), of.key(), of.known_tick());
+  // What overtook it first may have happened at the giver.
+  const auto is_inherited = inherited_through_ > 0 && of.known_tick() <= inherited_through_ &&
+                            found.remembers < change_memory::limits{}.age_max;
+  if (options_.announcing.queues.empty() || is_inherited) {
     reply.set_status(v1::CommandReply::INVALID);
     return reply;
   }
-  const auto found = changes_.age_of(now_us(), of.type(), of.key(), of.known_tick());
   auto& age = *reply.mutable_change_age();
   age.set_newest_tick(found.newest_tick);
   age.set_next_tick(found.next_tick);

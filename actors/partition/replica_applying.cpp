@@ -30,6 +30,7 @@ void replica_turns::apply(const raft::entry& e) {
   std::vector<v1::CommandReply> replies;
   v1::CommandBatch batch;
   v1::RaftConfiguration members;
+  const auto range = std::pair{machine_->first_hash(), machine_->last_hash()};
   // Unreadable is unreadable on every replica alike.
   if (e.kind == raft::entry_kind::command && batch.ParseFromString(*e.data))
     machine_->apply(e.index, e.term, batch, replies);
@@ -37,6 +38,10 @@ void replica_turns::apply(const raft::entry& e) {
     configure(e, members);
   else
     machine_->skip(e.index, e.term);
+  if (range != std::pair{machine_->first_hash(), machine_->last_hash()}) {
+    changes_.forget(now_us());
+    inherited_through_ = machine_->tick();
+  }
   bytes_since_checkpoint_ += raft::bytes_of(e);
   answer_applied(e, std::move(replies));
   uncommitted_bytes_ += raft::bytes_of(e);

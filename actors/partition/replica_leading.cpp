@@ -32,6 +32,7 @@ void replica_turns::follow_role() {
   options.client_lifetime = options_.client_lifetime;
   options.self = options_.self;
   options.peers = peers_of(led_voters_ = core_->voters());
+  options.others_come = led_with_others_ = others_come();
   options.board = options_.board;
   if (options_.compare_interval.count() > 0) options.comparing.interval = options_.compare_interval;
   options.comparing.bytes_max =

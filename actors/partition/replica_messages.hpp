@@ -48,6 +48,7 @@ struct retire {};
 /// To the leader: the other voters' replicas from now on.
 struct voters_changed {
   std::map<node_id, partition_actor> peers;
+  bool others_come = false;  ///< who are no voters yet
 };
 
 /// The replica as the actors of its own node see it.

@@ -24,8 +24,14 @@ std::map<node_id, partition_actor> replica_turns::peers_of(const std::vector<nod
 }
 
 void replica_turns::follow_voters() {
-  if (!leader_ || led_voters_ == core_->voters()) return;
-  self_->send(leader_, voters_changed{peers_of(led_voters_ = core_->voters())});
+  if (!leader_ || (led_voters_ == core_->voters() && led_with_others_ == others_come())) return;
+  led_with_others_ = others_come();
+  self_->send(leader_, voters_changed{peers_of(led_voters_ = core_->voters()), led_with_others_});
+}
+
+bool replica_turns::others_come() const {
+  return !std::ranges::all_of(duty_.ordered,
+                              [&](const auto& name) { return maps::has(core_->voters(), name); });
 }
 
 void replica_turns::on_duty(const replica_duty& duty) {
@@ -33,9 +39,9 @@ void replica_turns::on_duty(const replica_duty& duty) {
   if (duty.queues == options_.announcing.queues) return;
   // What the announcer had is still in the outbox.
   stop_announcing();
-  options_.announcing.queues = duty.queues;
+  const auto had_none = std::exchange(options_.announcing.queues, duty.queues).empty();
   if (!machine_) return;
-  remember_changes();
+  if (had_none) remember_changes();
   if (leader_) start_announcing();
 }
 

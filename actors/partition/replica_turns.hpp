@@ -75,6 +75,7 @@ private:
   const partition_actor& peer(const node_id& name);
   std::map<node_id, partition_actor> peers_of(const std::vector<node_id>& names);
   void follow_voters();
+  bool others_come() const;
   void describe_for_steward(v1::ReplicaStatus& to);
 
   // replica_leading.cpp
@@ -138,7 +139,9 @@ private:
 
   partition_leader_actor leader_;  // of led_term_; null: this replica does not lead
   raft::term_t led_term_ = 0;
-  std::vector<node_id> led_voters_;  // as the leader was told
+  std::vector<node_id> led_voters_;      // as the leader was told
+  bool led_with_others_ = false;         // likewise
+  std::uint64_t inherited_through_ = 0;  // ticks whose changes a giver has made
   std::uint64_t requests_ = 0;
   raft::term_t told_term_ = 0;  // whose leader leader_known has heard of
   std::map<raft::index_t, proposal> proposals_;

@@ -29,6 +29,7 @@ core::verdict judge(const v1::CommandReply& reply) {
     case v1::CommandReply::WRONG_PARTITION: return core::verdict::wrong_partition;
     case v1::CommandReply::UNKNOWN_CLIENT: return core::verdict::unknown_client;
     case v1::CommandReply::TOO_MANY_OPEN: return core::verdict::too_many_open;
+    case v1::CommandReply::HELD: return core::verdict::held;
     default: return core::verdict::done;
   }
 }

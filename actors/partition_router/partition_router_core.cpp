@@ -223,6 +223,10 @@ core::effects core::on_reply(time now, task_id id, std::uint64_t attempt, verdic
     case verdict::wrong_partition: wrong_partition(now, *of, out); break;
     case verdict::unknown_client: unknown_client(now, *of, out); break;
     case verdict::too_many_open: refused(now, *of, ec::overloaded, out); break;
+    case verdict::held:
+      of->second.last_detail = "a backup is beginning";
+      back_off(now, *of, out);
+      break;
     case verdict::no_map:
       of->second.last_detail = "the cluster has no map yet";
       back_off(now, *of, out);

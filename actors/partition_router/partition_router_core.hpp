@@ -43,7 +43,7 @@ public:
   using route = std::variant<to_partition, to_bucket>;
 
   /// What a partition answered, as far as routing goes.
-  enum class verdict { done, wrong_partition, unknown_client, too_many_open, no_map };
+  enum class verdict { done, wrong_partition, unknown_client, too_many_open, held, no_map };
 
   struct stamp {
     std::uint64_t sequence = 0;

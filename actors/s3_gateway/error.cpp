@@ -185,6 +185,7 @@ failure error_of(v1::CommandReply::Status status) {
     case reply::BUCKET_STATE:
       return error("InvalidRequest", "The bucket has no object lock: enable that first.");
     case reply::OVER_QUOTA: return error("QuotaExceeded");
+    case reply::HELD:
     case reply::TOO_MANY_OPEN:
     case reply::TOO_MUCH_AT_ONCE: return error("SlowDown");
     // The write was overtaken by a delete of its bucket; which of both wins is settled soon.

@@ -11,7 +11,7 @@ namespace dunlin::steward {
 
 namespace {
 
-constexpr std::chrono::milliseconds partition_timeout{5000}, survey_timeout{2000};
+constexpr std::chrono::milliseconds partition_timeout{5000};
 /// Steps are taken several times a second meanwhile.
 constexpr int order_attempts = 8;
 
@@ -80,10 +80,10 @@ coro::task<v1::ClusterMap> bureau::read_map() {
 
 coro::task<survey> bureau::survey_all(v1::ClusterMap map) {
   auto nodes = options.peers();
-  nodes[options.self] = release_of_moves;
+  nodes[options.self].release = release_of_moves;
   std::map<node_id, std::pair<warden_actor, v1::Survey>> questions;
-  for (const auto& [name, release] : nodes) {
-    auto warden = release >= release_of_moves ? options.warden_at(name) : warden_actor{};
+  for (const auto& [name, peer] : nodes) {
+    auto warden = peer.release >= release_of_moves ? options.warden_at(name) : warden_actor{};
     if (!warden) continue;
     auto& [to, question] = questions[name];
     to = std::move(warden);
@@ -112,8 +112,8 @@ v1::ClusterMap bureau::draft_from(const v1::ClusterMap& map) const {
 
 std::string bureau::not_upgraded(const v1::ClusterMap& map, const survey& said) const {
   if (!maps::is_as_founded(map)) return {};
-  for (const auto& [name, release] : options.peers())
-    if (release < release_of_moves)
+  for (const auto& [name, peer] : options.peers())
+    if (peer.release < release_of_moves)
       return fmt::format("{} runs a release before {}: upgrade it first", name, release_of_moves);
   for (const auto& one : maps::all_partitions(map)) {
     const auto has_agreed = [&](const node_id& name) {

@@ -10,6 +10,8 @@
 
 namespace dunlin::steward {
 
+constexpr std::chrono::milliseconds survey_timeout{2000};
+
 /// Thrown: a partition has not answered, or not as it should.
 struct setback {
   std::string sentence;

@@ -114,6 +114,18 @@ private:
                     phases.at(std::min<std::size_t>(is.phase(), phases.size() - 1))));
   }
 
+  void add_outdated() {
+    std::set<node_id> outdated;
+    for (const auto& one : maps::all_partitions(draft_))
+      for (const auto& name : one.target())
+        if (const auto* holds = said_.of(name); holds != nullptr && said_.leader(one) != nullptr &&
+                                                holds->release() < said_.release(one))
+          outdated.insert(name);
+    for (const auto& name : outdated)
+      made_.add_troubles(
+          fmt::format("{} is to take partitions, and runs an older release: upgrade it", name));
+  }
+
   void add_troubles() {
     for (const auto& name : unrelieved(draft_))
       made_.add_troubles(fmt::format(
@@ -125,6 +137,7 @@ private:
           fmt::join(needed_, ", ")));
     for (const auto& name : awaited_)
       made_.add_troubles(fmt::format("{} is to take data, and does not answer", name));
+    add_outdated();
     for (const auto& [name, holds] : said_.answers())
       if (!holds.hindrance().empty())
         made_.add_troubles(fmt::format("{} waits: {}", name, holds.hindrance()));

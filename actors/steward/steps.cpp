@@ -148,8 +148,17 @@ void order_goal(v1::ClusterMap& draft, v1::PartitionRecord& one) {
   }
 }
 
+/// A node ends at the first entry of a release that it does not know.
+bool are_new_enough(const survey& said, const v1::PartitionRecord& one) {
+  return std::ranges::all_of(one.target(), [&](const node_id& name) {
+    const auto* holds = said.of(name);
+    return maps::has(maps::holders(one), name) ||
+           (holds != nullptr && holds->release() >= said.release(one));
+  });
+}
+
 bool may_begin(const survey& said, const v1::PartitionRecord& one) {
-  return one.ordered().empty() && !one.target().empty() &&
+  return one.ordered().empty() && !one.target().empty() && are_new_enough(said, one) &&
          std::ranges::all_of(one.target(), [&](const node_id& name) {
            const auto* holds = said.of(name);
            return maps::has(one.nodes(), name) || (holds != nullptr && holds->database());
@@ -163,7 +172,7 @@ void step_partitions(v1::ClusterMap& draft, const survey& said) {
     if (one->ordered().empty()) continue;
     if (is_regrouped(said, *one))
       settle(*one);
-    else if (!same_names(goal_of(*one), one->ordered()))
+    else if (!same_names(goal_of(*one), one->ordered()) && are_new_enough(said, *one))
       order_goal(draft, *one);
     under_way += one->ordered().empty() ? 0 : 1;
   }

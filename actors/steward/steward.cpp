@@ -1,5 +1,6 @@
 #include "actors/steward/steward.hpp"
 
+#include "actors/steward/herald.hpp"
 #include "actors/steward/rounds.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -13,6 +14,7 @@ namespace {
 struct steward_state {
   // Its tasks end before what they work on.
   std::optional<steward::rounds> rounds;
+  std::optional<steward::herald> herald;
   std::optional<steward::bureau> bureau;
   static inline const char* name = "steward";
 };
@@ -27,6 +29,8 @@ steward_shell::behavior_type steward_turns(steward_shell::stateful_pointer<stewa
                                            steward_options options) {
   auto* at = &self->state.bureau.emplace(self, std::move(options));
   auto* rounds = &self->state.rounds.emplace(*at);
+  auto* herald = &self->state.herald.emplace(*at);
+  herald->wake();
   return {
       [self, at](const v1::LayoutOrder& order) {
         auto promise = self->make_response_promise<v1::LayoutReport>();
@@ -34,7 +38,10 @@ steward_shell::behavior_type steward_turns(steward_shell::stateful_pointer<stewa
         return promise;
       },
       [rounds](steward_office news) { rounds->take_office(news.held); },
-      [rounds](steward_wake) { rounds->wake(); },
+      [rounds, herald](steward_wake) {
+        rounds->wake();
+        herald->wake();
+      },
       [at](const errand_turn& turn) { at->work.take(turn); },
   };
 }

@@ -9,6 +9,7 @@
 #include "messages/layout.hpp"
 #include "messages/partition.hpp"
 #include "runtime/errands.hpp"
+#include "runtime/map_board.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/observe/notices.hpp"
 
@@ -25,8 +26,12 @@ struct steward_options {
   partition_router_actor router;
   discovery_actor discovery;  ///< knows who is in maintenance
   std::function<warden_actor(const node_id&)> warden_at;
-  /// Connected peers, with the release that each runs.
-  std::function<std::map<node_id, std::uint32_t>()> peers;
+  struct peer {
+    std::uint32_t release = 0;
+    std::uint64_t life = 0;
+  };
+  std::function<std::map<node_id, peer>()> peers;  ///< those that are connected
+  std::shared_ptr<const map_board> map;
   /// The nodes as this one knows them.
   std::function<std::vector<v1::Member>()> members;
   std::shared_ptr<notices> board;

@@ -64,6 +64,16 @@ std::uint64_t survey::bytes(const v1::PartitionRecord& of) const {
   return most;
 }
 
+std::uint32_t survey::release(const v1::PartitionRecord& of) const {
+  std::uint32_t agreed = 0, known_by_all = UINT32_MAX;
+  for (const auto& name : of.nodes())
+    if (const auto* said = replica(name, of.id())) {
+      agreed = std::max(agreed, said->agreed_release());
+      known_by_all = std::min(known_by_all, said->release());
+    }
+  return std::max(agreed, known_by_all);
+}
+
 std::uint64_t survey::oldest_epoch() const {
   std::uint64_t oldest = UINT64_MAX;
   for (const auto& [name, said] : answers_)

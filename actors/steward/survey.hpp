@@ -26,6 +26,8 @@ public:
   /// As the node that has most of it says.
   std::uint64_t bytes(const v1::ReplicaSetRecord& of) const;
   std::uint64_t bytes(const v1::PartitionRecord& of) const;
+  /// That it has agreed to, or is about to.
+  std::uint32_t release(const v1::PartitionRecord& of) const;
   /// The oldest map that anybody works by.
   std::uint64_t oldest_epoch() const;
 

@@ -1,5 +1,6 @@
 #include "apps/assembly/admin.hpp"
 
+#include "apps/assembly/admin_backup.hpp"
 #include "apps/assembly/admin_balance.hpp"
 #include "apps/assembly/admin_cache.hpp"
 #include "apps/assembly/admin_http.hpp"
@@ -7,6 +8,7 @@
 #include "apps/assembly/admin_layout.hpp"
 #include "apps/assembly/admin_quota.hpp"
 #include "apps/assembly/admin_world.hpp"
+#include "apps/assembly/bundle_status.hpp"
 #include "apps/assembly/cache_change_status.hpp"
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/fault_status.hpp"
@@ -36,6 +38,14 @@ bool authorised(const http::request& request, const std::string& token) {
   // Compared as hashes, so that not even the token's length shows in the time it takes.
   return crypto::constant_time_equal(crypto::sha256::of(*given),
                                      crypto::sha256::of("Bearer " + token));
+}
+
+/// By one of the admin tokens that count now, or by what is derived from it.
+bool authorised(const http::request& request, const admin_options& options,
+                std::string (*derived)(const std::string&) = nullptr) {
+  return std::ranges::any_of(options.tokens(), [&](const std::string& token) {
+    return authorised(request, derived ? derived(token) : token);
+  });
 }
 
 /// Asks the manager from an actor of its own: the HTTP thread must not wait.
@@ -151,8 +161,9 @@ void ask_coherence(caf::actor_system& system, metrics& counts, const admin_optio
 /// What the node counts, and what its caches and its queue say; without them if they do not answer.
 void show_metrics(caf::actor_system& system, metrics& counts, const admin_options& options,
                   const http::exchange_ptr& exchange) {
-  const auto show = [exchange, &counts](const std::string& more) {
-    respond(exchange, 200, "text/plain; version=0.0.4", counts.text() + more);
+  const auto show = [exchange, &counts, bundle = options.bundle](const std::string& more) {
+    respond(exchange, 200, "text/plain; version=0.0.4",
+            counts.text() + more + (bundle ? bundle_metrics(*bundle) : ""));
   };
   ask_coherence(
       system, counts, options, [show](const coherence_status& status) { show(to_metrics(status)); },
@@ -192,6 +203,7 @@ void show_status(caf::actor_system& system, const admin_options& options,
       system, options.manager, exchange, [exchange, options, doubts](const v1::NodeStatus& from) {
         auto status = to_status(from, options.fixed);
         status.doubts = doubts;
+        if (options.bundle) describe_bundle(*options.bundle, status);
         if (auto warning = certificate_warning(options.topology))
           status.warnings.push_back(std::move(*warning));
         if (!options.keys || from.state() != v1::NodeStatus::READY)
@@ -276,14 +288,14 @@ bool is_shown(const std::string& path) {
 bool is_changed(const std::string& path) {
   return path == "/faults" || path == "/cache" || path == "/balance" || path == "/nodes" ||
          path == "/quota" || path == "/inspect" || path == "/duty" || path == "/region" ||
-         path == "/layout";
+         path == "/layout" || path == "/backup";
 }
 
 void take_for_groups(caf::actor_system& system, const admin_options& options,
                      const http::exchange_ptr& exchange, const std::string& path) {
   const auto& request = exchange->request();
-  if (!authorised(request, options.token) && !authorised(request, groups_token(options.token)) &&
-      !(request.method == "GET" && authorised(request, reading_token(options.token))))
+  if (!authorised(request, options) && !authorised(request, options, groups_token) &&
+      !(request.method == "GET" && authorised(request, options, reading_token)))
     return refuse(exchange, 401, "send what `dunlin members token` prints as a bearer token");
   serve_groups(system, options.discovery, exchange, path);
 }
@@ -299,8 +311,8 @@ void take(caf::actor_system& system, metrics& counts, const admin_options& optio
   if (!gets && !(request.method == "POST" && is_changed(path)))
     return refuse(exchange, 405, "GET, or of some paths POST, is served here");
   if (gets && !is_shown(path)) return refuse(exchange, 404, "no such path");
-  const auto may_change = authorised(request, options.token);
-  if (!may_change && !authorised(request, reading_token(options.token)))
+  const auto may_change = authorised(request, options);
+  if (!may_change && !authorised(request, options, reading_token))
     return refuse(exchange, 401, "send the token of FOLDER/admin-token as a bearer token");
   if (gets) return show(system, counts, options, path, exchange);
   if (path == "/inspect" && !options.inspector) return refuse(exchange, 404, "no such path");
@@ -309,6 +321,7 @@ void take(caf::actor_system& system, metrics& counts, const admin_options& optio
         exchange, [&system, to = options.inspector, may_change, exchange](const std::string& body) {
           serve_inspection(system, to, may_change, exchange, body);
         });
+  if (path == "/backup" && may_change) return serve_backup(system, options.porter, exchange);
   log::write(may_change ? log::level::info : log::level::warn, "admin.called",
              {{"peer", request.peer},
               {"token", may_change ? "admin" : "reading"},
@@ -334,6 +347,7 @@ void take(caf::actor_system& system, metrics& counts, const admin_options& optio
 }  // namespace
 
 http::acceptor admin_plane(caf::actor_system& system, metrics& counts, admin_options options) {
+  if (!options.tokens) options.tokens = [token = options.token] { return std::vector{token}; };
   if (options.balance.router)
     options.keys =
         std::make_shared<credentials_check>(system, options.balance.router, options.topology);

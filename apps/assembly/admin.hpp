@@ -20,9 +20,11 @@
 ///   GET, POST /region   the regions, and orders about them (region.proto); bearer token
 ///   GET, POST /layout   what moves, and orders about members and partitions (layout.proto);
 ///                       bearer token
+///   POST /backup        rows and bytes as they are stored (admin_backup.hpp); bearer token
 /// The reading token (cluster_files.hpp) does for every GET, and for calls of the shell that read.
 #pragma once
 
+#include "apps/assembly/admin_tokens.hpp"
 #include "apps/assembly/coherence_status.hpp"
 #include "apps/assembly/credentials_check.hpp"
 #include "apps/assembly/message_loss.hpp"
@@ -32,6 +34,7 @@
 #include "messages/cache_control.hpp"
 #include "messages/coherence.hpp"
 #include "messages/node.hpp"
+#include "runtime/crypto/bundle_watch.hpp"
 #include "runtime/http/exchange.hpp"
 #include "runtime/http/server.hpp"
 #include "runtime/observe/metrics.hpp"
@@ -63,6 +66,9 @@ struct admin_options {
   discovery_actor discovery{};  ///< null: no groups are
   envoy_actor envoy{};
   steward_actor steward{};
+  porter_actor porter{};
+  token_source tokens{};  ///< null: `token` stays
+  std::shared_ptr<crypto::bundle_watch> bundle{};
 };
 
 /// Takes the requests of the admin listener. `system` and `counts` must outlive the listener.

@@ -8,19 +8,18 @@ namespace dunlin::assembly {
 
 namespace {
 
-constexpr std::size_t body_bytes_max = 64u << 10;
-
 struct body_so_far {
   std::string bytes;
   std::function<void(const std::string&)> done;
+  std::size_t bytes_max;
 };
 
 void read_on(const http::exchange_ptr& from, const std::shared_ptr<body_so_far>& body) {
-  from->read(body_bytes_max, [from, body](result<std::string> piece) {
+  from->read(admin_body_bytes_max, [from, body](result<std::string> piece) {
     if (!piece) return refuse(from, 400, "the body did not come");
     if (piece->empty()) return body->done(body->bytes);
     body->bytes += *piece;
-    if (body->bytes.size() > body_bytes_max) return refuse(from, 413, "the body is too large");
+    if (body->bytes.size() > body->bytes_max) return refuse(from, 413, "the body is too large");
     read_on(from, body);
   });
 }
@@ -46,8 +45,9 @@ void refuse(const http::exchange_ptr& to, int status, const std::string& message
           boost::json::serialize(boost::json::object{{"error", message}}) + "\n");
 }
 
-void read_body(const http::exchange_ptr& from, std::function<void(const std::string&)> done) {
-  read_on(from, std::make_shared<body_so_far>(body_so_far{{}, std::move(done)}));
+void read_body(const http::exchange_ptr& from, std::function<void(const std::string&)> done,
+               std::size_t bytes_max) {
+  read_on(from, std::make_shared<body_so_far>(body_so_far{{}, std::move(done), bytes_max}));
 }
 
 }  // namespace dunlin::assembly

@@ -46,6 +46,9 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   if (!server) return server.error();
   admin_options admin;
   admin.token = *token;
+  admin.tokens = watch_tokens(of, *token);
+  admin.bundle = ports.bundle.watch;
+  admin.porter = running.porter();
   admin.manager = running.manager();
   admin.loss = running.loss();
   admin.caches = running.caches();

@@ -127,7 +127,9 @@ result<std::vector<std::string>> adopt_layout(disk& storage, const topology::clu
     return std::vector<std::string>{
         "the file places partitions or copies on other nodes than the cluster has them on: start "
         "once with nodes, racks and their order as they were when the cluster was founded"};
-  if (auto found = misfits(file, *whole); !found.empty()) return found;
+  // A map that has changed says itself where its members are.
+  auto found = maps::is_as_founded(*whole) ? misfits(file, *whole) : disagreements(file, *whole);
+  if (!found.empty()) return found;
   if (auto done = write_layout(storage, *whole); !done) return done.error();
   return std::vector<std::string>{};
 }

@@ -1,5 +1,6 @@
 #include "apps/assembly/life.hpp"
 
+#include "apps/assembly/admin_tokens.hpp"
 #include "apps/assembly/cluster_files.hpp"
 #include "runtime/observe/log.hpp"
 
@@ -26,7 +27,10 @@ result<std::unique_ptr<node>> begin_life(caf::actor_system& system, const topolo
                                          node_options options) {
   if (auto keys = read_credentials(of)) options.seed = *keys;
   // Every node has the token, and nobody else.
-  if (auto token = read_token(of)) options.client_key = *token;
+  if (auto token = read_token(of)) {
+    options.client_key = *token;
+    options.secrets = watch_tokens(of, *token);
+  }
   if (auto keys = read_sealing_keys(of))
     options.sealing_keys = std::move(*keys);
   else

@@ -94,6 +94,7 @@ public:
     keep("page server", *bulk);
     if (has(role::access)) access_ = start_access(of_, router_, link_, caches_, storage_, region_);
     keep("coordinator", access_.coordinator);
+    keep("porter", access_.porter);
     keep("access node", access_.entry);
     keep_balance();
     keep_warden();
@@ -111,7 +112,9 @@ public:
     return {router_, balance_.source, balance_.admission, balance_.balancer};
   }
   discovery_actor discovery() const override { return discovery_; }
+  porter_actor porter() const override { return access_.porter; }
   steward_actor steward() const override { return steward_; }
+  std::shared_ptr<const layout> map() const override { return of_.map->get(); }
   envoy_actor envoy() const override { return region_.envoy; }
   inspector_actor inspector() override {
     if (!inspector_)

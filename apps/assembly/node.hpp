@@ -20,6 +20,7 @@
 #include "messages/near_cache.hpp"
 #include "messages/node.hpp"
 #include "messages/partition.hpp"
+#include "messages/porter.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/crypto/identity.hpp"
 #include "runtime/disk/disk.hpp"
@@ -114,6 +115,8 @@ struct node_options {
   std::uint64_t ballast_bytes_max = 16u << 20;
   /// A secret of the cluster: balancers tell access nodes who a client is by a hash with it.
   std::string client_key;
+  /// By which tickets are sealed, as they are now; null: by `client_key`.
+  std::function<std::vector<std::string>()> secrets;
   /// Raw; they wrap the keys of encrypted objects, the first those of new ones.
   std::vector<std::string> sealing_keys;
   std::optional<credentials> seed;    ///< root's keys: nodes that have them may seed the cluster
@@ -177,7 +180,10 @@ public:
   virtual balance_roles balance() const = 0;
   virtual discovery_actor discovery() const = 0;
   /// Null: the node still asks what it is to hold, or plays an older release.
+  virtual porter_actor porter() const = 0;  ///< null without the role access
   virtual steward_actor steward() const = 0;
+  /// The newest that it knows. Null: nothing has moved since the cluster was founded.
+  virtual std::shared_ptr<const layout> map() const = 0;
   /// Null in a cluster without gates.
   virtual envoy_actor envoy() const = 0;
   /// Spawned when it is first asked for.

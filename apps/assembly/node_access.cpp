@@ -1,6 +1,7 @@
 // Who takes the requests of clients: the entry, the S3 and management services, the coordinator.
 #include "actors/coordinator/coordinator.hpp"
 #include "actors/management/manage.hpp"
+#include "actors/porter/porter.hpp"
 #include "actors/s3_gateway/s3_request.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "apps/assembly/node_inspection.hpp"
@@ -78,6 +79,7 @@ access_part start_access(const node_context& of, const partition_router_actor& r
                                         of.hops,
                                         storage.at_hand,
                                         of.map});
+  made.porter = spawn_porter(of.system, {router, made.coordinator, of.cluster.options.page_bytes});
 
   s3_gateway_parts parts;
   parts.world = region.world;

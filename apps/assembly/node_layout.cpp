@@ -74,9 +74,9 @@ steward_shell start_steward(const node_context& of, const partition_router_actor
     return links->at<warden_actor>(node, "warden");
   };
   options.peers = [links = of.links] {
-    std::map<node_id, std::uint32_t> all;
+    std::map<node_id, steward_options::peer> all;
     for (const auto& peer : links->peers())
-      if (peer.connected) all[peer.node] = peer.release;
+      if (peer.connected) all[peer.node] = {peer.release, peer.incarnation};
     return all;
   };
   options.members = [nodes = of.nodes] {
@@ -85,6 +85,7 @@ steward_shell start_steward(const node_context& of, const partition_router_actor
       all.push_back(to_member(one));
     return all;
   };
+  options.map = of.map;
   options.board = of.board;
   options.counts = of.ports.counts;
   options.lost_after = file.lost_after;

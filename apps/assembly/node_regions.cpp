@@ -24,6 +24,7 @@ std::string endpoint_of(const topology::cluster& of) {
 }
 
 tickets::sealer sealer_of(const node_context& of) {
+  if (of.options.secrets) return tickets::sealer{of.options.secrets};
   return tickets::sealer{of.options.client_key.empty() ? of.cluster.options.name
                                                        : of.options.client_key};
 }

@@ -88,6 +88,8 @@ std::string to_json(const node_status& status) {
       {"storage", std::move(storage)},
       {"warnings", list(status.warnings)},
       {"troubles", list(status.troubles)},
+      {"bundle", status.bundle},
+      {"certificate_ends", status.certificate_ends},
       {"doubts", std::move(doubts)},
       {"roster", json::object{{"epoch", status.roster.epoch},
                               {"holders", list(status.roster.holders)},
@@ -118,6 +120,8 @@ result<node_status> parse_node_status(std::string_view text) {
   from.each("partitions", [&](const auto& one) { status.partitions.push_back(read_replica(one)); });
   from.read("warnings", status.warnings);
   from.read("troubles", status.troubles);
+  from.read("bundle", status.bundle);
+  from.read("certificate_ends", status.certificate_ends);
   from.read_all("doubts", status.doubts, [](const json_reader& one, member_doubt& into) {
     one.read("node", into.node);
     one.read("state", into.state);

@@ -76,6 +76,8 @@ struct node_status {
   std::optional<std::vector<std::string>> sealing_keys;
   std::vector<member_doubt> doubts;
   roster_status roster;
+  std::string bundle;            ///< its mark; empty, as the next: of a release that does not tell
+  std::string certificate_ends;  ///< 2056-12-19
 };
 
 std::string to_json(const node_status& status);

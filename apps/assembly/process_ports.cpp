@@ -3,7 +3,7 @@
 #include "actors/admission/process_load.hpp"
 #include "actors/admission/record_files.hpp"
 #include "apps/assembly/leg_port.hpp"
-#include "runtime/crypto/cluster_ca.hpp"
+#include "runtime/crypto/bundle_watch.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/disk/timed_disk.hpp"
 #include "runtime/faults/faulty_ports.hpp"
@@ -30,18 +30,17 @@ std::map<node_id, sockets::endpoint> addresses(const topology::cluster& of,
 }
 
 /// What nodes show each other on legs; null: legs are plain.
-result<sockets::tls_context> leg_tls(const topology::cluster& of, const topology::node& self) {
+result<sockets::tls_context> leg_tls(const topology::cluster& of, const crypto::bundle& own) {
   if (of.options.plain_transport) return sockets::tls_context{};
-  const auto bundle = crypto::load_bundle(tls_folder(of), self.name);
-  if (!bundle) return bundle.error();
-  return sockets::peer_context(*bundle);
+  return sockets::peer_context(own);
 }
 
 result<void> open_links(process_ports& made, const topology::cluster& of,
                         const topology::node& self, std::shared_ptr<sockets::io_threads> threads) {
-  const auto bundle = crypto::load_bundle(tls_folder(of), self.name);
+  const auto bundle = crypto::watch_bundle(tls_folder(of), self.name);
   if (!bundle)
     return failed("node.bundle_not_read", tls_folder(of) + "/" + self.name, bundle.error());
+  made.bundle = *bundle;
   auto identity = crypto::make_identity(*bundle);
   if (!identity) return failed("node.bundle_not_read", self.name, identity.error());
   made.identity = std::move(*identity);
@@ -98,7 +97,7 @@ result<void> open_s3(process_ports& made, const topology::cluster& of, const top
     legs.listen = to_socket(*self.leg);
     legs.book = made.book.get();
     if (!self.leg->loopback()) {
-      auto tls = leg_tls(of, self);
+      auto tls = leg_tls(of, made.bundle);
       if (!tls) return failed("node.bundle_not_read", self.name, tls.error());
       legs.tls = std::move(*tls);
     }
@@ -128,7 +127,7 @@ result<void> open_balancer(process_ports& made, const topology::cluster& of,
     if (!tls) return failed("node.balancer_not_made", of.options.s3_certificate, tls.error());
     shown = std::move(*tls);
   }
-  auto tls = leg_tls(of, self);
+  auto tls = leg_tls(of, made.bundle);
   if (!tls) return failed("node.bundle_not_read", self.name, tls.error());
   made.line_threads = std::make_shared<sockets::io_threads>(threads_of_lines());
   made.clients = std::make_unique<sockets::socket_port>(made.line_threads, shown, nullptr);
@@ -139,11 +138,10 @@ result<void> open_balancer(process_ports& made, const topology::cluster& of,
 result<void> open_gates(process_ports& made, const topology::cluster& of,
                         const topology::node& self) {
   if (!of.gated()) return {};
-  const auto bundle = crypto::load_bundle(tls_folder(of), self.name);
-  const auto tls = bundle ? sockets::gate_context(*bundle) : bundle.error();
+  const auto tls = sockets::gate_context(made.bundle);
   if (!tls) return failed("node.bundle_not_read", self.name, tls.error());
   const auto& threads = made.gate_threads = std::make_shared<sockets::io_threads>(1);
-  made.gates = open_gate_ports(of, self, crypto::authority_of(*bundle),
+  made.gates = open_gate_ports(of, self, crypto::authority_of(made.bundle),
                                std::make_shared<sockets::socket_port>(threads, *tls, *tls),
                                threads->executor_for_one(), *made.random, *made.counts);
   return {};

@@ -21,6 +21,7 @@ struct process_ports {
   std::shared_ptr<faults::fault_switch> faults;  ///< to be stopped before the actors end
   std::unique_ptr<posix_disk> folder;
   std::unique_ptr<disk> storage;  ///< the folder, its calls timed
+  crypto::bundle bundle;          ///< watched
   std::shared_ptr<crypto::identity> identity;
   std::unique_ptr<links::tls_wire_port> wires;
   std::unique_ptr<links::tls_bulk_port> bulk;

@@ -23,6 +23,7 @@ node_view view_node(const topology::cluster& of, const topology::node& node,
   if (answer.status) {
     view.pid = answer.status->pid;
     view.version = answer.status->version;
+    view.certificate_ends = answer.status->certificate_ends;
     view.disk = room_of(*answer.status);
     view.roles = answer.status->roles;
     view.state = answer.status->state;
@@ -185,6 +186,14 @@ void judge(cluster_view& view, const std::string& full_disks) {
                                 : fmt::format("{}", fmt::join(reasons, "; "));
 }
 
+std::string certificates_text(const cluster_view& view) {
+  std::string first;
+  for (const auto& node : view.nodes)
+    if (!node.certificate_ends.empty() && (first.empty() || node.certificate_ends < first))
+      first = node.certificate_ends;
+  return first.empty() ? first : fmt::format("the first certificate of a node ends on {}\n", first);
+}
+
 json::array array(const std::vector<std::string>& words) {
   return json::array(words.begin(), words.end());
 }
@@ -246,6 +255,7 @@ std::string to_json(const cluster_view& view) {
                                         {"since_ms", doubt->since_ms},
                                         {"duty", doubt->duty},
                                         {"accusers", array(doubt->accusers)}};
+    if (!node.certificate_ends.empty()) entry["certificate_ends"] = node.certificate_ends;
     if (!node.error.empty()) entry["error"] = node.error;
     nodes.push_back(std::move(entry));
   }
@@ -281,6 +291,7 @@ std::string to_text(const cluster_view& view) {
     for (const auto& warning : node.warnings)
       text += fmt::format("{:<12} warning: {}\n", "", warning);
   }
+  text += certificates_text(view);
   text += fmt::format("\n{:<10} {:<12} {:>6}  {:<24} {}\n", "partition", "leader", "term",
                       "replicas", "range");
   for (const auto& partition : view.partitions)

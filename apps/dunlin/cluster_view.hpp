@@ -15,6 +15,7 @@ struct node_view {
   node_id name;
   std::optional<std::int64_t> pid;  ///< none: unknown
   std::string version;              ///< empty: of a release that does not tell
+  std::string certificate_ends;     ///< likewise
   std::vector<std::string> roles;
   std::string state;  ///< starting, ready, draining, down
   std::optional<std::string> s3;

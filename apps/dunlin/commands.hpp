@@ -51,6 +51,12 @@ void add_light_client(CLI::App& app, action& chosen);  ///< get, put, ls
 void add_run(CLI::App& app, action& chosen);
 void add_shell(CLI::App& app, action& chosen);
 void add_explain(CLI::App& app, action& chosen);
+void add_restart(CLI::App& app, action& chosen);
+void add_upgrade(CLI::App& app, action& chosen);
+void add_backup(CLI::App& app, action& chosen);
+void add_restore(CLI::App& app, action& chosen);
+void add_renew(CLI::App& app, action& chosen);
+void add_renew_keys(CLI::App& renew, action& chosen);  ///< under `dunlin renew`
 
 /// Parses the command line and runs the subcommand: one of this library's, or of `more`.
 int dispatch(int argc, char** argv, node_runner run,

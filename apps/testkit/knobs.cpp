@@ -336,6 +336,22 @@ void draw_shortcuts(drawer& from, std::string& topology) {
       fmt::format("read_lease = {}\n", from.one_of<int>("read lease", {1, 1, 0}) == 1));
 }
 
+/// In half of all clusters nodes come and go and partitions split, by orders and by themselves.
+void draw_moves(drawer& from, knobs& to) {
+  to.reshaped = from.one_of<int>("reshaped", {0, 1, 1}) == 1;
+  if (!to.reshaped) return;
+  using time = std::chrono::milliseconds;
+  const auto set = [&](const std::string& section, const std::string& line) {
+    to.topology.insert(to.topology.find(section) + section.size(), line);
+  };
+  const auto lost_after = from.one_of<time>("lost after", {0s, 4s, 12s});
+  set("[cluster]\n", fmt::format("lost_after = \"{}ms\"\n", lost_after.count()));
+  const auto bytes = from.one_of<int>("split bytes", {0, 0, 0, 64 << 10});
+  const auto rate = from.one_of<int>("split rate", {0, 0, 0, 8});
+  set("[metadata]\n", fmt::format("split_bytes = {}\nsplit_rate = {}\n", bytes, rate));
+  to.tuning.survey_interval = from.one_of<time>("survey interval", {2s, 700ms, 10s});
+}
+
 }  // namespace
 
 knobs draw_knobs(std::uint64_t seed) {
@@ -363,6 +379,8 @@ knobs draw_knobs(std::uint64_t seed) {
   drawn.streams = from.one_of<int>("entries over streams", {0, 1}) == 1;
   draw_rarities(from, drawn);
   draw_shortcuts(from, drawn.topology);
+  draw_moves(from, drawn);
+  drawn.backed_up = from.one_of<int>("backed up", {0, 0, 1}) == 1;
   drawn.told = std::move(from.told);
   return drawn;
 }

@@ -39,6 +39,11 @@ struct knobs {
   /// Who make and change users at the same time.
   int user_managers = 2;
 
+  /// An operator adds, drains and removes nodes, and splits and merges partitions.
+  bool reshaped = false;
+  /// A backup is taken and restored.
+  bool backed_up = false;
+
   /// Of each node's timers, in topology order: 1050 beats 5 % slower. Missing ones are exact.
   std::vector<std::uint32_t> timers_permille;
 

@@ -19,28 +19,12 @@ namespace dunlin::testkit {
 
 namespace {
 
-topology::cluster read_topology(const knobs& shape, const std::string& text) {
-  auto outcome = topology::read_text(text, "virtual.toml");
-  if (!outcome.mistakes.empty()) throw std::invalid_argument(outcome.mistakes.front().render());
-  auto& options = outcome.read->options;
-  options.wal_segment_bytes = shape.wal_segment_bytes;
-  options.wal_bytes_max = shape.wal_bytes_max;
-  return *outcome.read;
-}
-
 knobs usual(std::uint64_t seed, const std::string& topology) {
   knobs shape;
   shape.topology = topology;
   constexpr std::uint64_t intervals[] = {4u << 10, 64u << 10, 8u << 20};
   shape.checkpoint_bytes = intervals[seed % 3];
   return shape;
-}
-
-/// As a node whose timers run at another speed has it.
-topology::cluster drifted(topology::cluster of, std::uint32_t permille) {
-  of.options.heartbeat = of.options.heartbeat * permille / 1000;
-  of.options.election = of.options.election * permille / 1000;
-  return of;
 }
 
 }  // namespace
@@ -51,7 +35,9 @@ virtual_cluster::virtual_cluster(std::uint64_t seed, const std::string& topology
 virtual_cluster::virtual_cluster(std::uint64_t seed, knobs shape)
     : seed_(seed),
       shape_(std::move(shape)),
-      topology_(read_topology(shape_, shape_.topology)),
+      topology_(read_topology(shape_.topology)),
+      newest_map_(std::make_shared<const v1::ClusterMap>(assembly::make_layout(topology_))),
+      parts_(seed),
       time_(seed),
       network_(time_.events(), seed ^ 0x9e3779b97f4a7c15ull, shape_.network),
       root_{"VIRTUALROOTACCESSKEY", "virtual-root-secret", topology_.options.region},
@@ -59,30 +45,9 @@ virtual_cluster::virtual_cluster(std::uint64_t seed, knobs shape)
   log::set_sink([this](log::level severity, const std::string& line) { hear(severity, line); });
   network_.set_faults(shape_.weather);
   if (shape_.streams || topology_.balanced() || topology_.gated()) begin_streams();
-  std::uint64_t part = seed;
-  add_machines(topology_, part);
+  add_machines(topology_);
   for (const auto& text : shape_.regions)
-    add_machines(read_topology(shape_, text), part);
-}
-
-void virtual_cluster::add_machines(const topology::cluster& of, std::uint64_t& part) {
-  auto group = static_cast<simulation::virtual_time::group>(machines_.size());
-  const auto first_partition = static_cast<partition_id>(machines_.size()) << 16;
-  for (const auto& node : of.nodes) {
-    auto& machine = machines_[node.name];
-    const auto timers = shape_.timers_permille;
-    const auto permille = group < timers.size() ? timers[group] : 1000;
-    machine.topology = drifted(of, permille);
-    machine.first_partition = first_partition;
-    machine.group = ++group;
-    machine.clock = std::make_shared<node_clock>(time_, permille);
-    machine.disk = std::make_unique<simulation::sim_disk>(++part * 7919, shape_.disk_bytes);
-    machine.disk_luck.seed(part);
-    machine.identity = std::make_unique<simulation::sim_identity>(of.options.name, node.name);
-    machine.random = std::make_shared<crypto::seeded_random>(++part * 104729);
-    machine.load = std::make_shared<virtual_load>(part * 86028121);
-    machine.counts = std::make_shared<metrics>();
-  }
+    add_machines(read_topology(text));
 }
 
 virtual_cluster::~virtual_cluster() {
@@ -126,10 +91,6 @@ credentials virtual_cluster::root_of(const node_id& name) const {
   const auto& region = machines_.at(name).topology.options.region;
   if (region == root_.region) return root_;
   return {root_.access_key + region, root_.secret + region, region};
-}
-
-void virtual_cluster::set_topology(const node_id& name, const std::string& text) {
-  machines_.at(name).topology = read_topology(shape_, text);
 }
 
 std::vector<node_id> virtual_cluster::access_nodes() const {
@@ -259,6 +220,7 @@ assembly::node_options virtual_cluster::options_of(const node_id& name) {
 bool virtual_cluster::start(const node_id& name) {
   auto& machine = machines_.at(name);
   DUNLIN_ASSERT(!machine.node);
+  if (machine.next_file) machine.topology = *std::exchange(machine.next_file, std::nullopt);
   if (clients_) open_streams(name);
   assembly::node_ports ports{*machine.disk,     network_.wires(name), network_.bulk(name),
                              *machine.identity, machine.entry(),      machine.clock,
@@ -304,6 +266,7 @@ void virtual_cluster::crash(const node_id& name, bool silent) {
 
 void virtual_cluster::power_off(const node_id& name, bool silent) {
   auto& machine = machines_.at(name);
+  newest_map();  // this may be the only node that has it
   tell(name, silent ? "power off, silently" : "power off");
   crashing_ = true;
   resume(name);  // else its actors would not end
@@ -348,7 +311,8 @@ void virtual_cluster::crash_at_call(const node_id& name, std::uint64_t calls) {
 bool virtual_cluster::leads(const node_id& name, partition_id partition) const {
   const auto& all = machines_.at(name).leads;
   const auto found = all.find(partition);
-  return found != all.end() && found->second;
+  return found != all.end() && found->second &&
+         !machines_.at(name).states.at(partition).expired();  // it has not left the node
 }
 
 std::shared_ptr<kv_store> virtual_cluster::state(const node_id& name, partition_id partition) {
@@ -391,25 +355,6 @@ v1::NodeStatus virtual_cluster::status(const node_id& name) {
   });
   time_.run_until([&] { return heard->has_value(); }, std::chrono::seconds(10));
   return heard->value_or(v1::NodeStatus{});
-}
-
-v1::LayoutReport virtual_cluster::order(const node_id& through, const v1::LayoutOrder& what) {
-  constexpr std::chrono::seconds patience{50};
-  auto heard = std::make_shared<std::optional<v1::LayoutReport>>();
-  v1::LayoutReport silence;
-  silence.set_refusal("no answer");
-  silence.set_for_now(true);
-  const auto steward = runs(through) ? machines_.at(through).node->steward() : steward_actor{};
-  if (!steward) return silence;
-  if (what.action() != v1::LayoutOrder::SHOW)
-    tell(fmt::format("order {} through {}", what.ShortDebugString(), through));
-  time_.system().spawn([=](caf::event_based_actor* self) {
-    self->request(steward, patience, what)
-        .then([heard](const v1::LayoutReport& report) { *heard = report; },
-              [heard, silence](const caf::error&) { *heard = silence; });
-  });
-  time_.run_until([&] { return heard->has_value(); }, patience);
-  return heard->value_or(silence);
 }
 
 std::optional<cache_answer> virtual_cluster::look_up(const node_id& name, const std::string& type,

@@ -71,6 +71,16 @@ public:
   const topology::cluster& topology() const { return topology_; }
   const knobs& shape() const { return shape_; }
 
+  // ---- where things are: by the newest map that any node has had; lets no time pass ----
+  v1::ClusterMap layout() const { return *newest_map(); }
+  /// The root partition first.
+  std::vector<partition_id> partitions() const;
+  std::vector<partition_id> bucket_partitions() const;
+  /// Its voters; none: there is no such partition any more.
+  std::vector<node_id> partition_nodes(partition_id id) const;
+  std::vector<node_id> replica_set_nodes(std::uint32_t id) const;
+  partition_id partition_of(const std::string& bucket_id) const;
+
   // ---- verbs ----
   /// False: the power failed on the way, or its disk did; it may be started again. Throws
   /// start_refused if neither did.
@@ -125,6 +135,14 @@ public:
   /// As `dunlin apply`, `node drain` and their kin; waits in virtual time. No answer is a refusal
   /// for now.
   v1::LayoutReport order(const node_id& through, const v1::LayoutOrder& what);
+  void give_order(const node_id& through, const v1::LayoutOrder& what,
+                  std::function<void(const v1::LayoutReport&)> done);
+  /// The nodes of the cluster's file and of `more`, which is `[[node]]` tables.
+  std::vector<topology::node> nodes_with(const std::string& more) const;
+  /// The cluster's file gets `more`, and its nodes machines, which are off. The others keep the
+  /// file that they have, until renew_file().
+  void add_nodes(const std::string& more);
+  void renew_file(const node_id& name);
   /// Every running node says READY, within `limit` of virtual time.
   bool wait_until_ready(std::chrono::seconds limit);
 
@@ -140,6 +158,7 @@ public:
   discovery_actor discovery(const node_id& name) const {
     return machines_.at(name).node->discovery();
   }
+  porter_actor porter(const node_id& name) const { return machines_.at(name).node->porter(); }
   envoy_actor envoy(const node_id& name) const { return machines_.at(name).node->envoy(); }
   /// From its next start on the node has another topology file than the others.
   void set_topology(const node_id& name, const std::string& text);
@@ -293,7 +312,9 @@ private:
               std::chrono::milliseconds begins = {});
   struct machine {
     simulation::virtual_time::group group = 0;
-    topology::cluster topology;  // as the node's own timers have it
+    topology::cluster topology;                  // as the node's own timers have it
+    std::optional<topology::cluster> next_file;  // a node that runs refers to the one it has read
+    std::uint32_t timers_permille = 1000;
     std::shared_ptr<node_clock> clock;
     std::chrono::microseconds disk_turn{0};
     std::mt19937_64 disk_luck;
@@ -328,7 +349,10 @@ private:
     caf::actor_addr router;
   };
   void power_off(const node_id& name, bool silent);
-  void add_machines(const topology::cluster& of, std::uint64_t& part);
+  topology::cluster read_topology(const std::string& text) const;
+  void add_machines(const topology::cluster& of);
+  machine& add_machine(const topology::cluster& of, const node_id& name);
+  std::shared_ptr<const v1::ClusterMap> newest_map() const;
   void open_gates_and_pages(const node_id& name);
   void begin_streams();
   void open_streams(const node_id& name);
@@ -356,6 +380,8 @@ private:
   std::uint64_t seed_;
   knobs shape_;
   topology::cluster topology_;
+  mutable std::shared_ptr<const v1::ClusterMap> newest_map_;
+  std::uint64_t parts_;  // of the seed, that machines have got
   virtual_time time_;
   simulation::sim_network network_;
   credentials root_;

@@ -1,5 +1,6 @@
 #include "runtime/crypto/cluster_ca.hpp"
 
+#include "runtime/crypto/bundle_watch.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/pem_files.hpp"
 #include "runtime/crypto/x509.hpp"
@@ -7,6 +8,7 @@
 #include <openssl/err.h>
 
 #include <algorithm>
+#include <ctime>
 
 namespace dunlin::crypto {
 
@@ -14,15 +16,21 @@ struct cluster_ca::parts {
   std::string folder;
   key_ptr key;
   certificate_ptr certificate;
+  std::string other;  // the next CA or the one before, while it is renewed
 };
 
 namespace {
 
 using signing_ptr = std::unique_ptr<EVP_MD_CTX, freed_by<&EVP_MD_CTX_free>>;
 
+bool issued_by_any(X509* certificate, const std::vector<certificate_ptr>& authorities) {
+  return std::ranges::any_of(authorities,
+                             [&](const auto& one) { return issued_by(certificate, one.get()); });
+}
+
 class bundle_identity final : public identity {
 public:
-  bundle_identity(certificate_ptr ca, certificate_ptr own, key_ptr key)
+  bundle_identity(std::vector<certificate_ptr> ca, certificate_ptr own, key_ptr key)
       : ca_(std::move(ca)), own_der_(to_der(own.get())), key_(std::move(key)) {}
 
   std::string certificate() const override { return own_der_; }
@@ -47,7 +55,7 @@ public:
     if (certificate == nullptr) return ec::bad_message;
     const auto named = name_of(certificate.get());
     if (!named) return named.error();
-    if (*named != name || !issued_by(certificate.get(), ca_.get())) return ec::refused;
+    if (*named != name || !issued_by_any(certificate.get(), ca_)) return ec::refused;
     const signing_ptr checking{EVP_MD_CTX_new()};
     const auto good =
         EVP_DigestVerifyInit(checking.get(), nullptr, EVP_sha256(), nullptr,
@@ -61,9 +69,26 @@ public:
   }
 
 private:
-  certificate_ptr ca_;
+  std::vector<certificate_ptr> ca_;
   std::string own_der_;
   key_ptr key_;
+};
+
+/// A greeting in the middle of which the bundle changes fails, and is tried again.
+class renewed_identity final : public identity {
+public:
+  renewed_identity(std::shared_ptr<bundle_watch> watch, std::shared_ptr<identity> first)
+      : made_{std::move(watch), make_identity, std::move(first)} {}
+
+  std::string certificate() const override { return made_.newest()->certificate(); }
+  std::string sign(std::string_view bytes) override { return made_.newest()->sign(bytes); }
+  result<void> verify(std::string_view certificate_der, const node_id& name, std::string_view bytes,
+                      std::string_view signature) const override {
+    return made_.newest()->verify(certificate_der, name, bytes, signature);
+  }
+
+private:
+  mutable made_of_bundle<std::shared_ptr<identity>> made_;
 };
 
 }  // namespace
@@ -89,10 +114,7 @@ result<cluster_ca> cluster_ca::create(const std::string& folder, const std::stri
   auto made = std::make_unique<parts>();
   made->folder = folder;
   made->key = make_key();
-  // X.509 allows a common name of 64 characters; the name is for people only.
-  const auto common_name = ("dunlin " + cluster).substr(0, 64);
-  made->certificate =
-      make_certificate({common_name, true}, made->key.get(), nullptr, made->key.get());
+  made->certificate = make_authority(cluster, made->key.get());
   // The key last: a CA is there when its key is.
   auto done = write_secret_file(folder + "/ca/certificate.pem", to_pem(made->certificate.get()));
   if (done) done = write_secret_file(key_path, to_pem(made->key.get()));
@@ -111,15 +133,17 @@ result<cluster_ca> cluster_ca::load(const std::string& folder) {
   read->certificate = certificate_of_pem(*certificate);
   if (!read->key || !read->certificate) return ec::damaged;
   if (X509_check_private_key(read->certificate.get(), read->key.get()) != 1) return ec::damaged;
+  if (auto other = read_secret_file(folder + "/ca/other.pem")) read->other = std::move(*other);
   return cluster_ca{std::move(read)};
 }
 
-result<bundle> cluster_ca::issue(const node_id& name) const {
+result<bundle> cluster_ca::issue(const node_id& name, std::chrono::seconds valid) const {
   if (!valid_node_name(name)) return ec::invalid_argument;
   const auto key = make_key();
-  const auto certificate =
-      make_certificate({name, false}, key.get(), parts_->certificate.get(), parts_->key.get());
-  return bundle{to_pem(parts_->certificate.get()), to_pem(certificate.get()), to_pem(key.get())};
+  const auto certificate = make_certificate({name, false, valid}, key.get(),
+                                            parts_->certificate.get(), parts_->key.get());
+  return bundle{to_pem(parts_->certificate.get()) + parts_->other, to_pem(certificate.get()),
+                to_pem(key.get())};
 }
 
 result<void> cluster_ca::write_bundle(const node_id& name) const {
@@ -144,7 +168,23 @@ result<bundle> load_bundle(const std::string& folder, const node_id& name) {
   if (!whole) return whole.error();
   const auto named = certificate_name((*whole)->certificate());
   if (!named || *named != name) return ec::damaged;
+  read.key = to_pem(key_for(certificate_of_pem(read.certificate).get(), read.key).get());
   return read;
+}
+
+std::string mark_of(const bundle& from) {
+  return hex(sha256::of(from.ca + from.certificate)).substr(0, 16);
+}
+
+validity validity_of(std::string_view pem) {
+  const auto certificate = certificate_of_pem(pem);
+  if (!certificate) return {};
+  const auto seconds = [](const ASN1_TIME* time) -> std::int64_t {
+    tm parts{};
+    return ASN1_TIME_to_tm(time, &parts) == 1 ? ::timegm(&parts) : 0;
+  };
+  return {seconds(X509_get0_notBefore(certificate.get())),
+          seconds(X509_get0_notAfter(certificate.get()))};
 }
 
 result<node_id> certificate_name(std::string_view certificate_der) {
@@ -166,16 +206,14 @@ std::string authority_over(std::string_view certificate_der, std::string_view ca
 }
 
 result<std::shared_ptr<identity>> make_identity(const bundle& from) {
-  auto ca = certificate_of_pem(from.ca);
+  auto ca = certificates_of_pem(from.ca);
   auto own = certificate_of_pem(from.certificate);
-  auto key = key_of(from.key);
-  if (!ca || !own || !key) return ec::damaged;
-  const auto fits =
-      X509_check_private_key(own.get(), key.get()) == 1 && issued_by(own.get(), ca.get());
-  ERR_clear_error();
-  if (!fits) return ec::damaged;
-  return std::shared_ptr<identity>(
-      std::make_shared<bundle_identity>(std::move(ca), std::move(own), std::move(key)));
+  auto key = own ? key_for(own.get(), from.key) : nullptr;
+  if (!key || !issued_by_any(own.get(), ca)) return ec::damaged;
+  std::shared_ptr<identity> made =
+      std::make_shared<bundle_identity>(std::move(ca), std::move(own), std::move(key));
+  if (from.watch) made = std::make_shared<renewed_identity>(from.watch, std::move(made));
+  return made;
 }
 
 }  // namespace dunlin::crypto

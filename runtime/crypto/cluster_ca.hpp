@@ -8,18 +8,36 @@
 #include "messages/vocabulary.hpp"
 #include "runtime/crypto/identity.hpp"
 
+#include <chrono>
 #include <memory>
 #include <string>
 #include <string_view>
 
 namespace dunlin::crypto {
 
+/// A cluster outlives any yearly routine, and an expired CA stops it whole; revoking a node is
+/// taking it out of the topology.
+inline constexpr std::chrono::seconds certificate_life{30L * 365 * 24 * 3600};
+
+class bundle_watch;
+
 /// What a node is started with, as PEM.
 struct bundle {
-  std::string ca;
+  std::string ca;  ///< while it is renewed, two
   std::string certificate;
   std::string key;
+  std::shared_ptr<bundle_watch> watch{};  ///< null: it never changes
 };
+
+/// Tells bundles apart, and nothing of their keys.
+std::string mark_of(const bundle& from);
+
+/// In seconds since 1970.
+struct validity {
+  std::int64_t from = 0, until = 0;
+};
+/// Of the first certificate in the text.
+validity validity_of(std::string_view pem);
 
 /// Letters, digits, '.', '_' and '-', at most 63, starting with a letter or digit: safe as a DNS
 /// name and as a file name. "ca" is taken.
@@ -34,7 +52,7 @@ public:
   static result<cluster_ca> load(const std::string& folder);
 
   /// A new key and certificate for `name`; nothing is written.
-  result<bundle> issue(const node_id& name) const;
+  result<bundle> issue(const node_id& name, std::chrono::seconds valid = certificate_life) const;
 
   /// Issues the bundle of `name` and writes it beside the CA, replacing an older one whole.
   result<void> write_bundle(const node_id& name) const;

@@ -55,6 +55,14 @@ bool make_folder(const fs::path& folder) {
   return true;
 }
 
+/// What root writes for a service has to stay the service's: it could not read it.
+bool give_to_owner_of(const fs::path& folder, const std::string& path) {
+  struct stat about {};
+  return ::geteuid() != 0 || ::stat(folder.empty() ? "." : folder.c_str(), &about) != 0 ||
+         about.st_uid == 0 || ::lchown(path.c_str(), about.st_uid, about.st_gid) == 0 ||
+         errno == EINVAL;  // an owner that this user namespace does not know
+}
+
 /// Of a file or folder that nobody else writes; gone unless it was given its place.
 struct fresh_path {
   explicit fresh_path(const fs::path& beside)
@@ -87,7 +95,8 @@ result<void> write_secret_file(const std::string& path, std::string_view bytes) 
   if (!make_folder(folder)) return ec::io_error;
   fresh_path fresh{path};
   const descriptor file{::mkostemp(fresh.text.data(), O_CLOEXEC)};  // mode 0600
-  if (file.number < 0 || !write_all(file.number, bytes) || ::fsync(file.number) != 0)
+  if (file.number < 0 || !give_to_owner_of(folder, fresh.text) || !write_all(file.number, bytes) ||
+      ::fsync(file.number) != 0)
     return ec::io_error;
   fresh.placed = std::rename(fresh.text.c_str(), path.c_str()) == 0;
   if (!fresh.placed || !sync_folder(folder)) return ec::io_error;
@@ -99,6 +108,7 @@ result<void> write_secret_folder(const std::string& folder, const std::vector<se
   if (!make_folder(parent)) return ec::io_error;
   fresh_path fresh{folder};
   if (::mkdtemp(fresh.text.data()) == nullptr) return ec::io_error;  // mode 0700
+  if (!give_to_owner_of(parent, fresh.text)) return ec::io_error;
   for (const auto& one : files)
     if (auto done = write_secret_file(fresh.text + "/" + one.name, one.bytes); !done) return done;
   if (!place_folder(fresh, folder) || !sync_folder(parent)) return ec::io_error;

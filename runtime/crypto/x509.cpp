@@ -16,9 +16,6 @@ using names_ptr = std::unique_ptr<GENERAL_NAMES, freed_by<&GENERAL_NAMES_free>>;
 using store_ptr = std::unique_ptr<X509_STORE, freed_by<&X509_STORE_free>>;
 using store_context_ptr = std::unique_ptr<X509_STORE_CTX, freed_by<&X509_STORE_CTX_free>>;
 
-// A cluster outlives any yearly routine, and an expired CA stops it whole; revoking a node is
-// taking it out of the topology.
-constexpr long valid_seconds = 30L * 365 * 24 * 3600;
 // Clocks of fresh machines are behind.
 constexpr long early_seconds = 48L * 3600;
 
@@ -77,7 +74,7 @@ certificate_ptr make_certificate(const certificate_request& wish, EVP_PKEY* key,
   DUNLIN_ASSERT(X509_set_version(certificate, X509_VERSION_3) == 1);
   set_serial(certificate);
   X509_gmtime_adj(X509_getm_notBefore(certificate), -early_seconds);
-  X509_gmtime_adj(X509_getm_notAfter(certificate), valid_seconds);
+  X509_gmtime_adj(X509_getm_notAfter(certificate), wish.valid.count());
   auto* subject = X509_get_subject_name(certificate);
   const auto* common_name = reinterpret_cast<const unsigned char*>(wish.common_name.data());
   DUNLIN_ASSERT(X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, common_name,
@@ -98,6 +95,11 @@ certificate_ptr make_certificate(const certificate_request& wish, EVP_PKEY* key,
   }
   DUNLIN_ASSERT(X509_sign(certificate, issuer_key, EVP_sha256()) > 0);
   return made;
+}
+
+certificate_ptr make_authority(const std::string& cluster, EVP_PKEY* key) {
+  // X.509 allows a common name of 64 characters; the name is for people only.
+  return make_certificate({("dunlin " + cluster).substr(0, 64), true}, key, nullptr, key);
 }
 
 std::string to_pem(EVP_PKEY* key) {
@@ -125,6 +127,25 @@ certificate_ptr certificate_of_pem(std::string_view pem) {
   certificate_ptr certificate{PEM_read_bio_X509(reading(pem).get(), nullptr, nullptr, nullptr)};
   ERR_clear_error();
   return certificate;
+}
+
+std::vector<certificate_ptr> certificates_of_pem(std::string_view pem) {
+  std::vector<certificate_ptr> all;
+  const auto text = reading(pem);
+  while (auto* one = PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr))
+    all.emplace_back(one);
+  ERR_clear_error();
+  return all;
+}
+
+key_ptr key_for(X509* certificate, std::string_view pem) {
+  const auto text = reading(pem);
+  key_ptr key;
+  do
+    key.reset(PEM_read_bio_PrivateKey(text.get(), nullptr, nullptr, nullptr));
+  while (key && X509_check_private_key(certificate, key.get()) != 1);
+  ERR_clear_error();
+  return key;
 }
 
 certificate_ptr certificate_of_der(std::string_view der) {

@@ -11,7 +11,7 @@ namespace dunlin {
 
 namespace {
 
-constexpr std::array<std::string_view, 49> names = {
+constexpr std::array<std::string_view, 51> names = {
     "none",
     "old_term_commit_by_counting",
     "answer_before_fsync",
@@ -61,6 +61,8 @@ constexpr std::array<std::string_view, 49> names = {
     "changed_row_not_carried",
     "cut_not_announced",
     "retry_follows_the_range",
+    "later_row_backed_up",
+    "page_freed_under_backup",
 };
 
 bug chosen() {

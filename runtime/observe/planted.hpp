@@ -57,6 +57,8 @@ enum class bug : std::uint8_t {
   changed_row_not_carried,
   cut_not_announced,
   retry_follows_the_range,
+  later_row_backed_up,
+  page_freed_under_backup,
 };
 
 #ifdef DUNLIN_PLANTED

@@ -1,5 +1,6 @@
 #include "runtime/sockets/tls_context.hpp"
 
+#include "runtime/crypto/bundle_watch.hpp"
 #include "runtime/sockets/renewed_certificate.hpp"
 
 #include <openssl/ssl.h>
@@ -10,7 +11,29 @@ namespace dunlin::sockets {
 
 namespace ssl = boost::asio::ssl;
 
-result<tls_context> peer_context(const crypto::bundle& identity) {
+using renewed_context = crypto::made_of_bundle<tls_context>;
+
+/// Where a context names its renewed_context.
+static int renewal_index() {
+  static const auto index = SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, nullptr);
+  return index;
+}
+
+static result<tls_context> following(const crypto::bundle& identity, renewed_context::maker make) {
+  auto first = make(identity);
+  if (!first || !identity.watch) return first;
+  const auto renewed = std::make_shared<renewed_context>(identity.watch, make, *first);
+  const auto both = std::make_shared<std::pair<tls_context, decltype(renewed)>>(*first, renewed);
+  SSL_CTX_set_ex_data((*first)->native_handle(), renewal_index(), renewed.get());
+  return tls_context(both, first->get());
+}
+
+tls_context newest_of(tls_context context) {
+  auto* renewed = SSL_CTX_get_ex_data(context->native_handle(), renewal_index());
+  return renewed == nullptr ? context : static_cast<renewed_context*>(renewed)->newest();
+}
+
+static result<tls_context> fixed_peer_context(const crypto::bundle& identity) {
   auto context = std::make_shared<ssl::context>(ssl::context::tls);
   auto* native = context->native_handle();
   if (SSL_CTX_set_min_proto_version(native, TLS1_3_VERSION) != 1) return ec::damaged;
@@ -26,8 +49,8 @@ result<tls_context> peer_context(const crypto::bundle& identity) {
   return context;
 }
 
-result<tls_context> gate_context(const crypto::bundle& identity) {
-  auto context = peer_context(identity);
+static result<tls_context> fixed_gate_context(const crypto::bundle& identity) {
+  auto context = fixed_peer_context(identity);
   if (!context) return context;
   boost::system::error_code error;
   const auto chain = identity.certificate + identity.ca;
@@ -37,6 +60,14 @@ result<tls_context> gate_context(const crypto::bundle& identity) {
   SSL_CTX_set_cert_verify_callback(
       native, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
   return context;
+}
+
+result<tls_context> peer_context(const crypto::bundle& identity) {
+  return following(identity, fixed_peer_context);
+}
+
+result<tls_context> gate_context(const crypto::bundle& identity) {
+  return following(identity, fixed_gate_context);
 }
 
 result<tls_context> client_context(const std::string& host, const std::string& ca_file) {

@@ -20,6 +20,9 @@ result<tls_context> peer_context(const crypto::bundle& identity);
 /// The handshake trusts nobody and refuses nobody for that: stream::peer_authority says who it is.
 result<tls_context> gate_context(const crypto::bundle& identity);
 
+/// For a new connection: of a bundle that is watched, as that is now.
+tls_context newest_of(tls_context context);
+
 /// Of a client that believes a server only if the machine's CAs, or those of the file, vouch for it
 /// as `host`. ec::invalid_argument if the file cannot be used.
 result<tls_context> client_context(const std::string& host, const std::string& ca_file);

@@ -52,7 +52,7 @@ const BIO_METHOD* output_method() {
 void tls_session::free_ssl::operator()(SSL* one) const { SSL_free(one); }
 
 tls_session::tls_session(tls_context context, bool as_server)
-    : context_(std::move(context)), ssl_(SSL_new(context_->native_handle())) {
+    : context_(newest_of(std::move(context))), ssl_(SSL_new(context_->native_handle())) {
   auto* input = BIO_new(BIO_s_mem());
   auto* output = BIO_new(output_method());
   if (!ssl_ || input == nullptr || output == nullptr) throw std::bad_alloc{};

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 
 namespace dunlin::tickets {
@@ -19,11 +20,22 @@ std::uint64_t length_of_page(const v1::PageRun& run, std::uint64_t index) {
 }
 
 sealer::sealer(std::string_view cluster_secret)
-    : key_{crypto::hmac_sha256(cluster_secret, "dunlin tickets")} {}
+    : secrets_{[secret = std::string(cluster_secret)] { return std::vector{secret}; }} {}
+
+static std::string mark_by(std::string_view secret, std::string_view kind, std::string_view bytes) {
+  const auto key = crypto::hmac_sha256(secret, "dunlin tickets");
+  return crypto::hex(
+      crypto::hmac_sha256(key, std::string(kind).append(bytes)).substr(0, mark_bytes));
+}
 
 std::string sealer::mark(std::string_view kind, std::string_view bytes) const {
-  return crypto::hex(
-      crypto::hmac_sha256(key_, std::string(kind).append(bytes)).substr(0, mark_bytes));
+  return mark_by(secrets_().front(), kind, bytes);
+}
+
+bool sealer::is_mark(std::string_view said, std::string_view kind, std::string_view bytes) const {
+  return std::ranges::any_of(secrets_(), [&](const std::string& secret) {
+    return crypto::constant_time_equal(said, mark_by(secret, kind, bytes));
+  });
 }
 
 std::string sealer::seal(const v1::PageGrant& grant) const {
@@ -34,9 +46,7 @@ std::string sealer::seal(const v1::PageGrant& grant) const {
 result<v1::PageGrant> sealer::open(std::string_view ticket, std::int64_t now_ms) const {
   const auto dot = ticket.find('.');
   const auto text = ticket.substr(0, dot);
-  if (dot == ticket.npos ||
-      !crypto::constant_time_equal(ticket.substr(dot + 1), mark("ticket ", text)))
-    return ec::refused;
+  if (dot == ticket.npos || !is_mark(ticket.substr(dot + 1), "ticket ", text)) return ec::refused;
   const auto bytes = crypto::from_base64(text);
   v1::PageGrant grant;
   if (!bytes || !grant.ParseFromString(*bytes)) return ec::refused;
@@ -55,7 +65,9 @@ std::optional<receipt> sealer::check(const node_id& node, const std::string& pag
   const auto* end = text.data() + text.size();
   const auto* dot = std::from_chars(text.data(), end, read.crc32c).ptr;
   if (dot != end) std::from_chars(dot + 1, end, read.written_ms);
-  if (!crypto::constant_time_equal(text, sign(node, page, read))) return std::nullopt;
+  const auto said = fmt::format("{}.{}.", read.crc32c, read.written_ms);
+  if (!text.starts_with(said) || !is_mark(text.substr(said.size()), "receipt ", said + page + node))
+    return std::nullopt;
   return read;
 }
 

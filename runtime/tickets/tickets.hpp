@@ -5,7 +5,9 @@
 #include "messages/dunlin/v1/direct.pb.h"
 #include "messages/vocabulary.hpp"
 
+#include <functional>
 #include <optional>
+#include <vector>
 
 namespace dunlin::tickets {
 
@@ -24,6 +26,9 @@ struct receipt {
 class sealer {
 public:
   explicit sealer(std::string_view cluster_secret);
+  /// The first seals, all open.
+  explicit sealer(std::function<std::vector<std::string>()> secrets)
+      : secrets_{std::move(secrets)} {}
 
   std::string seal(const v1::PageGrant& grant) const;
   /// ec::refused: not of this cluster; ec::stale: its time is over.
@@ -36,7 +41,8 @@ public:
 
 private:
   std::string mark(std::string_view kind, std::string_view bytes) const;
-  std::string key_;
+  bool is_mark(std::string_view said, std::string_view kind, std::string_view bytes) const;
+  std::function<std::vector<std::string>()> secrets_;
 };
 
 }  // namespace dunlin::tickets

@@ -1,7 +1,10 @@
 // Nodes that leave, come and are lost, and partitions that split and merge, while clients write and
 // read (Q3, Q11, Q27, F1, F19). A failure prints its seed; DUNLIN_SEED=N replays it alone.
+#include "apps/assembly/nodes_status.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
+#include "messages/releases.hpp"
 #include "tests/cluster/topologies.hpp"
+#include "tests/trials/quiet_checks.hpp"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -214,6 +217,69 @@ TEST(Moves, F1ALostNodeIsReplacedByItself) {
     it.cluster.time().run_for(10s);
     it.expect_all_kept();
   }
+}
+
+// The index of pages is written lazily: after a power failure it lists some that were freed.
+TEST(Moves, ANodeThatReturnsCountsNoPageThatItHasFreed) {
+  for (const auto seed : seeds(8)) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    busy_cluster it{seed, 4};
+    it.cluster.time().run_for(10s);
+    it.expect_all_kept();
+    it.cluster.crash("n1");  // its start writes the index
+    ASSERT_TRUE(it.cluster.start("n1"));
+    it.cluster.time().run_for(5s);
+    it.give(order::DRAIN, "n1");
+    const auto is_empty = [&] { return it.cluster.status("n1").storage().pages() == 0; };
+    for (auto look = 0; look < 600 && !is_empty(); ++look)
+      it.cluster.time().run_for(100ms);
+    it.cluster.crash("n1");
+    it.give(order::RESUME, "n1");
+    it.cluster.time().run_for(2s);
+    ASSERT_TRUE(it.cluster.start("n1"));
+    it.settle();
+    it.cluster.time().run_for(10s);
+    EXPECT_THAT(testkit::check_pages(it.cluster, 3), IsEmpty());
+  }
+}
+
+TEST(Moves, ANodeHearsOfANewcomerFromAnyPeer) {
+  busy_cluster it{1, 3};
+  for (const auto* holder : {"n1", "n2", "n3"})
+    it.cluster.network().cut_both("a2", holder);
+  order grow;
+  grow.set_action(order::APPLY);
+  for (const auto& one : it.cluster.nodes_with(
+           "[[node]]\nname = \"m1\"\nroles = [\"storage\"]\ncontrol = \"127.0.0.1:6101\"\n"
+           "bulk = \"127.0.0.1:6102\"\nadmin = \"127.0.0.1:6103\"\n"))
+    *grow.add_members() = assembly::to_member(one);
+  it.cluster.time().run_for(10s);
+  ASSERT_EQ(it.cluster.order("a1", grow).refusal(), "");
+  it.cluster.time().run_for(15s);
+  EXPECT_EQ(it.cluster.nodes_known_to("a2").back().name, "m1");
+  it.cluster.network().heal_all();
+  it.cluster.time().run_for(10s);
+  it.expect_all_kept();
+}
+
+TEST(Moves, ANodeOfAnOlderReleaseIsGivenNoPartitionUntilItIsUpgraded) {
+  busy_cluster it{1, 4};
+  const auto restart_as = [&](std::uint32_t release) {
+    it.cluster.set_release("n4", release);
+    it.cluster.crash("n4");
+    it.cluster.start("n4");
+    it.cluster.time().run_for(5s);
+  };
+  it.carry_out(order::DRAIN, "n4");
+  it.cluster.time().run_for(10s);
+  restart_as(release_of_moves);
+  it.give(order::RESUME, "n4");
+  it.cluster.time().run_for(15s);
+  EXPECT_THAT(it.give(order::SHOW).troubles(), testing::Contains(HasSubstr("older release")));
+  restart_as(newest_release);
+  it.settle();
+  EXPECT_GT(it.member("n4").partitions(), 0U);
+  it.expect_all_kept();
 }
 
 TEST(Moves, ANodeThatNobodyCanRelieveIsNotDrained) {

@@ -1,4 +1,4 @@
-"""Each role in processes of its own: databases, storage, a message queue, access nodes (Q21)."""
+"""Each role in processes of its own: databases, storage, a message queue, access nodes, a balancer (Q21)."""
 import os
 import sys
 import time
@@ -9,9 +9,9 @@ from tests.support.cluster import ClusterTest, wait_for  # noqa: E402
 
 
 class Roles(ClusterTest):
-    nodes = 6
+    nodes = 7
     roles = {"n1": '["database"]', "n2": '["database", "storage"]', "n3": '["database", "storage"]', "n4": '["storage", "queue"]',
-             "n5": '["access"]', "n6": '["access"]'}
+             "n5": '["access"]', "n6": '["access"]', "n7": '["balancer"]'}
 
     def frames(self):
         return self.cluster.ask_admin("n4", "/coherence")["queue"]["figures"]["frames_total"]
@@ -47,6 +47,12 @@ class Roles(ClusterTest):
         self.assertEqual([name for name in self.cluster.names
                           if any(cache["type"] == "bucket" for cache in self.cluster.ask_admin(name, "/coherence")["caches"])],
                          ["n5", "n6"])
+
+    def test_q21_a_balancer_of_its_own(self):
+        url = f"http://127.0.0.1:{self.cluster.ports['n7']['balancer']}"
+        self.cluster.aws("s3", "mb", "s3://balanced", url=url)
+        self.assertIn("balanced", self.cluster.aws("s3", "ls", url=url))
+        self.assertGreaterEqual(self.cluster.ask_admin("n7", "/balance")["balancer"]["connects"], 2)
 
     def test_q21_without_the_queue_answers_are_as_old_as_the_bound_allows(self):
         one, other = self.cluster.s3("n5"), self.cluster.s3("n6")

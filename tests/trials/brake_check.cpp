@@ -32,7 +32,7 @@ std::vector<std::string> object_rows(kv_store& state) {
 
 /// In every partition that has so many: it is the one of the bucket.
 void forget_objects(virtual_cluster& cluster) {
-  for (partition_id id = 1; id <= cluster.topology().options.partitions; ++id)
+  for (const auto id : cluster.bucket_partitions())
     for (const auto& name : cluster.nodes()) {
       const auto state = cluster.state(name, id);
       if (!state) continue;

@@ -2,6 +2,7 @@
 
 #include "actors/partition/machine/key_codec.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/cluster_map.hpp"
 #include "tests/trials/state_checks.hpp"
 
 #include <fmt/format.h>
@@ -26,7 +27,8 @@ constexpr std::size_t objects_max = 6;
 using ticks = std::map<std::string, std::uint64_t>;
 
 std::shared_ptr<kv_store> state_of(virtual_cluster& cluster, partition_id partition) {
-  return cluster.state(cluster.topology().partition_nodes(partition).front(), partition);
+  const auto nodes = cluster.partition_nodes(partition);
+  return nodes.empty() ? nullptr : cluster.state(nodes.front(), partition);
 }
 
 template <class Record>
@@ -53,7 +55,8 @@ struct expectation {
 /// Looks cost time, in which a collector may end a deletion that was left behind.
 bool has_changed(virtual_cluster& cluster, const expectation& wanted, const std::string& key,
                  std::uint64_t& tick) {
-  const auto state = state_of(cluster, wanted.partition);
+  const auto state = state_of(
+      cluster, wanted.partition == 0 ? 0 : cluster.partition_of(key.substr(0, keys::id_bytes)));
   const auto now = state ? wanted.tick(*state, key) : 0;
   return std::exchange(tick, now) != now;
 }
@@ -186,7 +189,7 @@ static std::optional<expectation> expect_objects(virtual_cluster& cluster,
                    partition,
                    object_tick,
                    {}};
-  const auto rows = rows_of(*state);
+  const auto rows = served_rows(*state);
   ticks gone;
   for (const auto& [row, value] : rows.of(table::objects))
     if (const auto tail = keys::read_tail(row))
@@ -231,7 +234,7 @@ std::vector<std::string> check_caches(virtual_cluster& cluster, const former_nam
       expect<v1::AccessKeyRecord>(cluster, root, cached::user, table::access_keys,
                                   known.access_keys),
       expect<v1::PolicyRecord>(cluster, root, cached::policy, table::policies, known.policies)};
-  for (partition_id id = 1; id <= cluster.topology().options.partitions; ++id)
+  for (const auto id : cluster.bucket_partitions())
     if (auto objects = expect_objects(cluster, living_buckets(root), id))
       all.push_back(std::move(*objects));
   std::vector<std::string> wrong;
@@ -242,7 +245,14 @@ std::vector<std::string> check_caches(virtual_cluster& cluster, const former_nam
 }
 
 std::vector<std::string> check_hearing(virtual_cluster& cluster, std::chrono::seconds limit) {
-  const auto queues = cluster.topology().nodes_with(topology::role::queue).size();
+  const auto map = cluster.layout();
+  auto all = cluster.topology().nodes_with(topology::role::queue);
+  const auto rests = [&](const node_id& name) {
+    const auto* member = maps::find_member(map, name);
+    return member != nullptr && member->state() != v1::Member::SERVING;
+  };
+  if (!std::ranges::all_of(all, rests)) std::erase_if(all, rests);
+  const auto queues = all.size();
   if (queues == 0) return {};
   const auto end = cluster.time().now() + limit;
   std::vector<std::string> wrong;

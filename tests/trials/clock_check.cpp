@@ -15,7 +15,7 @@ static constexpr std::int64_t minute_ms = 60'000, tolerated_ms = 15 * minute_ms;
 
 static std::vector<std::string> astray(virtual_cluster& cluster) {
   std::vector<std::string> found;
-  for (partition_id id = 0; id <= cluster.topology().options.partitions; ++id) {
+  for (const auto id : cluster.partitions()) {
     const auto leader = cluster.leader_of(id);
     const auto store = leader.empty() ? nullptr : cluster.state(leader, id);
     if (!store) {

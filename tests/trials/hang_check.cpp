@@ -22,7 +22,7 @@ static bool is_answered(virtual_cluster& cluster, partition_id partition,
 
 /// A newcomer is in no majority yet, and two others cannot spare one.
 static bool has_all_members(virtual_cluster& cluster, partition_id partition) {
-  for (const auto& name : cluster.topology().partition_nodes(partition)) {
+  for (const auto& name : cluster.partition_nodes(partition)) {
     const auto status = cluster.status(name);
     for (const auto& replica : status.replicas())
       if (replica.partition() == partition && replica.learner()) return false;

@@ -64,9 +64,8 @@ void lookup_workload::look_late(const node_id& at, const std::string& type,
 }
 
 node_id lookup_workload::hold_up_answers(const std::string& type) {
-  const auto partitions = cluster_.topology().options.partitions;
-  const auto partition =
-      type == cached::object ? static_cast<partition_id>(1 + below(partitions)) : partition_id{0};
+  const auto all = cluster_.bucket_partitions();
+  const auto partition = type == cached::object ? all[below(all.size())] : partition_id{0};
   const auto nodes = cluster_.nodes();
   const auto leader = std::find_if(nodes.begin(), nodes.end(), [&](const node_id& name) {
     return cluster_.leads(name, partition);

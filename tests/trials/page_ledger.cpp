@@ -28,7 +28,7 @@ void add_all(page_ledger& ledger, kv_store& state, table where) {
 }
 
 std::shared_ptr<kv_store> any_state(virtual_cluster& cluster, partition_id id) {
-  for (const auto& name : cluster.topology().partition_nodes(id))
+  for (const auto& name : cluster.partition_nodes(id))
     if (auto state = cluster.state(name, id)) return state;
   return nullptr;
 }
@@ -37,7 +37,7 @@ std::shared_ptr<kv_store> any_state(virtual_cluster& cluster, partition_id id) {
 
 page_ledger read_ledger(virtual_cluster& cluster) {
   page_ledger ledger;
-  for (partition_id id = 1; id <= cluster.topology().options.partitions; ++id) {
+  for (const auto id : cluster.bucket_partitions()) {
     const auto state = any_state(cluster, id);
     if (!state) continue;
     add_all<v1::ObjectRecord>(ledger, *state, table::objects);
@@ -52,7 +52,7 @@ std::vector<held_page> unnamed_pages(virtual_cluster& cluster, const page_ledger
   std::vector<held_page> unnamed;
   for (std::uint32_t set = 0; set < cluster.topology().options.replica_sets; ++set) {
     const auto known = ledger.named.find(set);
-    for (const auto& name : cluster.topology().replica_set_nodes(set)) {
+    for (const auto& name : cluster.nodes()) {
       const auto pages = cluster.pages(name);
       if (!pages) continue;
       const auto held = pages->list(set, "", 100'000);

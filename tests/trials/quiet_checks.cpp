@@ -2,8 +2,10 @@
 
 #include "messages/page_id.hpp"
 #include "runtime/disk/crc32c.hpp"
+#include "tests/trials/state_checks.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace dunlin::testkit {
 
@@ -23,7 +25,7 @@ rows rows_in(kv_store& store, table where) {
 /// A partition's members that run, with what they have applied.
 std::map<node_id, std::uint64_t> applied(virtual_cluster& cluster, partition_id partition) {
   std::map<node_id, std::uint64_t> all;
-  for (const auto& name : cluster.topology().partition_nodes(partition)) {
+  for (const auto& name : cluster.partition_nodes(partition)) {
     const auto status = cluster.status(name);
     for (const auto& replica : status.replicas())
       if (replica.partition() == partition) all[name] = replica.applied();
@@ -64,9 +66,19 @@ void compare(virtual_cluster& cluster, partition_id partition, const node_id& a,
   }
 }
 
+std::string strays_of(virtual_cluster& cluster, const std::string& page,
+                      const std::vector<node_id>& of_set) {
+  std::string text;
+  for (const auto& name : cluster.nodes())
+    if (const auto pages = cluster.pages(name);
+        std::ranges::count(of_set, name) == 0 && pages && pages->read(page, 0, 0))
+      text += "; also at " + name;
+  return text;
+}
+
 void check_run(virtual_cluster& cluster, const v1::PageRun& run, std::size_t quorum,
                std::vector<std::string>& wrong) {
-  const auto nodes = cluster.topology().replica_set_nodes(run.replica_set());
+  const auto nodes = cluster.replica_set_nodes(run.replica_set());
   const auto count = (run.length() + run.page_bytes() - 1) / run.page_bytes();
   for (std::uint64_t i = 0; i < count; ++i) {
     const auto page = page_at(run.first_page(), i);
@@ -78,15 +90,16 @@ void check_run(virtual_cluster& cluster, const v1::PageRun& run, std::size_t quo
         ++found;
       }
     if (found < quorum)
-      wrong.push_back(fmt::format("page {} of set {} is only at{}", page_text(page),
-                                  run.replica_set(), whole.empty() ? " no node" : whole));
+      wrong.push_back(fmt::format("page {} of set {} is only at{}, of {}{}", page_text(page),
+                                  run.replica_set(), whole.empty() ? " no node" : whole,
+                                  fmt::join(nodes, " "), strays_of(cluster, page, nodes)));
   }
 }
 
 void check_body(virtual_cluster& cluster, partition_id partition, const std::string& row,
                 const v1::ObjectRecord& object, std::size_t quorum,
                 std::vector<std::string>& wrong) {
-  const auto nodes = cluster.topology().partition_nodes(partition);
+  const auto nodes = cluster.partition_nodes(partition);
   const auto whole = std::ranges::count_if(nodes, [&](const node_id& name) {
     const auto state = cluster.state(name, partition);
     const auto bytes = state ? state->get(table::bodies, row) : std::nullopt;
@@ -102,12 +115,13 @@ void check_body(virtual_cluster& cluster, partition_id partition, const std::str
 std::vector<std::string> check_states(virtual_cluster& cluster, std::chrono::seconds limit) {
   std::vector<std::string> wrong;
   const auto end = cluster.time().now() + limit;
-  for (partition_id id = 0; id <= cluster.topology().options.partitions; ++id) {
+  for (const auto id : cluster.partitions()) {
     auto indexes = applied(cluster, id);
     while (!agree(indexes) && cluster.time().now() < end) {
       cluster.time().run_for(std::chrono::milliseconds(100));
       indexes = applied(cluster, id);
     }
+    if (cluster.partition_nodes(id).empty()) continue;  // merged meanwhile
     if (!agree(indexes) || indexes.empty()) {
       wrong.push_back(fmt::format("partition {}: its replicas do not catch up", id));
       continue;
@@ -120,20 +134,21 @@ std::vector<std::string> check_states(virtual_cluster& cluster, std::chrono::sec
 
 std::vector<std::string> check_pages(virtual_cluster& cluster, std::size_t quorum) {
   std::vector<std::string> wrong;
-  for (partition_id id = 1; id <= cluster.topology().options.partitions; ++id) {
-    const auto state = cluster.state(cluster.topology().partition_nodes(id).front(), id);
+  for (const auto id : cluster.bucket_partitions()) {
+    const auto state = cluster.state(cluster.partition_nodes(id).front(), id);
     if (!state) return {"no state of partition " + std::to_string(id)};
     const auto check = [&](const v1::Layout& layout) {
       for (const auto& run : layout.runs())
         check_run(cluster, run, quorum, wrong);
     };
-    for (const auto& [key, value] : rows_in(*state, table::objects)) {
+    const auto served = served_rows(*state);
+    for (const auto& [key, value] : served.of(table::objects)) {
       v1::ObjectRecord object;
       object.ParseFromString(value);
       check(object.layout());
       if (object.has_body()) check_body(cluster, id, key, object, quorum, wrong);
     }
-    for (const auto& [key, value] : rows_in(*state, table::parts)) {
+    for (const auto& [key, value] : served.of(table::parts)) {
       v1::PartRecord part;
       part.ParseFromString(value);
       check(part.layout());

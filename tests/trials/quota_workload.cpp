@@ -24,17 +24,11 @@ bool is_over_quota(const virtual_cluster::answer& seen) {
 quota_workload::quota_workload(virtual_cluster& cluster)
     : cluster_(cluster), random_(cluster.seed() + 2323) {}
 
-quota_workload::place quota_workload::place_of(const std::string& name) {
+std::string quota_workload::id_of(const std::string& name) {
   const auto root = cluster_.state(cluster_.leader_of(0), 0);
   v1::BucketRecord bucket;
   bucket.ParseFromString(root->get(table::buckets, name).value());
-  v1::ClusterMap map;
-  root->scan(table::settings, {}, [&](std::string_view, std::string_view value) {
-    return !map.ParseFromString(std::string(value));
-  });
-  for (const auto& one : map.partitions())
-    if (bucket_hash(bucket.id()) <= one.last_hash()) return {bucket.id(), one.id()};
-  return {};
+  return bucket.id();
 }
 
 void quota_workload::expect_done(partition_id partition, v1::Command command) {
@@ -50,15 +44,15 @@ void quota_workload::begin(const std::vector<std::string>& others) {
   if (cluster_.call(cluster_.access_nodes().front(), "PUT", "/tight").status != 200)
     return mistakes_.push_back("the bucket could not be made");
   for (const auto& name : others)
-    others_.push_back(place_of(name));
-  const auto tight = place_of("tight");
+    others_.push_back(id_of(name));
+  const auto tight = id_of("tight");
   v1::Command limit, mark;
-  limit.mutable_set_quota()->set_bucket_id(tight.bucket_id);
+  limit.mutable_set_quota()->set_bucket_id(tight);
   limit.mutable_set_quota()->mutable_limits()->set_bytes(tight_bytes);
   limit.mutable_set_quota()->mutable_limits()->set_objects(tight_objects);
-  expect_done(tight.partition, limit);
+  expect_done(cluster_.partition_of(tight), limit);
   mark.mutable_change_bucket()->set_name("tight");
-  mark.mutable_change_bucket()->set_id(tight.bucket_id);
+  mark.mutable_change_bucket()->set_id(tight);
   mark.mutable_change_bucket()->add_set()->set_kind(v1::BucketSetting::QUOTA);
   // Without the mark every refusal is the command's.
   if (below(2) == 0) expect_done(0, mark);
@@ -96,10 +90,10 @@ void quota_workload::write() {
 void quota_workload::count() {
   const auto& other = others_[below(others_.size())];
   v1::Command command;
-  command.mutable_set_quota()->set_bucket_id(other.bucket_id);
+  command.mutable_set_quota()->set_bucket_id(other);
   command.mutable_set_quota()->set_rows_max(static_cast<std::uint32_t>(1 + below(30)));
   command.mutable_set_quota()->set_remove(below(8) == 0);
-  cluster_.execute(cluster_.any_access_node(random_), other.partition, command,
+  cluster_.execute(cluster_.any_access_node(random_), cluster_.partition_of(other), command,
                    [this](const auto&) { go_on(&quota_workload::count); });
 }
 

@@ -26,12 +26,7 @@ public:
   const std::vector<std::string>& mistakes() const { return mistakes_; }
 
 private:
-  struct place {
-    std::string bucket_id;
-    partition_id partition = 0;
-  };
-
-  place place_of(const std::string& bucket);
+  std::string id_of(const std::string& bucket);
   void expect_done(partition_id partition, v1::Command command);
   void go_on(void (quota_workload::*step)());
   void write();
@@ -42,7 +37,7 @@ private:
 
   virtual_cluster& cluster_;
   std::mt19937_64 random_;
-  std::vector<place> others_;
+  std::vector<std::string> others_;  // ids of buckets
   int open_ = 0;
   bool stopped_ = false;
   std::vector<std::string> mistakes_;

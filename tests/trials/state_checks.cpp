@@ -1,5 +1,7 @@
 #include "tests/trials/state_checks.hpp"
 
+#include "actors/partition/machine/change_notes.hpp"
+#include "actors/partition/machine/former_rows.hpp"
 #include "actors/partition/machine/key_codec.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "messages/cache_types.hpp"
@@ -70,16 +72,21 @@ private:
 
   // ---- one change, one tick ----
 
-  void take_tick(std::uint64_t tick, const char* what) {
+  /// Then it may hold rows whose ticks another partition has counted and announced.
+  bool has_handed_over() const { return state_.ranges().order() > 0; }
+
+  void take_tick(const std::string& row, std::uint64_t tick, const char* what) {
     if (tick == 0 || tick > state_.tick())
       fail("{} has tick {}, the partition {}", what, tick, state_.tick());
-    const auto [other, fresh] = ticks_.emplace(tick, what);
+    const auto among = has_handed_over() ? row.substr(0, bucket_bytes) : "";
+    const auto [other, fresh] = ticks_.emplace(std::pair{among, tick}, what);
     if (!fresh) fail("{} and {} share tick {}", what, other->second, tick);
   }
 
   template <class Record>
   void take_ticks(table which, const char* what) {
-    each<Record>(which, [&](const auto&, const Record& one) { take_tick(one.tick(), what); });
+    each<Record>(which,
+                 [&](const auto& row, const Record& one) { take_tick(row, one.tick(), what); });
   }
 
   void check_ticks() {
@@ -96,7 +103,7 @@ private:
     else
       take_ticks<v1::BucketRules>(table::settings, "the rules of a bucket");
     for (const auto& [row, tick] : rows_.of(table::seals))
-      take_tick(keys::read_number(tick), "a seal");
+      take_tick(row, keys::read_number(tick), "a seal");
   }
 
   /// Of the bucket that a row, or the start of one, is in.
@@ -148,7 +155,7 @@ private:
   // ---- announcements ----
 
   void expect_announced(std::uint64_t tick, std::string_view type, const std::string& key) {
-    if (tick <= announced_) return;
+    if (tick <= announced_ || has_handed_over()) return;
     const auto found = rows_.of(table::outbox).find(keys::number(tick));
     if (found == rows_.of(table::outbox).end())
       return fail("the change of a {} at tick {} is not announced", type, tick);
@@ -272,6 +279,10 @@ private:
           !one.body().bytes().empty())
         fail("the body of tick {} is not beside its row", one.tick());
     });
+    for (const auto& [row, bytes] : bodies)  // kept for a backup
+      if (!rows_.of(table::objects).contains(row) &&
+          rows_.of(table::meta).contains(machine::former_row(table::objects, row)))
+        ++named;
     if (named != bodies.size()) fail("there are {} bodies, named are {}", bodies.size(), named);
   }
 
@@ -404,7 +415,7 @@ private:
 
   const partition_rows& rows_;
   v1::PartitionState state_;
-  std::map<std::uint64_t, const char*> ticks_;
+  std::map<std::pair<std::string, std::uint64_t>, const char*> ticks_;
   std::map<std::string, const char*> named_;
   std::uint64_t announced_ = 0;  // rows up to it may be gone
   std::vector<std::string> wrong_;
@@ -425,6 +436,24 @@ partition_rows rows_of(kv_store& state) {
       rows.tables[static_cast<table>(number)].emplace(key, value);
       return true;
     });
+  return rows;
+}
+
+partition_rows served_rows(kv_store& state) {
+  auto rows = rows_of(state);
+  const auto ranges = state_of(state).ranges();
+  if (!ranges.has_own()) return rows;
+  const auto keep_own = [&](table which) {
+    std::erase_if(rows.tables[which],
+                  [&](const auto& one) { return !machine::lies_in(ranges.own(), one.first); });
+  };
+  for (const auto which : machine::bucket_tables)
+    keep_own(which);
+  keep_own(table::bodies);
+  keep_own(table::garbage_items);
+  std::erase_if(rows.tables[table::garbage], [&](const auto& one) {
+    return !machine::lies_in(ranges.own(), parsed<v1::GarbageRecord>(one.second));
+  });
   return rows;
 }
 

@@ -22,6 +22,8 @@ struct partition_rows {
 };
 
 partition_rows rows_of(kv_store& state);
+/// Without those of a range that it is still taking, or has given away.
+partition_rows served_rows(kv_store& state);
 
 /// What is wrong with one partition by itself.
 std::vector<std::string> check_rows(const partition_rows& rows);

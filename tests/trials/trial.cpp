@@ -1,8 +1,10 @@
 #include "tests/trials/trial.hpp"
 
 #include "apps/testkit/faults/chaos.hpp"
+#include "apps/testkit/faults/reshaper.hpp"
 #include "apps/testkit/knobs.hpp"
 #include "runtime/observe/reached.hpp"
+#include "tests/trials/backup_workload.hpp"
 #include "tests/trials/brake_check.hpp"
 #include "tests/trials/bucket_policy_workload.hpp"
 #include "tests/trials/bucket_workload.hpp"
@@ -10,6 +12,7 @@
 #include "tests/trials/client_workload.hpp"
 #include "tests/trials/clock_check.hpp"
 #include "tests/trials/hang_check.hpp"
+#include "tests/trials/layout_check.hpp"
 #include "tests/trials/line_checks.hpp"
 #include "tests/trials/lookup_workload.hpp"
 #include "tests/trials/page_ledger.hpp"
@@ -25,6 +28,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <deque>
 #include <exception>
 #include <functional>
@@ -42,6 +46,7 @@ constexpr int failures_max = 8;             // of one checker: the others may sa
 constexpr std::uint64_t hurries_every = 8;  // of so many faults clients are busy about one,
 constexpr std::uint64_t hurries_about_leaders = 2;  // and of so many that may unseat a leader
 constexpr std::uint32_t rows_every = 15;            // seconds: all rows of a partition are not free
+constexpr std::uint32_t backups_every = 20;         // seconds: it takes, then restores
 constexpr std::uint64_t brakes_every = 4;   // of so many seeds that collect soon: four hundred PUTs
 constexpr std::uint32_t full_seconds = 60;  // shorter trials promise no number of operations
 constexpr std::uint64_t operations_min = 200;
@@ -50,6 +55,8 @@ constexpr std::size_t undecided_max = 3;    // keys of some thirty: a soak allow
 
 /// For all that mends itself after the faults, together: copies of pages, replicas that lag, moves.
 constexpr auto time_to_settle = 70s;
+/// Merges follow each other, and each waits until nobody repeats a command.
+constexpr auto time_to_move = 240s;
 /// Leaders write entries of their own, so replicas are equal only from time to time.
 constexpr auto time_to_agree = 10s;
 /// Of so many seeds one idles for a minute anyway: a cluster can also go wrong by being left alone.
@@ -70,6 +77,8 @@ bool unseats_leaders(fault what) {
   }
 }
 
+double told_at(const std::string& line) { return std::stod(line); }
+
 class trial {
 public:
   explicit trial(const trial_options& what)
@@ -84,7 +93,9 @@ public:
         versions_(*cluster_),
         quotas_(*cluster_),
         lookups_(*cluster_),
+        backups_(*cluster_),
         faults_(*cluster_, {.faults = all_faults()}),
+        orders_(*cluster_, faults_.unlucky()),
         moments_(what.seed + 99) {
     faults_.on_strike([this](fault what) {
       // Right then or a moment later, when those who are left have agreed on something.
@@ -115,19 +126,26 @@ public:
     users_.begin();
     policies_.begin();
     faults_.begin();
+    if (cluster_->shape().reshaped) orders_.begin();
     for (std::uint32_t second = 1; second <= what_.seconds || is_thin(second); ++second) {
       cluster_->time().run_for(1s);
       look_at_states(second % rows_every == 0);
+      if (cluster_->shape().backed_up && second % backups_every == 0) backups_.work(16s);
     }
     faults_.end();
+    fail_all("orders", orders_.end());
     await_progress();
+    await_moves();
     fail_all("hung disk",
              check_hung_disk(*cluster_,
                              static_cast<partition_id>(
                                  what_.seed % (cluster_->topology().options.partitions + 1))));
     fail_all("clocks", check_clocks(*cluster_));
+    if (cluster_->shape().backed_up) backups_.finish();
+    fail_all("backup", backups_.mistakes());
     check_answers();
     check_coherence();
+    await_moves();
     settled_by_ = cluster_->time().now() + time_to_settle;
     if (what_.seed % rests_every == 0) cluster_->time().run_for(60s);
     check_streams();
@@ -151,7 +169,9 @@ public:
     if (report_.virtual_seconds == 0) report_end();
     report_.operations = cluster_->requests();
     report_.faults = faults_.counts();
-    report_.story = faults_.story();
+    report_.faults.insert(orders_.counts().begin(), orders_.counts().end());
+    std::ranges::merge(faults_.story(), orders_.story(), std::back_inserter(report_.story), {},
+                       told_at, told_at);
     for (const auto& [name, times] : reached_places())
       report_.reached[name] = times - before_[name];
     return report_;
@@ -239,6 +259,10 @@ private:
     cluster_->time().run_for(3s);
   }
 
+  void await_moves() {
+    if (cluster_->shape().reshaped) fail_all("layout", check_layout(*cluster_, time_to_move));
+  }
+
   /// A node answers within 30 s. A session waits longer, so that it hears what a node has to say:
   /// for one that died in silence, and at each try; and a balancer may ask a second node meanwhile.
   void check_times() {
@@ -322,9 +346,9 @@ private:
 
   /// What must hold at any moment: of the ticks of all replicas, now and then of the rows of one.
   void look_at_states(bool at_rows) {
-    for (partition_id id = 0; id <= cluster_->topology().options.partitions; ++id) {
+    for (const auto id : cluster_->partitions()) {
       bool looked = false;
-      for (const auto& name : cluster_->topology().partition_nodes(id))
+      for (const auto& name : cluster_->partition_nodes(id))
         // A look that meets an error would end the store, as any read does.
         if (const auto state = cluster_->disk_may_fail(name) ? nullptr : cluster_->state(name, id);
             state && look_at_state(id, *state, at_rows && !looked))
@@ -337,7 +361,7 @@ private:
     try {
       fail_all("ticks", ticks_.observe(id, state_of(state)));
       if (!at_rows) return true;
-      const auto rows = rows_of(state);
+      const auto rows = served_rows(state);
       fail_all("state", check_rows(rows));
       if (id != 0) fail_all("quotas", check_quotas(rows));
       return true;
@@ -358,6 +382,7 @@ private:
     fail_all("replicas", check_states(*cluster_, left_to_settle() + time_to_agree));
     fail_all("pages", check_pages(*cluster_, whole_copies()));
     fail_all("raft", cluster_->violations());
+    await_moves();
     look_at_states(true);
     fail_all("buckets", stray_buckets());
     check_log_bytes();
@@ -378,7 +403,7 @@ private:
   std::vector<std::string> stray_buckets() {
     std::vector<std::string> found;
     const auto root = any_rows(0);
-    for (partition_id id = 1; id <= cluster_->topology().options.partitions; ++id)
+    for (const auto id : cluster_->bucket_partitions())
       if (const auto rows = any_rows(id); root && rows)
         for (auto& text : check_buckets(*root, *rows))
           found.push_back(std::move(text));
@@ -386,8 +411,8 @@ private:
   }
 
   std::optional<partition_rows> any_rows(partition_id id) {
-    for (const auto& name : cluster_->topology().partition_nodes(id))
-      if (const auto state = cluster_->state(name, id)) return rows_of(*state);
+    for (const auto& name : cluster_->partition_nodes(id))
+      if (const auto state = cluster_->state(name, id)) return served_rows(*state);
     fail("progress", fmt::format("partition {} has no replica that runs", id));
     return std::nullopt;
   }
@@ -416,7 +441,8 @@ private:
     const auto running = [&] { return time.system().registry().running(); };
     const auto nodes = cluster_->nodes().size();
     // Each node makes a stub of a remote role when it first needs it.
-    const auto stubs = nodes * (nodes - 1) * (cluster_->topology().options.partitions + 4) + nodes;
+    auto stubs = nodes * (nodes - 1) * (cluster_->topology().options.partitions + 4) + nodes;
+    if (cluster_->shape().reshaped) stubs += actors_of_growth(*cluster_, actors_);
     if (!time.run_until([&] { return running() <= actors_ + stubs; }, 120s))
       fail("in flight", fmt::format("{} actors run, {} at first", running(), actors_));
     const auto& tuning = cluster_->shape().tuning;
@@ -457,7 +483,9 @@ private:
   version_workload versions_;
   quota_workload quotas_;
   lookup_workload lookups_;
+  backup_workload backups_;
   chaos faults_;
+  reshaper orders_;
   std::mt19937_64 moments_;  // when clients hurry
   tick_watch ticks_;
   std::chrono::nanoseconds settled_by_{};

@@ -89,6 +89,16 @@ v1::CommandReply apply(context& at, const v1::RangeCommand& command);
 // range_giving.cpp
 status::Status answer(const context& at, const v1::ReadRange& query, v1::QueryReply& reply);
 
+// moments.cpp
+v1::CommandReply apply(context& at, const v1::MomentCommand& command);
+status::Status answer(const context& at, const v1::ReadMoment& query, v1::QueryReply& reply);
+/// Before the commands of each entry: ends a moment that nobody looks after, and tidies.
+void age_moment(context& at, bool new_leader);
+bool is_held_back(const context& at, const v1::Command& command);
+
+// revivals.cpp
+v1::CommandReply apply(context& at, const v1::Revival& command);
+
 // seals.cpp
 v1::CommandReply apply(context& at, const v1::SealBucket& command);
 

@@ -195,12 +195,18 @@ v1::CommandReply apply(context& at, const v1::ForgetGarbage& command) {
   return reply(status::OK, at.state.tick());
 }
 
+static bool is_kept_for_backup(const context& at, std::uint64_t buried_at) {
+  return at.state.has_moment() && buried_at > at.state.moment().tick() &&
+         !planted(bug::page_freed_under_backup);
+}
+
 status::Status answer(const context& at, const v1::ListGarbage& query, v1::QueryReply& reply) {
   const auto wanted = static_cast<int>(std::min(query.items_max(), items_max));
   std::size_t bytes = 0;
   if (wanted == 0 || query.after() == UINT64_MAX) return status::OK;
   at.store.scan(table::garbage, keys::number(query.after() + 1),
-                [&](std::string_view, std::string_view value) {
+                [&](std::string_view tick, std::string_view value) {
+                  if (is_kept_for_backup(at, keys::read_number(tick))) return false;
                   bytes += value.size();
                   const int listed = reply.garbage_size();
                   reply.set_truncated(listed == wanted || (listed > 0 && bytes > reply_bytes_max));

@@ -4,6 +4,7 @@
 #include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/directory.hpp"
+#include "actors/partition/machine/former_rows.hpp"
 #include "runtime/observe/planted.hpp"
 
 namespace dunlin {
@@ -14,8 +15,10 @@ static constexpr std::string_view state_key = "state";
 
 partition_machine::partition_machine(kv_store& store, partition_id id, std::uint64_t first_hash,
                                      std::uint64_t last_hash, std::uint32_t knows)
-    : notes_(std::make_unique<change_notes>(store)),
+    : formers_(std::make_unique<former_rows>(store)),
+      notes_(std::make_unique<change_notes>(*formers_)),
       context_(new context{*notes_, first_hash, last_hash, knows}) {
+  formers_->follow(context_->state);
   notes_->follow(context_->state);
   if (const auto held = context_->get<v1::PartitionState>(table::meta, state_key)) {
     context_->state = *held;
@@ -82,6 +85,8 @@ static v1::CommandReply dispatch(context& at, const v1::Command& command) {
     case v1::Command::kWorld: return apply(at, command.world());
     case v1::Command::kRange: return apply(at, command.range());
     case v1::Command::kChangeLayout: return apply(at, command.change_layout());
+    case v1::Command::kMoment: return apply(at, command.moment());
+    case v1::Command::kRevival: return apply(at, command.revival());
     case v1::Command::kEnvelope:
       // Until all have agreed, as the first release answers what it does not know.
       if (at.state.release() < release_of_versions || command.envelope().has_raise_release() ||
@@ -97,6 +102,7 @@ static v1::CommandReply run(context& at, const v1::Command& command) {
   if (!command.has_client() || command.has_open_client()) return dispatch(at, command);
   const auto admitted = admit(at, command.client());
   if (!admitted.run) return admitted.answer;
+  if (is_held_back(at, command)) return reply(status::HELD);
   auto answer = dispatch(at, command);
   keep_answer(at, command.client(), answer);
   return answer;
@@ -111,10 +117,13 @@ void partition_machine::apply(std::uint64_t index, std::uint64_t term,
   if (!knows_all(at, index, batch)) return skip(index, term);
   at.take_time(batch.leader_time_ms());
   at.trim_outbox(batch.announced_through());
+  age_moment(at, term != applied_term());
+  at.state.set_applied_term(term);
   replies.reserve(static_cast<std::size_t>(batch.commands_size()));
   for (const auto& command : batch.commands()) {
     // Only some replicas change rows for it, and all must hold the same notes.
     notes_->pause(command.has_restore_rows());
+    formers_->pause(command.has_restore_rows());
     replies.push_back(run(at, command));
     attach_records(at, command.has_envelope() ? command.envelope() : command, replies.back());
     // Every reply carries a tick (decision 12): of the change, else the newest.
@@ -127,6 +136,7 @@ void partition_machine::apply(std::uint64_t index, std::uint64_t term,
 
 void partition_machine::skip(std::uint64_t index, std::uint64_t term) {
   if (index <= applied()) return;
+  if (term != applied_term()) age_moment(*context_, true);
   context_->state.set_applied_index(index);
   context_->state.set_applied_term(term);
   context_->put(table::meta, state_key, context_->state);
@@ -156,6 +166,7 @@ static status::Status dispatch(const context& at, const v1::PartitionQuery& quer
     case v1::PartitionQuery::kFitQuota: return answer(at, query.fit_quota(), reply);
     case v1::PartitionQuery::kGetBody: return answer(at, query.get_body(), reply);
     case v1::PartitionQuery::kReadRange: return answer(at, query.read_range(), reply);
+    case v1::PartitionQuery::kReadMoment: return answer(at, query.read_moment(), reply);
     case v1::PartitionQuery::kGetBucket: return answer(at, query.get_bucket(), reply);
     case v1::PartitionQuery::kListBuckets: return answer(at, query.list_buckets(), reply);
     case v1::PartitionQuery::kGetAccessKey: return answer(at, query.get_access_key(), reply);

@@ -23,6 +23,7 @@ namespace dunlin {
 namespace machine {
 struct context;
 class change_notes;
+class former_rows;
 }  // namespace machine
 
 /// The newest release whose commands this code applies. Each release that brings a command, or a
@@ -31,7 +32,7 @@ class change_notes;
 /// 0: the first; 1: time that can be set right, comparison of replicas; 2: versions, locks, tags,
 /// checksums and encryption of objects, settings of buckets, groups and roles; 3: quotas;
 /// 4: small bodies, leases; 5: regions; 6: members and ranges that change.
-inline constexpr std::uint32_t newest_release = 6;
+inline constexpr std::uint32_t newest_release = 7;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);
@@ -128,6 +129,7 @@ public:
   v1::HashRange used_hashes() const;
 
 private:
+  std::unique_ptr<machine::former_rows> formers_;
   std::unique_ptr<machine::change_notes> notes_;
   std::unique_ptr<machine::context> context_;
 };

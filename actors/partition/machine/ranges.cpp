@@ -38,6 +38,7 @@ void begin_part(context& at, std::uint64_t order, v1::RangeState::Part part,
 status::Status begin_handover(context& at, const v1::RangeCommand& command) {
   const auto& ranges = at.state.ranges();
   if (ranges.part() != v1::RangeState::NONE || ranges.untidy()) return status::PRECONDITION_FAILED;
+  if (command.has_give() && at.state.has_moment()) return status::IN_USE;
   if (command.has_give() && may_give(at.own_range(), command.give()))
     begin_part(at, command.order(), v1::RangeState::GIVES, command.give());
   else if (command.has_take() && may_take(at.own_range(), command.take()))

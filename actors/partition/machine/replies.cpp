@@ -53,6 +53,7 @@ static void attach_object(const attaching& to, const v1::Command& command) {
 void attach_records(const context& at, const v1::Command& command, v1::CommandReply& reply) {
   const attaching to{at, reply};
   if (command.has_range()) *reply.mutable_ranges() = at.state.ranges();
+  if (command.has_moment()) *reply.mutable_moment() = at.state.moment();
   if (!at.root()) return attach_object(to, command);
   switch (command.body_case()) {
     case v1::Command::kCreateBucket: return to.bucket(command.create_bucket().name());

@@ -43,7 +43,7 @@ status::Status answer(const context& at, const v1::GetBucketRules& query, v1::Qu
 
 // ---- finding ----
 
-static std::uint64_t place_of(const v1::ObjectRecord& record) {
+std::uint64_t place_of(const v1::ObjectRecord& record) {
   return record.place() != 0 ? record.place() : record.tick();
 }
 
@@ -178,6 +178,25 @@ v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord rec
   at.put(table::objects, row, record);
   if (rules.has_quota()) recount(at, name.bucket_id, table::objects, row, {}, usage_of(record));
   at.announce(tick, cached::object, object_item(name.bucket_id, name.key));
+  return reply_with(std::move(record));
+}
+
+v1::CommandReply add_former_version(context& at, object_name name, v1::ObjectRecord record) {
+  const auto place = place_of(record);
+  const auto is_null = record.version() == 0;
+  if (place == 0 || (!is_null && record.version() != place)) return reply(status::INVALID);
+  const auto newest = find_newest(at, name);
+  if (newest && (place_of(newest->record) >= place || (is_null && find_null(at, name, newest))))
+    return reply(status::ALREADY_EXISTS);
+  if (newest) note_noncurrent(at, name, newest->record);
+  record.set_place(place);
+  record.set_tick(at.next_tick());
+  record.set_null_place(!is_null && newest ? null_place_of(newest->record) : 0);
+  const auto row = keys::version(name.bucket_id, name.key, place);
+  store_body(at, row, record);
+  at.put(table::objects, row, record);
+  recount(at, name.bucket_id, table::objects, row, {}, usage_of(record));
+  at.announce(record.tick(), cached::object, object_item(name.bucket_id, name.key));
   return reply_with(std::move(record));
 }
 

@@ -22,6 +22,7 @@ std::optional<current_object> find_version(const context& at, object_name name,
 /// `newest`, unless it is a delete marker.
 std::optional<current_object> as_object(std::optional<current_object> newest);
 
+std::uint64_t place_of(const v1::ObjectRecord& record);
 /// Where the null version is or was; 0: there is none.
 std::uint64_t null_place_of(const v1::ObjectRecord& newest);
 
@@ -29,6 +30,10 @@ std::uint64_t null_place_of(const v1::ObjectRecord& newest);
 /// null version unless versioning is enabled. Answers with it.
 v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord record,
                              const std::optional<current_object>& newest);
+
+/// The same of one that keeps its place, its id and its time, and replaces none. ALREADY_EXISTS: it
+/// would not be the newest.
+v1::CommandReply add_former_version(context& at, object_name name, v1::ObjectRecord record);
 
 /// For good. If it was the newest, the one before it is the key's object again.
 void drop_version(context& at, object_name name, const current_object& old);

@@ -59,6 +59,7 @@ void chaos::next() {
 
 /// As a supervisor does: a node that ended itself is started again.
 void chaos::look_after() {
+  nodes_ = cluster_.nodes();  // some may have been added
   for (const auto& name : nodes_)
     if (!cluster_.runs(name) && !dark_.contains(name)) revive(name);
   later(1s, [this] { look_after(); });
@@ -153,8 +154,8 @@ node_id chaos::draw_other(const node_id& than) {
 }
 
 node_id chaos::draw_leader() {
-  const auto partition =
-      static_cast<partition_id>(random_() % (cluster_.topology().options.partitions + 1));
+  const auto all = cluster_.partitions();
+  const auto partition = all[random_() % all.size()];
   for (const auto& name : nodes_)
     if (cluster_.leads(name, partition)) return name;
   return {};

@@ -93,6 +93,9 @@ public:
   /// How often each kind has struck somebody.
   const std::map<std::string, std::uint64_t>& counts() const { return counts_; }
 
+  /// The one node whose durable data may be damaged or lost.
+  const node_id& unlucky() const { return unlucky_; }
+
   /// How far a clock has jumped ahead: pages stamped by it are collected that much later.
   std::chrono::milliseconds greatest_lead() const { return greatest_lead_; }
 

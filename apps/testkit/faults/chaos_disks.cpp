@@ -60,7 +60,7 @@ void chaos::flip_bits() {
     disk.flip_bit(path, offset, static_cast<int>(random_() % 8));
   }
   if (!cluster_.runs(unlucky_)) return;
-  for (partition_id id = 1; id <= cluster_.topology().options.partitions; ++id)
+  for (const auto id : cluster_.bucket_partitions())
     if (const auto state = cluster_.state(unlucky_, id)) flip_bodies(*state);
 }
 

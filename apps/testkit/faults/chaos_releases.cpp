@@ -21,7 +21,7 @@ void chaos::shift_year(const node_id&) {
     if (node.roles.contains(topology::role::access) || node.roles.contains(topology::role::storage))
       continue;
     able.push_back(node.name);
-    for (partition_id id = 0; id <= cluster_.topology().options.partitions; ++id)
+    for (const auto id : cluster_.partitions())
       if (cluster_.leads(node.name, id)) leaders.push_back(node.name);
   }
   if (able.empty()) return;
@@ -37,7 +37,7 @@ void chaos::shift_year(const node_id&) {
 /// All others are started again with the next release, one after the other, and the victim last.
 void chaos::run_old_release(const node_id& victim) {
   const auto old = cluster_.release(victim);
-  for (const auto& name : nodes_)
+  for (const auto& name : cluster_.nodes())
     if (cluster_.release(name) != old) return;  // another upgrade is under way
   tell(fmt::format("all but {} get release {}", victim, old + 1));
   auto wait = 0ms;
@@ -50,7 +50,10 @@ void chaos::run_old_release(const node_id& victim) {
     later(wait, [upgrade, name] { upgrade(name); });
     wait += between(500ms, 2500ms);
   }
-  later(wait + 2 * length() + 6s, [upgrade, victim] { upgrade(victim); });
+  later(wait + 2 * length() + 6s, [this, upgrade, old] {
+    for (const auto& name : cluster_.nodes())  // also who has come meanwhile
+      if (cluster_.release(name) == old) upgrade(name);
+  });
 }
 
 }  // namespace dunlin::testkit

@@ -1,0 +1,41 @@
+#include "actors/partition/machine/former_rows.hpp"
+
+#include "runtime/observe/planted.hpp"
+#include "runtime/observe/reached.hpp"
+
+namespace dunlin::machine {
+
+bool is_saved(table where, bool root) {
+  if (!root)
+    return where == table::settings || where == table::objects || where == table::uploads ||
+           where == table::parts;
+  return where == table::buckets || where == table::users || where == table::access_keys ||
+         where == table::policies;
+}
+
+std::string former_row(table where, std::string_view key) {
+  return (std::string(former_prefix) + static_cast<char>(where)).append(key);
+}
+
+bool former_rows::keep(table where, std::string_view key) {
+  if (!state_->has_moment() || paused_ || !is_saved(where, state_->partition() == 0)) return false;
+  const auto row = former_row(where, key);
+  if (const auto kept = rows_.get(table::meta, row)) return !kept->empty();
+  DUNLIN_REACHED("machine.former_row_kept");
+  const auto value = rows_.get(where, key);
+  rows_.put(table::meta, row, value ? '=' + *value : std::string{});
+  return value.has_value();
+}
+
+void former_rows::put(table where, std::string_view key, std::string_view value) {
+  if (!planted(bug::later_row_backed_up)) keep(where, key);
+  rows_.put(where, key, value);
+}
+
+void former_rows::erase(table where, std::string_view key) {
+  const auto is_body = where == table::bodies;
+  if (keep(is_body ? table::objects : where, key) && is_body) return;
+  rows_.erase(where, key);
+}
+
+}  // namespace dunlin::machine

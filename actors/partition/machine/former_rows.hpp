@@ -1,0 +1,53 @@
+/// FORMER ROWS: a partition's store, which keeps what a row was before its first change while a
+/// backup holds a moment (docs/decisions/0033). Internal to the machine.
+#pragma once
+
+#include "messages/dunlin/v1/stored.pb.h"
+#include "runtime/storage/kv_store.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace dunlin::machine {
+
+/// Whether backups read it.
+bool is_saved(table where, bool root);
+
+/// In table::meta. The value is empty if the row was not there, else one byte and what it held.
+inline constexpr std::string_view former_prefix = "former/";
+std::string former_row(table where, std::string_view key);
+
+class former_rows final : public kv_store {
+public:
+  explicit former_rows(kv_store& rows) : rows_{rows} {}
+
+  /// It says whether a moment is held, and outlives this.
+  void follow(const v1::PartitionState& state) { state_ = &state; }
+  void pause(bool yes) { paused_ = yes; }
+
+  void put(table where, std::string_view key, std::string_view value) override;
+  /// The body of a former row stays until that goes.
+  void erase(table where, std::string_view key) override;
+
+  std::optional<std::string> get(table where, std::string_view key) override {
+    return rows_.get(where, key);
+  }
+  void scan(table where, std::string_view from, const visitor& visit) override {
+    rows_.scan(where, from, visit);
+  }
+  void scan_back(table where, std::string_view from, const visitor& visit) override {
+    rows_.scan_back(where, from, visit);
+  }
+  void commit() override { rows_.commit(); }
+  void checkpoint() override { rows_.checkpoint(); }
+
+private:
+  /// True: the row was there at the moment that is held.
+  bool keep(table where, std::string_view key);
+
+  kv_store& rows_;
+  const v1::PartitionState* state_ = nullptr;
+  bool paused_ = false;
+};
+
+}  // namespace dunlin::machine

@@ -1,0 +1,1 @@
+dunlin_library(porter SOURCES porter.cpp LINK dunlin::messages)

@@ -1,0 +1,147 @@
+#include "actors/porter/porter.hpp"
+
+#include "messages/piece.hpp"
+#include "runtime/errands.hpp"
+
+#include <caf/typed_event_based_actor.hpp>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace dunlin {
+
+namespace {
+
+using porter_shell = porter_actor::extend<caf::reacts_to<errand_turn>>;
+
+/// Routers and coordinators answer sooner, if only that they have given up.
+constexpr std::chrono::milliseconds role_timeout{40'000};
+
+struct porter_state {
+  porter_options options;
+  std::optional<errands<porter_shell>> work;
+  static inline const char* name = "porter";
+};
+
+v1::PorterAnswer failed(ec why) {
+  v1::PorterAnswer answer;
+  answer.mutable_failure()->set_code(static_cast<std::uint32_t>(why));
+  return answer;
+}
+
+bool is_for_backups(const v1::RoutedCommand& wish) {
+  const auto& it = wish.command();
+  return !it.has_client() &&
+         (it.has_moment() || it.has_revival() || it.has_create_upload() || it.has_put_part() ||
+          it.has_abort_upload() || it.has_set_bucket_rules() || it.has_set_quota() ||
+          it.has_change_bucket() || it.has_set_balance());
+}
+
+coro::task<v1::PorterAnswer> ask_partition(porter_state& at, v1::RoutedQuery wish) {
+  auto asking = at.work->request<v1::QueryReply>(at.options.router, role_timeout, std::move(wish));
+  auto reply = co_await asking;
+  if (!reply) co_return failed(reply.error());
+  v1::PorterAnswer answer;
+  *answer.mutable_query() = std::move(*reply);
+  co_return answer;
+}
+
+coro::task<v1::PorterAnswer> tell_partitions(porter_state& at, v1::PorterCall call) {
+  if (!std::ranges::all_of(call.commands(), is_for_backups)) co_return failed(ec::invalid_argument);
+  std::map<int, std::pair<partition_router_actor, v1::RoutedCommand>> all;
+  for (int i = 0; i < call.commands_size(); ++i)
+    all[i] = {at.options.router, call.commands(i)};
+  if (all.size() == 1) {  // then it is known why it has failed
+    auto asking =
+        at.work->request<v1::CommandReply>(at.options.router, role_timeout, all[0].second);
+    auto reply = co_await asking;
+    if (!reply) co_return failed(reply.error());
+    v1::PorterAnswer answer;
+    *answer.add_commands() = std::move(*reply);
+    co_return answer;
+  }
+  auto asking = at.work->request_all<v1::CommandReply>(std::move(all), role_timeout);
+  auto replies = co_await asking;
+  if (std::cmp_less(replies.size(), call.commands_size())) co_return failed(ec::unavailable);
+  v1::PorterAnswer answer;
+  for (auto& [place, reply] : replies)
+    *answer.add_commands() = std::move(reply);
+  co_return answer;
+}
+
+coro::task<v1::PorterAnswer> read_piece(porter_state& at, v1::PorterCall::Read wish) {
+  if (wish.length() > piece_bytes_max) co_return failed(ec::invalid_argument);
+  open_read range{{}, wish.offset(), wish.length(), {}};
+  *range.layout.add_runs() = wish.run();
+  auto opening = at.work->request<object_reader_actor>(at.options.coordinator, role_timeout, range);
+  const auto reader = co_await opening;
+  if (!reader) co_return failed(reader.error());
+  v1::PorterAnswer answer;
+  for (;;) {
+    auto reading =
+        at.work->request<object_bytes>(*reader, role_timeout, next_bytes{at.options.page_bytes});
+    const auto next = co_await reading;
+    if (!next) co_return failed(next.error());
+    if (!next->bytes || next->bytes->empty()) co_return answer;
+    answer.mutable_bytes()->append(*next->bytes);
+  }
+}
+
+coro::task<v1::PorterAnswer> write_piece(porter_state& at, v1::PorterCall::Write wish) {
+  const auto& bytes = wish.bytes();
+  if (bytes.empty() || bytes.size() > piece_bytes_max) co_return failed(ec::invalid_argument);
+  const open_write item{wish.item(), {}};
+  auto opening = at.work->request<object_writer_actor>(at.options.coordinator, role_timeout, item);
+  const auto writer = co_await opening;
+  if (!writer) co_return failed(writer.error());
+  for (std::size_t done = 0; done < bytes.size(); done += at.options.page_bytes) {
+    const object_bytes page{
+        std::make_shared<const std::string>(bytes, done, at.options.page_bytes)};
+    auto writing = at.work->request<accepted>(*writer, role_timeout, page);
+    const auto room = co_await writing;
+    if (!room) co_return failed(room.error());
+  }
+  auto finishing = at.work->request<v1::Layout>(*writer, role_timeout, finish_object{});
+  auto layout = co_await finishing;
+  if (!layout) co_return failed(layout.error());
+  v1::PorterAnswer answer;
+  *answer.mutable_layout() = std::move(*layout);
+  co_return answer;
+}
+
+coro::task<v1::PorterAnswer> errand_for(porter_state& at, v1::PorterCall& call) {
+  if (call.has_query()) return ask_partition(at, call.query());
+  if (call.has_read()) return read_piece(at, call.read());
+  if (call.has_write()) return write_piece(at, std::move(*call.mutable_write()));
+  return tell_partitions(at, std::move(call));
+}
+
+coro::task<void> deliver(coro::task<v1::PorterAnswer> errand,
+                         caf::typed_response_promise<v1::PorterAnswer> to) {
+  auto answer = co_await errand;
+  to.deliver(std::move(answer));
+}
+
+porter_shell::behavior_type porter(porter_shell::stateful_pointer<porter_state> self,
+                                   porter_options options) {
+  self->state.options = std::move(options);
+  auto* work = &self->state.work.emplace(self);
+  return {
+      [self, work](v1::PorterCall& call) {
+        auto promise = self->make_response_promise<v1::PorterAnswer>();
+        work->start(deliver(errand_for(self->state, call), promise));
+        work->tidy();
+        return promise;
+      },
+      [work](const errand_turn& turn) { work->take(turn); },
+  };
+}
+
+}  // namespace
+
+porter_actor spawn_porter(caf::actor_system& system, porter_options options) {
+  return system.spawn(porter, std::move(options));
+}
+
+}  // namespace dunlin

@@ -1,0 +1,20 @@
+/// PORTER: handle and contract in messages/porter.hpp.
+#pragma once
+
+#include "messages/partition.hpp"
+#include "messages/porter.hpp"
+#include "messages/storage.hpp"
+
+#include <caf/actor_system.hpp>
+
+namespace dunlin {
+
+struct porter_options {
+  partition_router_actor router;
+  coordinator_actor coordinator;
+  std::size_t page_bytes = 0;
+};
+
+porter_actor spawn_porter(caf::actor_system& system, porter_options options);
+
+}  // namespace dunlin

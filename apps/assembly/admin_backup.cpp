@@ -1,0 +1,51 @@
+#include "apps/assembly/admin_backup.hpp"
+
+#include "apps/assembly/admin_http.hpp"
+#include "messages/error.hpp"
+#include "messages/piece.hpp"
+#include "runtime/observe/log.hpp"
+
+#include <caf/event_based_actor.hpp>
+
+#include <utility>
+
+namespace dunlin::assembly {
+
+namespace {
+
+constexpr std::chrono::seconds porter_time{50};
+
+/// Who takes or restores a backup is told once, not for each piece.
+void log_beginning(const v1::PorterCall& call, const std::string& peer) {
+  if (call.commands().empty()) return;
+  const auto& first = call.commands(0).command();
+  if (first.moment().step() == v1::MomentCommand::BEGIN)
+    log::info("admin.backup_began", {{"peer", peer}});
+  if (first.revival().has_bucket())
+    log::info("admin.bucket_restored",
+              {{"peer", peer}, {"bucket", first.revival().bucket().name()}});
+}
+
+}  // namespace
+
+void serve_backup(caf::actor_system& system, const porter_actor& porter,
+                  const http::exchange_ptr& exchange) {
+  if (!porter) return refuse(exchange, 503, "backups go through nodes with the role access");
+  const auto take = [&system, porter, exchange](const std::string& body) {
+    v1::PorterCall call;
+    if (!call.ParseFromString(body))
+      return refuse(exchange, 400, "send a PorterCall of backup.proto");
+    log_beginning(call, exchange->request().peer);
+    system.spawn([porter, exchange, call = std::move(call)](caf::event_based_actor* self) mutable {
+      self->request(porter, porter_time, std::move(call))
+          .then(
+              [exchange](const v1::PorterAnswer& answer) {
+                respond(exchange, 200, "application/x-protobuf", answer.SerializeAsString());
+              },
+              [exchange](const caf::error& why) { refuse(exchange, 503, dunlin::render(why)); });
+    });
+  };
+  read_body(exchange, take, piece_bytes_max + admin_body_bytes_max);
+}
+
+}  // namespace dunlin::assembly

@@ -1,0 +1,15 @@
+/// POST /backup of the admin plane: a PorterCall of backup.proto, answered with a PorterAnswer,
+/// both in Protobuf's binary form.
+#pragma once
+
+#include "messages/porter.hpp"
+#include "runtime/http/exchange.hpp"
+
+#include <caf/actor_system.hpp>
+
+namespace dunlin::assembly {
+
+void serve_backup(caf::actor_system& system, const porter_actor& porter,
+                  const http::exchange_ptr& exchange);
+
+}  // namespace dunlin::assembly

@@ -1,0 +1,56 @@
+#include "apps/assembly/bundle_status.hpp"
+
+#include "runtime/crypto/random.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace dunlin::assembly {
+
+namespace {
+
+/// Half a year; of short lives, the last third.
+bool ends_soon(const crypto::validity& of, std::int64_t now) {
+  constexpr std::int64_t warned_max = std::int64_t{180} * 24 * 3600;
+  return of.until - now < std::min(warned_max, (of.until - of.from) / 3);
+}
+
+std::string day_text(std::int64_t seconds) {
+  return fmt::format("{:%Y-%m-%d}", fmt::gmtime(static_cast<std::time_t>(seconds)));
+}
+
+}  // namespace
+
+void describe_bundle(crypto::bundle_watch& watch, node_status& into) {
+  const auto shown = watch.newest();
+  const auto now = crypto::system_wall_clock{}.now_ms() / 1000;
+  const auto own = crypto::validity_of(shown->certificate);
+  const auto authority = crypto::validity_of(shown->ca);
+  into.bundle = crypto::mark_of(*shown);
+  into.certificate_ends = day_text(std::min(own.until, authority.until));
+  if (ends_soon(authority, now))
+    into.warnings.push_back(
+        fmt::format("the cluster's CA ends on {}: dunlin renew ca", day_text(authority.until)));
+  else if (ends_soon(own, now))
+    into.warnings.push_back(
+        fmt::format("its certificate ends on {}: dunlin renew certificates", day_text(own.until)));
+  if (watch.is_stuck())
+    into.warnings.push_back(
+        fmt::format("the files in tls/{} do not fit each other, or have ended: it goes on with "
+                    "those that it had, but would not start again",
+                    into.name));
+}
+
+std::string bundle_metrics(crypto::bundle_watch& watch) {
+  const auto shown = watch.newest();
+  return fmt::format(
+      "# HELP {0} When the node's certificate or its CA ends, since 1970.\n# TYPE {0} gauge\n{0} "
+      "{1}\n",
+      "dunlin_certificate_end_seconds",
+      std::min(crypto::validity_of(shown->certificate).until,
+               crypto::validity_of(shown->ca).until));
+}
+
+}  // namespace dunlin::assembly

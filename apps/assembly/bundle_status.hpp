@@ -1,0 +1,16 @@
+/// What a node says of its certificate.
+#pragma once
+
+#include "apps/assembly/node_status.hpp"
+#include "runtime/crypto/bundle_watch.hpp"
+
+#include <string>
+
+namespace dunlin::assembly {
+
+/// Its mark, its end, and warnings.
+void describe_bundle(crypto::bundle_watch& watch, node_status& into);
+/// Prometheus text.
+std::string bundle_metrics(crypto::bundle_watch& watch);
+
+}  // namespace dunlin::assembly

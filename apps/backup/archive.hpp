@@ -1,0 +1,72 @@
+/// ARCHIVE: backups on a shelf (docs/formats.md). Files are named by what they hold, so backups
+/// share all that has not changed; each is checked when it is read. Thread safe.
+#pragma once
+
+#include "apps/backup/shelf.hpp"
+#include "messages/dunlin/v1/backup.pb.h"
+#include "runtime/clock.hpp"
+
+#include <array>
+#include <stdexcept>
+#include <vector>
+
+namespace dunlin::backup {
+
+/// A file is missing, or not as it was written.
+struct damage : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+using piece = v1::PorterCall::Read;
+std::vector<piece> pieces_of(const v1::Layout& layout);
+/// Also those of its parts.
+std::vector<piece> pieces_of(const v1::SavedVersion& version);
+
+class archive {
+public:
+  /// `phrase` is empty where nothing is encrypted.
+  static archive open(shelf& on, const std::string& phrase);
+  static archive open_or_make(shelf& on, const std::string& phrase, random_source& random);
+
+  bool is_encrypted() const { return !key_.empty(); }
+  shelf& files() const { return *shelf_; }
+
+  std::string name_of(const piece& one) const;
+  std::string name_of_rows(const std::string& bytes) const;
+
+  void put(const std::string& name, const std::string& bytes) const;
+  std::string get(const std::string& name) const;
+  v1::SavedRows rows(const std::string& name) const;
+
+  /// The oldest first. Their names are times, as 20261227T042011.123Z.
+  std::vector<std::string> backups() const;
+  v1::SavedCluster backup(const std::string& name) const;
+  /// Gives its name.
+  std::string add_backup(const v1::SavedCluster& saved) const;
+  void remove_backup(const std::string& name) const;
+
+private:
+  archive(shelf& on, std::string key);
+  std::string name_in(std::string_view folder, std::string_view of) const;
+
+  shelf* shelf_;
+  std::string key_, naming_key_;
+};
+
+/// Of a piece, of rows or of a claim, also half written: somebody else's file is never removed.
+bool is_archive_file(std::string_view name);
+
+/// Of pieces and rows, in 16 bytes each: there may be a hundred million.
+class name_set {
+public:
+  /// Names of another form are passed over.
+  void add(const std::string& name);
+  /// Between adding and asking.
+  void sort();
+  bool has(const std::string& name) const;
+
+private:
+  std::vector<std::array<char, 16>> all_;
+};
+
+}  // namespace dunlin::backup

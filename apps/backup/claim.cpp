@@ -1,0 +1,60 @@
+#include "apps/backup/claim.hpp"
+
+#include "runtime/crypto/hash.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+
+namespace dunlin::backup {
+
+namespace {
+
+/// Between the last two lie slow calls, and clocks that differ.
+constexpr std::int64_t rewritten_ms = 60'000, given_up_ms = 5 * rewritten_ms,
+                       dead_ms = 15 * rewritten_ms;
+
+}  // namespace
+
+// Of two that come at once neither may get it, but never both.
+claim::claim(const archive& of, surroundings& in)
+    : shelf_{of.files()}, in_{in}, name_{"claims/" + crypto::hex(in.random_bytes(16))} {
+  write();
+  std::vector<std::string> others;
+  shelf_.list("claims", [&](const std::string& name) {
+    if (name != name_ && is_archive_file(name)) others.push_back(name);
+  });
+  for (const auto& name : others) {
+    const auto age_ms =
+        in.now_ms() - std::strtoll(shelf_.get(name).value_or("").c_str(), nullptr, 10);
+    if (age_ms >= dead_ms) {
+      shelf_.remove(name);
+      continue;
+    }
+    drop();
+    throw std::runtime_error{
+        fmt::format("another backup or pruning is at work in the archive, or was {} s ago. If it "
+                    "has been killed, wait {} minutes or remove {} there",
+                    age_ms / 1000, 1 + (dead_ms - age_ms) / rewritten_ms, name)};
+  }
+}
+
+claim::~claim() { drop(); }
+
+void claim::keep_alive() {
+  const auto age_ms = in_.now_ms() - written_ms_;
+  if (age_ms > given_up_ms)
+    throw std::runtime_error{"this process has stood still for minutes: begin again"};
+  if (age_ms > rewritten_ms) write();
+}
+
+void claim::write() {
+  written_ms_ = in_.now_ms();
+  shelf_.put(name_, fmt::format("{}\n", written_ms_));
+}
+
+void claim::drop() noexcept try { shelf_.remove(name_); } catch (const std::exception& problem) {
+  in_.tell(problem.what());
+}
+
+}  // namespace dunlin::backup

@@ -1,0 +1,31 @@
+/// CLAIM: one at a time changes an archive. Else pruning would remove what a backup has just found
+/// there, and so not copied.
+#pragma once
+
+#include "apps/backup/archive.hpp"
+#include "apps/backup/surroundings.hpp"
+
+namespace dunlin::backup {
+
+class claim {
+public:
+  /// Throws if another has the archive.
+  claim(const archive& of, surroundings& in);
+  ~claim();
+  claim(const claim&) = delete;
+  claim& operator=(const claim&) = delete;
+
+  /// Before each change; most calls do nothing. Throws if others may have taken it for dead.
+  void keep_alive();
+
+private:
+  void write();
+  void drop() noexcept;
+
+  shelf& shelf_;
+  surroundings& in_;
+  std::string name_;
+  std::int64_t written_ms_ = 0;
+};
+
+}  // namespace dunlin::backup

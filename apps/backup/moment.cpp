@@ -1,0 +1,147 @@
+#include "apps/backup/moment.hpp"
+
+#include "actors/partition/machine/key_codec.hpp"
+#include "messages/bucket_hash.hpp"
+#include "messages/cluster_map.hpp"
+
+#include <stdexcept>
+#include <utility>
+
+namespace dunlin::backup {
+
+namespace {
+
+using moment_step = v1::MomentCommand;
+
+/// Longer than the moment of a backup that was killed lasts.
+constexpr std::int64_t beginning_ms_max = 150'000;
+constexpr std::int64_t renewal_ms = 15'000;
+constexpr int endings_max = 1000, confirmations_max = 6;
+
+[[noreturn]] void throw_lapse() {
+  throw std::runtime_error{
+      "the cluster has not heard of this backup for two minutes, and keeps its moment no longer. "
+      "Begin again: what was copied is not copied twice"};
+}
+
+std::string awaited(status::Status said) {
+  switch (said) {
+    case status::IN_USE: return "another backup is being taken";
+    case status::PRECONDITION_FAILED: return "a partition is being split or merged";
+    case status::TOO_MUCH_AT_ONCE: return "the cluster tidies up after another backup";
+    case status::INVALID: return "not all partitions have agreed to release 7";
+    default: return "not all partitions answer";
+  }
+}
+
+}  // namespace
+
+moment::moment(surroundings& in) : in_{in} {
+  const auto give_up_ms = in.now_ms() + beginning_ms_max;
+  for (std::string told;; in.pause(std::chrono::seconds(1))) {
+    in.heed();
+    const auto why = try_to_begin();
+    if (why.empty()) return;
+    if (in.now_ms() > give_up_ms) throw std::runtime_error{"the backup cannot begin: " + why};
+    if (std::exchange(told, why) != why) in.tell("waiting: " + why);
+  }
+}
+
+moment::~moment() { end(); }
+
+std::string moment::try_to_begin() {
+  id_ = keys::read_number(in_.random_bytes(sizeof id_)) | 1U;
+  held_ = {{0, {}}};
+  const auto map = read_map(in_);
+  for (const auto& one : map.partitions())
+    if (!maps::is_empty(maps::range_of(one))) held_[one.id()];
+  // Else the writes of all would wait for one that cannot begin.
+  if (const auto said = step_all(moment_step::PROBE); said != status::OK) return awaited(said);
+  auto said = step_all(moment_step::BEGIN);
+  taken_ms_ = renewed_ms_ = in_.now_ms();
+  if (said == status::OK) said = step_all(moment_step::GO_ON);
+  if (said == status::OK && covers_all()) return {};
+  end();
+  return awaited(said);
+}
+
+status::Status moment::step_all(v1::MomentCommand::Step step) {
+  v1::Command command;
+  command.mutable_moment()->set_id(id_);
+  command.mutable_moment()->set_step(step);
+  v1::PorterCall call;
+  for (const auto& [id, is] : held_)
+    *call.add_commands() = routed(to_partition(id), command);
+  const auto answer = try_call(in_, call);
+  if (!answer) return status::UNKNOWN_CLIENT;
+  for (auto place = 0; auto& [id, is] : held_) {
+    const auto& reply = answer->commands(place++);
+    if (reply.status() != status::OK) return reply.status();
+    if (step != moment_step::GO_ON) continue;
+    if (reply.moment().id() != id_) return status::NO_SUCH_KEY;
+    is = reply.moment();
+  }
+  return status::OK;
+}
+
+bool moment::covers_all() const {
+  std::map<std::uint64_t, std::uint64_t> ranges;
+  for (const auto& [id, is] : held_)
+    if (id != 0 && !maps::is_empty(is.range())) ranges[is.range().first()] = is.range().last();
+  auto before = UINT64_MAX;
+  for (const auto& [first, last] : ranges)
+    if (first != std::exchange(before, last) + 1) return false;
+  return !ranges.empty() && before == UINT64_MAX;
+}
+
+// What is left, the partitions end and tidy by themselves.
+void moment::end() noexcept try {
+  for (auto i = 0; i < endings_max && step_all(moment_step::END) == status::TOO_MUCH_AT_ONCE;)
+    ++i;
+} catch (const std::exception& problem) {
+  in_.tell(problem.what());
+}
+
+partition_id moment::partition_of(const std::string& bucket_id) const {
+  for (const auto& [id, is] : held_)
+    if (id != 0 && maps::contains(is.range(), bucket_hash(bucket_id))) return id;
+  throw std::logic_error{"the moment has a hole"};
+}
+
+void moment::keep_alive() {
+  if (std::abs(in_.now_ms() - renewed_ms_) < renewal_ms) return;
+  if (step_all(moment_step::RENEW) == status::NO_SUCH_KEY) throw_lapse();
+  renewed_ms_ = in_.now_ms();
+}
+
+void moment::confirm() {
+  for (auto i = 0; i < confirmations_max; ++i, in_.pause(std::chrono::seconds(2))) {
+    const auto said = step_all(moment_step::RENEW);
+    if (said == status::OK) return;
+    if (said == status::NO_SUCH_KEY) throw_lapse();
+  }
+  throw std::runtime_error{"the backup cannot end: not all partitions answer"};
+}
+
+void moment::each_row(partition_id id, table where, const std::string& prefix,
+                      const std::function<void(v1::RangePage::Row&)>& visit) {
+  v1::PartitionQuery question;
+  auto& wish = *question.mutable_read_moment();
+  wish.set_id(id_);
+  wish.set_table(static_cast<std::uint32_t>(where));
+  wish.set_prefix(prefix);
+  for (auto more = true; more;) {
+    keep_alive();
+    wish.set_with_damage(false);
+    auto reply = ask_or_lose(in_, to_partition(id), question);
+    wish.set_with_damage(true);
+    if (!reply) reply = ask(in_, to_partition(id), question);
+    if (reply->status() != status::OK) throw_lapse();
+    for (auto& row : *reply->mutable_range_page()->mutable_rows())
+      visit(row);
+    more = reply->range_page().more();
+    wish.set_from(reply->range_page().to().from());
+  }
+}
+
+}  // namespace dunlin::backup

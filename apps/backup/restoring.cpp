@@ -1,0 +1,310 @@
+#include "apps/backup/restoring.hpp"
+
+#include "apps/backup/crew.hpp"
+#include "apps/backup/reviver.hpp"
+#include "messages/bucket_settings.hpp"
+#include "runtime/crypto/hash.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace dunlin::backup {
+
+namespace {
+
+constexpr std::size_t bucket_id_bytes = 16;
+constexpr int restorings_max = 1000;  // of one bucket out of one backup
+constexpr std::uint32_t listed_at_once = 1000;
+
+std::optional<v1::BucketRecord> bucket_now(surroundings& in, const std::string& name) {
+  v1::PartitionQuery question;
+  question.mutable_get_bucket()->set_name(name);
+  const auto reply = ask(in, to_partition(0), question);
+  if (reply.buckets().empty()) return std::nullopt;
+  return reply.buckets(0);
+}
+
+const v1::SavedBucket& saved_bucket(const restore_source& source, const std::string& name) {
+  const auto* found = find_bucket(source.saved, name);
+  if (found == nullptr) throw std::runtime_error{"the backup has no bucket " + name};
+  return *found;
+}
+
+void expect_sealing_key(const restore_source& source, const std::string& name) {
+  if (name.empty() || source.sealing_keys.contains(name)) return;
+  throw std::runtime_error{
+      "objects were sealed with a key that not every access node has: add the lines of the former "
+      "cluster's file sealing-keys to that of this one, and dunlin restart"};
+}
+
+class restorer {
+public:
+  restorer(surroundings& in, const restore_source& source)
+      : in_{in}, source_{source}, crew_{in.jobs(), [&in] { in.heed(); }} {}
+
+  const restored& done() const { return done_; }
+
+  /// Throws before anything is written.
+  void expect_room(const v1::SavedBucket& bucket, const std::string& as) {
+    for (const auto& key : bucket.sealed_by())
+      expect_sealing_key(source_, key);
+    const auto there = bucket_now(in_, as);
+    for (auto turn = 0; turn < restorings_max; ++turn)
+      if (!there || there->id() == id_for(bucket, as, turn)) return;
+    throw std::runtime_error{fmt::format(
+        "the cluster has a bucket {0}: restore beside it with --bucket {1} --as NAME, or delete it",
+        as, bucket.record().name())};
+  }
+
+  void restore_identities() {
+    std::vector<v1::DirectoryItem> all;
+    for (const auto& name : source_.saved.identities()) {
+      const auto rows = source_.from.rows(name);
+      all.insert(all.end(), rows.identities().begin(), rows.identities().end());
+    }
+    expect_no_strangers(all);
+    for (auto& item : all) {
+      if (item.user().has_home_born()) {  // its trust counted the ticks of another region
+        item.mutable_user()->clear_home_born();
+        item.mutable_user()->set_trust_tick(source_.saved.root_tick());
+      }
+      v1::Command command;
+      *command.mutable_revival()->mutable_identity() = item;
+      if (revive_at_root(command, "restoring " + item.user().name() + item.policy().name()))
+        ++done_.identities;
+    }
+  }
+
+  void restore(const v1::SavedBucket& bucket, const std::string& as) {
+    const auto there = bucket_now(in_, as);
+    const reviver by{in_, source_.from, bucket, there ? there->id() : make_bucket(bucket, as)};
+    std::vector<v1::SavedVersion> of_key;
+    const auto hand_out = [&] {
+      crew_.add([this, by, goes_on = there.has_value(), all = std::exchange(of_key, {})] {
+        restore_key(by, all, goes_on);
+      });
+    };
+    for (const auto& named : bucket.rows()) {
+      v1::SavedRows rows;
+      unless_damaged([&] { rows = source_.from.rows(named.name()); });
+      for (auto& version : *rows.mutable_versions()) {
+        if (!of_key.empty() && of_key.back().key() != version.key()) hand_out();
+        of_key.push_back(std::move(version));
+      }
+    }
+    if (!of_key.empty()) hand_out();
+    for (const auto& named : bucket.uploads())
+      unless_damaged([&] {
+        const auto rows = source_.from.rows(named.name());
+        for (const auto& one : rows.versions())
+          crew_.add([this, by, one] { unless_damaged([&] { by.reopen(one); }); });
+      });
+    crew_.finish();
+    set_limits(bucket, as, by.bucket_id);
+    ++done_.buckets;
+  }
+
+private:
+  /// By it a bucket is known as the one that this backup is being restored into.
+  std::string id_for(const v1::SavedBucket& bucket, const std::string& as, int turn) const {
+    return crypto::sha256::of(fmt::format("{} {} {} {}", crypto::hex(bucket.record().id()),
+                                          source_.saved.taken_ms(), as, turn))
+        .substr(0, bucket_id_bytes);
+  }
+
+  /// They would be given what the backup's policies give to their names.
+  void expect_no_strangers(const std::vector<v1::DirectoryItem>& all) {
+    std::set<std::pair<std::string, std::int64_t>> saved;
+    for (const auto& item : all)
+      saved.emplace(item.user().name() + item.policy().name(),
+                    item.user().created_ms() + item.policy().created_ms());
+    const auto expect_saved = [&](const auto& one) {
+      if (!saved.contains({one.name(), one.created_ms()}))
+        throw std::runtime_error{fmt::format(
+            "the cluster has users or policies of its own, such as {}: restore all into a new "
+            "cluster, or buckets with --bucket",
+            one.name())};
+    };
+    v1::PartitionQuery users, policies;
+    users.mutable_list_users()->set_items_max(listed_at_once);
+    policies.mutable_list_policies()->set_items_max(listed_at_once);
+    for (auto* question : {&users, &policies})
+      for (auto more = true; more;) {
+        const auto reply = ask(in_, to_partition(0), *question);
+        for (const auto& one : reply.users()) {
+          if (!one.root()) expect_saved(one);
+          users.mutable_list_users()->set_after(one.name());
+        }
+        for (const auto& one : reply.policies()) {
+          expect_saved(one);
+          policies.mutable_list_policies()->set_after(one.name());
+        }
+        more = reply.truncated();
+      }
+  }
+
+  bool revive_at_root(v1::Command& command, const std::string& doing) {
+    command.mutable_revival()->set_above_tick(source_.saved.root_tick());
+    const auto said = order(in_, routed(to_partition(0), command), doing,
+                            {status::ALREADY_EXISTS, status::BUCKET_STATE});
+    if (said == status::BUCKET_STATE)
+      throw std::runtime_error{
+          "this cluster follows the home of its regions, which alone makes buckets and users: "
+          "restore there, or before it joins"};
+    return said == status::OK;
+  }
+
+  /// Its partition is ready before any client can find it. Gives its id.
+  std::string make_bucket(const v1::SavedBucket& bucket, const std::string& as) {
+    const auto doing = "making bucket " + as;
+    auto record = bucket.record();
+    v1::Command command;
+    command.mutable_revival()->set_above_tick(bucket.tick());
+    for (auto turn = 0; turn < restorings_max; ++turn) {
+      record.set_id(id_for(bucket, as, turn));
+      command.mutable_revival()->set_prepare(record.id());
+      if (order(in_, routed(to_bucket(record.id()), command), doing, {status::SEALED}) ==
+          status::OK)
+        break;
+    }
+    if (bucket.rules().versioning() != v1::BucketRules::NEVER) {
+      command.mutable_set_bucket_rules()->set_bucket_id(record.id());
+      *command.mutable_set_bucket_rules()->mutable_rules() = bucket.rules();
+      order(in_, routed(to_bucket(record.id()), command), doing);
+    }
+    if (as != record.name() && !record.policy().empty()) {
+      in_.tell(
+          fmt::format("{} gets no policy: that of {} names the other bucket", as, record.name()));
+      record.clear_policy();
+      record.clear_policy_for_anybody();
+    }
+    record.set_name(as);
+    record.set_region(read_map(in_).region());
+    auto& settings = *record.mutable_settings();
+    settings.erase(std::remove_if(settings.begin(), settings.end(),
+                                  [](auto& one) { return one.kind() == one.LIFECYCLE; }),
+                   settings.end());
+    *command.mutable_revival()->mutable_bucket() = record;
+    revive_at_root(command, doing);
+    return record.id();
+  }
+
+  /// Last: a quota may be less than what there was, and an old version that expires at once would
+  /// shut out the newer ones.
+  void set_limits(const v1::SavedBucket& bucket, const std::string& as, const std::string& id) {
+    const auto doing = "finishing bucket " + as;
+    v1::Command command;
+    if (bucket.rules().has_quota()) {
+      command.mutable_set_quota()->set_bucket_id(id);
+      *command.mutable_set_quota()->mutable_limits() = bucket.rules().quota().limits();
+      for (auto counted = false; !counted;)
+        counted = order(in_, routed(to_bucket(id), command), doing, {status::TOO_MUCH_AT_ONCE}) ==
+                  status::OK;
+    }
+    const auto* lifecycle = find_setting(bucket.record(), v1::BucketSetting::LIFECYCLE);
+    if (lifecycle == nullptr) return;
+    command.mutable_change_bucket()->set_name(as);
+    command.mutable_change_bucket()->set_id(id);
+    *command.mutable_change_bucket()->add_set() = *lifecycle;
+    order(in_, routed(to_partition(0), command), doing);
+  }
+
+  /// The oldest first. After a damaged one the others follow: the newest matters most.
+  void restore_key(const reviver& by, const std::vector<v1::SavedVersion>& all, bool goes_on) {
+    const auto had = goes_on ? by.newest_place(all.front().key()) : 0;
+    for (auto one = all.rbegin(); one != all.rend(); ++one)
+      unless_damaged(
+          [&] {
+            if (place_of(one->record()) <= had || !by.revive(*one, false)) return;
+            const std::scoped_lock held{guard_};
+            ++done_.versions;
+            done_.bytes += one->record().size();
+          },
+          fmt::format(": {:?} is left out", one->key()));
+  }
+
+  void unless_damaged(const std::function<void()>& work, const std::string& so = {}) try {
+    work();
+  } catch (const damage& found) {
+    in_.tell(found.what() + so);
+    const std::scoped_lock held{guard_};
+    ++done_.damaged;
+  }
+
+  surroundings& in_;
+  const restore_source& source_;
+  std::mutex guard_;
+  restored done_;
+  crew crew_;  // last: its jobs use the others
+};
+
+/// Unless the cluster has been given settings of its own.
+void restore_balance(surroundings& in, const v1::SavedCluster& saved) {
+  if (saved.balance().empty()) return;
+  v1::Command command;
+  command.mutable_set_balance()->set_balance(saved.balance());
+  order(in, routed(to_partition(0), command), "restoring [balance]", {status::PRECONDITION_FAILED});
+}
+
+std::optional<v1::SavedVersion> saved_object(const archive& from, const v1::SavedBucket& bucket,
+                                             const std::string& key) {
+  const auto named =
+      std::ranges::lower_bound(bucket.rows(), key, {}, &v1::SavedBucket::Rows::last_key);
+  if (named == bucket.rows().end()) return std::nullopt;
+  const auto rows = from.rows(named->name());
+  const auto newest = std::ranges::find(rows.versions(), key, &v1::SavedVersion::key);
+  if (newest == rows.versions().end() || newest->record().delete_marker()) return std::nullopt;
+  return *newest;
+}
+
+}  // namespace
+
+const v1::SavedBucket* find_bucket(const v1::SavedCluster& in, const std::string& name) {
+  for (const auto& one : in.buckets())
+    if (one.record().name() == name) return &one;
+  return nullptr;
+}
+
+restored restore_all(surroundings& in, const restore_source& source) {
+  restorer work{in, source};
+  for (const auto& bucket : source.saved.buckets())
+    work.expect_room(bucket, bucket.record().name());
+  if (source.saved.whole()) {
+    work.restore_identities();
+    restore_balance(in, source.saved);
+  }
+  for (const auto& bucket : source.saved.buckets())
+    work.restore(bucket, bucket.record().name());
+  return work.done();
+}
+
+restored restore_bucket(surroundings& in, const restore_source& source, const std::string& bucket,
+                        const std::string& as) {
+  restorer work{in, source};
+  work.expect_room(saved_bucket(source, bucket), as);
+  work.restore(saved_bucket(source, bucket), as);
+  return work.done();
+}
+
+restored restore_object(surroundings& in, const restore_source& source, const object_wish& wish) {
+  const auto& bucket = saved_bucket(source, wish.bucket);
+  auto version = saved_object(source.from, bucket, wish.key);
+  if (!version)
+    throw std::runtime_error{
+        fmt::format("{} had no object {:?} at that time: choose another backup with --at",
+                    wish.bucket, wish.key)};
+  expect_sealing_key(source, version->record().encryption().sealed_by());
+  const auto there = bucket_now(in, wish.bucket);
+  if (!there || there->state() != v1::BucketRecord::ACTIVE)
+    throw std::runtime_error{"the cluster has no bucket " + wish.bucket + ": make it first"};
+  version->set_key(wish.as);
+  version->mutable_record()->clear_retention();
+  version->mutable_record()->clear_legal_hold();
+  const auto bytes = version->record().size();
+  reviver{in, source.from, bucket, there->id()}.revive(std::move(*version), true);
+  return {.versions = 1, .bytes = bytes};
+}
+
+}  // namespace dunlin::backup

@@ -1,0 +1,39 @@
+/// RESTORING from a backup into a cluster that runs (U6, docs/decisions/0033). What was broken off
+/// goes on when it is asked for again.
+#pragma once
+
+#include "apps/backup/archive.hpp"
+#include "apps/backup/surroundings.hpp"
+
+#include <set>
+
+namespace dunlin::backup {
+
+struct restore_source {
+  const archive& from;
+  const v1::SavedCluster& saved;
+  std::set<std::string> sealing_keys;  ///< names of those that the cluster has
+};
+
+struct restored {
+  std::uint64_t buckets = 0, identities = 0, versions = 0, bytes = 0;
+  std::uint64_t damaged = 0;  ///< files of the archive; each is told, and all else is restored
+};
+
+/// Null: the backup has none of that name.
+const v1::SavedBucket* find_bucket(const v1::SavedCluster& in, const std::string& name);
+
+/// Into a cluster that has none of its buckets, and no other users or policies.
+restored restore_all(surroundings& in, const restore_source& source);
+/// As a new bucket, with the times and ids of all versions.
+restored restore_bucket(surroundings& in, const restore_source& source, const std::string& bucket,
+                        const std::string& as);
+
+struct object_wish {
+  std::string bucket, key;
+  std::string as;  ///< the key that it gets
+};
+/// What the key held is written anew, into the bucket of that name.
+restored restore_object(surroundings& in, const restore_source& source, const object_wish& wish);
+
+}  // namespace dunlin::backup

@@ -1,0 +1,122 @@
+#include "apps/backup/reviver.hpp"
+
+#include "runtime/crypto/hash.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace dunlin::backup {
+
+namespace {
+
+constexpr std::size_t upload_id_bytes = 16;
+
+std::string restoring(const v1::Item& item) { return fmt::format("restoring {:?}", item.key()); }
+
+v1::Layout written_again(const reviver& by, const v1::Item& item, const v1::Layout& before) {
+  v1::Layout now;
+  for (const auto& one : pieces_of(before))
+    now.MergeFrom(write_piece(by.in, item, by.from.get(by.from.name_of(one))));
+  return now;
+}
+
+template <class Command>
+Command& naming(Command* command, const v1::Item& item) {
+  command->set_bucket_id(item.bucket_id());
+  command->set_key(item.key());
+  return *command;
+}
+
+/// Also where the upload is over, and takes no more.
+bool has_part(const reviver& by, const v1::Item& item, std::uint32_t number) {
+  v1::PartitionQuery question;
+  auto& wish = naming(question.mutable_list_parts(), item);
+  wish.set_upload_id(item.upload_id());
+  wish.set_after(number - 1);
+  wish.set_items_max(1);
+  const auto reply = ask(by.in, to_bucket(item.bucket_id()), question);
+  return !reply.has_upload() || (!reply.parts().empty() && reply.parts(0).number() == number);
+}
+
+void upload_parts(const reviver& by, const v1::Item& item, const v1::SavedVersion& version) {
+  const auto to = to_bucket(item.bucket_id());
+  v1::Command create;
+  auto& upload = *naming(create.mutable_create_upload(), item).mutable_record() = version.upload();
+  upload.set_upload_id(item.upload_id());
+  if (version.has_record()) upload.set_owner(version.record().owner());
+  const auto goes_on =
+      order(by.in, routed(to, create), restoring(item), {status::ALREADY_EXISTS}) != status::OK;
+  for (const auto& part : version.parts()) {
+    if (goes_on && has_part(by, item, part.number())) continue;
+    v1::Command put;
+    auto& wish = naming(put.mutable_put_part(), item);
+    wish.set_upload_id(item.upload_id());
+    *wish.mutable_record() = part;
+    *wish.mutable_record()->mutable_layout() = written_again(by, item, part.layout());
+    order(by.in, routed(to, put), restoring(item), {status::NO_SUCH_UPLOAD});
+  }
+}
+
+void abort_upload(const reviver& by, const v1::Item& item) {
+  v1::Command abort;
+  naming(abort.mutable_abort_upload(), item).set_upload_id(item.upload_id());
+  order(by.in, routed(to_bucket(item.bucket_id()), abort), restoring(item),
+        {status::NO_SUCH_UPLOAD});
+}
+
+v1::ObjectRecord newest_version(const reviver& by, const std::string& key) {
+  v1::PartitionQuery question;
+  question.mutable_get_object()->set_bucket_id(by.bucket_id);
+  question.mutable_get_object()->set_key(key);
+  return ask(by.in, to_bucket(by.bucket_id), question).object();
+}
+
+}  // namespace
+
+std::uint64_t place_of(const v1::ObjectRecord& record) {
+  return record.place() != 0 ? record.place() : record.tick();
+}
+
+std::uint64_t reviver::newest_place(const std::string& key) const {
+  return place_of(newest_version(*this, key));
+}
+
+void reviver::reopen(const v1::SavedVersion& upload) const {
+  v1::Item item;
+  item.set_bucket_id(bucket_id);
+  item.set_key(upload.key());
+  item.set_upload_id(upload.upload().upload_id());
+  upload_parts(*this, item, upload);
+}
+
+bool reviver::revive(v1::SavedVersion version, bool anew) const {
+  v1::Item item;
+  item.set_bucket_id(bucket_id);
+  item.set_key(version.key());
+  auto& record = *version.mutable_record();
+  const auto has_parts = !record.upload_id().empty();
+  if (has_parts) {
+    // The same each time: what was broken off leaves no upload behind.
+    item.set_upload_id(anew ? in.random_bytes(upload_id_bytes)
+                            : crypto::sha256::of(record.upload_id()).substr(0, upload_id_bytes));
+    record.set_upload_id(item.upload_id());
+    upload_parts(*this, item, version);
+  } else if (!record.layout().runs().empty()) {
+    *record.mutable_layout() = written_again(*this, item, record.layout());
+  }
+  v1::Command command;
+  command.mutable_revival()->set_above_tick(saved.tick());
+  auto& wish = naming(command.mutable_revival()->mutable_version(), item);
+  *wish.mutable_record() = std::move(record);
+  wish.set_anew(anew);
+  const auto said = order(in, routed(to_bucket(bucket_id), command), restoring(item),
+                          {status::ALREADY_EXISTS, status::NO_SUCH_UPLOAD});
+  if (said == status::ALREADY_EXISTS && has_parts) abort_upload(*this, item);
+  if (said == status::NO_SUCH_UPLOAD &&
+      newest_version(*this, item.key()).upload_id() != item.upload_id())
+    throw std::runtime_error{restoring(item) + ": somebody has aborted its upload; begin again"};
+  return said != status::ALREADY_EXISTS;
+}
+
+}  // namespace dunlin::backup

@@ -1,0 +1,25 @@
+/// REVIVER: writes versions out of an archive into one bucket. Thread safe. Internal to restoring.
+#pragma once
+
+#include "apps/backup/archive.hpp"
+#include "apps/backup/calls.hpp"
+
+namespace dunlin::backup {
+
+struct reviver {
+  surroundings& in;
+  const archive& from;
+  const v1::SavedBucket& saved;
+  std::string bucket_id;  ///< in the cluster
+
+  /// Where the newest version of the key stands in the cluster; 0: it has none.
+  std::uint64_t newest_place(const std::string& key) const;
+  /// False: it was there, or a newer one.
+  bool revive(v1::SavedVersion version, bool anew) const;
+  /// Under the id that its client knows.
+  void reopen(const v1::SavedVersion& upload) const;
+};
+
+std::uint64_t place_of(const v1::ObjectRecord& record);
+
+}  // namespace dunlin::backup

@@ -1,0 +1,244 @@
+#include "apps/backup/taking.hpp"
+
+#include "actors/partition/machine/key_codec.hpp"
+#include "apps/backup/claim.hpp"
+#include "apps/backup/crew.hpp"
+#include "apps/backup/moment.hpp"
+#include "runtime/crypto/hash.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <atomic>
+#include <utility>
+
+namespace dunlin::backup {
+
+namespace {
+
+using named_rows = google::protobuf::RepeatedPtrField<v1::SavedBucket::Rows>;
+
+constexpr std::size_t rows_bytes_max = 4U << 20U;
+
+template <class Record>
+Record record_in(const v1::RangePage::Row& row) {
+  Record read;
+  if (!read.ParseFromString(row.value())) throw std::runtime_error{"a row cannot be understood"};
+  return read;
+}
+
+/// After one key in 256, whatever its neighbours are: a change makes one file of rows anew, not all
+/// behind it.
+bool ends_rows(const std::string& key) { return crypto::sha256::of(key).front() == 0; }
+
+bool has_objects_here(const v1::BucketRecord& bucket) {
+  return bucket.state() != v1::BucketRecord::ELSEWHERE &&
+         bucket.state() != v1::BucketRecord::CLAIMING;
+}
+
+v1::SavedVersion version_in(table where, v1::RangePage::Row& row) {
+  auto tail = keys::read_tail(row.key());
+  if (!tail) throw std::runtime_error{"the key of a row cannot be understood"};
+  v1::SavedVersion version;
+  version.set_key(std::move(tail->key));
+  if (where == table::uploads)
+    *version.mutable_upload() = record_in<v1::UploadRecord>(row);
+  else
+    *version.mutable_record() = record_in<v1::ObjectRecord>(row);
+  if (row.has_body())
+    version.mutable_record()->mutable_body()->set_bytes(std::move(*row.mutable_body()));
+  return version;
+}
+
+name_set files_in(const archive& of, claim& own) {
+  name_set all;
+  for (const auto* folder : {"pieces", "rows"})
+    of.files().list(folder, [&](const std::string& name) {
+      own.keep_alive();
+      all.add(name);
+    });
+  all.sort();
+  return all;
+}
+
+class taker {
+public:
+  taker(surroundings& in, const archive& into)
+      : in_{in},
+        archive_{into},
+        claim_{into, in},
+        known_{files_in(into, claim_)},
+        moment_{in},
+        crew_{in.jobs(), [this] { keep_alive(); }} {}
+
+  taken run(std::set<std::string> wanted) {
+    v1::SavedCluster saved;
+    const auto map = read_map(in_);
+    saved.set_cluster(map.cluster());
+    saved.set_balance(map.balance());
+    saved.set_taken_ms(moment_.taken_ms());
+    saved.set_root_tick(moment_.tick_of(0));
+    saved.set_whole(wanted.empty());
+    moment_.each_row(0, table::buckets, {}, [&](const auto& row) {
+      auto bucket = record_in<v1::BucketRecord>(row);
+      if (has_objects_here(bucket) && (saved.whole() || wanted.erase(bucket.name()) > 0))
+        *saved.add_buckets()->mutable_record() = std::move(bucket);
+    });
+    if (!wanted.empty()) throw std::runtime_error{"the cluster has no bucket " + *wanted.begin()};
+    if (saved.whole()) save_identities(saved);
+    for (auto& bucket : *saved.mutable_buckets())
+      save_bucket(bucket);
+    crew_.finish();
+    moment_.confirm();
+    claim_.keep_alive();
+    auto name = archive_.add_backup(saved);
+    return {std::move(name), std::move(saved), new_bytes_};
+  }
+
+private:
+  void keep_alive() {
+    in_.heed();
+    moment_.keep_alive();
+    claim_.keep_alive();
+  }
+
+  void store(const std::string& name, const std::string& bytes) {
+    archive_.put(name, bytes);
+    new_bytes_ += bytes.size();
+  }
+
+  std::string store_rows(const v1::SavedRows& rows) {
+    auto bytes = rows.SerializeAsString();
+    auto name = archive_.name_of_rows(bytes);
+    if (!known_.has(name) && fresh_rows_.insert(name).second)
+      crew_.add([this, name, bytes = std::move(bytes)] { store(name, bytes); });
+    return name;
+  }
+
+  void save_identities(v1::SavedCluster& saved) {
+    std::map<std::string, std::vector<v1::AccessKeyRecord>> keys;
+    moment_.each_row(0, table::access_keys, {}, [&](const auto& row) {
+      const auto key = record_in<v1::AccessKeyRecord>(row);
+      keys[key.user()].push_back(key);
+    });
+    v1::SavedRows rows;
+    std::size_t bytes = 0;
+    const auto add = [&](v1::DirectoryItem item) {
+      bytes += item.ByteSizeLong();
+      *rows.add_identities() = std::move(item);
+      if (bytes < rows_bytes_max) return;
+      saved.add_identities(store_rows(std::exchange(rows, {})));
+      bytes = 0;
+    };
+    moment_.each_row(0, table::policies, {}, [&](const auto& row) {
+      v1::DirectoryItem item;
+      *item.mutable_policy() = record_in<v1::PolicyRecord>(row);
+      add(std::move(item));
+    });
+    moment_.each_row(0, table::users, {}, [&](const auto& row) {
+      v1::DirectoryItem item;
+      *item.mutable_user() = record_in<v1::UserRecord>(row);
+      const auto& own = keys[item.user().name()];
+      item.mutable_keys()->Assign(own.begin(), own.end());
+      // Its keys belong to a cluster, not to its data.
+      if (!item.user().root()) add(std::move(item));
+    });
+    if (!rows.identities().empty()) saved.add_identities(store_rows(rows));
+  }
+
+  void save_bucket(v1::SavedBucket& bucket) {
+    const auto& id = bucket.record().id();
+    const auto partition = moment_.partition_of(id);
+    bucket.set_tick(moment_.tick_of(partition));
+    moment_.each_row(partition, table::settings, keys::bucket(id), [&](const auto& row) {
+      *bucket.mutable_rules() = record_in<v1::BucketRules>(row);
+    });
+    save_table(table::objects, bucket, *bucket.mutable_rows());
+    save_table(table::uploads, bucket, *bucket.mutable_uploads());
+  }
+
+  void save_table(table where, v1::SavedBucket& bucket, named_rows& into) {
+    const auto& id = bucket.record().id();
+    std::vector<v1::SavedVersion> some;
+    std::size_t bytes = 0;
+    moment_.each_row(moment_.partition_of(id), where, keys::bucket(id), [&](auto& row) {
+      auto version = version_in(where, row);
+      add_parts(version, id);
+      if (!some.empty() && (bytes >= rows_bytes_max ||
+                            (some.back().key() != version.key() && ends_rows(some.back().key())))) {
+        save_versions(std::exchange(some, {}), bucket, into);
+        bytes = 0;
+      }
+      bytes += version.ByteSizeLong();
+      some.push_back(std::move(version));
+    });
+    save_versions(std::move(some), bucket, into);
+  }
+
+  void add_parts(v1::SavedVersion& to, const std::string& bucket_id) {
+    const auto upload_id = to.record().upload_id() + to.upload().upload_id();
+    if (upload_id.empty()) return;
+    moment_.each_row(moment_.partition_of(bucket_id), table::parts,
+                     keys::upload(bucket_id, to.key(), upload_id),
+                     [&](const auto& part) { *to.add_parts() = record_in<v1::PartRecord>(part); });
+  }
+
+  /// The places of those of which the cluster has lost a piece.
+  std::set<std::size_t> save_pieces(const std::vector<v1::SavedVersion>& all) {
+    for (std::size_t place = 0; place < all.size(); ++place)
+      for (const auto& one : pieces_of(all[place]))
+        if (auto name = archive_.name_of(one); !known_.has(name))
+          crew_.add([this, place, one, name = std::move(name)] {
+            if (const auto bytes = read_piece(in_, one)) return store(name, *bytes);
+            const std::scoped_lock held{guard_};
+            lost_.insert(place);
+          });
+    crew_.finish();
+    return std::exchange(lost_, {});
+  }
+
+  void save_versions(std::vector<v1::SavedVersion> all, v1::SavedBucket& bucket, named_rows& into) {
+    const auto lost = save_pieces(all);
+    v1::SavedRows rows;
+    for (std::size_t place = 0; auto& version : all) {
+      const auto& record = version.record();
+      if (lost.contains(place++) || (record.has_body() && record.body().bytes().empty())) {
+        moment_.confirm();
+        in_.tell(fmt::format("left out, the cluster has lost its bytes: {:?}",
+                             bucket.record().name() + "/" + version.key()));
+        bucket.set_unreadable(bucket.unreadable() + 1);
+        continue;
+      }
+      bucket.set_versions(bucket.versions() + (version.has_record() ? 1 : 0));
+      bucket.set_bytes(bucket.bytes() + record.size());
+      if (const auto by =
+              record.encryption().sealed_by() + version.upload().encryption().sealed_by();
+          !by.empty() && std::ranges::count(bucket.sealed_by(), by) == 0)
+        bucket.add_sealed_by(by);
+      *rows.add_versions() = std::move(version);
+    }
+    if (rows.versions().empty()) return;
+    auto& named = *into.Add();
+    named.set_last_key(rows.versions().rbegin()->key());
+    named.set_name(store_rows(rows));
+  }
+
+  surroundings& in_;
+  const archive& archive_;
+  claim claim_;
+  const name_set known_;
+  moment moment_;
+  std::set<std::string> fresh_rows_;
+  std::atomic<std::uint64_t> new_bytes_ = 0;
+  std::mutex guard_;
+  std::set<std::size_t> lost_;
+  crew crew_;  // last: its jobs use the others
+};
+
+}  // namespace
+
+taken take_backup(surroundings& in, const archive& into, const std::set<std::string>& buckets) {
+  return taker{in, into}.run(buckets);
+}
+
+}  // namespace dunlin::backup

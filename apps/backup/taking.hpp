@@ -1,0 +1,21 @@
+/// TAKING a backup (U6, docs/decisions/0033).
+#pragma once
+
+#include "apps/backup/archive.hpp"
+#include "apps/backup/surroundings.hpp"
+
+#include <set>
+
+namespace dunlin::backup {
+
+struct taken {
+  std::string name;
+  v1::SavedCluster saved;
+  std::uint64_t new_bytes = 0;  ///< that the archive had not yet
+};
+
+/// Of these buckets; none: of all, and of users and policies. Versions that the cluster has lost
+/// are told, counted and left out.
+taken take_backup(surroundings& in, const archive& into, const std::set<std::string>& buckets);
+
+}  // namespace dunlin::backup

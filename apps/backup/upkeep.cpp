@@ -1,0 +1,120 @@
+#include "apps/backup/upkeep.hpp"
+
+#include "apps/backup/claim.hpp"
+#include "apps/backup/crew.hpp"
+
+#include <map>
+#include <set>
+#include <unordered_set>
+
+namespace dunlin::backup {
+
+namespace {
+
+std::vector<std::string> rows_of(const v1::SavedCluster& saved) {
+  std::vector<std::string> all{saved.identities().begin(), saved.identities().end()};
+  for (const auto& bucket : saved.buckets())
+    for (const auto* some : {&bucket.rows(), &bucket.uploads()})
+      for (const auto& rows : *some)
+        all.push_back(rows.name());
+  return all;
+}
+
+std::vector<std::string> pieces_in(const archive& of, const std::string& rows) {
+  std::vector<std::string> all;
+  const auto read = of.rows(rows);
+  for (const auto& version : read.versions())
+    for (const auto& one : pieces_of(version))
+      all.push_back(of.name_of(one));
+  return all;
+}
+
+/// What a backup is of.
+std::vector<std::string> series_of(const v1::SavedCluster& saved) {
+  std::vector<std::string> series{saved.cluster()};
+  if (saved.whole()) return series;
+  for (const auto& bucket : saved.buckets())
+    series.push_back(bucket.record().name());
+  return series;
+}
+
+}  // namespace
+
+verified verify_archive(surroundings& in, const archive& of) {
+  verified found;
+  std::mutex guard;
+  const auto check = [&](const std::function<std::size_t()>& read) {
+    std::optional<std::size_t> bytes;
+    try {
+      bytes = read();
+    } catch (const damage& problem) {
+      in.tell(problem.what());
+    }
+    const std::scoped_lock held{guard};
+    ++found.files;
+    found.bytes += bytes.value_or(0);
+    found.damaged += bytes ? 0 : 1;
+  };
+  std::set<std::string> rows;
+  const auto backups = of.backups();
+  for (const auto& name : backups)
+    check([&] {
+      for (auto& one : rows_of(of.backup(name)))
+        rows.insert(std::move(one));
+      return 0;
+    });
+  std::unordered_set<std::string> seen;
+  crew readers{in.jobs(), [&] { in.heed(); }};
+  for (const auto& name : rows) {
+    std::vector<std::string> pieces;
+    check([&] {
+      pieces = pieces_in(of, name);
+      return 0;
+    });
+    for (const auto& one : pieces)
+      if (seen.insert(one).second)
+        readers.add([&, one] { check([&] { return of.get(one).size(); }); });
+  }
+  readers.finish();
+  found.backups = backups.size();
+  return found;
+}
+
+pruned prune_archive(surroundings& in, const archive& of, std::size_t keep) {
+  claim own{of, in};
+  std::map<std::vector<std::string>, std::size_t> kept;
+  std::vector<std::string> old;
+  std::set<std::string> rows;
+  const auto backups = of.backups();
+  for (auto name = backups.rbegin(); name != backups.rend(); ++name) {
+    const auto saved = of.backup(*name);
+    if (++kept[series_of(saved)] > keep)
+      old.push_back(*name);
+    else
+      for (auto& one : rows_of(saved))
+        rows.insert(std::move(one));
+  }
+  name_set needed;
+  for (const auto& name : rows) {
+    own.keep_alive();
+    needed.add(name);
+    for (const auto& one : pieces_in(of, name))
+      needed.add(one);
+  }
+  needed.sort();
+  for (const auto& name : old)
+    of.remove_backup(name);
+  pruned gone{old.size()};
+  crew removers{in.jobs(), [&] { in.heed(); }};
+  for (const auto* folder : {"rows", "pieces"})
+    of.files().list(folder, [&](const std::string& name) {
+      own.keep_alive();
+      if (needed.has(name) || !is_archive_file(name)) return;
+      removers.add([&of, name] { of.files().remove(name); });
+      ++gone.files;
+    });
+  removers.finish();
+  return gone;
+}
+
+}  // namespace dunlin::backup

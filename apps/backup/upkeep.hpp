@@ -1,0 +1,23 @@
+/// UPKEEP of an archive, for which no cluster is needed.
+#pragma once
+
+#include "apps/backup/archive.hpp"
+#include "apps/backup/surroundings.hpp"
+
+namespace dunlin::backup {
+
+struct verified {
+  std::uint64_t backups = 0, files = 0, bytes = 0;
+  std::uint64_t damaged = 0;  ///< each is told
+};
+/// Reads every file that a backup needs, once.
+verified verify_archive(surroundings& in, const archive& of);
+
+struct pruned {
+  std::uint64_t backups = 0, files = 0;
+};
+/// Keeps the newest whole backups, and as many of each choice of buckets. Removes no piece unless
+/// it is known of all backups that stay what they need.
+pruned prune_archive(surroundings& in, const archive& of, std::size_t keep);
+
+}  // namespace dunlin::backup

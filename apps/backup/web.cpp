@@ -1,0 +1,108 @@
+#include "apps/backup/web.hpp"
+
+#include "apps/backup/shelf.hpp"
+#include "runtime/crypto/hash.hpp"
+
+#include <curl/curl.h>
+#include <fmt/format.h>
+#include <pugixml.hpp>
+
+#include <utility>
+
+namespace dunlin::backup {
+
+namespace {
+
+constexpr long connect_seconds_max = 10, silent_seconds_max = 60;
+
+template <class Value>
+void set(CURL* handle, CURLoption option, Value value) {
+  curl_easy_setopt(handle, option, value);  // NOLINT(cppcoreguidelines-pro-type-vararg)
+}
+
+std::size_t collect(char* bytes, std::size_t /*one*/, std::size_t size, void* into) {
+  auto& body = *static_cast<std::string*>(into);
+  body.append(bytes, size);
+  return body.size() <= shelved_bytes_max ? size : 0;
+}
+
+using header_list = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
+
+header_list headers_of(const web_call& call) {
+  auto lines = call.headers;
+  if (call.signed_by != nullptr && call.signed_by->service == "s3")
+    lines.push_back("x-amz-content-sha256: " + crypto::hex(crypto::sha256::of(call.body)));
+  curl_slist* all = nullptr;
+  for (const auto& line : lines)
+    all = curl_slist_append(all, line.c_str());
+  return {all, curl_slist_free_all};
+}
+
+void set_call(CURL* handle, const web_call& call) {
+  set(handle, CURLOPT_URL, call.url.c_str());
+  set(handle, CURLOPT_PROTOCOLS_STR, "http,https");
+  set(handle, CURLOPT_CUSTOMREQUEST, call.method.c_str());
+  set(handle, CURLOPT_NOSIGNAL, 1L);
+  set(handle, CURLOPT_CONNECTTIMEOUT, connect_seconds_max);
+  set(handle, CURLOPT_LOW_SPEED_LIMIT, 1L);
+  set(handle, CURLOPT_LOW_SPEED_TIME, silent_seconds_max);
+  if (call.method == "PUT" || call.method == "POST") {
+    set(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(call.body.size()));
+    set(handle, CURLOPT_POSTFIELDS, call.body.empty() ? "" : call.body.data());
+  }
+  if (const auto* by = call.signed_by) {
+    set(handle, CURLOPT_AWS_SIGV4, fmt::format("aws:amz:{}:{}", by->region, by->service).c_str());
+    set(handle, CURLOPT_USERNAME, by->access_key.c_str());
+    set(handle, CURLOPT_PASSWORD, by->secret_key.c_str());
+  }
+}
+
+}  // namespace
+
+web::web(options given) : options_{std::move(given)} { curl_global_init(CURL_GLOBAL_DEFAULT); }
+
+web::handle web::borrow() {
+  const std::scoped_lock held{guard_};
+  if (idle_.empty()) return {curl_easy_init(), curl_easy_cleanup};
+  auto one = std::move(idle_.back());
+  idle_.pop_back();
+  curl_easy_reset(one.get());
+  return one;
+}
+
+web_answer web::send(const web_call& call) {
+  auto own = borrow();
+  web_answer answer;
+  const auto headers = headers_of(call);
+  set_call(own.get(), call);
+  set(own.get(), CURLOPT_HTTPHEADER, headers.get());
+  set(own.get(), CURLOPT_WRITEFUNCTION, collect);
+  set(own.get(), CURLOPT_WRITEDATA, &answer.body);
+  if (options_.direct) set(own.get(), CURLOPT_NOPROXY, "*");
+  if (!options_.ca_file.empty()) set(own.get(), CURLOPT_CAINFO, options_.ca_file.c_str());
+  if (const auto outcome = curl_easy_perform(own.get()); outcome != CURLE_OK)
+    return {0, curl_easy_strerror(outcome)};
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-vararg)
+  curl_easy_getinfo(own.get(), CURLINFO_RESPONSE_CODE, &answer.status);
+  const std::scoped_lock held{guard_};
+  idle_.push_back(std::move(own));
+  return answer;
+}
+
+std::string url_encoded(const std::string& text) {
+  const std::unique_ptr<char, decltype(&curl_free)> made{
+      curl_easy_escape(nullptr, text.c_str(), static_cast<int>(text.size())), curl_free};
+  return made.get();
+}
+
+std::string refusal_in(const web_answer& answer) {
+  if (answer.status == 0) return answer.body;
+  pugi::xml_document said;
+  said.load_buffer(answer.body.data(), answer.body.size());
+  const auto error = said.select_node("//Error").node();
+  if (error.empty()) return fmt::format("HTTP {}", answer.status);
+  return fmt::format("HTTP {} {}: {}", answer.status, error.child_value("Code"),
+                     error.child_value("Message"));
+}
+
+}  // namespace dunlin::backup

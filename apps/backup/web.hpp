@@ -1,0 +1,54 @@
+/// WEB: whole HTTP calls through libcurl, over connections that stay. Thread safe.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace dunlin::backup {
+
+/// Of signature version 4.
+struct signer {
+  std::string access_key, secret_key, region, service;
+};
+
+struct web_call {
+  std::string method;
+  std::string url;  ///< its query sorted and encoded, as signatures want it
+  std::string_view body{};
+  std::vector<std::string> headers{};  ///< "name: value"
+  const signer* signed_by = nullptr;
+};
+
+struct web_answer {
+  long status = 0;  ///< 0: none came, and the body says why
+  std::string body;
+};
+
+class web {
+public:
+  struct options {
+    std::string ca_file{};  ///< empty: the machine's CAs
+    bool direct = false;    ///< whatever the environment says of proxies
+  };
+  explicit web(options given);
+
+  web_answer send(const web_call& call);
+
+private:
+  using handle = std::unique_ptr<void, void (*)(void*)>;
+  handle borrow();
+
+  options options_;
+  std::mutex guard_;
+  std::vector<handle> idle_;
+};
+
+std::string url_encoded(const std::string& text);
+
+/// "HTTP 403 AccessDenied: …", from the XML of S3 or IAM.
+std::string refusal_in(const web_answer& answer);
+
+}  // namespace dunlin::backup

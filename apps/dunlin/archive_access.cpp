@@ -1,0 +1,103 @@
+#include "apps/dunlin/archive_access.hpp"
+
+#include "apps/backup/s3_shelf.hpp"
+#include "runtime/crypto/pem_files.hpp"
+#include "runtime/crypto/random.hpp"
+#include "runtime/disk/posix_disk.hpp"
+
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+
+#include <cstdlib>
+#include <filesystem>
+
+namespace dunlin::commands {
+
+namespace {
+
+constexpr std::size_t phrase_bytes_min = 12, jobs_max = 32;
+
+std::string variable(const char* name, const std::string& otherwise = {}) {
+  const auto* value = std::getenv(name);
+  return value != nullptr && *value != '\0' ? value : otherwise;
+}
+
+std::unique_ptr<backup::shelf> bucket_at(const std::string& url) {
+  const auto region = variable("AWS_REGION", variable("AWS_DEFAULT_REGION", "us-east-1"));
+  backup::s3_place place{
+      url,
+      {variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY"), region, "s3"},
+      variable("AWS_SESSION_TOKEN"),
+      variable("AWS_CA_BUNDLE")};
+  if (place.keys.access_key.empty() || place.keys.secret_key.empty())
+    throw std::runtime_error{"set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the keys for " +
+                             url};
+  return backup::shelf_in_bucket(std::move(place));
+}
+
+std::unique_ptr<backup::shelf> shelf_at(const std::string& place, bool may_make) {
+  if (place.starts_with("http://") || place.starts_with("https://")) return bucket_at(place);
+  if (place.find("://") != std::string::npos)
+    throw std::runtime_error{"an archive is a folder, or https://HOST/BUCKET/PREFIX: not " + place};
+  if (std::error_code error; !may_make && !std::filesystem::is_directory(place, error))
+    throw std::runtime_error{"there is no folder " + place};
+  auto folder = posix_disk::open(place);
+  if (!folder)
+    throw std::runtime_error{
+        fmt::format("cannot open the folder {}: {}", place, to_string(folder.error()))};
+  return backup::shelf_on_disk(std::move(*folder), place);
+}
+
+/// As any editor may have saved it.
+std::string phrase_in(const std::string& file) {
+  if (file.empty()) return {};
+  const auto read = crypto::read_secret_file(file);
+  if (!read)
+    throw std::runtime_error{fmt::format("cannot read {}: {}", file, to_string(read.error()))};
+  auto phrase = *read;
+  if (phrase.starts_with("\xef\xbb\xbf")) phrase.erase(0, 3);
+  phrase.erase(phrase.find_last_not_of(" \t\r\n") + 1);
+  if (phrase.size() < phrase_bytes_min)
+    throw std::runtime_error{
+        fmt::format("{} has fewer than {} characters; make a key: openssl rand -base64 32", file,
+                    phrase_bytes_min)};
+  return phrase;
+}
+
+}  // namespace
+
+std::shared_ptr<archive_arguments> archive_argument(CLI::App& command) {
+  auto given = std::make_shared<archive_arguments>();
+  command
+      .add_option("ARCHIVE", given->place,
+                  "a folder, or https://HOST/BUCKET/PREFIX of an S3 store, whose keys are in "
+                  "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+      ->required();
+  command.add_option("--key-file", given->key_file, "holds what the archive is encrypted with")
+      ->check(CLI::ExistingPath);
+  return given;
+}
+
+void jobs_option(CLI::App& command, archive_arguments& into) {
+  command.add_option("--jobs", into.jobs, "transfers at the same time")
+      ->check(CLI::Range(std::size_t{1}, jobs_max))
+      ->capture_default_str();
+}
+
+opened_archive open_archive(const archive_arguments& given, bool may_make) {
+  const auto phrase = phrase_in(given.key_file);
+  auto files = shelf_at(given.place, may_make);
+  crypto::system_random random;
+  auto archive = may_make ? backup::archive::open_or_make(*files, phrase, random)
+                          : backup::archive::open(*files, phrase);
+  return {std::move(files), std::move(archive)};
+}
+
+std::string time_of_backup(const std::string& name) {
+  auto text = name;
+  for (const auto& [place, mark] : {std::pair{4U, '-'}, {7U, '-'}, {13U, ':'}, {16U, ':'}})
+    if (place < text.size()) text.insert(place, 1, mark);
+  return text;
+}
+
+}  // namespace dunlin::commands

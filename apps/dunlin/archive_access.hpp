@@ -1,0 +1,39 @@
+/// What `backup` and `restore` share: the archive that their arguments name, and the way to a
+/// cluster.
+#pragma once
+
+#include "apps/backup/archive.hpp"
+#include "apps/backup/surroundings.hpp"
+#include "apps/dunlin/commands.hpp"
+
+#include <memory>
+#include <set>
+
+namespace dunlin::commands {
+
+struct archive_arguments {
+  std::string place, key_file;
+  std::size_t jobs = 8;
+};
+/// ARCHIVE and --key-file.
+std::shared_ptr<archive_arguments> archive_argument(CLI::App& command);
+void jobs_option(CLI::App& command, archive_arguments& into);
+
+struct opened_archive {
+  std::unique_ptr<backup::shelf> files;
+  backup::archive archive;
+};
+opened_archive open_archive(const archive_arguments& given, bool may_make = false);
+
+/// "2026-12-27T04:20:11.123Z", of a backup's name.
+std::string time_of_backup(const std::string& name);
+
+struct reached_cluster {
+  std::unique_ptr<backup::surroundings> surroundings;
+  std::set<std::string> sealing_keys;  ///< names of those that all access nodes have
+};
+/// From now on SIGINT and SIGTERM end the work in order. Throws if the cluster cannot do backups.
+reached_cluster reach(const topology::cluster& of, const std::string& token, std::size_t jobs);
+std::unique_ptr<backup::surroundings> without_cluster(std::size_t jobs);
+
+}  // namespace dunlin::commands

@@ -1,0 +1,122 @@
+// How the process that takes or restores a backup reaches porters: over the admin plane.
+#include "apps/backup/web.hpp"
+#include "apps/dunlin/archive_access.hpp"
+#include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/rollout.hpp"
+#include "messages/releases.hpp"
+#include "runtime/crypto/hash.hpp"
+#include "runtime/crypto/random.hpp"
+#include "runtime/topology/values.hpp"
+
+#include <fmt/format.h>
+
+#include <atomic>
+#include <csignal>
+#include <iostream>
+#include <thread>
+
+namespace dunlin::commands {
+
+namespace {
+
+// NOLINTNEXTLINE(cppcoreguidelines-avoid-non-const-global-variables): set by a signal
+std::atomic<bool> is_interrupted = false;
+
+/// The second signal ends the process at once.
+void interrupt(int signal) {
+  is_interrupted = true;
+  (void)std::signal(signal, SIG_DFL);
+}
+
+class porter_line final : public backup::surroundings {
+public:
+  porter_line(std::vector<std::string> urls, std::string token, std::size_t jobs)
+      : urls_{std::move(urls)}, token_{std::move(token)}, jobs_{jobs} {
+    for (const auto signal : {SIGINT, SIGTERM})
+      (void)std::signal(signal, interrupt);
+  }
+
+  // One node for as long as it answers: the admin plane has no TLS, and the first is the nearest.
+  result<v1::PorterAnswer> call(const v1::PorterCall& what) override {
+    const auto body = what.SerializeAsString();
+    for (std::size_t tried = 0; tried < urls_.size(); ++tried) {
+      auto at = current_.load();
+      const auto said = web_.send(
+          {"POST",
+           urls_[at],
+           body,
+           {"Authorization: Bearer " + token_, "Content-Type: application/x-protobuf", "Expect:"}});
+      if (v1::PorterAnswer answer; said.status == 200 && answer.ParseFromString(said.body))
+        return answer;
+      if (said.status == 401 || said.status == 403)
+        throw std::runtime_error{"the cluster refuses the token: backups need that of admin-token"};
+      current_.compare_exchange_strong(at, (at + 1) % urls_.size());
+    }
+    return ec::unavailable;
+  }
+
+  void pause(std::chrono::milliseconds span) override { std::this_thread::sleep_for(span); }
+  std::int64_t now_ms() override { return crypto::system_wall_clock{}.now_ms(); }
+  std::string random_bytes(std::size_t size) override {
+    return crypto::system_random{}.bytes(size);
+  }
+  void tell(const std::string& sentence) override { std::cerr << "dunlin: " + sentence + "\n"; }
+  std::size_t jobs() const override { return jobs_; }
+  void heed() override {
+    if (is_interrupted) throw std::runtime_error{"broken off; the same command goes on from here"};
+  }
+
+private:
+  std::vector<std::string> urls_;
+  std::string token_;
+  std::size_t jobs_;
+  std::atomic<std::size_t> current_ = 0;
+  backup::web web_{{.direct = true}};
+};
+
+std::set<std::string> shared_sealing_keys(const std::vector<node_answer>& answers) {
+  std::optional<std::set<std::string>> shared;
+  for (const auto& one : answers) {
+    if (!one.status || !one.status->sealing_keys) continue;
+    std::set<std::string> own;
+    for (const auto& name : *one.status->sealing_keys)
+      if (auto raw = crypto::from_hex(name); raw && (!shared || shared->contains(*raw)))
+        own.insert(std::move(*raw));
+    shared = std::move(own);
+  }
+  return shared.value_or(std::set<std::string>{});
+}
+
+bool is_of_this_machine(const topology::endpoint& at) {
+  return at.loopback() || topology::wildcard(at);
+}
+
+}  // namespace
+
+reached_cluster reach(const topology::cluster& of, const std::string& token, std::size_t jobs) {
+  const auto answers = ask_nodes(of, token, std::chrono::seconds(3));
+  std::vector<std::string> urls;
+  std::string silence = "the cluster has none";
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    const auto& node = of.nodes[i];
+    if (answers[i].status && release_of(answers[i].status->version) < release_of_backups)
+      throw std::runtime_error{
+          fmt::format("{} runs a release without backups: dunlin upgrade {}", node.name, of.file)};
+    if (!node.roles.contains(topology::role::access)) continue;
+    auto at = node.admin;
+    if (topology::wildcard(at)) at.host = "127.0.0.1";
+    urls.insert(is_of_this_machine(at) && answers[i].status ? urls.begin() : urls.end(),
+                fmt::format("http://{}/backup", at.text()));
+    if (answers[i].status) silence.clear();
+    if (!silence.empty()) silence = fmt::format("{}: {}", node.name, answers[i].error);
+  }
+  if (!silence.empty()) throw std::runtime_error{"no access node answers; " + silence};
+  return {std::make_unique<porter_line>(std::move(urls), token, jobs),
+          shared_sealing_keys(answers)};
+}
+
+std::unique_ptr<backup::surroundings> without_cluster(std::size_t jobs) {
+  return std::make_unique<porter_line>(std::vector<std::string>{}, "", jobs);
+}
+
+}  // namespace dunlin::commands

@@ -1,0 +1,108 @@
+// `dunlin renew keys`: the root user's access key, by the calls of IAM that any client could make.
+#include "apps/assembly/cluster_files.hpp"
+#include "apps/backup/web.hpp"
+#include "apps/dunlin/card.hpp"
+#include "apps/dunlin/load.hpp"
+#include "runtime/crypto/pem_files.hpp"
+
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+#include <pugixml.hpp>
+
+#include <cstdlib>
+#include <iostream>
+
+namespace dunlin::commands {
+
+namespace {
+
+struct keys_wish {
+  std::string file, endpoint;
+  bool keep_former = false;
+};
+
+class iam_line {
+public:
+  iam_line(const topology::cluster& of, const std::string& endpoint)
+      : region_{of.options.region}, web_{{.ca_file = ca_bundle(), .direct = true}} {
+    for (const auto& node : of.nodes)
+      for (auto url : {s3_url(of, node), balancer_url(of, node)})
+        if (!url.empty()) urls_.push_back(std::move(url));
+    if (!endpoint.empty()) urls_ = {endpoint};
+  }
+
+  /// At the first endpoint that answers.
+  std::string call(const assembly::credentials& as, const std::string& action) {
+    const backup::signer keys{as.access_key, as.secret_key, region_, "iam"};
+    const auto form = fmt::format("Action={}&Version=2010-05-08", action);
+    backup::web_answer said{0, "the cluster has no S3 endpoint"};
+    for (auto url = urls_.begin(); url != urls_.end() && said.status == 0; ++url)
+      said = web_.send({"POST", *url, form, {}, &keys});
+    if (said.status == 200) return said.body;
+    throw std::runtime_error{
+        fmt::format("{}: {}", action.substr(0, action.find('&')), backup::refusal_in(said))};
+  }
+
+private:
+  static std::string ca_bundle() {
+    const auto* file = std::getenv("AWS_CA_BUNDLE");
+    return file != nullptr ? file : "";
+  }
+
+  std::string region_;
+  std::vector<std::string> urls_;
+  backup::web web_;
+};
+
+assembly::credentials keys_in(const std::string& answer) {
+  pugi::xml_document said;
+  said.load_buffer(answer.data(), answer.size());
+  const auto key = said.select_node("//AccessKey").node();
+  assembly::credentials made{key.child_value("AccessKeyId"), key.child_value("SecretAccessKey")};
+  if (made.access_key.empty() || made.secret_key.empty())
+    throw std::runtime_error{"CreateAccessKey: the answer has no key"};
+  return made;
+}
+
+// The file has a key that counts at every moment.
+int renew_keys(const keys_wish& wish) {
+  const auto cluster = load(wish.file);
+  if (!cluster) return called_wrongly;
+  const auto path = assembly::credentials_file(*cluster);
+  const auto former = assembly::read_credentials(*cluster);
+  if (!former)
+    return complain(fmt::format("cannot read the keys in {}: {}", path, to_string(former.error())));
+  iam_line iam{*cluster, wish.endpoint};
+  const auto fresh = keys_in(iam.call(*former, "CreateAccessKey&UserName=root"));
+  if (const auto wrote = crypto::write_secret_file(path, assembly::render(fresh)); !wrote)
+    return complain(fmt::format("cannot write {}: {}", path, to_string(wrote.error())));
+  std::cout << fmt::format("{} has the new key {}", path, fresh.access_key) << std::endl;
+  if (wish.keep_former) {
+    std::cout << "When no client uses the former: aws iam delete-access-key --user-name root "
+                 "--access-key-id "
+              << former->access_key << "\n";
+    return done;
+  }
+  iam.call(fresh,
+           "DeleteAccessKey&UserName=root&AccessKeyId=" + backup::url_encoded(former->access_key));
+  std::cout << fmt::format("the former key {} is deleted\n", former->access_key);
+  return done;
+}
+
+}  // namespace
+
+void add_renew_keys(CLI::App& renew, action& chosen) {
+  auto* command = renew.add_subcommand("keys", "A new S3 key for the root user.");
+  auto wish = std::make_shared<keys_wish>();
+  auto file = optional_file(*command);
+  command->add_flag("--keep-former", wish->keep_former,
+                    "the former key counts until it is deleted");
+  command->add_option("--endpoint", wish->endpoint,
+                      "URL of S3, where the certificate names no address of FILE");
+  command->callback([=, &chosen] {
+    wish->file = *file;
+    chosen = [=] { return renew_keys(*wish); };
+  });
+}
+
+}  // namespace dunlin::commands

@@ -1,0 +1,225 @@
+// `dunlin restart` and `dunlin upgrade`: one node after the other, each when the cluster is whole.
+#include "apps/dunlin/launch.hpp"
+#include "apps/dunlin/load.hpp"
+#include "apps/dunlin/rollout.hpp"
+#include "runtime/monotonic.hpp"
+#include "runtime/observe/version.hpp"
+
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <iostream>
+#include <thread>
+
+namespace dunlin::commands {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+struct roll_wish {
+  std::string file, command;
+  std::string version;  ///< that all are to run; empty: any
+  bool only_check = false;
+  int wait_s = 600;
+};
+
+std::string program_of(pid_t pid) {
+  std::error_code error;
+  auto path = std::filesystem::read_symlink(fmt::format("/proc/{}/exe", pid), error).string();
+  if (constexpr std::string_view gone = " (deleted)"; path.ends_with(gone))
+    path.resize(path.size() - gone.size());
+  return path;
+}
+
+/// Empty: `dunlin up` would start its nodes again, and as this program where that is wanted.
+std::string supervisor_objection(const topology::cluster& of, const roll_wish& wish) {
+  const auto alive = running_processes(of);
+  if (alive.empty() || alive.front().what != "supervisor")
+    return "no `dunlin up` looks after the nodes on this machine: say with --with how one is "
+           "started again, as in --with 'ssh $DUNLIN_NODE systemctl restart dunlin@$DUNLIN_NODE'";
+  const auto pid = alive.front().process.pid;
+  if (const auto words = command_line(pid); std::ranges::count(words, "--no-restart") > 0)
+    return "`dunlin up --no-restart` starts no node again";
+  if (const auto program = program_of(pid); !wish.version.empty() && program != own_binary())
+    return fmt::format("`dunlin up` starts {}: install this release there, and run that", program);
+  return {};
+}
+
+class roller {
+public:
+  roller(topology::cluster of, std::string token, roll_wish wish)
+      : of_{std::move(of)}, token_{std::move(token)}, wish_{std::move(wish)} {}
+
+  int run() {
+    const auto now = look();
+    auto plan = plan_rollout(of_, now, wish_.version);
+    if (auto why =
+            wish_.command.empty() && !plan.order.empty() ? supervisor_objection(of_, wish_) : "";
+        !why.empty())
+      (wish_.only_check ? plan.warnings : plan.objections).push_back(std::move(why));
+    if (!wish_.version.empty()) show(now, plan);
+    for (const auto& one : plan.warnings)
+      std::cout << "warning: " << one << "\n";
+    for (const auto& one : plan.objections)
+      complain(one);
+    if (!plan.objections.empty()) return failed;
+    if (wish_.only_check) return done;
+    for (const auto& name : plan.order)
+      roll(name);
+    if (wish_.version.empty()) return done;
+    await([this] { return not_agreed(); });
+    std::cout << fmt::format("all nodes run {}, and all partitions have agreed to it\n",
+                             wish_.version);
+    return done;
+  }
+
+private:
+  /// That nodes differ in their sealing keys is what a restart may be about to mend.
+  cluster_view look() const {
+    auto answers = ask_nodes(of_, token_, 2s);
+    for (auto& one : answers)
+      if (one.status && one.status->sealing_keys) one.status->sealing_keys->clear();
+    return view_of(of_, answers);
+  }
+
+  std::string not_whole() const {
+    const auto now = look();
+    return now.health == verdict::ok ? std::string{} : now.reason;
+  }
+
+  void show(const cluster_view& now, const rollout& plan) const {
+    for (const auto& name : plan.order) {
+      const auto& runs = std::ranges::find(now.nodes, name, &node_view::name)->version;
+      std::cout << fmt::format("{}: {} → {}\n", name, runs.empty() ? "?" : runs, wish_.version);
+    }
+    const auto is_older = [this](const auto& one) {
+      return one.release < release_of(wish_.version);
+    };
+    if (plan.order.empty())
+      std::cout << fmt::format("no node runs another version than {}\n", wish_.version);
+    else if (std::ranges::any_of(now.partitions, is_older))
+      std::cout << "Once all nodes of a partition run it, there is no way back.\n";
+  }
+
+  void await(const std::function<std::string()>& hindrance) const {
+    const auto end = monotonic_now() + std::chrono::seconds(wish_.wait_s);
+    for (auto why = hindrance(); !why.empty(); why = hindrance()) {
+      if (monotonic_now() > end)
+        throw std::runtime_error{
+            fmt::format("after {} s still: {}. No other node is touched", wish_.wait_s, why)};
+      std::this_thread::sleep_for(200ms);
+    }
+  }
+
+  void roll(const node_id& name) const {
+    std::cout << "restarting " << name << std::endl;
+    const auto began = monotonic_now();
+    std::uint64_t life = 0;
+    await([&] {
+      const auto said = status_of(name);
+      if (said) life = said->incarnation;
+      return said ? not_whole() : name + " does not answer";
+    });
+    start_again(name);
+    await([&] {
+      const auto said = status_of(name);
+      if (!said || said->incarnation == life) return name + " has not started again";
+      if (!wish_.version.empty() && said->version != wish_.version)
+        throw std::runtime_error{
+            fmt::format("{} has not started as {}: install that on its machine. "
+                        "No other node is touched",
+                        name, wish_.version)};
+      const auto why = not_whole();
+      return why.empty() ? unreached_by_balancers(name) : why;
+    });
+    std::cout << fmt::format("{} is back after {:.1f} s", name,
+                             std::chrono::duration<double>(monotonic_now() - began).count())
+              << std::endl;
+  }
+
+  std::optional<assembly::node_status> status_of(const node_id& name) const {
+    return ask_nodes(*narrowed(of_, name), token_, 2s).front().status;
+  }
+
+  void start_again(const node_id& name) const {
+    if (wish_.command.empty()) {
+      auto alive = running_processes(of_);
+      std::erase_if(alive, [&](const auto& one) { return one.what != "node " + name; });
+      if (alive.empty() || !end_processes(std::move(alive)).empty())
+        throw std::runtime_error{name + " cannot be ended from this machine: use --with"};
+      return;
+    }
+    ::setenv("DUNLIN_NODE", name.c_str(), 1);
+    // NOLINTNEXTLINE(cert-env33-c): it is the operator's command line, and nothing is put into it
+    if (std::system(wish_.command.c_str()) != 0)
+      throw std::runtime_error{"the command of --with has failed for " + name};
+  }
+
+  std::string unreached_by_balancers(const node_id& name) const {
+    for (const auto& one : ask_balance(of_, token_, 2s)) {
+      if (!one.status || !one.status->balancer) continue;
+      for (const auto& pick : one.status->balancer->picks())
+        if (pick.node() == name && !pick.reachable())
+          return fmt::format("balancer {} does not reach {}", one.status->name, name);
+    }
+    return {};
+  }
+
+  std::string not_agreed() const {
+    for (const auto& one : look().partitions)
+      if (one.release < release_of(wish_.version))
+        return fmt::format("partition {} has not agreed to the release", one.id);
+    return {};
+  }
+
+  topology::cluster of_;
+  std::string token_;
+  roll_wish wish_;
+};
+
+int roll_all(const roll_wish& wish) {
+  const auto cluster = load(wish.file);
+  // A node that would not start with the file as it is now must not be ended.
+  if (!cluster || !fits_data(*cluster)) return called_wrongly;
+  const auto token = load_token(*cluster, wish.file);
+  return token ? roller{*cluster, *token, wish}.run() : failed;
+}
+
+std::shared_ptr<roll_wish> add_rolling(CLI::App& command, action& chosen) {
+  auto wish = std::make_shared<roll_wish>();
+  auto file = optional_file(command);
+  command.add_option("--with", wish->command,
+                     "shell command that ends and starts the node $DUNLIN_NODE; not needed under "
+                     "`dunlin up`");
+  command.add_option("--wait", wish->wait_s, "seconds for each node to be back")
+      ->check(CLI::PositiveNumber)
+      ->capture_default_str();
+  command.callback([=, &chosen] {
+    wish->file = *file;
+    chosen = [=] { return roll_all(*wish); };
+  });
+  return wish;
+}
+
+}  // namespace
+
+void add_restart(CLI::App& app, action& chosen) {
+  add_rolling(
+      *app.add_subcommand("restart", "Start all nodes again, one at a time, while clients go on."),
+      chosen);
+}
+
+void add_upgrade(CLI::App& app, action& chosen) {
+  auto* command = app.add_subcommand(
+      "upgrade",
+      "Start again, one at a time, the nodes that run another version than this program.");
+  const auto wish = add_rolling(*command, chosen);
+  wish->version = version();
+  command->add_flag("--check", wish->only_check, "only say what would be done, and whether it can");
+}
+
+}  // namespace dunlin::commands

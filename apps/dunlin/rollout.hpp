@@ -1,0 +1,24 @@
+/// ROLLOUT: in which order nodes are started again, and what speaks against it (U6). Pure.
+#pragma once
+
+#include "apps/dunlin/cluster_view.hpp"
+
+#include <string>
+#include <vector>
+
+namespace dunlin::commands {
+
+/// "6.0.0" is 6; nodes that tell no version are of one before 3.
+std::uint32_t release_of(std::string_view version);
+
+struct rollout {
+  std::vector<node_id> order;
+  std::vector<std::string> objections;  ///< nothing is begun
+  std::vector<std::string> warnings;
+};
+
+/// `version`: only the nodes that run another one; empty: all.
+rollout plan_rollout(const topology::cluster& of, const cluster_view& now,
+                     std::string_view version);
+
+}  // namespace dunlin::commands

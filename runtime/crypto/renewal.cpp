@@ -1,0 +1,86 @@
+#include "runtime/crypto/renewal.hpp"
+
+#include "runtime/crypto/pem_files.hpp"
+#include "runtime/crypto/x509.hpp"
+
+#include <array>
+#include <utility>
+
+namespace dunlin::crypto {
+
+namespace {
+
+constexpr std::array<std::string_view, 4> step_names{"", "trust\n", "issue\n", "forget\n"};
+
+std::string text_or_none(const std::string& path) {
+  auto read = read_secret_file(path);
+  return read ? std::move(*read) : std::string{};
+}
+
+/// The files of FOLDER/ca; those that are empty are left out.
+struct ca_files {
+  std::string key, certificate, other_key, other_certificate;
+
+  result<void> write(const std::string& folder, ca_step step) const {
+    std::vector<secret_file> all{{"key.pem", key},
+                                 {"certificate.pem", certificate},
+                                 {"other-key.pem", other_key},
+                                 {"other.pem", other_certificate},
+                                 {"step", step_names.at(static_cast<std::size_t>(step))}};
+    std::erase_if(all, [](const secret_file& one) { return one.bytes.empty(); });
+    return write_secret_folder(folder + "/ca", all);
+  }
+};
+
+/// Key and certificate are two files: for a moment the first holds both keys.
+result<void> replace_certificate(const std::string& at, const bundle& before, const bundle& next) {
+  auto done = write_secret_file(at + "/key.pem", before.key + next.key);
+  if (done) done = write_secret_file(at + "/certificate.pem", next.certificate);
+  if (done) done = write_secret_file(at + "/key.pem", next.key);
+  return done;
+}
+
+}  // namespace
+
+ca_step step_of_ca(const std::string& folder) {
+  const auto text = text_or_none(folder + "/ca/step");
+  for (std::size_t i = 0; i < step_names.size(); ++i)
+    if (text == step_names.at(i)) return static_cast<ca_step>(i);
+  return ca_step::none;
+}
+
+result<ca_step> advance_ca(const std::string& folder, const std::string& cluster) {
+  if (const auto ca = cluster_ca::load(folder); !ca) return ca.error();
+  const auto file = [&](const char* name) { return text_or_none(folder + "/ca/" + name); };
+  ca_files files{file("key.pem"), file("certificate.pem"), {}, {}};
+  const auto next =
+      static_cast<ca_step>((static_cast<std::size_t>(step_of_ca(folder)) + 1) % step_names.size());
+  if (next == ca_step::trust) {
+    const auto key = make_key();
+    files.other_key = to_pem(key.get());
+    files.other_certificate = to_pem(make_authority(cluster, key.get()).get());
+  } else if (next == ca_step::issue) {
+    files = {file("other-key.pem"), file("other.pem"), {}, files.certificate};
+    if (!key_of(files.key) || !certificate_of_pem(files.certificate)) return ec::damaged;
+  }
+  if (auto done = files.write(folder, next); !done) return done.error();
+  return next;
+}
+
+result<void> fit_bundle(const std::string& folder, const node_id& name, bool anew,
+                        std::chrono::seconds valid) {
+  const auto ca = cluster_ca::load(folder);
+  if (!ca) return ca.error();
+  const auto next = ca->issue(name, valid);
+  if (!next) return next.error();
+  const auto at = folder + "/" + name;
+  const auto read = load_bundle(folder, name);
+  const auto before = read ? *read : bundle{};
+  if (before.ca != next->ca)
+    if (auto done = write_secret_file(at + "/ca.pem", next->ca); !done) return done;
+  const auto shown = certificate_of_pem(before.certificate);
+  if (!anew && shown && issued_by(shown.get(), certificate_of_pem(next->ca).get())) return {};
+  return replace_certificate(at, before, *next);
+}
+
+}  // namespace dunlin::crypto

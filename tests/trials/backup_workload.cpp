@@ -1,0 +1,219 @@
+#include "tests/trials/backup_workload.hpp"
+
+#include "actors/partition/machine/key_codec.hpp"
+#include "apps/backup/calls.hpp"
+#include "apps/backup/restoring.hpp"
+#include "messages/bucket_hash.hpp"
+#include "messages/cluster_map.hpp"
+#include "runtime/crypto/hash.hpp"
+#include "runtime/crypto/random.hpp"
+#include "runtime/observe/reached.hpp"
+#include "runtime/simulation/sim_disk.hpp"
+
+#include <caf/event_based_actor.hpp>
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace dunlin::testkit {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+/// The buckets of other workloads come and go.
+constexpr std::array restored_buckets{"kept", "mix"};
+
+backup::archive plain_archive(backup::shelf& on) {
+  crypto::seeded_random random{1};
+  return backup::archive::open_or_make(on, {}, random);
+}
+
+/// All that clients can see of it.
+std::string as_seen(const std::string& key, v1::ObjectRecord record) {
+  record.set_place(record.place() != 0 ? record.place() : record.tick());
+  record.clear_tick();
+  record.clear_null_place();
+  record.clear_layout();
+  record.clear_upload_id();
+  if (record.has_body()) record.mutable_body()->clear_bytes();
+  return key + " " + record.ShortDebugString();
+}
+
+std::vector<std::string> as_seen(const std::vector<v1::SavedVersion>& versions) {
+  std::vector<std::string> all;
+  all.reserve(versions.size());
+  for (const auto& one : versions)
+    all.push_back(as_seen(one.key(), one.record()));
+  return all;
+}
+
+std::vector<std::string> as_seen(const partition_rows& rows, const std::string& bucket_id) {
+  std::vector<std::string> all;
+  for (const auto& [row, value] : rows.of(table::objects)) {
+    v1::ObjectRecord record;
+    if (row.starts_with(keys::bucket(bucket_id)) && record.ParseFromString(value))
+      all.push_back(as_seen(keys::read_tail(row)->key, record));
+  }
+  return all;
+}
+
+std::string first_difference(const std::vector<std::string>& is,
+                             const std::vector<std::string>& was) {
+  const auto [one, other] = std::ranges::mismatch(is, was);
+  if (one == is.end() && other == was.end()) return {};
+  return fmt::format("{:?} instead of {:?}", one == is.end() ? "nothing" : *one,
+                     other == was.end() ? "nothing" : *other);
+}
+
+}  // namespace
+
+virtual_surroundings::virtual_surroundings(virtual_cluster& cluster)
+    : cluster_{cluster}, random_{cluster.seed() * 48271 + 7} {}
+
+result<v1::PorterAnswer> virtual_surroundings::call(const v1::PorterCall& what) {
+  const auto through = cluster_.any_access_node(random_);
+  const auto porter = cluster_.runs(through) ? cluster_.porter(through) : porter_actor{};
+  if (!porter) return ec::unavailable;
+  const auto heard = std::make_shared<std::optional<result<v1::PorterAnswer>>>();
+  cluster_.time().system().spawn([=](caf::event_based_actor* self) {
+    self->request(porter, 12s, what)
+        .then([heard](const v1::PorterAnswer& answer) { *heard = answer; },
+              [heard](const caf::error&) { *heard = ec::unavailable; });
+  });
+  cluster_.time().run_until([&] { return heard->has_value(); }, 13s);
+  return heard->value_or(ec::unavailable);
+}
+
+std::string virtual_surroundings::random_bytes(std::size_t size) {
+  return crypto::seeded_random{random_()}.bytes(size);
+}
+
+void virtual_surroundings::heed() {
+  if (cluster_.time().now() > end_) throw std::runtime_error{"broken off"};
+}
+
+backup_workload::backup_workload(virtual_cluster& cluster)
+    : virtual_surroundings{cluster},
+      shelf_{backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(1), "archive")},
+      archive_{plain_archive(*shelf_)} {}
+
+// A backup of much data reads pages long after their rows, and rows long after its moment.
+result<v1::PorterAnswer> backup_workload::call(const v1::PorterCall& what) {
+  if (what.query().query().has_read_moment() && std::exchange(dawdles_, false))
+    pause(std::min<std::chrono::milliseconds>(cluster().shape().tuning.garbage_grace + 4s, 10s));
+  auto answer = virtual_surroundings::call(what);
+  if (what.commands().empty() || !answer) return answer;
+  const auto& moment = what.commands(0).command().moment();
+  if (moment.step() != v1::MomentCommand::BEGIN) return answer;
+  peeked_.clear();
+  dawdles_ = true;
+  for (const auto& one : what.commands())
+    peek(one.route().partition(), moment.id());
+  return answer;
+}
+
+void backup_workload::peek(partition_id id, std::uint64_t moment) {
+  for (const auto& name : cluster().partition_nodes(id))
+    try {
+      const auto state = cluster().disk_may_fail(name) ? nullptr : cluster().state(name, id);
+      const auto held = state ? state_of(*state).moment() : v1::Moment{};
+      if (held.id() == moment && held.holds_writes() && cluster().leads(name, id))
+        peeked_[id] = rows_of(*state);
+    } catch (const store_error&) {  // a fault of its disk has met the look
+      continue;
+    }
+}
+
+void backup_workload::work(std::chrono::seconds span) try {
+  allow(span);
+  saved_ ? restore() : take();
+} catch (const std::runtime_error& problem) {
+  broken_off_ = problem.what();
+}
+
+void backup_workload::take() {
+  auto taken = backup::take_backup(*this, archive_, {});
+  DUNLIN_REACHED("trial.backup_taken");
+  for (auto& bucket : *taken.saved.mutable_buckets()) {
+    if (bucket.unreadable() > 0) mistakes_.push_back(told().back());
+    if (bucket.unreadable() == 0) compare_with_moment(bucket);
+    // What expires could not be compared.
+    auto& settings = *bucket.mutable_record()->mutable_settings();
+    settings.erase(std::remove_if(settings.begin(), settings.end(),
+                                  [](auto& one) { return one.kind() == one.LIFECYCLE; }),
+                   settings.end());
+  }
+  saved_ = std::move(taken.saved);
+}
+
+void backup_workload::restore() {
+  std::set<std::string> sealing_keys;
+  for (const auto& bucket : saved_->buckets())
+    sealing_keys.insert(bucket.sealed_by().begin(), bucket.sealed_by().end());
+  for (const std::string name : restored_buckets) {
+    if (restored_.contains(name)) continue;
+    const auto done =
+        backup::restore_bucket(*this, {archive_, *saved_, sealing_keys}, name, name + "-again");
+    if (done.damaged > 0) mistakes_.push_back(told().back());
+    restored_.insert(name);
+  }
+}
+
+void backup_workload::finish() {
+  for (auto turn = 0; turn < 4 && restored_.size() < restored_buckets.size(); ++turn)
+    work(200s);
+  if (restored_.size() < restored_buckets.size())
+    return mistakes_.push_back("it does not end after the faults: " + broken_off_);
+  cluster().time().run_for(2s);
+  for (const auto* name : restored_buckets)
+    compare_with_copy(*backup::find_bucket(*saved_, name));
+}
+
+std::vector<v1::SavedVersion> backup_workload::versions_of(const v1::SavedBucket& bucket) const {
+  std::vector<v1::SavedVersion> all;
+  for (const auto& named : bucket.rows()) {
+    const auto rows = archive_.rows(named.name());
+    all.insert(all.end(), rows.versions().begin(), rows.versions().end());
+  }
+  return all;
+}
+
+void backup_workload::compare_with_moment(const v1::SavedBucket& bucket) {
+  const auto& id = bucket.record().id();
+  for (const auto& [partition, rows] : peeked_) {
+    v1::PartitionState state;
+    state.ParseFromString(rows.of(table::meta).at("state"));
+    if (partition == 0 || !maps::contains(state.moment().range(), bucket_hash(id))) continue;
+    if (auto wrong = first_difference(as_seen(versions_of(bucket)), as_seen(rows, id));
+        !wrong.empty())
+      mistakes_.push_back(fmt::format("the backup of {} has {}", bucket.record().name(), wrong));
+  }
+}
+
+void backup_workload::compare_with_copy(const v1::SavedBucket& bucket) {
+  const auto name = bucket.record().name() + "-again";
+  allow(600s);
+  const auto copy = backup::take_backup(*this, archive_, {name});
+  const auto was = versions_of(bucket), is = versions_of(copy.saved.buckets(0));
+  if (auto wrong = first_difference(as_seen(is), as_seen(was)); !wrong.empty())
+    return mistakes_.push_back(fmt::format("{} has {}", name, wrong));
+  const auto bytes_of = [&](const v1::SavedVersion& version) {
+    auto bytes = version.record().body().bytes();
+    for (const auto& one : backup::pieces_of(version))
+      bytes += archive_.get(archive_.name_of(one));
+    return bytes;
+  };
+  for (std::size_t i = 0; i < is.size(); ++i) {
+    const auto& record = is[i].record();
+    const auto bytes = bytes_of(is[i]);
+    const auto has_md5 =
+        record.parts().empty() && !record.has_encryption() && !record.delete_marker();
+    if (bytes != bytes_of(was[i]) ||
+        (has_md5 && crypto::hex(crypto::md5::of(bytes)) != record.etag()))
+      mistakes_.push_back(fmt::format("{}/{} has other bytes", name, is[i].key()));
+  }
+}
+
+}  // namespace dunlin::testkit

@@ -1,0 +1,57 @@
+#include "apps/dunlin/rollout.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+using namespace dunlin;
+using namespace dunlin::commands;
+
+namespace {
+
+struct Rollout : testing::Test {
+  Rollout() {
+    now.health = verdict::ok;
+    now.partitions.emplace_back().release = 6;
+    add("n1", {"database", "storage"});
+    add("n2", {"database", "storage", "access"});
+    add("n3", {"database", "storage"});
+    add("a1", {"access"});
+  }
+  void add(const node_id& name, std::vector<std::string> roles) {
+    auto& node = now.nodes.emplace_back();
+    node.name = name;
+    node.version = "6.0.0";
+    node.roles = std::move(roles);
+  }
+
+  topology::cluster file;
+  cluster_view now;
+};
+
+}  // namespace
+
+TEST_F(Rollout, U6VotersComeLastAndWhoIsUpgradedOrRemovedIsPassedOver) {
+  now.nodes[0].version = "7.0.0";
+  add("gone", {"storage"});
+  now.nodes.back().state = "removed";
+  const auto plan = plan_rollout(file, now, "7.0.0");
+  EXPECT_THAT(plan.order, testing::ElementsAre("a1", "n2", "n3"));
+  EXPECT_THAT(plan.objections, testing::IsEmpty());
+  EXPECT_THAT(plan.warnings, testing::IsEmpty());
+  EXPECT_THAT(plan_rollout(file, now, {}).order, testing::ElementsAre("a1", "n1", "n2", "n3"));
+}
+
+TEST_F(Rollout, NothingBeginsInAClusterThatIsNotWholeOrWithAReleaseThatCannotReadIt) {
+  EXPECT_THAT(plan_rollout(file, now, "5.0.0").objections,
+              testing::ElementsAre(testing::HasSubstr("which 5.0.0 cannot read")));
+  now.health = verdict::degraded;
+  now.reason = "down: n2";
+  EXPECT_THAT(plan_rollout(file, now, {}).objections,
+              testing::ElementsAre("the cluster is degraded: down: n2"));
+}
+
+TEST_F(Rollout, SaysWhereClientsWillNotice) {
+  now.nodes.resize(2);
+  file.options.partition_replicas = 1;
+  EXPECT_THAT(plan_rollout(file, now, {}).warnings, testing::SizeIs(3));
+}
