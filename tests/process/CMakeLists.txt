@@ -4,7 +4,7 @@ if(TARGET dunlin)
   foreach(name first_object clients topology_edits replaced_disks released_data hosts kill_a_node restart_and_drain coherence roles balance access full_disk bad_input operators trial overload shell discovery regions region_cut moves released_growth backup renewal upgrade machines)
     add_test(NAME process.${name}
       COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py -v)
-    set_tests_properties(process.${name} PROPERTIES LABELS process RUN_SERIAL TRUE TIMEOUT 200 SKIP_RETURN_CODE 77
+    set_tests_properties(process.${name} PROPERTIES LABELS process RUN_SERIAL TRUE TIMEOUT 300 SKIP_RETURN_CODE 77
       ENVIRONMENT "DUNLIN_BINARY=$<TARGET_FILE:dunlin>;DUNLIN_CHECK=$<TARGET_FILE:dunlin-check>;DUNLIN_OVERLOAD=$<TARGET_FILE:dunlin-overload>;PYTHONDONTWRITEBYTECODE=1")
   endforeach()
 

@@ -25,6 +25,9 @@ namespace {
 /// The buckets of other workloads come and go.
 constexpr std::array restored_buckets{"kept", "mix"};
 
+constexpr auto doomed_path = "/doomed/object";
+constexpr std::size_t doomed_bytes = 140'000;  // too many for a row
+
 backup::archive plain_archive(backup::shelf& on) {
   crypto::seeded_random random{1};
   return backup::archive::open_or_make(on, {}, random);
@@ -73,7 +76,7 @@ virtual_surroundings::virtual_surroundings(virtual_cluster& cluster)
     : cluster_{cluster}, random_{cluster.seed() * 48271 + 7} {}
 
 result<v1::PorterAnswer> virtual_surroundings::call(const v1::PorterCall& what) {
-  const auto through = cluster_.any_access_node(random_);
+  const auto through = any_node();
   const auto porter = cluster_.runs(through) ? cluster_.porter(through) : porter_actor{};
   if (!porter) return ec::unavailable;
   const auto heard = std::make_shared<std::optional<result<v1::PorterAnswer>>>();
@@ -101,8 +104,7 @@ backup_workload::backup_workload(virtual_cluster& cluster)
 
 // A backup of much data reads pages long after their rows, and rows long after its moment.
 result<v1::PorterAnswer> backup_workload::call(const v1::PorterCall& what) {
-  if (what.query().query().has_read_moment() && std::exchange(dawdles_, false))
-    pause(std::min<std::chrono::milliseconds>(cluster().shape().tuning.garbage_grace + 4s, 10s));
+  if (what.query().query().has_read_moment() && std::exchange(dawdles_, false)) dawdle();
   auto answer = virtual_surroundings::call(what);
   if (what.commands().empty() || !answer) return answer;
   const auto& moment = what.commands(0).command().moment();
@@ -112,6 +114,16 @@ result<v1::PorterAnswer> backup_workload::call(const v1::PorterCall& what) {
   for (const auto& one : what.commands())
     peek(one.route().partition(), moment.id());
   return answer;
+}
+
+// Where that does not take too long, until a collector has come by the pages of a deleted object.
+void backup_workload::dawdle() {
+  cluster().call(any_node(), "DELETE", doomed_path);
+  const auto& tuning = cluster().shape().tuning;
+  const auto collected = tuning.garbage_grace + 4 * tuning.collect_interval + 2s;
+  const auto span = std::chrono::ceil<std::chrono::seconds>(collected <= 25s ? collected : 4s);
+  pause(span);
+  allow_more(span);
 }
 
 void backup_workload::peek(partition_id id, std::uint64_t moment) {
@@ -134,6 +146,8 @@ void backup_workload::work(std::chrono::seconds span) try {
 }
 
 void backup_workload::take() {
+  cluster().call(any_node(), "PUT", "/doomed");
+  cluster().call(any_node(), "PUT", doomed_path, {}, std::string(doomed_bytes, 'd'));
   auto taken = backup::take_backup(*this, archive_, {});
   DUNLIN_REACHED("trial.backup_taken");
   for (auto& bucket : *taken.saved.mutable_buckets()) {

@@ -19,6 +19,7 @@ public:
 
   /// After that the work is broken off.
   void allow(std::chrono::seconds span) { end_ = cluster_.time().now() + span; }
+  void allow_more(std::chrono::seconds span) { end_ += span; }
   const std::vector<std::string>& told() const { return told_; }
 
   result<v1::PorterAnswer> call(const v1::PorterCall& what) override;
@@ -31,6 +32,7 @@ public:
 
 protected:
   virtual_cluster& cluster() const { return cluster_; }
+  node_id any_node() { return cluster_.any_access_node(random_); }
 
 private:
   virtual_cluster& cluster_;
@@ -51,6 +53,7 @@ public:
 
 private:
   result<v1::PorterAnswer> call(const v1::PorterCall& what) override;
+  void dawdle();
   void peek(partition_id id, std::uint64_t moment);
   void take();
   void restore();
