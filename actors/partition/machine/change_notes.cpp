@@ -33,11 +33,11 @@ void change_notes::note(table where, std::string_view key) {
   v1::RowPlace place;
   place.set_table(static_cast<std::uint32_t>(where));
   place.set_key(std::string(key));
-  rows_.put(table::meta, note_row(ranges.changes()), place.SerializeAsString());
+  below().put(table::meta, note_row(ranges.changes()), place.SerializeAsString());
 }
 
 void change_notes::put(table where, std::string_view key, std::string_view value) {
-  rows_.put(where, key, value);
+  below().put(where, key, value);
   if (!gives()) return;
   if (where == table::garbage
           ? lies_in(state_->ranges().range(), context::parse<v1::GarbageRecord>(value))
@@ -46,7 +46,7 @@ void change_notes::put(table where, std::string_view key, std::string_view value
 }
 
 void change_notes::erase(table where, std::string_view key) {
-  rows_.erase(where, key);
+  below().erase(where, key);
   if (gives() && is_given(where, key) && !planted(bug::changed_row_not_carried)) note(where, key);
 }
 

@@ -2,8 +2,8 @@
 /// partition is giving away: these are read again (docs/decisions/0032). Internal to the machine.
 #pragma once
 
+#include "actors/partition/machine/store_layer.hpp"
 #include "messages/dunlin/v1/stored.pb.h"
-#include "runtime/storage/kv_store.hpp"
 
 #include <array>
 #include <string>
@@ -25,9 +25,9 @@ bool lies_in(const v1::HashRange& range, const v1::GarbageRecord& garbage);
 inline constexpr std::string_view note_prefix = "changed/";
 std::string note_row(std::uint64_t number);
 
-class change_notes final : public kv_store {
+class change_notes final : public store_layer {
 public:
-  explicit change_notes(kv_store& rows) : rows_{rows} {}
+  using store_layer::store_layer;
 
   /// It says what is given, counts the notes, and outlives this.
   void follow(v1::PartitionState& state) { state_ = &state; }
@@ -36,24 +36,11 @@ public:
   void put(table where, std::string_view key, std::string_view value) override;
   void erase(table where, std::string_view key) override;
 
-  std::optional<std::string> get(table where, std::string_view key) override {
-    return rows_.get(where, key);
-  }
-  void scan(table where, std::string_view from, const visitor& visit) override {
-    rows_.scan(where, from, visit);
-  }
-  void scan_back(table where, std::string_view from, const visitor& visit) override {
-    rows_.scan_back(where, from, visit);
-  }
-  void commit() override { rows_.commit(); }
-  void checkpoint() override { rows_.checkpoint(); }
-
 private:
   bool gives() const { return state_->ranges().part() == v1::RangeState::GIVES && !paused_; }
   bool is_given(table where, std::string_view key) const;
   void note(table where, std::string_view key);
 
-  kv_store& rows_;
   v1::PartitionState* state_ = nullptr;
   bool paused_ = false;
 };

@@ -20,22 +20,22 @@ std::string former_row(table where, std::string_view key) {
 bool former_rows::keep(table where, std::string_view key) {
   if (!state_->has_moment() || paused_ || !is_saved(where, state_->partition() == 0)) return false;
   const auto row = former_row(where, key);
-  if (const auto kept = rows_.get(table::meta, row)) return !kept->empty();
+  if (const auto kept = below().get(table::meta, row)) return !kept->empty();
   DUNLIN_REACHED("machine.former_row_kept");
-  const auto value = rows_.get(where, key);
-  rows_.put(table::meta, row, value ? '=' + *value : std::string{});
+  const auto value = below().get(where, key);
+  below().put(table::meta, row, value ? '=' + *value : std::string{});
   return value.has_value();
 }
 
 void former_rows::put(table where, std::string_view key, std::string_view value) {
   if (!planted(bug::later_row_backed_up)) keep(where, key);
-  rows_.put(where, key, value);
+  below().put(where, key, value);
 }
 
 void former_rows::erase(table where, std::string_view key) {
   const auto is_body = where == table::bodies;
   if (keep(is_body ? table::objects : where, key) && is_body) return;
-  rows_.erase(where, key);
+  below().erase(where, key);
 }
 
 }  // namespace dunlin::machine

@@ -2,8 +2,8 @@
 /// backup holds a moment (docs/decisions/0033). Internal to the machine.
 #pragma once
 
+#include "actors/partition/machine/store_layer.hpp"
 #include "messages/dunlin/v1/stored.pb.h"
-#include "runtime/storage/kv_store.hpp"
 
 #include <string>
 #include <string_view>
@@ -17,9 +17,9 @@ bool is_saved(table where, bool root);
 inline constexpr std::string_view former_prefix = "former/";
 std::string former_row(table where, std::string_view key);
 
-class former_rows final : public kv_store {
+class former_rows final : public store_layer {
 public:
-  explicit former_rows(kv_store& rows) : rows_{rows} {}
+  using store_layer::store_layer;
 
   /// It says whether a moment is held, and outlives this.
   void follow(const v1::PartitionState& state) { state_ = &state; }
@@ -29,23 +29,10 @@ public:
   /// The body of a former row stays until that goes.
   void erase(table where, std::string_view key) override;
 
-  std::optional<std::string> get(table where, std::string_view key) override {
-    return rows_.get(where, key);
-  }
-  void scan(table where, std::string_view from, const visitor& visit) override {
-    rows_.scan(where, from, visit);
-  }
-  void scan_back(table where, std::string_view from, const visitor& visit) override {
-    rows_.scan_back(where, from, visit);
-  }
-  void commit() override { rows_.commit(); }
-  void checkpoint() override { rows_.checkpoint(); }
-
 private:
   /// True: the row was there at the moment that is held.
   bool keep(table where, std::string_view key);
 
-  kv_store& rows_;
   const v1::PartitionState* state_ = nullptr;
   bool paused_ = false;
 };
