@@ -122,13 +122,17 @@ std::uint64_t raise_open_files() {
   return files.rlim_cur;
 }
 
-std::string own_binary() {
+static std::string program_at(const std::string& link) {
   std::error_code error;
-  auto path = fs::read_symlink("/proc/self/exe", error).string();
+  auto path = fs::read_symlink(link, error).string();
   // A rebuild replaces the file under a running program; the new one is at the same place.
   if (constexpr std::string_view gone = " (deleted)"; path.ends_with(gone))
     path.resize(path.size() - gone.size());
   return path;
 }
+
+std::string own_binary() { return program_at("/proc/self/exe"); }
+
+std::string program_of(pid_t pid) { return program_at(fmt::format("/proc/{}/exe", pid)); }
 
 }  // namespace dunlin::commands

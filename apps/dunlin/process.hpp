@@ -51,5 +51,6 @@ std::uint64_t raise_open_files();
 
 /// This very program, for starting itself again.
 std::string own_binary();
+std::string program_of(pid_t pid);
 
 }  // namespace dunlin::commands

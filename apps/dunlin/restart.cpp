@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <filesystem>
 #include <iostream>
 #include <thread>
 
@@ -26,14 +25,6 @@ struct roll_wish {
   bool only_check = false;
   int wait_s = 600;
 };
-
-std::string program_of(pid_t pid) {
-  std::error_code error;
-  auto path = std::filesystem::read_symlink(fmt::format("/proc/{}/exe", pid), error).string();
-  if (constexpr std::string_view gone = " (deleted)"; path.ends_with(gone))
-    path.resize(path.size() - gone.size());
-  return path;
-}
 
 /// Empty: `dunlin up` would start its nodes again, and as this program where that is wanted.
 std::string supervisor_objection(const topology::cluster& of, const roll_wish& wish) {
