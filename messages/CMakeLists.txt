@@ -28,5 +28,5 @@ dunlin_library(vocabulary SOURCES page_id.cpp vocabulary.cpp bucket_hash.cpp run
   ALONE unfilled.cpp)
 dunlin_library(query_type SOURCES query_type.cpp LINK dunlin::protocol)
 dunlin_library(releases SOURCES releases.cpp LINK dunlin::protocol)
-dunlin_library(cluster_map SOURCES cluster_map.cpp LINK dunlin::protocol dunlin::vocabulary)
+dunlin_library(cluster_map SOURCES cluster_map.cpp subject.cpp LINK dunlin::protocol dunlin::vocabulary)
 dunlin_library(messages SOURCES error.cpp LINK dunlin::cluster_map dunlin::releases dunlin::vocabulary dunlin::protocol caf::core)

@@ -1,6 +1,7 @@
 #include "messages/cluster_map.hpp"
 
 #include <map>
+#include <utility>
 
 namespace dunlin::maps {
 
@@ -128,12 +129,81 @@ v1::HashRange hashes(std::uint64_t first, std::uint64_t last) {
   return range;
 }
 
+v1::HashRange range_of(const v1::PartitionRecord& of) {
+  auto range = hashes(of.first_hash(), of.last_hash());
+  range.set_from(of.from());
+  range.set_until(of.until());
+  return range;
+}
+
+void set_range(v1::PartitionRecord& of, const v1::HashRange& range) {
+  of.set_first_hash(range.first());
+  of.set_last_hash(range.last());
+  of.set_from(range.from());
+  of.set_until(range.until());
+}
+
+std::optional<spot> end_of(const v1::HashRange& range) {
+  if (!range.until().empty()) return spot{range.last(), range.until()};
+  if (range.last() == UINT64_MAX) return std::nullopt;
+  return spot{range.last() + 1};
+}
+
+bool contains(const v1::HashRange& range, const spot& one) {
+  return one.hash >= range.first() && one.hash <= range.last() &&
+         (one.hash > range.first() || one.item >= range.from()) &&
+         (one.hash < range.last() || range.until().empty() || one.item < range.until());
+}
+
+bool touches(const v1::HashRange& range, std::string_view bucket_id) {
+  return contains(range, spot::of(bucket_id)) || range.from().starts_with(bucket_id);
+}
+
+std::string next_key(const v1::HashRange& range, std::string_view bucket_id) {
+  return range.until().starts_with(bucket_id) ? range.until().substr(bucket_id.size()) : "";
+}
+
+bool is_well_formed(const v1::HashRange& range) {
+  const auto is_sound = [](std::uint64_t hash, const std::string& item) {
+    return item.empty() || (item.size() > spot::id_bytes && spot::of_item(item).hash == hash);
+  };
+  const auto end = end_of(range);
+  return is_sound(range.first(), range.from()) && is_sound(range.last(), range.until()) &&
+         (!end || begin_of(range) < *end);
+}
+
+bool cover_all(std::vector<v1::HashRange> ranges) {
+  std::erase_if(ranges, is_empty);
+  std::ranges::sort(ranges, {}, begin_of);
+  std::optional next{spot{}};
+  for (const auto& one : ranges)
+    if (!is_well_formed(one) || std::exchange(next, end_of(one)) != begin_of(one)) return false;
+  return !next;
+}
+
+const v1::PartitionRecord* owner(const v1::ClusterMap& map, const spot& of) {
+  const auto found = std::ranges::find_if(map.partitions(), [&](const auto& one) {
+    return one.first_hash() <= of.hash && of.hash <= one.last_hash() && contains(range_of(one), of);
+  });
+  return found == map.partitions().end() ? nullptr : &*found;
+}
+
+v1::HashRange from_on(v1::HashRange range, const spot& cut) {
+  range.set_first(cut.hash);
+  range.set_from(cut.item);
+  return range;
+}
+
 v1::HashRange without(const v1::HashRange& range, const v1::HashRange& part) {
-  return part.first() == range.first() ? no_hashes() : hashes(range.first(), part.first() - 1);
+  if (begin_of(part) == begin_of(range)) return no_hashes();
+  auto left = range;
+  left.set_last(part.from().empty() ? part.first() - 1 : part.first());
+  left.set_until(part.from());
+  return left;
 }
 
 v1::HashRange with(const v1::HashRange& range, const v1::HashRange& part) {
-  return is_empty(range) ? part : hashes(range.first(), part.last());
+  return is_empty(range) ? part : from_on(part, begin_of(range));
 }
 
 v1::ChangeLayout difference(const v1::ClusterMap& before, const v1::ClusterMap& after) {

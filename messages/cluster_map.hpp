@@ -3,10 +3,12 @@
 #pragma once
 
 #include "messages/dunlin/v1/stored.pb.h"
+#include "messages/spot.hpp"
 #include "messages/vocabulary.hpp"
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <vector>
@@ -47,12 +49,24 @@ std::uint32_t founded_partitions(const v1::ClusterMap& map);
 v1::HashRange hashes(std::uint64_t first, std::uint64_t last);
 inline v1::HashRange no_hashes() { return hashes(1, 0); }
 inline bool is_empty(const v1::HashRange& range) { return range.first() > range.last(); }
-inline bool contains(const v1::HashRange& range, std::uint64_t hash) {
-  return hash >= range.first() && hash <= range.last();
-}
-inline v1::HashRange range_of(const v1::PartitionRecord& of) {
-  return hashes(of.first_hash(), of.last_hash());
-}
+v1::HashRange range_of(const v1::PartitionRecord& of);
+void set_range(v1::PartitionRecord& of, const v1::HashRange& range);
+inline spot begin_of(const v1::HashRange& range) { return {range.first(), range.from()}; }
+/// The first that is not in it; none: it goes through the last.
+std::optional<spot> end_of(const v1::HashRange& range);
+bool contains(const v1::HashRange& range, const spot& one);
+/// Whether it has any of the bucket's keys.
+bool touches(const v1::HashRange& range, std::string_view bucket_id);
+/// The bucket's first key behind the range, if that ends within it; else empty.
+std::string next_key(const v1::HashRange& range, std::string_view bucket_id);
+/// Where it begins or ends within a bucket, it names that bucket and a key.
+bool is_well_formed(const v1::HashRange& range);
+/// Whether each spot is in just one of them.
+bool cover_all(std::vector<v1::HashRange> ranges);
+/// Null: the map has a hole.
+const v1::PartitionRecord* owner(const v1::ClusterMap& map, const spot& of);
+/// What `range` has from `cut` on.
+v1::HashRange from_on(v1::HashRange range, const spot& cut);
 /// `part` is all of `range`, or its upper end.
 v1::HashRange without(const v1::HashRange& range, const v1::HashRange& part);
 /// `range` is empty, or ends just before `part`.

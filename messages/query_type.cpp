@@ -25,6 +25,7 @@ std::string_view type_of(const v1::PartitionQuery& query) {
     case q::kGetBody:
     case q::kReadRange:
     case q::kReadMoment:
+    case q::kWeigh:
     case q::kGetNews:
     case q::kGetChangeAge:
     case q::BODY_NOT_SET: break;

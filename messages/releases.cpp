@@ -38,6 +38,18 @@ static bool came_with_versions(const v1::Command& command) {
   }
 }
 
+template <class Range>
+static bool cuts_a_bucket(const Range& range) {
+  return !range.from().empty() || !range.until().empty();
+}
+
+static bool came_with_pieces(const v1::Command& command) {
+  const auto& map = command.change_layout().changed();
+  return cuts_a_bucket(command.range().give()) || cuts_a_bucket(command.range().take()) ||
+         cuts_a_bucket(map.handover().range()) ||
+         std::ranges::any_of(map.partitions(), cuts_a_bucket<v1::PartitionRecord>);
+}
+
 std::uint32_t release_needed(const v1::Command& command) {
   switch (command.body_case()) {
     case v1::Command::kRaiseRelease: return std::max(1u, command.raise_release().release());
@@ -45,7 +57,9 @@ std::uint32_t release_needed(const v1::Command& command) {
     case v1::Command::kRestoreRows: return 1;
     case v1::Command::kSetQuota: return release_of_quotas;
     case v1::Command::kRange:
-    case v1::Command::kChangeLayout: return release_of_moves;
+    case v1::Command::kChangeLayout:
+      return came_with_pieces(command) ? release_of_pieces : release_of_moves;
+    case v1::Command::kPiece: return release_of_pieces;
     case v1::Command::kMoment:
     case v1::Command::kRevival: return release_of_backups;
     case v1::Command::kWorld: return release_of_regions;

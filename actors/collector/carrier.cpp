@@ -52,7 +52,10 @@ public:
 
   v1::Holdings holdings() const {
     v1::Holdings all;
-    auto held = options_.held().value_or(held_sets{}).bytes;
+    auto pages = options_.held().value_or(held_sets{});
+    all.set_page_room(pages.room);
+    all.set_page_capacity(pages.capacity);
+    auto& held = pages.bytes;
     for (const auto& [id, one] : sets_)
       held.try_emplace(id);
     for (const auto& [id, bytes] : held) {
@@ -105,12 +108,22 @@ private:
           work.now() + std::exchange(one->rest, std::min(2 * one->rest, give_up_again_max));
   }
 
+  /// Others rely on it that a node which goes has handed over all that it had.
+  void expect_all_disks(const carrying& job) const {
+    if (const auto held = options_.held();
+        job.what == carrying::task::hand_over && held && !held->away.empty())
+      throw collector::hindrance{"its disk " + held->away +
+                                 " is away: bring it back, or take it out of the file"};
+  }
+
   coro::task<void> run(carrying job, std::uint64_t bytes) {
     co_await work.sleep({});  // not inside look()
     collector::carrier_round round{work, options_, job, {}};
     round.goes_on = [this, job] { return find(job) != nullptr && job.rank <= most_urgent_; };
     try {
+      expect_all_disks(job);
       co_await collector::carry(std::move(round));
+      expect_all_disks(job);
       end(job, bytes, nullptr);
     } catch (const collector::hindrance& met) {
       log::debug("carrier.hindered", {{"replica_set", job.set}, {"why", met.sentence}});

@@ -21,6 +21,8 @@ namespace dunlin {
 struct held_sets {
   std::map<std::uint32_t, std::uint64_t> bytes;
   bool full = false;
+  std::uint64_t room = 0, capacity = 0;
+  std::string away{};  ///< a disk whose pages may yet come back; empty: none is
 };
 
 struct carrier_options {

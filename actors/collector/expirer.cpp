@@ -74,6 +74,8 @@ static void next_command(self_pointer self) {
   v1::RoutedCommand wish;
   wish.mutable_route()->set_bucket_id(state.buckets.back().id());
   *wish.mutable_command() = state.commands.front();
+  if (wish.command().has_forget_garbage() && state.walk->answered_by() != 0)
+    wish.mutable_route()->set_partition(state.walk->answered_by());
   route(self, std::move(wish), [self](const v1::CommandReply& reply) {
     auto& state = self->state;
     const auto sent = std::move(state.commands.front());

@@ -132,7 +132,8 @@ std::vector<v1::Command> expiry_walk::on_answer(const v1::LifecycleRules& rules,
   if (listed.status() != v1::CommandReply::OK) stage_ = stage::through;
   if (stage_ == stage::through) return {};
   // A partition's time moves with its log, in which nothing may have happened for days.
-  if (!std::exchange(begun_, true) && listed.leader_time_ms() + stillness_ms_max < now_ms) {
+  answered_by_ = listed.partition();
+  if (met_.insert(answered_by_).second && listed.leader_time_ms() + stillness_ms_max < now_ms) {
     v1::Command nothing;
     nothing.mutable_forget_garbage();
     return {std::move(nothing)};

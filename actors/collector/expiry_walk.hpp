@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,9 @@ public:
   std::vector<v1::Command> on_answer(const v1::LifecycleRules& rules, const v1::QueryReply& listed,
                                      std::int64_t now_ms);
 
+  /// Whose time the last answer had: a command that names no bucket is to move that.
+  partition_id answered_by() const { return answered_by_; }
+
 private:
   void judge(const v1::LifecycleRules& rules, const v1::ListedObject& one, std::int64_t now_ms,
              v1::RemoveVersions& to);
@@ -47,7 +51,8 @@ private:
   std::string bucket_id_;
   std::uint32_t page_items_;
   stage stage_ = stage::versions;
-  bool begun_ = false;
+  std::set<partition_id> met_;
+  partition_id answered_by_ = 0;
   std::optional<v1::ListedObject> last_;  ///< of the next one, if that is of its key: the successor
   std::uint64_t noncurrent_ = 0;          ///< of its key so far
   /// The key's newest version, while that is a marker which is due and all behind it are too.

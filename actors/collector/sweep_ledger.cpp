@@ -1,6 +1,7 @@
 #include "actors/collector/sweep_ledger.hpp"
 
 #include "messages/bucket_hash.hpp"
+#include "messages/cluster_map.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/observe/planted.hpp"
 
@@ -13,7 +14,8 @@ void sweep_ledger::begin(const v1::ClusterMap& map) {
   epoch_ = map.epoch();
   owners_.clear();
   for (const auto& partition : map.partitions())
-    if (partition.first_hash() <= partition.last_hash()) owners_[partition.last_hash()] = partition;
+    if (const auto range = maps::range_of(partition); !maps::is_empty(range))
+      owners_[maps::begin_of(range)] = partition;
   notes_.clear();
   tallies_.clear();
   strangers_.clear();
@@ -21,9 +23,10 @@ void sweep_ledger::begin(const v1::ClusterMap& map) {
 }
 
 std::optional<partition_id> sweep_ledger::owner(const v1::Item& item) const {
-  const auto hash = bucket_hash(item.bucket_id());
-  const auto found = owners_.lower_bound(hash);
-  if (found == owners_.end() || found->second.first_hash() > hash) return std::nullopt;
+  const auto where = spot::of(item.bucket_id(), item.key());
+  auto found = owners_.upper_bound(where);
+  if (found == owners_.begin() || !maps::contains(maps::range_of((--found)->second), where))
+    return std::nullopt;
   return found->second.id();
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/collector/collector_plan.hpp"
+#include "messages/spot.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -118,8 +119,8 @@ private:
   bool too_many(const tally& of) const;
 
   sweep_limits limits_;
-  std::uint64_t epoch_ = 0, epoch_before_ = 0;           ///< of this sweep's map, of before_'s
-  std::map<std::uint64_t, v1::PartitionRecord> owners_;  ///< by last hash
+  std::uint64_t epoch_ = 0, epoch_before_ = 0;  ///< of this sweep's map, of before_'s
+  std::map<spot, v1::PartitionRecord> owners_;  ///< by where they begin
   std::map<partition_id, last_word> heard_;
   std::uint64_t gone_back_ = 0;
   std::map<place, noted_run> before_, notes_;  ///< of the last sweep and of this one

@@ -30,7 +30,7 @@ void replica_turns::apply(const raft::entry& e) {
   std::vector<v1::CommandReply> replies;
   v1::CommandBatch batch;
   v1::RaftConfiguration members;
-  const auto range = std::pair{machine_->first_hash(), machine_->last_hash()};
+  const auto range = machine_->range().SerializeAsString();
   // Unreadable is unreadable on every replica alike.
   if (e.kind == raft::entry_kind::command && batch.ParseFromString(*e.data))
     machine_->apply(e.index, e.term, batch, replies);
@@ -38,7 +38,7 @@ void replica_turns::apply(const raft::entry& e) {
     configure(e, members);
   else
     machine_->skip(e.index, e.term);
-  if (range != std::pair{machine_->first_hash(), machine_->last_hash()}) {
+  if (range != machine_->range().SerializeAsString()) {
     changes_.forget(now_us());
     inherited_through_ = machine_->tick();
   }

@@ -52,7 +52,7 @@ caf::result<v1::CommandReply> replica_turns::on_command(const v1::PartitionComma
   // As before release 4: its sender writes pages instead, for which other disks may have room.
   if (!take_room_for_body(wish.command()))
     return make_error(ec::unsupported, "no room for small bodies");
-  ++requests_;
+  requests_.add(wish.command());
   return self_->delegate(leader_, wish);
 }
 
@@ -102,8 +102,12 @@ void replica_turns::answer_reads(const raft::ready& work) {
 }
 
 void replica_turns::answer(waiting_reads::read& one) {
-  ++requests_;
+  requests_.add(one.query);
   if (options_.looked_up) options_.looked_up(one.query);
+  if (one.query.weigh().by_use()) {
+    one.promise.deliver(machine_->weigh(requests_.items()));
+    return;
+  }
   auto reply = one.query.has_get_change_age() ? change_age(one.query.get_change_age())
                                               : machine_->answer(one.query);
   if (reply.status() == v1::CommandReply::BODY_DAMAGED)

@@ -64,14 +64,16 @@ void replica_turns::on_retire() {
 void replica_turns::describe_for_steward(v1::ReplicaStatus& to) try {
   const auto verified = !verifying_->from && verifying_->mending == 0 && !verifying_->again;
   to.set_coming(!maps::has(core_->voters(), options_.self) || (duty_.coming && !verified));
-  to.set_requests(requests_);
+  to.set_requests(requests_.count());
   if (!machine_) return;
   const auto& applied = machine_->configuration();
   if (applied.outgoing().empty()) to.set_order(applied.order());
-  to.set_first_hash(machine_->first_hash());
-  to.set_last_hash(machine_->last_hash());
+  const auto range = machine_->range();
+  to.set_first_hash(range.first());
+  to.set_last_hash(range.last());
+  to.set_from(range.from());
+  to.set_until(range.until());
   to.set_bytes(options_.store->used_bytes());
-  *to.mutable_used() = machine_->used_hashes();
 } catch (const store_error& error) {
   stop("status", error.code(), error.what());
 }

@@ -6,6 +6,7 @@
 #include "actors/partition/change_memory.hpp"
 #include "actors/partition/disk_watch.hpp"
 #include "actors/partition/partition_replica.hpp"
+#include "actors/partition/request_tally.hpp"
 #include "actors/partition/unstored_steps.hpp"
 #include "actors/partition/waiting_reads.hpp"
 
@@ -142,7 +143,7 @@ private:
   std::vector<node_id> led_voters_;      // as the leader was told
   bool led_with_others_ = false;         // likewise
   std::uint64_t inherited_through_ = 0;  // ticks whose changes a giver has made
-  std::uint64_t requests_ = 0;
+  request_tally requests_;
   raft::term_t told_term_ = 0;  // whose leader leader_known has heard of
   std::map<raft::index_t, proposal> proposals_;
   change_memory changes_;              // that are announced

@@ -1,7 +1,8 @@
-/// CLUSTER VIEW: the router's copy of the cluster map, as plain values: which partition a bucket
+/// CLUSTER VIEW: the router's copy of the cluster map, as plain values: which partition a key
 /// lives in, which nodes hold a partition, who of them probably leads.
 #pragma once
 
+#include "messages/spot.hpp"
 #include "messages/vocabulary.hpp"
 
 #include <algorithm>
@@ -17,6 +18,7 @@ struct partition_place {
   std::uint64_t first_hash = 0;
   std::uint64_t last_hash = 0;  ///< inclusive
   std::vector<node_id> nodes;
+  std::string from{};  ///< the item with which it begins, if that is within a bucket
 };
 
 class cluster_view {
@@ -37,8 +39,12 @@ public:
     auto root = std::move(places_[0]);
     places_.clear();
     places_[0] = std::move(root);
-    for (auto& place : places)
+    beginnings_.clear();
+    for (auto& place : places) {
+      if (place.id != 0 && place.first_hash <= place.last_hash)
+        beginnings_.emplace(spot{place.first_hash, place.from}, place.id);
       places_[place.id] = std::move(place);
+    }
     std::erase_if(leaders_, [&](const auto& guess) {
       const auto* all = nodes(guess.first);
       return !all || std::find(all->begin(), all->end(), guess.second) == all->end();
@@ -46,10 +52,11 @@ public:
     return true;
   }
 
-  std::optional<partition_id> owner(std::uint64_t hash) const {
-    for (const auto& [id, place] : places_)
-      if (id != 0 && hash >= place.first_hash && hash <= place.last_hash) return id;
-    return std::nullopt;
+  std::optional<partition_id> owner(const spot& of) const {
+    const auto next = beginnings_.upper_bound(of);
+    if (next == beginnings_.begin()) return std::nullopt;
+    const auto id = std::prev(next)->second;
+    return of.hash <= places_.at(id).last_hash ? std::optional{id} : std::nullopt;
   }
 
   const std::vector<node_id>* nodes(partition_id id) const {
@@ -87,6 +94,7 @@ private:
   bool known_ = false;
   std::uint64_t epoch_ = 0;
   std::map<partition_id, partition_place> places_;
+  std::map<spot, partition_id> beginnings_;
   std::map<partition_id, node_id> leaders_;
 };
 

@@ -1,10 +1,11 @@
 #include "actors/partition_router/partition_router.hpp"
 
-#include "messages/bucket_hash.hpp"
+#include "actors/partition_router/piece_walk.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/error.hpp"
 #include "messages/releases.hpp"
+#include "messages/subject.hpp"
 #include "runtime/ask.hpp"
 #include "runtime/observe/log.hpp"
 
@@ -43,7 +44,7 @@ std::vector<partition_place> places(const v1::ClusterMap& map) {
   std::vector<partition_place> all;
   for (const auto& one : maps::all_partitions(map))
     if (one.id() != 0 || !maps::is_as_founded(map))
-      all.push_back({one.id(), one.first_hash(), one.last_hash(), maps::holders(one)});
+      all.push_back({one.id(), one.first_hash(), one.last_hash(), maps::holders(one), one.from()});
   return all;
 }
 
@@ -106,6 +107,7 @@ void send_command(self_pointer self, const partition_actor& to, const core::send
 void send_query(self_pointer self, const partition_actor& to, const core::send& out,
                 v1::PartitionQuery query) {
   query.set_partition(out.partition);
+  if (query.has_list_objects() || query.has_list_uploads()) query.set_goes_on(true);
   const attempt_hop step{self, out, query.trace_id()};
   ask(
       self, to, out.timeout, std::move(query),
@@ -205,20 +207,68 @@ void deliver_map(self_pointer self, caf::response_promise& promise) {
   promise.deliver(*state.map);
 }
 
-void deliver_reply(state_type::command_task& task) {
+/// Each step of a walk is a wish like any other, within the time of the whole.
+template <class Reply, class Routed>
+coro::async<result<Reply>> take_step(self_pointer self, Routed wish, std::string_view bucket_id,
+                                     core::time until) {
+  const auto left = until - now(self);
+  if (left <= core::time::zero()) return coro::ready<result<Reply>>(ec::timed_out);
+  wish.mutable_route()->set_bucket_id(std::string{bucket_id});
+  wish.mutable_route()->set_one_piece(true);
+  wish.set_timeout_ms(static_cast<std::uint32_t>(left.count()));
+  return self->state.walks->request<Reply>(partition_router_actor{self},
+                                           left + self->state.options.times.attempt_timeout, wish);
+}
+
+piece_line line_of(self_pointer self, core::time until, const std::string& trace_id) {
+  return {[=](v1::Command command) {
+            v1::RoutedCommand wish;
+            command.set_trace_id(trace_id);
+            *wish.mutable_command() = command;
+            return take_step<v1::CommandReply>(self, wish, subject_of(command).bucket_id, until);
+          },
+          [=](const v1::PartitionQuery& query) {
+            v1::RoutedQuery wish;
+            *wish.mutable_query() = query;
+            return take_step<v1::QueryReply>(self, wish, subject_of(query).bucket_id, until);
+          }};
+}
+
+template <class Reply>
+coro::task<void> deliver_when_walked(coro::task<result<Reply>> walking,
+                                     caf::typed_response_promise<Reply> promise) {
+  auto reply = co_await walking;
+  if (reply)
+    promise.deliver(std::move(*reply));
+  else
+    promise.deliver(make_error(reply.error(), "a piece of its bucket"));
+}
+
+template <class Task, class Request>
+void deliver_reply(self_pointer self, Task& task, const Request& request) {
+  if (!task.walks_until || !needs_walk(request, task.reply)) {
+    task.promise.deliver(std::move(task.reply));
+    return;
+  }
+  auto line = line_of(self, *task.walks_until, request.trace_id());
+  self->state.walks->start(
+      deliver_when_walked(walk(std::move(line), request, std::move(task.reply)), task.promise));
+}
+
+void deliver_reply(self_pointer self, state_type::command_task& task) {
   if (envelope_refused(task.command.command(), task.reply))
     task.promise.deliver(
         make_error(ec::unsupported, "the partition takes only older releases' commands"));
   else
-    task.promise.deliver(std::move(task.reply));
+    deliver_reply(self, task, task.command.command());
 }
 
 void perform(self_pointer self, const core::deliver& out) {
   auto task = self->state.tasks.extract(out.task);
   if (auto* command = std::get_if<state_type::command_task>(&task.mapped()))
-    deliver_reply(*command);
+    deliver_reply(self, *command);
   else if (auto* query = std::get_if<state_type::query_task>(&task.mapped()))
-    query->promise.deliver(std::move(query->reply));
+    deliver_reply(self, *query, query->query);
   else
     deliver_map(self, std::get<state_type::map_task>(task.mapped()).promise);
 }
@@ -239,22 +289,22 @@ void arm(self_pointer self) {
   self->state.timer.arm(self, now(self), self->state.core->next_wake());
 }
 
-core::route to_route(const v1::Route& route) {
-  if (route.to_case() == v1::Route::kBucketId)
-    return core::to_bucket{bucket_hash(route.bucket_id())};
-  return core::to_partition{route.partition()};
-}
-
-template <class Task, class Promise, class Body>
-Promise take_wish(self_pointer self, core::kind what, const v1::Route& route,
-                  std::uint32_t timeout_ms, Promise promise, const Body& body) {
+template <class Task, class Routed, class Promise, class Body>
+Promise take_wish(self_pointer self, core::kind what, const Routed& wish, subject about,
+                  Promise promise, const Body& body) {
   auto& state = self->state;
+  const auto& route = wish.route();
   if (route.to_case() == v1::Route::TO_NOT_SET)
     return promise.deliver(make_error(ec::invalid_argument, "no route"));
+  const auto timeout =
+      wish.timeout_ms() > 0 ? core::time{wish.timeout_ms()} : state.options.times.timeout;
+  core::route to = core::to_partition{route.partition()};
+  state_type::walk_end walks_until;
+  if (route.has_bucket_id()) to = spot::of(route.bucket_id(), about.key);
+  if (route.has_bucket_id() && !route.one_piece()) walks_until = now(self) + timeout;
   const auto id = ++state.last_task;
-  state.tasks.emplace(id, Task{promise, body, {}});
-  perform_all(self,
-              state.core->on_wish(now(self), id, what, to_route(route), core::time{timeout_ms}));
+  state.tasks.emplace(id, Task{promise, body, {}, walks_until});
+  perform_all(self, state.core->on_wish(now(self), id, what, std::move(to), timeout));
   return promise;
 }
 
@@ -277,17 +327,18 @@ partition_router_shell::behavior_type partition_router(self_pointer self,
                                       *random);
   state.figures = std::make_unique<router_figures>(*figures);
   state.options = std::move(options);
+  state.walks.emplace(self);
   return {
       [self](const v1::RoutedCommand& wish) {
         v1::PartitionCommand body;
         *body.mutable_command() = enveloped(wish.command());
         return take_wish<state_type::command_task>(
-            self, core::kind::command, wish.route(), wish.timeout_ms(),
+            self, core::kind::command, wish, subject_of(wish.command()),
             self->make_response_promise<v1::CommandReply>(), body);
       },
       [self](const v1::RoutedQuery& wish) {
         return take_wish<state_type::query_task>(
-            self, core::kind::query, wish.route(), wish.timeout_ms(),
+            self, core::kind::query, wish, subject_of(wish.query()),
             self->make_response_promise<v1::QueryReply>(), wish.query());
       },
       [self](const v1::GetMap& wish) {

@@ -5,6 +5,7 @@
 #include "actors/partition_router/partition_router_core.hpp"
 #include "messages/partition.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/errands.hpp"
 #include "runtime/observe/hop_log.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/performer.hpp"
@@ -36,34 +37,6 @@ struct router_figures {
   counter &attempts, &retries, &failures, &unknown_outcomes;
 };
 
-struct partition_router_state {
-  struct command_task {
-    caf::typed_response_promise<v1::CommandReply> promise;
-    v1::PartitionCommand command;
-    v1::CommandReply reply;  ///< newest
-  };
-  struct query_task {
-    caf::typed_response_promise<v1::QueryReply> promise;
-    v1::PartitionQuery query;
-    v1::QueryReply reply;
-  };
-  struct map_task {
-    caf::typed_response_promise<v1::ClusterMap> promise;
-  };
-
-  partition_router_options options;
-  std::unique_ptr<partition_router_core> core;
-  performer<partition_router_core::effect> effects;
-  std::unique_ptr<router_figures> figures;
-  std::optional<caf::message> map;  ///< newest: a v1::ClusterMap
-  std::uint64_t map_epoch = 0;
-  std::uint64_t map_ordinal = 0;  ///< no map was announced after this one when it was asked for
-  std::map<std::uint64_t, std::variant<command_task, query_task, map_task>> tasks;
-  std::uint64_t last_task = 0;
-  wake_timer timer;
-  static inline const char* name = "partition_router";
-};
-
 /// A replica on the router's own node knows of a leader.
 struct leader_news {
   partition_id partition = 0;
@@ -79,6 +52,39 @@ using partition_router_shell = partition_router_actor::extend<
     caf::reacts_to<v1::ClusterMap>,
     // INTERNAL: the time of some task has come; when it was armed for.
     caf::reacts_to<caf::tick_atom, std::int64_t>>;
+
+struct partition_router_state {
+  /// None: the first answer is the last, whatever pieces the bucket lies in.
+  using walk_end = std::optional<partition_router_core::time>;
+  struct command_task {
+    caf::typed_response_promise<v1::CommandReply> promise;
+    v1::PartitionCommand command;
+    v1::CommandReply reply;  ///< newest
+    walk_end walks_until;
+  };
+  struct query_task {
+    caf::typed_response_promise<v1::QueryReply> promise;
+    v1::PartitionQuery query;
+    v1::QueryReply reply;
+    walk_end walks_until;
+  };
+  struct map_task {
+    caf::typed_response_promise<v1::ClusterMap> promise;
+  };
+
+  partition_router_options options;
+  std::unique_ptr<partition_router_core> core;
+  performer<partition_router_core::effect> effects;
+  std::unique_ptr<router_figures> figures;
+  std::optional<caf::message> map;  ///< newest: a v1::ClusterMap
+  std::uint64_t map_epoch = 0;
+  std::uint64_t map_ordinal = 0;  ///< no map was announced after this one when it was asked for
+  std::map<std::uint64_t, std::variant<command_task, query_task, map_task>> tasks;
+  std::uint64_t last_task = 0;
+  wake_timer timer;
+  std::optional<errands<partition_router_shell>> walks;
+  static inline const char* name = "partition_router";
+};
 
 /// `random` and `figures` outlive the actor.
 partition_router_shell::behavior_type partition_router(

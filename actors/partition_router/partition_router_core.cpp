@@ -107,7 +107,7 @@ void core::run(time now, task_entry& of, effects& out) {
   if (it.deadline <= now) return expire(now, of, out);
   auto target = std::optional<partition_id>{};
   if (const auto* bucket = std::get_if<to_bucket>(&it.where))
-    target = view_.owner(bucket->hash);
+    target = view_.owner(*bucket);
   else
     target = std::get<to_partition>(it.where).id;
   // Only the partition that may have run a command can say so; its answer ends the stamp.

@@ -37,9 +37,7 @@ public:
   struct to_partition {
     partition_id id;
   };
-  struct to_bucket {
-    std::uint64_t hash;
-  };  ///< to where the bucket with this hash lives
+  using to_bucket = spot;  ///< to where this key of a bucket lives
   using route = std::variant<to_partition, to_bucket>;
 
   /// What a partition answered, as far as routing goes.

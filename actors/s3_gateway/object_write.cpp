@@ -37,7 +37,8 @@ cache_written outcome_of(const result<v1::CommandReply>& reply, effect does, std
   if (reply->status() == v1::CommandReply::UNKNOWN_CLIENT) what.outcome = cache_outcome::lost;
   if (reply->status() != v1::CommandReply::OK) return what;
   what.outcome = cache_outcome::lost;
-  if (does == effect::unsaid) return what;
+  // Without a tick: the keys lay in several partitions.
+  if (does == effect::unsaid || reply->tick() == 0) return what;
   what.outcome = removes ? cache_outcome::removed : cache_outcome::changed;
   what.tick = reply->tick();
   what.partition = reply->partition();

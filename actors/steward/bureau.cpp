@@ -20,12 +20,13 @@ bool is_same(const v1::ClusterMap& a, const v1::ClusterMap& b) {
 }
 
 /// None: the map has changed meanwhile.
-coro::task<std::optional<v1::LayoutReport>> try_order(bureau& at, const v1::LayoutOrder& order) {
+coro::task<std::optional<v1::LayoutReport>> try_order(bureau& at, const v1::LayoutOrder& order,
+                                                      const std::optional<spot>& cut) {
   const auto map = co_await at.read_map();
   const auto said = co_await at.survey_all(map);
   const auto as_it_is = at.draft_from(map);
   auto draft = as_it_is;
-  const auto changes = take_order(draft, order, said);
+  const auto changes = take_order(draft, order, said, cut);
   auto report = report_of(draft, said, at.options.budget);
   report.mutable_changes()->Assign(changes.begin(), changes.end());
   if (is_same(draft, as_it_is)) co_return report;
@@ -36,7 +37,7 @@ coro::task<std::optional<v1::LayoutReport>> try_order(bureau& at, const v1::Layo
   // Who has waited for a silent node to answer must not lose to every step meanwhile.
   const auto newer = co_await at.read_map();
   draft = at.draft_from(newer);
-  take_order(draft, order, said);
+  take_order(draft, order, said, cut);
   if (report_of(draft, said, at.options.budget).plan() != report.plan()) co_return std::nullopt;
   const auto written = co_await at.write_map(newer, draft);
   if (!written) co_return std::nullopt;
@@ -130,8 +131,10 @@ std::string bureau::not_upgraded(const v1::ClusterMap& map, const survey& said) 
 coro::task<v1::LayoutReport> carry_out(bureau& at, v1::LayoutOrder order) {
   refusal no{"the map changes all the time: try again", true};
   try {
+    std::optional<spot> cut;
+    if (order.action() == v1::LayoutOrder::SPLIT) cut = co_await find_cut(at, order);
     for (int attempt = 0; attempt < order_attempts; ++attempt) {
-      auto report = co_await try_order(at, order);
+      auto report = co_await try_order(at, order, cut);
       if (report) co_return std::move(*report);
     }
   } catch (const refusal& given) {

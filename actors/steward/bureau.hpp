@@ -46,6 +46,15 @@ private:
 /// An operator's order; what cannot be done is said in the report.
 coro::task<v1::LayoutReport> carry_out(bureau& at, v1::LayoutOrder order);
 
+// cuts.cpp
+
+/// Whether all who answer know buckets that lie in pieces.
+bool may_cut_buckets(const v1::ClusterMap& map, const survey& said);
+/// Both throw setback. None: no place is better than another.
+coro::task<std::optional<spot>> find_cut(bureau& at, due_split what, bool within_buckets);
+/// Of a SPLIT; throws refusal, too.
+coro::task<std::optional<spot>> find_cut(bureau& at, const v1::LayoutOrder& order);
+
 /// Takes the map's handover to its end, or until the office is lost.
 coro::task<void> hand_over(bureau& at, v1::Handover handover);
 

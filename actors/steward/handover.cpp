@@ -52,7 +52,8 @@ public:
 private:
   bool is_hopeless() const {
     const auto now = at_.work.now();
-    return now - moved_at_ > stall_max || (chased_since_ && now - *chased_since_ > chase_max);
+    return refused_ || now - moved_at_ > stall_max ||
+           (chased_since_ && now - *chased_since_ > chase_max);
   }
 
   v1::Command command() const {
@@ -64,6 +65,7 @@ private:
   coro::task<v1::RangeState> tell(partition_id partition, v1::Command what) {
     if (!at_.in_office) throw setback{};
     const auto reply = co_await at_.command(partition, what);
+    refused_ = reply.status() == v1::CommandReply::BUCKET_STATE;
     if (reply.status() != v1::CommandReply::OK || reply.ranges().order() != is_.order())
       throw setback{fmt::format("partition {} answers {}", partition,
                                 v1::CommandReply::Status_Name(reply.status()))};
@@ -162,6 +164,7 @@ private:
   std::chrono::milliseconds moved_at_;
   std::optional<std::chrono::milliseconds> chased_since_;
   bool waited_ = false;
+  bool refused_ = false;  // the bucket has been given a quota meanwhile
 };
 
 }  // namespace

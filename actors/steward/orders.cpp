@@ -30,7 +30,6 @@ public:
   std::vector<std::string> take() {
     switch (order_.action()) {
       case v1::LayoutOrder::SHOW: return {};
-      case v1::LayoutOrder::SPLIT: return {begin_split(draft_, said_, order_.partition(), false)};
       case v1::LayoutOrder::MERGE: return {begin_merge(draft_, order_.partition())};
       case v1::LayoutOrder::ABORT: call_off(); return std::move(changes_);
       case v1::LayoutOrder::APPLY: apply(); break;
@@ -195,7 +194,10 @@ v1::ClusterMap draft_of(v1::ClusterMap map, const std::vector<v1::Member>& of_fi
 }
 
 std::vector<std::string> take_order(v1::ClusterMap& draft, const v1::LayoutOrder& order,
-                                    const survey& said) {
+                                    const survey& said, const std::optional<spot>& cut) {
+  if (order.action() == v1::LayoutOrder::SPLIT)
+    return {
+        begin_split(draft, said, cut ? *cut : middle_of_hashes(draft, order.partition()), false)};
   return order_taker{draft, order, said}.take();
 }
 

@@ -22,9 +22,9 @@ struct refusal {
   std::string sentence;
   bool for_now = false;
 };
-/// Answers what it has changed, for people.
+/// Answers what it has changed, for people. `cut`: of a split; none: in the middle of the hashes.
 std::vector<std::string> take_order(v1::ClusterMap& draft, const v1::LayoutOrder& order,
-                                    const survey& said);
+                                    const survey& said, const std::optional<spot>& cut = {});
 
 // targets.cpp
 
@@ -37,6 +37,9 @@ void plan_all(v1::ClusterMap& draft, const survey& said);
 /// What is planned stays, but on nodes that take nothing.
 void mend_targets(v1::ClusterMap& draft, const survey& said);
 void even_out_partitions(v1::ClusterMap& draft, const survey& said);
+/// A node with less than this part of its room for pages left gives sets to those that keep twice
+/// as much (F5). Answers what is to move, for people.
+std::vector<std::string> make_room(v1::ClusterMap& draft, const survey& said, double free_min);
 /// Those that are to keep what they should not, since nobody can take it.
 std::set<node_id> unrelieved(const v1::ClusterMap& draft);
 

@@ -15,17 +15,16 @@ constexpr int partitions_max = 1024;
 /// Two that are merged stay well below what would split them again.
 constexpr std::uint64_t calm_share = 8;
 
-v1::PartitionRecord& record_of(v1::ClusterMap& draft, partition_id id) {
-  auto& all = *draft.mutable_partitions();
-  const auto found = std::ranges::find(all, id, &v1::PartitionRecord::id);
+const v1::PartitionRecord& record_in(const v1::ClusterMap& map, partition_id id) {
   if (id == 0) throw refusal{"the root partition has no range of buckets"};
-  if (found == all.end()) throw refusal{fmt::format("the cluster has no partition {}", id)};
+  const auto* found = maps::find_partition(map, id);
+  if (found == nullptr) throw refusal{fmt::format("the cluster has no partition {}", id)};
   return *found;
 }
 
-void set_range(v1::PartitionRecord& one, const v1::HashRange& range) {
-  one.set_first_hash(range.first());
-  one.set_last_hash(range.last());
+v1::PartitionRecord& record_of(v1::ClusterMap& draft, partition_id id) {
+  return *std::ranges::find(*draft.mutable_partitions(), record_in(draft, id).id(),
+                            &v1::PartitionRecord::id);
 }
 
 void open_handover(v1::ClusterMap& draft, partition_id giver, partition_id taker,
@@ -41,10 +40,6 @@ void expect_no_handover(const v1::ClusterMap& draft) {
   if (draft.has_handover()) throw refusal{"another split or merge is under way"};
 }
 
-bool has_two_buckets(const v1::ReplicaStatus* leader) {
-  return leader != nullptr && leader->used().first() < leader->used().last();
-}
-
 /// Its first leader takes all their votes.
 bool may_found_on_its_nodes(const v1::ClusterMap& draft, const survey& said,
                             const v1::PartitionRecord& one) {
@@ -56,32 +51,37 @@ bool may_found_on_its_nodes(const v1::ClusterMap& draft, const survey& said,
 
 const v1::PartitionRecord* below(const v1::ClusterMap& map, const v1::PartitionRecord& one) {
   const auto found = std::ranges::find_if(map.partitions(), [&](const auto& other) {
-    return one.first_hash() > 0 && !maps::is_empty(maps::range_of(other)) &&
-           other.last_hash() == one.first_hash() - 1;
+    const auto range = maps::range_of(other);
+    return !maps::is_empty(range) && maps::end_of(range) == maps::begin_of(maps::range_of(one));
   });
   return found == map.partitions().end() ? nullptr : &*found;
 }
 
 }  // namespace
 
-// Hashes are even, so halfway between its first bucket and its last lie about half of them.
-std::string begin_split(v1::ClusterMap& draft, const survey& said, partition_id id,
+spot middle_of_hashes(const v1::ClusterMap& map, partition_id id) {
+  const auto& one = record_in(map, id);
+  expect_no_handover(map);
+  if (one.first_hash() >= one.last_hash())
+    throw refusal{fmt::format("partition {} has too little to be split: name a key with --at", id)};
+  return {std::midpoint(one.first_hash(), one.last_hash()) + 1};
+}
+
+std::string begin_split(v1::ClusterMap& draft, const survey& said, const spot& cut,
                         bool by_itself) {
-  const auto parent = record_of(draft, id);
   expect_no_handover(draft);
-  const auto* leader = said.leader(parent);
-  auto within = maps::range_of(parent);
-  if (has_two_buckets(leader) && maps::contains(within, leader->used().first()) &&
-      maps::contains(within, leader->used().last()))
-    within = leader->used();
-  if (within.first() >= within.last() || draft.partitions_size() >= partitions_max)
-    throw refusal{fmt::format("partition {} cannot be split any further", id)};
+  const auto parent = *maps::owner(draft, cut);
+  const auto id = parent.id();
+  if (maps::begin_of(maps::range_of(parent)) == cut)
+    throw refusal{fmt::format("partition {} begins there already", id)};
+  if (draft.partitions_size() >= partitions_max)
+    throw refusal{fmt::format("a cluster has {} partitions at most", partitions_max)};
   if (!may_found_on_its_nodes(draft, said, parent))
     throw refusal{fmt::format("partition {} is moving, or one of its nodes does not answer", id)};
   draft.set_last_partition(draft.last_partition() + 1);
   auto& child = *draft.add_partitions();
   child.set_id(draft.last_partition());
-  set_range(child, maps::no_hashes());
+  maps::set_range(child, maps::no_hashes());
   *child.mutable_nodes() = parent.nodes();
   for (const auto& name : parent.nodes()) {
     draft.set_last_seat(draft.last_seat() + 1);
@@ -91,10 +91,13 @@ std::string begin_split(v1::ClusterMap& draft, const survey& said, partition_id 
   }
   child.set_founding(true);
   child.set_by_itself(by_itself);
-  const auto first = std::midpoint(within.first(), within.last()) + 1;
-  open_handover(draft, id, child.id(), maps::hashes(first, parent.last_hash()));
+  open_handover(draft, id, child.id(), maps::from_on(maps::range_of(parent), cut));
+  if (!cut.item.empty())
+    return fmt::format(
+        "+ partition {} takes all from key {:?} of bucket {:#018x} on of partition {}", child.id(),
+        cut.key(), cut.hash, id);
   return fmt::format("+ partition {} takes the buckets from {:#018x} on of partition {}",
-                     child.id(), first, id);
+                     child.id(), cut.hash, id);
 }
 
 std::string begin_merge(v1::ClusterMap& draft, partition_id id) {
@@ -122,8 +125,8 @@ void give_range(v1::ClusterMap& draft) {
   auto& handover = *draft.mutable_handover();
   auto& giver = record_of(draft, handover.giver());
   auto& taker = record_of(draft, handover.taker());
-  set_range(giver, maps::without(maps::range_of(giver), handover.range()));
-  set_range(taker, maps::with(maps::range_of(taker), handover.range()));
+  maps::set_range(giver, maps::without(maps::range_of(giver), handover.range()));
+  maps::set_range(taker, maps::with(maps::range_of(taker), handover.range()));
   handover.set_phase(v1::Handover::TIDYING);
 }
 
@@ -153,6 +156,7 @@ void range_watch::observe(time now, const v1::ClusterMap& map, const survey& sai
       is.calm_since = was->second.calm_since;
   }
   seen_ = std::move(next);
+  std::erase_if(left_until_, [&](const auto& one) { return one.second <= now; });
 }
 
 bool range_watch::is_calm(time now, partition_id id) const {
@@ -160,20 +164,26 @@ bool range_watch::is_calm(time now, partition_id id) const {
   return found != seen_.end() && now - found->second.calm_since >= limits_.calm_for;
 }
 
-std::string range_watch::act(time now, v1::ClusterMap& draft, const survey& said) const {
-  if (draft.has_handover()) return {};
-  for (const auto& one : draft.partitions()) {
+std::optional<due_split> range_watch::split_due(time now, const v1::ClusterMap& map,
+                                                const survey& said) const {
+  if (map.has_handover() || map.partitions_size() >= partitions_max) return std::nullopt;
+  for (const auto& one : map.partitions()) {
     const auto* leader = said.leader(one);
     const auto watched = seen_.find(one.id());
-    if (leader == nullptr || watched == seen_.end()) continue;
-    const auto too_much = (limits_.bytes > 0 && leader->bytes() > limits_.bytes) ||
-                          now - watched->second.busy_since >= limits_.busy_for;
-    if (too_much && has_two_buckets(leader) && draft.partitions_size() < partitions_max &&
-        one.first_hash() < one.last_hash() && may_found_on_its_nodes(draft, said, one))
-      return begin_split(draft, said, one.id(), true);
-    const auto* taker = one.by_itself() ? below(draft, one) : nullptr;
-    if (taker != nullptr && is_calm(now, one.id()) && is_calm(now, taker->id()))
-      return begin_merge(draft, one.id());
+    if (leader == nullptr || watched == seen_.end() || left_until_.contains(one.id())) continue;
+    const auto too_large = limits_.bytes > 0 && leader->bytes() > limits_.bytes;
+    if ((too_large || now - watched->second.busy_since >= limits_.busy_for) &&
+        may_found_on_its_nodes(map, said, one))
+      return due_split{one.id(), !too_large};
+  }
+  return std::nullopt;
+}
+
+std::string range_watch::merge_due(time now, v1::ClusterMap& draft) const {
+  if (draft.has_handover()) return {};
+  for (const auto& one : draft.partitions()) {
+    const auto* taker = one.by_itself() && is_calm(now, one.id()) ? below(draft, one) : nullptr;
+    if (taker != nullptr && is_calm(now, taker->id())) return begin_merge(draft, one.id());
   }
   return {};
 }

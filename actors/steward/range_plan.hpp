@@ -6,13 +6,16 @@
 
 #include <chrono>
 #include <map>
+#include <optional>
 #include <string>
 
 namespace dunlin::steward {
 
-/// Both throw refusal, and answer what will happen, for people. The upper part of its range goes to
-/// a new partition on the same nodes.
-std::string begin_split(v1::ClusterMap& draft, const survey& said, partition_id id, bool by_itself);
+/// All three throw refusal.
+spot middle_of_hashes(const v1::ClusterMap& map, partition_id id);
+/// What its partition has from the cut on goes to a new one on the same nodes. Answers what will
+/// happen, for people; so does the next.
+std::string begin_split(v1::ClusterMap& draft, const survey& said, const spot& cut, bool by_itself);
 /// All its range goes to the partition below it.
 std::string begin_merge(v1::ClusterMap& draft, partition_id id);
 
@@ -23,6 +26,11 @@ void decide_cut(v1::ClusterMap& draft);
 void give_range(v1::ClusterMap& draft);
 /// Who is left without a range ends.
 void end_handover(v1::ClusterMap& draft, const survey& said);
+
+struct due_split {
+  partition_id id = 0;
+  bool by_use = false;  ///< it is too busy, not too large
+};
 
 class range_watch {
 public:
@@ -38,8 +46,11 @@ public:
 
   /// Of each survey.
   void observe(time now, const v1::ClusterMap& map, const survey& said);
-  /// Begins one split or merge, if any is due. Empty: none is.
-  std::string act(time now, v1::ClusterMap& draft, const survey& said) const;
+  std::optional<due_split> split_due(time now, const v1::ClusterMap& map, const survey& said) const;
+  /// It has no place for a cut, and is not weighed again for a while.
+  void leave_alone(time now, partition_id id) { left_until_[id] = now + limits_.calm_for; }
+  /// Begins one, if any is due. Empty: none is.
+  std::string merge_due(time now, v1::ClusterMap& draft) const;
 
 private:
   struct seen {
@@ -51,6 +62,7 @@ private:
 
   limits limits_;
   std::map<partition_id, seen> seen_;
+  std::map<partition_id, time> left_until_;
 };
 
 }  // namespace dunlin::steward

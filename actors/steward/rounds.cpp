@@ -78,15 +78,35 @@ coro::task<bool> rounds::one_round() {
   auto draft = as_it_is;
   take_steps(draft, said, late);
   ranges_.observe(at_.work.now(), map, said);
-  const auto begun = ranges_.act(at_.work.now(), draft, said);
+  const auto for_room = make_room(draft, said, at_.options.free_min);
+  const auto begun = co_await split_or_merge(draft, said);
   if (at_.in_office) show(report_of(draft, said, at_.options.budget));
   if (draft.SerializeAsString() == as_it_is.SerializeAsString())
     co_return is_moving(map) || (!maps::is_as_founded(map) && said.oldest_epoch() < map.epoch());
   const auto written = co_await at_.write_map(map, draft);
   if (!written) co_return true;
   tell_of_members(as_it_is, draft);
+  for (const auto& one : for_room)
+    log::info("steward.making_room", {{"what", one}});
   if (!begun.empty()) log::info("steward.handover_began", {{"what", begun}});
   co_return true;
+}
+
+coro::task<std::string> rounds::split_or_merge(v1::ClusterMap& draft, const survey& said) {
+  if (const auto due = ranges_.split_due(at_.work.now(), draft, said)) {
+    std::optional<spot> cut;
+    try {
+      cut = co_await find_cut(at_, *due, may_cut_buckets(draft, said));
+    } catch (const setback&) {
+      co_return std::string{};  // the round's steps do not wait for it
+    }
+    // Its leader may not be where the map is.
+    const auto range = maps::range_of(*maps::find_partition(draft, due->id));
+    if (cut && maps::contains(range, *cut) && *cut != maps::begin_of(range))
+      co_return begin_split(draft, said, *cut, true);
+    ranges_.leave_alone(at_.work.now(), due->id);
+  }
+  co_return ranges_.merge_due(at_.work.now(), draft);
 }
 
 coro::task<std::set<node_id>> rounds::overdue(v1::ClusterMap draft) {

@@ -25,6 +25,8 @@ private:
   /// True: there is more to do.
   coro::task<bool> one_round();
   coro::task<std::set<node_id>> overdue(v1::ClusterMap draft);
+  /// What it has begun, for people.
+  coro::task<std::string> split_or_merge(v1::ClusterMap& draft, const survey& said);
   coro::task<void> see_through(v1::Handover handover);
   void set_alarm(time wait);
   void show(const v1::LayoutReport& report) const;

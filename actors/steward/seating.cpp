@@ -52,6 +52,21 @@ public:
     }
   }
 
+  std::uint64_t relieve(const node_id& name, std::uint64_t bytes) {
+    std::uint64_t given = 0;
+    const auto* giver = find(name);
+    for (const auto id : giver != nullptr ? giver->groups : std::set<std::size_t>{}) {
+      const auto& of = groups_[id];
+      auto* best = given < bytes && of.bytes > 0 ? best_for(of, name) : nullptr;
+      if (best == nullptr || nearness(of, name, best->is) > nearness(of, name, giver->is)) continue;
+      give(id, name, *best);
+      given += of.bytes;
+    }
+    return given;
+  }
+
+  std::optional<std::uint64_t> room_of(const node_id& name) { return find(name)->is.room; }
+
 private:
   struct taken {
     place is;
@@ -136,6 +151,15 @@ void even_out(std::vector<group>& groups, const std::vector<place>& places) {
   plan.fill();
   plan.spread();
   plan.level();
+}
+
+std::uint64_t relieve(std::vector<group>& groups, std::vector<place>& places, const node_id& name,
+                      std::uint64_t bytes) {
+  seating_plan plan{groups, places};
+  const auto given = plan.relieve(name, bytes);
+  for (auto& one : places)
+    one.room = plan.room_of(one.name);
+  return given;
 }
 
 }  // namespace dunlin::steward

@@ -33,4 +33,9 @@ void fill_seats(std::vector<group>& groups, const std::vector<place>& places);
 /// The same; then groups are spread over racks and hosts, and places get seats by their weights.
 void even_out(std::vector<group>& groups, const std::vector<place>& places);
 
+/// Gives seats of one place to others, whose room is counted down, until they weigh so many bytes.
+/// No group comes closer together by it. Answers what they weigh.
+std::uint64_t relieve(std::vector<group>& groups, std::vector<place>& places, const node_id& name,
+                      std::uint64_t bytes);
+
 }  // namespace dunlin::steward

@@ -39,6 +39,7 @@ struct steward_options {
 
   std::chrono::milliseconds lost_after{0};  ///< 0: never
   std::uint64_t budget = 0;                 ///< bytes a second that a node takes in
+  double free_min = 0;                      ///< of a node's room for pages; 0: any will do
   steward::range_watch::limits ranges;
   std::uint32_t page_bytes = 256u << 10;  ///< of rows in one entry of a taker's log
   std::chrono::milliseconds rest_interval{10'000};

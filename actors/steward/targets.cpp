@@ -2,6 +2,8 @@
 #include "actors/steward/plan.hpp"
 #include "actors/steward/seating.hpp"
 
+#include <fmt/format.h>
+
 namespace dunlin::steward {
 
 namespace {
@@ -13,14 +15,20 @@ bool takes_anything(const v1::Member& one) {
   return one.state() == v1::Member::SERVING && !one.lost();
 }
 
+std::uint64_t room_for_rows(const v1::Holdings& of) { return of.free_bytes(); }
+std::uint64_t room_for_pages(const v1::Holdings& of) {
+  return of.page_capacity() > 0 ? of.page_room() : of.free_bytes();
+}
+
 std::vector<place> places_of(const v1::ClusterMap& draft, const survey& said,
-                             bool (*takes)(const v1::Member&)) {
+                             bool (*takes)(const v1::Member&),
+                             std::uint64_t (*room)(const v1::Holdings&)) {
   std::vector<place> all;
   for (const auto& one : draft.members()) {
     if (!takes(one)) continue;
     all.push_back({one.name(), one.rack(), one.host(), std::max(one.weight(), 1u)});
     // Clients write on meanwhile.
-    if (const auto* holds = said.of(one.name())) all.back().room = holds->free_bytes() / 10 * 9;
+    if (const auto* holds = said.of(one.name())) all.back().room = room(*holds) / 10 * 9;
   }
   return all;
 }
@@ -47,7 +55,7 @@ void seat_partitions(v1::ClusterMap& draft, const survey& said, basis from, seat
   std::vector<group> groups;
   for (const auto* one : all)
     groups.push_back(group_of(*one, said, from));
-  auto places = places_of(draft, said, takes_partitions);
+  auto places = places_of(draft, said, takes_partitions, room_for_rows);
   for (auto& one : places)
     one.weight = 1;
   seat(groups, places);
@@ -62,9 +70,19 @@ void seat_sets(v1::ClusterMap& draft, const survey& said, basis from, seater sea
     for (const auto& [name, holds] : said.answers())
       if (said.held(name, one.id()) != nullptr) made.familiar.insert(name);
   }
-  seat(groups, places_of(draft, said, takes_sets));
+  seat(groups, places_of(draft, said, takes_sets, room_for_pages));
   for (std::size_t i = 0; auto& one : *draft.mutable_replica_sets())
     aim(one, groups[i++]);
+}
+
+/// With what it is about to free.
+std::uint64_t room_soon(const v1::ClusterMap& map, const node_id& name, const v1::Holdings& holds) {
+  auto room = holds.page_room();
+  for (const auto& held : holds.sets())
+    if (const auto* set = maps::find_set(map, held.id());
+        set != nullptr && !maps::has(set->nodes(), name))
+      room += held.bytes();
+  return room;
 }
 
 }  // namespace
@@ -85,6 +103,33 @@ void mend_targets(v1::ClusterMap& draft, const survey& said) {
 
 void even_out_partitions(v1::ClusterMap& draft, const survey& said) {
   seat_partitions(draft, said, basis::targets, even_out);
+}
+
+std::vector<std::string> make_room(v1::ClusterMap& draft, const survey& said, double free_min) {
+  if (free_min <= 0 || is_moving(draft)) return {};
+  auto places = places_of(draft, said, takes_sets, room_for_pages);
+  std::map<node_id, std::uint64_t> lacking;
+  for (auto& one : places) {
+    one.room = 0;
+    const auto* holds = said.of(one.name);
+    if (holds == nullptr) continue;
+    const auto room = room_soon(draft, one.name, *holds);
+    const auto least =
+        static_cast<std::uint64_t>(free_min * static_cast<double>(holds->page_capacity()));
+    // Half as much again, or the next write would begin the next move.
+    if (room < least) lacking[one.name] = least * 3 / 2 - room;
+    one.room = holds->page_room() - std::min(holds->page_room(), 2 * least);
+  }
+  std::vector<group> groups;
+  for (const auto& one : draft.replica_sets())
+    groups.push_back(group_of(one, said, basis::nodes));
+  std::vector<std::string> told;
+  for (const auto& [name, bytes] : lacking)
+    if (const auto given = relieve(groups, places, name, bytes); given > 0)
+      told.push_back(fmt::format("{} gives away {} MiB", name, given >> 20U));
+  for (std::size_t i = 0; auto& one : *draft.mutable_replica_sets())
+    aim(one, groups[i++]);
+  return told;
 }
 
 std::set<node_id> unrelieved(const v1::ClusterMap& draft) {

@@ -35,6 +35,7 @@ static void open(writer_pointer self) {
   auto opened = std::exchange(state.options.open, nullptr)();
   if (!opened) return self->quit(make_error(opened.error(), "the pages cannot be opened"));
   state.store.set(std::move(*opened));
+  self->send(self, caf::update_atom::value);
 }
 
 static void sync_all(writer_pointer self) {
@@ -53,7 +54,16 @@ static void sync_all(writer_pointer self) {
   self->delayed_send(self, state.options.index_lag, caf::tick_atom::value);
 }
 
-static caf::result<accepted> append(writer_pointer self, extents::extent_store& store,
+static void tend(writer_pointer self) {
+  sync_all(self);
+  const auto store = self->state.store.get();
+  const auto again = store->tend(std::chrono::duration_cast<std::chrono::milliseconds>(
+      self->clock().now().time_since_epoch()));
+  if (const auto why = store->index_failure()) return end_with_index(self, *why);
+  if (again) self->delayed_send(self, *again, caf::update_atom::value);
+}
+
+static caf::result<accepted> append(writer_pointer self, extents::page_store& store,
                                     const store_page& wish) {
   auto& state = self->state;
   if (const auto done = store.append(wish.page); !done) return make_error(done.error());
@@ -70,7 +80,7 @@ static caf::result<accepted> append(writer_pointer self, extents::extent_store& 
   return promise;
 }
 
-static caf::result<v1::FreePagesReply> free_pages(extents::extent_store& store,
+static caf::result<v1::FreePagesReply> free_pages(extents::page_store& store,
                                                   const v1::FreePages& wish) {
   v1::FreePagesReply reply;
   for (const auto& range : wish.ranges()) {
@@ -97,6 +107,7 @@ extent_writer_actor::behavior_type extent_writer(writer_pointer self, late_store
         });
       },
       [self](caf::open_atom) { open(self); },
+      [self](caf::update_atom) { tend(self); },
       [self](caf::flush_atom) {
         self->state.flush_sent = false;
         sync_all(self);
@@ -119,7 +130,7 @@ static v1::Item to_message(const extents::page_item& item) {
   return message;
 }
 
-static void add_page(extents::extent_store& store, const v1::ListPages& wish,
+static void add_page(extents::page_store& store, const v1::ListPages& wish,
                      const extents::held_page& page, v1::ListPagesReply& reply) {
   auto& held = *reply.add_pages();
   held.set_page(page.page);
@@ -128,7 +139,7 @@ static void add_page(extents::extent_store& store, const v1::ListPages& wish,
   if (const auto item = store.item_of(page.page)) *held.mutable_item() = to_message(*item);
 }
 
-static caf::result<v1::ListPagesReply> list_pages(extents::extent_store& store,
+static caf::result<v1::ListPagesReply> list_pages(extents::page_store& store,
                                                   const wall_clock& clock,
                                                   const v1::ListPages& wish) {
   auto items_max = std::min<std::size_t>(wish.items_max(), list_max);
@@ -159,7 +170,7 @@ static caf::result<v1::ListPagesReply> list_pages(extents::extent_store& store,
 }
 
 /// Which of the asker's sets are not as they are here.
-static v1::ListPagesReply compare_sets(extents::extent_store& store, const v1::ListPages& wish) {
+static v1::ListPagesReply compare_sets(extents::page_store& store, const v1::ListPages& wish) {
   v1::ListPagesReply reply;
   reply.set_compared(true);
   for (const auto& there : wish.sets()) {
@@ -173,7 +184,7 @@ static v1::ListPagesReply compare_sets(extents::extent_store& store, const v1::L
   return reply;
 }
 
-static v1::ListPagesReply digest_ranges_of(extents::extent_store& store, std::uint32_t set) {
+static v1::ListPagesReply digest_ranges_of(extents::page_store& store, std::uint32_t set) {
   auto ranges = store.digests_of(set);
   ranges.resize(digest_ranges);
   v1::ListPagesReply reply;
@@ -184,28 +195,28 @@ static v1::ListPagesReply digest_ranges_of(extents::extent_store& store, std::ui
   return reply;
 }
 
-static caf::result<v1::ListPagesReply> survey(extents::extent_store& store, const wall_clock& clock,
+static caf::result<v1::ListPagesReply> survey(extents::page_store& store, const wall_clock& clock,
                                               const v1::ListPages& wish) {
   if (!wish.sets().empty()) return compare_sets(store, wish);
   if (wish.ranges()) return digest_ranges_of(store, wish.replica_set());
   return list_pages(store, clock, wish);
 }
 
-static caf::result<extents::page_range> range_of(extents::extent_store& store,
+static caf::result<extents::page_range> range_of(extents::page_store& store,
                                                  const read_page& wish) {
   auto range = store.read(wish.page, wish.offset, wish.length);
   if (!range) return make_error(range.error());
   return std::move(*range);
 }
 
-static missing_pages missing_of(extents::extent_store& store, const find_missing& wish) {
+static missing_pages missing_of(extents::page_store& store, const find_missing& wish) {
   missing_pages missing;
   for (const auto& page : wish.pages)
     if (!store.holds(page)) missing.pages.push_back(page);
   return missing;
 }
 
-static caf::result<checked_page> check(extents::extent_store& store, const check_next& wish) {
+static caf::result<checked_page> check(extents::page_store& store, const check_next& wish) {
   const auto after = wish.after ? *wish.after : store.read_through();
   // A bookmark is not worth the index, which a write to a full disk would cost.
   if (wish.after && !store.status().full)

@@ -5,6 +5,7 @@
 
 #include "actors/storage_node/late_store.hpp"
 #include "messages/storage.hpp"
+#include "runtime/clock.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -52,6 +53,8 @@ using extent_writer_actor = caf::typed_actor<
     caf::reacts_to<caf::open_atom>,
     // INTERNAL: everything that was in the mailbox has been appended: sync.
     caf::reacts_to<caf::flush_atom>,
+    // INTERNAL: the next step of what the store does by itself.
+    caf::reacts_to<caf::update_atom>,
     // INTERNAL: write the index rows of a quiet store.
     caf::reacts_to<caf::tick_atom>>;
 

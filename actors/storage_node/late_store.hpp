@@ -2,7 +2,7 @@
 /// Copies share one store; any thread.
 #pragma once
 
-#include "runtime/extents/extent_store.hpp"
+#include "runtime/extents/page_store.hpp"
 
 #include <atomic>
 #include <functional>
@@ -11,7 +11,7 @@
 
 namespace dunlin {
 
-using shared_store = std::shared_ptr<extents::extent_store>;
+using shared_store = std::shared_ptr<extents::page_store>;
 using store_opener = std::function<result<shared_store>()>;
 
 class late_store {

@@ -57,6 +57,16 @@ static caf::result<v1::RepairPagesReply> on_report(self_pointer self, const v1::
   return reply;
 }
 
+/// What a disk had that has gone away, peers tell.
+static void look_at_disks(self_pointer self) {
+  auto& state = self->state;
+  const auto store = state.store.get();
+  const auto losses = store ? store->losses() : 0;
+  if (std::exchange(state.losses, losses) == losses) return;
+  for (const auto& [id, nodes] : state.sets)
+    state.comparing.doubt(id, repairing::now(self));
+}
+
 static repair_progress progress(const repair_state& state) {
   const auto& uncompared = state.comparing.uncompared();
   return {state.fetches.lacking() + state.comparing.behind(),
@@ -91,6 +101,7 @@ repair_actor::behavior_type repair(self_pointer self, repair_options options, re
       [self](caf::tick_atom) { repairing::work(self); },
       [self](look_atom) {
         self->delayed_send(self, self->state.options.look_interval, look_atom::value);
+        look_at_disks(self);
         repairing::look_for_peers(self);
       },
   };

@@ -79,6 +79,7 @@ struct repair_state {
   std::map<std::uint32_t, std::vector<node_id>> sets;
   std::map<node_id, std::uint64_t> connected;  // at the last look
   std::chrono::nanoseconds next_tick{};        // of the earliest tick that is on its way; 0: none
+  std::uint64_t losses = 0;                    // of the store, at the last look
 };
 
 /// What the repair of one node stands on.

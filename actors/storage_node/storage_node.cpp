@@ -114,6 +114,7 @@ static caf::result<page_answer> answer_read(self_pointer self, const page_transf
   auto promise = self->make_response_promise<page_answer>();
   auto fail = fail_transfer(self, promise);
   ++self->state.transfers;
+  if (const auto store = self->state.parts.store.get()) store->note_use(transfer.head.page());
   const damaged_page page{transfer.head.page(), grant.replica_set};
   ask(
       self, next_reader(self->state), self->state.options.disk_timeout,
@@ -150,6 +151,21 @@ static caf::result<Reply> hand_on(self_pointer self, const Handle& to, const Wis
   return self->delegate(to, wish);
 }
 
+static v1::DiskStatus to_message(const extents::disk_status& disk) {
+  v1::DiskStatus message;
+  message.set_folder(disk.folder);
+  message.set_slow(disk.slow);
+  message.set_state("serving");
+  if (disk.drains) message.set_state(disk.pages > 0 ? "draining" : "drained");
+  if (disk.away) message.set_state("away");
+  message.set_trouble(disk.trouble);
+  message.set_pages(disk.pages);
+  message.set_bytes(disk.bytes);
+  message.set_room(disk.room);
+  message.set_moved_bytes(disk.moved_bytes);
+  return message;
+}
+
 static v1::StorageStatus to_message(const extents::store_status& status,
                                     const repair_progress& repairs) {
   v1::StorageStatus message;
@@ -161,6 +177,8 @@ static v1::StorageStatus to_message(const extents::store_status& status,
   message.set_lacking(repairs.lacking);
   for (const auto& peer : repairs.uncompared)
     message.add_uncompared(peer);
+  for (const auto& disk : status.disks)
+    *message.add_disks() = to_message(disk);
   return message;
 }
 

@@ -14,6 +14,7 @@
 #include "apps/assembly/fault_status.hpp"
 #include "apps/assembly/nodes_status.hpp"
 #include "messages/error.hpp"
+#include "messages/spot.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 
@@ -66,6 +67,10 @@ void ask_manager(caf::actor_system& system, const node_manager_actor& manager,
   });
 }
 
+std::string quoted_key(const std::string& item) {
+  return item.empty() ? item : fmt::format("{:?}", spot::of_item(item).key());
+}
+
 /// What is on its way but not there yet, and what the node itself complains of.
 std::vector<std::string> troubles_of(const v1::NodeStatus& from) {
   std::vector<std::string> all{from.troubles().begin(), from.troubles().end()};
@@ -82,6 +87,9 @@ std::vector<std::string> troubles_of(const v1::NodeStatus& from) {
                           replica.partition(), replica.applied(), replica.known_commit()));
   }
   const auto& storage = from.storage();
+  for (const auto& disk : storage.disks())
+    if (!disk.trouble().empty())
+      all.push_back(fmt::format("disk {} is {}: {}", disk.folder(), disk.state(), disk.trouble()));
   if (storage.lacking() > 0)
     all.push_back(fmt::format("{} copies of pages are still to come", storage.lacking()));
   if (storage.uncompared_size() > 0)
@@ -116,6 +124,8 @@ node_status to_status(const v1::NodeStatus& from, node_status fixed) {
     if (replica.partition() == 0) continue;  // root owns no range
     one.first_hash = fmt::format("{:#018x}", replica.first_hash());
     one.last_hash = fmt::format("{:#018x}", replica.last_hash());
+    one.from_key = quoted_key(replica.from());
+    one.until_key = quoted_key(replica.until());
   }
   if (from.has_storage()) {
     const auto& storage = from.storage();
@@ -126,6 +136,9 @@ node_status to_status(const v1::NodeStatus& from, node_status fixed) {
                       {"repairs_total", storage.repairs_total()},
                       {"damaged_total", storage.damaged_total()},
                       {"lacking", storage.lacking()}};
+    for (const auto& one : storage.disks())
+      status.disks.push_back({one.folder(), one.slow() ? "hdd" : "ssd", one.state(), one.pages(),
+                              one.bytes(), one.room()});
     if (storage.full())
       status.warnings.push_back("the data folder is full: no new pages are stored here");
   }

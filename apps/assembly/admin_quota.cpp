@@ -27,6 +27,11 @@ struct quota_errand {
 void refuse_status(const quota_errand& of, v1::CommandReply::Status status) {
   if (status == v1::CommandReply::NO_SUCH_BUCKET || status == v1::CommandReply::SEALED)
     return refuse(of.exchange, 404, "there is no bucket '" + of.wish.bucket + "'");
+  if (status == v1::CommandReply::IN_PIECES)
+    return refuse(of.exchange, 409,
+                  "bucket '" + of.wish.bucket +
+                      "' lies in several partitions, and a quota is counted in one: merge them "
+                      "first, with dunlin partition merge");
   refuse(of.exchange, 503, "the partition answers " + v1::CommandReply::Status_Name(status));
 }
 

@@ -47,7 +47,7 @@ class raft_core;
 struct ready;
 }  // namespace dunlin::raft
 namespace dunlin::extents {
-class extent_store;
+class page_store;
 }
 
 namespace dunlin::assembly {
@@ -73,6 +73,9 @@ struct node_ports {
   /// Where a node that joins while this one runs is to be found; before it is dialled. Null: the
   /// ports find every node.
   std::function<void(const topology::node&)> learn;
+  /// A folder of topology::node::disks, for this node alone while it is held; it is never made.
+  /// Null: there are none.
+  std::function<result<std::shared_ptr<disk>>(const std::string& path)> mount;
   /// Of `storage`, `wires` and `bulk`; null: whoever simulates them makes their faults.
   std::shared_ptr<faults::fault_switch> faults;
 
@@ -135,7 +138,7 @@ struct node_options {
   std::function<void(partition_id, const raft::raft_core&, const raft::ready&)> observer;
   /// See the states that this life has opened; for simulation, whose one thread may look inside.
   std::function<void(partition_id, std::shared_ptr<kv_store>)> opened_state;
-  std::function<void(std::shared_ptr<extents::extent_store>)> opened_pages;
+  std::function<void(std::shared_ptr<extents::page_store>)> opened_pages;
   /// Sees the near caches of this life, by service (messages/services.hpp) and type; for
   /// simulation, whose checkers ask them.
   std::function<void(std::uint64_t service, const std::string& type, const near_cache_actor&)>

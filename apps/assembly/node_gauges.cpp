@@ -25,6 +25,19 @@ void set_replica(metrics& counts, const v1::ReplicaStatus& from) {
       .set(static_cast<double>(behind));
 }
 
+void set_disk(metrics& counts, const v1::DiskStatus& from) {
+  const metrics::labels which{{"folder", from.folder()}};
+  const auto set = [&](const char* name, const char* help, std::uint64_t value) {
+    counts.gauge(name, help, which).set(static_cast<double>(value));
+  };
+  set("dunlin_storage_disk_used_bytes", "What pages take on one of several disks.", from.bytes());
+  set("dunlin_storage_disk_room_bytes", "What it still takes.", from.room());
+  set("dunlin_storage_disk_away", "1 where it cannot be used.", from.state() == "away" ? 1 : 0);
+  follow(counts.counter("dunlin_storage_disk_moved_bytes_total",
+                        "Of pages that have left it for other disks.", which),
+         from.moved_bytes());
+}
+
 void set_storage(metrics& counts, const v1::StorageStatus& from) {
   const auto set = [&counts](const char* name, const char* help, std::uint64_t value) {
     counts.gauge(name, help).set(static_cast<double>(value));
@@ -39,6 +52,8 @@ void set_storage(metrics& counts, const v1::StorageStatus& from) {
          from.repairs_total());
   follow(counts.counter("dunlin_storage_damaged_total", "Damaged pages found."),
          from.damaged_total());
+  for (const auto& disk : from.disks())
+    set_disk(counts, disk);
 }
 
 }  // namespace

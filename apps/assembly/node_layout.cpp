@@ -89,6 +89,7 @@ steward_shell start_steward(const node_context& of, const partition_router_actor
   options.board = of.board;
   options.counts = of.ports.counts;
   options.lost_after = file.lost_after;
+  options.free_min = file.free_min;
   options.budget = file.repair_per_second;
   options.page_bytes = range_page_bytes(of);
   if (const auto given = of.options.tuning.survey_interval; given.count() > 0)

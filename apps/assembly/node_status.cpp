@@ -13,18 +13,22 @@ json::array list(const std::vector<std::string>& words) {
 }
 
 json::object to_object(const replica_status& replica) {
-  return {{"id", replica.id},
-          {"role", replica.role},
-          {"leader", replica.leader.empty() ? json::value(nullptr) : json::value(replica.leader)},
-          {"term", replica.term},
-          {"commit", replica.commit},
-          {"applied", replica.applied},
-          {"known_commit", replica.known_commit},
-          {"learner", replica.learner},
-          {"release", replica.release},
-          {"members", list(replica.members)},
-          {"first_hash", replica.first_hash},
-          {"last_hash", replica.last_hash}};
+  json::object made{
+      {"id", replica.id},
+      {"role", replica.role},
+      {"leader", replica.leader.empty() ? json::value(nullptr) : json::value(replica.leader)},
+      {"term", replica.term},
+      {"commit", replica.commit},
+      {"applied", replica.applied},
+      {"known_commit", replica.known_commit},
+      {"learner", replica.learner},
+      {"release", replica.release},
+      {"members", list(replica.members)},
+      {"first_hash", replica.first_hash},
+      {"last_hash", replica.last_hash}};
+  if (!replica.from_key.empty()) made["from_key"] = replica.from_key;
+  if (!replica.until_key.empty()) made["until_key"] = replica.until_key;
+  return made;
 }
 
 peer_status read_peer(const json::value& value) {
@@ -51,6 +55,8 @@ replica_status read_replica(const json::value& value) {
   from.read("members", replica.members);
   from.read("first_hash", replica.first_hash);
   from.read("last_hash", replica.last_hash);
+  from.read("from_key", replica.from_key);
+  from.read("until_key", replica.until_key);
   return replica;
 }
 
@@ -70,6 +76,14 @@ std::string to_json(const node_status& status) {
                                   {"since_ms", one.since_ms},
                                   {"duty", one.duty},
                                   {"accusers", list(one.accusers)}});
+  json::array disks;
+  for (const auto& one : status.disks)
+    disks.push_back(json::object{{"folder", one.folder},
+                                 {"class", one.kind},
+                                 {"state", one.state},
+                                 {"pages", one.pages},
+                                 {"bytes", one.bytes},
+                                 {"room", one.room}});
   json::object storage;
   for (const auto& [key, amount] : status.storage)
     storage[key] = amount;
@@ -86,6 +100,7 @@ std::string to_json(const node_status& status) {
       {"peers", std::move(peers)},
       {"partitions", std::move(partitions)},
       {"storage", std::move(storage)},
+      {"disks", std::move(disks)},
       {"warnings", list(status.warnings)},
       {"troubles", list(status.troubles)},
       {"bundle", status.bundle},
@@ -128,6 +143,14 @@ result<node_status> parse_node_status(std::string_view text) {
     one.read("since_ms", into.since_ms);
     one.read("duty", into.duty);
     one.read("accusers", into.accusers);
+  });
+  from.read_all("disks", status.disks, [](const json_reader& one, disk_status& into) {
+    one.read("folder", into.folder);
+    one.read("class", into.kind);
+    one.read("state", into.state);
+    one.read("pages", into.pages);
+    one.read("bytes", into.bytes);
+    one.read("room", into.room);
   });
   if (const auto* roster = from.find("roster")) {
     const json_reader said{*roster};

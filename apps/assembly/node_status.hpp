@@ -33,9 +33,10 @@ struct replica_status {
   std::vector<node_id> members;
   std::string first_hash;  ///< "0x0000000000000000", inclusive; empty for the root partition
   std::string last_hash;   ///< inclusive
-  std::uint64_t known_commit = 0;  ///< of the leader, as far as it has been heard
-  bool learner = false;            ///< new disk: it neither votes nor counts yet
-  std::uint32_t release = 0;       ///< whose commands the partition takes
+  std::uint64_t known_commit = 0;   ///< of the leader, as far as it has been heard
+  bool learner = false;             ///< new disk: it neither votes nor counts yet
+  std::uint32_t release = 0;        ///< whose commands the partition takes
+  std::string from_key, until_key;  ///< where it begins or ends within a bucket; quoted, for people
 };
 
 /// What the node's discovery daemon says of one that is not plainly well, or not in service.
@@ -45,6 +46,16 @@ struct member_doubt {
   std::uint64_t since_ms = 0;
   std::string duty;
   std::vector<node_id> accusers;
+};
+
+/// As v1::DiskStatus.
+struct disk_status {
+  std::string folder;
+  std::string kind;  ///< ssd, hdd
+  std::string state;
+  std::uint64_t pages = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t room = 0;
 };
 
 /// What the node's map says; at epoch 0 nothing: the cluster is as it was founded.
@@ -78,6 +89,7 @@ struct node_status {
   roster_status roster;
   std::string bundle;            ///< its mark; empty, as the next: of a release that does not tell
   std::string certificate_ends;  ///< 2056-12-19
+  std::vector<disk_status> disks;  ///< none: it has its own folder only
 };
 
 std::string to_json(const node_status& status);

@@ -1,32 +1,14 @@
 #include "actors/collector/carrier.hpp"
+#include "apps/assembly/node_disks.hpp"
 #include "apps/assembly/node_parts.hpp"
 #include "apps/assembly/note_keeper.hpp"
 #include "messages/cache_types.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/scheduling/long_turn.hpp"
-#include "runtime/storage/sqlite_store.hpp"
 
 namespace dunlin::assembly {
 
 namespace {
-
-result<shared_store> open_pages(const node_ports& ports, const extents::extent_options& options) {
-  auto& storage = ports.storage;
-  if (auto done = storage.make_folder("pages"); !done) return done.error();
-  auto index = sqlite_store::open(storage, "pages/index.sqlite");
-  if (!index) {
-    log::error("storage.index_not_opened",
-               {{"file", "pages/index.sqlite"}, {"reason", to_string(index.error())}});
-    return index.error();
-  }
-  auto opened =
-      extents::extent_store::open(storage, std::move(*index), *ports.clock, *ports.random, options);
-  if (!opened) {
-    log::error("storage.extents_not_opened", {{"reason", to_string(opened.error())}});
-    return opened.error();
-  }
-  return shared_store(std::move(*opened));
-}
 
 /// Run by the extent writer, which may outlive the node by a turn. To look through many pages takes
 /// its time, in which the node votes, leads and serves already.
@@ -35,9 +17,9 @@ store_opener opener(const node_context& of) {
   if (of.options.tuning.extent_bytes_max > 0)
     options.extent_bytes_max = of.options.tuning.extent_bytes_max;
   of.board->post("pages", notices::weight::trouble, "its pages are still being opened");
-  return [ports = of.ports, options, board = of.board,
+  return [ports = of.ports, cluster = of.cluster.options, self = of.self, options, board = of.board,
           tell = of.options.opened_pages]() -> result<shared_store> {
-    auto store = open_pages(ports, options);
+    auto store = open_pages(ports, cluster, self, options);
     if (!store) return store.error();
     if (tell) tell(*store);
     board->withdraw("pages");
@@ -49,7 +31,9 @@ page_at_hand at_hand_in(const late_store& store) {
   return [store](const std::string& page, std::uint64_t offset, std::uint64_t length) {
     if (length > extents::block_bytes) scheduling::others_may_go_on();
     const auto open = store.get();
-    return open ? open->read_at_hand(page, offset, length) : nullptr;
+    auto bytes = open ? open->read_at_hand(page, offset, length) : nullptr;
+    if (bytes) open->note_use(page);
+    return bytes;
   };
 }
 
@@ -77,7 +61,11 @@ carrier_actor start_carrier(const node_context& of, const late_store& store,
   const auto held = [store]() -> std::optional<held_sets> {
     const auto open = store.get();
     if (!open) return std::nullopt;
-    return held_sets{open->bytes_by_set(), open->status().full};
+    const auto now = open->status();
+    held_sets all{open->bytes_by_set(), now.full, now.room, now.capacity};
+    for (const auto& disk : now.disks)
+      if (disk.away) all.away = disk.folder;
+    return all;
   };
   return spawn_carrier(of.system, {of.self.name, of.map, held, of.storage_at(), link, map.router});
 }

@@ -10,6 +10,7 @@
 #include "runtime/observe/log.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <thread>
 
 namespace dunlin::assembly {
@@ -161,6 +162,16 @@ result<void> open_pages(process_ports& made, const topology::cluster& of,
   return {};
 }
 
+// Where a disk is not mounted its folder is missing: made here, it would fill another disk.
+result<std::shared_ptr<disk>> mount(const std::string& path) {
+  std::error_code error;
+  if (!std::filesystem::is_directory(path, error)) return ec::not_found;
+  auto folder = posix_disk::open(path);
+  if (!folder) return folder.error();
+  if (auto done = (*folder)->claim(); !done) return done.error();
+  return std::shared_ptr<disk>(std::move(*folder));
+}
+
 }  // namespace
 
 void process_ports::stop_gates_and_pages() {
@@ -175,6 +186,7 @@ node_ports process_ports::ports() {
   node_ports made{*faulty_storage, *faulty_wires, *faulty_bulk, *identity,
                   s3.get(),        clock,         random,       counts};
   made.faults = faults;
+  made.mount = mount;
   made.pages = pages.get();
   gates.lend(made);
   made.clients = clients.get();

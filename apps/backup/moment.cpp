@@ -1,9 +1,9 @@
 #include "apps/backup/moment.hpp"
 
 #include "actors/partition/machine/key_codec.hpp"
-#include "messages/bucket_hash.hpp"
 #include "messages/cluster_map.hpp"
 
+#include <algorithm>
 #include <stdexcept>
 #include <utility>
 
@@ -85,13 +85,10 @@ status::Status moment::step_all(v1::MomentCommand::Step step) {
 }
 
 bool moment::covers_all() const {
-  std::map<std::uint64_t, std::uint64_t> ranges;
+  std::vector<v1::HashRange> ranges;
   for (const auto& [id, is] : held_)
-    if (id != 0 && !maps::is_empty(is.range())) ranges[is.range().first()] = is.range().last();
-  auto before = UINT64_MAX;
-  for (const auto& [first, last] : ranges)
-    if (first != std::exchange(before, last) + 1) return false;
-  return !ranges.empty() && before == UINT64_MAX;
+    if (id != 0) ranges.push_back(is.range());
+  return maps::cover_all(std::move(ranges));
 }
 
 // What is left, the partitions end and tidy by themselves.
@@ -102,10 +99,12 @@ void moment::end() noexcept try {
   in_.tell(problem.what());
 }
 
-partition_id moment::partition_of(const std::string& bucket_id) const {
+std::vector<partition_id> moment::partitions_of(const std::string& bucket_id) const {
+  std::vector<partition_id> all;
   for (const auto& [id, is] : held_)
-    if (id != 0 && maps::contains(is.range(), bucket_hash(bucket_id))) return id;
-  throw std::logic_error{"the moment has a hole"};
+    if (id != 0 && maps::touches(is.range(), bucket_id)) all.push_back(id);
+  std::ranges::sort(all, {}, [&](partition_id id) { return maps::begin_of(held_.at(id).range()); });
+  return all;
 }
 
 void moment::keep_alive() {

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <map>
+#include <vector>
 
 namespace dunlin::backup {
 
@@ -19,7 +20,8 @@ public:
   moment& operator=(const moment&) = delete;
 
   std::int64_t taken_ms() const { return taken_ms_; }
-  partition_id partition_of(const std::string& bucket_id) const;
+  /// In the order of their keys.
+  std::vector<partition_id> partitions_of(const std::string& bucket_id) const;
   std::uint64_t tick_of(partition_id id) const { return held_.at(id).tick(); }
 
   /// To be called every few seconds; most calls do nothing.

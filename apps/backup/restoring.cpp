@@ -199,9 +199,12 @@ private:
     if (bucket.rules().has_quota()) {
       command.mutable_set_quota()->set_bucket_id(id);
       *command.mutable_set_quota()->mutable_limits() = bucket.rules().quota().limits();
-      for (auto counted = false; !counted;)
-        counted = order(in_, routed(to_bucket(id), command), doing, {status::TOO_MUCH_AT_ONCE}) ==
-                  status::OK;
+      auto said = status::TOO_MUCH_AT_ONCE;
+      while (said == status::TOO_MUCH_AT_ONCE)
+        said = order(in_, routed(to_bucket(id), command), doing,
+                     {status::TOO_MUCH_AT_ONCE, status::IN_PIECES});
+      if (said == status::IN_PIECES)
+        in_.tell(as + " gets no quota: it has been split among partitions meanwhile");
     }
     const auto* lifecycle = find_setting(bucket.record(), v1::BucketSetting::LIFECYCLE);
     if (lifecycle == nullptr) return;

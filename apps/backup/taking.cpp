@@ -148,10 +148,14 @@ private:
 
   void save_bucket(v1::SavedBucket& bucket) {
     const auto& id = bucket.record().id();
-    const auto partition = moment_.partition_of(id);
-    bucket.set_tick(moment_.tick_of(partition));
-    moment_.each_row(partition, table::settings, keys::bucket(id), [&](const auto& row) {
-      *bucket.mutable_rules() = record_in<v1::BucketRules>(row);
+    const auto partitions = moment_.partitions_of(id);
+    for (const auto partition : partitions)
+      bucket.set_tick(std::max(bucket.tick(), moment_.tick_of(partition)));
+    moment_.each_row(partitions.front(), table::settings, keys::bucket(id), [&](const auto& row) {
+      auto& rules = *bucket.mutable_rules() = record_in<v1::BucketRules>(row);
+      rules.clear_revision();
+      rules.clear_unshared();
+      rules.clear_closing();
     });
     save_table(table::objects, bucket, *bucket.mutable_rows());
     save_table(table::uploads, bucket, *bucket.mutable_uploads());
@@ -161,9 +165,7 @@ private:
     const auto& id = bucket.record().id();
     std::vector<v1::SavedVersion> some;
     std::size_t bytes = 0;
-    moment_.each_row(moment_.partition_of(id), where, keys::bucket(id), [&](auto& row) {
-      auto version = version_in(where, row);
-      add_parts(version, id);
+    const auto add = [&](v1::SavedVersion version) {
       if (!some.empty() && (bytes >= rows_bytes_max ||
                             (some.back().key() != version.key() && ends_rows(some.back().key())))) {
         save_versions(std::exchange(some, {}), bucket, into);
@@ -171,15 +173,20 @@ private:
       }
       bytes += version.ByteSizeLong();
       some.push_back(std::move(version));
-    });
+    };
+    for (const auto partition : moment_.partitions_of(id))
+      moment_.each_row(partition, where, keys::bucket(id), [&](auto& row) {
+        auto version = version_in(where, row);
+        add_parts(version, partition, id);
+        add(std::move(version));
+      });
     save_versions(std::move(some), bucket, into);
   }
 
-  void add_parts(v1::SavedVersion& to, const std::string& bucket_id) {
+  void add_parts(v1::SavedVersion& to, partition_id partition, const std::string& bucket_id) {
     const auto upload_id = to.record().upload_id() + to.upload().upload_id();
     if (upload_id.empty()) return;
-    moment_.each_row(moment_.partition_of(bucket_id), table::parts,
-                     keys::upload(bucket_id, to.key(), upload_id),
+    moment_.each_row(partition, table::parts, keys::upload(bucket_id, to.key(), upload_id),
                      [&](const auto& part) { *to.add_parts() = record_in<v1::PartRecord>(part); });
   }
 

@@ -55,7 +55,9 @@ partition_view view_partition(const assembly::replica_status& said,
                               const std::vector<node_view>& nodes) {
   partition_view view;
   view.id = said.id;
-  view.range = said.id == 0 ? "root" : fmt::format("{}-{}", said.first_hash, said.last_hash);
+  view.range = said.id == 0 ? "root"
+                            : fmt::format("{}{}-{}{}", said.first_hash, said.from_key,
+                                          said.last_hash, said.until_key);
   view.term = said.term;
   view.release = said.release;
   view.replicas = said.members;

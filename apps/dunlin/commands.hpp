@@ -40,6 +40,7 @@ void add_quota(CLI::App& admin, action& chosen);          ///< under `dunlin adm
 void add_reading_token(CLI::App& admin, action& chosen);  ///< the same
 void add_apply(CLI::App& app, action& chosen);
 void add_moves(CLI::App& app, action& chosen);
+void add_disks(CLI::App& app, action& chosen);
 void add_partition(CLI::App& app, action& chosen);
 void add_node_orders(CLI::App& node, action& chosen);  ///< under `dunlin node`
 void add_env(CLI::App& app, action& chosen);

@@ -35,6 +35,7 @@ int dispatch(int argc, char** argv, node_runner run,
   add_admin(app, chosen);
   add_apply(app, chosen);
   add_moves(app, chosen);
+  add_disks(app, chosen);
   add_partition(app, chosen);
   add_members(app, chosen);
   add_register(app, chosen);

@@ -26,6 +26,7 @@ int with_steward(const std::string& file, const std::function<int(const steward_
 struct order_words {
   v1::LayoutOrder::Action action = v1::LayoutOrder::SHOW;
   std::string node, successor, expected;
+  std::string cut;  ///< BUCKET/KEY
   std::uint32_t partition = 0;
   bool force = false, only_plan = false, watch = false;
 };
@@ -38,6 +39,10 @@ int give_order(const steward_line& to, const order_words& said) {
   order.set_force(said.force);
   order.set_only_plan(said.only_plan);
   order.set_plan(said.expected);
+  if (const auto slash = said.cut.find('/'); slash != std::string::npos) {
+    order.set_bucket(said.cut.substr(0, slash));
+    order.set_key(said.cut.substr(slash + 1));
+  }
   if (said.action == v1::LayoutOrder::REPLACE) {
     const auto* successor = to.of.find(said.successor);
     if (successor == nullptr) {
@@ -103,13 +108,23 @@ void add_node_orders(CLI::App& node, action& chosen) {
 }
 
 void add_partition(CLI::App& app, action& chosen) {
-  auto* partition = app.add_subcommand("partition", "Change which partition has which buckets.");
+  auto* partition = app.add_subcommand("partition", "Change which partition has which keys.");
   partition->require_subcommand(1);
-  for (const auto& one : {add_order(*partition, chosen, v1::LayoutOrder::SPLIT, "split",
-                                    "Give a part of its buckets to a new partition."),
-                          add_order(*partition, chosen, v1::LayoutOrder::MERGE, "merge",
-                                    "Give all its buckets to a neighbour, and end it.")})
-    one.command->add_option("ID", one.words->partition, "as dunlin status shows it")->required();
+  const auto split = add_order(*partition, chosen, v1::LayoutOrder::SPLIT, "split",
+                               "Give half of its keys to a new partition.");
+  auto* id = split.command->add_option("ID", split.words->partition, "as dunlin status shows it");
+  auto* cut = split.command->add_option(
+      "--at", split.words->cut, "instead of ID: the new partition begins at this BUCKET/KEY");
+  cut->excludes(id)->check([](const std::string& text) {
+    const auto slash = text.find('/');
+    return slash == 0 || slash >= text.size() - 1 ? "give BUCKET/KEY" : "";
+  });
+  split.command->parse_complete_callback([id, cut] {
+    if (id->count() + cut->count() == 0) throw CLI::RequiredError{"ID or --at"};
+  });
+  const auto merge = add_order(*partition, chosen, v1::LayoutOrder::MERGE, "merge",
+                               "Give all its keys to a neighbour, and end it.");
+  merge.command->add_option("ID", merge.words->partition, "as dunlin status shows it")->required();
 }
 
 void add_moves(CLI::App& app, action& chosen) {

@@ -352,6 +352,23 @@ void draw_moves(drawer& from, knobs& to) {
   to.tuning.survey_interval = from.one_of<time>("survey interval", {2s, 700ms, 10s});
 }
 
+/// Two small ones, which fill up, and a large one. The first is the node's folder.
+void draw_disks(drawer& from, knobs& to) {
+  if (!to.reshaped || from.one_of<int>("several disks", {1, 0}) == 0) return;
+  const std::string large = from.one_of<const char*>("class of the large disk", {"hdd", "ssd"});
+  for (auto at = to.topology.find("[[node]]"); at != std::string::npos;
+       at = to.topology.find("[[node]]", at + 1)) {
+    const auto name = to.topology.substr(to.topology.find('"', at) + 1, 2);
+    const auto rack = to.topology.find("rack = ", at);
+    if (to.topology.find("\"storage\"", at) > rack) continue;
+    to.topology.insert(rack,
+                       fmt::format("disks = [{{ folder = \"/virtual/{0}\", bytes_max = "
+                                   "\"2MiB\" }}, {{ folder = \"/{0}/a\", bytes_max = "
+                                   "\"4MiB\" }}, {{ folder = \"/{0}/b\", class = \"{1}\" }}]\n",
+                                   name, large));
+  }
+}
+
 }  // namespace
 
 knobs draw_knobs(std::uint64_t seed) {
@@ -381,6 +398,7 @@ knobs draw_knobs(std::uint64_t seed) {
   draw_shortcuts(from, drawn.topology);
   draw_moves(from, drawn);
   drawn.backed_up = from.one_of<int>("backed up", {0, 0, 1}) == 1;
+  draw_disks(from, drawn);
   drawn.told = std::move(from.told);
   return drawn;
 }

@@ -174,7 +174,7 @@ assembly::node_options virtual_cluster::options_of(const node_id& name) {
   options.opened_state = [&machine](partition_id id, std::shared_ptr<kv_store> state) {
     machine.states[id] = state;
   };
-  options.opened_pages = [&machine](std::shared_ptr<extents::extent_store> pages) {
+  options.opened_pages = [&machine](std::shared_ptr<extents::page_store> pages) {
     machine.pages = pages;
   };
   options.opened_cache = [&machine](std::uint64_t service, const std::string& type,
@@ -221,12 +221,17 @@ bool virtual_cluster::start(const node_id& name) {
   auto& machine = machines_.at(name);
   DUNLIN_ASSERT(!machine.node);
   if (machine.next_file) machine.topology = *std::exchange(machine.next_file, std::nullopt);
+  for (auto& one : machine.topology.nodes)
+    if (one.name == name) machine.mounts.edit(one);
   if (clients_) open_streams(name);
   assembly::node_ports ports{*machine.disk,     network_.wires(name), network_.bulk(name),
                              *machine.identity, machine.entry(),      machine.clock,
                              machine.random,    machine.counts};
   ports.clients = machine.line_clients.get();
   ports.legs = machine.line_legs.get();
+  ports.mount = [&machine, life = machine.life](const std::string& path) {
+    return machine.life == life ? machine.mounts.mount(*machine.disk, path) : ec::closed;
+  };
   ports.book = machine.book;
   ports.direct = machine.direct;
   ports.load = machine.load;
@@ -319,7 +324,7 @@ std::shared_ptr<kv_store> virtual_cluster::state(const node_id& name, partition_
   return runs(name) ? machines_.at(name).states[partition].lock() : nullptr;
 }
 
-std::shared_ptr<extents::extent_store> virtual_cluster::pages(const node_id& name) {
+std::shared_ptr<extents::page_store> virtual_cluster::pages(const node_id& name) {
   return runs(name) ? machines_.at(name).pages.lock() : nullptr;
 }
 

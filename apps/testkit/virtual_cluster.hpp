@@ -14,9 +14,10 @@
 #include "apps/testkit/virtual_entry.hpp"
 #include "apps/testkit/virtual_front.hpp"
 #include "apps/testkit/virtual_load.hpp"
+#include "apps/testkit/virtual_mounts.hpp"
 #include "apps/testkit/virtual_time.hpp"
 #include "messages/services.hpp"
-#include "runtime/extents/extent_store.hpp"
+#include "runtime/extents/page_store.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/simulation/sim_disk.hpp"
 #include "runtime/simulation/sim_http.hpp"
@@ -94,6 +95,8 @@ public:
   bool runs(const node_id& name) const { return machines_.at(name).node != nullptr; }
   /// The power fails, and when it is back the node finds an empty disk.
   void replace_disk(const node_id& name);
+  /// Those of its file, beside its own folder.
+  virtual_mounts& mounts(const node_id& name) { return machines_.at(name).mounts; }
 
   /// As SIGSTOP and SIGCONT: no actor of the node runs, what it is sent waits, its timers run out.
   void pause(const node_id& name);
@@ -269,7 +272,7 @@ public:
   bool leads(const node_id& name, partition_id partition) const;
   /// What the node's replica has applied, and the node's pages; null: none is open.
   std::shared_ptr<kv_store> state(const node_id& name, partition_id partition);
-  std::shared_ptr<extents::extent_store> pages(const node_id& name);
+  std::shared_ptr<extents::page_store> pages(const node_id& name);
   /// What a near cache of a service of the node answers, served as its mode says; none: no answer.
   std::optional<cache_answer> look_up(const node_id& name, const std::string& type,
                                       const std::string& key, std::uint64_t service = services::s3);
@@ -323,6 +326,7 @@ private:
     std::chrono::nanoseconds disk_excuses_until{0};
     std::unique_ptr<simulation::sim_disk> disk;
     std::unique_ptr<simulation::sim_identity> identity;
+    virtual_mounts mounts;
     virtual_entry s3;
     std::unique_ptr<virtual_front> front;                           // with streams, in its place
     std::shared_ptr<sockets::stream_port> line_clients, line_legs;  // of a balancer
@@ -344,7 +348,7 @@ private:
     std::chrono::nanoseconds stood_still{0}, still_since{0};
     std::map<partition_id, std::weak_ptr<kv_store>> states;
     std::map<partition_id, bool> leads;
-    std::weak_ptr<extents::extent_store> pages;
+    std::weak_ptr<extents::page_store> pages;
     std::map<std::pair<std::uint64_t, std::string>, caf::actor_addr> caches;  // service, type
     caf::actor_addr router;
   };

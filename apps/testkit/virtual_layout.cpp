@@ -1,7 +1,6 @@
 // Which machines a virtual cluster has, what lies on which, and the orders that change it.
 #include "apps/testkit/node_clock.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
-#include "messages/bucket_hash.hpp"
 #include "messages/cluster_map.hpp"
 #include "runtime/crypto/random.hpp"
 
@@ -131,9 +130,9 @@ std::vector<node_id> virtual_cluster::replica_set_nodes(std::uint32_t id) const 
 
 partition_id virtual_cluster::partition_of(const std::string& bucket_id) const {
   const auto map = newest_map();
-  for (const auto& one : map->partitions())
-    if (maps::contains(maps::range_of(one), bucket_hash(bucket_id))) return one.id();
-  throw std::logic_error{"the map has a hole"};
+  const auto* first = maps::owner(*map, spot::of(bucket_id));
+  if (first == nullptr) throw std::logic_error{"the map has a hole"};
+  return first->id();
 }
 
 // ---- orders ----

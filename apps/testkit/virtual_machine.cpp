@@ -69,6 +69,7 @@ bool waits_for_disk(caf::scheduled_actor& next) {
   if (is("extent_reader")) return true;
   const auto* mail = next.mailbox().peek();
   if (!mail) return false;
+  if (is("extent_writer") && is_one_of<caf::update_atom>(*mail)) return true;
   if (is("log_writer") || is("extent_writer")) return is_one_of<caf::flush_atom>(*mail);
   return is_one_of<checkpoint_state, copy_state, fetch_state, install_state, forget_mark,
                    keep_note>(*mail);

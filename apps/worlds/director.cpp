@@ -1,6 +1,6 @@
 #include "apps/worlds/director.hpp"
 
-#include "messages/bucket_hash.hpp"
+#include "messages/cluster_map.hpp"
 #include "messages/dunlin/v1/node.pb.h"
 #include "runtime/topology/spelling.hpp"
 
@@ -218,11 +218,10 @@ void director::find_partition_of_bucket(const std::string& name, on_partition do
 }
 
 void director::find_partition_of_id(const std::string& bucket_id, on_partition done) {
-  ask_a_router(v1::GetMap{}, [hash = bucket_hash(bucket_id), done](const v1::Inspected& said) {
+  ask_a_router(v1::GetMap{}, [start = spot::of(bucket_id), done](const v1::Inspected& said) {
     const auto map = read_answer<v1::ClusterMap>(said);
     if (!map) return done({}, said.failure().detail());
-    for (const auto& one : map->partitions())
-      if (one.first_hash() <= hash && hash <= one.last_hash()) return done(one.id(), {});
+    if (const auto* first = maps::owner(*map, start)) return done(first->id(), {});
     done({}, "the cluster has no map yet");
   });
 }

@@ -213,11 +213,21 @@ std::uint64_t extent_store::reserve(const disk_space& space) const {
   return std::min(options_.reserve_bytes_max, space.total_bytes / 20);
 }
 
+std::uint64_t extent_store::room_in(const disk_space& space) {
+  const auto room = space.free_bytes - std::min(space.free_bytes, reserve(space));
+  if (options_.bytes_max == 0) return room;
+  const lock held(mutex_);
+  return std::min(room, options_.bytes_max - std::min(options_.bytes_max, bytes_));
+}
+
 store_status extent_store::status() {
   store_status answer;
   if (const auto now = space()) {
-    answer.free_bytes = now->free_bytes;
-    answer.full = now->free_bytes < reserve(*now);
+    const auto bound = options_.bytes_max;
+    answer.room = room_in(*now);
+    answer.free_bytes = bound > 0 ? answer.room : now->free_bytes;
+    answer.full = now->free_bytes < reserve(*now) || (bound > 0 && answer.room == 0);
+    answer.capacity = bound > 0 ? std::min(bound, now->total_bytes) : now->total_bytes;
   }
   const lock held(mutex_);
   answer.pages = pages_;

@@ -1,21 +1,18 @@
-/// EXTENT STORE: the pages of one storage node, appended to large files (K2, decisions 17 to 19).
+/// EXTENT STORE: the pages on one disk, appended to large files (K2, decisions 17 to 19).
 ///
 /// A page is on disk as header and bytes, at a multiple of 4 KiB of some extent file; each 64 KiB
 /// of it has a checksum, so that a range is verified without reading the rest. The index (page ->
 /// place) is rows of a kv_store in the tables `pages` and `extents`; it is written lazily, because
 /// what is younger than an extent's "indexed through" is found again from the headers.
 ///
-/// Threads: append, sync and free belong to one thread at a time (the extent writer). Everything
-/// else may be called from any thread beside them: a mutex guards the index, and is never held over
-/// a read, a write or a sync of an extent file.
+/// Threads as in page_store.hpp: a mutex guards the index, and is never held over a read, a write
+/// or a sync of an extent file.
 #pragma once
 
-#include "messages/page_digest.hpp"
-#include "messages/vocabulary.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/disk/disk.hpp"
 #include "runtime/extents/index_rows.hpp"
-#include "runtime/extents/page_header.hpp"
+#include "runtime/extents/page_store.hpp"
 #include "runtime/extents/pages_at_hand.hpp"
 #include "runtime/storage/kv_store.hpp"
 
@@ -42,109 +39,48 @@ struct extent_options {
   std::size_t places_at_hand_max = 26'000;  ///< two tables of about 1 MiB, when they are full
   std::size_t rows_per_commit = 256;        ///< index rows in one lazy transaction
   std::size_t commits_per_checkpoint = 64;
+  std::uint64_t bytes_max = 0;  ///< of pages; 0: what the disk takes
 };
 
-struct new_page {
-  std::string page;  ///< 16 bytes
-  std::uint32_t replica_set = 0;
-  page_item item;
-  buffer bytes;
-};
-
-/// A verified range of a page.
-struct page_range {
-  buffer bytes;
-  std::uint32_t page_length = 0;
-  std::uint32_t replica_set = 0;
-  page_item item;
-};
-
-struct held_page {
-  std::string page;
-  std::uint32_t length = 0;
-  std::int64_t written_ms = 0;
-};
-
-/// A page as whoever reads all of them one after the other finds it.
-struct placed_page {
-  std::string page;
-  std::uint32_t replica_set = 0;
-};
-
-struct store_status {
-  std::uint64_t pages = 0;
-  std::uint64_t bytes = 0;
-  std::uint64_t free_bytes = 0;
-  bool full = false;
-  std::uint64_t damaged_total = 0;  ///< reads that met a wrong checksum
-};
-
-class extent_store {
+class extent_store final : public page_store {
 public:
   /// Opens what is there: finds the pages that the index has missed, forgets rows whose extent is
   /// gone, cuts the torn page at the end. `index` belongs to this store from now on.
   static result<std::unique_ptr<extent_store>> open(disk& where, std::unique_ptr<kv_store> index,
                                                     const wall_clock& clock, random_source& random,
                                                     extent_options options = {});
-  ~extent_store();
+  ~extent_store() override;
 
-  /// Puts a page after the others; durable and readable when sync() has succeeded. The same page
-  /// with the same bytes again is no error (and replaces a damaged one); with other bytes:
-  /// already_exists. disk_full while less than the reserve is free.
-  result<void> append(const new_page& page);
+  result<void> append(const new_page& page) override;
+  /// A hint before sync(), for who has several to sync: their disks write side by side.
+  void start_writing();
+  /// One sync of the file, which after an error is never written again.
+  result<void> sync() override;
+  result<std::uint64_t> free(const std::string& first, std::uint64_t count) override;
+  /// The same of pages that lie anywhere.
+  result<void> free_each(const std::vector<std::string>& pages);
+  result<void> flush() override;
+  std::optional<ec> index_failure() const override;
 
-  /// Makes every page appended since the last call durable with one sync of the file. After an
-  /// error none of those pages is held, and the file is never written again.
-  result<void> sync();
-
-  /// Gives the pages first … first + count - 1 back to the file system; durable when it returns.
-  /// Unknown ones count as freed. Answers how many were held.
-  result<std::uint64_t> free(const std::string& first, std::uint64_t count);
-
-  /// Commits the index rows that wait; call when idle. Once the index has failed, whoever met it,
-  /// this answers why: the store must be opened anew.
-  result<void> flush();
-
-  /// Why the index refuses, if it has failed. Touches no disk.
-  std::optional<ec> index_failure() const;
-
-  /// `length` bytes at `offset`, or to the page's end if 0 or beyond it. Errors: not_found,
-  /// damaged.
-  result<page_range> read(const std::string& page, std::uint64_t offset, std::uint64_t length);
-
-  /// Just that range, if no disk has to be waited for and nothing is wrong with it; else null.
-  buffer read_at_hand(const std::string& page, std::uint64_t offset, std::uint64_t length) {
+  result<page_range> read(const std::string& page, std::uint64_t offset,
+                          std::uint64_t length) override;
+  buffer read_at_hand(const std::string& page, std::uint64_t offset,
+                      std::uint64_t length) override {
     return at_hand_.read(page, offset, length);
   }
+  bool holds(const std::string& page) override;
+  result<page_item> item_of(const std::string& page) override;
 
-  bool holds(const std::string& page);
-
-  /// Item of a held page, from its header. Errors as of read.
-  result<page_item> item_of(const std::string& page);
-
-  /// Pages of a set with page > after, ascending, at most items_max.
   result<std::vector<held_page>> list(std::uint32_t replica_set, const std::string& after,
-                                      std::size_t items_max);
-
-  /// What is held of a set, by ranges of ids; kept in memory, so that it costs no look at the
-  /// index. Empty: nothing.
-  range_digests digests_of(std::uint32_t replica_set);
-
-  /// Held pages of all sets with page > after, ascending, at most items_max.
-  result<std::vector<placed_page>> pages_after(const std::string& after, std::size_t items_max);
-
-  /// How far whoever reads all pages one after the other has come; survives restarts. Empty: to no
-  /// page yet.
-  std::string read_through();
-  result<void> set_read_through(const std::string& page);
-
-  /// Of each set of which any page is held.
-  std::map<std::uint32_t, std::uint64_t> bytes_by_set();
-
-  /// Pages, of all sets.
-  std::uint64_t held();
-
-  store_status status();
+                                      std::size_t items_max) override;
+  range_digests digests_of(std::uint32_t replica_set) override;
+  result<std::vector<placed_page>> pages_after(const std::string& after,
+                                               std::size_t items_max) override;
+  std::string read_through() override;
+  result<void> set_read_through(const std::string& page) override;
+  std::map<std::uint32_t, std::uint64_t> bytes_by_set() override;
+  std::uint64_t held() override;
+  store_status status() override;
 
 private:
   using place = page_place;
@@ -182,6 +118,7 @@ private:
                              std::uint64_t length);
   result<disk_space> space();
   std::uint64_t reserve(const disk_space& space) const;
+  std::uint64_t room_in(const disk_space& space);
 
   // opening, in extent_recovery.cpp
   result<void> recover();

@@ -28,7 +28,7 @@ result<void> extent_store::refuse_if_odd(const new_page& page) const {
 result<void> extent_store::refuse_if_full(std::uint64_t more) {
   const auto now = space();
   if (!now) return now.error();
-  if (now->free_bytes < reserve(*now) + more) {
+  if (now->free_bytes < reserve(*now) + more || room_in(*now) == 0) {
     DUNLIN_REACHED("extents.full_disk_refused");
     return ec::disk_full;
   }
@@ -119,6 +119,11 @@ result<void> extent_store::append(const new_page& page) {
   active_end_ = where.end();
   pending_[page.page] = {where, page.bytes};
   return {};
+}
+
+void extent_store::start_writing() {
+  for (const auto& [page, pending] : pending_)
+    active_file_->start_writing(pending.where.offset, pending.where.end() - pending.where.offset);
 }
 
 result<void> extent_store::sync() {
@@ -229,6 +234,18 @@ result<std::uint64_t> extent_store::free(const std::string& first, std::uint64_t
     if (auto done = free_batch_of(*batch); !done) return done.error();
     freed += batch->size();
   }
+}
+
+result<void> extent_store::free_each(const std::vector<std::string>& pages) {
+  if (auto done = sync_pending(); !done) return done;
+  const auto batch = guarded(index_failed_, [&]() -> result<std::map<std::string, place>> {
+    const lock held(mutex_);
+    std::map<std::string, place> found;
+    for (const auto& page : pages)
+      if (const auto where = find(held, page)) found.emplace(page, *where);
+    return found;
+  });
+  return batch ? free_batch_of(*batch) : batch.error();
 }
 
 result<void> extent_store::free_batch_of(const std::map<std::string, place>& batch) {

@@ -11,7 +11,7 @@ namespace dunlin {
 
 namespace {
 
-constexpr std::array<std::string_view, 51> names = {
+constexpr std::array<std::string_view, 55> names = {
     "none",
     "old_term_commit_by_counting",
     "answer_before_fsync",
@@ -63,6 +63,10 @@ constexpr std::array<std::string_view, 51> names = {
     "retry_follows_the_range",
     "later_row_backed_up",
     "page_freed_under_backup",
+    "rules_not_shared",
+    "closing_ignored",
+    "listing_ends_with_its_piece",
+    "page_moved_before_sync",
 };
 
 bug chosen() {

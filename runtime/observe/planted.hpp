@@ -59,6 +59,10 @@ enum class bug : std::uint8_t {
   retry_follows_the_range,
   later_row_backed_up,
   page_freed_under_backup,
+  rules_not_shared,
+  closing_ignored,
+  listing_ends_with_its_piece,
+  page_moved_before_sync,
 };
 
 #ifdef DUNLIN_PLANTED

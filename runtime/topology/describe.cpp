@@ -85,6 +85,7 @@ words described(const settings& what) {
     into["metadata.split_bytes"] = show_size(what.split_bytes);
   if (what.split_rate != settings{}.split_rate)
     into["metadata.split_rate"] = fmt::format("{}", what.split_rate);
+  if (what.free_min > 0) into["objects.free_min"] = fmt::format("{}", what.free_min);
   const auto& among = what.among_regions;
   if (among.forwards_at_once) into["region.redirect"] = "proxy";
   if (among.offline_max != region_settings{}.offline_max)

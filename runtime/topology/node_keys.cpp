@@ -1,5 +1,6 @@
 #include "runtime/topology/node_keys.hpp"
 
+#include <algorithm>
 #include <filesystem>
 
 namespace dunlin::topology {
@@ -7,6 +8,7 @@ namespace dunlin::topology {
 namespace {
 
 constexpr std::size_t peer_group_bytes_max = 63;
+constexpr std::size_t disks_max = 128;
 
 class node_reader {
 public:
@@ -40,6 +42,7 @@ public:
     if (from_.text("rack", node_.value.rack) && node_.value.rack.empty())
       from_.refuse("rack", "is empty", "name the rack, or leave the key out");
     read_folder();
+    read_disks();
     from_.finish();
   }
 
@@ -124,12 +127,57 @@ private:
     std::string folder;
     if (from_.text("folder", folder)) {
       if (folder.empty()) from_.refuse("folder", "is empty", "name a folder, or leave the key out");
-      const auto file = std::filesystem::absolute(into_.value.file).parent_path();
-      node_.value.folder = absolute_path(file.string(), folder);
+      node_.value.folder = beside_file(folder);
       node_.places["folder"] = from_.where("folder");
     } else {
       node_.value.folder = absolute_path(into_.value.options.folder, node_.value.name);
     }
+  }
+
+  std::string beside_file(const std::string& path) const {
+    return absolute_path(std::filesystem::absolute(into_.value.file).parent_path().string(), path);
+  }
+
+  page_folder read_disk(const toml::node& entry) {
+    if (const auto* path = entry.as_string()) return {path->get()};
+    page_folder one;
+    table_reader keys{entry.as_table(), "node.disks.", mistakes_};
+    keys.text("folder", one.path);
+    if (std::string kind; keys.text("class", kind)) {
+      one.slow = kind == "hdd";
+      if (!one.slow && kind != "ssd")
+        keys.refuse("class", fmt::format("'{}' is unknown", kind), R"(give "ssd" or "hdd")");
+    }
+    keys.size("bytes_max", one.bytes_max, 1u << 20, std::uint64_t(1) << 60);
+    keys.flag("drain", one.drain);
+    keys.finish();
+    return one;
+  }
+
+  void read_disks() {
+    const auto* value = from_.take("disks", toml::node_type::array, "a list of folders");
+    if (!value) return;
+    auto& all = node_.value.disks;
+    for (const auto& entry : *value->as_array()) {
+      auto one = read_disk(entry);
+      if (one.path.empty()) {
+        mistakes_.add(at(entry.source()), "this disk has no folder",
+                      R"(write "/mnt/a/dunlin", or { folder = "/mnt/a/dunlin", class = "hdd" })");
+        continue;
+      }
+      one.path = beside_file(one.path);
+      if (std::ranges::count(all, one.path, &page_folder::path) > 0)
+        mistakes_.add(at(entry.source()), fmt::format("disk {} is named twice", one.path),
+                      "leave one out");
+      all.push_back(std::move(one));
+    }
+    const auto names_own = std::ranges::count(all, node_.value.folder, &page_folder::path) > 0;
+    if (all.size() > disks_max)
+      from_.refuse("disks", "has too many", fmt::format("name {} at most", disks_max));
+    else if (names_own && std::ranges::all_of(all, &page_folder::drain))
+      from_.refuse("disks", "leaves no disk for pages", "add one, or use dunlin node drain");
+    else if (node_.roles_known && !node_.value.roles.contains(role::storage))
+      from_.refuse("disks", "is for nodes with the role storage", "add that, or leave the key out");
   }
 
   void missing(const std::string& key, std::string_view example) {

@@ -117,6 +117,7 @@ private:
       to.page_bytes = static_cast<std::uint32_t>(page);
     from.size("small_bytes", to.small_bytes, 0, 128u << 10);
     from.size("repair_per_second", to.repair_per_second, 1u << 20, std::uint64_t(1) << 40);
+    from.real("free_min", to.free_min, 0, 0.4);
     from.duration("scrub_interval", to.scrub_interval, std::chrono::milliseconds{0},
                   std::chrono::hours(24 * 365));
     from.finish();

@@ -30,6 +30,14 @@ struct endpoint {
   bool loopback() const;
 };
 
+/// A folder for the pages of a storage node (docs/decisions/0036).
+struct page_folder {
+  std::string path;             ///< absolute
+  bool slow = false;            ///< of class "hdd"
+  std::uint64_t bytes_max = 0;  ///< of pages; 0: what the file system takes
+  bool drain = false;
+};
+
 struct node {
   node_id name;
   std::set<role> roles;
@@ -44,10 +52,11 @@ struct node {
   std::string rack = "default";
   std::uint64_t network_per_second = 1u << 30;  ///< bytes to and from clients
   std::string folder;  ///< absolute after reading; relative ones start at the file's folder
-  std::optional<endpoint> gate{};   ///< access nodes only: where other regions come in
-  std::optional<endpoint> pages{};  ///< storage nodes only: clients with tickets
-  std::optional<endpoint> seed{};   ///< control address of the node through which it joins
-  std::uint32_t weight = 1;         ///< of a storage node: its share of the replica sets
+  std::optional<endpoint> gate{};    ///< access nodes only: where other regions come in
+  std::optional<endpoint> pages{};   ///< storage nodes only: clients with tickets
+  std::optional<endpoint> seed{};    ///< control address of the node through which it joins
+  std::uint32_t weight = 1;          ///< of a storage node: its share of the replica sets
+  std::vector<page_folder> disks{};  ///< beside `folder`, which may be among them
 };
 
 /// Of the near caches of one type (docs/decisions/0011).
@@ -129,6 +138,7 @@ struct settings {
   std::chrono::milliseconds lost_after{0};
   std::uint64_t split_bytes = 0;  ///< a larger partition is split; 0: never
   std::uint32_t split_rate = 0;   ///< so is one with more requests a second; 0: never
+  double free_min = 0;  ///< of a storage node's room: below it sets go to others; 0: never
 };
 
 struct cluster {

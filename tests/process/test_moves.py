@@ -3,12 +3,13 @@ that never tries twice writes and reads (Q3, Q27, F1, F19). The commands are tho
 import json
 import os
 import re
+import shutil
 import sys
 import threading
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
-from tests.support.cluster import Cluster, ROLES, content, dunlin  # noqa: E402
+from tests.support.cluster import Cluster, ROLES, content, dunlin, wait_for  # noqa: E402
 
 HOLDER = '["database", "storage"]'
 BUCKETS = [f"kept{i}" for i in range(6)]
@@ -126,6 +127,65 @@ class Moves(unittest.TestCase):
         self.cluster.wait_verdict("ok")
         self.does("node stop", "n1")
         self.whole(client, "n4")
+
+    def test_q3_a_bucket_is_split_under_its_clients_and_backed_up(self):
+        self.begin()
+        client = self.keep_busy("n1")
+        s3 = self.cluster.s3("n2")
+        s3.create_bucket(Bucket="wide")
+        keys = [f"{folder}/{i:02}" for folder in "abc" for i in range(20)]
+        for key in keys:
+            s3.put_object(Bucket="wide", Key=key, Body=key.encode())
+        self.assertEqual(dunlin("partition", "split", self.cluster.file).returncode, 2)
+        self.assertIn("no bucket", dunlin("partition", "split", self.cluster.file, "--at", "none/k").stderr)
+        for cut in ("wide/a/10", "wide/b/10", "kept0/k3"):
+            self.does("partition split", "--at", cut, "--watch")
+        self.assertIn('"b/10"', self.does("status"))
+        pages = s3.get_paginator("list_objects_v2").paginate(Bucket="wide", PaginationConfig={"PageSize": 7})
+        self.assertEqual([one["Key"] for page in pages for one in page["Contents"]], keys)
+        self.assertEqual(s3.list_objects_v2(Bucket="wide", Delimiter="/")["CommonPrefixes"], [{"Prefix": f"{one}/"} for one in "abc"])
+        archive = os.path.join(os.path.dirname(self.cluster.file), "archive")
+        self.does("backup create", archive, "--bucket", "wide")
+        s3.delete_objects(Bucket="wide", Delete={"Objects": [{"Key": key} for key in reversed(keys)]})
+        s3.delete_bucket(Bucket="wide")
+        self.does("restore", archive, "--bucket", "wide")
+        self.assertEqual([s3.get_object(Bucket="wide", Key=key)["Body"].read().decode() for key in keys], keys)
+        client.end()
+        self.assertEqual(client.failures, [])
+        self.whole(client, "n3")
+
+    def give_disks(self, name, disks):
+        with open(self.cluster.file, encoding="utf-8") as file:
+            text = re.sub(r"disks = .*\n", "", file.read())
+        with open(self.cluster.file, "w", encoding="utf-8") as file:
+            file.write(text.replace(f'name = "{name}"\n', f'name = "{name}"\ndisks = [{disks}]\n'))
+        self.does("restart")
+
+    def pages_by_disk(self, name):
+        return [int(line.split()[3]) for line in self.does("disks", "--watch").splitlines() if line.startswith(name + " ")]
+
+    def test_f2_f19_a_disk_is_added_dies_is_replaced_and_is_drained(self):
+        self.begin()
+        s3 = self.cluster.s3("n1")
+        s3.create_bucket(Bucket="large")
+        disk = os.path.join(os.path.dirname(self.cluster.file), "disk")
+        os.mkdir(disk)
+        self.give_disks("n3", '{ folder = "disk", class = "hdd" }')
+        s3 = self.cluster.s3("n1")
+        for number in range(8):
+            s3.put_object(Bucket="large", Key=str(number), Body=content(number, 400_000))
+        wait_for("the long pages are on the slow disk", 40, lambda: self.pages_by_disk("n3") == [0, 8])
+        shutil.rmtree(disk)
+        wait_for("the disk is missed", 40, lambda: "is away" in dunlin("disks", self.cluster.file).stderr)
+        wait_for("its pages are fetched anew", 40, lambda: re.search(r"n3 +ssd +serving +8 ", dunlin("disks", self.cluster.file).stdout))
+        os.mkdir(disk)
+        wait_for("the new disk is in use", 40, lambda: dunlin("disks", self.cluster.file).returncode == 0)
+        for number in range(8, 12):
+            s3.put_object(Bucket="large", Key=str(number), Body=content(number, 400_000))
+        wait_for("the new disk takes pages", 40, lambda: self.pages_by_disk("n3") == [8, 4])
+        self.give_disks("n3", '{ folder = "disk", class = "hdd", drain = true }')
+        self.assertEqual(self.pages_by_disk("n3"), [12, 0])
+        self.assertEqual(self.cluster.s3("n3").get_object(Bucket="large", Key="11")["Body"].read(), content(11, 400_000))
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@
 #include "messages/error.hpp"
 #include "messages/page_id.hpp"
 #include "messages/partition.hpp"
+#include "runtime/extents/extent_store.hpp"
 #include "runtime/links/pages/page_link.hpp"
 #include "runtime/links/pages/page_server.hpp"
 #include "tests/support/map_store.hpp"

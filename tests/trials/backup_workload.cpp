@@ -3,7 +3,6 @@
 #include "actors/partition/machine/key_codec.hpp"
 #include "apps/backup/calls.hpp"
 #include "apps/backup/restoring.hpp"
-#include "messages/bucket_hash.hpp"
 #include "messages/cluster_map.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/random.hpp"
@@ -199,9 +198,12 @@ void backup_workload::compare_with_moment(const v1::SavedBucket& bucket) {
   for (const auto& [partition, rows] : peeked_) {
     v1::PartitionState state;
     state.ParseFromString(rows.of(table::meta).at("state"));
-    if (partition == 0 || !maps::contains(state.moment().range(), bucket_hash(id))) continue;
-    if (auto wrong = first_difference(as_seen(versions_of(bucket)), as_seen(rows, id));
-        !wrong.empty())
+    if (partition == 0 || !maps::touches(state.moment().range(), id)) continue;
+    auto saved = versions_of(bucket);
+    std::erase_if(saved, [&](const v1::SavedVersion& one) {
+      return !maps::contains(state.moment().range(), spot::of(id, one.key()));
+    });
+    if (auto wrong = first_difference(as_seen(saved), as_seen(rows, id)); !wrong.empty())
       mistakes_.push_back(fmt::format("the backup of {} has {}", bucket.record().name(), wrong));
   }
 }

@@ -56,7 +56,7 @@ struct expectation {
 bool has_changed(virtual_cluster& cluster, const expectation& wanted, const std::string& key,
                  std::uint64_t& tick) {
   const auto state = state_of(
-      cluster, wanted.partition == 0 ? 0 : cluster.partition_of(key.substr(0, keys::id_bytes)));
+      cluster, wanted.partition == 0 ? 0 : maps::owner(cluster.layout(), spot::of_item(key))->id());
   const auto now = state ? wanted.tick(*state, key) : 0;
   return std::exchange(tick, now) != now;
 }

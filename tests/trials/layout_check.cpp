@@ -70,14 +70,10 @@ void find_stray_rows(virtual_cluster& cluster, const v1::ClusterMap& map, findin
 }
 
 void find_holes(const v1::ClusterMap& map, findings& wrong) {
-  std::map<std::uint64_t, std::uint64_t> ranges;
+  std::vector<v1::HashRange> ranges;
   for (const auto& one : map.partitions())
-    ranges[one.first_hash()] = one.last_hash();
-  std::uint64_t next = 0;
-  for (const auto& [first, last] : ranges)
-    if (std::exchange(next, last + 1) != first)
-      wrong.push_back(fmt::format("ranges do not meet at {:#x}", first));
-  if (next != 0) wrong.emplace_back("the last range ends early");
+    ranges.push_back(maps::range_of(one));
+  if (!maps::cover_all(std::move(ranges))) wrong.emplace_back("the ranges do not meet");
 }
 
 findings misplaced(virtual_cluster& cluster) {

@@ -78,7 +78,9 @@ private:
   void take_tick(const std::string& row, std::uint64_t tick, const char* what) {
     if (tick == 0 || tick > state_.tick())
       fail("{} has tick {}, the partition {}", what, tick, state_.tick());
-    const auto among = has_handed_over() ? row.substr(0, bucket_bytes) : "";
+    const auto tail = keys::read_tail(row);
+    const auto of_key = tail ? row.substr(0, row.size() - tail->rest.size()) : row;
+    const auto among = has_handed_over() ? of_key : "";
     const auto [other, fresh] = ticks_.emplace(std::pair{among, tick}, what);
     if (!fresh) fail("{} and {} share tick {}", what, other->second, tick);
   }

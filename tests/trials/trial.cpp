@@ -16,6 +16,7 @@
 #include "tests/trials/line_checks.hpp"
 #include "tests/trials/lookup_workload.hpp"
 #include "tests/trials/page_ledger.hpp"
+#include "tests/trials/piece_workload.hpp"
 #include "tests/trials/quiet_checks.hpp"
 #include "tests/trials/quota_check.hpp"
 #include "tests/trials/quota_workload.hpp"
@@ -92,6 +93,7 @@ public:
         policies_(*cluster_),
         versions_(*cluster_),
         quotas_(*cluster_),
+        pieces_(*cluster_),
         lookups_(*cluster_),
         backups_(*cluster_),
         faults_(*cluster_, {.faults = all_faults()}),
@@ -126,13 +128,18 @@ public:
     users_.begin();
     policies_.begin();
     faults_.begin();
-    if (cluster_->shape().reshaped) orders_.begin();
+    if (cluster_->shape().reshaped) {
+      orders_.begin({"mix/c2", "mix/c3-2", "mix/c5-1", "mix/crowd-2", "mix/hot-1", "kept/b",
+                     "kept/br", "work/race-1", "tight/3"});
+      pieces_.begin();
+    }
     for (std::uint32_t second = 1; second <= what_.seconds || is_thin(second); ++second) {
       cluster_->time().run_for(1s);
       look_at_states(second % rows_every == 0);
       if (cluster_->shape().backed_up && second % backups_every == 0) backups_.work(16s);
     }
     faults_.end();
+    pieces_.stop();
     fail_all("orders", orders_.end());
     await_progress();
     await_moves();
@@ -218,7 +225,11 @@ private:
       return false;
     }
     versions_.begin();
-    quotas_.begin({"work", "mix", "kept"});
+    // A bucket with a quota is not split.
+    if (cluster_->shape().reshaped)
+      quotas_.begin({"work"});
+    else
+      quotas_.begin({"work", "mix", "kept"});
     set_loads(std::nullopt);
     return true;
   }
@@ -251,7 +262,8 @@ private:
     lookups_.stop();
     const auto finished = [this] {
       return clients_.finished() && races_.finished() && buckets_.finished() && users_.finished() &&
-             policies_.finished() && versions_.finished() && quotas_.finished();
+             policies_.finished() && versions_.finished() && quotas_.finished() &&
+             pieces_.finished();
     };
     if (!cluster_->time().run_until(finished, 120s))
       fail("progress", "the workloads are not through 120 s after the last fault");
@@ -321,6 +333,7 @@ private:
     // Rounds that failed put the next one off by up to sixteen times.
     versions_.read_all(collects_soon() ? 120s : 0s);
     fail_all("versions", versions_.mistakes());
+    fail_all("pieces", pieces_.mistakes());
     quotas_.fill_up();
     fail_all("quotas", quotas_.mistakes());
   }
@@ -482,6 +495,7 @@ private:
   bucket_policy_workload policies_;
   version_workload versions_;
   quota_workload quotas_;
+  piece_workload pieces_;
   lookup_workload lookups_;
   backup_workload backups_;
   chaos faults_;

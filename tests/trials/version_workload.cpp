@@ -113,7 +113,8 @@ std::string version_workload::any_path() {
 
 void version_workload::note(version made, const answer& seen, int status) {
   made.id = version_id_in(seen);
-  if (seen.status != status || made.id.size() != 16 || !ledger_.emplace(made.id, made).second)
+  if (seen.status != status || made.id.size() != 16 ||
+      !ledger_.emplace(made.id + made.path, made).second)
     wrong(made, "a new version", seen);
 }
 
@@ -209,8 +210,10 @@ void version_workload::await_expiry(std::chrono::seconds most) {
 
 void version_workload::compare_listing() {
   const auto listed = call("GET", "/kept", "versions=");
-  for (const auto& [id, one] : ledger_) {
-    const bool shown = listed.body.find("<VersionId>" + id + "<") != std::string::npos;
+  for (const auto& [name, one] : ledger_) {
+    const auto key = one.path.substr(one.path.rfind('/') + 1);
+    const bool shown =
+        listed.body.find(">" + key + "</Key><VersionId>" + one.id + "<") != std::string::npos;
     if (one.is != fate::in_doubt && shown != (one.is == fate::there))
       wrong(one, shown ? "listed though deleted" : "not listed", {listed.status});
   }
@@ -223,8 +226,8 @@ void version_workload::read_all(std::chrono::seconds time_to_expire) {
     wrong({"/kept"}, "taking the rules away", taken);
   cluster_.time().run_for(1s);
   compare_listing();
-  for (const auto& [id, one] : ledger_) {
-    const auto seen = call("GET", one.path, "versionId=" + id);
+  for (const auto& [name, one] : ledger_) {
+    const auto seen = call("GET", one.path, "versionId=" + one.id);
     judge_read(one, one.is, seen, one.body.empty() ? 405 : 200);
     if (seen.status == 200 && seen.body != one.body) wrong(one, "other bytes", seen);
   }

@@ -68,7 +68,7 @@ private:
 
   virtual_cluster& cluster_;
   std::mt19937_64 random_;
-  std::map<std::string, version> ledger_;  ///< by id
+  std::map<std::string, version> ledger_;  ///< by id and path
   std::uint64_t written_ = 0;
   int open_ = 0;
   bool stopped_ = false;

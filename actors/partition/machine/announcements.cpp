@@ -122,7 +122,7 @@ static std::optional<item_now> object_now(const context& at, std::string_view it
   if (item.size() <= keys::id_bytes) return item_now{};
   const auto bucket_id = item.substr(0, keys::id_bytes);
   const auto key = item.substr(keys::id_bytes);
-  if (at.owns(bucket_id) != status::OK) return std::nullopt;  // not any more
+  if (at.owns(bucket_id, key) != status::OK) return std::nullopt;  // not any more
   auto found = find_object(at, bucket_id, key);
   if (!found) return item_now{};
   if (found->record.has_body() && found->record.size() >= carried_bytes_max) return std::nullopt;

@@ -1,7 +1,6 @@
 #include "actors/partition/machine/change_notes.hpp"
 
 #include "actors/partition/machine/context.hpp"
-#include "messages/bucket_hash.hpp"
 #include "messages/cluster_map.hpp"
 #include "runtime/observe/planted.hpp"
 
@@ -11,12 +10,25 @@ namespace dunlin::machine {
 
 bool lies_in(const v1::HashRange& range, std::string_view row) {
   constexpr auto hash_bytes = sizeof(std::uint64_t);
-  return row.size() >= hash_bytes &&
-         maps::contains(range, keys::read_number(row.substr(0, hash_bytes)));
+  if (row.size() < hash_bytes) return false;
+  const auto hash = keys::read_number(row.substr(0, hash_bytes));
+  if (hash < range.first() || hash > range.last()) return false;
+  if (hash == range.first() && !range.from().empty())
+    if (const auto begin = keys::row_at(maps::begin_of(range));
+        row < begin && !begin.starts_with(row))
+      return false;
+  return hash < range.last() || range.until().empty() ||
+         row < keys::row_at({range.last(), range.until()});
+}
+
+std::string first_row(const v1::HashRange& range, table where) {
+  auto begin = maps::begin_of(range);
+  if (where == table::settings || where == table::seals) begin.item = begin.bucket_id();
+  return keys::row_at(begin);
 }
 
 bool lies_in(const v1::HashRange& range, const v1::GarbageRecord& garbage) {
-  return maps::contains(range, bucket_hash(garbage.item().bucket_id()));
+  return maps::contains(range, spot::of(garbage.item().bucket_id(), garbage.item().key()));
 }
 
 std::string note_row(std::uint64_t number) {

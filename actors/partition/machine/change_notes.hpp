@@ -17,8 +17,10 @@ inline constexpr std::array bucket_tables{table::settings, table::seals,   table
                                           table::parts,    table::objects, table::pages,
                                           table::fences};
 
-/// Of a row of one of these.
+/// Of a row of one of these. That of a whole bucket lies in each range that has a piece of it.
 bool lies_in(const v1::HashRange& range, std::string_view row);
+/// No row of the table that lies in the range is less.
+std::string first_row(const v1::HashRange& range, table where);
 bool lies_in(const v1::HashRange& range, const v1::GarbageRecord& garbage);
 
 /// In table::meta; a number follows, and the value is a v1::RowPlace.

@@ -101,6 +101,21 @@ v1::CommandReply apply(context& at, const v1::Revival& command);
 
 // seals.cpp
 v1::CommandReply apply(context& at, const v1::SealBucket& command);
+/// Both of as much of the bucket as is this partition's.
+bool has_objects(const context& at, std::string_view bucket_id);
+v1::CommandReply seal(context& at, const std::string& bucket_id);
+
+// pieces.cpp
+v1::CommandReply apply(context& at, const v1::PieceCommand& command);
+/// Whether it would add a version to a piece that is closing.
+bool meets_closing(const context& at, const v1::Command& command);
+/// The first piece has changed them.
+void begin_revision(v1::BucketRules& rules);
+/// Whether all of it is here, and stays so.
+bool has_whole_bucket(const context& at, std::string_view bucket_id);
+
+// weighing.cpp
+status::Status answer(const context& at, const v1::Weigh& query, v1::QueryReply& reply);
 
 // garbage.cpp
 v1::CommandReply apply(context& at, const v1::FencePages& command);
@@ -195,8 +210,10 @@ void attach_records(const context& at, const v1::Command& command, v1::CommandRe
 status::Status answer(const context& at, const v1::GetNews& query, v1::QueryReply& reply);
 
 // listing.cpp
-status::Status answer(const context& at, const v1::ListObjects& query, v1::QueryReply& reply);
-status::Status answer(const context& at, const v1::ListUploads& query, v1::QueryReply& reply);
+status::Status list_objects(const context& at, const v1::PartitionQuery& whole,
+                            v1::QueryReply& reply);
+status::Status list_uploads(const context& at, const v1::PartitionQuery& whole,
+                            v1::QueryReply& reply);
 
 // clients.cpp
 v1::CommandReply apply(context& at, const v1::ExpireClients& command);

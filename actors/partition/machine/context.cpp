@@ -1,7 +1,6 @@
 #include "actors/partition/machine/context.hpp"
 
 #include "actors/partition/machine/page_run.hpp"
-#include "messages/bucket_hash.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/releases.hpp"
 
@@ -9,19 +8,24 @@
 
 namespace dunlin::machine {
 
-status::Status context::owns(std::string_view bucket_id) const {
-  if (bucket_id.size() != keys::id_bytes) return status::INVALID;
-  const auto hash = bucket_hash(bucket_id);
-  return !root() && maps::contains(own_range(), hash) ? status::OK : status::WRONG_PARTITION;
+const v1::HashRange& context::own_range() const {
+  return state.has_ranges() ? state.ranges().own() : first_range;
 }
 
-v1::HashRange context::own_range() const {
-  return state.has_ranges() ? state.ranges().own() : maps::hashes(first_hash, last_hash);
+status::Status context::owns_place(std::string_view bucket_id, std::string_view key) const {
+  if (bucket_id.size() != keys::id_bytes || key.size() > key_bytes_max) return status::INVALID;
+  const bool is_own = !root() && maps::contains(own_range(), spot::of(bucket_id, key));
+  return is_own ? status::OK : status::WRONG_PARTITION;
 }
+
+status::Status context::owns(std::string_view bucket_id) const { return owns_place(bucket_id, {}); }
 
 status::Status context::owns(std::string_view bucket_id, std::string_view key) const {
-  if (key.empty() || key.size() > key_bytes_max) return status::INVALID;
-  return owns(bucket_id);
+  return key.empty() ? status::INVALID : owns_place(bucket_id, key);
+}
+
+std::string context::next_key(std::string_view bucket_id) const {
+  return maps::next_key(own_range(), bucket_id);
 }
 
 bool context::sealed(std::string_view bucket_id) const {

@@ -35,21 +35,24 @@ inline constexpr std::uint64_t counted_max = 10'000;  ///< of each; policies: ma
 
 struct context {
   kv_store& store;
-  std::uint64_t first_hash = 0;  ///< that it began with, as the next
-  std::uint64_t last_hash = 0;
-  std::uint32_t knows = 0;  ///< release; no later one's commands are applied
+  v1::HashRange first_range;  ///< that it began with
+  std::uint32_t knows = 0;    ///< release; no later one's commands are applied
   v1::PartitionState state{};
   std::deque<v1::StateDigest> digests{};  ///< of the newest comparisons, without rows
   std::function<void(std::uint64_t tick, std::string_view type, std::string_view key)> heard{};
 
   bool root() const { return state.partition() == 0; }
 
-  v1::HashRange own_range() const;
+  const v1::HashRange& own_range() const;
 
-  /// OK, INVALID (no 16-byte id) or WRONG_PARTITION.
+  /// OK, INVALID (no 16-byte id) or WRONG_PARTITION: whether the bucket begins here.
   status::Status owns(std::string_view bucket_id) const;
-  /// As owns(bucket_id), and INVALID for a key that S3 does not allow.
+  /// The same of a key, and INVALID for one that S3 does not allow.
   status::Status owns(std::string_view bucket_id, std::string_view key) const;
+  /// The same of a place among the keys; empty: before them all.
+  status::Status owns_place(std::string_view bucket_id, std::string_view key) const;
+  /// The bucket's first key behind those that are here; empty: it ends here.
+  std::string next_key(std::string_view bucket_id) const;
   bool sealed(std::string_view bucket_id) const;
 
   /// The tick of the next change (decision 12).

@@ -52,6 +52,10 @@ std::string key_prefix(std::string_view bucket_id, std::string_view key_prefix) 
   return row;
 }
 
+std::string row_at(const spot& where) {
+  return where.item.empty() ? number(where.hash) : key_prefix(where.bucket_id(), where.key());
+}
+
 std::string object_key(std::string_view bucket_id, std::string_view key) {
   auto row = key_prefix(bucket_id, key);
   append_end(row);

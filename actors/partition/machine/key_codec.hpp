@@ -4,6 +4,8 @@
 /// becomes 0x00 0xFF, and 0x00 0x01 ends it. Part of the stored format: never changes.
 #pragma once
 
+#include "messages/spot.hpp"
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -21,6 +23,9 @@ std::string bucket(std::string_view id);
 
 /// Start of every row whose object key starts with `key_prefix`.
 std::string key_prefix(std::string_view bucket_id, std::string_view key_prefix);
+
+/// No row of what lies before the spot is as great, and none of the others is less.
+std::string row_at(const spot& where);
 
 /// Start of every row of exactly this object key.
 std::string object_key(std::string_view bucket_id, std::string_view key);

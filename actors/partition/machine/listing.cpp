@@ -1,5 +1,6 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/versions.hpp"
+#include "messages/subject.hpp"
 #include "runtime/observe/planted.hpp"
 
 #include <algorithm>
@@ -32,16 +33,18 @@ public:
       : at_(at), where_(where), request_(std::move(request)), reply_(reply) {}
 
   void run(const adder& add) {
-    const auto bucket = keys::bucket(request_.bucket_id);
+    const auto next_key = at_.next_key(request_.bucket_id);
+    const auto end = next_key.empty() ? "" : keys::key_prefix(request_.bucket_id, next_key);
     const auto within = keys::key_prefix(request_.bucket_id, request_.prefix);
     auto position = std::max(request_.from, within);
     while (!position.empty() && !reply_.truncated()) {
       skip_to_.clear();
       at_.store.scan(where_, position, [&](std::string_view row, std::string_view value) {
-        return row.starts_with(within) && visit(row, value, add);
+        return row.starts_with(within) && (end.empty() || row < end) && visit(row, value, add);
       });
       position = skip_to_;
     }
+    if (!reply_.truncated() && next_key.starts_with(request_.prefix)) reply_.set_next_key(next_key);
   }
 
 private:
@@ -114,12 +117,16 @@ private:
   std::size_t bytes_ = 0;
 };
 
-static status::Status check(const context& at, std::string_view bucket_id, std::string_view prefix,
-                            std::string_view delimiter, std::string_view after) {
+static status::Status check(const context& at, const v1::PartitionQuery& whole,
+                            std::string_view prefix, std::string_view delimiter,
+                            std::string_view after) {
   if (std::max({prefix.size(), delimiter.size(), after.size()}) > key_bytes_max)
     return status::INVALID;
-  if (const auto code = at.owns(bucket_id); code != status::OK) return code;
-  return at.sealed(bucket_id) ? status::SEALED : status::OK;
+  const auto [bucket_id, first] = subject_of(whole);
+  if (const auto code = at.owns_place(bucket_id, first); code != status::OK) return code;
+  if (at.sealed(bucket_id)) return status::SEALED;
+  // A router of an older release would take the end of a piece for that of the bucket.
+  return whole.goes_on() || at.next_key(bucket_id).empty() ? status::OK : status::IN_PIECES;
 }
 
 static v1::ListedObject listed(const std::string& key, const v1::ObjectRecord& record) {
@@ -167,13 +174,16 @@ static void mark_noncurrent(const context& at, const v1::ListObjects& query,
   }
 }
 
-status::Status answer(const context& at, const v1::ListObjects& query, v1::QueryReply& reply) {
-  const auto code = check(at, query.bucket_id(), query.prefix(), query.delimiter(), query.after());
-  if (code != status::OK || query.items_max() == 0) return code;
+status::Status list_objects(const context& at, const v1::PartitionQuery& whole,
+                            v1::QueryReply& reply) {
+  const auto& query = whole.list_objects();
+  const auto code = check(at, whole, query.prefix(), query.delimiter(), query.after());
+  if (code != status::OK || (query.items_max() == 0 && whole.from_key().empty())) return code;
   const bool has_versions = rules_of(at, query.bucket_id()).versioning() != v1::BucketRules::NEVER;
   lister list(
       at, table::objects,
-      {query.bucket_id(), query.prefix(), query.delimiter(), query.after(), first_object(at, query),
+      {query.bucket_id(), query.prefix(), query.delimiter(), query.after(),
+       std::max(first_object(at, query), keys::key_prefix(query.bucket_id(), whole.from_key())),
        std::min(query.items_max(), items_max), has_versions && !query.versions()},
       reply);
   list.run([&](const keys::tail& tail, std::string_view value) {
@@ -194,13 +204,16 @@ static std::string first_upload(const v1::ListUploads& query) {
                                                              : row + query.upload_id_marker());
 }
 
-status::Status answer(const context& at, const v1::ListUploads& query, v1::QueryReply& reply) {
-  auto code = check(at, query.bucket_id(), query.prefix(), query.delimiter(), query.key_marker());
+status::Status list_uploads(const context& at, const v1::PartitionQuery& whole,
+                            v1::QueryReply& reply) {
+  const auto& query = whole.list_uploads();
+  auto code = check(at, whole, query.prefix(), query.delimiter(), query.key_marker());
   if (query.upload_id_marker().size() > key_bytes_max) code = status::INVALID;
-  if (code != status::OK || query.items_max() == 0) return code;
+  if (code != status::OK || (query.items_max() == 0 && whole.from_key().empty())) return code;
   lister list(at, table::uploads,
               {query.bucket_id(), query.prefix(), query.delimiter(), query.key_marker(),
-               first_upload(query), std::min(query.items_max(), items_max)},
+               std::max(first_upload(query), keys::key_prefix(query.bucket_id(), whole.from_key())),
+               std::min(query.items_max(), items_max)},
               reply);
   list.run([&](const keys::tail& tail, std::string_view value) {
     auto& item = *reply.add_uploads();

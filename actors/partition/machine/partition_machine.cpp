@@ -5,6 +5,7 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/directory.hpp"
 #include "actors/partition/machine/former_rows.hpp"
+#include "messages/cluster_map.hpp"
 #include "runtime/observe/planted.hpp"
 
 namespace dunlin {
@@ -17,7 +18,7 @@ partition_machine::partition_machine(kv_store& store, partition_id id, std::uint
                                      std::uint64_t last_hash, std::uint32_t knows)
     : formers_(std::make_unique<former_rows>(store)),
       notes_(std::make_unique<change_notes>(*formers_)),
-      context_(new context{*notes_, first_hash, last_hash, knows}) {
+      context_(new context{*notes_, maps::hashes(first_hash, last_hash), knows}) {
   formers_->follow(context_->state);
   notes_->follow(context_->state);
   if (const auto held = context_->get<v1::PartitionState>(table::meta, state_key)) {
@@ -45,6 +46,7 @@ partition_machine::~partition_machine() = default;
 
 static v1::CommandReply dispatch(context& at, const v1::Command& command) {
   if (is_for_the_home(at, command)) return reply(status::INVALID);
+  if (meets_closing(at, command)) return reply(status::CLOSING);
   switch (command.body_case()) {
     case v1::Command::kExpireClients: return apply(at, command.expire_clients());
     case v1::Command::kSeedCluster: return apply(at, command.seed_cluster());
@@ -87,6 +89,7 @@ static v1::CommandReply dispatch(context& at, const v1::Command& command) {
     case v1::Command::kChangeLayout: return apply(at, command.change_layout());
     case v1::Command::kMoment: return apply(at, command.moment());
     case v1::Command::kRevival: return apply(at, command.revival());
+    case v1::Command::kPiece: return apply(at, command.piece());
     case v1::Command::kEnvelope:
       // Until all have agreed, as the first release answers what it does not know.
       if (at.state.release() < release_of_versions || command.envelope().has_raise_release() ||
@@ -100,6 +103,9 @@ static v1::CommandReply dispatch(context& at, const v1::Command& command) {
 
 static v1::CommandReply run(context& at, const v1::Command& command) {
   if (!command.has_client() || command.has_open_client()) return dispatch(at, command);
+  // A kept answer would be of the piece as it was, and its next key of the piece as it is.
+  if (command.envelope().has_piece())
+    return is_held_back(at, command) ? reply(status::HELD) : dispatch(at, command);
   const auto admitted = admit(at, command.client());
   if (!admitted.run) return admitted.answer;
   if (is_held_back(at, command)) return reply(status::HELD);
@@ -157,9 +163,9 @@ static status::Status dispatch(const context& at, const v1::PartitionQuery& quer
                                v1::QueryReply& reply) {
   switch (query.body_case()) {
     case v1::PartitionQuery::kGetObject: return answer(at, query.get_object(), reply);
-    case v1::PartitionQuery::kListObjects: return answer(at, query.list_objects(), reply);
+    case v1::PartitionQuery::kListObjects: return list_objects(at, query, reply);
     case v1::PartitionQuery::kGetUpload: return answer(at, query.get_upload(), reply);
-    case v1::PartitionQuery::kListUploads: return answer(at, query.list_uploads(), reply);
+    case v1::PartitionQuery::kListUploads: return list_uploads(at, query, reply);
     case v1::PartitionQuery::kListParts: return answer(at, query.list_parts(), reply);
     case v1::PartitionQuery::kListGarbage: return answer(at, query.list_garbage(), reply);
     case v1::PartitionQuery::kGetBucketRules: return answer(at, query.get_bucket_rules(), reply);
@@ -167,6 +173,7 @@ static status::Status dispatch(const context& at, const v1::PartitionQuery& quer
     case v1::PartitionQuery::kGetBody: return answer(at, query.get_body(), reply);
     case v1::PartitionQuery::kReadRange: return answer(at, query.read_range(), reply);
     case v1::PartitionQuery::kReadMoment: return answer(at, query.read_moment(), reply);
+    case v1::PartitionQuery::kWeigh: return answer(at, query.weigh(), reply);
     case v1::PartitionQuery::kGetBucket: return answer(at, query.get_bucket(), reply);
     case v1::PartitionQuery::kListBuckets: return answer(at, query.list_buckets(), reply);
     case v1::PartitionQuery::kGetAccessKey: return answer(at, query.get_access_key(), reply);
@@ -211,7 +218,6 @@ std::uint64_t partition_machine::announced_through() const {
 std::uint32_t partition_machine::agreed_release() const { return context_->state.release(); }
 std::int64_t partition_machine::leader_time_ms() const { return context_->state.leader_time_ms(); }
 partition_id partition_machine::id() const { return context_->state.partition(); }
-std::uint64_t partition_machine::first_hash() const { return context_->own_range().first(); }
-std::uint64_t partition_machine::last_hash() const { return context_->own_range().last(); }
+v1::HashRange partition_machine::range() const { return context_->own_range(); }
 
 }  // namespace dunlin

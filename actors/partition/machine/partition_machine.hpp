@@ -31,8 +31,9 @@ class former_rows;
 /// it brought, and whatever old code would do otherwise asks for PartitionState.release.
 /// 0: the first; 1: time that can be set right, comparison of replicas; 2: versions, locks, tags,
 /// checksums and encryption of objects, settings of buckets, groups and roles; 3: quotas;
-/// 4: small bodies, leases; 5: regions; 6: members and ranges that change.
-inline constexpr std::uint32_t newest_release = 7;
+/// 4: small bodies, leases; 5: regions; 6: members and ranges that change; 7: backups; 8: buckets
+/// in pieces.
+inline constexpr std::uint32_t newest_release = 8;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);
@@ -123,10 +124,9 @@ public:
   /// Adds what a leader asks its group for: releases, time and the newest comparisons.
   void describe(v1::ReplicaStatus& to) const;
   partition_id id() const;
-  std::uint64_t first_hash() const;
-  std::uint64_t last_hash() const;
-  /// From the first of its buckets that has objects to the last.
-  v1::HashRange used_hashes() const;
+  v1::HashRange range() const;
+  /// The answer to Weigh.by_use, of items (bucket id, then key) that were asked for.
+  v1::QueryReply weigh(const std::vector<std::string>& items) const;
 
 private:
   std::unique_ptr<machine::former_rows> formers_;

@@ -78,6 +78,8 @@ v1::CommandReply apply(context& at, const v1::SetQuota& command) {
   if (at.state.release() < release_of_quotas || command.rows_max() > counted_rows_max)
     return reply(status::INVALID);
   if (at.sealed(command.bucket_id())) return reply(status::SEALED);
+  if (!command.remove() && !has_whole_bucket(at, command.bucket_id()))
+    return reply(status::IN_PIECES);
   const auto row = keys::bucket(command.bucket_id());
   auto rules = rules_of(at, command.bucket_id());
   if (command.remove()) {
@@ -89,7 +91,7 @@ v1::CommandReply apply(context& at, const v1::SetQuota& command) {
              command.rows_max() > 0 ? command.rows_max() : counted_rows_max);
   }
   rules.set_tick(at.next_tick());
-  if (rules.has_quota() || rules.versioning() != v1::BucketRules::NEVER)
+  if (rules.has_quota() || rules.versioning() != v1::BucketRules::NEVER || rules.revision() > 0)
     at.put(table::settings, row, rules);
   else
     at.store.erase(table::settings, row);

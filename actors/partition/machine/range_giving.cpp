@@ -2,15 +2,11 @@
 // since the handover began, as it is now (docs/decisions/0032).
 #include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/change_notes.hpp"
-#include "actors/partition/machine/partition_machine.hpp"
-#include "messages/cluster_map.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace dunlin {
-
-namespace machine {
+namespace dunlin::machine {
 
 namespace {
 
@@ -45,7 +41,7 @@ private:
     const auto by_bucket = cursor_.step() < bucket_tables.size();
     const auto where = by_bucket ? bucket_tables.at(cursor_.step()) : table::garbage;
     const auto from =
-        by_bucket ? std::max(cursor_.from(), keys::number(range.first())) : cursor_.from();
+        by_bucket ? std::max(cursor_.from(), first_row(range, where)) : cursor_.from();
     at_.store.scan(where, from, [&](std::string_view row, std::string_view value) {
       if (by_bucket && !lies_in(range, row)) return false;
       cursor_.set_from(std::string(row));
@@ -119,25 +115,4 @@ status::Status answer(const context& at, const v1::ReadRange& query, v1::QueryRe
   return range_reader{at, query, reply}.read();
 }
 
-}  // namespace machine
-
-v1::HashRange partition_machine::used_hashes() const {
-  const auto own = context_->own_range();
-  auto used = maps::no_hashes();
-  const auto hash_of = [](std::string_view row) {
-    return keys::read_number(row.substr(0, sizeof(std::uint64_t)));
-  };
-  context_->store.scan(table::objects, keys::number(own.first()), [&](std::string_view row, auto) {
-    if (machine::lies_in(own, row)) used = maps::hashes(hash_of(row), hash_of(row));
-    return false;
-  });
-  if (maps::is_empty(used)) return used;
-  const auto beyond = keys::number(own.last()) + std::string(keys::id_bytes + 1, '\xff');
-  context_->store.scan_back(table::objects, beyond, [&](std::string_view row, auto) {
-    if (machine::lies_in(own, row)) used.set_last(hash_of(row));
-    return false;
-  });
-  return used;
-}
-
-}  // namespace dunlin
+}  // namespace dunlin::machine

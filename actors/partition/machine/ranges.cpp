@@ -1,7 +1,7 @@
 // How a range of buckets leaves one partition and becomes another's (docs/decisions/0032). The
 // giver serves it until the cut; the taker from the page that says that it was the last.
 #include "actors/partition/machine/change_notes.hpp"
-#include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/versions.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
 #include "runtime/observe/planted.hpp"
@@ -17,12 +17,19 @@ namespace {
 constexpr std::size_t rows_tidied_at_once = 1000;
 
 bool may_give(const v1::HashRange& own, const v1::HashRange& range) {
-  return !maps::is_empty(range) && range.last() == own.last() && range.first() >= own.first();
+  return maps::is_well_formed(range) && maps::contains(own, maps::begin_of(range)) &&
+         maps::end_of(range) == maps::end_of(own);
 }
 
 bool may_take(const v1::HashRange& own, const v1::HashRange& range) {
-  return !maps::is_empty(range) &&
-         (maps::is_empty(own) || (range.first() > 0 && own.last() == range.first() - 1));
+  return maps::is_well_formed(range) &&
+         (maps::is_empty(own) || maps::end_of(own) == maps::begin_of(range));
+}
+
+/// A quota is counted and judged in one partition.
+bool cuts_a_quota(const context& at, const v1::HashRange& given) {
+  return given.from().size() > keys::id_bytes &&
+         rules_of(at, maps::begin_of(given).bucket_id()).has_quota();
 }
 
 void begin_part(context& at, std::uint64_t order, v1::RangeState::Part part,
@@ -39,6 +46,7 @@ status::Status begin_handover(context& at, const v1::RangeCommand& command) {
   const auto& ranges = at.state.ranges();
   if (ranges.part() != v1::RangeState::NONE || ranges.untidy()) return status::PRECONDITION_FAILED;
   if (command.has_give() && at.state.has_moment()) return status::IN_USE;
+  if (cuts_a_quota(at, command.give())) return status::BUCKET_STATE;
   if (command.has_give() && may_give(at.own_range(), command.give()))
     begin_part(at, command.order(), v1::RangeState::GIVES, command.give());
   else if (command.has_take() && may_take(at.own_range(), command.take()))
@@ -77,6 +85,8 @@ void take_row(context& at, const v1::RangePage::Row& row) {
     if (row.has_value()) take_garbage(at, context::parse<v1::GarbageRecord>(row.value()));
     return;
   }
+  // Of a bucket that both have a piece of: rules and seals spread from lower pieces to higher ones.
+  if (lies_in(at.own_range(), row.key())) return;
   erase_row(at, where, row.key());
   if (!row.has_value()) return;
   if (where == table::fences)
@@ -101,13 +111,15 @@ status::Status take_page(context& at, v1::RangeState& ranges, const v1::RangePag
   return status::OK;
 }
 
-/// Counts `left` down.
-template <class Goes>
-void erase_some(context& at, table where, const std::string& from, std::size_t& left, Goes goes) {
+/// Of the rows from `from` on while they are `within`, all but those of the own range. Counts
+/// `left` down.
+template <class Within>
+void erase_some(context& at, table where, const std::string& from, std::size_t& left,
+                Within within) {
   std::vector<std::string> rows;
   at.store.scan(where, from, [&](std::string_view row, std::string_view) {
-    if (rows.size() == left || !goes(row)) return false;
-    rows.emplace_back(row);
+    if (rows.size() == left || !within(row)) return false;
+    if (where == table::meta || !lies_in(at.own_range(), row)) rows.emplace_back(row);
     return true;
   });
   left -= rows.size();
@@ -123,9 +135,9 @@ void tidy_range(context& at, v1::RangeState& ranges) {
   auto left = rows_tidied_at_once;
   erase_some(at, table::meta, std::string(note_prefix), left,
              [](std::string_view row) { return row.starts_with(note_prefix); });
-  if (!maps::contains(ranges.own(), ranges.range().first()))
+  if (!maps::contains(ranges.own(), maps::begin_of(ranges.range())))
     for (const auto where : bucket_tables)
-      erase_some(at, where, keys::number(ranges.range().first()), left,
+      erase_some(at, where, first_row(ranges.range(), where), left,
                  [&](std::string_view row) { return lies_in(ranges.range(), row); });
   ranges.set_untidy(left == 0);
 }

@@ -4,6 +4,8 @@
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
+#include <algorithm>
+
 namespace dunlin::machine {
 
 using removal_wish = v1::RemoveVersions::One;
@@ -37,20 +39,28 @@ static std::uint64_t parts_of(const context& at, object_name name, const v1::Ver
 }
 
 /// OK, or why a command on so many keys is refused as a whole.
-static status::Status check_bucket(const context& at, std::string_view bucket_id, int keys) {
-  if (keys == 0 || keys > static_cast<int>(items_max)) return status::INVALID;
-  if (const auto code = at.owns(bucket_id); code != status::OK) return code;
+static status::Status check_bucket(const context& at, std::string_view bucket_id,
+                                   const std::vector<std::string_view>& all) {
+  const auto is_key = [](std::string_view key) {
+    return !key.empty() && key.size() <= key_bytes_max;
+  };
+  if (all.empty() || all.size() > items_max) return status::INVALID;
+  const auto [least, greatest] = std::ranges::minmax(all);
+  const auto code = at.owns_place(bucket_id, least.substr(0, key_bytes_max));
+  if (code != status::OK) return code;
   // Nothing is there, but who asks may have meant the bucket that has the name now.
-  return at.sealed(bucket_id) ? status::SEALED : status::OK;
+  if (at.sealed(bucket_id)) return status::SEALED;
+  if (!std::ranges::all_of(all, is_key)) return status::INVALID;
+  return at.owns(bucket_id, greatest) == status::OK ? status::OK : status::IN_PIECES;
 }
 
 static status::Status check(const context& at, const v1::DeleteObjects& command) {
   if (command.has_precondition() && command.keys_size() != 1) return status::INVALID;
   const auto& id = command.bucket_id();
-  if (const auto code = check_bucket(at, id, command.keys_size()); code != status::OK) return code;
+  const std::vector<std::string_view> all(command.keys().begin(), command.keys().end());
+  if (const auto code = check_bucket(at, id, all); code != status::OK) return code;
   std::uint64_t parts = 0;
   for (const auto& key : command.keys()) {
-    if (const auto code = at.owns(id, key); code != status::OK) return code;
     if (command.has_precondition()) return check(command.precondition(), find_object(at, id, key));
     if (command.keys_size() > 1) parts += parts_of(at, {id, key}, {});
   }
@@ -115,12 +125,13 @@ static v1::Removal remove_version(context& at, object_name name, const removal_w
 
 static status::Status check(const context& at, const v1::RemoveVersions& command) {
   const auto& id = command.bucket_id();
-  if (const auto code = check_bucket(at, id, command.all_size()); code != status::OK) return code;
+  std::vector<std::string_view> all;
+  for (const auto& one : command.all())
+    all.emplace_back(one.key());
+  if (const auto code = check_bucket(at, id, all); code != status::OK) return code;
   std::uint64_t parts = 0;
-  for (const auto& one : command.all()) {
-    if (const auto code = at.owns(id, one.key()); code != status::OK) return code;
+  for (const auto& one : command.all())
     if (command.all_size() > 1) parts += parts_of(at, {id, one.key()}, one.version());
-  }
   return parts > part_rows_per_command ? status::TOO_MUCH_AT_ONCE : status::OK;
 }
 

@@ -1,4 +1,5 @@
-#include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/versions.hpp"
+#include "messages/subject.hpp"
 
 namespace dunlin::machine {
 
@@ -50,10 +51,18 @@ static void attach_object(const attaching& to, const v1::Command& command) {
     lay_out_parts(to.at, done.bucket_id(), done.key(), *to.reply.mutable_object());
 }
 
+static void attach_piece(const attaching& to, const v1::Command& command) {
+  const auto [bucket_id, key] = subject_of(command);
+  if (to.at.owns_place(bucket_id, key) != status::OK) return;
+  to.reply.set_next_key(to.at.next_key(bucket_id));
+  if (command.has_piece()) *to.reply.mutable_rules() = rules_of(to.at, bucket_id);
+}
+
 void attach_records(const context& at, const v1::Command& command, v1::CommandReply& reply) {
   const attaching to{at, reply};
   if (command.has_range()) *reply.mutable_ranges() = at.state.ranges();
   if (command.has_moment()) *reply.mutable_moment() = at.state.moment();
+  if (command.has_piece() || reply.status() == status::IN_PIECES) attach_piece(to, command);
   if (!at.root()) return attach_object(to, command);
   switch (command.body_case()) {
     case v1::Command::kCreateBucket: return to.bucket(command.create_bucket().name());

@@ -6,7 +6,6 @@
 #include "messages/releases.hpp"
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 #include <vector>
@@ -81,17 +80,12 @@ v1::CommandReply apply(context& at, const v1::SetBalance& command) {
   return reply(status::OK, map->tick());
 }
 
-/// Each bucket has one partition.
+/// Each key has one partition.
 static bool covers_all_hashes(const v1::ClusterMap& map) {
-  std::map<std::uint64_t, std::uint64_t> ranges;
+  std::vector<v1::HashRange> ranges;
   for (const auto& one : map.partitions())
-    if (!maps::is_empty(maps::range_of(one)) &&
-        !ranges.emplace(one.first_hash(), one.last_hash()).second)
-      return false;
-  auto before = UINT64_MAX;
-  for (const auto& [first, last] : ranges)
-    if (first != std::exchange(before, last) + 1) return false;
-  return !ranges.empty() && before == UINT64_MAX;
+    ranges.push_back(maps::range_of(one));
+  return maps::cover_all(std::move(ranges));
 }
 
 static bool has_nodes_for_all(const v1::ClusterMap& map) {

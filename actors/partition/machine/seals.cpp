@@ -1,14 +1,26 @@
+#include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "messages/releases.hpp"
 #include "runtime/observe/reached.hpp"
 
+#include <algorithm>
 #include <vector>
 
 namespace dunlin::machine {
 
-static bool has_object(const context& at, const std::string& bucket_row) {
+/// During a handover the table has rows of other pieces, too.
+static void each_own(const context& at, table where, std::string_view bucket_id,
+                     const std::function<bool(std::string_view row)>& visit) {
+  const auto bucket = keys::bucket(bucket_id);
+  at.store.scan(where, std::max(bucket, first_row(at.own_range(), where)),
+                [&](std::string_view row, std::string_view) {
+                  return row.starts_with(bucket) && lies_in(at.own_range(), row) && visit(row);
+                });
+}
+
+bool has_objects(const context& at, std::string_view bucket_id) {
   bool found = false;
-  each(at.store, table::objects, bucket_row, [&](std::string_view, std::string_view) {
+  each_own(at, table::objects, bucket_id, [&](std::string_view) {
     found = true;
     return false;
   });
@@ -21,13 +33,12 @@ static bool abort_uploads(context& at, const std::string& bucket_id) {
   std::vector<std::string> rows;
   bool all = true;
   std::uint64_t moved = 0;
-  each(at.store, table::uploads, keys::bucket(bucket_id),
-       [&](std::string_view row, std::string_view) {
-         // The second scan of the parts reads outside this visit: stores need not nest them.
-         all = rows.size() < items_max;
-         if (all) rows.emplace_back(row);
-         return all;
-       });
+  each_own(at, table::uploads, bucket_id, [&](std::string_view row) {
+    // The second scan of the parts reads outside this visit: stores need not nest them.
+    all = rows.size() < items_max;
+    if (all) rows.emplace_back(row);
+    return all;
+  });
   if (!rows.empty()) DUNLIN_REACHED("machine.uploads_aborted_by_seal");
   for (const auto& row : rows) {
     if (moved >= part_rows_per_command) return false;
@@ -42,21 +53,24 @@ static bool abort_uploads(context& at, const std::string& bucket_id) {
 
 /// Sealing may take several commands: TOO_MUCH_AT_ONCE says that the bucket is sealed and open
 /// uploads are left; the caller repeats it until OK.
+v1::CommandReply seal(context& at, const std::string& bucket_id) {
+  const auto row = keys::bucket(bucket_id);
+  if (has_objects(at, bucket_id)) return reply(status::BUCKET_NOT_EMPTY, at.state.tick());
+  if (!at.sealed(bucket_id)) at.store.put(table::seals, row, keys::number(at.next_tick()));
+  if (at.state.release() >= release_of_versions) at.store.erase(table::settings, row);
+  const bool done = abort_uploads(at, bucket_id);
+  return reply(done ? status::OK : status::TOO_MUCH_AT_ONCE, at.state.tick());
+}
+
 v1::CommandReply apply(context& at, const v1::SealBucket& command) {
   const auto& id = command.bucket_id();
   if (const auto code = at.owns(id); code != status::OK) return reply(code);
-  const auto row = keys::bucket(id);
-  if (command.unseal()) {
-    if (!at.sealed(id)) return reply(status::OK, at.state.tick());
-    DUNLIN_REACHED("machine.bucket_unsealed");
-    at.store.erase(table::seals, row);
-    return reply(status::OK, at.next_tick());
-  }
-  if (has_object(at, row)) return reply(status::BUCKET_NOT_EMPTY, at.state.tick());
-  if (!at.sealed(id)) at.store.put(table::seals, row, keys::number(at.next_tick()));
-  if (at.state.release() >= release_of_versions) at.store.erase(table::settings, row);
-  const bool done = abort_uploads(at, id);
-  return reply(done ? status::OK : status::TOO_MUCH_AT_ONCE, at.state.tick());
+  if (!at.next_key(id).empty()) return reply(status::IN_PIECES);
+  if (!command.unseal()) return seal(at, id);
+  if (!at.sealed(id)) return reply(status::OK, at.state.tick());
+  DUNLIN_REACHED("machine.bucket_unsealed");
+  at.store.erase(table::seals, keys::bucket(id));
+  return reply(status::OK, at.next_tick());
 }
 
 }  // namespace dunlin::machine

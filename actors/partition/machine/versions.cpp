@@ -29,9 +29,11 @@ v1::CommandReply apply(context& at, const v1::SetBucketRules& command) {
   if (rules.versioning() == v1::BucketRules::NEVER ||
       (rules.has_lock() && rules.versioning() != v1::BucketRules::ENABLED))
     return reply(status::BUCKET_STATE);
+  const bool in_pieces = !at.next_key(command.bucket_id()).empty();
+  if (in_pieces) begin_revision(rules);
   rules.set_tick(at.next_tick());
   at.put(table::settings, keys::bucket(command.bucket_id()), rules);
-  return reply(status::OK, rules.tick());
+  return reply(in_pieces ? status::IN_PIECES : status::OK, rules.tick());
 }
 
 status::Status answer(const context& at, const v1::GetBucketRules& query, v1::QueryReply& reply) {

@@ -5,7 +5,7 @@
 #include "actors/s3_gateway/object_read.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/verbs.hpp"
-#include "messages/bucket_hash.hpp"
+#include "messages/cluster_map.hpp"
 #include "messages/small_body.hpp"
 #include "runtime/crypto/hash.hpp"
 
@@ -27,11 +27,10 @@ static boost::json::object describe_bucket(const context& c, const v1::ClusterMa
   boost::json::object out{{"id", crypto::hex(c.bucket.id())},
                           {"region", c.regions ? c.regions->self() : c.world.options().region},
                           {"epoch", map.epoch()}};
-  const auto hash = bucket_hash(c.bucket.id());
-  for (const auto& one : map.partitions())
-    if (hash >= one.first_hash() && hash <= one.last_hash())
-      out["partition"] = boost::json::object{
-          {"id", one.id()}, {"nodes", boost::json::array(one.nodes().begin(), one.nodes().end())}};
+  if (const auto* first = maps::owner(map, spot::of(c.bucket.id())))
+    out["partition"] = boost::json::object{
+        {"id", first->id()},
+        {"nodes", boost::json::array(first->nodes().begin(), first->nodes().end())}};
   auto& sets = out["sets"].emplace_object();
   for (const auto& set : map.replica_sets())
     sets[std::to_string(set.id())] = doors_of(c, set);

@@ -53,8 +53,10 @@ void chaos::slow_disk(const node_id& victim) {
 
 void chaos::flip_bits() {
   auto& disk = cluster_.disk(unlucky_);
-  for (const auto& [path, size] : disk.durable_files("extents")) {
-    if (size == 0) continue;
+  auto files = disk.durable_files("extents");
+  files.merge(disk.durable_files("mounts"));
+  for (const auto& [path, size] : files) {
+    if (size == 0 || !path.ends_with(".extent")) continue;
     const auto offset = random_() % size;
     tell(fmt::format("a bit of {} flips at {}, offset {}", path, unlucky_, offset));
     disk.flip_bit(path, offset, static_cast<int>(random_() % 8));

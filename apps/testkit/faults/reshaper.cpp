@@ -30,7 +30,8 @@ bool is_on_its_way_out(const v1::Member& one) {
 reshaper::reshaper(virtual_cluster& cluster, node_id unlucky)
     : cluster_{cluster}, unlucky_{std::move(unlucky)}, random_{cluster.seed() * 2654435761U + 31} {}
 
-void reshaper::begin() {
+void reshaper::begin(std::vector<std::string> cuts) {
+  cuts_ = std::move(cuts);
   begun_ = true;
   next();
   watch();
@@ -39,6 +40,7 @@ void reshaper::begin() {
 std::vector<std::string> reshaper::end() {
   if (!std::exchange(begun_, false)) return {};
   cluster_.time().run_until([this] { return open_orders_ == 0; }, 60s);
+  replace_lost_disk();
   finish_upgrade();
   for (auto waited = 0s; waited < 60s; waited += 1s) {
     cluster_.start_all();
@@ -71,7 +73,7 @@ void reshaper::next() {
   later(std::chrono::milliseconds(random_() % between_orders_ms_max), [this] { next(); });
   if (open_orders_ >= open_orders_max) return;
   const auto founded = cluster_.topology().options.partitions;
-  switch (random_() % 14) {
+  switch (random_() % 20) {
     case 0:
     case 1: return add(false);
     case 2: return add(true);
@@ -84,6 +86,12 @@ void reshaper::next() {
     case 9: return give("abort_moves", about_a_node(order::ABORT));
     case 10:
     case 11: return give("split_partition", about_a_partition(order::SPLIT, 0));
+    case 12:
+    case 13:
+    case 14:
+    case 15: return give("split_bucket", about_a_key());
+    case 16: return drain_a_disk();
+    case 17: return lose_a_disk();
     default: return give("merge_partition", about_a_partition(order::MERGE, founded));
   }
 }
@@ -162,12 +170,55 @@ reshaper::order reshaper::about_a_partition(order::Action action, std::uint32_t 
   return made;
 }
 
+reshaper::order reshaper::about_a_key() {
+  order made;
+  if (cuts_.empty()) return made;
+  made.set_action(order::SPLIT);
+  const auto cut = any_of(cuts_);
+  made.set_bucket(cut.substr(0, cut.find('/')));
+  made.set_key(cut.substr(cut.find('/') + 1));
+  return made;
+}
+
 reshaper::order reshaper::applying(const std::vector<topology::node>& nodes) const {
   order made;
   made.set_action(order::APPLY);
   for (const auto& one : nodes)
     *made.add_members() = assembly::to_member(one);
   return made;
+}
+
+// ---- disks ----
+
+// The large one stays: the others have no room for what it holds.
+void reshaper::drain_a_disk() {
+  const auto name = any_of(cluster_.nodes());
+  const auto disks = cluster_.topology().find(name)->disks;
+  if (disks.empty() || !cluster_.runs(name) || cluster_.is_paused(name)) return;
+  const auto& path = disks[random_() % (disks.size() - 1)].path;
+  const auto drains = random_() % 4 != 0;
+  tell(fmt::format("{} starts again, with drain = {} for {}", name, drains, path));
+  ++counts_["drain_disk"];
+  cluster_.mounts(name).set_drain(path, drains);
+  cluster_.crash(name);
+  cluster_.start(name);
+}
+
+void reshaper::lose_a_disk() {
+  const auto& of = cluster_.topology().options;
+  const auto disks = cluster_.topology().find(unlucky_)->disks;
+  if (disks.empty() || of.object_replicas < 3 || !pulled_.empty()) return;
+  pulled_ = disks[1 + random_() % (disks.size() - 1)].path;
+  tell(fmt::format("disk {} of {} dies", pulled_, unlucky_));
+  ++counts_["lose_disk"];
+  cluster_.mounts(unlucky_).pull(pulled_);
+  later(std::chrono::milliseconds(random_() % 15'000), [this] { replace_lost_disk(); });
+}
+
+void reshaper::replace_lost_disk() {
+  if (pulled_.empty()) return;
+  tell(fmt::format("disk {} of {} is replaced", pulled_, unlucky_));
+  cluster_.mounts(unlucky_).replace(std::exchange(pulled_, {}));
 }
 
 // ---- machines ----

@@ -1,7 +1,7 @@
 /// RESHAPER: an operator who adds, drains, replaces and removes the nodes of a virtual cluster,
-/// splits and merges its partitions and calls it all off again, at moments drawn from its seed and
-/// whatever else is going on (U4, F1). It takes a node's disk away as soon as the map says that the
-/// node has been removed.
+/// drains and replaces their disks, splits and merges its partitions and calls it all off again, at
+/// moments drawn from its seed and whatever else is going on (U4, F1). It takes a node's disk away
+/// as soon as the map says that the node has been removed.
 #pragma once
 
 #include "apps/testkit/virtual_cluster.hpp"
@@ -28,7 +28,8 @@ public:
   reshaper& operator=(reshaper&&) = delete;
   ~reshaper() { *alive_ = false; }
 
-  void begin();
+  /// `cuts`: where buckets may be split, as BUCKET/KEY.
+  void begin(std::vector<std::string> cuts = {});
   /// In a world without faults: no more orders, and removed nodes are members again, since clients
   /// and checkers still know them. Answers what the cluster would not do.
   std::vector<std::string> end();
@@ -46,6 +47,9 @@ private:
   void add(bool as_successor);
   void rearrange();
   void resume_one();
+  void drain_a_disk();
+  void lose_a_disk();
+  void replace_lost_disk();
   void watch();
   void build_newcomer();
   void finish_upgrade();
@@ -54,6 +58,7 @@ private:
 
   order about_a_node(order::Action action);
   order about_a_partition(order::Action action, std::uint32_t above);
+  order about_a_key();
   order applying(const std::vector<topology::node>& nodes) const;
   template <class All>
   typename All::value_type any_of(const All& all) {
@@ -70,6 +75,8 @@ private:
   int newcomers_ = 0;
   node_id awaited_;           // a newcomer that an order has named; empty: none
   std::string awaited_text_;  // of the file
+  std::vector<std::string> cuts_;
+  std::string pulled_;  // a disk of the unlucky node; empty: none
   std::set<node_id> ever_lost_, emptied_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::vector<std::string> story_;

@@ -1,0 +1,100 @@
+#include "apps/assembly/node_disks.hpp"
+
+#include "apps/assembly/whole_file.hpp"
+#include "runtime/extents/disk_pool.hpp"
+#include "runtime/observe/log.hpp"
+#include "runtime/storage/sqlite_store.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace dunlin::assembly {
+
+namespace {
+
+constexpr auto page_index_file = "pages/index.sqlite";
+/// Names the cluster and the node: another's sweeper would take all its pages for orphans.
+constexpr auto disk_owner_file = "pages/owner";
+constexpr std::size_t owner_bytes_max = 256;
+
+using owned_extents = std::unique_ptr<extents::extent_store>;
+
+/// `failure`: the event by which that is logged.
+result<owned_extents> open_extents(disk& where, const node_ports& ports,
+                                   const extents::extent_options& options,
+                                   std::string_view& failure) {
+  failure = "storage.index_not_opened";
+  if (auto done = where.make_folder("pages"); !done) return done.error();
+  auto index = sqlite_store::open(where, page_index_file);
+  if (!index) return index.error();
+  failure = "storage.extents_not_opened";
+  return extents::extent_store::open(where, std::move(*index), *ports.clock, *ports.random,
+                                     options);
+}
+
+/// Empty: the disk is this node's, from now on if it was nobody's.
+std::string claim_disk(disk& where, const std::string& owner) {
+  const auto said = read_whole_file(where, disk_owner_file, owner_bytes_max);
+  if (!said) return std::string{to_string(said.error())};
+  if (*said) return **said == owner ? "" : "it has the pages of another node or cluster";
+  if (const auto used = where.exists(page_index_file); used && *used)
+    return "it is a node's own folder";
+  const auto done = write_whole_file(where, disk_owner_file, owner);
+  return done ? "" : std::string{to_string(done.error())};
+}
+
+std::string why_not_mounted(ec why) {
+  if (why == ec::not_found) return "there is no such folder";
+  return why == ec::already_exists ? "it is in use" : std::string{to_string(why)};
+}
+
+extents::opened_disk open_disk(const node_ports& ports, const std::string& path,
+                               const std::string& owner, const extents::extent_options& options) {
+  struct mounted {
+    std::shared_ptr<disk> folder;
+    owned_extents store;  // goes first
+  };
+  const auto folder = ports.mount ? ports.mount(path) : ec::unsupported;
+  if (!folder) return {nullptr, why_not_mounted(folder.error())};
+  if (auto why = claim_disk(**folder, owner); !why.empty()) return {nullptr, std::move(why)};
+  std::string_view failure;
+  auto store = open_extents(**folder, ports, options, failure);
+  if (!store) return {nullptr, std::string{to_string(store.error())}};
+  const auto both = std::make_shared<mounted>(mounted{*folder, std::move(*store)});
+  return {{both, both->store.get()}, {}, [at = *folder] { return at->exists(disk_owner_file); }};
+}
+
+}  // namespace
+
+result<std::shared_ptr<extents::page_store>> open_pages(const node_ports& ports,
+                                                        const topology::settings& cluster,
+                                                        const topology::node& self,
+                                                        const extents::extent_options& options) {
+  const auto options_for = [&](const topology::page_folder& one) {
+    auto made = options;
+    made.bytes_max = one.bytes_max;
+    return made;
+  };
+  const auto named = std::ranges::find(self.disks, self.folder, &topology::page_folder::path);
+  const auto own = named != self.disks.end() ? *named : topology::page_folder{self.folder};
+  std::string_view failure;
+  auto opened = open_extents(ports.storage, ports, options_for(own), failure);
+  if (!opened) {
+    log::error(failure, {{"file", page_index_file}, {"reason", to_string(opened.error())}});
+    return opened.error();
+  }
+  const std::shared_ptr<extents::extent_store> home = std::move(*opened);
+  if (self.disks.empty()) return home;
+  std::vector<extents::pool_disk> all{
+      {own.path, own.slow, own.drain, [home] { return extents::opened_disk{home}; }}};
+  const auto owner = cluster.name + " " + self.name + "\n";
+  for (const auto& one : self.disks)
+    if (one.path != own.path)
+      all.push_back(
+          {one.path, one.slow, one.drain, [ports, owner, path = one.path, how = options_for(one)] {
+             return open_disk(ports, path, owner, how);
+           }});
+  return std::make_shared<extents::disk_pool>(std::move(all), cluster.repair_per_second);
+}
+
+}  // namespace dunlin::assembly

@@ -1,0 +1,96 @@
+// dunlin disks: the disks of the storage nodes, and what is on its way to and from them.
+#include "apps/dunlin/load.hpp"
+#include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/room_view.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <CLI/CLI.hpp>
+
+#include <algorithm>
+#include <iostream>
+#include <thread>
+
+namespace dunlin::commands {
+
+namespace {
+
+struct disk_survey {
+  std::string table;
+  std::vector<std::string> under_way;
+  std::vector<std::string> troubles;
+};
+
+constexpr auto disk_line = "{:<12} {:<5} {:<9} {:>10} {:>10} {:>10}  {}\n";
+
+std::vector<assembly::disk_status> disks_of(const topology::node& node,
+                                            assembly::node_status said) {
+  if (!said.disks.empty()) return std::move(said.disks);
+  auto& all = said.storage;
+  return {{node.folder, "-", "serving", all["pages"], all["bytes"], all["free_bytes"]}};
+}
+
+void add_disks_of(const topology::node& node, const assembly::node_status& said, disk_survey& to) {
+  for (const auto& one : disks_of(node, said)) {
+    to.table += fmt::format(disk_line, node.name, one.kind, one.state, one.pages, amount(one.bytes),
+                            amount(one.room), one.folder);
+    if (one.state == "draining")
+      to.under_way.push_back(
+          fmt::format("{}: {} are still to leave {}", node.name, amount(one.bytes), one.folder));
+  }
+  for (const auto& one : said.troubles) {
+    if (one.starts_with("disk "))
+      to.troubles.push_back(node.name + ": " + one);
+    else if (one.find("pages") != std::string::npos)
+      to.under_way.push_back(node.name + ": " + one);
+  }
+}
+
+disk_survey survey_disks(const topology::cluster& of, const std::string& token) {
+  disk_survey made;
+  made.table = fmt::format(disk_line, "node", "class", "state", "pages", "holds", "room", "folder");
+  const auto answers = ask_nodes(of, token, std::chrono::seconds{3});
+  for (std::size_t place = 0; const auto& node : of.nodes) {
+    const auto& said = answers[place++];
+    if (!node.roles.contains(topology::role::storage)) continue;
+    if (said.status)
+      add_disks_of(node, *said.status, made);
+    else
+      made.troubles.push_back(node.name + " does not answer: " + said.error);
+  }
+  return made;
+}
+
+int show_disks(const std::string& file, bool watch) {
+  const auto cluster = load(file);
+  if (!cluster) return called_wrongly;
+  const auto token = load_token(*cluster, file);
+  if (!token) return failed;
+  auto now = survey_disks(*cluster, *token);
+  for (std::vector<std::string> told; watch && now.troubles.empty() && !now.under_way.empty();) {
+    if (std::exchange(told, now.under_way) != now.under_way)
+      std::cout << fmt::format("{}", fmt::join(told, "; ")) << std::endl;
+    std::this_thread::sleep_for(std::chrono::seconds{1});
+    now = survey_disks(*cluster, *token);
+  }
+  std::cout << now.table;
+  for (const auto& one : now.under_way)
+    std::cout << one << "\n";
+  for (const auto& one : now.troubles)
+    complain(one);
+  return now.troubles.empty() ? done : failed;
+}
+
+}  // namespace
+
+void add_disks(CLI::App& app, action& chosen) {
+  auto* command = app.add_subcommand(
+      "disks", "Show the disks of all storage nodes. Exit code 1 if one is away or stuck.");
+  auto file = optional_file(*command);
+  auto* watch = command->add_flag("--watch")->description(
+      "return when no disk drains and no copy is missing any more");
+  command->callback(
+      [=, &chosen] { chosen = [=] { return show_disks(*file, watch->count() > 0); }; });
+}
+
+}  // namespace dunlin::commands

@@ -1,0 +1,69 @@
+#include "runtime/extents/disk_choice.hpp"
+
+#include <algorithm>
+#include <functional>
+
+namespace dunlin::extents {
+
+namespace {
+
+/// A spinning disk takes about as long to seek as to read four of these.
+constexpr std::uint64_t long_page_min = 256U << 10U;
+
+// Of a disk's capacity. A fast one is kept freer than hot pages ask for, so these always find room.
+constexpr double free_for_new = 0.1, free_for_hot = 0.2, free_of_fast = 0.3;
+constexpr double uneven = 0.1;
+
+double free_part(const disk_facts& one, std::uint64_t less = 0, std::uint64_t more = 0) {
+  if (one.capacity == 0 || one.room + more < less) return 0;
+  return static_cast<double>(one.room + more - less) / static_cast<double>(one.capacity);
+}
+
+using disk_test = std::function<bool(const disk_facts&)>;
+
+std::optional<std::size_t> draw(disk_row disks, std::uint64_t lot, const disk_test& fits) {
+  const auto share = [&](const disk_facts& one) { return !one.drains && fits(one) ? one.room : 0; };
+  std::uint64_t all = 0;
+  for (const auto& one : disks)
+    all += share(one);
+  if (all == 0) return std::nullopt;
+  lot %= all;
+  std::size_t place = 0;
+  for (; lot >= share(disks[place]); ++place)
+    lot -= share(disks[place]);
+  return place;
+}
+
+}  // namespace
+
+std::optional<std::size_t> disk_for_new(disk_row disks, std::uint64_t length, std::uint64_t lot) {
+  const auto is_roomy = [](const disk_facts& one) { return free_part(one) >= free_for_new; };
+  const auto is_best = [&](const disk_facts& one) {
+    return is_roomy(one) && one.slow == (length >= long_page_min);
+  };
+  if (const auto best = draw(disks, lot, is_best)) return best;
+  if (const auto roomy = draw(disks, lot, is_roomy)) return roomy;
+  return draw(disks, lot, [](const disk_facts&) { return true; });
+}
+
+// Each is judged as it would be afterwards: no page goes back and forth.
+std::optional<std::size_t> disk_for_cold(disk_row disks, std::size_t from, std::uint64_t length,
+                                         std::uint64_t lot) {
+  const auto& source = disks[from];
+  if (source.drains) return disk_for_new(disks, length, lot);
+  return draw(disks, lot, [&](const disk_facts& one) {
+    const auto left = free_part(one, length);
+    if (one.slow == source.slow) return left > free_part(source, 0, length) + uneven;
+    if (one.slow) return free_part(source) < free_of_fast && left >= free_for_new + uneven;
+    return free_part(source) < free_for_new && left >= free_of_fast + uneven;
+  });
+}
+
+std::optional<std::size_t> disk_for_hot(disk_row disks, std::size_t from, std::uint64_t length) {
+  if (!disks[from].slow) return std::nullopt;
+  return draw(disks, length, [&](const disk_facts& one) {
+    return !one.slow && free_part(one, length) >= free_for_hot;
+  });
+}
+
+}  // namespace dunlin::extents

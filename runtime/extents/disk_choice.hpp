@@ -1,0 +1,31 @@
+/// DISK CHOICE: on which of a node's disks a page belongs (F2, F5, F19, docs/decisions/0036). Short
+/// pages and those that are read often on fast disks, the others on slow ones; and none stays much
+/// fuller than another of its class. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+
+namespace dunlin::extents {
+
+struct disk_facts {
+  bool slow = false;
+  bool drains = false;
+  std::uint64_t room = 0;  ///< none if it is away
+  std::uint64_t capacity = 0;
+};
+using disk_row = std::span<const disk_facts>;
+
+/// `lot`: any number; disks are drawn by their room. None: all are full.
+std::optional<std::size_t> disk_for_new(disk_row disks, std::uint64_t length, std::uint64_t lot);
+
+/// Where a page that nobody reads had better be; none: where it is.
+std::optional<std::size_t> disk_for_cold(disk_row disks, std::size_t from, std::uint64_t length,
+                                         std::uint64_t lot);
+
+/// The same of one that is read often.
+std::optional<std::size_t> disk_for_hot(disk_row disks, std::size_t from, std::uint64_t length);
+
+}  // namespace dunlin::extents

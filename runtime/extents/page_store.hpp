@@ -1,0 +1,153 @@
+/// PAGE STORE: the pages of one storage node, on one disk (extent_store) or on several (disk_pool).
+/// Abstract.
+///
+/// Threads: append, sync, free, flush and tend belong to one thread at a time (the extent writer).
+/// Everything else may be called from any thread beside them.
+#pragma once
+
+#include "messages/page_digest.hpp"
+#include "messages/vocabulary.hpp"
+#include "runtime/extents/page_header.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace dunlin::extents {
+
+struct new_page {
+  std::string page;  ///< 16 bytes
+  std::uint32_t replica_set = 0;
+  page_item item;
+  buffer bytes;
+};
+
+/// A verified range of a page.
+struct page_range {
+  buffer bytes;
+  std::uint32_t page_length = 0;
+  std::uint32_t replica_set = 0;
+  page_item item;
+};
+
+struct held_page {
+  std::string page;
+  std::uint32_t length = 0;
+  std::int64_t written_ms = 0;
+};
+
+/// A page as whoever reads all of them one after the other finds it.
+struct placed_page {
+  std::string page;
+  std::uint32_t replica_set = 0;
+};
+
+/// One of several.
+struct disk_status {
+  std::string folder;
+  bool slow = false;
+  bool drains = false;
+  bool away = false;
+  std::string trouble;  ///< why it is away, or does not drain; for people
+  std::uint64_t pages = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t room = 0;
+  std::uint64_t moved_bytes = 0;
+};
+
+struct store_status {
+  std::uint64_t pages = 0;
+  std::uint64_t bytes = 0;
+  std::uint64_t free_bytes = 0;
+  bool full = false;
+  std::uint64_t damaged_total = 0;  ///< reads that met a wrong checksum
+  std::uint64_t room = 0;           ///< of the free bytes, what pages may take
+  std::uint64_t capacity = 0;
+  std::vector<disk_status> disks{};  ///< none: it has one
+};
+
+class page_store {
+public:
+  page_store() = default;
+  page_store(const page_store&) = delete;
+  page_store(page_store&&) = delete;
+  page_store& operator=(const page_store&) = delete;
+  page_store& operator=(page_store&&) = delete;
+  virtual ~page_store() = default;
+
+  /// Puts a page after the others; durable and readable when sync() has succeeded. The same page
+  /// with the same bytes again is no error (and replaces a damaged one); with other bytes:
+  /// already_exists. disk_full while less than the reserve is free.
+  virtual result<void> append(const new_page& page) = 0;
+
+  /// Makes every page appended since the last call durable. After an error none of them must be
+  /// taken for held.
+  virtual result<void> sync() = 0;
+
+  /// Gives the pages first … first + count - 1 back to the file system; durable when it returns.
+  /// Unknown ones count as freed. Answers how many were held.
+  virtual result<std::uint64_t> free(const std::string& first, std::uint64_t count) = 0;
+
+  /// Commits the index rows that wait; call when idle. Once the index has failed, whoever met it,
+  /// this answers why: the store must be opened anew.
+  virtual result<void> flush() = 0;
+
+  /// One step of what it does by itself; no page waits for a sync. Answers when the next one is
+  /// due; none: never.
+  virtual std::optional<std::chrono::milliseconds> tend(std::chrono::milliseconds /*now*/) {
+    return std::nullopt;
+  }
+
+  /// Why the index refuses, if it has failed. Touches no disk.
+  virtual std::optional<ec> index_failure() const = 0;
+
+  /// How often a disk has gone away, and its pages with it.
+  virtual std::uint64_t losses() const { return 0; }
+
+  /// `length` bytes at `offset`, or to the page's end if 0 or beyond it. Errors: not_found,
+  /// damaged.
+  virtual result<page_range> read(const std::string& page, std::uint64_t offset,
+                                  std::uint64_t length) = 0;
+
+  /// Just that range, if no disk has to be waited for and nothing is wrong with it; else null.
+  virtual buffer read_at_hand(const std::string& page, std::uint64_t offset,
+                              std::uint64_t length) = 0;
+
+  /// Somebody has read it for its bytes, not to check it.
+  virtual void note_use(const std::string& /*page*/) {}
+
+  virtual bool holds(const std::string& page) = 0;
+
+  /// Item of a held page, from its header. Errors as of read.
+  virtual result<page_item> item_of(const std::string& page) = 0;
+
+  /// Pages of a set with page > after, ascending, at most items_max.
+  virtual result<std::vector<held_page>> list(std::uint32_t replica_set, const std::string& after,
+                                              std::size_t items_max) = 0;
+
+  /// What is held of a set, by ranges of ids; kept in memory, so that it costs no look at the
+  /// index. Empty: nothing.
+  virtual range_digests digests_of(std::uint32_t replica_set) = 0;
+
+  /// Held pages of all sets with page > after, ascending, at most items_max.
+  virtual result<std::vector<placed_page>> pages_after(const std::string& after,
+                                                       std::size_t items_max) = 0;
+
+  /// How far whoever reads all pages one after the other has come; survives restarts. Empty: to no
+  /// page yet.
+  virtual std::string read_through() = 0;
+  virtual result<void> set_read_through(const std::string& page) = 0;
+
+  /// Of each set of which any page is held.
+  virtual std::map<std::uint32_t, std::uint64_t> bytes_by_set() = 0;
+
+  /// Pages, of all sets.
+  virtual std::uint64_t held() = 0;
+
+  virtual store_status status() = 0;
+};
+
+}  // namespace dunlin::extents
