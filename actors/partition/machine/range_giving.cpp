@@ -10,8 +10,8 @@ namespace dunlin::machine {
 
 namespace {
 
-/// That one page looks at, whether it takes them or not.
-constexpr std::size_t page_rows_max = 1000;
+/// That one page looks at, whether it takes them or not. Clients wait behind it at the giver.
+constexpr std::size_t page_rows_max = 250;
 
 class range_reader {
 public:

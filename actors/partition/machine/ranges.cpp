@@ -4,6 +4,7 @@
 #include "actors/partition/machine/versions.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
+#include "messages/releases.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -14,7 +15,10 @@ namespace dunlin::machine {
 
 namespace {
 
-constexpr std::size_t rows_tidied_at_once = 1000;
+/// Clients wait behind them. All replicas must take as many, whatever release they run.
+std::size_t rows_tidied_at_once(const context& at) {
+  return at.state.release() >= release_of_pieces ? 200 : 1000;
+}
 
 bool may_give(const v1::HashRange& own, const v1::HashRange& range) {
   return maps::is_well_formed(range) && maps::contains(own, maps::begin_of(range)) &&
@@ -132,7 +136,7 @@ void tidy_range(context& at, v1::RangeState& ranges) {
   if (ranges.part() != v1::RangeState::NONE) ranges.set_untidy(true);
   ranges.set_part(v1::RangeState::NONE);
   if (!ranges.untidy()) return;
-  auto left = rows_tidied_at_once;
+  auto left = rows_tidied_at_once(at);
   erase_some(at, table::meta, std::string(note_prefix), left,
              [](std::string_view row) { return row.starts_with(note_prefix); });
   if (!maps::contains(ranges.own(), maps::begin_of(ranges.range())))
