@@ -4,6 +4,8 @@
 #include "actors/steward/plan.hpp"
 #include "actors/steward/steward.hpp"
 
+#include <caf/typed_event_based_actor.hpp>
+
 #include <functional>
 #include <map>
 #include <string>

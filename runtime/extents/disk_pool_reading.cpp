@@ -32,7 +32,8 @@ result<std::vector<Page>> merged(const extent_stores& all, std::size_t items_max
     pages.insert(pages.end(), listed->begin(), listed->end());
   }
   std::ranges::sort(pages, {}, &Page::page);
-  pages.erase(std::ranges::unique(pages, {}, &Page::page).begin(), pages.end());
+  const auto is_same = [](const Page& a, const Page& b) { return a.page == b.page; };
+  pages.erase(std::unique(pages.begin(), pages.end(), is_same), pages.end());
   pages.resize(std::min(pages.size(), items_max));
   return pages;
 }
