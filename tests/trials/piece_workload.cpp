@@ -118,7 +118,9 @@ void piece_workload::judge_race(const answer& put, int deleted) {
   if ((put.status == 200 && deleted == 204) || (put.status == 404 && deleted == 409))
     mistakes_.push_back(
         fmt::format("{}: PUT answered {} and DELETE {}", name_, put.status, deleted));
-  put.status == 200 && deleted == 409 ? remove(put) : make_bucket();
+  if (put.status != 200 || deleted != 409) return make_bucket();
+  // No piece of a bucket that stays is sealed.
+  expect(200, "GET", "", "list-type=2", "", [this, put](const answer&) { remove(put); });
 }
 
 void piece_workload::remove(const answer& put) {

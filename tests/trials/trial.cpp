@@ -464,7 +464,10 @@ private:
     fail_all("leaks", check_collected(*cluster_,
                                       faults_.greatest_lead() + 20 * tuning.sweep_interval + 60s));
     fail_all("pages after collection", check_pages(*cluster_, whole_copies()));
-    if (what_.seed % brakes_every == 0) fail_all("brake", check_brake(*cluster_, "mix"));
+    // Brakes are by partition: one that splits by itself would leave too few objects in each.
+    const auto& options = cluster_->topology().options;
+    if (what_.seed % brakes_every == 0 && options.split_bytes + options.split_rate == 0)
+      fail_all("brake", check_brake(*cluster_, "mix"));
   }
 
   /// Whatever lives on after its node is in a circle, or waits for what never comes.
