@@ -87,9 +87,6 @@ std::vector<std::string> troubles_of(const v1::NodeStatus& from) {
                           replica.partition(), replica.applied(), replica.known_commit()));
   }
   const auto& storage = from.storage();
-  for (const auto& disk : storage.disks())
-    if (!disk.trouble().empty())
-      all.push_back(fmt::format("disk {} is {}: {}", disk.folder(), disk.state(), disk.trouble()));
   if (storage.lacking() > 0)
     all.push_back(fmt::format("{} copies of pages are still to come", storage.lacking()));
   if (storage.uncompared_size() > 0)
@@ -136,9 +133,14 @@ node_status to_status(const v1::NodeStatus& from, node_status fixed) {
                       {"repairs_total", storage.repairs_total()},
                       {"damaged_total", storage.damaged_total()},
                       {"lacking", storage.lacking()}};
-    for (const auto& one : storage.disks())
+    for (const auto& one : storage.disks()) {
       status.disks.push_back({one.folder(), one.slow() ? "hdd" : "ssd", one.state(), one.pages(),
                               one.bytes(), one.room()});
+      // No trouble once its copies are made anew: the restart that takes it out waits for none.
+      if (!one.trouble().empty())
+        status.warnings.push_back(
+            fmt::format("disk {} is {}: {}", one.folder(), one.state(), one.trouble()));
+    }
     if (storage.full())
       status.warnings.push_back("the data folder is full: no new pages are stored here");
   }

@@ -38,12 +38,10 @@ void add_disks_of(const topology::node& node, const assembly::node_status& said,
       to.under_way.push_back(
           fmt::format("{}: {} are still to leave {}", node.name, amount(one.bytes), one.folder));
   }
-  for (const auto& one : said.troubles) {
-    if (one.starts_with("disk "))
-      to.troubles.push_back(node.name + ": " + one);
-    else if (one.find("pages") != std::string::npos)
-      to.under_way.push_back(node.name + ": " + one);
-  }
+  for (const auto& one : said.warnings)
+    if (one.starts_with("disk ")) to.troubles.push_back(node.name + ": " + one);
+  for (const auto& one : said.troubles)
+    if (one.find("pages") != std::string::npos) to.under_way.push_back(node.name + ": " + one);
 }
 
 disk_survey survey_disks(const topology::cluster& of, const std::string& token) {

@@ -178,6 +178,7 @@ class Moves(unittest.TestCase):
         shutil.rmtree(disk)
         wait_for("the disk is missed", 40, lambda: "is away" in dunlin("disks", self.cluster.file).stderr)
         wait_for("its pages are fetched anew", 40, lambda: re.search(r"n3 +ssd +serving +8 ", dunlin("disks", self.cluster.file).stdout))
+        self.cluster.wait_verdict("ok")  # else no restart could take it out
         os.mkdir(disk)
         wait_for("the new disk is in use", 40, lambda: dunlin("disks", self.cluster.file).returncode == 0)
         for number in range(8, 12):
