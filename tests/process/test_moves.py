@@ -170,7 +170,10 @@ class Moves(unittest.TestCase):
         s3.create_bucket(Bucket="large")
         disk = os.path.join(os.path.dirname(self.cluster.file), "disk")
         os.mkdir(disk)
-        self.give_disks("n3", '{ folder = "disk", class = "hdd" }')
+        # With bounds of their own: else pages would move by how full this machine's file system is.
+        own = re.search(r"^n3 .* (\S+)$", self.does("disks"), re.M)[1]
+        both = f'{{ folder = "{own}", bytes_max = "64MiB" }}, {{ folder = "disk", class = "hdd", bytes_max = "64MiB"'
+        self.give_disks("n3", both + " }")
         s3 = self.cluster.s3("n1")
         for number in range(8):
             s3.put_object(Bucket="large", Key=str(number), Body=content(number, 400_000))
@@ -184,7 +187,7 @@ class Moves(unittest.TestCase):
         for number in range(8, 12):
             s3.put_object(Bucket="large", Key=str(number), Body=content(number, 400_000))
         wait_for("the new disk takes pages", 40, lambda: self.pages_by_disk("n3") == [8, 4])
-        self.give_disks("n3", '{ folder = "disk", class = "hdd", drain = true }')
+        self.give_disks("n3", both + ", drain = true }")
         self.assertEqual(self.pages_by_disk("n3"), [12, 0])
         self.assertEqual(self.cluster.s3("n3").get_object(Bucket="large", Key="11")["Body"].read(), content(11, 400_000))
 
