@@ -50,6 +50,17 @@ static bool came_with_pieces(const v1::Command& command) {
          std::ranges::any_of(map.partitions(), cuts_a_bucket<v1::PartitionRecord>);
 }
 
+static bool came_with_history(const v1::Command& command) {
+  return command.moment().step() >= v1::MomentCommand::REWIND ||
+         command.moment().back_to_ms() != 0 || command.moment().keep_ms() != 0 ||
+         command.range().page().has_history();
+}
+
+static bool came_with_loads(const v1::Command& command) {
+  return std::ranges::any_of(command.change_layout().changed().partitions(),
+                             &v1::PartitionRecord::load);
+}
+
 std::uint32_t release_needed(const v1::Command& command) {
   switch (command.body_case()) {
     case v1::Command::kRaiseRelease: return std::max(1u, command.raise_release().release());
@@ -58,9 +69,12 @@ std::uint32_t release_needed(const v1::Command& command) {
     case v1::Command::kSetQuota: return release_of_quotas;
     case v1::Command::kRange:
     case v1::Command::kChangeLayout:
+      if (came_with_history(command)) return release_of_history;
+      if (came_with_loads(command)) return release_of_loads;
       return came_with_pieces(command) ? release_of_pieces : release_of_moves;
     case v1::Command::kPiece: return release_of_pieces;
     case v1::Command::kMoment:
+      return came_with_history(command) ? release_of_history : release_of_backups;
     case v1::Command::kRevival: return release_of_backups;
     case v1::Command::kWorld: return release_of_regions;
     case v1::Command::kPutObject:

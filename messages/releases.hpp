@@ -16,6 +16,8 @@ inline constexpr std::uint32_t release_of_regions = 5;
 inline constexpr std::uint32_t release_of_moves = 6;
 inline constexpr std::uint32_t release_of_backups = 7;
 inline constexpr std::uint32_t release_of_pieces = 8;
+inline constexpr std::uint32_t release_of_history = 9;
+inline constexpr std::uint32_t release_of_loads = 9;
 
 /// A partition that has not agreed to this release must not be given the command.
 std::uint32_t release_needed(const v1::Command& command);

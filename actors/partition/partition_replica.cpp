@@ -35,7 +35,7 @@ partition_replica_actor::behavior_type partition_replica(replica_turns::self_poi
       [&it](const state_copied& done) { it.on_copied(done); },
       [&it](const state_fetched& done) { it.on_fetched(done); },
       [&it](const state_installed& done) { it.on_installed(done); },
-      [&it](const step_aside&) { it.on_step_aside(); },
+      [&it](const step_aside& wish) { it.on_step_aside(wish.successor); },
       [&it](const replica_duty& duty) { it.on_duty(duty); },
       [&it](const retire&) { it.on_retire(); },
       [&it](caf::tick_atom) { it.on_tick(); },

@@ -71,7 +71,7 @@ public:
   void regroup(std::uint64_t order, std::vector<node_id> voters);
 
   /// Leader with a log that cannot grow (full disk): hands leadership to the most advanced voter.
-  void step_aside();
+  void step_aside(const node_id& only_for = {});
 
   bool has_ready() const;
   ready take_ready();

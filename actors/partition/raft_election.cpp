@@ -170,12 +170,13 @@ result<void> raft_core::transfer(const node_id& to) {
   return {};
 }
 
-void raft_core::step_aside() {
+void raft_core::step_aside(const node_id& only_for) {
   if (!leads() || !transferee_.empty()) return;
   const std::pair<const node_id, progress>* best = nullptr;
   for (const auto& candidate : peers_)
     if (counts(candidate) && roster_.in_force().voters.contains(candidate.first) &&
         is_reachable(candidate.first) && !candidate.second.needs_snapshot() &&
+        (only_for.empty() || candidate.first == only_for) &&
         (!best || candidate.second.match() > best->second.match()))
       best = &candidate;
   if (best) (void)transfer(best->first);

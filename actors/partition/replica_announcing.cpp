@@ -78,7 +78,7 @@ v1::QueryReply replica_turns::change_age(const v1::GetChangeAge& of) const {
   reply.set_tick(machine_->tick());
   reply.set_leader_time_ms(machine_->leader_time_ms());
   const auto found = changes_.age_of(now_us(), of.type(), of.key(), of.known_tick());
-  // What overtook it first may have happened at the giver.
+  // What overtook it first may have happened at the giver, or before there were queues.
   const auto is_inherited = inherited_through_ > 0 && of.known_tick() <= inherited_through_ &&
                             found.remembers < change_memory::limits{}.age_max;
   if (options_.announcing.queues.empty() || is_inherited) {

@@ -33,8 +33,10 @@ struct rows_announced {
   std::uint64_t through = 0;
   std::size_t rows = 0;
 };
-/// The node is about to stop: leave the leadership to another.
-struct step_aside {};
+/// The node is about to stop, or leads too much: leave the leadership to another.
+struct step_aside {
+  node_id successor{};  ///< empty: any
+};
 /// What the node's newest map says of the partition.
 struct replica_duty {
   std::uint64_t order = 0;

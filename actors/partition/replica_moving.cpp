@@ -41,7 +41,10 @@ void replica_turns::on_duty(const replica_duty& duty) {
   stop_announcing();
   const auto had_none = std::exchange(options_.announcing.queues, duty.queues).empty();
   if (!machine_) return;
-  if (had_none) remember_changes();
+  if (had_none) {
+    remember_changes();
+    inherited_through_ = machine_->tick();
+  }
   if (leader_) start_announcing();
 }
 

@@ -141,8 +141,8 @@ void replica_turns::on_tick() {
   if (!stopped_) commit();
 }
 
-void replica_turns::on_step_aside() {
-  core_->step_aside();
+void replica_turns::on_step_aside(const node_id& successor) {
+  core_->step_aside(successor);
   turn();
 }
 

@@ -31,7 +31,7 @@ public:
   void on_message(const v1::RaftMessage& incoming);
   void on_stored(const log_stored& done);
   void on_tick();
-  void on_step_aside();
+  void on_step_aside(const node_id& successor);
   // replica_moving.cpp
   void on_duty(const replica_duty& duty);
   void on_retire();
@@ -142,7 +142,7 @@ private:
   raft::term_t led_term_ = 0;
   std::vector<node_id> led_voters_;      // as the leader was told
   bool led_with_others_ = false;         // likewise
-  std::uint64_t inherited_through_ = 0;  // ticks whose changes a giver has made
+  std::uint64_t inherited_through_ = 0;  // ticks whose changes were not seen here
   request_tally requests_;
   raft::term_t told_term_ = 0;  // whose leader leader_known has heard of
   std::map<raft::index_t, proposal> proposals_;

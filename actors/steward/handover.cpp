@@ -88,6 +88,11 @@ private:
     co_return std::move(*reply->mutable_range_page());
   }
 
+  /// As long as the step has taken: else each request would wait for one at each of its hops.
+  coro::task<void> rest(std::chrono::milliseconds began) {
+    co_await at_.work.sleep(std::min(at_.work.now() - began, again_after));
+  }
+
   /// Until the taker has all that the giver had a moment ago.
   coro::task<void> copy() {
     auto take = command();
@@ -98,6 +103,7 @@ private:
 
   coro::task<void> copy_on() {
     for (auto more = true; more && taker_.part() == v1::RangeState::TAKES;) {
+      const auto began = at_.work.now();
       auto next = command();
       auto page = co_await read(taker_.cursor());
       more = page.more();
@@ -106,6 +112,8 @@ private:
       moved_at_ = at_.work.now();
       if (taker_.cursor().change() > 0 && !chased_since_) chased_since_ = moved_at_;
       if (is_.phase() == v1::Handover::COPYING && is_hopeless()) throw setback{};
+      // Behind the writers it has no time to lose.
+      if (more && !chased_since_ && is_.phase() == v1::Handover::COPYING) co_await rest(began);
     }
   }
 
@@ -135,8 +143,10 @@ private:
         continue;
       }
       for (auto untidy = true; untidy;) {
+        const auto began = at_.work.now();
         const auto said = co_await tell(id, wish);
         untidy = said.untidy();
+        if (untidy) co_await rest(began);
       }
     }
     co_await change([this](v1::ClusterMap& draft) { end_handover(draft, at_.newest); });

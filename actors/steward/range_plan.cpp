@@ -127,6 +127,10 @@ void give_range(v1::ClusterMap& draft) {
   auto& taker = record_of(draft, handover.taker());
   maps::set_range(giver, maps::without(maps::range_of(giver), handover.range()));
   maps::set_range(taker, maps::with(maps::range_of(taker), handover.range()));
+  // Until both have been watched.
+  const auto given = maps::is_empty(maps::range_of(giver)) ? giver.load() : giver.load() / 2;
+  giver.set_load(giver.load() - given);
+  taker.set_load(taker.load() + given);
   handover.set_phase(v1::Handover::TIDYING);
 }
 
@@ -150,6 +154,7 @@ void range_watch::observe(time now, const v1::ClusterMap& map, const survey& sai
       continue;
     const auto rate = (is.requests - was->second.requests) * 1000 /
                       static_cast<std::uint64_t>((now - was->second.at).count());
+    is.rate = rate;
     if (limits_.rate > 0 && rate > limits_.rate) is.busy_since = was->second.busy_since;
     if ((limits_.rate == 0 || rate < limits_.rate / calm_share) &&
         (limits_.bytes == 0 || leader->bytes() < limits_.bytes / calm_share))
@@ -157,6 +162,11 @@ void range_watch::observe(time now, const v1::ClusterMap& map, const survey& sai
   }
   seen_ = std::move(next);
   std::erase_if(left_until_, [&](const auto& one) { return one.second <= now; });
+}
+
+std::optional<std::uint64_t> range_watch::rate(partition_id id) const {
+  const auto found = seen_.find(id);
+  return found != seen_.end() ? found->second.rate : std::nullopt;
 }
 
 bool range_watch::is_calm(time now, partition_id id) const {

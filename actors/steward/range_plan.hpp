@@ -46,6 +46,9 @@ public:
 
   /// Of each survey.
   void observe(time now, const v1::ClusterMap& map, const survey& said);
+  const limits& bounds() const { return limits_; }
+  /// Requests a second between the last two surveys; none: not known.
+  std::optional<std::uint64_t> rate(partition_id id) const;
   std::optional<due_split> split_due(time now, const v1::ClusterMap& map, const survey& said) const;
   /// It has no place for a cut, and is not weighed again for a while.
   void leave_alone(time now, partition_id id) { left_until_[id] = now + limits_.calm_for; }
@@ -57,6 +60,7 @@ private:
     time at{};
     std::uint64_t term = 0, requests = 0;
     time busy_since{}, calm_since{};
+    std::optional<std::uint64_t> rate{};
   };
   bool is_calm(time now, partition_id id) const;
 

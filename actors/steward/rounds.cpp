@@ -1,6 +1,7 @@
 #include "actors/steward/rounds.hpp"
 
 #include "runtime/observe/log.hpp"
+#include "runtime/observe/reached.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -33,6 +34,7 @@ void rounds::take_office(bool held) {
   if (std::exchange(at_.in_office, held) == held) return;
   silent_since_.clear();
   ranges_ = range_watch{at_.options.ranges};
+  loads_ = {};
   if (!held) return show({});
   wake();
 }
@@ -80,6 +82,8 @@ coro::task<bool> rounds::one_round() {
   ranges_.observe(at_.work.now(), map, said);
   const auto for_room = make_room(draft, said, at_.options.free_min);
   const auto begun = co_await split_or_merge(draft, said);
+  if (auto change = loads_.observe(at_.work.now(), draft, said, ranges_))
+    at_.work.start(pass_lead(std::move(*change)));
   if (at_.in_office) show(report_of(draft, said, at_.options.budget));
   if (draft.SerializeAsString() == as_it_is.SerializeAsString())
     co_return is_moving(map) || (!maps::is_as_founded(map) && said.oldest_epoch() < map.epoch());
@@ -133,6 +137,20 @@ coro::task<std::set<node_id>> rounds::overdue(v1::ClusterMap draft) {
   for (const auto& one : known->instances())
     if (one.duty() == "maintenance") late.erase(one.id());
   co_return late;
+}
+
+// Best effort: what has not happened is due again.
+coro::task<void> rounds::pass_lead(change_of_lead change) {
+  const auto warden = at_.options.warden_at(change.from);
+  if (!warden) co_return;
+  DUNLIN_REACHED("steward.lead_passed");
+  log::info("steward.lead_passed", {{"partition", change.lead.partition()},
+                                    {"from", change.from},
+                                    {"to", change.lead.successor()}});
+  v1::Survey wish;
+  *wish.mutable_lead() = std::move(change.lead);
+  auto asking = at_.work.request<v1::Holdings>(warden, survey_timeout, wish);
+  co_await asking;
 }
 
 coro::task<void> rounds::see_through(v1::Handover handover) {

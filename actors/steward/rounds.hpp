@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/steward/bureau.hpp"
+#include "actors/steward/load_plan.hpp"
 
 #include <chrono>
 #include <map>
@@ -27,12 +28,14 @@ private:
   coro::task<std::set<node_id>> overdue(v1::ClusterMap draft);
   /// What it has begun, for people.
   coro::task<std::string> split_or_merge(v1::ClusterMap& draft, const survey& said);
+  coro::task<void> pass_lead(change_of_lead change);
   coro::task<void> see_through(v1::Handover handover);
   void set_alarm(time wait);
   void show(const v1::LayoutReport& report) const;
 
   bureau& at_;
   range_watch ranges_;
+  load_watch loads_;
   std::map<node_id, time> silent_since_;
   std::uint64_t alarm_ = 0;  // the newest; the others do nothing
   time alarm_at_{};

@@ -16,7 +16,7 @@ public:
       places_.emplace(one.name, taken{one, {}});
     for (std::size_t id = 0; id < groups.size(); ++id)
       for (const auto& name : groups[id].nodes)
-        if (auto* at = find(name)) at->groups.insert(id);
+        if (auto* at = find(name)) at->seat(id, groups[id]);
   }
 
   void fill() {
@@ -71,9 +71,12 @@ private:
   struct taken {
     place is;
     std::set<std::size_t> groups;
-    double share(std::size_t more) const {
-      return static_cast<double>(groups.size() + more) / is.weight;
+    std::size_t seats = 0;
+    double share(std::size_t more) const { return static_cast<double>(seats + more) / is.weight; }
+    void seat(std::size_t id, const group& one) {
+      seats += groups.insert(id).second ? one.weight : 0;
     }
+    void unseat(std::size_t id, const group& one) { seats -= groups.erase(id) * one.weight; }
   };
 
   taken* find(const node_id& name) {
@@ -100,7 +103,7 @@ private:
   taken* best_for(const group& of, const node_id& instead_of) {
     const auto cost = [&](const taken& one) {
       return std::tuple{nearness(of, instead_of, one.is), !of.familiar.contains(one.is.name),
-                        one.share(1)};
+                        one.share(of.weight)};
     };
     taken* best = nullptr;
     for (auto& [name, one] : places_)
@@ -113,13 +116,13 @@ private:
     // Of equals one that changes least so far: a set takes its new nodes one after the other.
     const auto cost = [&](const group& of) {
       const auto is_new = [&](const node_id& name) { return !of.familiar.contains(name); };
-      return std::pair{int{is_new(taker.is.name)} - int{is_new(giver.is.name)},
-                       std::ranges::count_if(of.nodes, is_new)};
+      return std::tuple{int{is_new(taker.is.name)} - int{is_new(giver.is.name)},
+                        std::ranges::count_if(of.nodes, is_new), -std::int64_t{of.weight}};
     };
     std::optional<std::size_t> best;
     for (const auto id : giver.groups) {
       const auto& of = groups_[id];
-      if (may_join(of, taker.is) &&
+      if (taker.share(of.weight) < giver.share(0) && may_join(of, taker.is) &&
           nearness(of, giver.is.name, taker.is) <= nearness(of, giver.is.name, giver.is) &&
           (!best || cost(of) < cost(groups_[*best])))
         best = id;
@@ -130,9 +133,9 @@ private:
 
   void give(std::size_t id, const node_id& from, taken& to) {
     auto& of = groups_[id];
-    if (auto* giver = find(from)) giver->groups.erase(id);
+    if (auto* giver = find(from)) giver->unseat(id, of);
     std::replace(of.nodes.begin(), of.nodes.end(), from, to.is.name);
-    to.groups.insert(id);
+    to.seat(id, of);
     if (to.is.room && !of.familiar.contains(to.is.name)) *to.is.room -= of.bytes;
   }
 

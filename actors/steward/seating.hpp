@@ -25,6 +25,7 @@ struct group {
   std::vector<node_id> nodes;
   std::uint64_t bytes = 0;
   std::set<node_id> familiar{};  ///< have its data already, or some
+  std::uint32_t weight = 1;      ///< so many seats it counts for
 };
 
 /// Nodes that are no places give their seats to places, where there is one with room.

@@ -1,6 +1,7 @@
 // How partitions and replica sets get to their targets. After each step they are whole, so the
 // targets may change at any time.
 #include "actors/steward/plan.hpp"
+#include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
@@ -103,7 +104,8 @@ void step_set(const v1::ClusterMap& draft, const survey& said, v1::ReplicaSetRec
     set.clear_coming();
     return set.set_order(draft.epoch());
   }
-  if (has_carried(said, set.coming(), set)) swap_in_coming(draft, set);
+  if (has_carried(said, set.coming(), set) || planted(bug::coming_taken_unfilled))
+    swap_in_coming(draft, set);
   if (same_names(set.nodes(), set.target())) set.clear_target();
 }
 

@@ -54,7 +54,7 @@ void seat_partitions(v1::ClusterMap& draft, const survey& said, basis from, seat
   std::erase_if(all, [](const auto* one) { return one->founding(); });
   std::vector<group> groups;
   for (const auto* one : all)
-    groups.push_back(group_of(*one, said, from));
+    groups.emplace_back(group_of(*one, said, from)).weight += one->load();
   auto places = places_of(draft, said, takes_partitions, room_for_rows);
   for (auto& one : places)
     one.weight = 1;

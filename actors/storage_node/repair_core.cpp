@@ -78,12 +78,12 @@ void repair_core::forget(const std::string& first_page, std::uint64_t pages) {
 
 std::vector<repair_core::fetch> repair_core::next(time now) {
   std::vector<fetch> effects;
-  while (in_flight_.size() < limits_.in_flight_max && free_at_ <= now && !due_.empty() &&
+  while (in_flight_.size() < window_ && free_at_ <= now && !due_.empty() &&
          due_.begin()->first <= now) {
     const auto page = due_.begin()->second;
     auto what = take(ranges_.find(page));
     if (in_flight_.insert(page).second)
-      effects.push_back({page, what.replica_set, what.source, what.attempt});
+      effects.push_back({page, what.replica_set, what.source, what.attempt, now});
     --what.pages;
     put(page_at(page, 1), std::move(what));
   }
@@ -115,10 +115,23 @@ void repair_core::join_neighbours(std::string& first_page, range& what, time now
   what.pages += take(before).pages;
 }
 
-bool repair_core::on_done(const fetch& what, outcome how, std::uint64_t bytes, time now) {
+void repair_core::pace(const fetch& what, std::uint64_t bytes, time now, bool spare) {
+  constexpr std::uint64_t windows_a_second = 64;
+  constexpr int rest_to_work = 3;
+  constexpr time rest_max = std::chrono::milliseconds(250);
   const auto took = std::chrono::nanoseconds(static_cast<std::int64_t>(
       1e9 * static_cast<double>(bytes) / static_cast<double>(limits_.bytes_per_second)));
   free_at_ = std::max(free_at_, now) + took;
+  window_ = limits_.in_flight_max;
+  if (!spare) return;
+  window_ =
+      std::clamp<std::size_t>(limits_.bytes_per_second / windows_a_second / bytes, 1, window_);
+  free_at_ = std::max(free_at_, now + std::min(rest_to_work * (now - what.began), rest_max));
+}
+
+bool repair_core::on_done(const fetch& what, outcome how, std::uint64_t bytes, time now,
+                          bool spare) {
+  if (bytes > 0) pace(what, bytes, now, spare);
   if (in_flight_.erase(what.page) == 0 || how != outcome::failed) return true;
   auto page = what.page;
   range again{what.replica_set, 1, what.source, what.attempt + 1, now + back_off(what.attempt)};
@@ -137,7 +150,7 @@ void repair_core::hurry() {
 }
 
 std::optional<repair_core::time> repair_core::wake_at() const {
-  if (in_flight_.size() >= limits_.in_flight_max || due_.empty()) return {};
+  if (in_flight_.size() >= window_ || due_.empty()) return {};
   return std::max(due_.begin()->first, free_at_);
 }
 

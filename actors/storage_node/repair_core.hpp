@@ -34,6 +34,7 @@ public:
     std::uint32_t replica_set = 0;
     node_id source;
     std::uint32_t attempt = 0;  ///< from 0
+    time began{};
   };
 
   enum class outcome : std::uint8_t {
@@ -65,7 +66,9 @@ public:
   bool wants(const std::string& page) const { return in_flight_.contains(page); }
 
   /// What has become of a page that was begun, and how many bytes came for it. False: as add().
-  bool on_done(const fetch& what, outcome how, std::uint64_t bytes, time now);
+  /// `spare`: no copy is missing, it is only moving. Such pages come few at a time, with pauses
+  /// that grow as the disks get slower, since clients wait behind them.
+  bool on_done(const fetch& what, outcome how, std::uint64_t bytes, time now, bool spare = false);
 
   /// A peer has come: who waited for it need not wait any longer.
   void hurry();
@@ -95,6 +98,7 @@ private:
   range take(ranges::iterator at);
   bool is_known(const std::string& first_page, std::uint64_t pages) const;
   void join_neighbours(std::string& first_page, range& what, time now);
+  void pace(const fetch& what, std::uint64_t bytes, time now, bool spare);
   time back_off(std::uint32_t attempt) const;
 
   limits limits_;
@@ -105,6 +109,7 @@ private:
   std::uint64_t pages_ = 0;  // of all ranges
   std::uint64_t tried_ = 0;  // of those that have failed before
   time free_at_{};           // what has come until now has used the rate up until then
+  std::size_t window_ = limits_.in_flight_max;  // pages in flight at most
 };
 
 }  // namespace dunlin

@@ -26,9 +26,17 @@ using search_ptr = std::shared_ptr<search>;
 
 void ask_next(self_pointer self, const search_ptr& of);
 
+/// This node is not one of its set yet, and all who are can be reached.
+bool is_spare(const repair_state& state, const repair_core::fetch& what) {
+  const auto set = state.sets.find(what.replica_set);
+  return set != state.sets.end() && std::ranges::all_of(set->second, [&](const node_id& node) {
+           return node != state.options.self && state.connected.contains(node);
+         });
+}
+
 void end(self_pointer self, const repair_core::fetch& what, outcome how, std::uint64_t bytes = 0) {
   auto& state = self->state;
-  if (!state.fetches.on_done(what, how, bytes, now(self)))
+  if (!state.fetches.on_done(what, how, bytes, now(self), is_spare(state, what)))
     state.comparing.doubt(what.replica_set, now(self));
   work(self);
 }

@@ -70,6 +70,7 @@ warden_shell::behavior_type warden(warden_shell::stateful_pointer<warden_state> 
       [self](const v1::Survey& wish) {
         auto promise = self->make_response_promise<v1::Holdings>();
         follow(self->state, wish.map());
+        if (wish.has_lead()) self->state.options.pass_lead(wish.lead());
         self->state.work->start(tell_holdings(self->state, promise));
         self->state.work->tidy();
         return promise;

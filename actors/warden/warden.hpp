@@ -20,6 +20,7 @@ struct warden_options {
   /// Stores the map, posts it, and starts and ends replicas by it. Called again if it fails.
   std::function<result<void>(const v1::ClusterMap&)> follow;
   std::function<std::map<partition_id, partition_actor>()> replicas;
+  std::function<void(const v1::Lead&)> pass_lead;
   std::function<std::uint64_t()> free_bytes;
   carrier_actor carrier;  ///< null: no pages are stored here
   bool detached = true;

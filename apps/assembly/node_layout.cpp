@@ -5,6 +5,8 @@
 #include "runtime/observe/log.hpp"
 #include "runtime/topology/map_size.hpp"
 
+#include <caf/send.hpp>
+
 #include <algorithm>
 
 namespace dunlin::assembly {
@@ -118,6 +120,11 @@ warden_actor start_warden(const node_context& of, const database_part& database,
     for (const auto& [id, one] : table->all())
       all.emplace(id, one.replica);
     return all;
+  };
+  options.pass_lead = [table = database.replicas](const v1::Lead& lead) {
+    const auto all = table->all();
+    if (const auto found = all.find(lead.partition()); found != all.end())
+      caf::anon_send(found->second.replica, step_aside{lead.successor()});
   };
   options.free_bytes = [disk = &of.ports.storage, kept = disk_reserve(of.ports.storage)] {
     const auto space = disk->space();

@@ -36,13 +36,13 @@ std::optional<v1::PorterAnswer> persist(surroundings& in, const v1::PorterCall& 
   }
 }
 
+}  // namespace
+
 v1::PorterAnswer insist(surroundings& in, const v1::PorterCall& what) {
   auto answer = persist(in, what);
   if (!answer) throw std::runtime_error{hindrance(ec::damaged)};
   return std::move(*answer);
 }
-
-}  // namespace
 
 v1::Route to_partition(partition_id id) {
   v1::Route made;

@@ -17,6 +17,8 @@ v1::RoutedCommand routed(const v1::Route& to, v1::Command what);
 /// One try; what has failed in the cluster is an error too.
 result<v1::PorterAnswer> try_call(surroundings& in, const v1::PorterCall& what);
 
+v1::PorterAnswer insist(surroundings& in, const v1::PorterCall& what);
+
 /// None: the cluster has lost what is asked for.
 std::optional<v1::QueryReply> ask_or_lose(surroundings& in, const v1::Route& to,
                                           v1::PartitionQuery what);

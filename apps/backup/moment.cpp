@@ -34,9 +34,33 @@ std::string awaited(status::Status said) {
   }
 }
 
+std::vector<partition_id> serving_partitions(surroundings& in) {
+  std::vector<partition_id> all{0};
+  const auto map = read_map(in);
+  for (const auto& one : map.partitions())
+    if (!maps::is_empty(maps::range_of(one))) all.push_back(one.id());
+  return all;
+}
+
 }  // namespace
 
-moment::moment(surroundings& in) : in_{in} {
+v1::History read_history(surroundings& in) {
+  v1::Command probe;
+  probe.mutable_moment()->set_id(1);
+  v1::PorterCall call;
+  for (const auto id : serving_partitions(in))
+    *call.add_commands() = routed(to_partition(id), probe);
+  const auto answer = insist(in, call);
+  auto all = answer.commands(0).history();
+  for (const auto& reply : answer.commands()) {
+    const auto& one = reply.history();
+    all.set_keep_ms(std::min(all.keep_ms(), one.keep_ms()));
+    all.set_since_ms(std::max(all.since_ms(), one.since_ms() > 0 ? one.since_ms() : in.now_ms()));
+  }
+  return all;
+}
+
+moment::moment(surroundings& in, std::int64_t back_to_ms) : in_{in}, back_to_ms_{back_to_ms} {
   const auto give_up_ms = in.now_ms() + beginning_ms_max;
   for (std::string told;; in.pause(std::chrono::seconds(1))) {
     in.heed();
@@ -51,24 +75,28 @@ moment::~moment() { end(); }
 
 std::string moment::try_to_begin() {
   id_ = keys::read_number(in_.random_bytes(sizeof id_)) | 1U;
-  held_ = {{0, {}}};
-  const auto map = read_map(in_);
-  for (const auto& one : map.partitions())
-    if (!maps::is_empty(maps::range_of(one))) held_[one.id()];
+  held_.clear();
+  for (const auto id : serving_partitions(in_))
+    held_[id];
   // Else the writes of all would wait for one that cannot begin.
-  if (const auto said = step_all(moment_step::PROBE); said != status::OK) return awaited(said);
-  auto said = step_all(moment_step::BEGIN);
-  taken_ms_ = renewed_ms_ = in_.now_ms();
+  auto said = step_all(moment_step::PROBE);
+  if (said == status::NO_SUCH_VERSION) throw out_of_reach{};
+  if (said != status::OK) return awaited(said);
+  said = step_all(moment_step::BEGIN);
+  renewed_ms_ = in_.now_ms();
+  taken_ms_ = back_to_ms_ != 0 ? back_to_ms_ : renewed_ms_;
   if (said == status::OK) said = step_all(moment_step::GO_ON);
   if (said == status::OK && covers_all()) return {};
   end();
   return awaited(said);
 }
 
-status::Status moment::step_all(v1::MomentCommand::Step step) {
+status::Status moment::step_all(v1::MomentCommand::Step step, std::int64_t keep_ms) {
   v1::Command command;
   command.mutable_moment()->set_id(id_);
   command.mutable_moment()->set_step(step);
+  command.mutable_moment()->set_back_to_ms(back_to_ms_);
+  command.mutable_moment()->set_keep_ms(keep_ms);
   v1::PorterCall call;
   for (const auto& [id, is] : held_)
     *call.add_commands() = routed(to_partition(id), command);
@@ -113,13 +141,26 @@ void moment::keep_alive() {
   renewed_ms_ = in_.now_ms();
 }
 
-void moment::confirm() {
-  for (auto i = 0; i < confirmations_max; ++i, in_.pause(std::chrono::seconds(2))) {
-    const auto said = step_all(moment_step::RENEW);
+void moment::insist_on(v1::MomentCommand::Step step, std::int64_t keep_ms) {
+  for (auto silences = 0; silences < confirmations_max;) {
+    const auto said = step_all(step, keep_ms);
     if (said == status::OK) return;
     if (said == status::NO_SUCH_KEY) throw_lapse();
+    in_.heed();
+    silences = said == status::TOO_MUCH_AT_ONCE ? 0 : silences + 1;
+    if (silences > 0) in_.pause(std::chrono::seconds(2));
   }
-  throw std::runtime_error{"the backup cannot end: not all partitions answer"};
+  throw std::runtime_error{"the backup cannot go on: not all partitions answer"};
+}
+
+void moment::rewind() {
+  if (back_to_ms_ != 0) insist_on(moment_step::REWIND);
+}
+
+void moment::confirm() { insist_on(moment_step::RENEW); }
+
+void moment::keep_history(std::chrono::milliseconds span) {
+  insist_on(moment_step::KEEP, span.count());
 }
 
 void moment::each_row(partition_id id, table where, const std::string& prefix,

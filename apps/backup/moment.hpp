@@ -7,14 +7,20 @@
 
 #include <functional>
 #include <map>
+#include <stdexcept>
 #include <vector>
 
 namespace dunlin::backup {
 
+struct out_of_reach : std::runtime_error {
+  out_of_reach() : std::runtime_error{"the cluster's history does not reach back to that time"} {}
+};
+
 class moment {
 public:
-  /// Waits for another backup, a split or a merge to end.
-  explicit moment(surroundings& in);
+  /// Waits for another backup, a split or a merge to end. `back_to_ms`: a time that the cluster's
+  /// history reaches; 0: now.
+  explicit moment(surroundings& in, std::int64_t back_to_ms = 0);
   ~moment();
   moment(const moment&) = delete;
   moment& operator=(const moment&) = delete;
@@ -26,8 +32,13 @@ public:
 
   /// To be called every few seconds; most calls do nothing.
   void keep_alive();
+  /// Before any row is read.
+  void rewind();
   /// Throws if it has lapsed: pages may have been freed before they were read.
   void confirm();
+
+  /// Under a moment, so that no partition is made meanwhile that would not hear of it.
+  void keep_history(std::chrono::milliseconds span);
 
   /// A small object whose bytes are lost comes without a body.
   void each_row(partition_id id, table where, const std::string& prefix,
@@ -37,14 +48,20 @@ private:
   /// Empty, or what it waits for.
   std::string try_to_begin();
   /// The first answer that is not OK; UNKNOWN_CLIENT: not all have answered.
-  status::Status step_all(v1::MomentCommand::Step step);
+  status::Status step_all(v1::MomentCommand::Step step, std::int64_t keep_ms = 0);
+  /// Until all have done it.
+  void insist_on(v1::MomentCommand::Step step, std::int64_t keep_ms = 0);
   bool covers_all() const;
   void end() noexcept;
 
   surroundings& in_;
+  std::int64_t back_to_ms_;
   std::uint64_t id_ = 0;
   std::map<partition_id, v1::Moment> held_;
   std::int64_t taken_ms_ = 0, renewed_ms_ = 0;
 };
+
+/// What all partitions have; keep_ms 0: some have none.
+v1::History read_history(surroundings& in);
 
 }  // namespace dunlin::backup

@@ -63,15 +63,16 @@ name_set files_in(const archive& of, claim& own) {
 
 class taker {
 public:
-  taker(surroundings& in, const archive& into)
+  taker(surroundings& in, const archive& into, std::int64_t at_ms)
       : in_{in},
         archive_{into},
         claim_{into, in},
         known_{files_in(into, claim_)},
-        moment_{in},
+        moment_{in, at_ms},
         crew_{in.jobs(), [this] { keep_alive(); }} {}
 
   taken run(std::set<std::string> wanted) {
+    moment_.rewind();
     v1::SavedCluster saved;
     const auto map = read_map(in_);
     saved.set_cluster(map.cluster());
@@ -244,8 +245,9 @@ private:
 
 }  // namespace
 
-taken take_backup(surroundings& in, const archive& into, const std::set<std::string>& buckets) {
-  return taker{in, into}.run(buckets);
+taken take_backup(surroundings& in, const archive& into, const std::set<std::string>& buckets,
+                  std::int64_t at_ms) {
+  return taker{in, into, at_ms}.run(buckets);
 }
 
 }  // namespace dunlin::backup

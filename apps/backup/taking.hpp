@@ -15,7 +15,8 @@ struct taken {
 };
 
 /// Of these buckets; none: of all, and of users and policies. Versions that the cluster has lost
-/// are told, counted and left out.
-taken take_backup(surroundings& in, const archive& into, const std::set<std::string>& buckets);
+/// are told, counted and left out. `at_ms`: as they were then; 0: as they are.
+taken take_backup(surroundings& in, const archive& into, const std::set<std::string>& buckets,
+                  std::int64_t at_ms = 0);
 
 }  // namespace dunlin::backup

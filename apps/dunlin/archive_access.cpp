@@ -8,8 +8,10 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <regex>
 
 namespace dunlin::commands {
 
@@ -91,6 +93,18 @@ opened_archive open_archive(const archive_arguments& given, bool may_make) {
   auto archive = may_make ? backup::archive::open_or_make(*files, phrase, random)
                           : backup::archive::open(*files, phrase);
   return {std::move(files), std::move(archive)};
+}
+
+std::string mistake_in_time(std::string& text) {
+  static const std::regex form{
+      R"((\d{4}-(0[1-9]|1[0-2])-[0-3]\d([T ][0-2]\d:[0-5]\d(:[0-5]\d(\.\d{1,3})?)?)?)Z?)"};
+  std::smatch parts;
+  if (!std::regex_match(text, parts, form))
+    return "give a time of UTC, as 2026-12-27, 2026-12-27T04:20 or as `dunlin backup list` shows "
+           "it";
+  text = parts.str(1);
+  std::ranges::replace(text, ' ', 'T');
+  return {};
 }
 
 std::string time_of_backup(const std::string& name) {

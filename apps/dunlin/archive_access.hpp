@@ -25,6 +25,8 @@ struct opened_archive {
 };
 opened_archive open_archive(const archive_arguments& given, bool may_make = false);
 
+/// For CLI::Validator: takes any beginning of a time of UTC, and leaves it as the next has it.
+std::string mistake_in_time(std::string& text);
 /// "2026-12-27T04:20:11.123Z", of a backup's name.
 std::string time_of_backup(const std::string& name);
 
@@ -32,8 +34,10 @@ struct reached_cluster {
   std::unique_ptr<backup::surroundings> surroundings;
   std::set<std::string> sealing_keys;  ///< names of those that all access nodes have
 };
-/// From now on SIGINT and SIGTERM end the work in order. Throws if the cluster cannot do backups.
-reached_cluster reach(const topology::cluster& of, const std::string& token, std::size_t jobs);
+/// From now on SIGINT and SIGTERM end the work in order. Throws if the cluster cannot do backups,
+/// or keep a history where that is wanted.
+reached_cluster reach(const topology::cluster& of, const std::string& token, std::size_t jobs,
+                      bool with_history = false);
 std::unique_ptr<backup::surroundings> without_cluster(std::size_t jobs);
 
 }  // namespace dunlin::commands

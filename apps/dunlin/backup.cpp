@@ -1,9 +1,13 @@
+#include "apps/backup/moment.hpp"
 #include "apps/backup/taking.hpp"
 #include "apps/backup/upkeep.hpp"
 #include "apps/dunlin/archive_access.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/room_view.hpp"
+#include "runtime/policy/iso_time.hpp"
+#include "runtime/topology/values.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <CLI/CLI.hpp>
@@ -33,16 +37,66 @@ backup_totals totals_of(const v1::SavedCluster& saved) {
   return all;
 }
 
-int create_backup(const std::string& file, const archive_arguments& where,
-                  const std::vector<std::string>& buckets) {
+/// Each change stays in the partitions so long, and each byte on the disks.
+constexpr std::chrono::days history_max{90};
+
+struct backup_wish {
+  std::vector<std::string> buckets;
+  std::string at;
+};
+
+/// Of a time that mistake_in_time() has taken: where it begins.
+std::optional<std::int64_t> beginning_of(const std::string& time) {
+  constexpr std::string_view whole = "0000-00-00T00:00:00.000Z";
+  return policy::parse_iso_time(time + std::string(whole.substr(time.size())));
+}
+
+std::string told_history(const v1::History& kept, const std::string& file) {
+  if (kept.keep_ms() == 0)
+    return fmt::format("the cluster keeps no history: dunlin backup history {} --keep TIME", file);
+  const auto since =
+      std::chrono::ceil<std::chrono::seconds>(std::chrono::milliseconds(kept.since_ms()));
+  return fmt::format("the cluster keeps its history for {} s, and has it since {:%FT%T}Z",
+                     kept.keep_ms() / 1000, fmt::gmtime(since.count()));
+}
+
+int keep_history(const std::string& file, const std::optional<std::string>& keep) {
+  const auto span = topology::parse_duration(keep.value_or("0") == "0" ? "0s" : *keep);
+  if (!span || *span > history_max || *span % std::chrono::seconds(1) != std::chrono::seconds(0))
+    return complain("--keep: give a time such as 0, 90s, 6h or 7d, of 90d at most"), called_wrongly;
   const auto cluster = load(file);
   if (!cluster) return called_wrongly;
   const auto token = load_token(*cluster, file);
   if (!token) return failed;
-  const auto reached = reach(*cluster, *token, where.jobs);
+  const auto reached = reach(*cluster, *token, 1, true);
+  if (keep) backup::moment{*reached.surroundings}.keep_history(*span);
+  std::cout << told_history(backup::read_history(*reached.surroundings), file) << "\n";
+  return done;
+}
+
+backup::taken take(backup::surroundings& in, const backup::archive& into, const backup_wish& wish,
+                   const std::string& file) try {
+  return backup::take_backup(in, into, {wish.buckets.begin(), wish.buckets.end()},
+                             wish.at.empty() ? 0 : beginning_of(wish.at).value_or(0));
+} catch (const backup::out_of_reach&) {
+  throw std::runtime_error{fmt::format("no backup of {} can be taken; {}", wish.at,
+                                       told_history(backup::read_history(in), file))};
+}
+
+int create_backup(const std::string& file, const archive_arguments& where,
+                  const backup_wish& wish) {
+  if (!wish.at.empty()) {
+    const auto at_ms = beginning_of(wish.at).value_or(0);
+    if (at_ms <= 0 || at_ms >= without_cluster(1)->now_ms())
+      return complain("--at: " + wish.at + " is no time of the past, in UTC"), called_wrongly;
+  }
+  const auto cluster = load(file);
+  if (!cluster) return called_wrongly;
+  const auto token = load_token(*cluster, file);
+  if (!token) return failed;
+  const auto reached = reach(*cluster, *token, where.jobs, !wish.at.empty());
   const auto opened = open_archive(where, true);
-  const auto taken =
-      backup::take_backup(*reached.surroundings, opened.archive, {buckets.begin(), buckets.end()});
+  const auto taken = take(*reached.surroundings, opened.archive, wish, file);
   const auto all = totals_of(taken.saved);
   std::cout << fmt::format("backup {}: {} buckets, {} versions, {}; {} new in the archive\n",
                            time_of_backup(taken.name), all.buckets.size(), all.versions,
@@ -109,12 +163,22 @@ void add_backup_create(CLI::App& backup, action& chosen) {
       "create", "Copy the cluster as it is now; what the archive has already is not copied again.");
   auto file = file_argument(*command);
   auto where = archive_argument(*command);
-  auto buckets = std::make_shared<std::vector<std::string>>();
-  command->add_option("--bucket", *buckets, "only this one, and no users; may be repeated")
+  auto wish = std::make_shared<backup_wish>();
+  command->add_option("--at", wish->at, "as it was at this time of UTC, out of its history")
+      ->transform(CLI::Validator{mistake_in_time, "TIME"});
+  command->add_option("--bucket", wish->buckets, "only this one, and no users; may be repeated")
       ->allow_extra_args(false);
   jobs_option(*command, *where);
-  command->callback(
-      [=, &chosen] { chosen = [=] { return create_backup(*file, *where, *buckets); }; });
+  command->callback([=, &chosen] { chosen = [=] { return create_backup(*file, *where, *wish); }; });
+}
+
+void add_backup_history(CLI::App& backup, action& chosen) {
+  auto* command = backup.add_subcommand(
+      "history", "Show or set how far into the past the cluster can be backed up.");
+  auto file = optional_file(*command);
+  auto keep = std::make_shared<std::optional<std::string>>();
+  command->add_option("--keep", *keep, "from now on for so long, as 24h; 0: not at all");
+  command->callback([=, &chosen] { chosen = [=] { return keep_history(*file, *keep); }; });
 }
 
 void add_backup_list(CLI::App& backup, action& chosen) {
@@ -150,7 +214,8 @@ void add_backup_prune(CLI::App& backup, action& chosen) {
 void add_backup(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand("backup", "Take backups, and look after their archive.");
   command->require_subcommand(1);
-  for (const auto add : {add_backup_create, add_backup_list, add_backup_verify, add_backup_prune})
+  for (const auto add : {add_backup_create, add_backup_history, add_backup_list, add_backup_verify,
+                         add_backup_prune})
     add(*command, chosen);
 }
 

@@ -25,6 +25,7 @@ node_view view_node(const topology::cluster& of, const topology::node& node,
     view.version = answer.status->version;
     view.certificate_ends = answer.status->certificate_ends;
     view.disk = room_of(*answer.status);
+    view.disks = answer.status->disks;
     view.roles = answer.status->roles;
     view.state = answer.status->state;
     view.s3 = answer.status->s3;

@@ -21,7 +21,8 @@ struct node_view {
   std::optional<std::string> s3;
   std::optional<std::string> balancer;  ///< where a balancer's clients find it
   std::optional<room> disk;             ///< none without the role storage
-  std::string error;                    ///< why it is down
+  std::vector<assembly::disk_status> disks;
+  std::string error;  ///< why it is down
   std::vector<std::string> warnings;
   std::vector<std::string> troubles;  ///< copies and replicas that are not whole, and the like
   std::optional<std::vector<std::string>> sealing_keys;  ///< as in node_status

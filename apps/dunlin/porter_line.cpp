@@ -93,15 +93,18 @@ bool is_of_this_machine(const topology::endpoint& at) {
 
 }  // namespace
 
-reached_cluster reach(const topology::cluster& of, const std::string& token, std::size_t jobs) {
+reached_cluster reach(const topology::cluster& of, const std::string& token, std::size_t jobs,
+                      bool with_history) {
+  const auto needed = with_history ? release_of_history : release_of_backups;
   const auto answers = ask_nodes(of, token, std::chrono::seconds(3));
   std::vector<std::string> urls;
   std::string silence = "the cluster has none";
   for (std::size_t i = 0; i < answers.size(); ++i) {
     const auto& node = of.nodes[i];
-    if (answers[i].status && release_of(answers[i].status->version) < release_of_backups)
-      throw std::runtime_error{
-          fmt::format("{} runs a release without backups: dunlin upgrade {}", node.name, of.file)};
+    if (answers[i].status && release_of(answers[i].status->version) < needed)
+      throw std::runtime_error{fmt::format("{} runs a release without {}: dunlin upgrade {}",
+                                           node.name, with_history ? "a history" : "backups",
+                                           of.file)};
     if (!node.roles.contains(topology::role::access)) continue;
     auto at = node.admin;
     if (topology::wildcard(at)) at.host = "127.0.0.1";

@@ -8,7 +8,6 @@
 #include <CLI/CLI.hpp>
 
 #include <iostream>
-#include <regex>
 
 namespace dunlin::commands {
 
@@ -20,20 +19,7 @@ struct restore_wish {
   std::string file, at, bucket, key, as;
 };
 
-/// Any beginning of a time, which means its end: a day is the whole day.
-std::string mistake_in_time(std::string& text) {
-  static const std::regex form{
-      R"((\d{4}-(0[1-9]|1[0-2])-[0-3]\d([T ][0-2]\d:[0-5]\d(:[0-5]\d(\.\d{1,3})?)?)?)Z?)"};
-  std::smatch parts;
-  if (!std::regex_match(text, parts, form))
-    return "give a time of UTC, as 2026-12-27, 2026-12-27T04:20 or as `dunlin backup list` shows "
-           "it";
-  text = parts.str(1);
-  std::ranges::replace(text, ' ', 'T');
-  return {};
-}
-
-/// The newest that is old enough, and has what is asked for.
+/// The newest that is old enough, and has what is asked for. A day means the whole day.
 std::pair<std::string, v1::SavedCluster> choose_backup(const backup::archive& from,
                                                        const restore_wish& wish) {
   const auto all = from.backups();

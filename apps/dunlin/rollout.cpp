@@ -41,6 +41,18 @@ std::vector<std::string> later_releases(const cluster_view& now, std::string_vie
   return all;
 }
 
+/// Paths say nothing where the node has read its file in another place.
+void object_to_dropped_disks(const topology::cluster& of, const node_view& node, rollout& plan) {
+  const auto* meant = of.find(node.name);
+  if (meant == nullptr || node.disks.empty() || node.disks.front().folder != meant->folder) return;
+  for (const auto& disk : node.disks)
+    if (disk.pages > 0 && disk.folder != meant->folder &&
+        std::ranges::count(meant->disks, disk.folder, &topology::page_folder::path) == 0)
+      plan.objections.push_back(fmt::format(
+          "disk {} of {} has {} pages and is not in {}: name it there with drain = true first",
+          disk.folder, node.name, disk.pages, of.file));
+}
+
 }  // namespace
 
 std::uint32_t release_of(std::string_view version) {
@@ -59,6 +71,8 @@ rollout plan_rollout(const topology::cluster& of, const cluster_view& now,
           (version.empty() || node.version != version))
         plan.order.push_back(node.name);
   if (!version.empty()) plan.objections = later_releases(now, version);
+  for (const auto& node : now.nodes)
+    object_to_dropped_disks(of, node, plan);
   if (now.health != verdict::ok)
     plan.objections.push_back(
         fmt::format("the cluster is {}: {}", to_string(now.health), now.reason));

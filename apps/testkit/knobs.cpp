@@ -68,7 +68,7 @@ shape draw_shape(drawer& from) {
   shape made;
   // CPU goes with the number of nodes: most seeds take the usual three.
   const std::string kind = from.one_of<const char*>(
-      "nodes", {"3", "3", "4", "5", "7", "3 database, 3 storage, 1 access",
+      "nodes", {"3", "3", "3", "3", "4", "4", "5", "7", "3 database, 3 storage, 1 access",
                 "3 database and access, 3 storage", "3 with database, 4 with storage"});
   if (kind.size() == 1) {
     for (auto left = kind[0] - '0'; left > 0; --left)
@@ -369,6 +369,15 @@ void draw_disks(drawer& from, knobs& to) {
   }
 }
 
+void draw_upkeep(drawer& from, knobs& to) {
+  to.keeps_history = to.backed_up && from.one_of<int>("history", {1, 0}) == 1;
+  to.renewed = from.one_of<int>("renewed", {0, 1}) == 1;
+  if (!to.reshaped) return;
+  const std::string section = "[objects]\n";
+  to.topology.insert(to.topology.find(section) + section.size(),
+                     fmt::format("free_min = {}\n", from.one_of<double>("free min", {0, 0.2})));
+}
+
 }  // namespace
 
 knobs draw_knobs(std::uint64_t seed) {
@@ -399,6 +408,7 @@ knobs draw_knobs(std::uint64_t seed) {
   draw_moves(from, drawn);
   drawn.backed_up = from.one_of<int>("backed up", {0, 0, 1}) == 1;
   draw_disks(from, drawn);
+  draw_upkeep(from, drawn);
   drawn.told = std::move(from.told);
   return drawn;
 }

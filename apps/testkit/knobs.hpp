@@ -43,6 +43,10 @@ struct knobs {
   bool reshaped = false;
   /// A backup is taken and restored.
   bool backed_up = false;
+  /// Then a second one, of the time of the first.
+  bool keeps_history = false;
+  /// An operator renews certificates and the CA.
+  bool renewed = false;
 
   /// Of each node's timers, in topology order: 1050 beats 5 % slower. Missing ones are exact.
   std::vector<std::uint32_t> timers_permille;

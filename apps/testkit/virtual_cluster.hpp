@@ -98,6 +98,9 @@ public:
   /// Those of its file, beside its own folder.
   virtual_mounts& mounts(const node_id& name) { return machines_.at(name).mounts; }
 
+  /// Its bundle.
+  simulation::sim_identity& identity(const node_id& name) { return *machines_.at(name).identity; }
+
   /// As SIGSTOP and SIGCONT: no actor of the node runs, what it is sent waits, its timers run out.
   void pause(const node_id& name);
   void resume(const node_id& name);

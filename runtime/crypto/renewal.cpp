@@ -17,20 +17,21 @@ std::string text_or_none(const std::string& path) {
   return read ? std::move(*read) : std::string{};
 }
 
-/// The files of FOLDER/ca; those that are empty are left out.
-struct ca_files {
-  std::string key, certificate, other_key, other_certificate;
-
-  result<void> write(const std::string& folder, ca_step step) const {
-    std::vector<secret_file> all{{"key.pem", key},
-                                 {"certificate.pem", certificate},
-                                 {"other-key.pem", other_key},
-                                 {"other.pem", other_certificate},
-                                 {"step", step_names.at(static_cast<std::size_t>(step))}};
-    std::erase_if(all, [](const secret_file& one) { return one.bytes.empty(); });
-    return write_secret_folder(folder + "/ca", all);
-  }
+struct ca_texts {
+  std::string key, certificate;
 };
+
+/// The files of FOLDER/ca; those that are empty are left out, and a key that will issue no more.
+result<void> write_ca(const std::string& folder, const authorities<ca_texts>& both, ca_step step) {
+  std::vector<secret_file> all{
+      {"key.pem", both.issuer.key},
+      {"certificate.pem", both.issuer.certificate},
+      {"other-key.pem", step == ca_step::trust ? std::string_view{both.other.key} : ""},
+      {"other.pem", both.other.certificate},
+      {"step", step_names.at(static_cast<std::size_t>(step))}};
+  std::erase_if(all, [](const secret_file& one) { return one.bytes.empty(); });
+  return write_secret_folder(folder + "/ca", all);
+}
 
 /// Key and certificate are two files: for a moment the first holds both keys.
 result<void> replace_certificate(const std::string& at, const bundle& before, const bundle& next) {
@@ -52,18 +53,15 @@ ca_step step_of_ca(const std::string& folder) {
 result<ca_step> advance_ca(const std::string& folder, const std::string& cluster) {
   if (const auto ca = cluster_ca::load(folder); !ca) return ca.error();
   const auto file = [&](const char* name) { return text_or_none(folder + "/ca/" + name); };
-  ca_files files{file("key.pem"), file("certificate.pem"), {}, {}};
-  const auto next =
-      static_cast<ca_step>((static_cast<std::size_t>(step_of_ca(folder)) + 1) % step_names.size());
-  if (next == ca_step::trust) {
+  const authorities<ca_texts> before{{file("key.pem"), file("certificate.pem")},
+                                     {file("other-key.pem"), file("other.pem")}};
+  const auto next = after(step_of_ca(folder));
+  const auto both = at_step(next, before, [&] {
     const auto key = make_key();
-    files.other_key = to_pem(key.get());
-    files.other_certificate = to_pem(make_authority(cluster, key.get()).get());
-  } else if (next == ca_step::issue) {
-    files = {file("other-key.pem"), file("other.pem"), {}, files.certificate};
-    if (!key_of(files.key) || !certificate_of_pem(files.certificate)) return ec::damaged;
-  }
-  if (auto done = files.write(folder, next); !done) return done.error();
+    return ca_texts{to_pem(key.get()), to_pem(make_authority(cluster, key.get()).get())};
+  });
+  if (!key_of(both.issuer.key) || !certificate_of_pem(both.issuer.certificate)) return ec::damaged;
+  if (auto done = write_ca(folder, both, next); !done) return done.error();
   return next;
 }
 

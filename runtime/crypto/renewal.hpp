@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/crypto/cluster_ca.hpp"
+#include "runtime/observe/planted.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -17,6 +18,25 @@ enum class ca_step : std::uint8_t {
   issue,   ///< certificates of the new one
   forget,  ///< the old one
 };
+
+constexpr ca_step after(ca_step step) {
+  return step == ca_step::forget ? ca_step::none : static_cast<ca_step>(static_cast<int>(step) + 1);
+}
+
+/// Nodes trust both.
+template <class Authority>
+struct authorities {
+  Authority issuer;
+  Authority other{};  ///< as it is made by default: none
+};
+
+/// Nodes that are one step apart trust each other's issuer.
+template <class Authority, class Make>
+authorities<Authority> at_step(ca_step step, const authorities<Authority>& before, Make make) {
+  if (step == ca_step::trust) return {before.issuer, make()};
+  if (step != ca_step::issue) return {before.issuer};
+  return {before.other, planted(bug::former_ca_dropped_early) ? Authority{} : before.issuer};
+}
 
 ca_step step_of_ca(const std::string& folder);
 /// Takes the next step in FOLDER/ca; after the last, none. No bundle is changed.

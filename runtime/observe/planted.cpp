@@ -11,7 +11,7 @@ namespace dunlin {
 
 namespace {
 
-constexpr std::array<std::string_view, 55> names = {
+constexpr std::array<std::string_view, 59> names = {
     "none",
     "old_term_commit_by_counting",
     "answer_before_fsync",
@@ -67,6 +67,10 @@ constexpr std::array<std::string_view, 55> names = {
     "closing_ignored",
     "listing_ends_with_its_piece",
     "page_moved_before_sync",
+    "history_without_pages",
+    "history_left_behind",
+    "former_ca_dropped_early",
+    "coming_taken_unfilled",
 };
 
 bug chosen() {

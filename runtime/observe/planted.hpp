@@ -63,6 +63,10 @@ enum class bug : std::uint8_t {
   closing_ignored,
   listing_ends_with_its_piece,
   page_moved_before_sync,
+  history_without_pages,
+  history_left_behind,
+  former_ca_dropped_early,
+  coming_taken_unfilled,
 };
 
 #ifdef DUNLIN_PLANTED

@@ -23,8 +23,8 @@ public:
         writable_(writable) {}
 
   result<std::string> pread(std::uint64_t offset, std::size_t size) override {
-    std::string bytes(size, '\0');
-    const auto got = pread(offset, bytes.data(), size);
+    std::string bytes(std::min<std::uint64_t>(size, of_->now.size()), '\0');
+    const auto got = pread(offset, bytes.data(), bytes.size());
     if (!got) return got.error();
     bytes.resize(*got);
     return bytes;

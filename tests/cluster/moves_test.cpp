@@ -499,3 +499,27 @@ TEST(Moves, F5ANodeThatRunsOutOfRoomGivesSetsAwayAndServesOn) {
   EXPECT_LT(cluster.status("n1").storage().bytes(), (4U << 20U) * 8 / 10);
   EXPECT_THAT(testkit::check_pages(cluster, 3), IsEmpty());
 }
+
+TEST(Moves, Q3BusyPartitionsGetLeadersOfTheirOwn) {
+  auto text = topology_of(3, "15m");
+  text.insert(text.find("partitions"), "split_rate = 16\n");
+  virtual_cluster cluster{1, text};
+  cluster.start_all();
+  ASSERT_TRUE(cluster.wait_until_ready(30s));
+  while (cluster.leader_of(1) != cluster.leader_of(2)) {
+    const auto other = cluster.leader_of(2);
+    cluster.crash(other);
+    cluster.time().run_for(5s);
+    cluster.start(other);
+    cluster.time().run_for(5s);
+  }
+  v1::Command idle;
+  idle.mutable_forget_garbage();
+  for (auto turn = 0; turn < 1500; ++turn) {
+    for (const partition_id id : {1, 2})
+      cluster.execute("a1", id, idle, [](const auto& reply) { EXPECT_TRUE(reply); });
+    cluster.time().run_for(100ms);
+  }
+  EXPECT_NE(cluster.leader_of(1), cluster.leader_of(2));
+  EXPECT_GE(cluster.layout().partitions(0).load(), 4);
+}

@@ -1,5 +1,6 @@
 """Backups of real clusters (U6), by the commands of docs/backup.md."""
 import contextlib
+import datetime
 import glob
 import http.client
 import json
@@ -160,6 +161,37 @@ class Backups(Commands, ClusterTest):
             self.restore("--at", first, "--bucket", "work", "--key", key)
         self.assertEqual(self.read("work", "parts"), content(2, 17 << 20))
         self.assertEqual(s3.head_object(Bucket="work", Key=odd)["Metadata"], {"who": "me"})
+
+    def test_u6_a_bucket_that_was_split_and_deleted_comes_back_from_a_time_without_a_backup(self):
+        def instant():
+            now = datetime.datetime.now(datetime.timezone.utc)
+            wait_for("that is past", 1, lambda: datetime.datetime.now(now.tzinfo) - now > datetime.timedelta(milliseconds=2))
+            return now.isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+        def create_at(time, code=0):
+            return self.does("backup", "create", self.file, self.archive, "--at", time, "--bucket", "past", code=code)
+
+        s3, early = self.s3, instant()
+        self.assertIn("keeps no history", create_at(early, code=1))
+        self.assertIn("for 3600 s", self.does("backup", "history", self.file, "--keep", "1h"))
+        s3.create_bucket(Bucket="past")
+        then = {"a": b"small", "b": content(1, 3 << 20), "y": b"small too", "z": content(2, 100_000)}
+        for key, body in then.items():
+            s3.put_object(Bucket="past", Key=key, Body=body)
+        time = instant()
+        for key in "ayzn":
+            s3.put_object(Bucket="past", Key=key, Body=b"spoilt")
+        self.does("partition", "split", self.file, "--at", "past/m", "--watch")
+        s3.delete_objects(Bucket="past", Delete={"Objects": [{"Key": key} for key in "abyzn"]})
+        s3.delete_bucket(Bucket="past")
+
+        self.assertIn("has it since", create_at(early, code=1))
+        self.assertIn("no time of the past", create_at("2999-01-01", code=2))
+        self.assertIn(f"backup {time}: 1 buckets, 4 versions", create_at(time))
+        self.restore("--at", time, "--bucket", "past")
+        self.assertEqual({one["Key"]: self.read("past", one["Key"]) for one in s3.list_objects_v2(Bucket="past")["Contents"]}, then)
+        self.assertIn("90d at most", self.does("backup", "history", self.file, "--keep", "1000d", code=2))
+        self.assertIn("keeps no history", self.does("backup", "history", self.file, "--keep", "0"))
 
     def test_damage_is_found_named_and_mended_by_the_next_backup(self):
         self.s3.create_bucket(Bucket="frail")

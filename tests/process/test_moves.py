@@ -154,12 +154,14 @@ class Moves(unittest.TestCase):
         self.assertEqual(client.failures, [])
         self.whole(client, "n3")
 
-    def give_disks(self, name, disks):
+    def give_disks(self, name, disks, code=0):
         with open(self.cluster.file, encoding="utf-8") as file:
             text = re.sub(r"disks = .*\n", "", file.read())
         with open(self.cluster.file, "w", encoding="utf-8") as file:
-            file.write(text.replace(f'name = "{name}"\n', f'name = "{name}"\ndisks = [{disks}]\n'))
-        self.does("restart")
+            file.write(text.replace(f'name = "{name}"\n', f'name = "{name}"\ndisks = [{disks}]\n' if disks else f'name = "{name}"\n'))
+        done = dunlin("restart", self.cluster.file)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stderr
 
     def pages_by_disk(self, name):
         return [int(line.split()[3]) for line in self.does("disks", "--watch").splitlines() if line.startswith(name + " ")]
@@ -187,8 +189,11 @@ class Moves(unittest.TestCase):
         for number in range(8, 12):
             s3.put_object(Bucket="large", Key=str(number), Body=content(number, 400_000))
         wait_for("the new disk takes pages", 40, lambda: self.pages_by_disk("n3") == [8, 4])
+        self.assertIn("has 4 pages and is not in", self.give_disks("n3", None, code=1))
         self.give_disks("n3", both + ", drain = true }")
         self.assertEqual(self.pages_by_disk("n3"), [12, 0])
+        self.give_disks("n3", None)
+        self.assertEqual(self.pages_by_disk("n3"), [12])
         self.assertEqual(self.cluster.s3("n3").get_object(Bucket="large", Key="11")["Body"].read(), content(11, 400_000))
 
 

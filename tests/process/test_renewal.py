@@ -89,6 +89,12 @@ class Renewal(ClusterTest):
         self.does("renew ca")
         self.cluster.wait_verdict("ok")
 
+    def test_a_new_authority_is_forced_on_a_node_that_is_away(self):
+        self.does("node stop", "n3")
+        self.assertIn("the former CA counts no more", self.does("renew ca", "--force", "--wait", "2"))
+        self.cluster.up()
+        self.cluster.wait_verdict("ok")
+
     def test_files_that_do_not_fit_are_passed_over_and_told(self):
         shown = self.shown_to("tls/n2")
         shutil.copy(self.path("tls/n2/key.pem"), self.path("tls/n1/key.pem"))

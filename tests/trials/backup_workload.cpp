@@ -2,6 +2,7 @@
 
 #include "actors/partition/machine/key_codec.hpp"
 #include "apps/backup/calls.hpp"
+#include "apps/backup/moment.hpp"
 #include "apps/backup/restoring.hpp"
 #include "messages/cluster_map.hpp"
 #include "runtime/crypto/hash.hpp"
@@ -61,6 +62,12 @@ std::vector<std::string> as_seen(const partition_rows& rows, const std::string& 
   return all;
 }
 
+v1::PartitionState state_in(const partition_rows& rows) {
+  v1::PartitionState state;
+  state.ParseFromString(rows.of(table::meta).at("state"));
+  return state;
+}
+
 std::string first_difference(const std::vector<std::string>& is,
                              const std::vector<std::string>& was) {
   const auto [one, other] = std::ranges::mismatch(is, was);
@@ -107,7 +114,8 @@ result<v1::PorterAnswer> backup_workload::call(const v1::PorterCall& what) {
   auto answer = virtual_surroundings::call(what);
   if (what.commands().empty() || !answer) return answer;
   const auto& moment = what.commands(0).command().moment();
-  if (moment.step() != v1::MomentCommand::BEGIN) return answer;
+  if (moment.step() == v1::MomentCommand::GO_ON && !saved_) note_past(what, *answer);
+  if (moment.step() != v1::MomentCommand::BEGIN || saved_) return answer;
   peeked_.clear();
   dawdles_ = true;
   for (const auto& one : what.commands())
@@ -139,7 +147,10 @@ void backup_workload::peek(partition_id id, std::uint64_t moment) {
 
 void backup_workload::work(std::chrono::seconds span) try {
   allow(span);
-  saved_ ? restore() : take();
+  if (!saved_) return take();
+  // The later, the more has changed and moved.
+  if (restored_.size() == restored_buckets.size()) return take_past();
+  restore();
 } catch (const std::runtime_error& problem) {
   broken_off_ = problem.what();
 }
@@ -151,7 +162,7 @@ void backup_workload::take() {
   DUNLIN_REACHED("trial.backup_taken");
   for (auto& bucket : *taken.saved.mutable_buckets()) {
     if (bucket.unreadable() > 0) mistakes_.push_back(told().back());
-    if (bucket.unreadable() == 0) compare_with_moment(bucket);
+    if (bucket.unreadable() == 0) compare_with_moment(bucket, peeked_);
     // What expires could not be compared.
     auto& settings = *bucket.mutable_record()->mutable_settings();
     settings.erase(std::remove_if(settings.begin(), settings.end(),
@@ -159,6 +170,53 @@ void backup_workload::take() {
                    settings.end());
   }
   saved_ = std::move(taken.saved);
+}
+
+void backup_workload::keep_history() {
+  // Partitions agree to their release soon after they are founded.
+  allow(60s);
+  backup::moment{*this}.keep_history(1h);
+}
+
+// Each partition goes by its own clock: nothing changed there from the peek until it went on.
+void backup_workload::note_past(const v1::PorterCall& what, const v1::PorterAnswer& answer) {
+  std::map<partition_id, std::pair<std::int64_t, std::int64_t>> still;
+  for (int i = 0; i < what.commands_size(); ++i) {
+    const auto id = what.commands(i).route().partition();
+    const auto& reply = answer.commands(i);
+    if (id == 0 || !peeked_.contains(id) || reply.status() != v1::CommandReply::OK) continue;
+    const auto state = state_in(peeked_.at(id));
+    const auto held_ms = reply.moment().renewed_ms() - state.elapsed_ms();
+    if (held_ms > 0) still[id] = {state.leader_time_ms(), state.leader_time_ms() + held_ms};
+  }
+  past_.clear();
+  past_ms_ = 0;
+  for (const auto& [id, span] : still)
+    past_ms_ = std::max(past_ms_, span.first);
+  for (const auto& [id, span] : still)
+    if (past_ms_ < span.second) past_[id] = peeked_.at(id);
+}
+
+void backup_workload::take_past() try {
+  if (!cluster().shape().keeps_history || past_.empty() || past_taken_) return;
+  const auto taken = backup::take_backup(*this, archive_, {}, past_ms_);
+  past_taken_ = true;
+  DUNLIN_REACHED("trial.backup_of_the_past");
+  for (const auto& bucket : taken.saved.buckets())
+    if (bucket.unreadable() > 0)
+      mistakes_.push_back(told().back());
+    else
+      compare_with_moment(bucket, past_);
+} catch (const backup::out_of_reach&) {  // a clock has been wrong by more than the history lasts
+  DUNLIN_REACHED("trial.past_out_of_reach");
+  past_taken_ = true;
+}
+
+// Or no garbage would go.
+void backup_workload::end_history() {
+  allow(400s);
+  take_past();
+  backup::moment{*this}.keep_history(0s);
 }
 
 void backup_workload::restore() {
@@ -179,6 +237,7 @@ void backup_workload::finish() {
     work(200s);
   if (restored_.size() < restored_buckets.size())
     return mistakes_.push_back("it does not end after the faults: " + broken_off_);
+  if (cluster().shape().keeps_history) end_history();
   cluster().time().run_for(2s);
   for (const auto* name : restored_buckets)
     compare_with_copy(*backup::find_bucket(*saved_, name));
@@ -193,11 +252,11 @@ std::vector<v1::SavedVersion> backup_workload::versions_of(const v1::SavedBucket
   return all;
 }
 
-void backup_workload::compare_with_moment(const v1::SavedBucket& bucket) {
+void backup_workload::compare_with_moment(const v1::SavedBucket& bucket,
+                                          const std::map<partition_id, partition_rows>& peeked) {
   const auto& id = bucket.record().id();
-  for (const auto& [partition, rows] : peeked_) {
-    v1::PartitionState state;
-    state.ParseFromString(rows.of(table::meta).at("state"));
+  for (const auto& [partition, rows] : peeked) {
+    const auto state = state_in(rows);
     if (partition == 0 || !maps::touches(state.moment().range(), id)) continue;
     auto saved = versions_of(bucket);
     std::erase_if(saved, [&](const v1::SavedVersion& one) {

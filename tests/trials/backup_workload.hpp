@@ -1,6 +1,7 @@
 /// BACKUP WORKLOAD (U6): a backup is taken among the faults, and its buckets are restored under
 /// other names among them. The backup has to hold just the rows that the partitions had while they
-/// held writes back, and all their bytes; a restored bucket the same again.
+/// held writes back, and all their bytes; a restored bucket the same again. Where a history is
+/// kept, a backup of that time which is taken at the end has to hold the same, too.
 #pragma once
 
 #include "apps/backup/taking.hpp"
@@ -45,6 +46,8 @@ class backup_workload final : private virtual_surroundings {
 public:
   explicit backup_workload(virtual_cluster& cluster);
 
+  /// Before the faults.
+  void keep_history();
   /// Lets time pass: takes the backup, or restores, for so long at most.
   void work(std::chrono::seconds span);
   /// When the faults are over: does the rest, and compares.
@@ -56,14 +59,22 @@ private:
   void dawdle();
   void peek(partition_id id, std::uint64_t moment);
   void take();
+  void note_past(const v1::PorterCall& what, const v1::PorterAnswer& answer);
+  void take_past();
+  void end_history();
   void restore();
   std::vector<v1::SavedVersion> versions_of(const v1::SavedBucket& bucket) const;
-  void compare_with_moment(const v1::SavedBucket& bucket);
+  void compare_with_moment(const v1::SavedBucket& bucket,
+                           const std::map<partition_id, partition_rows>& peeked);
   void compare_with_copy(const v1::SavedBucket& bucket);
 
   std::unique_ptr<backup::shelf> shelf_;
   backup::archive archive_;
   std::map<partition_id, partition_rows> peeked_;  // at the newest moment
+  /// A time at which some partitions held writes back, and their rows.
+  std::int64_t past_ms_ = 0;
+  std::map<partition_id, partition_rows> past_;
+  bool past_taken_ = false;
   std::optional<v1::SavedCluster> saved_;
   std::set<std::string> restored_;
   bool dawdles_ = false;

@@ -283,7 +283,8 @@ private:
     });
     for (const auto& [row, bytes] : bodies)  // kept for a backup
       if (!rows_.of(table::objects).contains(row) &&
-          rows_.of(table::meta).contains(machine::former_row(table::objects, row)))
+          (rows_.of(table::meta).contains(machine::former_row(table::objects, row)) ||
+           rows_.of(table::meta).contains(row)))
         ++named;
     if (named != bodies.size()) fail("there are {} bodies, named are {}", bodies.size(), named);
   }

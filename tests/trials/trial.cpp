@@ -1,6 +1,7 @@
 #include "tests/trials/trial.hpp"
 
 #include "apps/testkit/faults/chaos.hpp"
+#include "apps/testkit/faults/renewer.hpp"
 #include "apps/testkit/faults/reshaper.hpp"
 #include "apps/testkit/knobs.hpp"
 #include "runtime/observe/reached.hpp"
@@ -11,6 +12,7 @@
 #include "tests/trials/cache_checks.hpp"
 #include "tests/trials/client_workload.hpp"
 #include "tests/trials/clock_check.hpp"
+#include "tests/trials/copy_watch.hpp"
 #include "tests/trials/hang_check.hpp"
 #include "tests/trials/layout_check.hpp"
 #include "tests/trials/line_checks.hpp"
@@ -47,7 +49,7 @@ constexpr int failures_max = 8;             // of one checker: the others may sa
 constexpr std::uint64_t hurries_every = 8;  // of so many faults clients are busy about one,
 constexpr std::uint64_t hurries_about_leaders = 2;  // and of so many that may unseat a leader
 constexpr std::uint32_t rows_every = 15;            // seconds: all rows of a partition are not free
-constexpr std::uint32_t backups_every = 20;         // seconds: it takes, then restores
+constexpr std::uint32_t backups_every = 20, backups_first = 12;  // seconds: it takes, then restores
 constexpr std::uint64_t brakes_every = 4;   // of so many seeds that collect soon: four hundred PUTs
 constexpr std::uint32_t full_seconds = 60;  // shorter trials promise no number of operations
 constexpr std::uint64_t operations_min = 200;
@@ -98,6 +100,8 @@ public:
         backups_(*cluster_),
         faults_(*cluster_, {.faults = all_faults()}),
         orders_(*cluster_, faults_.unlucky()),
+        renewals_(*cluster_),
+        copies_(*cluster_, faults_.unlucky()),
         moments_(what.seed + 99) {
     faults_.on_strike([this](fault what) {
       // Right then or a moment later, when those who are left have agreed on something.
@@ -128,20 +132,30 @@ public:
     users_.begin();
     policies_.begin();
     faults_.begin();
+    if (cluster_->shape().renewed) {
+      renewals_.equip();
+      orders_.on_newcomer([this] { renewals_.equip(); });
+      every(700ms, [this] { renewals_.work(); });
+    }
     if (cluster_->shape().reshaped) {
       orders_.begin({"mix/c2", "mix/c3-2", "mix/c5-1", "mix/crowd-2", "mix/hot-1", "kept/b",
                      "kept/br", "work/race-1", "tight/3"});
       pieces_.begin();
+      every(250ms, [this] { copies_.look(); });
     }
     for (std::uint32_t second = 1; second <= what_.seconds || is_thin(second); ++second) {
       cluster_->time().run_for(1s);
       look_at_states(second % rows_every == 0);
-      if (cluster_->shape().backed_up && second % backups_every == 0) backups_.work(16s);
+      if (cluster_->shape().backed_up && second % backups_every == backups_first)
+        backups_.work(14s);
     }
     faults_.end();
+    under_faults_ = false;
+    fail_all("copies", copies_.mistakes());
     pieces_.stop();
     fail_all("orders", orders_.end());
     await_progress();
+    fail_all("renewal", renewals_.mistakes());
     await_moves();
     fail_all("hung disk",
              check_hung_disk(*cluster_,
@@ -176,6 +190,7 @@ public:
     if (report_.virtual_seconds == 0) report_end();
     report_.operations = cluster_->requests();
     report_.faults = faults_.counts();
+    report_.faults.insert(renewals_.counts().begin(), renewals_.counts().end());
     report_.faults.insert(orders_.counts().begin(), orders_.counts().end());
     std::ranges::merge(faults_.story(), orders_.story(), std::back_inserter(report_.story), {},
                        told_at, told_at);
@@ -189,6 +204,14 @@ private:
   bool is_thin(std::uint32_t second) const {
     return what_.seconds >= full_seconds && second <= 2 * what_.seconds &&
            cluster_->requests() < operations_min;
+  }
+
+  void every(std::chrono::milliseconds interval, std::function<void()> what) {
+    cluster_->time().events().after(interval, [this, interval, what = std::move(what)] {
+      if (!under_faults_) return;
+      what();
+      every(interval, what);
+    });
   }
 
   void hear(std::string line) {
@@ -224,6 +247,8 @@ private:
       fail("progress", fmt::format("creating a bucket answered {}", status));
       return false;
     }
+    if (cluster_->shape().reshaped) copies_.begin();
+    if (cluster_->shape().keeps_history) backups_.keep_history();
     versions_.begin();
     // A bucket with a quota is not split.
     if (cluster_->shape().reshaped)
@@ -503,10 +528,13 @@ private:
   backup_workload backups_;
   chaos faults_;
   reshaper orders_;
+  renewer renewals_;
+  copy_watch copies_;
   std::mt19937_64 moments_;  // when clients hurry
   tick_watch ticks_;
   std::chrono::nanoseconds settled_by_{};
   std::size_t actors_ = 0;  // of a cluster at rest
+  bool under_faults_ = true;
   bool ends_ = true;
   std::deque<std::string> trace_;
   std::map<std::string, int> failed_;  // by checker

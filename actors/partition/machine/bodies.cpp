@@ -1,6 +1,8 @@
 #include "actors/partition/machine/bodies.hpp"
 
+#include "actors/partition/machine/former_rows.hpp"
 #include "actors/partition/machine/partition_machine.hpp"
+#include "actors/partition/machine/undo_log.hpp"
 #include "runtime/disk/crc32c.hpp"
 
 #include <utility>
@@ -20,10 +22,42 @@ bool is_body_of(const v1::ObjectRecord& record, std::string_view bytes) {
          crc32c(bytes) == record.body().crc32c();
 }
 
+/// Of a body that is kept for a moment, or for the undo log.
+std::optional<v1::ObjectRecord> former_record(const context& at, const std::string& row) {
+  const auto was =
+      at.store.get(table::meta, read_undo_row(row) ? row : former_row(table::objects, row));
+  if (!was || was->empty()) return std::nullopt;
+  return context::parse<v1::ObjectRecord>(was->substr(1));
+}
+
 std::optional<current_object> version_at(const context& at, const std::string& row) {
   auto record = at.get<v1::ObjectRecord>(table::objects, row);
+  if (!record) record = former_record(at, row);
   if (!record || !record->has_body()) return std::nullopt;
   return current_object{row, std::move(*record)};
+}
+
+/// Visits records of versions from a place on: those of table::objects, then those whose bodies the
+/// undo log keeps. Answers the place at which `visit` said false; empty: it never did.
+template <class Visit>
+std::string each_record(kv_store& store, const std::string& from, Visit visit) {
+  static const std::string behind_objects(sizeof(std::uint64_t) + keys::id_bytes + 2, '\xff');
+  std::string next;
+  const auto in_log = from.starts_with(behind_objects);
+  if (!in_log)
+    store.scan(table::objects, from, [&](std::string_view row, std::string_view value) {
+      if (!visit(row, value)) next = row;
+      return next.empty();
+    });
+  if (!next.empty()) return next;
+  const auto first = in_log ? from.substr(behind_objects.size()) : std::string(undo_prefix);
+  store.scan(table::meta, first, [&](std::string_view row, std::string_view entry) {
+    if (!row.starts_with(undo_prefix)) return false;
+    if (!visit(row, has_own_body(entry) ? entry.substr(1) : std::string_view{}))
+      next = behind_objects + std::string(row);
+    return next.empty();
+  });
+  return next;
 }
 
 }  // namespace
@@ -69,11 +103,8 @@ partition_machine::scrubbed partition_machine::scrub_bodies(const std::string& f
   using namespace machine;
   scrubbed done;
   auto rows_left = count * rows_a_body;
-  context_->store.scan(table::objects, from, [&](std::string_view row, std::string_view value) {
-    if (count == 0 || rows_left-- == 0) {
-      done.next = row;
-      return false;
-    }
+  done.next = each_record(context_->store, from, [&](std::string_view row, std::string_view value) {
+    if (count == 0 || rows_left-- == 0) return false;
     // A record that cannot be read is the comparison's to mend.
     current_object version{std::string(row), {}};
     if (!version.record.ParseFromArray(value.data(), static_cast<int>(value.size()))) return true;

@@ -1,6 +1,7 @@
 #include "actors/partition/machine/change_notes.hpp"
 
 #include "actors/partition/machine/context.hpp"
+#include "actors/partition/machine/undo_log.hpp"
 #include "messages/cluster_map.hpp"
 #include "runtime/observe/planted.hpp"
 
@@ -31,6 +32,16 @@ bool lies_in(const v1::HashRange& range, const v1::GarbageRecord& garbage) {
   return maps::contains(range, spot::of(garbage.item().bucket_id(), garbage.item().key()));
 }
 
+bool goes_with(const v1::HashRange& range, table where, std::string_view row,
+               std::string_view value) {
+  if (where == table::garbage) return lies_in(range, context::parse<v1::GarbageRecord>(value));
+  if (where == table::meta) {
+    const auto place = read_undo_row(row);
+    return place && lies_in(range, place->key) && !planted(bug::history_left_behind);
+  }
+  return std::ranges::count(bucket_tables, where) > 0 && lies_in(range, row);
+}
+
 std::string note_row(std::uint64_t number) {
   return std::string(note_prefix) + keys::number(number);
 }
@@ -50,11 +61,7 @@ void change_notes::note(table where, std::string_view key) {
 
 void change_notes::put(table where, std::string_view key, std::string_view value) {
   below().put(where, key, value);
-  if (!gives()) return;
-  if (where == table::garbage
-          ? lies_in(state_->ranges().range(), context::parse<v1::GarbageRecord>(value))
-          : is_given(where, key))
-    note(where, key);
+  if (gives() && goes_with(state_->ranges().range(), where, key, value)) note(where, key);
 }
 
 void change_notes::erase(table where, std::string_view key) {

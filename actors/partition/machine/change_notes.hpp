@@ -12,7 +12,7 @@
 namespace dunlin::machine {
 
 /// Whose keys begin with the hash of their bucket, and which go with it. Small bodies go with their
-/// objects, and garbage, which lies by its age, after all these.
+/// objects; garbage and the undo log, which lie by their age, after all these.
 inline constexpr std::array bucket_tables{table::settings, table::seals,   table::uploads,
                                           table::parts,    table::objects, table::pages,
                                           table::fences};
@@ -22,6 +22,9 @@ bool lies_in(const v1::HashRange& range, std::string_view row);
 /// No row of the table that lies in the range is less.
 std::string first_row(const v1::HashRange& range, table where);
 bool lies_in(const v1::HashRange& range, const v1::GarbageRecord& garbage);
+/// Whether a row of any table goes with the range.
+bool goes_with(const v1::HashRange& range, table where, std::string_view row,
+               std::string_view value);
 
 /// In table::meta; a number follows, and the value is a v1::RowPlace.
 inline constexpr std::string_view note_prefix = "changed/";

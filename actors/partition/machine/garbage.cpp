@@ -1,4 +1,5 @@
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/history.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "runtime/observe/planted.hpp"
@@ -207,13 +208,14 @@ status::Status answer(const context& at, const v1::ListGarbage& query, v1::Query
   at.store.scan(table::garbage, keys::number(query.after() + 1),
                 [&](std::string_view tick, std::string_view value) {
                   if (is_kept_for_backup(at, keys::read_number(tick))) return false;
+                  auto row = context::parse<v1::GarbageRecord>(value);
+                  row.set_since_ms(at.believed(row.since_ms()));
+                  if (history_needs(at, row.since_ms())) return false;
                   bytes += value.size();
                   const int listed = reply.garbage_size();
                   reply.set_truncated(listed == wanted || (listed > 0 && bytes > reply_bytes_max));
                   if (reply.truncated()) return false;
-                  auto& row = *reply.add_garbage();
-                  row = context::parse<v1::GarbageRecord>(value);
-                  row.set_since_ms(at.believed(row.since_ms()));
+                  *reply.add_garbage() = std::move(row);
                   return true;
                 });
   return status::OK;

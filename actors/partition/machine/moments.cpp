@@ -3,6 +3,8 @@
 #include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/former_rows.hpp"
+#include "actors/partition/machine/history.hpp"
+#include "actors/partition/machine/undo_log.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <map>
@@ -39,7 +41,8 @@ void tidy_formers(context& at) {
   at.state.set_formers_left(rows.size() == formers_tidied_at_once);
 }
 
-status::Status may_begin_moment(const context& at) {
+status::Status may_begin_moment(const context& at, std::int64_t back_to_ms) {
+  if (back_to_ms != 0 && !history_reaches(at, back_to_ms)) return status::NO_SUCH_VERSION;
   if (at.state.has_moment()) return status::IN_USE;
   if (at.state.formers_left()) return status::TOO_MUCH_AT_ONCE;
   // A taker would free pages that the moment names.
@@ -48,21 +51,23 @@ status::Status may_begin_moment(const context& at) {
                                                                   : status::OK;
 }
 
-status::Status begin_moment(context& at, std::uint64_t id) {
-  if (const auto code = may_begin_moment(at); code != status::OK) return code;
+status::Status begin_moment(context& at, std::uint64_t id, std::int64_t back_to_ms) {
+  if (const auto code = may_begin_moment(at, back_to_ms); code != status::OK) return code;
   auto& moment = *at.state.mutable_moment();
   moment.set_id(id);
   moment.set_tick(at.state.tick());
   moment.set_renewed_ms(at.elapsed_ms());
   moment.set_holds_writes(true);
+  moment.set_back_to_ms(back_to_ms);
+  if (back_to_ms != 0) moment.set_undone_to(undo_row(at.state.leader_time_ms() + 1));
   if (!at.root()) *moment.mutable_range() = at.own_range();
   return status::OK;
 }
 
 status::Status take_step(context& at, const v1::MomentCommand& command) {
   using step = v1::MomentCommand;
-  if (command.step() == step::PROBE) return may_begin_moment(at);
-  if (command.step() == step::BEGIN) return begin_moment(at, command.id());
+  if (command.step() == step::PROBE) return may_begin_moment(at, command.back_to_ms());
+  if (command.step() == step::BEGIN) return begin_moment(at, command.id(), command.back_to_ms());
   const auto is_held = at.state.has_moment() && at.state.moment().id() == command.id();
   if (command.step() == step::END) {
     if (is_held) end_moment(at);
@@ -73,7 +78,8 @@ status::Status take_step(context& at, const v1::MomentCommand& command) {
   if (moment.holds_writes() != (command.step() == step::GO_ON)) return status::PRECONDITION_FAILED;
   moment.set_holds_writes(false);
   moment.set_renewed_ms(at.elapsed_ms());
-  return status::OK;
+  if (command.step() == step::KEEP) return keep_history(at, command.keep_ms());
+  return command.step() == step::REWIND ? rewind(at) : status::OK;
 }
 
 /// Some rows in order, and whether more follow.
@@ -131,7 +137,9 @@ void age_moment(context& at, bool new_leader) {
   if (at.state.has_moment()) {
     const auto& moment = at.state.moment();
     const auto age_ms = at.elapsed_ms() - moment.renewed_ms();
-    if (moment.holds_writes() ? new_leader || age_ms > writes_held_ms : age_ms > moment_lease_ms)
+    const auto lapses =
+        moment.holds_writes() ? new_leader || age_ms > writes_held_ms : age_ms > moment_lease_ms;
+    if (lapses || (moment.back_to_ms() != 0 && !history_reaches(at, moment.back_to_ms())))
       end_moment(at);
   }
   if (at.state.formers_left()) tidy_formers(at);
@@ -151,6 +159,7 @@ status::Status answer(const context& at, const v1::ReadMoment& query, v1::QueryR
   if (!at.state.has_moment() || at.state.moment().id() != query.id()) return status::NO_SUCH_KEY;
   const auto where = static_cast<table>(query.table());
   if (query.table() >= table_count || !is_saved(where, at.root())) return status::INVALID;
+  if (!at.state.moment().undone_to().empty()) return status::PRECONDITION_FAILED;
   auto& page = *reply.mutable_range_page();
   auto& next = *page.mutable_to()->mutable_from();
   std::size_t bytes = 0;

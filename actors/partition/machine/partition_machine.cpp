@@ -5,6 +5,8 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/directory.hpp"
 #include "actors/partition/machine/former_rows.hpp"
+#include "actors/partition/machine/history.hpp"
+#include "actors/partition/machine/undo_log.hpp"
 #include "messages/cluster_map.hpp"
 #include "runtime/observe/planted.hpp"
 
@@ -18,9 +20,11 @@ partition_machine::partition_machine(kv_store& store, partition_id id, std::uint
                                      std::uint64_t last_hash, std::uint32_t knows)
     : formers_(std::make_unique<former_rows>(store)),
       notes_(std::make_unique<change_notes>(*formers_)),
-      context_(new context{*notes_, maps::hashes(first_hash, last_hash), knows}) {
+      undo_(std::make_unique<undo_log>(*notes_)),
+      context_(new context{*undo_, maps::hashes(first_hash, last_hash), knows}) {
   formers_->follow(context_->state);
   notes_->follow(context_->state);
+  undo_->follow(context_->state);
   if (const auto held = context_->get<v1::PartitionState>(table::meta, state_key)) {
     context_->state = *held;
     if (held->partition() != id)
@@ -130,6 +134,8 @@ void partition_machine::apply(std::uint64_t index, std::uint64_t term,
     // Only some replicas change rows for it, and all must hold the same notes.
     notes_->pause(command.has_restore_rows());
     formers_->pause(command.has_restore_rows());
+    // Rows that come or go with their range do not change by that.
+    undo_->pause(command.has_restore_rows() || command.envelope().has_range());
     replies.push_back(run(at, command));
     attach_records(at, command.has_envelope() ? command.envelope() : command, replies.back());
     // Every reply carries a tick (decision 12): of the change, else the newest.
@@ -137,6 +143,8 @@ void partition_machine::apply(std::uint64_t index, std::uint64_t term,
     replies.back().set_partition(id());
     if (command.has_envelope()) replies.back().set_release(at.state.release());
   }
+  undo_->pause(true);
+  age_history(at, undo_->take_count());
   skip(index, term);
 }
 

@@ -24,6 +24,7 @@ namespace machine {
 struct context;
 class change_notes;
 class former_rows;
+class undo_log;
 }  // namespace machine
 
 /// The newest release whose commands this code applies. Each release that brings a command, or a
@@ -32,8 +33,8 @@ class former_rows;
 /// 0: the first; 1: time that can be set right, comparison of replicas; 2: versions, locks, tags,
 /// checksums and encryption of objects, settings of buckets, groups and roles; 3: quotas;
 /// 4: small bodies, leases; 5: regions; 6: members and ranges that change; 7: backups; 8: buckets
-/// in pieces.
-inline constexpr std::uint32_t newest_release = 8;
+/// in pieces; 9: history, loads.
+inline constexpr std::uint32_t newest_release = 9;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);
@@ -131,6 +132,7 @@ public:
 private:
   std::unique_ptr<machine::former_rows> formers_;
   std::unique_ptr<machine::change_notes> notes_;
+  std::unique_ptr<machine::undo_log> undo_;
   std::unique_ptr<machine::context> context_;
 };
 

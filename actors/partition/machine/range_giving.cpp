@@ -2,6 +2,7 @@
 // since the handover began, as it is now (docs/decisions/0032).
 #include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/change_notes.hpp"
+#include "actors/partition/machine/undo_log.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -25,13 +26,16 @@ public:
   }
 
   status::Status read() {
-    while (!full_ && cursor_.step() <= bucket_tables.size())
+    const auto has_history = at_.state.history().keep_ms() > 0;
+    while (!full_ && cursor_.step() <= bucket_tables.size() + (has_history ? 1 : 0))
       read_table();
     if (!full_) read_notes();
     if (!reply_.damaged_row().empty()) return status::BODY_DAMAGED;
     page_.set_more(full_);
     page_.set_last(!full_ && at_.state.ranges().part() == v1::RangeState::GAVE);
     page_.set_tick(at_.state.tick());
+    if (has_history) *page_.mutable_history() = at_.state.history();
+    if (has_history) page_.set_time_ms(at_.state.leader_time_ms());
     return status::OK;
   }
 
@@ -39,14 +43,14 @@ private:
   void read_table() {
     const auto& range = at_.state.ranges().range();
     const auto by_bucket = cursor_.step() < bucket_tables.size();
-    const auto where = by_bucket ? bucket_tables.at(cursor_.step()) : table::garbage;
-    const auto from =
-        by_bucket ? std::max(cursor_.from(), first_row(range, where)) : cursor_.from();
-    at_.store.scan(where, from, [&](std::string_view row, std::string_view value) {
-      if (by_bucket && !lies_in(range, row)) return false;
+    const auto by_age = cursor_.step() == bucket_tables.size() ? table::garbage : table::meta;
+    const auto where = by_bucket ? bucket_tables.at(cursor_.step()) : by_age;
+    auto first = by_bucket ? first_row(range, where) : std::string{};
+    if (where == table::meta) first = undo_prefix;
+    at_.store.scan(where, std::max(cursor_.from(), first), [&](auto row, auto value) {
+      if (by_bucket ? !lies_in(range, row) : !row.starts_with(first)) return false;
       cursor_.set_from(std::string(row));
-      if (by_bucket || lies_in(range, context::parse<v1::GarbageRecord>(value)))
-        return add(where, row, std::string(value));
+      if (goes_with(range, where, row, value)) return add(where, row, std::string(value));
       return looks_on();
     });
     if (full_) return;
@@ -75,7 +79,10 @@ private:
     row.set_table(static_cast<std::uint32_t>(where));
     row.set_key(std::string(key));
     if (value) row.set_value(std::move(*value));
-    const auto sound = where != table::objects || !row.has_value() || add_body(row);
+    auto sound = true;
+    if (where == table::objects && row.has_value()) sound = add_body(row, row.value());
+    if (where == table::meta && has_own_body(row.value()))
+      sound = add_body(row, row.value().substr(1));
     bytes_ += row.ByteSizeLong();
     // Damage would be copied to all replicas of the taker: this one has to mend it first.
     if (page_.rows().empty() && !sound && !query_.with_damage()) reply_.set_damaged_row(row.key());
@@ -86,8 +93,8 @@ private:
     return true;
   }
 
-  bool add_body(v1::RangePage::Row& row) const {
-    current_object version{row.key(), context::parse<v1::ObjectRecord>(row.value())};
+  bool add_body(v1::RangePage::Row& row, std::string_view record) const {
+    current_object version{row.key(), context::parse<v1::ObjectRecord>(record)};
     if (!version.record.has_body()) return true;
     const auto sound = load_body(at_, version);
     row.set_body(sound ? version.record.body().bytes()

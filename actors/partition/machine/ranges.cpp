@@ -1,6 +1,7 @@
 // How a range of buckets leaves one partition and becomes another's (docs/decisions/0032). The
 // giver serves it until the cut; the taker from the page that says that it was the last.
 #include "actors/partition/machine/change_notes.hpp"
+#include "actors/partition/machine/history.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
@@ -75,12 +76,12 @@ bool belongs(const v1::RangePage::Row& row, const v1::HashRange& range) {
   if (row.table() >= static_cast<std::uint32_t>(table_count)) return false;
   if (where == table::garbage) return v1::GarbageRecord{}.ParseFromString(row.value());
   if (where == table::fences && !v1::FenceRecord{}.ParseFromString(row.value())) return false;
-  return std::ranges::count(bucket_tables, where) > 0 && lies_in(range, row.key());
+  return goes_with(range, where, row.key(), row.value());
 }
 
 void erase_row(context& at, table where, const std::string& key) {
   at.store.erase(where, key);
-  if (where == table::objects) at.store.erase(table::bodies, key);
+  if (where == table::objects || where == table::meta) at.store.erase(table::bodies, key);
 }
 
 void take_row(context& at, const v1::RangePage::Row& row) {
@@ -90,7 +91,8 @@ void take_row(context& at, const v1::RangePage::Row& row) {
     return;
   }
   // Of a bucket that both have a piece of: rules and seals spread from lower pieces to higher ones.
-  if (lies_in(at.own_range(), row.key())) return;
+  if (goes_with(at.own_range(), where, row.key(), row.value())) return;
+  if (where == table::meta) DUNLIN_REACHED("machine.history_handed_over");
   erase_row(at, where, row.key());
   if (!row.has_value()) return;
   if (where == table::fences)
@@ -105,6 +107,7 @@ status::Status take_page(context& at, v1::RangeState& ranges, const v1::RangePag
     return status::INVALID;
   // What it changes from now on must be newer than all that the giver has made.
   at.state.set_tick(std::max(at.state.tick(), page.tick()));
+  take_history(at, page);
   for (const auto& row : page.rows())
     take_row(at, row);
   *ranges.mutable_cursor() = page.to();
@@ -143,7 +146,7 @@ void tidy_range(context& at, v1::RangeState& ranges) {
     for (const auto where : bucket_tables)
       erase_some(at, where, first_row(ranges.range(), where), left,
                  [&](std::string_view row) { return lies_in(ranges.range(), row); });
-  ranges.set_untidy(left == 0);
+  ranges.set_untidy(left == 0 || !tidy_history(at, ranges));
 }
 
 }  // namespace

@@ -62,6 +62,7 @@ void attach_records(const context& at, const v1::Command& command, v1::CommandRe
   const attaching to{at, reply};
   if (command.has_range()) *reply.mutable_ranges() = at.state.ranges();
   if (command.has_moment()) *reply.mutable_moment() = at.state.moment();
+  if (command.has_moment() && at.state.has_history()) *reply.mutable_history() = at.state.history();
   if (command.has_piece() || reply.status() == status::IN_PIECES) attach_piece(to, command);
   if (!at.root()) return attach_object(to, command);
   switch (command.body_case()) {

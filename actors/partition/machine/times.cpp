@@ -21,6 +21,7 @@ void context::take_time(std::int64_t said_ms) {
     state.set_elapsed_ms(elapsed_ms() + std::clamp<std::int64_t>(gone_by, 0, step_max));
   if (gone_by > 0 || set_back) state.set_leader_time_ms(said_ms);
   if (set_back) state.set_time_set_ms(said_ms);
+  if (set_back && state.has_history()) state.mutable_history()->set_since_ms(0);
 }
 
 std::int64_t context::elapsed_ms() const {

@@ -202,6 +202,16 @@ void reshaper::drain_a_disk() {
   cluster_.mounts(name).set_drain(path, drains);
   cluster_.crash(name);
   cluster_.start(name);
+  if (random_() % 2 == 0)
+    later(std::chrono::milliseconds(random_() % 1500), [this, name] { cut_power(name); });
+}
+
+// While pages are on their way from one disk to another.
+void reshaper::cut_power(const node_id& name) {
+  if (!cluster_.runs(name) || cluster_.is_paused(name)) return;
+  tell(fmt::format("the power of {} fails for a moment", name));
+  cluster_.crash(name);
+  cluster_.start(name);
 }
 
 void reshaper::lose_a_disk() {
@@ -239,6 +249,7 @@ void reshaper::build_newcomer() {
   if (awaited_.empty() || maps::find_member(cluster_.layout(), awaited_) == nullptr) return;
   tell(fmt::format("{} gets a machine", std::exchange(awaited_, {})));
   cluster_.add_nodes(std::exchange(awaited_text_, {}));
+  if (on_newcomer_) on_newcomer_();
   for (const auto& name : cluster_.nodes())
     if (random_() % 4 != 0) cluster_.renew_file(name);
 }

@@ -34,6 +34,9 @@ public:
   /// and checkers still know them. Answers what the cluster would not do.
   std::vector<std::string> end();
 
+  /// Hears of machines that are new, before they start.
+  void on_newcomer(std::function<void()> listener) { on_newcomer_ = std::move(listener); }
+
   /// For people: when, what, and what came of it.
   const std::vector<std::string>& story() const { return story_; }
   /// Of each kind, the orders that changed something.
@@ -48,6 +51,7 @@ private:
   void rearrange();
   void resume_one();
   void drain_a_disk();
+  void cut_power(const node_id& name);
   void lose_a_disk();
   void replace_lost_disk();
   void watch();
@@ -79,6 +83,7 @@ private:
   std::string pulled_;  // a disk of the unlucky node; empty: none
   std::set<node_id> ever_lost_, emptied_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  std::function<void()> on_newcomer_;
   std::vector<std::string> story_;
   std::map<std::string, std::uint64_t> counts_;
 };

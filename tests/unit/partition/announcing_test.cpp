@@ -231,6 +231,19 @@ TEST_F(Announcing, X2WhoeverLeadsKnowsHowLongAgoAnItemWasChanged) {
   EXPECT_GE(age_of(changed - 1).age_us(), 5'000'000u);
 }
 
+TEST_F(Announcing, X2NothingIsCalledFreshThatMayHaveChangedWhileThereWasNoQueue) {
+  start({});
+  const auto changed = world->wait(world->command(leader, put_object("k0")))->reply->tick();
+  all.at["q1"] = world->world.system.spawn(queue, &all, "q1");
+  caf::anon_send(world->at(leader).replica, replica_duty{.queues = {"q1"}});
+  world->advance(1s);
+  v1::PartitionQuery query;
+  query.mutable_get_change_age()->set_type("object");
+  query.mutable_get_change_age()->set_key(std::string(16, 'b') + "k0");
+  query.mutable_get_change_age()->set_known_tick(changed - 1);
+  EXPECT_FALSE(world->wait(world->query(leader, query))->answer->has_change_age());
+}
+
 TEST_F(Announcing, ItsFiguresTellWhatWaitsAndWhatQueuesHaveTaken) {
   announcing_options counting;
   counting.counts = std::make_shared<metrics>();

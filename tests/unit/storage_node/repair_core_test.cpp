@@ -36,6 +36,17 @@ TEST(RepairCore, WalksARangeWithAFewPagesAtATime) {
   EXPECT_EQ(core.lacking(), 0u);
 }
 
+TEST(RepairCore, F19CopiesThatOnlyMoveRestLongerThanTheyWorkAndMissingOnesDoNot) {
+  for (const auto spare : {true, false}) {
+    repair_core core;
+    ASSERT_TRUE(core.add(1, id(0), 100, "b"));
+    for (const auto& one : core.next(0s))
+      core.on_done(one, outcome::here, 1U << 20U, 50ms, spare);
+    EXPECT_EQ(core.wake_at() >= 200ms, spare);
+    EXPECT_EQ(core.next(1s).size(), spare ? 1U : 8U);
+  }
+}
+
 TEST(RepairCore, RetriesWithBackOffUntilThePageIsHere) {
   repair_core core;
   ASSERT_TRUE(core.add(1, id(5), 1, "b"));
