@@ -62,6 +62,16 @@ std::vector<std::string> as_seen(const partition_rows& rows, const std::string& 
   return all;
 }
 
+std::vector<v1::SavedVersion> versions_of(const backup::archive& in,
+                                          const v1::SavedBucket& bucket) {
+  std::vector<v1::SavedVersion> all;
+  for (const auto& named : bucket.rows()) {
+    const auto rows = in.rows(named.name());
+    all.insert(all.end(), rows.versions().begin(), rows.versions().end());
+  }
+  return all;
+}
+
 v1::PartitionState state_in(const partition_rows& rows) {
   v1::PartitionState state;
   state.ParseFromString(rows.of(table::meta).at("state"));
@@ -162,7 +172,7 @@ void backup_workload::take() {
   DUNLIN_REACHED("trial.backup_taken");
   for (auto& bucket : *taken.saved.mutable_buckets()) {
     if (bucket.unreadable() > 0) mistakes_.push_back(told().back());
-    if (bucket.unreadable() == 0) compare_with_moment(bucket, peeked_);
+    if (bucket.unreadable() == 0) compare_with_moment(archive_, bucket, peeked_);
     // What expires could not be compared.
     auto& settings = *bucket.mutable_record()->mutable_settings();
     settings.erase(std::remove_if(settings.begin(), settings.end(),
@@ -199,14 +209,17 @@ void backup_workload::note_past(const v1::PorterCall& what, const v1::PorterAnsw
 
 void backup_workload::take_past() try {
   if (!cluster().shape().keeps_history || past_.empty() || past_taken_) return;
-  const auto taken = backup::take_backup(*this, archive_, {}, past_ms_);
+  // The first archive has the pages already, and would not ask whether the cluster has.
+  const auto shelf = backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(2), "past");
+  const auto archive = plain_archive(*shelf);
+  const auto taken = backup::take_backup(*this, archive, {}, past_ms_);
   past_taken_ = true;
   DUNLIN_REACHED("trial.backup_of_the_past");
   for (const auto& bucket : taken.saved.buckets())
     if (bucket.unreadable() > 0)
       mistakes_.push_back(told().back());
     else
-      compare_with_moment(bucket, past_);
+      compare_with_moment(archive, bucket, past_);
 } catch (const backup::out_of_reach&) {  // a clock has been wrong by more than the history lasts
   DUNLIN_REACHED("trial.past_out_of_reach");
   past_taken_ = true;
@@ -243,22 +256,13 @@ void backup_workload::finish() {
     compare_with_copy(*backup::find_bucket(*saved_, name));
 }
 
-std::vector<v1::SavedVersion> backup_workload::versions_of(const v1::SavedBucket& bucket) const {
-  std::vector<v1::SavedVersion> all;
-  for (const auto& named : bucket.rows()) {
-    const auto rows = archive_.rows(named.name());
-    all.insert(all.end(), rows.versions().begin(), rows.versions().end());
-  }
-  return all;
-}
-
-void backup_workload::compare_with_moment(const v1::SavedBucket& bucket,
+void backup_workload::compare_with_moment(const backup::archive& in, const v1::SavedBucket& bucket,
                                           const std::map<partition_id, partition_rows>& peeked) {
   const auto& id = bucket.record().id();
   for (const auto& [partition, rows] : peeked) {
     const auto state = state_in(rows);
     if (partition == 0 || !maps::touches(state.moment().range(), id)) continue;
-    auto saved = versions_of(bucket);
+    auto saved = versions_of(in, bucket);
     std::erase_if(saved, [&](const v1::SavedVersion& one) {
       return !maps::contains(state.moment().range(), spot::of(id, one.key()));
     });
@@ -271,7 +275,7 @@ void backup_workload::compare_with_copy(const v1::SavedBucket& bucket) {
   const auto name = bucket.record().name() + "-again";
   allow(600s);
   const auto copy = backup::take_backup(*this, archive_, {name});
-  const auto was = versions_of(bucket), is = versions_of(copy.saved.buckets(0));
+  const auto was = versions_of(archive_, bucket), is = versions_of(archive_, copy.saved.buckets(0));
   if (auto wrong = first_difference(as_seen(is), as_seen(was)); !wrong.empty())
     return mistakes_.push_back(fmt::format("{} has {}", name, wrong));
   const auto bytes_of = [&](const v1::SavedVersion& version) {

@@ -63,8 +63,7 @@ private:
   void take_past();
   void end_history();
   void restore();
-  std::vector<v1::SavedVersion> versions_of(const v1::SavedBucket& bucket) const;
-  void compare_with_moment(const v1::SavedBucket& bucket,
+  void compare_with_moment(const backup::archive& in, const v1::SavedBucket& bucket,
                            const std::map<partition_id, partition_rows>& peeked);
   void compare_with_copy(const v1::SavedBucket& bucket);
 
