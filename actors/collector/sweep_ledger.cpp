@@ -11,21 +11,27 @@
 namespace dunlin::collector {
 
 void sweep_ledger::begin(const v1::ClusterMap& map) {
-  epoch_ = map.epoch();
-  owners_.clear();
+  places_ = {};
+  for (const auto& set : map.replica_sets())
+    if (set.order() > 0) places_.orders[set.id()] = set.order();
   for (const auto& partition : map.partitions())
     if (const auto range = maps::range_of(partition); !maps::is_empty(range))
-      owners_[maps::begin_of(range)] = partition;
+      places_.owners[maps::begin_of(range)] = partition;
   notes_.clear();
   tallies_.clear();
   strangers_.clear();
   uploads_.clear();
 }
 
-std::optional<partition_id> sweep_ledger::owner(const v1::Item& item) const {
+std::uint64_t sweep_ledger::places::order(std::uint32_t set) const {
+  const auto found = orders.find(set);
+  return found == orders.end() ? 0 : found->second;
+}
+
+std::optional<partition_id> sweep_ledger::places::owner(const v1::Item& item) const {
   const auto where = spot::of(item.bucket_id(), item.key());
-  auto found = owners_.upper_bound(where);
-  if (found == owners_.begin() || !maps::contains(maps::range_of((--found)->second), where))
+  auto found = owners.upper_bound(where);
+  if (found == owners.begin() || !maps::contains(maps::range_of((--found)->second), where))
     return std::nullopt;
   return found->second.id();
 }
@@ -77,7 +83,7 @@ sweep_ledger::deeds sweep_ledger::judge(time now, const held_item& left,
   if (is_new(left)) ++tally.items;
   bool is_old = false;
   for (const auto& page : left.pages) {
-    const auto noted = find(now, left.replica_set, page);
+    const auto noted = find(now, left, page);
     const auto what = noted.value_or(note{now, old.contains(page), false});
     is_old = is_old || what.old;
     const bool due =
@@ -93,12 +99,12 @@ sweep_ledger::deeds sweep_ledger::judge(time now, const held_item& left,
 void sweep_ledger::fenced(time now, const held_item& of, const v1::FreePages& pages) {
   for (const auto& range : pages.ranges())
     for (std::uint64_t i = 0; i < range.pages(); ++i)
-      mark_fenced(now, of.replica_set, page_at(range.first_page(), i));
+      mark_fenced(now, of, page_at(range.first_page(), i));
 }
 
-void sweep_ledger::mark_fenced(time now, std::uint32_t set, const std::string& page) {
-  const auto noted = find(now, set, page);
-  add(set, page, {now, noted && noted->old, true});
+void sweep_ledger::mark_fenced(time now, const held_item& of, const std::string& page) {
+  const auto noted = find(now, of, page);
+  add(of.replica_set, page, {now, noted && noted->old, true});
 }
 
 void sweep_ledger::leave(time now, const held_item& item) {
@@ -108,19 +114,22 @@ void sweep_ledger::leave(time now, const held_item& item) {
     if (is_new(item)) ++tally.unheard;
   }
   for (const auto& page : item.pages)
-    if (const auto noted = find(now, item.replica_set, page)) add(item.replica_set, page, *noted);
+    if (const auto noted = find(now, item, page)) add(item.replica_set, page, *noted);
 }
 
 // ---- what is noted ----
 
-std::optional<sweep_ledger::note> sweep_ledger::find(time now, std::uint32_t set,
+std::optional<sweep_ledger::note> sweep_ledger::find(time now, const held_item& of,
                                                      const std::string& page) const {
+  const auto set = of.replica_set;
   auto found = before_.upper_bound({set, page});
   if (found == before_.begin() || (--found)->first.first != set) return std::nullopt;
   const auto distance = page_distance(found->first.second, page);
   if (!distance || *distance >= found->second.pages) return std::nullopt;
-  // Under another map it was another question; but the page was found when it was found.
-  if (epoch_ != epoch_before_) return note{now, found->second.what.old, false};
+  // Of another partition it was another question; but the page was found when it was found.
+  if (owner(of.item) != places_before_.owner(of.item) ||
+      places_.order(set) != places_before_.order(set))
+    return note{now, found->second.what.old, false};
   return found->second.what;
 }
 
@@ -174,7 +183,7 @@ void sweep_ledger::end() {
       brakes_.insert(*braked);
   }
   before_ = std::exchange(notes_, {});
-  epoch_before_ = epoch_;
+  places_before_ = places_;
 }
 
 }  // namespace dunlin::collector

@@ -41,7 +41,8 @@ public:
 
   explicit sweep_ledger(sweep_limits limits = {}) : limits_(limits) {}
 
-  /// A new sweep. If the map has changed since the last one, this is the first look at everything.
+  /// A new sweep. It is the first look at what has another partition, or whose set has changed,
+  /// since the last one.
   void begin(const v1::ClusterMap& map);
 
   /// Whether the answer is that of the partition which the map names for the item, and of one that
@@ -109,18 +110,25 @@ private:
     std::uint64_t look_ups = 0, left = 0;  ///< many of one large item
   };
 
-  std::optional<partition_id> owner(const v1::Item& item) const;
+  /// What a sweep goes by of its map.
+  struct places {
+    std::map<spot, v1::PartitionRecord> owners;     ///< by where they begin
+    std::map<std::uint32_t, std::uint64_t> orders;  ///< of sets that have changed
+    std::optional<partition_id> owner(const v1::Item& item) const;
+    std::uint64_t order(std::uint32_t set) const;
+  };
+
+  std::optional<partition_id> owner(const v1::Item& item) const { return places_.owner(item); }
   bool may_act(partition_id id) const;
-  std::optional<note> find(time now, std::uint32_t set, const std::string& page) const;
+  std::optional<note> find(time now, const held_item& of, const std::string& page) const;
   void add(std::uint32_t set, const std::string& page, const note& what);
-  void mark_fenced(time now, std::uint32_t set, const std::string& page);
+  void mark_fenced(time now, const held_item& of, const std::string& page);
   bool is_new(const held_item& held);
   void count_stranger(tally& of, const v1::Item& item, bool old);
   bool too_many(const tally& of) const;
 
   sweep_limits limits_;
-  std::uint64_t epoch_ = 0, epoch_before_ = 0;  ///< of this sweep's map, of before_'s
-  std::map<spot, v1::PartitionRecord> owners_;  ///< by where they begin
+  places places_, places_before_;  ///< of this sweep, and of before_'s
   std::map<partition_id, last_word> heard_;
   std::uint64_t gone_back_ = 0;
   std::map<place, noted_run> before_, notes_;  ///< of the last sweep and of this one

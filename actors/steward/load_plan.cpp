@@ -61,7 +61,9 @@ bool load_watch::reweigh(v1::ClusterMap& draft) const {
     const auto found = seen_.find(one.id());
     if (found == seen_.end()) continue;
     const auto load = std::clamp(one.load(), found->second.load.least, found->second.load.most);
-    changed = changed || load != one.load();
+    // What lies at the edge of a step would change the map for ever.
+    if (std::max(load, one.load()) - std::min(load, one.load()) < 2) continue;
+    changed = true;
     one.set_load(load);
   }
   if (changed) DUNLIN_REACHED("steward.loads_changed");

@@ -19,6 +19,9 @@ std::string page(std::uint64_t number) { return page_at(std::string(16, '\0'), n
 v1::ClusterMap two_partitions(std::uint64_t epoch = 1) {
   v1::ClusterMap map;
   map.set_epoch(epoch);
+  auto& set = *map.add_replica_sets();
+  set.set_id(7);
+  set.set_order(epoch);
   const auto hash = bucket_hash(bucket);
   for (const std::uint32_t id : {1, 2}) {
     auto& partition = *map.add_partitions();
@@ -164,6 +167,20 @@ TEST_F(SweepLedger, StartsAnewWhenTheMapHasChanged) {
   EXPECT_EQ(fences, 0u);
   sweep(1, 0);
   EXPECT_EQ(fences, 1u);
+}
+
+TEST_F(SweepLedger, StartsAnewForAnotherPartitionButNotForChangesElsewhere) {
+  const auto fresh = ledger;
+  for (const auto is_handed_over : {true, false}) {
+    ledger = fresh;
+    sweep(1, 0);
+    auto map = two_partitions();
+    map.set_epoch(2);
+    map.mutable_partitions(is_handed_over ? 1 : 0)->set_id(3);
+    ledger.begin(map);
+    const auto todo = ledger.judge(now + 24h, pages_of("s0", {page(0)}), {}, false);
+    EXPECT_EQ(todo.fence.pages.empty(), is_handed_over);
+  }
 }
 
 TEST_F(SweepLedger, StartsAnewAlsoWhenTheFirstSweepAfterAChangeWasBrokenOff) {
