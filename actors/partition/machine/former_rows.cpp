@@ -1,5 +1,6 @@
 #include "actors/partition/machine/former_rows.hpp"
 
+#include "actors/partition/machine/undo_log.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -33,7 +34,7 @@ void former_rows::put(table where, std::string_view key, std::string_view value)
 }
 
 void former_rows::erase(table where, std::string_view key) {
-  const auto is_body = where == table::bodies;
+  const auto is_body = where == table::bodies && !read_undo_row(key);
   if (keep(is_body ? table::objects : where, key) && is_body) return;
   below().erase(where, key);
 }

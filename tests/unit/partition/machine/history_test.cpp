@@ -188,6 +188,18 @@ TEST_F(MachineHistory, U6GoesWithItsRangeAndComesBack) {
     EXPECT_EQ(as_of(time_ms), then) << time_ms;
 }
 
+TEST_F(MachineHistory, ATakerThatHoldsAMomentKeepsTheBodiesOfItsLog) {
+  change(500);
+  remember();
+  change(500);
+  other.step(moment_step::BEGIN);
+  other.step(moment_step::GO_ON);
+  hand_over(*this, other, 1);
+  other.finish(moment_step::END);
+  const auto& [time_ms, then] = *past.begin();
+  EXPECT_EQ(other.as_of(time_ms), contents(then.lower_bound("5"), then.end()));
+}
+
 TEST_F(MachineHistory, ATakerWhoseClockIsBehindChangesNothingInThePast) {
   other_behind_ms = 60'000;
   now_ms += 2 * other_behind_ms;
