@@ -150,10 +150,13 @@ v1::SavedCluster archive::backup(const std::string& name) const {
   return parsed<v1::SavedCluster>(path, get(path));
 }
 
+std::string name_of_backup(std::int64_t taken_ms) {
+  return fmt::format("{:%Y%m%dT%H%M%S}.{:03}Z",
+                     fmt::gmtime(static_cast<std::time_t>(taken_ms / 1000)), taken_ms % 1000);
+}
+
 std::string archive::add_backup(const v1::SavedCluster& saved) const {
-  auto name = fmt::format("{:%Y%m%dT%H%M%S}.{:03}Z",
-                          fmt::gmtime(static_cast<std::time_t>(saved.taken_ms() / 1000)),
-                          saved.taken_ms() % 1000);
+  auto name = name_of_backup(saved.taken_ms());
   put(std::string(backups_folder) + name, saved.SerializeAsString());
   return name;
 }

@@ -22,6 +22,8 @@ std::vector<piece> pieces_of(const v1::Layout& layout);
 /// Also those of its parts.
 std::vector<piece> pieces_of(const v1::SavedVersion& version);
 
+std::string name_of_backup(std::int64_t taken_ms);
+
 class archive {
 public:
   /// `phrase` is empty where nothing is encrypted.

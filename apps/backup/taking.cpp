@@ -247,6 +247,10 @@ private:
 
 taken take_backup(surroundings& in, const archive& into, const std::set<std::string>& buckets,
                   std::int64_t at_ms) {
+  // It might be of other buckets, and would be replaced.
+  if (at_ms != 0 && std::ranges::count(into.backups(), name_of_backup(at_ms)) > 0)
+    throw std::runtime_error{
+        "the archive has a backup of that time already: for another, go back a millisecond more"};
   return taker{in, into, at_ms}.run(buckets);
 }
 

@@ -188,6 +188,7 @@ class Backups(Commands, ClusterTest):
         self.assertIn("has it since", create_at(early, code=1))
         self.assertIn("no time of the past", create_at("2999-01-01", code=2))
         self.assertIn(f"backup {time}: 1 buckets, 4 versions", create_at(time))
+        self.assertIn("of that time already", create_at(time, code=1))
         self.restore("--at", time, "--bucket", "past")
         self.assertEqual({one["Key"]: self.read("past", one["Key"]) for one in s3.list_objects_v2(Bucket="past")["Contents"]}, then)
         self.assertIn("90d at most", self.does("backup", "history", self.file, "--keep", "1000d", code=2))
