@@ -79,8 +79,8 @@ void ask(self_pointer self, const parts& with) {
               wait(
                   self, with,
                   "this disk is empty: it waits for the cluster's root partition to say what it is "
-                  "to hold; are the other database nodes up? A new node: dunlin apply. A new "
-                  "cluster: dunlin init --found");
+                  "to hold; are the other database nodes up, and all in its topology file? "
+                  "A new node: dunlin apply. A new cluster: dunlin init --found");
             });
 }
 

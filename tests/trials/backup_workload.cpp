@@ -124,7 +124,8 @@ result<v1::PorterAnswer> backup_workload::call(const v1::PorterCall& what) {
   auto answer = virtual_surroundings::call(what);
   if (what.commands().empty() || !answer) return answer;
   const auto& moment = what.commands(0).command().moment();
-  if (moment.step() == v1::MomentCommand::GO_ON && !saved_) note_past(what, *answer);
+  if (moment.step() == v1::MomentCommand::GO_ON && !saved_ && !answer->has_failure())
+    note_past(what, *answer);
   if (moment.step() != v1::MomentCommand::BEGIN || saved_) return answer;
   peeked_.clear();
   dawdles_ = true;

@@ -225,7 +225,6 @@ std::vector<std::string> check_caches(virtual_cluster& cluster, const former_nam
   std::chrono::milliseconds stale{0};
   for (const auto type : {cached::bucket, cached::user, cached::policy, cached::object})
     stale = std::max(stale, cluster.topology().options.caches.find(type)->second.staleness_max);
-  cluster.time().run_for(stale + 1s);
   const auto state = state_of(cluster, 0);
   if (!state) return {"no state of the root partition"};
   const auto root = rows_of(*state);
@@ -237,6 +236,8 @@ std::vector<std::string> check_caches(virtual_cluster& cluster, const former_nam
   for (const auto id : cluster.bucket_partitions())
     if (auto objects = expect_objects(cluster, living_buckets(root), id))
       all.push_back(std::move(*objects));
+  // After the rows were read, so that what changes meanwhile is seen to have changed.
+  cluster.time().run_for(stale + 1s);
   std::vector<std::string> wrong;
   for (const auto& name : cluster.access_nodes())
     for (const auto& one : all)

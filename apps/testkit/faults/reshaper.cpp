@@ -283,6 +283,7 @@ void reshaper::give_file_to_empty_disks() {
   for (const auto& name : cluster_.nodes()) {
     if (!cluster_.runs(name) || cluster_.nodes_known_to(name).size() == cluster_.nodes().size())
       continue;
+    cluster_.time().run_for(5s);  // one that has just started does not complain yet
     const auto is_empty = [](const auto& text) { return text.starts_with("this disk is empty"); };
     if (const auto said = cluster_.status(name); std::ranges::none_of(said.troubles(), is_empty))
       continue;
