@@ -102,7 +102,7 @@ void replica_turns::answer_reads(const raft::ready& work) {
 }
 
 void replica_turns::answer(waiting_reads::read& one) {
-  requests_.add(one.query);
+  if (is_of_a_client(one.query)) requests_.add(one.query);
   if (options_.looked_up) options_.looked_up(one.query);
   if (one.query.weigh().by_use()) {
     one.promise.deliver(machine_->weigh(requests_.items()));

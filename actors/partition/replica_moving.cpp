@@ -3,6 +3,8 @@
 #include "actors/partition/replica_turns.hpp"
 
 #include "messages/cluster_map.hpp"
+#include "messages/releases.hpp"
+#include "runtime/ask.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -34,7 +36,35 @@ bool replica_turns::others_come() const {
                               [&](const auto& name) { return maps::has(core_->voters(), name); });
 }
 
+void replica_turns::follow_order() {
+  if (!leader_) return comers_.clear();
+  if (!machine_ || machine_->agreed_release() < release_of_moves) return;
+  auto all_may = true;
+  for (const auto& name : duty_.ordered)
+    all_may = (maps::has(core_->voters(), name) || may_come(name)) && all_may;
+  if (all_may) core_->regroup(duty_.order, duty_.ordered);
+}
+
+// A node ends at a state of a release that it does not know, and the steward's look at releases
+// may be old. The partition's release is not raised while others come; a raise that was under way
+// has been applied when all up to `heard_at` has.
+bool replica_turns::may_come(const node_id& name) {
+  constexpr std::chrono::milliseconds answer_timeout{2000};
+  auto& known = comers_[name];
+  if (!known) known = std::make_shared<comer>();
+  if (known->release >= machine_->agreed_release()) return machine_->applied() >= known->heard_at;
+  if (const auto& replica = peer(name); replica && !std::exchange(known->asked, true))
+    ask(
+        self_, replica, answer_timeout, v1::GetReplicaStatus{},
+        [this, known](const v1::ReplicaStatus& said) {
+          *known = {said.release(), core_->last_index()};
+        },
+        [known](const caf::error&) { known->asked = false; });
+  return false;
+}
+
 void replica_turns::on_duty(const replica_duty& duty) {
+  if (duty.order != duty_.order) comers_.clear();
   duty_ = duty;
   if (duty.queues == options_.announcing.queues) return;
   // What the announcer had is still in the outbox.

@@ -107,7 +107,10 @@ void replica_turns::follow_snapshots() {
     fetching_ = nullptr;
     self_->send(options_.keeper, drop_fetch{seat()});
   }
-  if (!copy_.empty() && (!core_->offered() || !core_->anybody_needs_snapshot())) {
+  // An offer that names the founders is refused by whoever knows their successors.
+  const auto& offer = core_->offered();
+  if (!copy_.empty() && (!offer || !core_->anybody_needs_snapshot() ||
+                         (!offer->voters.empty() && core_->in_force().order != 0))) {
     copy_.clear();
     copy_floor_ = 0;
     core_->withdraw_snapshot();

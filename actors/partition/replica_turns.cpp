@@ -125,8 +125,7 @@ void replica_turns::on_tick() {
   core_->let_newcomers_in(machine_ && machine_->agreed_release() >= release_of_lives);
   core_->let_lease(options_.read_lease && machine_ &&
                    machine_->agreed_release() >= release_of_leases);
-  if (machine_ && machine_->agreed_release() >= release_of_moves)
-    core_->regroup(duty_.order, duty_.ordered);
+  follow_order();
   // Who cannot store a vote had better not ask for any: the others would wait for it.
   if (core_->leads() || !disk_.is_silent()) core_->tick();
   // A leader that steps down for want of a quorum may have nothing else to do.

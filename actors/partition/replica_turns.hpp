@@ -77,6 +77,8 @@ private:
   std::map<node_id, partition_actor> peers_of(const std::vector<node_id>& names);
   void follow_voters();
   bool others_come() const;
+  void follow_order();
+  bool may_come(const node_id& name);
   void describe_for_steward(v1::ReplicaStatus& to);
 
   // replica_leading.cpp
@@ -135,6 +137,13 @@ private:
   std::unique_ptr<raft::raft_core> core_;
   std::map<node_id, partition_actor> peers_;  // whom it has had to do with
   replica_duty duty_;
+  /// Of a node that is ordered in.
+  struct comer {
+    std::uint32_t release = 0;
+    raft::index_t heard_at = 0;  ///< the end of the log when it said so
+    bool asked = false;          ///< and not heard yet
+  };
+  std::map<node_id, std::shared_ptr<comer>> comers_;
   bool stopped_ = false;
   bool retiring_ = false;
 

@@ -11,6 +11,11 @@
 
 namespace dunlin {
 
+/// Queues, collectors and stewards ask every partition alike: a split would only double that.
+inline bool is_of_a_client(const v1::PartitionQuery& query) {
+  return !subject_of(query).bucket_id.empty() && !query.get_object().has_pages();
+}
+
 class request_tally {
 public:
   /// Of a command or a query.

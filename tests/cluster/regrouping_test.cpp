@@ -1,0 +1,110 @@
+// Partitions that get other voters at an awkward moment (docs/decisions/0031).
+#include "apps/testkit/virtual_cluster.hpp"
+#include "messages/cluster_map.hpp"
+#include "messages/releases.hpp"
+#include "tests/cluster/topologies.hpp"
+#include "tests/trials/layout_check.hpp"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+using namespace dunlin;
+using namespace std::chrono_literals;
+using testing::IsEmpty;
+using testkit::virtual_cluster;
+using order = v1::LayoutOrder;
+
+namespace {
+
+/// Four nodes, and logs so small that some hundred objects need a snapshot.
+testkit::knobs four_nodes(int partitions) {
+  testkit::knobs shape;
+  shape.topology = testkit::three_nodes +
+                   "\n[[node]]\nname = \"n4\"\nroles = [\"database\", \"storage\", \"queue\"]\n"
+                   "control = \"127.0.0.1:6401\"\nbulk = \"127.0.0.1:6402\"\n"
+                   "admin = \"127.0.0.1:6403\"\n[metadata]\npartitions = " +
+                   std::to_string(partitions);
+  shape.checkpoint_bytes = 4U << 10U;
+  shape.tuning.laggard_bytes_max = 8U << 10U;
+  return shape;
+}
+
+void start(virtual_cluster& cluster) {
+  cluster.start_all();
+  EXPECT_TRUE(cluster.wait_until_ready(20s));
+  EXPECT_EQ(cluster.call("n1", "PUT", "/work").status, 200);
+  cluster.time().run_for(5s);  // partitions agree to their release
+}
+
+void give(virtual_cluster& cluster, order::Action action, const node_id& node) {
+  order what;
+  what.set_action(action);
+  what.set_node(node);
+  EXPECT_EQ(cluster.order("n1", what).refusal(), "");
+}
+
+}  // namespace
+
+// The steward has compared releases, but that was before one of them changed.
+TEST(Regrouping, ANodeOfAnOlderReleaseIsNotSentWhatItCannotRead) {
+  virtual_cluster cluster{1, four_nodes(4)};
+  start(cluster);
+  give(cluster, order::DRAIN, "n4");
+  ASSERT_THAT(testkit::check_layout(cluster, 60s), IsEmpty());
+  give(cluster, order::RESUME, "n4");
+  const auto is_ordered = [&] {
+    const auto map = cluster.layout();
+    return std::ranges::any_of(map.partitions(), [](auto& one) { return one.coming_size() > 0; });
+  };
+  ASSERT_TRUE(cluster.time().driver().run_until(is_ordered, 20s, 1ms));
+  const auto restart_as = [&](std::uint32_t release) {
+    cluster.set_release("n4", release);
+    cluster.crash("n4");
+    cluster.start("n4");
+  };
+  restart_as(newest_release - 1);
+  cluster.time().run_for(20s);
+  EXPECT_THAT(cluster.own_ends(), IsEmpty());
+  EXPECT_THAT(cluster.order("n1", {}).troubles(),
+              testing::Contains(testing::HasSubstr("older release")));
+  restart_as(newest_release);
+  EXPECT_THAT(testkit::check_layout(cluster, 60s), IsEmpty());
+}
+
+// A snapshot names the founders until the voters change, so that another cluster's is refused.
+TEST(Regrouping, ASnapshotThatNamesTheFoundersIsNotOfferedForEver) {
+  virtual_cluster cluster{1, four_nodes(1)};
+  start(cluster);
+  const auto leader = cluster.leader_of(1);
+  auto followers = cluster.partition_nodes(1);
+  std::erase(followers, leader);
+  std::ranges::sort(followers);
+  const auto leaver = followers.at(0);
+  const auto laggard = followers.at(1);
+  cluster.crash(laggard);
+  for (auto key = 0; key < 150; ++key)
+    cluster.call("n1", "PUT", fmt::format("/work/{}", key), "", "x");
+  cluster.start(laggard);
+  ASSERT_TRUE(cluster.time().driver().run_until(
+      [&] { return cluster.disk(leader).exists("snapshots/out-1").value(); }, 20s, 1ms));
+  cluster.crash(laggard);
+  cluster.time().run_for(1s);
+  const auto has_leaver = [&] { return maps::has(cluster.partition_nodes(1), leaver); };
+  give(cluster, order::DRAIN, leaver);
+  ASSERT_TRUE(cluster.time().driver().run_until([&] { return !has_leaver(); }, 60s, 200ms));
+  give(cluster, order::RESUME, leaver);
+  give(cluster, order::DRAIN, laggard);
+  EXPECT_TRUE(cluster.time().driver().run_until(has_leaver, 60s, 200ms));
+}
+
+TEST(Regrouping, WhatQueuesAndCollectorsAskIsNoLoad) {
+  auto shape = four_nodes(1);
+  shape.topology += "\nsplit_rate = 1\n";
+  virtual_cluster cluster{1, shape};
+  start(cluster);
+  cluster.time().run_for(150s);
+  EXPECT_EQ(cluster.layout().partitions(0).load(), 0U);
+}
