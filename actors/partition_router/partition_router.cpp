@@ -25,8 +25,10 @@ core::time now(self_pointer self) {
   return std::chrono::duration_cast<core::time>(self->clock().now().time_since_epoch());
 }
 
-core::verdict judge(const v1::CommandReply& reply) {
+core::verdict judge(const v1::CommandReply& reply, bool to_a_blank) {
   switch (reply.status()) {
+    case v1::CommandReply::INVALID:
+      return to_a_blank ? core::verdict::stamp_spent : core::verdict::done;
     case v1::CommandReply::WRONG_PARTITION: return core::verdict::wrong_partition;
     case v1::CommandReply::UNKNOWN_CLIENT: return core::verdict::unknown_client;
     case v1::CommandReply::TOO_MANY_OPEN: return core::verdict::too_many_open;
@@ -94,12 +96,14 @@ void send_command(self_pointer self, const partition_actor& to, const core::send
   const attempt_hop step{self, out, command.command().trace_id()};
   ask(
       self, to, out.timeout, std::move(command),
-      [self, step, task = out.task, attempt = out.attempt](const v1::CommandReply& reply) {
+      [self, step, task = out.task, attempt = out.attempt,
+       blank = out.blank](const v1::CommandReply& reply) {
         step.end(self);
         const auto found = self->state.tasks.find(task);
         if (found != self->state.tasks.end())
           std::get<state_type::command_task>(found->second).reply = reply;
-        perform_all(self, self->state.core->on_reply(now(self), task, attempt, judge(reply)));
+        perform_all(self,
+                    self->state.core->on_reply(now(self), task, attempt, judge(reply, blank)));
       },
       error_handler(self, out, step));
 }
@@ -185,6 +189,7 @@ void perform(self_pointer self, const core::send& out) {
                                                   "no such peer"));
   switch (out.what) {
     case core::kind::command:
+      if (out.blank) return send_command(self, to, out, {});
       return send_command(self, to, out,
                           std::get<state_type::command_task>(state.tasks.at(out.task)).command);
     case core::kind::open_client: {

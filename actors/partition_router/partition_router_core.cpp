@@ -90,6 +90,7 @@ void core::set_wake(task_entry& of, time when) {
 void core::end_stamp(task& it) {
   if (it.sequence != 0) clients_[it.partition].done(it.sequence);
   it.sequence = 0;
+  it.unsupported.reset();
 }
 
 void core::drop(task_id id) {
@@ -138,7 +139,8 @@ void core::run(time now, task_entry& of, effects& out) {
   if (it.what == kind::command) client = stamp{it.sequence, window.lowest()};
   if (it.what == kind::open_client) client = stamp{window.last(), 0};
   out.push_back(send{of.first, ++it.attempt, it.what, it.partition, it.node, client,
-                     std::min(times_.attempt_timeout, it.deadline - now)});
+                     std::min(times_.attempt_timeout, it.deadline - now),
+                     it.unsupported.has_value()});
 }
 
 /// False: it waits for the client to be opened, or has failed.
@@ -219,7 +221,15 @@ core::effects core::on_reply(time now, task_id id, std::uint64_t attempt, verdic
   if (!of) return out;
   view_.believe(of->second.partition, of->second.node);
   switch (said) {
-    case verdict::done: finish(now, *of, out); break;
+    case verdict::done:
+      if (of->second.unsupported)
+        give_up(now, *of, ec::unknown_outcome, "it was refused, but a copy of it has run", out);
+      else
+        finish(now, *of, out);
+      break;
+    case verdict::stamp_spent:
+      give_up(now, *of, ec::unsupported, of->second.unsupported.value_or(""), out);
+      break;
     case verdict::wrong_partition: wrong_partition(now, *of, out); break;
     case verdict::unknown_client: unknown_client(now, *of, out); break;
     case verdict::too_many_open: refused(now, *of, ec::overloaded, out); break;
@@ -265,9 +275,8 @@ core::effects core::on_error(time now, task_id id, std::uint64_t attempt, ec rea
   it.may_have_run = it.may_have_run || leaves_doubt(reason);
   it.last_detail = it.node + ": " + std::string(to_string(reason));
   if (!detail.empty()) it.last_detail += ", " + detail;
-  // Who hears `unsupported` sends an older form of the command, which must not run beside this one.
   if (reason == ec::unsupported)
-    give_up_refused(now, *of, reason, out);
+    not_supported(now, *of, out);
   else if (is_final(reason))
     give_up(now, *of, reason, detail, out);
   else if (reason == ec::overloaded)
@@ -320,6 +329,19 @@ void core::give_up_refused(time now, task_entry& of, ec reason, effects& out) {
   const auto& it = of.second;
   const bool doubt = it.what == kind::command && it.may_have_run;
   give_up(now, of, doubt ? ec::unknown_outcome : reason, it.last_detail, out);
+}
+
+// Who hears `unsupported` sends an older form of the command, which must not run beside this one.
+// The refusal is in no log, and another copy of the message may be taken: only the partition's
+// answer to the stamp says that none has run, or ever will.
+void core::not_supported(time now, task_entry& of, effects& out) {
+  auto& it = of.second;
+  if (it.what != kind::command || it.unsupported)
+    return give_up_refused(now, of, ec::unsupported, out);
+  it.unsupported = it.last_detail;
+  it.may_have_run = true;
+  it.asked.clear();
+  run(now, of, out);
 }
 
 void core::disk_full(time now, task_entry& of, effects& out) {

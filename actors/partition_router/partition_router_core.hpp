@@ -41,7 +41,15 @@ public:
   using route = std::variant<to_partition, to_bucket>;
 
   /// What a partition answered, as far as routing goes.
-  enum class verdict { done, wrong_partition, unknown_client, too_many_open, held, no_map };
+  enum class verdict {
+    done,
+    wrong_partition,
+    unknown_client,
+    too_many_open,
+    held,
+    no_map,
+    stamp_spent  ///< on a blank
+  };
 
   struct stamp {
     std::uint64_t sequence = 0;
@@ -56,6 +64,7 @@ public:
     node_id node;
     std::optional<stamp> client;
     time timeout{};
+    bool blank = false;  ///< a command that does nothing goes in its place, with its stamp
   };
   struct deliver {
     task_id task;
@@ -116,6 +125,7 @@ private:
     std::uint32_t refusals = 0;    ///< overloaded, too many open, stamped anew
     std::uint32_t disk_fulls = 0;
     std::set<node_id> full_nodes;
+    std::optional<std::string> unsupported;  ///< why; the stamp is being spent on a blank
     std::string last_detail = "nobody asked yet";
   };
   using task_entry = std::map<task_id, task>::value_type;
@@ -135,6 +145,7 @@ private:
   void back_off(time now, task_entry& of, effects& out);
   void refused(time now, task_entry& of, ec reason, effects& out);
   void give_up_refused(time now, task_entry& of, ec reason, effects& out);
+  void not_supported(time now, task_entry& of, effects& out);
   void disk_full(time now, task_entry& of, effects& out);
   void finish(time now, task_entry& of, effects& out);
   void give_up(time now, task_entry& of, ec reason, const std::string& detail, effects& out);

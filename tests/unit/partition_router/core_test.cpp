@@ -366,14 +366,26 @@ TEST_F(RouterWithMap, PassesOnAtOnceWhatNoReplicaWouldTake) {
   EXPECT_EQ(failed[0].reason, ec::invalid_argument);
 }
 
-TEST_F(RouterWithMap, AnOlderLeadersNoDoesNotDenyAnEarlierAttempt) {
-  EXPECT_FALSE(error(command(1), ec::unsupported));
-  auto again = error(command(2), ec::peer_lost);
-  if (!again) again = wait();
-  EXPECT_FALSE(error(*again, ec::unsupported));
-  ASSERT_EQ(failed.size(), 2u);
+TEST_F(RouterWithMap, SaysUnsupportedOnlyWhenNoCopyOfTheCommandCanRun) {
+  const auto out = command(1);
+  const auto blank = error(out, ec::unsupported, "no room");
+  ASSERT_TRUE(blank && blank->blank);
+  EXPECT_EQ(blank->client->sequence, out.client->sequence);
+  EXPECT_TRUE(failed.empty());
+  EXPECT_FALSE(reply(*blank, core::verdict::stamp_spent));
+  ASSERT_EQ(failed.size(), 1u);
   EXPECT_EQ(failed[0].reason, ec::unsupported);
-  EXPECT_EQ(failed[1].reason, ec::unknown_outcome);
+  EXPECT_THAT(failed[0].detail, testing::HasSubstr("no room"));
+}
+
+TEST_F(RouterWithMap, AnOlderLeadersNoDoesNotDenyAnEarlierAttempt) {
+  auto again = error(command(1), ec::peer_lost);
+  if (!again) again = wait();
+  const auto blank = error(*again, ec::unsupported);
+  ASSERT_TRUE(blank);
+  EXPECT_FALSE(reply(*blank));
+  ASSERT_EQ(failed.size(), 1u);
+  EXPECT_EQ(failed[0].reason, ec::unknown_outcome);
 }
 
 TEST_F(RouterWithMap, IgnoresTheAnswerOfAnOlderAttempt) {
