@@ -210,6 +210,7 @@ void backup_workload::note_past(const v1::PorterCall& what, const v1::PorterAnsw
 
 void backup_workload::take_past() try {
   if (!cluster().shape().keeps_history || past_.empty() || past_taken_) return;
+  if (past_ms_ > now_ms()) return;  // a clock was ahead, and nobody may name a time to come
   // The first archive has the pages already, and would not ask whether the cluster has.
   const auto shelf = backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(2), "past");
   const auto archive = plain_archive(*shelf);
