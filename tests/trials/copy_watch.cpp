@@ -73,6 +73,7 @@ void copy_watch::check(anchor& one) {
   std::erase_if(one.owing, [&](const node_id& name) {
     const auto pages = cluster_.pages(name);
     if (!pages || pages->holds(one.page)) return false;
+    if (cluster_.disk(name).is_down()) return false;  // the power has failed under this look
     // A start in which the power fails again opens no disk.
     if (std::ranges::any_of(pages->status().disks, &extents::disk_status::away)) return false;
     mistakes_.push_back(fmt::format("at {:.3f} s {} lacks page {} of its set {}",
