@@ -150,6 +150,21 @@ coro::task<void> free_here(const carrier_round& at, const page_ids& pages) {
   if (!pages.empty()) co_await ask_node<v1::FreePagesReply>(at, at.options.self, wish);
 }
 
+/// A few at a time, with rests: the syncs of clients wait while a file system gives blocks back.
+coro::task<void> free_gently(const carrier_round& at, page_ids pages) {
+  constexpr std::size_t pages_at_once = 4;
+  constexpr int rest_to_work = 7;
+  while (!pages.empty()) {
+    if (!at.goes_on()) throw hindrance{};
+    page_ids some;
+    while (!pages.empty() && some.size() < pages_at_once)
+      some.insert(pages.extract(pages.begin()));
+    const auto began = at.work.now();
+    co_await free_here(at, some);
+    co_await at.work.sleep(std::min(rest_to_work * (at.work.now() - began), look_interval));
+  }
+}
+
 /// Answers what the partition lets go of the pages, which no commit can name afterwards.
 coro::task<page_ids> fence_unnamed(const carrier_round& at, held_item held) {
   v1::RoutedCommand wish;
@@ -225,7 +240,7 @@ coro::task<void> go_through_own(const carrier_round& at) {
     if (what == task::fetch || what == task::offer || pages.empty()) continue;
     for (const auto& node : at.job.nodes)
       co_await bring(at, at.options.self, node, within, pages);
-    if (what == task::give_up) co_await free_here(at, pages);
+    if (what == task::give_up) co_await free_gently(at, pages);
   }
 }
 

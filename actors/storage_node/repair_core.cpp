@@ -116,16 +116,18 @@ void repair_core::join_neighbours(std::string& first_page, range& what, time now
 }
 
 void repair_core::pace(const fetch& what, std::uint64_t bytes, time now, bool spare) {
-  constexpr std::uint64_t windows_a_second = 64;
+  constexpr std::uint64_t windows_a_second = 64, pages_remembered = 64;
   constexpr int rest_to_work = 3;
   constexpr time rest_max = std::chrono::milliseconds(250);
   const auto took = std::chrono::nanoseconds(static_cast<std::int64_t>(
       1e9 * static_cast<double>(bytes) / static_cast<double>(limits_.bytes_per_second)));
   free_at_ = std::max(free_at_, now) + took;
   window_ = limits_.in_flight_max;
+  // Sizes are known only afterwards: one small page among large ones must not open the window.
+  large_page_ = std::max(bytes, large_page_ - (large_page_ / pages_remembered));
   if (!spare) return;
-  window_ =
-      std::clamp<std::size_t>(limits_.bytes_per_second / windows_a_second / bytes, 1, window_);
+  window_ = std::clamp<std::size_t>(limits_.bytes_per_second / windows_a_second / large_page_, 1,
+                                    window_);
   free_at_ = std::max(free_at_, now + std::min(rest_to_work * (now - what.began), rest_max));
 }
 

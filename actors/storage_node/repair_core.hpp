@@ -110,6 +110,7 @@ private:
   std::uint64_t tried_ = 0;  // of those that have failed before
   time free_at_{};           // what has come until now has used the rate up until then
   std::size_t window_ = limits_.in_flight_max;  // pages in flight at most
+  std::uint64_t large_page_ = 0;                ///< bytes, of those that came lately
 };
 
 }  // namespace dunlin

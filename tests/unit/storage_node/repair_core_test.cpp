@@ -47,6 +47,24 @@ TEST(RepairCore, F19CopiesThatOnlyMoveRestLongerThanTheyWorkAndMissingOnesDoNot)
   }
 }
 
+TEST(RepairCore, F19ASmallPageAmongLargeOnesLetsNoBurstFollow) {
+  repair_core core;
+  ASSERT_TRUE(core.add(1, id(0), 1000, "b"));
+  auto now = repair_core::time{0};
+  const auto round_of = [&](std::uint64_t bytes) {
+    const auto begun = core.next(now += 1s);
+    for (const auto& one : begun)
+      core.on_done(one, outcome::here, bytes, now, true);
+    return begun.size();
+  };
+  round_of(1U << 20U);
+  round_of(4096);
+  EXPECT_EQ(round_of(4096), 1U);
+  for (auto round = 0; round < 100; ++round)
+    round_of(4096);
+  EXPECT_EQ(round_of(4096), 8U);
+}
+
 TEST(RepairCore, RetriesWithBackOffUntilThePageIsHere) {
   repair_core core;
   ASSERT_TRUE(core.add(1, id(5), 1, "b"));
