@@ -25,6 +25,12 @@ bool is_on_its_way_out(const v1::Member& one) {
   return one.state() == v1::Member::LEAVING || one.state() == v1::Member::REMOVED;
 }
 
+/// A crash runs what is due at that instant, which may be a start of the same node.
+void restart(virtual_cluster& cluster, const node_id& name) {
+  cluster.crash(name);
+  if (!cluster.runs(name)) cluster.start(name);
+}
+
 }  // namespace
 
 reshaper::reshaper(virtual_cluster& cluster, node_id unlucky)
@@ -200,8 +206,7 @@ void reshaper::drain_a_disk() {
   tell(fmt::format("{} starts again, with drain = {} for {}", name, drains, path));
   ++counts_["drain_disk"];
   cluster_.mounts(name).set_drain(path, drains);
-  cluster_.crash(name);
-  cluster_.start(name);
+  restart(cluster_, name);
   if (random_() % 2 == 0)
     later(std::chrono::milliseconds(random_() % 1500), [this, name] { cut_power(name); });
 }
@@ -210,8 +215,7 @@ void reshaper::drain_a_disk() {
 void reshaper::cut_power(const node_id& name) {
   if (!cluster_.runs(name) || cluster_.is_paused(name)) return;
   tell(fmt::format("the power of {} fails for a moment", name));
-  cluster_.crash(name);
-  cluster_.start(name);
+  restart(cluster_, name);
 }
 
 void reshaper::lose_a_disk() {
@@ -272,8 +276,7 @@ void reshaper::finish_upgrade() {
   for (const auto& name : cluster_.nodes()) {
     if (cluster_.release(name) == newest) continue;
     cluster_.set_release(name, newest);
-    cluster_.crash(name);
-    cluster_.start(name);
+    restart(cluster_, name);
   }
 }
 
@@ -288,8 +291,7 @@ void reshaper::give_file_to_empty_disks() {
     if (const auto said = cluster_.status(name); std::ranges::none_of(said.troubles(), is_empty))
       continue;
     cluster_.renew_file(name);
-    cluster_.crash(name);
-    cluster_.start(name);
+    restart(cluster_, name);
   }
 }
 

@@ -188,6 +188,18 @@ TEST_F(MachineHistory, U6GoesWithItsRangeAndComesBack) {
     EXPECT_EQ(as_of(time_ms), then) << time_ms;
 }
 
+TEST_F(MachineHistory, Q11WhatATakerWritesIsNewerThanAllThatItsGiverWrote) {
+  change(500);
+  const auto before = run(put("7", 0, 0, "given")).tick();
+  hand_over(*this, other, 1);
+  const auto after = other.run(put("7", 0, 0, "taken")).tick();
+  EXPECT_GT(after, before);
+  change(500, &other);
+  const auto before_return = other.run(put("7", 0, 0, "given back")).tick();
+  hand_over(other, *this, 2);
+  EXPECT_GT(run(put("7", 0, 0, "taken back")).tick(), before_return);
+}
+
 TEST_F(MachineHistory, ATakerThatHoldsAMomentKeepsTheBodiesOfItsLog) {
   change(500);
   remember();
