@@ -91,6 +91,7 @@ void core::end_stamp(task& it) {
   if (it.sequence != 0) clients_[it.partition].done(it.sequence);
   it.sequence = 0;
   it.unsupported.reset();
+  it.prompt_blank = 0;
 }
 
 void core::drop(task_id id) {
@@ -339,6 +340,7 @@ void core::not_supported(time now, task_entry& of, effects& out) {
   if (it.what != kind::command || it.unsupported)
     return give_up_refused(now, of, ec::unsupported, out);
   it.unsupported = it.last_detail;
+  if (!it.may_have_run) it.prompt_blank = it.attempt + 1;
   it.may_have_run = true;
   it.asked.clear();
   run(now, of, out);
@@ -372,6 +374,8 @@ void core::unknown_client(time now, task_entry& of, effects& out) {
   auto& it = of.second;
   if (it.what == kind::open_client)
     return give_up(now, of, ec::stale, "a newer life of this node is open", out);
+  // Had a copy of the refused command run a moment ago, the partition would know its client.
+  if (it.attempt == it.prompt_blank) it.may_have_run = false;
   // An earlier attempt may have run before the partition forgot the client (decision 14).
   if (it.may_have_run) {
     DUNLIN_REACHED("router.outcome_unknown");

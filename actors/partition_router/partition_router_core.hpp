@@ -126,6 +126,7 @@ private:
     std::uint32_t disk_fulls = 0;
     std::set<node_id> full_nodes;
     std::optional<std::string> unsupported;  ///< why; the stamp is being spent on a blank
+    std::uint64_t prompt_blank = 0;          ///< its first attempt, if nothing was in doubt before
     std::string last_detail = "nobody asked yet";
   };
   using task_entry = std::map<task_id, task>::value_type;

@@ -378,6 +378,34 @@ TEST_F(RouterWithMap, SaysUnsupportedOnlyWhenNoCopyOfTheCommandCanRun) {
   EXPECT_THAT(failed[0].detail, testing::HasSubstr("no room"));
 }
 
+TEST_F(RouterWithMap, BeginsAnewWhenTheBlankShowsThatItsClientWasForgotten) {
+  const auto blank = error(command(1), ec::unsupported);
+  const auto opening = reply(*blank, core::verdict::unknown_client);
+  ASSERT_TRUE(opening);
+  EXPECT_EQ(opening->client->sequence, blank->client->sequence);  // no copy of it runs later
+  const auto again = reply(*opening);
+  ASSERT_TRUE(again && !again->blank);
+  EXPECT_FALSE(reply(*error(*again, ec::unsupported), core::verdict::stamp_spent));
+  ASSERT_EQ(failed.size(), 1u);
+  EXPECT_EQ(failed[0].reason, ec::unsupported);
+}
+
+TEST_F(RouterWithMap, DoubtsARefusalWhenItsClientMayHaveBeenForgottenSince) {
+  const auto later = error(*error(command(1), ec::unsupported), ec::not_leader, "b");
+  ASSERT_TRUE(later && later->blank);
+  EXPECT_FALSE(reply(*later, core::verdict::unknown_client));
+  ASSERT_EQ(failed.size(), 1u);
+  EXPECT_EQ(failed[0].reason, ec::unknown_outcome);
+}
+
+TEST_F(RouterWithMap, ABlankOfAForgottenClientDoesNotDenyAnEarlierAttempt) {
+  auto again = error(command(1), ec::peer_lost);
+  if (!again) again = wait();
+  EXPECT_FALSE(reply(*error(*again, ec::unsupported), core::verdict::unknown_client));
+  ASSERT_EQ(failed.size(), 1u);
+  EXPECT_EQ(failed[0].reason, ec::unknown_outcome);
+}
+
 TEST_F(RouterWithMap, AnOlderLeadersNoDoesNotDenyAnEarlierAttempt) {
   auto again = error(command(1), ec::peer_lost);
   if (!again) again = wait();
