@@ -115,7 +115,8 @@ void check_cache(virtual_cluster& cluster, const node_id& name, const expectatio
 }
 
 /// What a node's services lack of the queues' stream.
-std::string lacks(const v1::NodeStatus& status, std::size_t queues) {
+std::string lacks(const v1::NodeStatus& status, const std::vector<node_id>& in_use) {
+  const auto queues = in_use.size();
   for (const auto& one : status.subscribers()) {
     if (static_cast<std::size_t>(one.subscribed_size()) != queues)
       return fmt::format("service {} of {} is known to {} of {} queues", one.service(),
@@ -124,6 +125,8 @@ std::string lacks(const v1::NodeStatus& status, std::size_t queues) {
       if (figure.name() == "holes" && figure.value() > 0)
         return fmt::format("service {} of {} lacks changes", one.service(), status.name());
   }
+  // Services leave a queue that rests without a word, and it remembers them for a while.
+  if (std::ranges::find(in_use, status.name()) == in_use.end()) return {};
   for (const auto& one : status.queue().backlogs())
     if (one.rows() > 0)
       return fmt::format("service {} of {} is {} rows behind the queue of {}", one.service(),
@@ -253,14 +256,13 @@ std::vector<std::string> check_hearing(virtual_cluster& cluster, std::chrono::se
     return member != nullptr && member->state() != v1::Member::SERVING;
   };
   if (!std::ranges::all_of(all, rests)) std::erase_if(all, rests);
-  const auto queues = all.size();
-  if (queues == 0) return {};
+  if (all.empty()) return {};
   const auto end = cluster.time().now() + limit;
   std::vector<std::string> wrong;
   do {
     wrong.clear();
     for (const auto& name : cluster.nodes())
-      if (auto text = lacks(cluster.status(name), queues); !text.empty())
+      if (auto text = lacks(cluster.status(name), all); !text.empty())
         wrong.push_back(std::move(text));
     if (!wrong.empty()) cluster.time().run_for(500ms);
   } while (!wrong.empty() && cluster.time().now() < end);
