@@ -207,13 +207,9 @@ void look(self_pointer self) {
   judge_rows(self);
   restore_when_alone(self);
   if (state.group.proposed || state.group.restoring) return;
-  // Who is on the way in has not been asked, and would end at the first entry of a later release.
-  const auto waits = state.options.others_come && state.group.agreed >= release_of_moves;
-  if (const auto known = known_by_all(state); known > state.group.agreed && !waits) {
-    v1::Command command;
-    command.mutable_raise_release()->set_release(known);
-    state.group.raising = known;
-    propose(self, std::move(command), time_of_day(self));
+  if (const auto known = known_by_all(state);
+      known > state.group.agreed && now(self) >= state.group.raise_next) {
+    propose_raise(self, known);
   } else if (state.group.agreed >= 1 && !state.options.peers.empty()) {
     if (auto range = state.group.comparing.next(now(self))) compare(self, std::move(*range));
   }

@@ -51,10 +51,8 @@ void post(self_pointer self, const std::string& about, notices::weight how,
           const std::string& text);
 void withdraw(self_pointer self, const std::string& about);
 
-/// As a round of its own; one at a time.
-void propose(self_pointer self, v1::Command command, std::int64_t time_ms);
-
-// leader_rows.cpp
+// leader_rows.cpp; each proposes a round of its own, one at a time
+void propose_raise(self_pointer self, std::uint32_t release);
 void compare(self_pointer self, v1::CompareStates range);
 /// What came of the comparison under way, if everybody has said it.
 void judge_rows(self_pointer self);

@@ -6,7 +6,8 @@
 
 namespace dunlin::duties {
 
-void propose(self_pointer self, v1::Command command, std::int64_t time_ms) {
+static void propose(self_pointer self, v1::Command command, std::int64_t time_ms,
+                    std::vector<node_id> only_for = {}) {
   auto& state = self->state;
   v1::CommandBatch batch;
   batch.set_leader_time_ms(time_ms);
@@ -15,7 +16,18 @@ void propose(self_pointer self, v1::Command command, std::int64_t time_ms) {
   state.group.proposed = true;
   self->send(state.options.replica,
              propose_round{state.options.term, own_round,
-                           std::make_shared<const std::string>(batch.SerializeAsString())});
+                           std::make_shared<const std::string>(batch.SerializeAsString()),
+                           std::move(only_for)});
+}
+
+void propose_raise(self_pointer self, std::uint32_t release) {
+  auto& state = self->state;
+  v1::Command command;
+  command.mutable_raise_release()->set_release(state.group.raising = release);
+  std::vector<node_id> voters{state.options.self};
+  for (const auto& [name, replica] : state.options.peers)
+    voters.push_back(name);
+  propose(self, std::move(command), time_of_day(self), std::move(voters));
 }
 
 void compare(self_pointer self, v1::CompareStates range) {
@@ -82,7 +94,8 @@ void on_applied(self_pointer self, const std::vector<v1::CommandReply>& replies)
 void on_refused(self_pointer self) {
   auto& group = self->state.group;
   group.proposed = group.restoring = false;
-  group.raising = 0;
+  if (std::exchange(group.raising, 0) > 0)
+    group.raise_next = now(self) + 2 * self->state.options.look_interval;
   group.comparing.again(now(self));
 }
 

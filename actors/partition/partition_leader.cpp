@@ -198,10 +198,7 @@ partition_leader_actor::behavior_type partition_leader(self_pointer self, leader
         self->quit();
       },
       [self](const rows_announced& done) { self->state.announced_through = done.through; },
-      [self](const voters_changed& now) {
-        self->state.options.others_come = now.others_come;
-        duties::take_peers(self, now.peers);
-      },
+      [self](const voters_changed& now) { duties::take_peers(self, now.peers); },
       [self](const v1::GetLeaderStatus&) { return status_of(self->state); },
       [self](caf::flush_atom) { flush(self); },
       [self](caf::tick_atom) { look(self); },

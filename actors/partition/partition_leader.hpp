@@ -53,7 +53,6 @@ struct leader_options {
 
   node_id self;
   std::map<node_id, partition_actor> peers;      ///< the other voters' replicas
-  bool others_come = false;                      ///< as in voters_changed
   std::shared_ptr<notices> board;                ///< null: nowhere
   std::chrono::milliseconds ask_interval{5000};  ///< what the group's replicas know and show
   comparison_limits comparing;
@@ -68,6 +67,7 @@ struct leader_group {
   std::uint32_t raising = 0;               ///< to which it has been proposed to go; 0: none
   std::size_t unanswered = 0;              ///< of the first questions; nothing is proposed
   leader_desk::time ask_next{};
+  leader_desk::time raise_next{};  ///< a raise may be refused for long: rows are compared meanwhile
   state_comparison comparing;
   bool proposed = false;   ///< a command of its own, not yet applied
   bool restoring = false;  ///< nothing else is proposed meanwhile

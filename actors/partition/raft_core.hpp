@@ -69,6 +69,10 @@ public:
   /// These are to be the voters, whenever this replica leads. Not while a replica would pass over
   /// the entries that say so.
   void regroup(std::uint64_t order, std::vector<node_id> voters);
+  /// Until it is given again. A change that the log has begun is ended all the same.
+  void forget_order();
+  /// Who is or may come to be sent the log: the voters, and those of an order not yet carried out.
+  std::vector<node_id> readers() const;
 
   /// Leader with a log that cannot grow (full disk): hands leadership to the most advanced voter.
   void step_aside(const node_id& only_for = {});

@@ -14,7 +14,18 @@ void raft_core::regroup(std::uint64_t order, std::vector<node_id> voters) {
   ordered_voters_ = std::move(voters);
 }
 
+void raft_core::forget_order() {
+  ordered_ = 0;
+  ordered_voters_.clear();
+}
+
 bool raft_core::has_order() const { return ordered_ > roster_.in_force().order; }
+
+std::vector<node_id> raft_core::readers() const {
+  auto names = roster_.voters();
+  if (has_order()) names.insert(names.end(), ordered_voters_.begin(), ordered_voters_.end());
+  return names;
+}
 
 // Who has an entry that leaves it out would neither vote for a shorter log nor lead itself, and the
 // others may need it for either: so nobody is sent that entry until it is committed.

@@ -17,6 +17,7 @@ void replica_turns::follow_role() {
     leader_ = nullptr;
     stop_announcing();
     proposals_.clear();
+    forget_comers();
   }
   // Elected while its state is being replaced, it takes office in the turn after that.
   if (!leads || leader_ || installing_) return;
@@ -32,7 +33,6 @@ void replica_turns::follow_role() {
   options.client_lifetime = options_.client_lifetime;
   options.self = options_.self;
   options.peers = peers_of(led_voters_ = core_->voters());
-  options.others_come = led_with_others_ = others_come();
   options.board = options_.board;
   if (options_.compare_interval.count() > 0) options.comparing.interval = options_.compare_interval;
   options.comparing.bytes_max =
@@ -62,6 +62,7 @@ void replica_turns::on_propose(const propose_round& wish) {
     if (leader_ && wish.term == led_term_) self_->send(leader_, round_refused{wish.round, reason});
   };
   if (wish.term != core_->term()) return refuse(ec::not_leader);
+  if (!wish.only_for.empty() && !is_read_only_by(wish.only_for)) return refuse(ec::unavailable);
   const auto at = core_->propose(wish.batch);
   if (!at) return refuse(at.error());
   proposals_[at->index] = {at->term, wish.round};

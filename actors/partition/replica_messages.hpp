@@ -12,6 +12,8 @@ struct propose_round {
   raft::term_t term = 0;
   std::uint64_t round = 0;
   buffer batch;
+  /// Not empty: no other node is known to read it, so refuse it if another may be sent the log.
+  std::vector<node_id> only_for{};
 };
 /// The round was not appended and never will be.
 struct round_refused {
@@ -50,7 +52,6 @@ struct retire {};
 /// To the leader: the other voters' replicas from now on.
 struct voters_changed {
   std::map<node_id, partition_actor> peers;
-  bool others_come = false;  ///< who are no voters yet
 };
 
 /// The replica as the actors of its own node see it.

@@ -26,18 +26,28 @@ std::map<node_id, partition_actor> replica_turns::peers_of(const std::vector<nod
 }
 
 void replica_turns::follow_voters() {
-  if (!leader_ || (led_voters_ == core_->voters() && led_with_others_ == others_come())) return;
-  led_with_others_ = others_come();
-  self_->send(leader_, voters_changed{peers_of(led_voters_ = core_->voters()), led_with_others_});
+  if (!leader_ || led_voters_ == core_->voters()) return;
+  self_->send(leader_, voters_changed{peers_of(led_voters_ = core_->voters())});
 }
 
-bool replica_turns::others_come() const {
-  return !std::ranges::all_of(duty_.ordered,
-                              [&](const auto& name) { return maps::has(core_->voters(), name); });
+// Decided here, where entries are appended: what the leader has heard of voters, orders and the
+// partition's release may be old. Who is merely ordered in is sent nothing before it has been
+// asked, and so need not hold up the raise that moves are waiting for.
+bool replica_turns::is_read_only_by(const std::vector<node_id>& names) const {
+  const auto is_named = [&](const node_id& name) { return maps::has(names, name); };
+  const auto moves = machine_ && machine_->agreed_release() >= release_of_moves;
+  return std::ranges::all_of(core_->readers(), is_named) &&
+         (!moves || std::ranges::all_of(duty_.ordered, is_named));
+}
+
+// Another leader may raise the release before this replica leads again.
+void replica_turns::forget_comers() {
+  comers_.clear();
+  core_->forget_order();
 }
 
 void replica_turns::follow_order() {
-  if (!leader_) return comers_.clear();
+  if (!leader_) return;
   if (!machine_ || machine_->agreed_release() < release_of_moves) return;
   auto all_may = true;
   for (const auto& name : duty_.ordered)

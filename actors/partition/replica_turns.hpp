@@ -76,7 +76,8 @@ private:
   const partition_actor& peer(const node_id& name);
   std::map<node_id, partition_actor> peers_of(const std::vector<node_id>& names);
   void follow_voters();
-  bool others_come() const;
+  bool is_read_only_by(const std::vector<node_id>& names) const;
+  void forget_comers();
   void follow_order();
   bool may_come(const node_id& name);
   void describe_for_steward(v1::ReplicaStatus& to);
@@ -150,7 +151,6 @@ private:
   partition_leader_actor leader_;  // of led_term_; null: this replica does not lead
   raft::term_t led_term_ = 0;
   std::vector<node_id> led_voters_;      // as the leader was told
-  bool led_with_others_ = false;         // likewise
   std::uint64_t inherited_through_ = 0;  // ticks whose changes were not seen here
   request_tally requests_;
   raft::term_t told_term_ = 0;  // whose leader leader_known has heard of

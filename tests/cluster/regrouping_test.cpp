@@ -46,6 +46,14 @@ void give(virtual_cluster& cluster, order::Action action, const node_id& node) {
   EXPECT_EQ(cluster.order("n1", what).refusal(), "");
 }
 
+bool run_until_ordered(virtual_cluster& cluster) {
+  const auto is_ordered = [&] {
+    const auto map = cluster.layout();
+    return std::ranges::any_of(map.partitions(), [](auto& one) { return one.coming_size() > 0; });
+  };
+  return cluster.time().driver().run_until(is_ordered, 20s, 1ms);
+}
+
 }  // namespace
 
 // The steward has compared releases, but that was before one of them changed.
@@ -55,11 +63,7 @@ TEST(Regrouping, ANodeOfAnOlderReleaseIsNotSentWhatItCannotRead) {
   give(cluster, order::DRAIN, "n4");
   ASSERT_THAT(testkit::check_layout(cluster, 60s), IsEmpty());
   give(cluster, order::RESUME, "n4");
-  const auto is_ordered = [&] {
-    const auto map = cluster.layout();
-    return std::ranges::any_of(map.partitions(), [](auto& one) { return one.coming_size() > 0; });
-  };
-  ASSERT_TRUE(cluster.time().driver().run_until(is_ordered, 20s, 1ms));
+  ASSERT_TRUE(run_until_ordered(cluster));
   const auto restart_as = [&](std::uint32_t release) {
     cluster.set_release("n4", release);
     cluster.crash("n4");
@@ -72,6 +76,29 @@ TEST(Regrouping, ANodeOfAnOlderReleaseIsNotSentWhatItCannotRead) {
               testing::Contains(testing::HasSubstr("older release")));
   restart_as(newest_release);
   EXPECT_THAT(testkit::check_layout(cluster, 60s), IsEmpty());
+}
+
+// After a power failure a leader may take office before it has applied what its partition agreed
+// to.
+TEST(Regrouping, AReleaseIsNotRaisedOverTheHeadOfWhoIsOnTheWayIn) {
+  auto shape = four_nodes(4);
+  shape.checkpoint_bytes = testkit::knobs{}.checkpoint_bytes;
+  virtual_cluster cluster{1, shape};
+  start(cluster);
+  give(cluster, order::DRAIN, "n4");
+  ASSERT_THAT(testkit::check_layout(cluster, 60s), IsEmpty());
+  give(cluster, order::RESUME, "n4");
+  cluster.slow_disk("n4", 900ms);
+  ASSERT_TRUE(run_until_ordered(cluster));
+  for (const auto* name : {"n1", "n2", "n3"}) {
+    cluster.set_release(name, newest_release + 1);
+    cluster.crash(name);
+    cluster.start(name);
+  }
+  cluster.time().run_for(30s);
+  cluster.slow_disk("n4", 0ms);
+  cluster.time().run_for(10s);
+  EXPECT_THAT(cluster.own_ends(), IsEmpty());
 }
 
 // A snapshot names the founders until the voters change, so that another cluster's is refused.
