@@ -60,7 +60,7 @@ void chaos::next() {
 /// As a supervisor does: a node that ended itself is started again.
 void chaos::look_after() {
   nodes_ = cluster_.nodes();  // some may have been added
-  for (const auto& name : nodes_)
+  for (const auto& name : nodes())
     if (!cluster_.runs(name) && !dark_.contains(name)) revive(name);
   later(1s, [this] { look_after(); });
 }
@@ -70,7 +70,7 @@ void chaos::end() {
   tell("the end of all faults");
   network_.heal_all();
   network_.set_faults(cluster_.shape().weather);
-  for (const auto& name : nodes_) {
+  for (const auto& name : nodes()) {
     network_.slow(name, {});
     cluster_.resume(name);
     cluster_.set_clock(name, {});
@@ -144,7 +144,7 @@ void chaos::dispatch(fault what) {
 
 // ---- who and how long ----
 
-const node_id& chaos::draw() { return nodes_[random_() % nodes_.size()]; }
+node_id chaos::draw() { return nodes_[random_() % nodes_.size()]; }
 
 node_id chaos::draw_other(const node_id& than) {
   auto other = draw();
@@ -156,7 +156,7 @@ node_id chaos::draw_other(const node_id& than) {
 node_id chaos::draw_leader() {
   const auto all = cluster_.partitions();
   const auto partition = all[random_() % all.size()];
-  for (const auto& name : nodes_)
+  for (const auto& name : nodes())
     if (cluster_.leads(name, partition)) return name;
   return {};
 }

@@ -157,7 +157,9 @@ private:
 
   /// Of some partition; none at the moment: empty.
   node_id draw_leader();
-  const node_id& draw();
+  /// Copies: events that are due run within a crash, and one of them renews the list.
+  side nodes() const { return nodes_; }
+  node_id draw();
   node_id draw_other(const node_id& than);
   /// All nodes in an order of chance.
   side shuffled();

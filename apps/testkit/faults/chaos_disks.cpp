@@ -87,7 +87,7 @@ void chaos::flip_bodies(kv_store& state) try {
 /// what the machine's memory shows. Then the power fails, and with it goes what only that had.
 void chaos::fail_sync(const node_id& victim) {
   const auto power = 2 * length() + 2s;
-  for (const auto& name : random_() % 2 == 0 ? nodes_ : side{victim}) {
+  for (const auto& name : random_() % 2 == 0 ? nodes() : side{victim}) {
     if (!cluster_.runs(name)) continue;
     const auto syncs = 1 + up_to(12);
     tell(fmt::format("sync {} of {} fails", syncs, name));

@@ -45,7 +45,7 @@ void chaos::isolate_leader() {
                    hears      ? "hears everybody, but is not heard"
                    : is_heard ? "is heard, but hears nobody"
                               : "is cut from everybody"));
-  for (const auto& other : nodes_) {
+  for (const auto& other : nodes()) {
     if (other == leader) continue;
     if (!is_heard) network_.cut(leader, other);
     if (!hears) network_.cut(other, leader);
@@ -69,7 +69,7 @@ void chaos::split(bool bridged) {
 
 void chaos::hide_some(const node_id& victim) {
   side hidden;
-  for (const auto& name : nodes_)
+  for (const auto& name : nodes())
     if (name != victim && random_() % 2 == 0) hidden.push_back(name);
   if (hidden.empty()) return;
   tell(fmt::format("{} does not hear {}, and is not heard", victim, fmt::join(hidden, " ")));

@@ -32,7 +32,7 @@ void chaos::empty_disk(const node_id& late) {
   const auto behind = between(500ms, 4s);
   crash(late, false, behind);
   later(behind, [this, late] {
-    for (const auto& name : nodes_)
+    for (const auto& name : nodes())
       if (name != late && name != unlucky_) crash(name, false, between(4s, 8s));
     replace_disk(50ms);
   });
@@ -42,7 +42,7 @@ void chaos::come_late(const node_id& victim) {
   if (nodes_.size() < 2) return;
   const auto off = between(options_.away_max / 4, options_.away_max);
   tell(fmt::format("everybody ends; {} comes back {} ms later", victim, off.count()));
-  for (const auto& name : nodes_)
+  for (const auto& name : nodes())
     crash(name, false, name == victim ? off : length());
 }
 
