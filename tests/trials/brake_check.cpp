@@ -30,23 +30,31 @@ std::vector<std::string> object_rows(kv_store& state) {
   return rows;
 }
 
-/// In every partition that has so many: it is the one of the bucket.
+/// In the first partition that has so many: brakes are by partition, and the bucket may lie in two.
 void forget_objects(virtual_cluster& cluster) {
-  for (const auto id : cluster.bucket_partitions())
+  for (const auto id : cluster.bucket_partitions()) {
+    auto forgot = false;
     for (const auto& name : cluster.nodes()) {
       const auto state = cluster.state(name, id);
       if (!state) continue;
       const auto rows = object_rows(*state);
       if (rows.size() < objects / 2) continue;
+      forgot = true;
       for (const auto& row : rows)
         state->erase(table::objects, row);
     }
+    if (forgot) return;
+  }
 }
 
-std::map<node_id, std::size_t> held_pages(virtual_cluster& cluster) {
+/// By node, those that `before` names and `after` does not: what was garbage already may go.
+std::map<node_id, std::size_t> forgotten_pages(virtual_cluster& cluster, const page_ledger& before,
+                                               const page_ledger& after) {
   std::map<node_id, std::size_t> held;
-  for (const auto& page : unnamed_pages(cluster, {}))
-    ++held[page.node];
+  for (const auto& page : unnamed_pages(cluster, after))
+    if (const auto named = before.named.find(page.replica_set);
+        named != before.named.end() && named->second.contains(page.page))
+      ++held[page.node];
   return held;
 }
 
@@ -59,11 +67,13 @@ std::vector<std::string> check_brake(virtual_cluster& cluster, const std::string
     cluster.call(through, "PUT", fmt::format("/{}/forgotten-{}", bucket, i), "", "x");
   // All are old enough at once: few strangers would be no sign of anything.
   cluster.time().run_for(tuning.orphan_age + 2s);
-  const auto before = held_pages(cluster);
+  const auto known = read_ledger(cluster);
   forget_objects(cluster);
+  const auto left = read_ledger(cluster);
+  const auto before = forgotten_pages(cluster, known, left);
   const auto a_sweep = 2 * tuning.sweep_interval + cluster.topology().options.replica_sets * 1s;
   cluster.time().run_for(4 * a_sweep + tuning.garbage_grace);
-  auto after = held_pages(cluster);
+  auto after = forgotten_pages(cluster, known, left);
   std::vector<std::string> wrong;
   for (const auto& [node, pages] : before)
     if (pages >= pages_min && after[node] < pages)
