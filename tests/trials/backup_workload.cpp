@@ -202,10 +202,26 @@ void backup_workload::note_past(const v1::PorterCall& what, const v1::PorterAnsw
   }
   past_.clear();
   past_ms_ = 0;
+  times_set_ = times_set();
   for (const auto& [id, span] : still)
     past_ms_ = std::max(past_ms_, span.first);
   for (const auto& [id, span] : still)
     if (past_ms_ < span.second) past_[id] = peeked_.at(id);
+}
+
+/// When the partitions' times were last set back.
+std::set<std::int64_t> backup_workload::times_set() {
+  std::set<std::int64_t> times;
+  for (const auto id : cluster().bucket_partitions())
+    for (const auto& name : cluster().partition_nodes(id))
+      try {
+        if (const auto state = cluster().disk_may_fail(name) ? nullptr : cluster().state(name, id))
+          times.insert(state_of(*state).time_set_ms());
+      } catch (const store_error&) {  // as in peek()
+        continue;
+      }
+  times.erase(0);
+  return times;
 }
 
 void backup_workload::take_past() try {
@@ -216,6 +232,8 @@ void backup_workload::take_past() try {
   const auto archive = plain_archive(*shelf);
   const auto taken = backup::take_backup(*this, archive, {}, past_ms_);
   past_taken_ = true;
+  // A history that has begun anew by a clock that lags goes through the same times again.
+  if (!std::ranges::includes(times_set_, times_set())) return;
   DUNLIN_REACHED("trial.backup_of_the_past");
   for (const auto& bucket : taken.saved.buckets())
     if (bucket.unreadable() > 0)

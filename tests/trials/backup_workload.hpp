@@ -10,6 +10,7 @@
 
 #include <optional>
 #include <random>
+#include <set>
 
 namespace dunlin::testkit {
 
@@ -60,6 +61,7 @@ private:
   void peek(partition_id id, std::uint64_t moment);
   void take();
   void note_past(const v1::PorterCall& what, const v1::PorterAnswer& answer);
+  std::set<std::int64_t> times_set();
   void take_past();
   void end_history();
   void restore();
@@ -73,6 +75,7 @@ private:
   /// A time at which some partitions held writes back, and their rows.
   std::int64_t past_ms_ = 0;
   std::map<partition_id, partition_rows> past_;
+  std::set<std::int64_t> times_set_;  ///< at that time
   bool past_taken_ = false;
   std::optional<v1::SavedCluster> saved_;
   std::set<std::string> restored_;
