@@ -4,3 +4,6 @@ dunlin_library(soak
   LINK dunlin::trials Boost::json fmt::fmt)
 add_executable(dunlin-soak main.cpp)
 target_link_libraries(dunlin-soak PRIVATE dunlin::soak CLI11::CLI11)
+if(NOT DUNLIN_SANITIZE)  # a sixth of a seed's time was glibc's allocator
+  target_link_libraries(dunlin-soak PRIVATE PkgConfig::TCMALLOC)
+endif()
