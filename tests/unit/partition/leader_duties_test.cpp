@@ -193,6 +193,23 @@ TEST_F(LeaderDuties, ALaterReleaseIsTakenOnceEveryVoterIsHeardToKnowIt) {
   EXPECT_EQ(batch(0).release(), 1u);
 }
 
+TEST_F(LeaderDuties, ARaiseNamesWhoWasAskedAndWhileItIsRefusedRowsAreCompared) {
+  agree();
+  for (auto& [name, one] : group)
+    one.says.set_release(2);
+  elect();
+  world.advance(1s, 100ms);
+  ASSERT_EQ(rounds.size(), 1u);
+  EXPECT_THAT(rounds[0].only_for, ElementsAre("n1", "n2", "n3"));
+  for (int seconds = 0; seconds < 60; ++seconds) {
+    if (!batch(rounds.size() - 1).commands(0).has_raise_release()) break;
+    caf::anon_send(leader, round_refused{rounds.back().round, ec::unavailable});
+    world.advance(1s, 100ms);
+  }
+  EXPECT_TRUE(batch(rounds.size() - 1).commands(0).has_compare_states());
+  EXPECT_THAT(rounds.back().only_for, IsEmpty());
+}
+
 TEST_F(LeaderDuties, AVoterThatIsAwayMayComeBackWithAnOldRelease) {
   group.at("n3").says.set_release(1);
   group.at("n3").answers = false;

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 namespace dunlin::raft {
 namespace {
 
@@ -63,6 +65,22 @@ TEST_F(RaftRegroup, WhoDoesNotKeepUpIsNotTakenAndALaterOrderCallsItOff) {
   bench.tick_all(60);
   EXPECT_EQ(bench.core("a").voters(), (names{"a", "b", "c"}));
   EXPECT_TRUE(commits("a"));
+}
+
+TEST_F(RaftRegroup, WhoIsOrderedInReadsTheLogUntilTheOrderIsForgotten) {
+  bench.cut("d");
+  order(1, {"a", "b", "d"});
+  bench.tick_all(20);
+  EXPECT_EQ(std::ranges::count(bench.core("a").readers(), "d"), 1);
+  bench.core("a").forget_order();
+  EXPECT_EQ(bench.core("a").readers(), (names{"a", "b", "c"}));
+  bench.tick_all(1);
+  bench.heal("d");
+  bench.tick_all(60);
+  EXPECT_EQ(bench.core("d").last_index(), 0U);
+  order(1, {"a", "b", "d"});
+  bench.tick_all(60);
+  EXPECT_EQ(bench.core("a").voters(), (names{"a", "b", "d"}));
 }
 
 TEST_F(RaftRegroup, ALeaderThatGoesHandsOverToOneThatStays) {
