@@ -94,9 +94,8 @@ void on_applied(self_pointer self, const std::vector<v1::CommandReply>& replies)
 void on_refused(self_pointer self) {
   auto& group = self->state.group;
   group.proposed = group.restoring = false;
-  if (std::exchange(group.raising, 0) > 0)
-    group.raise_next = now(self) + 2 * self->state.options.look_interval;
-  group.comparing.again(now(self));
+  if (std::exchange(group.raising, 0) == 0) return group.comparing.again(now(self));
+  group.raise_next = now(self) + 2 * self->state.options.look_interval;
 }
 
 }  // namespace dunlin::duties

@@ -201,9 +201,11 @@ TEST_F(LeaderDuties, ARaiseNamesWhoWasAskedAndWhileItIsRefusedRowsAreCompared) {
   world.advance(1s, 100ms);
   ASSERT_EQ(rounds.size(), 1u);
   EXPECT_THAT(rounds[0].only_for, ElementsAre("n1", "n2", "n3"));
+  std::size_t refused = 0;
   for (int seconds = 0; seconds < 60; ++seconds) {
     if (!batch(rounds.size() - 1).commands(0).has_raise_release()) break;
-    caf::anon_send(leader, round_refused{rounds.back().round, ec::unavailable});
+    if (std::exchange(refused, rounds.size()) < rounds.size())
+      caf::anon_send(leader, round_refused{rounds.back().round, ec::unavailable});
     world.advance(1s, 100ms);
   }
   EXPECT_TRUE(batch(rounds.size() - 1).commands(0).has_compare_states());
