@@ -233,12 +233,12 @@ void backup_workload::take_past() try {
   const auto taken = backup::take_backup(*this, archive, {}, past_ms_);
   past_taken_ = true;
   // A history that has begun anew by a clock that lags goes through the same times again.
-  if (!std::ranges::includes(times_set_, times_set())) return;
-  DUNLIN_REACHED("trial.backup_of_the_past");
+  const auto comparable = std::ranges::includes(times_set_, times_set());
+  if (comparable) DUNLIN_REACHED("trial.backup_of_the_past");
   for (const auto& bucket : taken.saved.buckets())
     if (bucket.unreadable() > 0)
       mistakes_.push_back(told().back());
-    else
+    else if (comparable)
       compare_with_moment(archive, bucket, past_);
 } catch (const backup::out_of_reach&) {  // a clock has been wrong by more than the history lasts
   DUNLIN_REACHED("trial.past_out_of_reach");
