@@ -1,4 +1,5 @@
-// How a leader has its group's replicas compare their rows, and puts right who holds others.
+// A leader's own rounds: it raises the release, has its group's replicas compare their rows, and
+// puts right who holds others.
 #include "actors/partition/leader_duties.hpp"
 #include "actors/partition/machine/partition_machine.hpp"
 #include "runtime/observe/log.hpp"
