@@ -6,6 +6,7 @@
 #include <caf/typed_actor.hpp>
 
 #include <cstdint>
+#include <optional>
 
 namespace dunlin {
 
@@ -20,7 +21,15 @@ struct log_refused {
 };
 using log_client_actor = caf::typed_actor<caf::reacts_to<log_stored>, caf::reacts_to<log_refused>>;
 
+/// How much of the log each partition may hold from now on. Sent when the log becomes crowded, and
+/// without `bytes` when that is over.
+struct log_share {
+  std::optional<std::uint64_t> bytes;
+};
+using log_sharer_actor = caf::typed_actor<caf::reacts_to<log_share>>;
+
 }  // namespace dunlin
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::log_stored)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::log_refused)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::log_share)

@@ -3,6 +3,7 @@
 #include "messages/error.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/planted.hpp"
+#include "runtime/observe/reached.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -71,6 +72,27 @@ static result<void> take(log_writer_state& state, log_append& step, answers& sto
   return {};
 }
 
+/// A replica knows neither how many others there are nor what they hold, and a quiet one would
+/// never learn that the log is full. With half of the room gone all are held to a quarter of it, so
+/// that writes go on while they checkpoint.
+static void share_out(self_pointer self) {
+  auto& state = self->state;
+  const auto room = state.log->room();
+  const auto crowded = !state.sharers.empty() && state.log->live_bytes() > room / 2;
+  log_share share;
+  if (crowded) share.bytes = room / 4 / state.sharers.size();
+  if (std::exchange(state.share, share).bytes == share.bytes) return;
+  if (crowded) DUNLIN_REACHED("log_writer.crowded");
+  for (const auto& [id, sharer] : state.sharers)
+    self->send(sharer, share);
+}
+
+static void join(self_pointer self, const log_sharer_actor& who) {
+  self->state.sharers.emplace(who.id(), who);
+  self->monitor(who);
+  if (self->state.share.bytes) self->send(who, self->state.share);
+}
+
 static void flush(self_pointer self) {
   auto& state = self->state;
   state.flush_sent = false;
@@ -87,6 +109,7 @@ static void flush(self_pointer self) {
     self->send(answer.to, log_stored{answer.token, full});
   for (const auto& [group, answer] : refused)
     self->send(answer.to, log_refused{answer.token});
+  share_out(self);
   self->send(self, caf::update_atom_v);
 }
 
@@ -105,6 +128,8 @@ static void tidy(self_pointer self) {
 
 log_writer_actor::behavior_type log_writer(self_pointer self, std::shared_ptr<wal::log> log) {
   self->state.log = std::move(log);
+  self->set_down_handler(
+      [self](const caf::down_msg& down) { self->state.sharers.erase(down.source.id()); });
   return {
       [self](const log_append& step) {
         self->state.waiting.push_back(step);
@@ -114,6 +139,7 @@ log_writer_actor::behavior_type log_writer(self_pointer self, std::shared_ptr<wa
         self->state.waiting.push_back(cut);
         flush_soon(self);
       },
+      [self](const log_join& one) { join(self, one.who); },
       [self](caf::flush_atom) { flush(self); },
       [self](caf::update_atom) { tidy(self); },
   };

@@ -37,12 +37,18 @@ struct log_compact {
   raft::index_t index = 0;
   raft::term_t term = 0;
 };
+/// A replica has started, and may hold entries though it never writes one.
+struct log_join {
+  log_sharer_actor who;
+};
 
 using log_writer_actor = caf::typed_actor<
     // Answered with log_stored or log_refused, at least one for the newest of several tokens.
     caf::reacts_to<log_append>,
     // Forgets entries up to an index; durable with the next flush.
     caf::reacts_to<log_compact>,
+    // Answered with log_share whenever that changes, for as long as the replica lives.
+    caf::reacts_to<log_join>,
     // INTERNAL: what has arrived goes to disk.
     caf::reacts_to<caf::flush_atom>,
     // INTERNAL: nothing waits; the log may prepare for later.
@@ -58,6 +64,8 @@ struct log_writer_state {
   std::vector<std::variant<log_append, log_compact>> waiting;  ///< in the order of their arrival
   bool flush_sent = false;
   std::map<partition_id, std::uint64_t> refused;  ///< by group: the token that must come again
+  std::map<caf::actor_id, log_sharer_actor> sharers;
+  log_share share;  ///< as they were last told
 };
 
 log_writer_actor::behavior_type log_writer(
@@ -70,3 +78,4 @@ raft::restored restored_from(wal::group_state group, raft::index_t applied);
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::log_append)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::log_compact)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::log_join)

@@ -46,9 +46,15 @@ bool replica_turns::begin_where_log_and_state_agree(raft::restored& from) {
 
 // ---- the log ----
 
+void replica_turns::on_share(const log_share& share) {
+  log_share_ = share;
+  cut_log(false);
+}
+
 void replica_turns::cut_log(bool force) try {
   if (installing_) return;
-  if (force || bytes_since_checkpoint_ >= options_.checkpoint_bytes) checkpoint();
+  const auto over_share = log_share_.bytes && core_->log_bytes() > *log_share_.bytes;
+  if (force || over_share || bytes_since_checkpoint_ >= options_.checkpoint_bytes) checkpoint();
   if (stopped_) return;
   const auto through = cut_index(force);
   if (through < core_->first_index()) return;
@@ -83,13 +89,14 @@ void replica_turns::on_checkpointed(const state_checkpointed& done) {
   cut_log(false);
 }
 
-// Up to what every voter has, else a tail for those who were away for a moment, else, when the log
-// is full, no more than must be. A snapshot under way keeps the log that follows it for a while, or
-// it would be of no use when it arrives.
+// Up to what every voter has, else a tail for those who were away for a moment, within the share of
+// a crowded log, else, when the log is full, no more than must be. A snapshot under way keeps the
+// log that follows it for a while, or it would be of no use when it arrives.
 raft::index_t replica_turns::cut_index(bool force) const {
   const auto settled = std::min(checkpointed_, core_->settled());
   if (!options_.keeper) return settled;
-  const auto bytes_max = force ? 0 : options_.laggard_bytes_max;
+  const auto kept = options_.laggard_bytes_max;
+  const auto bytes_max = force ? 0 : std::min(kept, log_share_.bytes.value_or(kept));
   if (core_->log_bytes() <= bytes_max) return settled;
   auto through = std::max(settled, std::min(checkpointed_, core_->index_keeping(bytes_max / 2)));
   const auto needed = copy_floor_ > 0 && (copy_.empty() || core_->snapshot_in_use());

@@ -55,6 +55,7 @@ void replica_turns::start() try {
   if (options_.keeper)
     self_->send(options_.keeper,
                 keep_state{seat(), self_, options_.store->background(), options_.id});
+  self_->send(options_.writer, log_join{self_});
   arm_tick();
 } catch (const store_error& error) {
   stop("start", error.code(), error.what());

@@ -44,6 +44,7 @@ public:
   // replica_announcing.cpp
   void on_announced(const rows_announced& done);
   // replica_snapshots.cpp
+  void on_share(const log_share& share);
   void on_checkpointed(const state_checkpointed& done);
   void on_copied(const state_copied& done);
   void on_fetched(const state_fetched& done);
@@ -176,6 +177,7 @@ private:
 
   unstored_steps unstored_;
   bool log_full_ = false;
+  log_share log_share_;
   bool disk_full_ = false;
   body_room body_room_;
   bool store_changed_ = true;  // since it was last asked to shrink

@@ -14,7 +14,7 @@ dunlin_test(test_linearizable SOURCES linearizable_test.cpp LINK dunlin::lineari
 dunlin_test(test_replay_cluster SOURCES replay_test.cpp LINK dunlin::replay_virtual)
 
 # One test file each: what operators and disks do to a cluster, and what it keeps all the same.
-foreach(name sweep disks repair releases sizes renewal founding small_bodies moves regrouping)
+foreach(name sweep disks repair releases sizes renewal founding small_bodies shared_log moves regrouping)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.cpp)
     dunlin_test(test_${name} SOURCES ${name}_test.cpp LINK dunlin::trials)
   endif()

@@ -160,6 +160,13 @@ bool log::full() const {
   return of.index.live_bytes() + of.payload_max() > of.usable() && !of.files.may_grow();
 }
 
+std::uint64_t log::room() const {
+  const auto& of = *state_;
+  // The disk is asked only when its answer begins to matter.
+  const auto is_all = of.index.live_bytes() > of.usable() / 2 && !of.files.may_grow();
+  return is_all ? of.usable() : of.usable_of(std::max(of.files.count(), of.files.count_max()));
+}
+
 std::uint64_t log::entry_bytes_max() const { return state_->files.entry_bytes_max(); }
 std::uint64_t log::bytes() const { return state_->files.count() * state_->files.segment_bytes(); }
 std::uint64_t log::live_bytes() const { return state_->index.live_bytes(); }

@@ -89,6 +89,8 @@ public:
 
   /// No room for entries: bytes_max or the disk's reserve is reached. Ends as groups compact.
   bool full() const;
+  /// What live_bytes() may come to: by bytes_max, or by what it has where the disk gives no more.
+  std::uint64_t room() const;
 
   /// Bytes of entries above which append_entries refuses.
   std::uint64_t entry_bytes_max() const;

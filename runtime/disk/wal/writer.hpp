@@ -39,7 +39,10 @@ struct log::parts {
 
   /// Live bytes that the ring can carry: half of all but the tail, so that copying forward always
   /// gains room and at worst doubles what is written.
-  std::uint64_t usable() const { return (files.count() - 1) * files.segment_bytes() / 2; }
+  std::uint64_t usable() const { return usable_of(files.count()); }
+  std::uint64_t usable_of(std::uint64_t segments) const {
+    return (segments - 1) * files.segment_bytes() / 2;
+  }
 
   result<void> start();
   result<void> make_durable(const recovered_log& found);

@@ -64,6 +64,7 @@ partition_replica_actor::behavior_type own_replica(partition_replica_actor::poin
       [=](const v1::GetReplicaStatus&) { return ask(*is, *true_time); },
       [](const log_stored&) {},
       [](const log_refused&) {},
+      [](const log_share&) {},
       [rounds](const propose_round& round) { rounds->push_back(round); },
       [](const rows_announced&) {},
       [=](const step_aside&) { ++*stepped_aside; },

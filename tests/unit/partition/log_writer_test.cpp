@@ -29,6 +29,12 @@ log_client_actor::behavior_type client(log_client_actor::pointer, heard* to) {
   };
 }
 
+using shares = std::vector<std::optional<std::uint64_t>>;
+
+log_sharer_actor::behavior_type sharer(log_sharer_actor::pointer, shares* told) {
+  return {[told](const log_share& share) { told->push_back(share.bytes); }};
+}
+
 raft::entry entry_at(raft::index_t index, std::size_t size = 10) {
   return {1, index, raft::entry_kind::command, std::make_shared<const std::string>(size, 'x')};
 }
@@ -138,6 +144,36 @@ TEST_F(LogWriter, TakesTermsAndVotesWhenItIsFull) {
   append(to_b, 2, 1, {}, raft::hard_state{9, "n1"});
   world.run();
   EXPECT_THAT(b.stored, ElementsAre(1));
+}
+
+TEST_F(LogWriter, SharesACrowdedLogAmongTheReplicasThatLive) {
+  shares of_first, of_second;
+  const auto first = world.system.spawn(sharer, &of_first);
+  const auto second = world.system.spawn(sharer, &of_second);
+  caf::anon_send(writer, log_join{first});
+  raft::index_t index = 0;
+  const auto write = [&] {
+    ++index;
+    append(to_a, 1, index, {entry_at(index, 1000)});
+    world.run();
+  };
+  while (log->live_bytes() <= log->room() / 2) {
+    ASSERT_THAT(of_first, IsEmpty());
+    write();
+  }
+  const auto quarter = log->room() / 4;
+  EXPECT_THAT(of_first, ElementsAre(quarter));
+  caf::anon_send(writer, log_join{second});
+  write();
+  EXPECT_THAT(of_second, ElementsAre(quarter, quarter / 2));
+  caf::anon_send_exit(second, caf::exit_reason::kill);
+  world.run();
+  write();
+  caf::anon_send(writer, log_compact{1, index, 1});
+  world.run();
+  EXPECT_THAT(of_first, ElementsAre(quarter, quarter / 2, quarter, std::nullopt));
+  EXPECT_THAT(a.refused, IsEmpty());
+  caf::anon_send_exit(first, caf::exit_reason::kill);
 }
 
 TEST_F(LogWriter, EndsWithTheReasonWhenTheDiskFailsAndPromisesNothing) {

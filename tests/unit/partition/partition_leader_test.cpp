@@ -28,6 +28,7 @@ partition_replica_actor::behavior_type fake_replica(partition_replica_actor::poi
       [](const v1::GetReplicaStatus&) { return v1::ReplicaStatus{}; },
       [](const log_stored&) {},
       [](const log_refused&) {},
+      [](const log_share&) {},
       [rounds](const propose_round& round) { rounds->push_back(round); },
       [](const rows_announced&) {},
       [](const step_aside&) {},
