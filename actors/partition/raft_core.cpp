@@ -67,6 +67,8 @@ void raft_core::tick_leader() {
   }
   accept_newcomer();
   follow_order();
+  // Answers that were too few may do for other voters, and none of them will be news again.
+  confirm_reads();
   if (++heartbeat_elapsed_ < config_.heartbeat_ticks) return;
   heartbeat_elapsed_ = 0;
   send_heartbeats();

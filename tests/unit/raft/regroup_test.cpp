@@ -46,6 +46,22 @@ TEST_F(RaftRegroup, Q27TheNewVotersDecideWithoutTheOld) {
   EXPECT_TRUE(commits("a"));
 }
 
+TEST_F(RaftRegroup, AReadThatOnlyTheNewVotersConfirmedIsAnsweredWhenTheOldAreOut) {
+  auto& leader = bench.core("a");
+  order(1, {"a", "d", "e"});
+  for (auto ticks = 0; ticks < 60 && !leader.in_force().is_joint(); ++ticks)
+    bench.tick_all();
+  ASSERT_TRUE(leader.in_force().is_joint());
+  bench.cut("b");
+  bench.cut("c");
+  ASSERT_TRUE(leader.read());
+  bench.settle();
+  ASSERT_EQ(bench.at("a").reads.size(), 0U);
+  bench.tick_all(5);
+  ASSERT_EQ(leader.voters(), (names{"a", "d", "e"}));
+  EXPECT_EQ(bench.at("a").reads.size(), 1U);
+}
+
 TEST_F(RaftRegroup, ALearnerIsInNoMajority) {
   bench.cut("b");
   bench.cut("c");
