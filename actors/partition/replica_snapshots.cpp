@@ -153,8 +153,9 @@ void replica_turns::on_copied(const state_copied& done) {
 // ---- taking ----
 
 void replica_turns::fetch(const raft::ready& work) {
-  // Until the voters have changed, others mean another cluster.
-  const auto& own = core_->voters();
+  // Until the voters have changed, others mean another cluster. Those that the log names may be of
+  // a change that was never committed.
+  const auto& own = options_.voters;
   const auto& theirs = work.fetch->voters;
   if (!options_.keeper || (!theirs.empty() && !std::is_permutation(own.begin(), own.end(),
                                                                    theirs.begin(), theirs.end())))

@@ -1,4 +1,5 @@
 // A replica that needs what the others' logs have forgotten (Q1, decision 9).
+#include "actors/partition/raft_codec.hpp"
 #include "tests/unit/partition/replica_world.hpp"
 
 #include <gmock/gmock.h>
@@ -72,6 +73,36 @@ TEST_F(ReplicaSnapshot, BringsBackOneThatWasAwayForLong) {
   const auto found = world.wait(world.get(last, "k150"));
   ASSERT_TRUE(found->answer);
   EXPECT_EQ(found->answer->object().etag(), "k150");
+}
+
+TEST_F(ReplicaSnapshot, IsTakenByOneWhoseLogEndsWithVotersThatNeverCame) {
+  put("k0");
+  const auto leader = world.leader();
+  const node_id away = leader == "n1" ? "n2" : "n1";
+  world.advance(1s);
+  const auto before = world.status(away);
+  // The last that the leader sends, and to this one alone.
+  raft::message joint;
+  joint.kind = raft::message_kind::append;
+  joint.from = leader;
+  joint.to = away;
+  joint.term = joint.log_term = before.term();
+  joint.log_index = before.last_index();
+  const raft::configuration voters{
+      {{"n1", 0}, {"n2", 0}, {"n4", 0}}, {{"n1", 0}, {"n2", 0}, {"n3", 0}}, 1};
+  joint.entries.push_back({joint.term, joint.log_index + 1, raft::entry_kind::configuration,
+                           raft::stored_configurations().encode(voters)});
+  world.crash(leader);
+  world.cut.insert(away);
+  caf::anon_send(world.at(away).replica, raft::encode(joint, before.partition()));
+  world.advance(100ms);
+  ASSERT_THAT(world.status(away).members(), testing::Contains("n4"));
+  world.start(leader);
+  for (auto i = 1; i < 300; ++i)
+    put("k" + std::to_string(i));
+  world.cut.clear();
+  EXPECT_TRUE(catches_up(away, 20s));
+  EXPECT_THAT(world.status(away).members(), testing::ElementsAre("n1", "n2", "n3"));
 }
 
 TEST_F(ReplicaSnapshot, SaysThatItCatchesUpWhileItDoes) {

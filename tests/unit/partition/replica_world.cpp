@@ -142,7 +142,9 @@ void replica_world::start(const node_id& name) {
   options.voters = names_;
   options.store = store;
   options.recovered = node.log->take_recovered(partition);
-  options.peer = [this](const node_id& peer) { return nodes_.at(peer).relay; };
+  options.peer = [this](const node_id& peer) {
+    return nodes_.contains(peer) ? nodes_.at(peer).relay : partition_actor{};
+  };
   options.clock = &node.clock;
   options.release = node.release;
   options.board = node.board;
