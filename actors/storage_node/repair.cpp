@@ -41,7 +41,9 @@ using repairing::self_pointer;
 static bool add(self_pointer self, std::uint32_t replica_set, const std::string& first_page,
                 std::uint64_t pages, const node_id& source) {
   auto& state = self->state;
-  if (state.fetches.add(replica_set, first_page, pages, source)) return true;
+  if (source.empty() ? state.fetches.add(replica_set, first_page, pages, source)
+                     : state.fetches.offer(replica_set, first_page, pages, source))
+    return true;
   state.comparing.doubt(replica_set, repairing::now(self));
   return false;
 }

@@ -44,14 +44,28 @@ bool repair_core::add(std::uint32_t replica_set, const std::string& first_page, 
   return true;
 }
 
+static bool is_among(const std::string& page, const std::string& first_page, std::uint64_t pages) {
+  const auto distance = page_distance(first_page, page);
+  return distance && *distance < pages;
+}
+
+bool repair_core::offer(std::uint32_t replica_set, const std::string& first_page,
+                        std::uint64_t pages, const node_id& source) {
+  if (!has_room()) return add(replica_set, first_page, pages, source);
+  stop_waiting(first_page, pages);
+  if (!is_known(first_page, pages)) put(first_page, {replica_set, pages, source, 0, {}});
+  return true;
+}
+
 void repair_core::forget(const std::string& first_page, std::uint64_t pages) {
-  const auto is_freed = [&](const std::string& page) {
-    const auto distance = page_distance(first_page, page);
-    return distance && *distance < pages;
-  };
   freed_.add(first_page, pages);
-  for (auto at = in_flight_.lower_bound(first_page); at != in_flight_.end() && is_freed(*at);)
+  for (auto at = in_flight_.lower_bound(first_page);
+       at != in_flight_.end() && is_among(*at, first_page, pages);)
     at = in_flight_.erase(at);
+  stop_waiting(first_page, pages);
+}
+
+void repair_core::stop_waiting(const std::string& first_page, std::uint64_t pages) {
   auto at = ranges_.lower_bound(first_page);
   if (at != ranges_.begin()) {
     const auto before = std::prev(at);
@@ -66,7 +80,8 @@ void repair_core::forget(const std::string& first_page, std::uint64_t pages) {
       put(first_page, std::move(what));
     }
   }
-  for (at = ranges_.lower_bound(first_page); at != ranges_.end() && is_freed(at->first);
+  for (at = ranges_.lower_bound(first_page);
+       at != ranges_.end() && is_among(at->first, first_page, pages);
        at = ranges_.lower_bound(first_page)) {
     const auto gone = pages - *page_distance(first_page, at->first);
     const auto behind = page_at(at->first, gone);

@@ -50,6 +50,11 @@ public:
   bool add(std::uint32_t replica_set, const std::string& first_page, std::uint64_t pages,
            const node_id& source);
 
+  /// As add(), but what waits begins anew with `source`, which may be outside the set and have the
+  /// last whole copy. A page that is being fetched just now must be offered again.
+  bool offer(std::uint32_t replica_set, const std::string& first_page, std::uint64_t pages,
+             const node_id& source);
+
   /// They are asked for by name, so they may come again: the node may have freed them only because
   /// their set had left it.
   void revive(const std::string& first_page, std::uint64_t pages) {
@@ -96,6 +101,7 @@ private:
   using ranges = std::map<std::string, range>;  // by first page
   void put(const std::string& first_page, range what);
   range take(ranges::iterator at);
+  void stop_waiting(const std::string& first_page, std::uint64_t pages);
   bool is_known(const std::string& first_page, std::uint64_t pages) const;
   void join_neighbours(std::string& first_page, range& what, time now);
   void pace(const fetch& what, std::uint64_t bytes, time now, bool spare);

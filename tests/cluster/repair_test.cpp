@@ -126,6 +126,37 @@ TEST(Repair, DamageFoundWhileNobodyCanHelpIsMendedWhenTheyAreBack) {
   expect_three_copies(cluster);
 }
 
+// Who took its place has been asking the damaged one all along.
+TEST(Repair, TheLastWholeCopyIsTakenFromALostNodeThatReturnsToBeDrained) {
+  auto text = three_nodes + "\n[objects]\nreplicas = 2\nwrite_quorum = 2\n";
+  text.insert(text.find('\n', text.find("[cluster]")), "\nlost_after = \"5s\"");
+  text +=
+      "[[node]]\nname = \"n4\"\nroles = [\"database\", \"storage\"]\n"
+      "control = \"127.0.0.1:6401\"\nbulk = \"127.0.0.1:6402\"\nadmin = \"127.0.0.1:6403\"\n";
+  virtual_cluster cluster{7, text};
+  found(cluster);
+  put(cluster, "n1", 30, 70);
+  until_whole(cluster, 30s);
+  auto holders = cluster.replica_set_nodes(0);
+  std::ranges::sort(holders);
+  const auto lost = holders.at(1);
+  cluster.crash(lost);
+  auto& disk = cluster.disk(holders.at(0));
+  for (const auto& [path, size] : disk.durable_files("extents"))
+    for (std::uint64_t offset = 5000; offset < size; offset += 17'777)
+      disk.flip_bit(path, offset, 3);
+  cluster.time().run_for(120s);
+  ASSERT_FALSE(testkit::check_pages(cluster, 1).empty());
+  v1::LayoutOrder drain;
+  drain.set_action(v1::LayoutOrder::DRAIN);
+  drain.set_node(lost);
+  ASSERT_EQ(cluster.order("n1", drain).refusal(), "");
+  ASSERT_TRUE(cluster.start(lost));
+  cluster.time().run_for(30s);
+  const auto missing = testkit::check_pages(cluster, 1);
+  EXPECT_TRUE(missing.empty()) << joined(missing);
+}
+
 TEST(Repair, ScrubbingAFullDiskLeavesItsPagesReadable) {
   virtual_cluster cluster{1, three_nodes + "\n[objects]\nscrub_interval = \"5s\"\n"};
   found(cluster);

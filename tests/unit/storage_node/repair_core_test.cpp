@@ -36,6 +36,19 @@ TEST(RepairCore, WalksARangeWithAFewPagesAtATime) {
   EXPECT_EQ(core.lacking(), 0u);
 }
 
+TEST(RepairCore, APageThatIsOfferedIsFetchedAtOnceFromThereWhileItsNeighboursWait) {
+  repair_core core;
+  ASSERT_TRUE(core.add(1, id(5), 3, "b"));
+  for (const auto& one : core.next(0s))
+    core.on_done(one, outcome::failed, 0, 0s);
+  ASSERT_TRUE(core.offer(1, id(6), 1, "c"));
+  const auto begun = core.next(1ms);
+  ASSERT_EQ(begun.size(), 1u);
+  EXPECT_EQ(begun[0].page, id(6));
+  EXPECT_EQ(begun[0].source, "c");
+  EXPECT_EQ(core.lacking(), 3u);
+}
+
 TEST(RepairCore, F19CopiesThatOnlyMoveRestLongerThanTheyWorkAndMissingOnesDoNot) {
   for (const auto spare : {true, false}) {
     repair_core core;
