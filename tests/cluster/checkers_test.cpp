@@ -318,6 +318,19 @@ TEST(StateChecks, AFencedPageThatIsNamedIsSeen) {
   EXPECT_TRUE(says(it.one_mistake(), "is fenced"));
 }
 
+TEST(StateChecks, GarbageMayBeFencedOnlyAfterAHandover) {
+  world it;
+  it.add_object("a", 3, 'A');
+  it.add_garbage("a", 2, 'L');
+  it.add_fence("a", 'L', 'Q');
+  EXPECT_TRUE(says(it.one_mistake(), "of garbage is fenced"));
+  it.state.mutable_ranges()->set_order(1);
+  it.state.mutable_ranges()->mutable_own()->set_last(UINT64_MAX);
+  EXPECT_EQ(it.judged(), std::vector<std::string>());
+  it.add_object("b", 4, 'M');
+  EXPECT_TRUE(says(it.one_mistake(), "of an object is fenced"));
+}
+
 TEST(StateChecks, AnObjectInASealedBucketIsSeen) {
   world it;
   it.add_object("a", 2, 'A');

@@ -156,7 +156,8 @@ void backup_workload::peek(partition_id id, std::uint64_t moment) {
     }
 }
 
-void backup_workload::work(std::chrono::seconds span) try {
+void backup_workload::work(std::chrono::seconds span, bool damaged) try {
+  damaged_ = damaged;
   allow(span);
   if (!saved_) return take();
   // The later, the more has changed and moved.
@@ -166,13 +167,20 @@ void backup_workload::work(std::chrono::seconds span) try {
   broken_off_ = problem.what();
 }
 
+// A backup that is excused is taken again, at the latest when all nodes are back.
+void backup_workload::expect_readable(const v1::SavedCluster& saved) {
+  if (std::ranges::all_of(saved.buckets(), [](auto& one) { return one.unreadable() == 0; })) return;
+  if (damaged_) throw std::runtime_error{told().back()};
+  mistakes_.push_back(told().back());
+}
+
 void backup_workload::take() {
   cluster().call(any_node(), "PUT", "/doomed");
   cluster().call(any_node(), "PUT", doomed_path, {}, std::string(doomed_bytes, 'd'));
   auto taken = backup::take_backup(*this, archive_, {});
   DUNLIN_REACHED("trial.backup_taken");
+  expect_readable(taken.saved);
   for (auto& bucket : *taken.saved.mutable_buckets()) {
-    if (bucket.unreadable() > 0) mistakes_.push_back(told().back());
     if (bucket.unreadable() == 0) compare_with_moment(archive_, bucket, peeked_);
     // What expires could not be compared.
     auto& settings = *bucket.mutable_record()->mutable_settings();
@@ -231,15 +239,13 @@ void backup_workload::take_past() try {
   const auto shelf = backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(2), "past");
   const auto archive = plain_archive(*shelf);
   const auto taken = backup::take_backup(*this, archive, {}, past_ms_);
+  expect_readable(taken.saved);
   past_taken_ = true;
   // A history that has begun anew by a clock that lags goes through the same times again.
   const auto comparable = std::ranges::includes(times_set_, times_set());
   if (comparable) DUNLIN_REACHED("trial.backup_of_the_past");
   for (const auto& bucket : taken.saved.buckets())
-    if (bucket.unreadable() > 0)
-      mistakes_.push_back(told().back());
-    else if (comparable)
-      compare_with_moment(archive, bucket, past_);
+    if (bucket.unreadable() == 0 && comparable) compare_with_moment(archive, bucket, past_);
 } catch (const backup::out_of_reach&) {  // a clock has been wrong by more than the history lasts
   DUNLIN_REACHED("trial.past_out_of_reach");
   past_taken_ = true;
@@ -266,6 +272,7 @@ void backup_workload::restore() {
 }
 
 void backup_workload::finish() {
+  damaged_ = false;
   for (auto turn = 0; turn < 4 && restored_.size() < restored_buckets.size(); ++turn)
     work(200s);
   if (restored_.size() < restored_buckets.size())

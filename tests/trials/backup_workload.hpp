@@ -49,8 +49,9 @@ public:
 
   /// Before the faults.
   void keep_history();
-  /// Lets time pass: takes the backup, or restores, for so long at most.
-  void work(std::chrono::seconds span);
+  /// Lets time pass: takes the backup, or restores, for so long at most. `damaged`: pages are, so
+  /// that the last whole copy of one may lie on a node that counts as lost.
+  void work(std::chrono::seconds span, bool damaged = false);
   /// When the faults are over: does the rest, and compares.
   void finish();
   const std::vector<std::string>& mistakes() const { return mistakes_; }
@@ -60,6 +61,7 @@ private:
   void dawdle();
   void peek(partition_id id, std::uint64_t moment);
   void take();
+  void expect_readable(const v1::SavedCluster& saved);
   void note_past(const v1::PorterCall& what, const v1::PorterAnswer& answer);
   std::set<std::int64_t> times_set();
   void take_past();
@@ -80,6 +82,7 @@ private:
   std::optional<v1::SavedCluster> saved_;
   std::set<std::string> restored_;
   bool dawdles_ = false;
+  bool damaged_ = false;
   std::string broken_off_;
   std::vector<std::string> mistakes_;
 };

@@ -238,6 +238,8 @@ private:
 
   // ---- pages ----
 
+  static constexpr std::string_view garbage_name = "garbage";
+
   template <class Visit>
   static void each_page(const v1::Layout& layout, Visit visit) {
     for (const auto& run : layout.runs())
@@ -245,7 +247,7 @@ private:
         visit(page_at(run.first_page(), i));
   }
 
-  void name_pages(const v1::Layout& layout, const char* what) {
+  void name_pages(const v1::Layout& layout, std::string_view what) {
     each_page(layout, [&](const std::string& page) {
       const auto [other, fresh] = named_.emplace(page, what);
       if (!fresh) fail("page {} is named by {} and {}", page_text(page), what, other->second);
@@ -260,13 +262,15 @@ private:
       name_pages(one.layout(), "a part");
     });
     each<v1::GarbageRecord>(table::garbage, [&](const auto&, const v1::GarbageRecord& one) {
-      name_pages(one.layout(), "garbage");
+      name_pages(one.layout(), garbage_name);
     });
     each<v1::FenceRecord>(table::fences, [&](const std::string& row, const auto& fence) {
       const auto last = row.substr(row.size() - page_id_bytes);
-      const auto found = named_.lower_bound(fence.first_page());
-      if (found != named_.end() && found->first <= last)
-        fail("page {} of {} is fenced", page_text(found->first), found->second);
+      for (auto at = named_.lower_bound(fence.first_page());
+           at != named_.end() && at->first <= last; ++at)
+        // Garbage stays with giver and taker: one may free it, forget it and fence it.
+        if (at->second != garbage_name || !has_handed_over())
+          return fail("page {} of {} is fenced", page_text(at->first), at->second);
     });
   }
 
@@ -419,7 +423,7 @@ private:
   const partition_rows& rows_;
   v1::PartitionState state_;
   std::map<std::pair<std::string, std::uint64_t>, const char*> ticks_;
-  std::map<std::string, const char*> named_;
+  std::map<std::string, std::string_view> named_;
   std::uint64_t announced_ = 0;  // rows up to it may be gone
   std::vector<std::string> wrong_;
 };
