@@ -61,7 +61,8 @@ void chaos::flip_bits() {
     tell(fmt::format("a bit of {} flips at {}, offset {}", path, unlucky_, offset));
     disk.flip_bit(path, offset, static_cast<int>(random_() % 8));
   }
-  if (!cluster_.runs(unlucky_)) return;
+  // An error here would stop the node's own store, and the node might notice it at any later time.
+  if (!cluster_.runs(unlucky_) || cluster_.disk_may_fail(unlucky_)) return;
   for (const auto id : cluster_.bucket_partitions())
     if (const auto state = cluster_.state(unlucky_, id)) flip_bodies(*state);
 }
