@@ -31,13 +31,24 @@ std::string quota_workload::id_of(const std::string& name) {
   return bucket.id();
 }
 
-void quota_workload::expect_done(partition_id partition, v1::Command command) {
-  const auto done = std::make_shared<bool>(false);
-  cluster_.execute(
-      cluster_.access_nodes().front(), partition, std::move(command),
-      [done](const auto& reply) { *done = reply && reply->status() == v1::CommandReply::OK; });
-  if (!cluster_.time().run_until([&] { return *done; }, std::chrono::seconds(30)))
-    mistakes_.push_back("the quota could not be set");
+// The steward may be handing the bucket over to another partition just now.
+void quota_workload::expect_done(const v1::Command& command) {
+  constexpr int tries = 20;
+  using answer = v1::CommandReply;
+  for (auto turn = 0; turn < tries; ++turn) {
+    const auto partition =
+        command.has_set_quota() ? cluster_.partition_of(command.set_quota().bucket_id()) : 0;
+    const auto said = std::make_shared<std::optional<answer::Status>>();
+    cluster_.execute(cluster_.access_nodes().front(), partition, command,
+                     [said](const auto& reply) {
+                       if (reply) *said = reply->status();
+                     });
+    cluster_.time().run_until([&] { return said->has_value(); }, std::chrono::seconds(30));
+    if (*said == answer::OK) return;
+    if (*said != answer::WRONG_PARTITION) break;
+    cluster_.time().run_for(std::chrono::milliseconds(250));
+  }
+  mistakes_.emplace_back("the quota could not be set");
 }
 
 void quota_workload::begin(const std::vector<std::string>& others) {
@@ -50,12 +61,12 @@ void quota_workload::begin(const std::vector<std::string>& others) {
   limit.mutable_set_quota()->set_bucket_id(tight);
   limit.mutable_set_quota()->mutable_limits()->set_bytes(tight_bytes);
   limit.mutable_set_quota()->mutable_limits()->set_objects(tight_objects);
-  expect_done(cluster_.partition_of(tight), limit);
+  expect_done(limit);
   mark.mutable_change_bucket()->set_name("tight");
   mark.mutable_change_bucket()->set_id(tight);
   mark.mutable_change_bucket()->add_set()->set_kind(v1::BucketSetting::QUOTA);
   // Without the mark every refusal is the command's.
-  if (below(2) == 0) expect_done(0, mark);
+  if (below(2) == 0) expect_done(mark);
   for (const auto step : {&quota_workload::write, &quota_workload::write, &quota_workload::count}) {
     ++open_;
     go_on(step);

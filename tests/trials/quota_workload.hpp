@@ -27,7 +27,7 @@ public:
 
 private:
   std::string id_of(const std::string& bucket);
-  void expect_done(partition_id partition, v1::Command command);
+  void expect_done(const v1::Command& command);
   void go_on(void (quota_workload::*step)());
   void write();
   void count();
