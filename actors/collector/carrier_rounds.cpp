@@ -150,16 +150,37 @@ coro::task<void> free_here(const carrier_round& at, const page_ids& pages) {
   if (!pages.empty()) co_await ask_node<v1::FreePagesReply>(at, at.options.self, wish);
 }
 
+/// Whether this node has the page whole and none of the set does. They list damaged copies too,
+/// and are told where to mend them from.
+coro::task<bool> keep_last_copy(const carrier_round& at, std::string page) {
+  std::vector<node_id> damaged;
+  for (const auto& node : at.job.nodes) {
+    const auto read = co_await try_to_read(at, node, page);
+    if (read) co_return false;
+    if (read.error() == ec::damaged || read.error() == ec::io_error) damaged.push_back(node);
+  }
+  const auto own = co_await try_to_read(at, at.options.self, page);
+  if (!own && (own.error() == ec::damaged || own.error() == ec::not_found)) co_return false;
+  const page_ids pages{page};
+  for (const auto& node : damaged)
+    co_await order_copies(at, at.options.self, node, pages);
+  co_return true;
+}
+
 /// A few at a time, with rests: the syncs of clients wait while a file system gives blocks back.
+/// What is kept waits for the next round.
 coro::task<void> free_gently(const carrier_round& at, page_ids pages) {
   constexpr std::size_t pages_at_once = 4;
   constexpr int rest_to_work = 7;
   while (!pages.empty()) {
     if (!at.goes_on()) throw hindrance{};
-    page_ids some;
-    while (!pages.empty() && some.size() < pages_at_once)
-      some.insert(pages.extract(pages.begin()));
     const auto began = at.work.now();
+    page_ids some;
+    for (std::size_t i = 0; i < pages_at_once && !pages.empty(); ++i) {
+      auto page = pages.extract(pages.begin());
+      const auto kept = co_await keep_last_copy(at, page.value());
+      if (!kept) some.insert(std::move(page));
+    }
     co_await free_here(at, some);
     co_await at.work.sleep(std::min(rest_to_work * (at.work.now() - began), look_interval));
   }

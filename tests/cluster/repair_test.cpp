@@ -59,6 +59,45 @@ void expect_three_copies(virtual_cluster& cluster) {
   EXPECT_TRUE(missing.empty()) << joined(missing);
 }
 
+std::string two_copies_on_four_nodes() {
+  auto text = three_nodes + "\n[objects]\nreplicas = 2\nwrite_quorum = 2\n";
+  text.insert(text.find('\n', text.find("[cluster]")), "\nlost_after = \"5s\"");
+  return text +
+         "[[node]]\nname = \"n4\"\nroles = [\"database\", \"storage\"]\n"
+         "control = \"127.0.0.1:6401\"\nbulk = \"127.0.0.1:6402\"\nadmin = \"127.0.0.1:6403\"\n";
+}
+
+/// Answers the nodes of the first replica set.
+std::vector<node_id> fill_and_name_holders(virtual_cluster& cluster) {
+  found(cluster);
+  put(cluster, "n1", 30, 70);
+  until_whole(cluster, 30s);
+  auto holders = cluster.replica_set_nodes(0);
+  std::ranges::sort(holders);
+  return holders;
+}
+
+void damage_pages(virtual_cluster& cluster, const node_id& name) {
+  auto& disk = cluster.disk(name);
+  for (const auto& [path, size] : disk.durable_files("extents"))
+    for (std::uint64_t offset = 5000; offset < size && path.ends_with(".extent"); offset += 17'777)
+      disk.flip_bit(path, offset, 3);
+}
+
+/// The node is down and has the last whole copies; it returns to be drained.
+void expect_rescue_by(virtual_cluster& cluster, const node_id& lost, std::size_t beyond_rescue) {
+  ASSERT_GT(testkit::check_pages(cluster, 1).size(), beyond_rescue);
+  v1::LayoutOrder drain;
+  drain.set_action(v1::LayoutOrder::DRAIN);
+  drain.set_node(lost);
+  ASSERT_EQ(cluster.order("n1", drain).refusal(), "");
+  ASSERT_TRUE(cluster.start(lost));
+  cluster.time().run_for(30s);
+  const auto missing = testkit::check_pages(cluster, 1);
+  EXPECT_EQ(missing.size(), beyond_rescue) << joined(missing);
+  EXPECT_EQ(cluster.status(lost).storage().pages(), 0U);
+}
+
 }  // namespace
 
 TEST(Repair, ANodeThatWasAwaySaysWhatItLacksUntilItIsBack) {
@@ -128,33 +167,24 @@ TEST(Repair, DamageFoundWhileNobodyCanHelpIsMendedWhenTheyAreBack) {
 
 // Who took its place has been asking the damaged one all along.
 TEST(Repair, TheLastWholeCopyIsTakenFromALostNodeThatReturnsToBeDrained) {
-  auto text = three_nodes + "\n[objects]\nreplicas = 2\nwrite_quorum = 2\n";
-  text.insert(text.find('\n', text.find("[cluster]")), "\nlost_after = \"5s\"");
-  text +=
-      "[[node]]\nname = \"n4\"\nroles = [\"database\", \"storage\"]\n"
-      "control = \"127.0.0.1:6401\"\nbulk = \"127.0.0.1:6402\"\nadmin = \"127.0.0.1:6403\"\n";
-  virtual_cluster cluster{7, text};
-  found(cluster);
-  put(cluster, "n1", 30, 70);
-  until_whole(cluster, 30s);
-  auto holders = cluster.replica_set_nodes(0);
-  std::ranges::sort(holders);
-  const auto lost = holders.at(1);
-  cluster.crash(lost);
-  auto& disk = cluster.disk(holders.at(0));
-  for (const auto& [path, size] : disk.durable_files("extents"))
-    for (std::uint64_t offset = 5000; offset < size; offset += 17'777)
-      disk.flip_bit(path, offset, 3);
+  virtual_cluster cluster{7, two_copies_on_four_nodes()};
+  const auto holders = fill_and_name_holders(cluster);
+  cluster.crash(holders.at(1));
+  damage_pages(cluster, holders.at(0));
   cluster.time().run_for(120s);
-  ASSERT_FALSE(testkit::check_pages(cluster, 1).empty());
-  v1::LayoutOrder drain;
-  drain.set_action(v1::LayoutOrder::DRAIN);
-  drain.set_node(lost);
-  ASSERT_EQ(cluster.order("n1", drain).refusal(), "");
-  ASSERT_TRUE(cluster.start(lost));
-  cluster.time().run_for(30s);
-  const auto missing = testkit::check_pages(cluster, 1);
-  EXPECT_TRUE(missing.empty()) << joined(missing);
+  expect_rescue_by(cluster, holders.at(1), 0);
+}
+
+// All of them list the pages, and no scrub has told them better.
+TEST(Repair, ANodeThatLeavesFreesNoPageOfWhichItsSetHasOnlyDamagedCopies) {
+  virtual_cluster cluster{7, two_copies_on_four_nodes()};
+  const auto lost = fill_and_name_holders(cluster).at(1);
+  const auto its_pages = cluster.status(lost).storage().pages();
+  cluster.crash(lost);
+  cluster.time().run_for(120s);
+  for (const auto& name : cluster.nodes())
+    if (name != lost) damage_pages(cluster, name);
+  expect_rescue_by(cluster, lost, testkit::check_pages(cluster, 1).size() - its_pages);
 }
 
 TEST(Repair, ScrubbingAFullDiskLeavesItsPagesReadable) {
