@@ -51,7 +51,8 @@ static bool is_among(const std::string& page, const std::string& first_page, std
 
 bool repair_core::offer(std::uint32_t replica_set, const std::string& first_page,
                         std::uint64_t pages, const node_id& source) {
-  if (!has_room()) return add(replica_set, first_page, pages, source);
+  // What waits for this very source may have taken all the room.
+  if (ranges_.size() >= 2 * limits_.ranges_max) return false;
   stop_waiting(first_page, pages);
   if (!is_known(first_page, pages)) put(first_page, {replica_set, pages, source, 0, {}});
   return true;

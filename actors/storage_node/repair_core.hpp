@@ -51,7 +51,8 @@ public:
            const node_id& source);
 
   /// As add(), but what waits begins anew with `source`, which may be outside the set and have the
-  /// last whole copy. A page that is being fetched just now must be offered again.
+  /// last whole copy. A page that is being fetched just now must be offered again. Offers have as
+  /// much room again as add() has.
   bool offer(std::uint32_t replica_set, const std::string& first_page, std::uint64_t pages,
              const node_id& source);
 

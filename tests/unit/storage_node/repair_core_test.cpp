@@ -146,6 +146,19 @@ TEST(RepairCore, TakesAReportOnceAndIsBounded) {
   EXPECT_EQ(core.lacking(), 5u);
 }
 
+TEST(RepairCore, TakesAnOfferThoughItRemembersAllThatItCan) {
+  repair_core::limits limits;
+  limits.ranges_max = 2;
+  repair_core core(limits);
+  ASSERT_TRUE(core.add(1, id(10), 1, "b"));
+  ASSERT_TRUE(core.add(1, id(20), 1, "b"));
+  EXPECT_TRUE(core.offer(1, id(10), 1, "returned"));
+  EXPECT_TRUE(core.offer(1, id(30), 1, "returned"));
+  EXPECT_TRUE(core.offer(1, id(40), 1, "returned"));
+  EXPECT_FALSE(core.offer(1, id(50), 1, "returned"));
+  EXPECT_EQ(core.next(0s).at(0).source, "returned");
+}
+
 TEST(RepairCore, PagesThatFailTogetherNeedTheRoomOfOneRange) {
   repair_core::limits limits;
   limits.ranges_max = 2;
