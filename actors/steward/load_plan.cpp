@@ -12,6 +12,8 @@ namespace {
 
 /// One that cannot be split grows beyond its limit.
 constexpr std::uint64_t steps_to_the_limit = 8, load_steps_max = 64;
+/// Requests a second by which leads are weighed where no rate splits a partition.
+constexpr std::uint32_t rate_of_a_busy_leader = 800;
 
 std::uint32_t load_of(std::uint64_t amount, std::uint64_t limit) {
   if (limit == 0) return 0;
@@ -39,9 +41,9 @@ std::optional<change_of_lead> load_watch::observe(time now, v1::ClusterMap& draf
     const auto* leader = said.leader(one);
     const auto rate = ranges.rate(one.id());
     if (leader == nullptr || !rate) continue;
-    const auto by_requests = load_of(*rate, limits.rate);
-    seen_[one.id()].by_requests.add(by_requests);
-    seen_[one.id()].load.add(by_requests + load_of(leader->bytes(), limits.bytes));
+    seen_[one.id()].by_requests.add(
+        load_of(*rate, limits.rate > 0 ? limits.rate : rate_of_a_busy_leader));
+    seen_[one.id()].load.add(load_of(*rate, limits.rate) + load_of(leader->bytes(), limits.bytes));
   }
   if (!since_) since_ = now;
   if (now - *since_ < limits.busy_for) return std::nullopt;

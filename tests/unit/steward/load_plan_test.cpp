@@ -118,3 +118,15 @@ TEST_F(LoadPlan, Q3OneOfSeveralBusyPartitionsGetsAnotherLeaderAndASingleOneKeeps
   EXPECT_EQ(changes.front().from, "n1");
   EXPECT_NE(changes.front().lead.successor(), "n1");
 }
+
+// A rolling restart leaves all leads with one node.
+TEST_F(LoadPlan, Q3BusyPartitionsGetOtherLeadersAlsoWhereNothingSplitsByItself) {
+  ranges = range_watch{{}};
+  rates[1] = rates[2] = rates[3] = 20;
+  EXPECT_TRUE(watch(30).empty());
+  rates[1] = rates[2] = rates[3] = 200;
+  const auto changes = watch(13);
+  ASSERT_FALSE(changes.empty());
+  EXPECT_EQ(changes.front().from, "n1");
+  EXPECT_FALSE(is_moving(map));
+}
