@@ -21,6 +21,7 @@ public:
   void begin();
   /// More often than a node that has started repairs anything; lets no time pass.
   void look();
+  bool saw_a_node_lost() const { return !ever_lost_.empty(); }
   const std::vector<std::string>& mistakes() const { return mistakes_; }
 
 private:

@@ -147,7 +147,7 @@ public:
       cluster_->time().run_for(1s);
       look_at_states(second % rows_every == 0);
       if (cluster_->shape().backed_up && second % backups_every == backups_first)
-        backups_.work(14s, faults_.counts().contains("flip_bits"));
+        backups_.work(14s, faults_.counts().contains("flip_bits") && copies_.saw_a_node_lost());
     }
     faults_.end();
     under_faults_ = false;
