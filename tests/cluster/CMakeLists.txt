@@ -10,11 +10,12 @@ dunlin_test(test_trial SOURCES trial_test.cpp LINK dunlin::trials)
 dunlin_test(test_checkers SOURCES access_history_test.cpp checkers_test.cpp lookup_watch_test.cpp LINK dunlin::trials)
 dunlin_test(test_safeguards SOURCES safeguards_test.cpp LINK dunlin::trials)
 dunlin_test(test_snapshot SOURCES snapshot_test.cpp LINK dunlin::trials)
+dunlin_test(test_moves SOURCES moves_test.cpp pieces_test.cpp LINK dunlin::trials)
 dunlin_test(test_linearizable SOURCES linearizable_test.cpp LINK dunlin::linearizable)
 dunlin_test(test_replay_cluster SOURCES replay_test.cpp LINK dunlin::replay_virtual)
 
 # One test file each: what operators and disks do to a cluster, and what it keeps all the same.
-foreach(name sweep disks repair releases sizes renewal founding small_bodies shared_log moves regrouping)
+foreach(name sweep disks repair releases sizes renewal founding small_bodies shared_log regrouping)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.cpp)
     dunlin_test(test_${name} SOURCES ${name}_test.cpp LINK dunlin::trials)
   endif()
