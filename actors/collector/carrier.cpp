@@ -36,7 +36,7 @@ public:
       const auto before = sets_.find(job.set);
       auto& now = known[job.set] = before != sets_.end() && before->second.job == job
                                        ? std::move(before->second)
-                                       : progress{job};
+                                       : begun(job, before);
       // A writer that began under an older map has written on.
       if (job.what == carrying::task::hand_over && bytes_of(*held, job.set) > now.bytes)
         now.done = false;
@@ -79,7 +79,15 @@ private:
     std::uint64_t bytes = 0;  ///< that were held when the last round began
     std::chrono::milliseconds not_before{}, rest{give_up_again_after};
     std::string hindrance{};
+    bool handed_over = false;  ///< that was the job before this one
   };
+
+  progress begun(const carrying& job,
+                 std::map<std::uint32_t, progress>::const_iterator before) const {
+    return {.job = job,
+            .handed_over = before != sets_.end() && before->second.done &&
+                           before->second.job.what == carrying::task::hand_over};
+  }
 
   static std::uint64_t bytes_of(const held_sets& held, std::uint32_t set) {
     const auto found = held.bytes.find(set);
@@ -120,6 +128,7 @@ private:
     co_await work.sleep({});  // not inside look()
     collector::carrier_round round{work, options_, job, {}};
     round.goes_on = [this, job] { return find(job) != nullptr && job.rank <= most_urgent_; };
+    if (const auto* one = find(job)) round.handed_over = one->handed_over;
     try {
       expect_all_disks(job);
       co_await collector::carry(std::move(round));

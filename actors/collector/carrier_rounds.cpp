@@ -153,6 +153,7 @@ coro::task<void> free_here(const carrier_round& at, const page_ids& pages) {
 /// Whether this node has the page whole and none of the set does. They list damaged copies too,
 /// and are told where to mend them from.
 coro::task<bool> keep_last_copy(const carrier_round& at, std::string page) {
+  if (at.handed_over) co_return false;  // to read all once more would slow clients down
   std::vector<node_id> damaged;
   for (const auto& node : at.job.nodes) {
     const auto read = co_await try_to_read(at, node, page);

@@ -22,6 +22,8 @@ struct carrier_round {
   const carrier_options& options;
   carrying job;
   std::function<bool()> goes_on;  ///< asked between two lists of pages
+  /// The node has left the set just now, for one that has fetched all pages whole.
+  bool handed_over = false;
 };
 
 coro::task<void> carry(carrier_round round);
