@@ -10,7 +10,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
 from . import through
-from .common import ROOT, figure, guarded, install, show, stop
+from .common import chosen, ROOT, figure, guarded, install, show, stop
 from .fleet import DATABASE, Fleet, wait_for
 
 DRIVER = os.path.join(ROOT, "build/release/apps/bench/dunlin-balance")
@@ -281,10 +281,8 @@ def run(seconds, quick=False, only=None):
         "through": ([("GET through the balancer", "x", ">=0.7")], lambda: through.run(seconds)),
     }
     figures = []
-    for name, (titles, what) in parts.items():
-        if only and name not in only.split(","):
-            continue
-        for one in guarded(titles, what):
+    for name in chosen(only, parts):
+        for one in guarded(*parts[name]):
             show(one)
             figures.append(one)
     return figures

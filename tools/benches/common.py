@@ -92,6 +92,14 @@ def show(one):
           + (f"; {one['conditions']}" if value == "not taken" else ""), flush=True)
 
 
+def chosen(only, parts):
+    """The names in `--only`, or all parts."""
+    names = only.split(",") if only else list(parts)
+    if unknown := set(names) - set(parts):
+        raise SystemExit(f"there is no part {', '.join(sorted(unknown))}; there are {', '.join(parts)}")
+    return names
+
+
 def report(figures, path):
     width = max(58, *(len(f["figure"]) for f in figures))
     print(f"{'figure':{width}} {'value':>12} {'unit':10} {'target':>8}  conditions")

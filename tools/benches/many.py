@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from http.client import HTTPConnection
 
-from .common import DUNLIN, Cluster, conditions, figure, guarded, install, show
+from .common import chosen, DUNLIN, Cluster, conditions, figure, guarded, install, show
 from .signing import signed_headers
 
 PART_BYTES = (50 << 30) // 10_000 + 1
@@ -176,7 +176,7 @@ def run(seconds, quick, only):
     share = 10 if quick else 1
     parts = {"keys": lambda: many_keys(1_000_000 // share, 6 * seconds), "large": lambda: large_object(10_000 // share)}
     figures = []
-    for name in only.split(",") if only else parts:
+    for name in chosen(only, parts):
         for one in guarded([(name, "", None)], lambda name=name: parts[name]()):
             show(one)
             figures.append(one)

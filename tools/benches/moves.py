@@ -7,7 +7,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
-from .common import Cluster, conditions, figure, install, processor_seconds, show
+from .common import chosen, Cluster, conditions, figure, install, processor_seconds, show
 from .many import Client, fill
 from .wrk import put_each
 
@@ -127,9 +127,9 @@ def idle(seconds, _quick):
 def run(seconds, quick=False, only=None):
     install("wrk", "python3-boto3")
     figures = []
-    for part in (requests, repair, listing, idle):
-        if only is None or part.__name__ in only.split(","):
-            for one in part(seconds, quick):
-                show(one)
-                figures.append(one)
+    parts = {part.__name__: part for part in (requests, repair, listing, idle)}
+    for name in chosen(only, parts):
+        for one in parts[name](seconds, quick):
+            show(one)
+            figures.append(one)
     return figures
