@@ -13,11 +13,19 @@ static bool is_answered(virtual_cluster& cluster, partition_id partition,
                         std::chrono::milliseconds within) {
   v1::Command command;
   command.mutable_forget_garbage();  // of no page
-  const auto heard = std::make_shared<std::optional<result<v1::CommandReply>>>();
-  cluster.execute(cluster.nodes().front(), partition, command,
-                  [heard](const auto& reply) { *heard = reply; });
-  cluster.time().run_until([&] { return heard->has_value(); }, within);
-  return *heard && **heard;
+  auto& time = cluster.time();
+  for (const auto end = time.now() + within; time.now() < end;) {
+    const auto heard = std::make_shared<std::optional<result<v1::CommandReply>>>();
+    cluster.execute(cluster.nodes().front(), partition, command,
+                    [heard](const auto& reply) { *heard = reply; });
+    time.run_until([&] { return heard->has_value(); },
+                   std::chrono::ceil<std::chrono::milliseconds>(end - time.now()));
+    if (!*heard) break;
+    if (**heard) return true;
+    // A disk may hang for longer than a partition remembers who has been waiting for it.
+    if ((*heard)->error() != ec::unknown_outcome) break;
+  }
+  return false;
 }
 
 /// A newcomer is in no majority yet, and two others cannot spare one.
