@@ -15,7 +15,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from . import fanout, gets
-from .common import DUNLIN, ROOT, conditions, figure, guarded, install, show, stop
+from .common import chosen, DUNLIN, ROOT, conditions, figure, guarded, install, show, stop
 
 REPLAY = os.path.join(ROOT, "build/release/apps/replay/dunlin-replay")
 FLOOD_TEST = os.path.join(ROOT, "build/release/tests/cluster/test_flood")
@@ -328,9 +328,7 @@ PARTS = ("replay", "virtual", "audit", "gets", "fanout")
 
 
 def run(seconds, trace_folder=None, quick=False, million=False, only=None):
-    parts = PARTS if only is None else only.split(",")
-    if unknown := set(parts) - set(PARTS):
-        raise SystemExit(f"no part {', '.join(sorted(unknown))}; there are {', '.join(PARTS)}")
+    parts = chosen(only, PARTS)
     if trace_folder is None:
         print("# no --trace-folder: traces are generated; the targets of A and B do not apply")
     elif quick:

@@ -6,7 +6,7 @@ import statistics
 from typing import NamedTuple
 
 from . import bare, rgw, transfers
-from .common import Cluster, conditions, figure, install, processor_seconds, ratio, show, take_peak_mib
+from .common import chosen, Cluster, conditions, figure, install, processor_seconds, ratio, show, take_peak_mib
 from .nginx import Nginx
 from .wrk import Failed, drive, put_each
 
@@ -162,10 +162,7 @@ def measure(part, seconds, quick, before):
 
 
 def run(seconds, quick=False, only=None, before=None):
-    parts = [*SIZES, "1GiB"]
-    names = only.split(",") if only else list(SIZES) if quick else parts
-    if unknown := set(names) - set(parts):
-        raise SystemExit(f"there is no part {', '.join(sorted(unknown))}; there are {', '.join(parts)}")
+    names = list(SIZES) if quick and not only else chosen(only, [*SIZES, "1GiB"])
     install("nginx-light", "wrk", "openssl", "gcc", "libc6-dev", "python3-boto3", *rgw.PACKAGES)
     figures = []
     for name in names:
