@@ -17,6 +17,7 @@ from .signing import signed_headers
 
 PART_BYTES = (50 << 30) // 10_000 + 1
 PROBES_A_SECOND = 30  # over one connection, which must be idle most of the time
+IDLE_SECONDS_MAX = 30  # well below the idle_timeout at which a node closes a connection
 
 # Signing in Lua would take the load generator longer than the nodes take: the bucket is open to anybody.
 FILL = """
@@ -35,6 +36,7 @@ class Client:
     def __init__(self, cluster):
         self.cluster = cluster
         self.connection = HTTPConnection(cluster.endpoint.removeprefix("http://"), timeout=120)
+        self.used = time.monotonic()
 
     def close(self):
         self.connection.close()
@@ -43,10 +45,14 @@ class Client:
         """Answers its body; `took` and `etag` are of this request afterwards."""
         if signed:
             headers.update(signed_headers(self.cluster.env, method, self.cluster.endpoint + target, body))
+        if time.monotonic() - self.used > IDLE_SECONDS_MAX:
+            self.connection.close()
+            self.connection.connect()
         began = time.perf_counter()
         self.connection.request(method, target, body, headers)
         answer = self.connection.getresponse()
         text = answer.read()
+        self.used = time.monotonic()
         self.took, self.etag = time.perf_counter() - began, answer.getheader("ETag")
         if answer.status >= 300:
             raise RuntimeError(f"{method} {target}: {answer.status} {text[:300]}")
@@ -136,7 +142,6 @@ def many_keys(wanted, seconds):
         keys = quota(cluster, "set", "many")["objects"]
         figures = [figure("keys counted for a quota", keys / (time.monotonic() - began), "a second", conditions=f"{keys} keys")]
         quota(cluster, "reset", "many")
-        client.close()  # it has been idle for minutes
         places = {"first": 0, "middle": last // 2, "last": last - 1200}
         few, *pages = client.medians_ms([("/few?list-type=2", {}), *((f"/many?list-type=2&start-after={at:08}", {}) for at in places.values())])
         figures += [figure(f"{place} page of a listing, over that of a bucket of 1,000 keys", took / few, "x",
@@ -158,7 +163,6 @@ def large_object(parts):
                 return f"<Part><PartNumber>{number}</PartNumber><ETag>{own.etag}</ETag></Part>", own.took
         with ThreadPoolExecutor(4) as pool:
             listed, took = zip(*pool.map(put_part, range(1, parts + 1)))
-        client.close()
         client.send("POST", upload, f"<CompleteMultipartUpload>{''.join(listed)}</CompleteMultipartUpload>".encode())
         completed, a_part = client.took * 1e3, statistics.median(took) * 1e3
         for number in (1, parts // 2, parts):
