@@ -188,6 +188,19 @@ std::optional<object> write_pages(light_transfers& net, const object& plan, std:
                 {"pages", std::move(pages)}};
 }
 
+/// False: the plan or its receipts count no more, as when the admin token was renewed or the
+/// replica set has moved meanwhile.
+bool commit_pages(light_transfers& net, const std::string& path, const object& commit) {
+  const auto text = boost::json::serialize(commit);
+  try {
+    net.ask_proxy({"POST", "/v1/commits" + path, {}, text});
+    return true;
+  } catch (const proxy_refusal& no) {
+    if (no.status != 400) throw;
+    return false;
+  }
+}
+
 int put_object(const light_words& words) {
   light_transfers net{words.proxies};
   const auto path = object_path(net, words.name);
@@ -201,10 +214,7 @@ int put_object(const light_words& words) {
       net.ask_proxy_for_json({"POST", fmt::format("/v1/writes{}?size={}", path, size)});
   const auto commit =
       plan.at("through").as_bool() ? std::nullopt : write_pages(net, plan, from.get(), size);
-  if (commit) {
-    const auto text = boost::json::serialize(*commit);
-    net.ask_proxy({"POST", "/v1/commits" + path, {}, text});
-  } else {
+  if (!commit || !commit_pages(net, path, *commit)) {
     std::rewind(from.get());
     net.ask_proxy(
         {.method = "PUT", .target = "/v1/bytes" + path, .from = from.get(), .from_bytes = size});

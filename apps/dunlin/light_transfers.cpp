@@ -126,7 +126,7 @@ std::string light_transfers::ask_proxy(const light_call& call) {
     bool reached = false;
     auto answer = perform(by_url ? proxy : "http://proxy", by_url ? "" : proxy, shown, reached);
     if (answer.status == 200) return std::move(answer.body);
-    if (answer.status != 0) throw std::runtime_error(sentence_in(answer));
+    if (answer.status != 0) throw proxy_refusal(answer.status, sentence_in(answer));
     // What flows may be half done.
     if (proxies_.size() == 1 || (reached && (call.from || call.sink)))
       throw std::runtime_error(fmt::format("the proxy {} does not answer: {}", proxy, answer.body));

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <functional>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -30,12 +31,18 @@ struct light_answer {
   std::string crc;  ///< x-dunlin-crc32c
 };
 
+/// An answer of the proxy that is not 200.
+struct proxy_refusal : std::runtime_error {
+  proxy_refusal(int code, const std::string& why) : std::runtime_error{why}, status{code} {}
+  int status;
+};
+
 class light_transfers {
 public:
   /// `proxies`: paths of sockets and URLs, with commas between.
   explicit light_transfers(const std::string& proxies);
 
-  /// Of the first proxy that is there. Throws std::runtime_error unless it says 200.
+  /// Of the first proxy that is there. Throws proxy_refusal, or std::runtime_error if none answers.
   std::string ask_proxy(const light_call& call);
   boost::json::object ask_proxy_for_json(const light_call& call);
   light_answer ask_node(const std::string& url, const light_call& call);

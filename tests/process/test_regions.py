@@ -1,5 +1,6 @@
 """Two regions from one file, entered at the home by unmodified clients (A1, A4, A5, A8), and a proxy before them (O2, O3, O5)."""
 import http.client
+import http.server
 import json
 import os
 import pathlib
@@ -184,6 +185,39 @@ class Proxies(InTheWest):
         self.assertEqual(self.light(path, "get", f"{self.bucket}/sealed").stdout, body)
         missing = self.light(path, "get", f"{self.bucket}/none", str(self.folder / "none"))
         self.assertEqual((missing.returncode, b"NoSuchKey" in missing.stderr, list(self.folder.glob("none*"))), (1, True, []))
+
+    def test_a_put_outlives_the_admin_token_of_its_plan(self):
+        path, commits = str(self.folder / "renewed.sock"), []
+        self.start("--socket", path)
+
+        class RenewsBeforeCommits(http.server.BaseHTTPRequestHandler):
+            def do_POST(self):
+                is_commit = self.path.startswith("/v1/commits/")
+                if is_commit:
+                    dunlin("renew", "token", world.west.file, "--overlap", "0")
+                proxy = http.client.HTTPConnection("proxy")
+                with socket.socket(socket.AF_UNIX) as proxy.sock:
+                    proxy.sock.connect(path)
+                    proxy.request(self.command, self.path, self.rfile.read(int(self.headers["Content-Length"])))
+                    answer = proxy.getresponse()
+                    said = answer.read()
+                if is_commit:
+                    commits.append(answer.status)
+                self.send_response_only(answer.status)
+                self.end_headers()
+                self.wfile.write(said)
+
+            do_PUT = do_POST
+
+        between = http.server.HTTPServer(("127.0.0.1", 0), RenewsBeforeCommits)
+        threading.Thread(target=between.serve_forever).start()
+        self.addCleanup(between.server_close)
+        self.addCleanup(between.shutdown)
+        body = content("renewed", MIB + 1)
+        (self.folder / "from").write_bytes(body)
+        put = self.light(f"http://127.0.0.1:{between.server_port}", "put", str(self.folder / "from"), f"{self.bucket}/k")
+        self.assertEqual((commits, put.stderr), ([400], b""))
+        self.assertEqual(self.s3.get_object(Bucket=self.bucket, Key="k")["Body"].read(), body)
 
     def test_o2_several_hosts_share_one_over_tls(self):
         address, token = f"127.0.0.1:{free_ports(1)[0]}", "a token of some length"
