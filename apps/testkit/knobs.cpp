@@ -369,9 +369,21 @@ void draw_disks(drawer& from, knobs& to) {
   }
 }
 
+/// Of every storage node.
+void open_page_doors(std::string& topology) {
+  for (auto at = topology.find("[[node]]"); at != std::string::npos;
+       at = topology.find("[[node]]", at + 1)) {
+    const auto number = topology.at(topology.find('"', at) + 2);
+    const auto rack = topology.find("rack = ", at);
+    if (topology.find("\"storage\"", at) < rack)
+      topology.insert(rack, fmt::format("pages = \"127.0.0.1:7{}06\"\n", number));
+  }
+}
+
 void draw_upkeep(drawer& from, knobs& to) {
   to.keeps_history = to.backed_up && from.one_of<int>("history", {1, 0}) == 1;
   to.renewed = from.one_of<int>("renewed", {0, 1}) == 1;
+  if (to.renewed) open_page_doors(to.topology);
   if (!to.reshaped) return;
   const std::string section = "[objects]\n";
   to.topology.insert(to.topology.find(section) + section.size(),

@@ -45,7 +45,7 @@ struct knobs {
   bool backed_up = false;
   /// Then a second one, of the time of the first.
   bool keeps_history = false;
-  /// An operator renews certificates and the CA.
+  /// An operator renews certificates, the CA and the admin token; storage nodes take tickets.
   bool renewed = false;
 
   /// Of each node's timers, in topology order: 1050 beats 5 % slower. Missing ones are exact.

@@ -154,6 +154,7 @@ assembly::node_options virtual_cluster::options_of(const node_id& name) {
   options.own_threads = false;
   options.sealing_keys = {std::string(32, 'k')};
   options.seed = assembly::credentials{root_of(name).access_key, root_of(name).secret};
+  options.secrets = [&machine] { return machine.tokens; };
   options.checkpoint_bytes = shape_.checkpoint_bytes;
   options.tuning = shape_.tuning;
   options.tuning.release = machine.release;

@@ -100,6 +100,8 @@ public:
 
   /// Its bundle.
   simulation::sim_identity& identity(const node_id& name) { return *machines_.at(name).identity; }
+  /// The admin tokens that count on its machine, the newest first; never none.
+  std::vector<std::string>& tokens(const node_id& name) { return machines_.at(name).tokens; }
 
   /// As SIGSTOP and SIGCONT: no actor of the node runs, what it is sent waits, its timers run out.
   void pause(const node_id& name);
@@ -329,6 +331,7 @@ private:
     std::chrono::nanoseconds disk_excuses_until{0};
     std::unique_ptr<simulation::sim_disk> disk;
     std::unique_ptr<simulation::sim_identity> identity;
+    std::vector<std::string> tokens;
     virtual_mounts mounts;
     virtual_entry s3;
     std::unique_ptr<virtual_front> front;                           // with streams, in its place

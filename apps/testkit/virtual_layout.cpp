@@ -61,6 +61,7 @@ virtual_cluster::machine& virtual_cluster::add_machine(const topology::cluster& 
   made.disk = std::make_unique<simulation::sim_disk>(++parts_ * 7919, shape_.disk_bytes);
   made.disk_luck.seed(parts_);
   made.identity = std::make_unique<simulation::sim_identity>(of.options.name, name);
+  made.tokens = {of.options.name};
   made.random = std::make_shared<crypto::seeded_random>(++parts_ * 104729);
   made.load = std::make_shared<virtual_load>(parts_ * 86028121);
   made.counts = std::make_shared<metrics>();

@@ -11,7 +11,7 @@ namespace dunlin {
 
 namespace {
 
-constexpr std::array<std::string_view, 59> names = {
+constexpr std::array<std::string_view, 60> names = {
     "none",
     "old_term_commit_by_counting",
     "answer_before_fsync",
@@ -71,6 +71,7 @@ constexpr std::array<std::string_view, 59> names = {
     "history_left_behind",
     "former_ca_dropped_early",
     "coming_taken_unfilled",
+    "former_token_refused",
 };
 
 bug chosen() {

@@ -67,6 +67,7 @@ enum class bug : std::uint8_t {
   history_left_behind,
   former_ca_dropped_early,
   coming_taken_unfilled,
+  former_token_refused,
 };
 
 #ifdef DUNLIN_PLANTED

@@ -1,6 +1,7 @@
 #include "runtime/tickets/tickets.hpp"
 
 #include "runtime/crypto/hash.hpp"
+#include "runtime/observe/planted.hpp"
 
 #include <fmt/format.h>
 
@@ -33,6 +34,7 @@ std::string sealer::mark(std::string_view kind, std::string_view bytes) const {
 }
 
 bool sealer::is_mark(std::string_view said, std::string_view kind, std::string_view bytes) const {
+  if (planted(bug::former_token_refused)) return said == mark(kind, bytes);
   return std::ranges::any_of(secrets_(), [&](const std::string& secret) {
     return crypto::constant_time_equal(said, mark_by(secret, kind, bytes));
   });

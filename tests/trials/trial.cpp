@@ -3,6 +3,7 @@
 #include "apps/testkit/faults/chaos.hpp"
 #include "apps/testkit/faults/renewer.hpp"
 #include "apps/testkit/faults/reshaper.hpp"
+#include "apps/testkit/faults/token_renewer.hpp"
 #include "apps/testkit/knobs.hpp"
 #include "runtime/observe/reached.hpp"
 #include "tests/trials/backup_workload.hpp"
@@ -24,6 +25,7 @@
 #include "tests/trials/quota_workload.hpp"
 #include "tests/trials/race_workload.hpp"
 #include "tests/trials/state_checks.hpp"
+#include "tests/trials/ticket_workload.hpp"
 #include "tests/trials/user_workload.hpp"
 #include "tests/trials/version_workload.hpp"
 
@@ -96,11 +98,13 @@ public:
         versions_(*cluster_),
         quotas_(*cluster_),
         pieces_(*cluster_),
+        tickets_(*cluster_),
         lookups_(*cluster_),
         backups_(*cluster_),
         faults_(*cluster_, {.faults = all_faults()}),
         orders_(*cluster_, faults_.unlucky()),
         renewals_(*cluster_),
+        tokens_(*cluster_),
         copies_(*cluster_, faults_.unlucky()),
         moments_(what.seed + 99) {
     faults_.on_strike([this](fault what) {
@@ -136,6 +140,7 @@ public:
       renewals_.equip();
       orders_.on_newcomer([this] { renewals_.equip(); });
       every(700ms, [this] { renewals_.work(); });
+      every(900ms, [this] { tokens_.work(); });
     }
     if (cluster_->shape().reshaped) {
       orders_.begin({"mix/c2", "mix/c3-2", "mix/c5-1", "mix/crowd-2", "mix/hot-1", "kept/b",
@@ -151,6 +156,7 @@ public:
     }
     faults_.end();
     under_faults_ = false;
+    tokens_.finish();
     fail_all("copies", copies_.mistakes());
     pieces_.stop();
     fail_all("orders", orders_.end());
@@ -191,6 +197,7 @@ public:
     report_.operations = cluster_->requests();
     report_.faults = faults_.counts();
     report_.faults.insert(renewals_.counts().begin(), renewals_.counts().end());
+    report_.faults.insert(tokens_.counts().begin(), tokens_.counts().end());
     report_.faults.insert(orders_.counts().begin(), orders_.counts().end());
     std::ranges::merge(faults_.story(), orders_.story(), std::back_inserter(report_.story), {},
                        told_at, told_at);
@@ -250,6 +257,7 @@ private:
     if (cluster_->shape().reshaped) copies_.begin();
     if (cluster_->shape().keeps_history) backups_.keep_history();
     versions_.begin();
+    if (cluster_->shape().renewed) tickets_.begin();
     // A bucket with a quota is not split.
     if (cluster_->shape().reshaped)
       quotas_.begin({"work"});
@@ -284,11 +292,12 @@ private:
     policies_.stop();
     versions_.stop();
     quotas_.stop();
+    tickets_.stop();
     lookups_.stop();
     const auto finished = [this] {
       return clients_.finished() && races_.finished() && buckets_.finished() && users_.finished() &&
              policies_.finished() && versions_.finished() && quotas_.finished() &&
-             pieces_.finished();
+             pieces_.finished() && tickets_.finished();
     };
     if (!cluster_->time().run_until(finished, 120s))
       fail("progress", "the workloads are not through 120 s after the last fault");
@@ -359,6 +368,8 @@ private:
     versions_.read_all(collects_soon() ? 120s : 0s);
     fail_all("versions", versions_.mistakes());
     fail_all("pieces", pieces_.mistakes());
+    tickets_.read_all();
+    fail_all("tickets", tickets_.mistakes());
     quotas_.fill_up();
     fail_all("quotas", quotas_.mistakes());
   }
@@ -524,11 +535,13 @@ private:
   version_workload versions_;
   quota_workload quotas_;
   piece_workload pieces_;
+  ticket_workload tickets_;
   lookup_workload lookups_;
   backup_workload backups_;
   chaos faults_;
   reshaper orders_;
   renewer renewals_;
+  token_renewer tokens_;
   copy_watch copies_;
   std::mt19937_64 moments_;  // when clients hurry
   tick_watch ticks_;

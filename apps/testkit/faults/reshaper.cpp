@@ -130,6 +130,8 @@ void reshaper::add(bool as_successor) {
         "\"127.0.0.1:6{0}01\"\n"
         "bulk = \"127.0.0.1:6{0}02\"\nadmin = \"127.0.0.1:6{0}03\"\n",
         newcomers_, roles.at(drawn == 1 && !has_queues ? 0 : drawn), random_() % 4);
+    if (cluster_.shape().renewed && awaited_text_.find("storage") != std::string::npos)
+      awaited_text_ += fmt::format("pages = \"127.0.0.1:6{}06\"\n", newcomers_);
   }
   const auto nodes = cluster_.nodes_with(awaited_text_);
   if (!as_successor) return give("add_node", applying(nodes));
