@@ -1,4 +1,5 @@
 // Small bodies on disks that change them, and in clusters that are being upgraded.
+#include "apps/assembly/nodes_status.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
 #include "runtime/observe/reached.hpp"
 #include "tests/cluster/topologies.hpp"
@@ -110,6 +111,36 @@ TEST_F(StoredBodies, AGoodCopyThatIsAwayMeansTryAgain) {
   cluster.resume(away);
   cluster.time().run_for(3s);
   EXPECT_EQ(read().body, "bytes");
+}
+
+TEST_F(StoredBodies, AGoodCopyOnALostNodeIsNotWaitedForAndCountsAgainWhenItIsBack) {
+  start();
+  const auto lost = follower(1);
+  damage(cluster.leader_of(1));
+  damage(follower(0));
+  cluster.crash(lost);
+  cluster.time().run_for(5s);
+  const auto with_successor = cluster.nodes_with(R"(
+[[node]]
+name = "n5"
+roles = ["database", "storage"]
+control = "127.0.0.1:7151"
+bulk = "127.0.0.1:7152"
+admin = "127.0.0.1:7153"
+)");
+  v1::LayoutOrder replace;
+  replace.set_action(v1::LayoutOrder::REPLACE);
+  replace.set_node(lost);
+  *replace.add_members() = assembly::to_member(with_successor.back());
+  ASSERT_EQ(cluster.order("n4", replace).refusal(), "");
+  cluster.time().run_for(5s);
+  EXPECT_EQ(read().status, 500);
+  EXPECT_NE(troubles().find("damaged on every replica"), std::string::npos);
+
+  ASSERT_TRUE(cluster.start(lost));
+  cluster.time().run_for(15s);
+  EXPECT_EQ(read().body, "bytes");
+  EXPECT_EQ(troubles().find("damaged on every replica"), std::string::npos);
 }
 
 TEST_F(StoredBodies, FillADiskNoFurtherThanPagesDoAndGiveItsRoomBack) {

@@ -152,7 +152,7 @@ public:
       cluster_->time().run_for(1s);
       look_at_states(second % rows_every == 0);
       if (cluster_->shape().backed_up && second % backups_every == backups_first)
-        backups_.work(14s, faults_.counts().contains("flip_bits") && copies_.saw_a_node_lost());
+        backups_.work(14s, may_lack_good_copies());
     }
     faults_.end();
     under_faults_ = false;
@@ -436,10 +436,22 @@ private:
     fail_all("buckets", stray_buckets());
     check_log_bytes();
     fail_all("ends", cluster_->own_ends());
-    fail_all("error lines", cluster_->error_lines());
+    check_error_lines();
     if (what_.seconds >= full_seconds &&
         (faults_.counts().size() < 3 || cluster_->requests() < operations_min))
       fail("thin", "fewer than 3 kinds of fault or 200 operations");
+  }
+
+  /// Of a quorum of two, one copy may be damaged and the other on a node that nobody waits for.
+  bool may_lack_good_copies() const {
+    return faults_.counts().contains("flip_bits") && copies_.saw_a_node_lost();
+  }
+
+  /// That every object is whole in the end is asked all the same.
+  void check_error_lines() {
+    for (const auto& line : cluster_->error_lines())
+      if (!may_lack_good_copies() || line.find("partition.body_lost") == std::string::npos)
+        fail("error lines", line);
   }
 
   /// Of each page at least. Damage on the one unlucky node is found when it is read.
