@@ -54,6 +54,15 @@ public:
     cluster.time().run_for(3s);
   }
 
+  /// An open request would be answered while the cluster goes, when its client is gone already.
+  ~busy_cluster() {
+    stopped_ = true;
+    cluster.time().run_until([&] { return cluster.open_requests() == 0; }, 120s);
+    cluster.time().run_for(1s);
+  }
+  busy_cluster(const busy_cluster&) = delete;
+  busy_cluster& operator=(const busy_cluster&) = delete;
+
   /// Asks again while it is refused for now.
   v1::LayoutReport give(order::Action action, const node_id& node = {}, partition_id id = 0) {
     order what;
