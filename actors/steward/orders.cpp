@@ -28,6 +28,7 @@ public:
       : draft_{draft}, order_{order}, said_{said} {}
 
   std::vector<std::string> take() {
+    auto before = draft_;
     switch (order_.action()) {
       case v1::LayoutOrder::SHOW: return {};
       case v1::LayoutOrder::MERGE: return {begin_merge(draft_, order_.partition())};
@@ -41,7 +42,7 @@ public:
     }
     sort_members(draft_);
     plan_all(draft_, said_);
-    expect_takers();
+    expect_takers(std::move(before));
     return std::move(changes_);
   }
 
@@ -63,12 +64,18 @@ private:
     return *one;
   }
 
-  /// Of a lost node nothing can be asked: it is replaced as soon as there is room.
-  void expect_takers() const {
+  /// Of a lost node nothing can be asked: it is replaced as soon as there is room. An order is
+  /// not to blame for who had no taker before it, and may be the first step of the way out.
+  void expect_takers(v1::ClusterMap before) const {
     auto left = unrelieved(draft_);
+    if (left.empty()) return;
+    plan_all(before, said_);
+    const auto left_before = unrelieved(before);
     std::erase_if(left, [&](const node_id& name) {
       const auto* one = maps::find_member(draft_, name);
-      return one->lost() && one->state() == v1::Member::SERVING;
+      return (one->lost() && one->state() == v1::Member::SERVING) ||
+             (left_before.contains(name) &&
+              maps::find_member(before, name)->state() == one->state());
     });
     if (!left.empty())
       throw refusal{fmt::format(
@@ -87,7 +94,8 @@ private:
       return;
     }
     if (duties_of(wanted) != duties_of(*known))
-      tell("* node {} takes {}, no longer {}", wanted.name(), duties_of(wanted), duties_of(*known));
+      tell("* node {} takes {}, where it took {}", wanted.name(), duties_of(wanted),
+           duties_of(*known));
     if (wanted.rack() != known->rack())
       tell("* node {} is in rack {}, no longer in {}", wanted.name(), wanted.rack(), known->rack());
     if (wanted.weight() != known->weight())

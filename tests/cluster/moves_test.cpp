@@ -148,6 +148,23 @@ TEST(Moves, ANodeThatNobodyCanRelieveIsNotDrained) {
   EXPECT_EQ(it.give(order::SHOW).epoch(), 1U);  // as it was founded
 }
 
+TEST(Moves, NodesThatHaveLostTheirTakersAreResumedOneByOne) {
+  busy_cluster it{1, 5, "5s"};
+  it.carry_out(order::DRAIN, "n4");
+  it.carry_out(order::DRAIN, "n5");
+  it.cluster.crash("n4");
+  it.cluster.crash("n5");
+  for (const auto* taker : {"n4", "n5"})
+    ASSERT_EQ(it.give(order::RESUME, taker).refusal(), "");
+  for (const auto* giver : {"n1", "n2"})
+    ASSERT_EQ(it.give(order::DRAIN, giver).refusal(), "");
+  it.cluster.time().run_for(15s);
+  ASSERT_TRUE(it.member("n4").lost() && it.member("n5").lost());
+  EXPECT_THAT(it.give(order::DRAIN, "n3").refusal(), HasSubstr("what n3 holds"));
+  for (const auto* giver : {"n1", "n2"})
+    EXPECT_EQ(it.give(order::RESUME, giver).refusal(), "");
+}
+
 TEST(Moves, Q3Q11PartitionsSplitAndMergeAndNoRequestFails) {
   for (const auto seed : seeds(3)) {
     SCOPED_TRACE("seed " + std::to_string(seed));
