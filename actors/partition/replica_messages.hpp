@@ -46,6 +46,7 @@ struct replica_duty {
   std::vector<node_id> holders;  ///< who has a replica and is not lost
   bool coming = false;           ///< this one is new
   std::vector<node_id> queues;
+  std::map<node_id, std::uint32_t> seats{};  ///< of those ordered
 };
 /// The partition has left this node: the replica ends, and its log and state go.
 struct retire {};

@@ -66,11 +66,21 @@ bool replica_turns::may_come(const node_id& name) {
   if (const auto& replica = peer(name); replica && !std::exchange(known->asked, true))
     ask(
         self_, replica, answer_timeout, v1::GetReplicaStatus{},
-        [this, known](const v1::ReplicaStatus& said) {
-          *known = {said.release(), core_->last_index()};
+        [this, known, name](const v1::ReplicaStatus& said) {
+          *known =
+              is_of_earlier_stay(name, said) ? comer{} : comer{said.release(), core_->last_index()};
         },
         [known](const caf::error&) { known->asked = false; });
   return false;
+}
+
+// Its node has not heard of the new seat yet, and will erase this replica when it does.
+bool replica_turns::is_of_earlier_stay(const node_id& name, const v1::ReplicaStatus& said) const {
+  const auto ordered = duty_.seats.find(name);
+  if (!said.has_seat() || ordered == duty_.seats.end() || ordered->second == said.seat())
+    return false;
+  DUNLIN_REACHED("partition.earlier_stay_passed_over");
+  return true;
 }
 
 void replica_turns::on_duty(const replica_duty& duty) {
@@ -107,6 +117,7 @@ void replica_turns::on_retire() {
 void replica_turns::describe_for_steward(v1::ReplicaStatus& to) try {
   const auto verified = !verifying_->from && verifying_->mending == 0 && !verifying_->again;
   to.set_coming(!maps::has(core_->voters(), options_.self) || (duty_.coming && !verified));
+  to.set_seat(seat());
   to.set_requests(requests_.count());
   if (!machine_) return;
   const auto& applied = machine_->configuration();

@@ -81,6 +81,7 @@ private:
   void forget_comers();
   void follow_order();
   bool may_come(const node_id& name);
+  bool is_of_earlier_stay(const node_id& name, const v1::ReplicaStatus& said) const;
   void describe_for_steward(v1::ReplicaStatus& to);
 
   // replica_leading.cpp

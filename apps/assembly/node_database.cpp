@@ -123,6 +123,8 @@ replica_duty duty_of(const node_context& of, const layout& map, const v1::Partit
                     maps::has(is.coming(), of.self.name),
                     of.nodes->queues()};
   std::erase_if(duty.holders, [&](const node_id& name) { return maps::is_lost(map, name); });
+  for (const auto& name : duty.ordered)
+    duty.seats[name] = maps::seat_of(is, name);
   return duty;
 }
 

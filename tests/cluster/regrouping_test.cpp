@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <optional>
 
 using namespace dunlin;
 using namespace std::chrono_literals;
@@ -52,6 +53,27 @@ bool run_until_ordered(virtual_cluster& cluster) {
     return std::ranges::any_of(map.partitions(), [](auto& one) { return one.coming_size() > 0; });
   };
   return cluster.time().driver().run_until(is_ordered, 20s, 1ms);
+}
+
+/// Has the node drained, and resumed after a pause. The first partition in which it then has
+/// another seat, as soon as any node has that map; none: it has kept all its seats.
+std::optional<v1::PartitionRecord> drain_and_resume(virtual_cluster& cluster, const node_id& node,
+                                                    std::chrono::milliseconds pause) {
+  const auto before = cluster.layout();
+  give(cluster, order::DRAIN, node);
+  cluster.time().run_for(pause);
+  give(cluster, order::RESUME, node);
+  std::optional<v1::PartitionRecord> found;
+  const auto is_seated_anew = [&] {
+    const auto map = cluster.layout();
+    for (const auto& one : map.partitions())
+      if (maps::has(maps::find_partition(before, one.id())->nodes(), node) &&
+          maps::has(one.coming(), node))
+        found = one;
+    return found.has_value();
+  };
+  cluster.time().driver().run_until(is_seated_anew, 2s, 100us);
+  return found;
 }
 
 }  // namespace
@@ -125,6 +147,32 @@ TEST(Regrouping, ASnapshotThatNamesTheFoundersIsNotOfferedForEver) {
   give(cluster, order::RESUME, leaver);
   give(cluster, order::DRAIN, laggard);
   EXPECT_TRUE(cluster.time().driver().run_until(has_leaver, 60s, 200ms));
+}
+
+// The node would erase that replica when it hears of its new seat, and the group would lack a
+// voter: with one more emptied disk, for ever.
+TEST(Regrouping, TheReplicaOfAnEarlierStayIsNotTakenForTheOneThatComes) {
+  auto met = 0;
+  for (auto pause = 0ms; pause < 2s && met < 2; pause += 100ms) {
+    SCOPED_TRACE(fmt::format("resumed after {} ms", pause.count()));
+    virtual_cluster cluster{1, four_nodes(4)};
+    start(cluster);
+    const auto steward = cluster.leader_of(0);
+    const auto anew = drain_and_resume(cluster, "n4", pause);
+    if (!anew) continue;
+    cluster.network().cut_both(steward, "n4");
+    cluster.time().run_for(3s);
+    const auto seat = fmt::format("partitions/{}/state.sqlite", maps::seat_of(*anew, "n4"));
+    if (cluster.disk("n4").exists(seat).value() || cluster.leader_of(anew->id()) == steward)
+      continue;
+    ++met;
+    const auto said = cluster.status("n4");
+    for (const auto& replica : said.replicas())
+      EXPECT_FALSE(replica.partition() == anew->id() && replica.order() == anew->order());
+    cluster.network().heal_all();
+    EXPECT_THAT(testkit::check_layout(cluster, 60s), IsEmpty());
+  }
+  EXPECT_GT(met, 0);
 }
 
 TEST(Regrouping, WhatQueuesAndCollectorsAskIsNoLoad) {
