@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <vector>
 
 namespace dunlin {
 
@@ -16,11 +15,19 @@ bool group_clock::differ(std::int64_t one_ms, std::int64_t other_ms) {
 }
 
 void group_clock::hear(const node_id& of, std::int64_t shows_ms, time now) {
+  answered_.insert(of);
   if (shows_ms > 0) ahead_of_time_[of] = shows_ms - now.count();
 }
 
-static std::int64_t middle(std::vector<std::int64_t> clocks, std::int64_t witness_ms) {
-  std::sort(clocks.begin(), clocks.end());
+std::vector<std::int64_t> group_clock::clocks(std::int64_t own_ms, time now) const {
+  std::vector<std::int64_t> all{own_ms};
+  for (const auto& [node, ahead] : ahead_of_time_)
+    all.push_back(ahead + now.count());
+  std::sort(all.begin(), all.end());
+  return all;
+}
+
+static std::int64_t middle(const std::vector<std::int64_t>& clocks, std::int64_t witness_ms) {
   const auto upper = clocks[clocks.size() / 2];
   if (clocks.size() % 2 == 1) return upper;
   const auto lower = clocks[clocks.size() / 2 - 1];
@@ -34,11 +41,19 @@ std::int64_t group_clock::reckon(std::int64_t own_ms, std::int64_t newest_ms, ti
     return now - *alone_behind_since_ < followed_back_after ? newest_ms : own_ms;
   }
   alone_behind_since_.reset();
-  std::vector<std::int64_t> clocks{own_ms};
-  for (const auto& [node, ahead] : ahead_of_time_)
-    clocks.push_back(ahead + now.count());
-  const auto most = middle(std::move(clocks), newest_ms > 0 ? newest_ms : own_ms);
+  const auto most = middle(clocks(own_ms, now), newest_ms > 0 ? newest_ms : own_ms);
   return differ(own_ms, most) ? most : own_ms;
+}
+
+group_clock::doubt group_clock::doubts(std::int64_t own_ms, std::int64_t newest_ms,
+                                       bool log_applied, std::size_t voters, time now) const {
+  if (newest_ms > 0 && !differ(own_ms, newest_ms)) return doubt::none;
+  const auto answered = 1 + answered_.size();
+  if (answered <= voters / 2) return doubt::few_heard;
+  const bool nothing_to_wait_for = log_applied && answered >= voters;
+  if (newest_ms > 0 || nothing_to_wait_for) return doubt::none;
+  const auto all = clocks(own_ms, now);
+  return differ(all[(all.size() - 1) / 2], all[all.size() / 2]) ? doubt::even : doubt::none;
 }
 
 std::map<node_id, std::int64_t> group_clock::astray(std::int64_t group_ms, time now) const {

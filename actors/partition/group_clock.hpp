@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
+#include <vector>
 
 namespace dunlin {
 
@@ -25,15 +27,27 @@ public:
   /// computer may start with a clock of its own and be set right soon.
   std::int64_t reckon(std::int64_t own_ms, std::int64_t newest_ms, time now);
 
+  /// Why `reckon` would be a guess.
+  enum class doubt : std::uint8_t {
+    none,
+    few_heard,  ///< the log does not confirm the own clock, and most voters have not answered
+    even,       ///< as many clocks say one time as another, and the log says none
+  };
+  /// `log_applied`: else it may yet say a time.
+  doubt doubts(std::int64_t own_ms, std::int64_t newest_ms, bool log_applied, std::size_t voters,
+               time now) const;
+
   /// Who shows another time than `group_ms`, and by how much.
   std::map<node_id, std::int64_t> astray(std::int64_t group_ms, time now) const;
-
-  std::size_t heard() const { return ahead_of_time_.size(); }
 
   /// More than right clocks differ.
   static bool differ(std::int64_t one_ms, std::int64_t other_ms);
 
 private:
+  /// In order.
+  std::vector<std::int64_t> clocks(std::int64_t own_ms, time now) const;
+
+  std::set<node_id> answered_;
   std::map<node_id, std::int64_t> ahead_of_time_;
   std::optional<time> alone_behind_since_;
 };

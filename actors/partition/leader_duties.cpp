@@ -40,6 +40,23 @@ std::int64_t time_of_day(self_pointer self) {
   return group.clock.reckon(self->state.options.clock->now_ms(), group.newest_ms, now(self));
 }
 
+static group_clock::doubt doubt_of_time(self_pointer self) {
+  const auto& options = self->state.options;
+  const auto& group = self->state.group;
+  return group.clock.doubts(options.clock->now_ms(), group.newest_ms, group.log_applied,
+                            options.peers.size() + 1, now(self));
+}
+
+static void show_doubt(self_pointer self) {
+  const auto partition = "partition " + std::to_string(self->state.options.partition);
+  const auto about = "time of " + partition;
+  if (doubt_of_time(self) != group_clock::doubt::even) return withdraw(self, about);
+  post(self, about, notices::weight::trouble,
+       partition +
+           " takes no writes: the clocks of its nodes differ, and none is in the majority; set "
+           "them right, or start its other nodes");
+}
+
 static std::string span_text(std::int64_t ms) {
   const auto minutes = std::abs(ms) / 60'000;
   const auto days = (minutes + 12 * 60) / (24 * 60);
@@ -72,6 +89,7 @@ static void on_status(self_pointer self, const node_id& of, const v1::ReplicaSta
   if (of == self->state.options.self) {
     group.agreed = std::max(group.agreed, said.agreed_release());
     group.newest_ms = said.leader_time_ms();
+    group.log_applied = said.applied() >= said.last_index();
     return;
   }
   group.clock.hear(of, said.clock_ms(), now(self));
@@ -127,15 +145,13 @@ void take_peers(self_pointer self, const std::map<node_id, partition_actor>& pee
   }
 }
 
-// A leader whose clock says another time than the log must hear first who is right.
+// A leader whose clock the log does not confirm must hear first who is right: what is stamped a
+// year early expires at once, and an entry that is a year ahead ends locks.
 bool may_propose(self_pointer self) {
   const auto& state = self->state;
   if (state.group.restoring) return false;
-  if (state.group.unanswered == 0) return true;
-  if (!state.group.knows.contains(state.options.self)) return false;
-  const auto majority = (state.options.peers.size() + 1) / 2 + 1;
-  return state.group.newest_ms == 0 || 1 + state.group.clock.heard() >= majority ||
-         !group_clock::differ(state.options.clock->now_ms(), state.group.newest_ms);
+  if (state.group.unanswered > 0 && !state.group.knows.contains(state.options.self)) return false;
+  return doubt_of_time(self) == group_clock::doubt::none;
 }
 
 // ---- releases ----
@@ -199,14 +215,18 @@ static void show_releases(self_pointer self) {
   }
 }
 
-void look(self_pointer self) {
+void look(self_pointer self, const std::function<void()>& ready) {
   auto& state = self->state;
-  if (now(self) >= state.group.ask_next) ask_all(self, [] {});
+  if (doubt_of_time(self) != group_clock::doubt::none || now(self) >= state.group.ask_next)
+    ask_all(self, [self, ready] {
+      if (may_propose(self)) ready();
+    });
   show_clocks(self);
+  show_doubt(self);
   show_releases(self);
   judge_rows(self);
   restore_when_alone(self);
-  if (state.group.proposed || state.group.restoring) return;
+  if (state.group.proposed || !may_propose(self)) return;
   if (const auto known = known_by_all(state);
       known > state.group.agreed && now(self) >= state.group.raise_next) {
     propose_raise(self, known);

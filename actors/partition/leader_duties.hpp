@@ -20,8 +20,8 @@ leader_desk::time now(self_pointer self);
 void begin(self_pointer self, std::function<void()> ready);
 /// Whether rounds may be proposed just now.
 bool may_propose(self_pointer self);
-/// Now and then.
-void look(self_pointer self);
+/// Now and then. `ready` as in `begin`.
+void look(self_pointer self, const std::function<void()>& ready);
 /// Goes on with putting rows right if no round is in flight any more: the log must hold nothing
 /// between the rows as they are and the command that restores them.
 void restore_when_alone(self_pointer self);

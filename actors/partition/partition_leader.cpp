@@ -139,7 +139,7 @@ static void look(self_pointer self) {
   self->delayed_send(self, options.look_interval, caf::tick_atom_v);
   fail(state, state.desk.expire(now(self) - options.answer_timeout), ec::overloaded, {});
   trim_outbox(self);
-  duties::look(self);
+  duties::look(self, [self] { flush(self); });
   if (now(self) < state.expire_next) return;
   state.expire_next = now(self) + options.client_lifetime / 4;
   v1::Command expire;

@@ -62,6 +62,7 @@ struct leader_options {
 struct leader_group {
   group_clock clock;
   std::int64_t newest_ms = 0;              ///< that the log says, as far as is known
+  bool log_applied = false;                ///< all of it, when it said so
   std::map<node_id, std::uint32_t> knows;  ///< releases, of those who have answered
   std::uint32_t agreed = 0;                ///< release that the partition takes
   std::uint32_t raising = 0;               ///< to which it has been proposed to go; 0: none

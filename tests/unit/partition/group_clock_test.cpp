@@ -41,6 +41,25 @@ TEST(GroupClock, ALoneClockIsFollowedBackAfterAWhile) {
   EXPECT_EQ(clock.reckon(noon, noon + year, 10min), noon);
 }
 
+TEST(GroupClock, DoubtsOnlyWhereWaitingCanTellMore) {
+  using doubt = group_clock::doubt;
+  group_clock clock;
+  EXPECT_EQ(clock.doubts(noon, 0, true, 1, 0ms), doubt::none) << "alone";
+  EXPECT_EQ(clock.doubts(noon, noon, false, 3, 0ms), doubt::none) << "the log confirms it";
+  EXPECT_EQ(clock.doubts(noon, 0, true, 3, 0ms), doubt::few_heard);
+  clock.hear("n2", noon + year, 0ms);
+  EXPECT_EQ(clock.doubts(noon + year, 0, false, 3, 0ms), doubt::none);
+  EXPECT_EQ(clock.doubts(noon, 0, true, 3, 0ms), doubt::even);
+  EXPECT_EQ(clock.doubts(noon, 0, false, 2, 0ms), doubt::even) << "the log may yet decide";
+  EXPECT_EQ(clock.doubts(noon, 0, true, 2, 0ms), doubt::none) << "nobody else will";
+}
+
+TEST(GroupClock, APeerOfTheFirstReleaseAnswersThoughItShowsNoTime) {
+  group_clock clock;
+  clock.hear("n2", 0, 0ms);
+  EXPECT_EQ(clock.doubts(noon, 0, false, 3, 0ms), group_clock::doubt::none);
+}
+
 TEST(GroupClock, SaysWhoIsAstrayAndByHowMuch) {
   group_clock clock;
   clock.hear("n2", noon + year, 0ms);

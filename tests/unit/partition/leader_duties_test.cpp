@@ -263,6 +263,50 @@ TEST_F(LeaderDuties, AClusterThatWasOffForMonthsHasTheTimeOfItsDayAtOnce) {
   EXPECT_EQ(batch(0).leader_time_ms(), noon);
 }
 
+TEST_F(LeaderDuties, OfTwoClocksNoneIsBelievedBeforeTheLogIsApplied) {
+  agree();
+  clock.ms -= year;
+  group.at("n3").answers = false;
+  elect();
+  ask_for_anything();
+  world.advance(3s, 100ms);
+  ASSERT_THAT(rounds, IsEmpty()) << "what it stamps a year early would expire at once";
+  group.at("n1").says.set_leader_time_ms(noon - 60'000);
+  world.advance(1s, 100ms);
+  ASSERT_EQ(rounds.size(), 1u);
+  EXPECT_NEAR(static_cast<double>(batch(0).leader_time_ms()), static_cast<double>(noon), 5000.0);
+}
+
+TEST_F(LeaderDuties, ANewPartitionWaitsForAThirdClockWhereTwoDifferAndSaysSo) {
+  agree();
+  clock.ms += year;
+  group.at("n3").answers = false;
+  elect();
+  world.advance(90s, 500ms);
+  ASSERT_THAT(rounds, IsEmpty()) << "nor does a round of the leader's own carry a guess";
+  EXPECT_THAT(troubles(), ElementsAre(HasSubstr("partition 7 takes no writes")));
+  group.at("n3").answers = true;
+  world.advance(2s, 100ms);
+  ask_for_anything();
+  ASSERT_FALSE(rounds.empty());
+  EXPECT_NEAR(static_cast<double>(batch(0).leader_time_ms()), static_cast<double>(noon), 5000.0);
+  EXPECT_THAT(troubles(), IsEmpty());
+}
+
+TEST_F(LeaderDuties, AClockThatDiffersFromTheLogIsNotBelievedBecauseNobodyAnswers) {
+  agree();
+  clock.ms += year;
+  group.at("n1").says.set_leader_time_ms(noon);
+  group.at("n2").answers = group.at("n3").answers = false;
+  elect();
+  ask_for_anything();
+  ASSERT_THAT(rounds, IsEmpty()) << "a year would end locks";
+  group.at("n2").answers = true;
+  world.advance(1s, 100ms);
+  ASSERT_EQ(rounds.size(), 1u);
+  EXPECT_NEAR(static_cast<double>(batch(0).leader_time_ms()), static_cast<double>(noon), 5000.0);
+}
+
 TEST_F(LeaderDuties, AReplicaThatHoldsOtherRowsThanMostTakesTheLeaders) {
   agree();
   elect();
