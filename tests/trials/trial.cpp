@@ -7,23 +7,21 @@
 #include "apps/testkit/knobs.hpp"
 #include "runtime/observe/reached.hpp"
 #include "tests/trials/backup_workload.hpp"
-#include "tests/trials/brake_check.hpp"
 #include "tests/trials/bucket_policy_workload.hpp"
 #include "tests/trials/bucket_workload.hpp"
 #include "tests/trials/cache_checks.hpp"
 #include "tests/trials/client_workload.hpp"
 #include "tests/trials/clock_check.hpp"
 #include "tests/trials/copy_watch.hpp"
+#include "tests/trials/findings.hpp"
 #include "tests/trials/hang_check.hpp"
 #include "tests/trials/layout_check.hpp"
-#include "tests/trials/line_checks.hpp"
 #include "tests/trials/lookup_workload.hpp"
-#include "tests/trials/page_ledger.hpp"
 #include "tests/trials/piece_workload.hpp"
-#include "tests/trials/quiet_checks.hpp"
 #include "tests/trials/quota_check.hpp"
 #include "tests/trials/quota_workload.hpp"
 #include "tests/trials/race_workload.hpp"
+#include "tests/trials/rest_checks.hpp"
 #include "tests/trials/state_checks.hpp"
 #include "tests/trials/ticket_workload.hpp"
 #include "tests/trials/user_workload.hpp"
@@ -47,23 +45,17 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t last_events = 80;     // of a failure: what a person reads, and a pipe carries
-constexpr int failures_max = 8;             // of one checker: the others may say more about it
 constexpr std::uint64_t hurries_every = 8;  // of so many faults clients are busy about one,
 constexpr std::uint64_t hurries_about_leaders = 2;  // and of so many that may unseat a leader
 constexpr std::uint32_t rows_every = 15;            // seconds: all rows of a partition are not free
 constexpr std::uint32_t backups_every = 20, backups_first = 12;  // seconds: it takes, then restores
-constexpr std::uint64_t brakes_every = 4;   // of so many seeds that collect soon: four hundred PUTs
 constexpr std::uint32_t full_seconds = 60;  // shorter trials promise no number of operations
 constexpr std::uint64_t operations_min = 200;
 constexpr std::size_t states_max = 50'000;  // of the search for an order, per key
 constexpr std::size_t undecided_max = 3;    // keys of some thirty: a soak allows far less
 
-/// For all that mends itself after the faults, together: copies of pages, replicas that lag, moves.
-constexpr auto time_to_settle = 70s;
 /// Merges follow each other, and each waits until nobody repeats a command.
 constexpr auto time_to_move = 240s;
-/// Leaders write entries of their own, so replicas are equal only from time to time.
-constexpr auto time_to_agree = 10s;
 /// Of so many seeds one idles for a minute anyway: a cluster can also go wrong by being left alone.
 constexpr std::uint64_t rests_every = 13;
 
@@ -157,41 +149,34 @@ public:
     faults_.end();
     under_faults_ = false;
     tokens_.finish();
-    fail_all("copies", copies_.mistakes());
+    found_.add_all("copies", copies_.mistakes());
     pieces_.stop();
-    fail_all("orders", orders_.end());
+    found_.add_all("orders", orders_.end());
     await_progress();
-    fail_all("renewal", renewals_.mistakes());
+    found_.add_all("renewal", renewals_.mistakes());
     await_moves();
-    fail_all("hung disk",
-             check_hung_disk(*cluster_,
-                             static_cast<partition_id>(
-                                 what_.seed % (cluster_->topology().options.partitions + 1))));
-    fail_all("clocks", check_clocks(*cluster_));
+    found_.add_all("hung disk",
+                   check_hung_disk(
+                       *cluster_, static_cast<partition_id>(
+                                      what_.seed % (cluster_->topology().options.partitions + 1))));
+    found_.add_all("clocks", check_clocks(*cluster_));
     if (cluster_->shape().backed_up) backups_.finish();
-    fail_all("backup", backups_.mistakes());
+    found_.add_all("backup", backups_.mistakes());
     check_answers();
     check_coherence();
     await_moves();
-    settled_by_ = cluster_->time().now() + time_to_settle;
-    if (what_.seed % rests_every == 0) cluster_->time().run_for(60s);
-    check_streams();
     check_rest();
-    check_leftovers();
     check_end();
-  }
-
-  void fail(const std::string& checker, const std::string& text) {
-    if (++failed_[checker] <= failures_max) report_.failures.push_back(checker + ": " + text);
   }
 
   /// It cannot go on, not even to let the cluster end: what threw may throw again.
   void give_up(const std::string& checker, const std::string& text) {
-    fail(checker, text);
+    found_.add(checker, text);
     ends_ = false;
   }
 
   trial_report report() {
+    report_.failures = found_.all();
     report_.history = cluster_->history();
     if (report_.virtual_seconds == 0) report_end();
     report_.operations = cluster_->requests();
@@ -226,24 +211,10 @@ private:
     if (!what_.trace && trace_.size() > last_events) trace_.pop_front();
   }
 
-  void fail_all(const std::string& checker, const std::vector<std::string>& texts) {
-    for (const auto& text : texts)
-      fail(checker, text);
-  }
-
-  std::chrono::seconds left_to_settle() const {
-    return std::max(0s,
-                    std::chrono::floor<std::chrono::seconds>(settled_by_ - cluster_->time().now()));
-  }
-
-  void settle(const std::function<bool()>& is_settled) {
-    cluster_->time().driver().run_until(is_settled, left_to_settle(), 2s);
-  }
-
   bool prepare() {
     cluster_->start_all();
     if (!cluster_->wait_until_ready(20s)) {
-      fail("progress", "a new cluster is not ready within 20 s");
+      found_.add("progress", "a new cluster is not ready within 20 s");
       return false;
     }
     actors_ = cluster_->time().system().registry().running();
@@ -251,7 +222,7 @@ private:
     for (const auto* bucket : {"/work", "/mix"}) {
       const auto status = cluster_->call(cluster_->access_nodes().front(), "PUT", bucket).status;
       if (status == 200) continue;
-      fail("progress", fmt::format("creating a bucket answered {}", status));
+      found_.add("progress", fmt::format("creating a bucket answered {}", status));
       return false;
     }
     if (cluster_->shape().reshaped) copies_.begin();
@@ -285,7 +256,7 @@ private:
       cluster_->start_all();
     }
     if (!cluster_->wait_until_ready(15s))
-      fail("progress", "not every node is ready 15 s after the last fault");
+      found_.add("progress", "not every node is ready 15 s after the last fault");
     clients_.stop();
     buckets_.stop();
     users_.stop();
@@ -300,13 +271,13 @@ private:
              pieces_.finished() && tickets_.finished();
     };
     if (!cluster_->time().run_until(finished, 120s))
-      fail("progress", "the workloads are not through 120 s after the last fault");
+      found_.add("progress", "the workloads are not through 120 s after the last fault");
     check_times();
     cluster_->time().run_for(3s);
   }
 
   void await_moves() {
-    if (cluster_->shape().reshaped) fail_all("layout", check_layout(*cluster_, time_to_move));
+    if (cluster_->shape().reshaped) found_.add_all("layout", check_layout(*cluster_, time_to_move));
   }
 
   /// A node answers within 30 s. A session waits longer, so that it hears what a node has to say:
@@ -321,57 +292,35 @@ private:
     }
     const auto look = [this](const char* what, const auto& longest, std::chrono::seconds bound) {
       if (longest.took > bound)
-        fail("progress", fmt::format("{} {} {} ms", longest.request, what, longest.took.count()));
+        found_.add("progress",
+                   fmt::format("{} {} {} ms", longest.request, what, longest.took.count()));
     };
     look("was answered after", cluster_->longest_answer(), answer);
     look("was given up after", cluster_->longest_silence(), silence);
   }
 
-  void check_streams() {
-    if (!cluster_->clients()) return;
-    fail_all("asked twice", cluster_->asked().mistakes());
-    if (const auto garbled = cluster_->clients()->counts().garbled; garbled > 0)
-      fail("garbled", fmt::format("{} answers that are not HTTP", garbled));
-    check_lines();
-    // Sessions go when they are told, and the entries let them.
-    cluster_->clients()->leave();
-    cluster_->time().run_for(1s);
-    for (const auto& name : cluster_->access_nodes())
-      if (const auto left = cluster_->connections(name); left > 0)
-        fail("leaks", fmt::format("{} has {} connections of nobody", name, left));
-    for (const auto& name : cluster_->nodes())
-      if (const auto left = cluster_->lines(name); left > 0)
-        fail("leaks", fmt::format("{} has {} lines of nobody", name, left));
-  }
-
-  void check_lines() {
-    settle([this] { return stray_lines(*cluster_).empty() && open_moves(*cluster_).empty(); });
-    fail_all("leaks", stray_lines(*cluster_));
-    fail_all("moves", open_moves(*cluster_));
-  }
-
   void check_answers() {
     clients_.read_all();
-    fail_all("answers", clients_.history().mistakes());
-    fail_all("listings", clients_.mistakes());
-    fail_all("linearizable", clients_.history().judge_all(states_max));
+    found_.add_all("answers", clients_.history().mistakes());
+    found_.add_all("listings", clients_.mistakes());
+    found_.add_all("linearizable", clients_.history().judge_all(states_max));
     report_.histories = clients_.history().histories().size();
     report_.undecided = clients_.history().undecided();
     if (report_.undecided > undecided_max)
-      fail("thin", fmt::format("{} of {} histories were too hard to judge", report_.undecided,
-                               report_.histories));
+      found_.add("thin", fmt::format("{} of {} histories were too hard to judge", report_.undecided,
+                                     report_.histories));
     // Until then a node may serve what it knew before the last change.
     cluster_->time().run_for(cluster_->topology().options.caches.at("object").staleness_max);
     races_.check_all();
-    fail_all("races", races_.mistakes());
+    found_.add_all("races", races_.mistakes());
     // Rounds that failed put the next one off by up to sixteen times.
-    versions_.read_all(collects_soon() ? 120s : 0s);
-    fail_all("versions", versions_.mistakes());
-    fail_all("pieces", pieces_.mistakes());
+    versions_.read_all(collects_soon(*cluster_) ? 120s : 0s);
+    found_.add_all("versions", versions_.mistakes());
+    found_.add_all("pieces", pieces_.mistakes());
     tickets_.read_all();
-    fail_all("tickets", tickets_.mistakes());
+    found_.add_all("tickets", tickets_.mistakes());
     quotas_.fill_up();
-    fail_all("quotas", quotas_.mistakes());
+    found_.add_all("quotas", quotas_.mistakes());
   }
 
   /// Last of those that make requests: nothing changes any more.
@@ -379,18 +328,19 @@ private:
     buckets_.read_all();
     users_.read_all();
     policies_.read_all();
-    fail_all("access", users_.mistakes());
-    fail_all("access", policies_.mistakes());
-    fail_all("answers", buckets_.mistakes());
-    fail_all("buckets in time", buckets_.judge_all(states_max));
-    fail_all("hearing", check_hearing(*cluster_, 20s));
+    found_.add_all("access", users_.mistakes());
+    found_.add_all("access", policies_.mistakes());
+    found_.add_all("answers", buckets_.mistakes());
+    found_.add_all("buckets in time", buckets_.judge_all(states_max));
+    found_.add_all("hearing", check_hearing(*cluster_, 20s));
     auto buckets = buckets_.names();
     for (auto& name : policies_.names())
       buckets.push_back(std::move(name));
-    fail_all("caches", check_caches(*cluster_, {buckets, users_.access_keys(), users_.policies()}));
-    fail_all("look-ups", lookups_.mistakes());
-    fail_all("staleness", check_staleness(*cluster_));
-    fail_all("samples", lookups_.sampled_wrong());
+    found_.add_all("caches",
+                   check_caches(*cluster_, {buckets, users_.access_keys(), users_.policies()}));
+    found_.add_all("look-ups", lookups_.mistakes());
+    found_.add_all("staleness", check_staleness(*cluster_));
+    found_.add_all("samples", lookups_.sampled_wrong());
   }
 
   /// What must hold at any moment: of the ticks of all replicas, now and then of the rows of one.
@@ -408,11 +358,11 @@ private:
   /// False: a fault of the node's disk has met the look itself.
   bool look_at_state(partition_id id, kv_store& state, bool at_rows) {
     try {
-      fail_all("ticks", ticks_.observe(id, state_of(state)));
+      found_.add_all("ticks", ticks_.observe(id, state_of(state)));
       if (!at_rows) return true;
       const auto rows = served_rows(state);
-      fail_all("state", check_rows(rows));
-      if (id != 0) fail_all("quotas", check_quotas(rows));
+      found_.add_all("state", check_rows(rows));
+      if (id != 0) found_.add_all("quotas", check_quotas(rows));
       return true;
     } catch (const store_error&) {
       return false;
@@ -420,102 +370,25 @@ private:
   }
 
   void check_rest() {
-    for (const auto& name : cluster_->nodes())
-      if (!cluster_->runs(name)) fail("progress", name + " is down though the faults are over");
-    if (cluster_->open_requests() > 0)
-      fail("in flight",
-           fmt::format("{} requests are without an answer", cluster_->open_requests()));
-    settle([this] {
-      return check_pages(*cluster_, whole_copies()).empty() && stray_buckets().empty();
-    });
-    fail_all("replicas", check_states(*cluster_, left_to_settle() + time_to_agree));
-    fail_all("pages", check_pages(*cluster_, whole_copies()));
-    fail_all("raft", cluster_->violations());
+    rest_checks rest(*cluster_, found_,
+                     {.bits_flipped = faults_.counts().contains("flip_bits"),
+                      .may_lack_good_copies = may_lack_good_copies()});
+    if (what_.seed % rests_every == 0) cluster_->time().run_for(60s);
+    rest.check_streams();
+    rest.check_copies();
     await_moves();
     look_at_states(true);
-    fail_all("buckets", stray_buckets());
-    check_log_bytes();
-    fail_all("ends", cluster_->own_ends());
-    check_error_lines();
+    rest.check_nodes();
     if (what_.seconds >= full_seconds &&
         (faults_.counts().size() < 3 || cluster_->requests() < operations_min))
-      fail("thin", "fewer than 3 kinds of fault or 200 operations");
+      found_.add("thin", "fewer than 3 kinds of fault or 200 operations");
+    rest.check_actors(actors_);
+    if (collects_soon(*cluster_)) rest.check_collection(faults_.greatest_lead());
   }
 
   /// Of a quorum of two, one copy may be damaged and the other on a node that nobody waits for.
   bool may_lack_good_copies() const {
     return faults_.counts().contains("flip_bits") && copies_.saw_a_node_lost();
-  }
-
-  /// That every object is whole in the end is asked all the same.
-  void check_error_lines() {
-    for (const auto& line : cluster_->error_lines())
-      if (!may_lack_good_copies() || line.find("partition.body_lost") == std::string::npos)
-        fail("error lines", line);
-  }
-
-  /// Of each page at least. Damage on the one unlucky node is found when it is read.
-  std::uint32_t whole_copies() const {
-    const auto& options = cluster_->topology().options;
-    const auto damaged = faults_.counts().contains("flip_bits");
-    return std::min(options.write_quorum, options.object_replicas - (damaged ? 1 : 0));
-  }
-
-  std::vector<std::string> stray_buckets() {
-    std::vector<std::string> found;
-    const auto root = any_rows(0);
-    for (const auto id : cluster_->bucket_partitions())
-      if (const auto rows = any_rows(id); root && rows)
-        for (auto& text : check_buckets(*root, *rows))
-          found.push_back(std::move(text));
-    return found;
-  }
-
-  std::optional<partition_rows> any_rows(partition_id id) {
-    for (const auto& name : cluster_->partition_nodes(id))
-      if (const auto state = cluster_->state(name, id)) return served_rows(*state);
-    fail("progress", fmt::format("partition {} has no replica that runs", id));
-    return std::nullopt;
-  }
-
-  void check_log_bytes() {
-    for (const auto& name : cluster_->nodes()) {
-      std::uint64_t bytes = 0;
-      for (const auto& [path, size] : cluster_->disk(name).durable_files("wal"))
-        bytes += size;
-      if (bytes > cluster_->topology().options.wal_bytes_max)
-        fail("bounds", fmt::format("the log of {} has {} bytes", name, bytes));
-    }
-  }
-
-  bool collects_soon() const {
-    const auto& tuning = cluster_->shape().tuning;
-    return tuning.collect_interval <= 3s && tuning.garbage_grace <= 8s &&
-           tuning.sweep_interval <= 20s && tuning.orphan_age <= 15s &&
-           cluster_->topology().options.replica_sets <= 16;
-  }
-
-  /// Nothing stays in flight for ever, and in clusters that collect soon enough to wait for it
-  /// nothing stays on disk that nobody names.
-  void check_leftovers() {
-    auto& time = cluster_->time();
-    const auto running = [&] { return time.system().registry().running(); };
-    const auto nodes = cluster_->nodes().size();
-    // Each node makes a stub of a remote role when it first needs it.
-    auto stubs = nodes * (nodes - 1) * (cluster_->topology().options.partitions + 4) + nodes;
-    if (cluster_->shape().reshaped) stubs += actors_of_growth(*cluster_, actors_);
-    if (!time.run_until([&] { return running() <= actors_ + stubs; }, 120s))
-      fail("in flight", fmt::format("{} actors run, {} at first", running(), actors_));
-    const auto& tuning = cluster_->shape().tuning;
-    if (!collects_soon()) return;
-    // Rounds that failed put the next one off by up to sixteen times; a sweep takes a second a set.
-    fail_all("leaks", check_collected(*cluster_,
-                                      faults_.greatest_lead() + 20 * tuning.sweep_interval + 60s));
-    fail_all("pages after collection", check_pages(*cluster_, whole_copies()));
-    // Brakes are by partition: one that splits by itself would leave too few objects in each.
-    const auto& options = cluster_->topology().options;
-    if (what_.seed % brakes_every == 0 && options.split_bytes + options.split_rate == 0)
-      fail_all("brake", check_brake(*cluster_, "mix"));
   }
 
   /// Whatever lives on after its node is in a circle, or waits for what never comes.
@@ -526,8 +399,8 @@ private:
     auto& time = cluster_->time();
     ends_ = time.run_until([&] { return time.system().registry().running() == 0; }, 30min);
     if (!ends_)
-      fail("in flight", fmt::format("{} actors live on without their nodes",
-                                    time.system().registry().running()));
+      found_.add("in flight", fmt::format("{} actors live on without their nodes",
+                                          time.system().registry().running()));
   }
 
   /// As it was before the nodes went.
@@ -557,12 +430,11 @@ private:
   copy_watch copies_;
   std::mt19937_64 moments_;  // when clients hurry
   tick_watch ticks_;
-  std::chrono::nanoseconds settled_by_{};
   std::size_t actors_ = 0;  // of a cluster at rest
   bool under_faults_ = true;
   bool ends_ = true;
   std::deque<std::string> trace_;
-  std::map<std::string, int> failed_;  // by checker
+  findings found_;
   trial_report report_;
 };
 
