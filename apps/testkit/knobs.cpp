@@ -352,32 +352,34 @@ void draw_moves(drawer& from, knobs& to) {
   to.tuning.survey_interval = from.one_of<time>("survey interval", {2s, 700ms, 10s});
 }
 
+/// Gives each of them the line that `line_of` makes of its name.
+template <class LineOf>
+void add_to_storage_nodes(std::string& topology, LineOf line_of) {
+  for (auto at = topology.find("[[node]]"); at != std::string::npos;
+       at = topology.find("[[node]]", at + 1)) {
+    const auto name = topology.substr(topology.find('"', at) + 1, 2);
+    const auto rack = topology.find("rack = ", at);
+    if (topology.find("\"storage\"", at) < rack) topology.insert(rack, line_of(name));
+  }
+}
+
 /// Two small ones, which fill up, and a large one. The first is the node's folder.
 void draw_disks(drawer& from, knobs& to) {
   if (!to.reshaped || from.one_of<int>("several disks", {1, 0}) == 0) return;
   const std::string large = from.one_of<const char*>("class of the large disk", {"hdd", "ssd"});
-  for (auto at = to.topology.find("[[node]]"); at != std::string::npos;
-       at = to.topology.find("[[node]]", at + 1)) {
-    const auto name = to.topology.substr(to.topology.find('"', at) + 1, 2);
-    const auto rack = to.topology.find("rack = ", at);
-    if (to.topology.find("\"storage\"", at) > rack) continue;
-    to.topology.insert(rack,
-                       fmt::format("disks = [{{ folder = \"/virtual/{0}\", bytes_max = "
-                                   "\"2MiB\" }}, {{ folder = \"/{0}/a\", bytes_max = "
-                                   "\"4MiB\" }}, {{ folder = \"/{0}/b\", class = \"{1}\" }}]\n",
-                                   name, large));
-  }
+  add_to_storage_nodes(to.topology, [&](const std::string& name) {
+    return fmt::format(
+        "disks = [{{ folder = \"/virtual/{0}\", bytes_max = "
+        "\"2MiB\" }}, {{ folder = \"/{0}/a\", bytes_max = "
+        "\"4MiB\" }}, {{ folder = \"/{0}/b\", class = \"{1}\" }}]\n",
+        name, large);
+  });
 }
 
-/// Of every storage node.
 void open_page_doors(std::string& topology) {
-  for (auto at = topology.find("[[node]]"); at != std::string::npos;
-       at = topology.find("[[node]]", at + 1)) {
-    const auto number = topology.at(topology.find('"', at) + 2);
-    const auto rack = topology.find("rack = ", at);
-    if (topology.find("\"storage\"", at) < rack)
-      topology.insert(rack, fmt::format("pages = \"127.0.0.1:7{}06\"\n", number));
-  }
+  add_to_storage_nodes(topology, [](const std::string& name) {
+    return fmt::format("pages = \"127.0.0.1:7{}06\"\n", name.back());
+  });
 }
 
 void draw_upkeep(drawer& from, knobs& to) {
