@@ -5,6 +5,7 @@
 #include "actors/partition/machine/undo_log.hpp"
 #include "runtime/disk/crc32c.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace dunlin::machine {
@@ -37,25 +38,38 @@ std::optional<current_object> version_at(const context& at, const std::string& r
   return current_object{row, std::move(*record)};
 }
 
-/// Visits records of versions from a place on: those of table::objects, then those whose bodies the
-/// undo log keeps. Answers the place at which `visit` said false; empty: it never did.
+/// Visits records of versions from a place on: those of table::objects, then those whose bodies a
+/// moment keeps, then the undo log. Answers the place at which `visit` said false; empty: it never
+/// did.
 template <class Visit>
-std::string each_record(kv_store& store, const std::string& from, Visit visit) {
+std::string each_record(const context& at, const std::string& from, Visit visit) {
   static const std::string behind_objects(sizeof(std::uint64_t) + keys::id_bytes + 2, '\xff');
   std::string next;
-  const auto in_log = from.starts_with(behind_objects);
-  if (!in_log)
-    store.scan(table::objects, from, [&](std::string_view row, std::string_view value) {
+  const auto in_meta = from.starts_with(behind_objects);
+  if (!in_meta)
+    at.store.scan(table::objects, from, [&](std::string_view row, std::string_view value) {
       if (!visit(row, value)) next = row;
       return next.empty();
     });
-  if (!next.empty()) return next;
-  const auto first = in_log ? from.substr(behind_objects.size()) : std::string(undo_prefix);
-  store.scan(table::meta, first, [&](std::string_view row, std::string_view entry) {
-    if (!row.starts_with(undo_prefix)) return false;
-    if (!visit(row, has_own_body(entry) ? entry.substr(1) : std::string_view{}))
-      next = behind_objects + std::string(row);
-    return next.empty();
+  const auto first = in_meta ? from.substr(behind_objects.size()) : std::string{};
+  const auto each_entry = [&](const std::string& prefix, auto visit_entry) {
+    if (!next.empty()) return;
+    at.store.scan(table::meta, std::max(first, prefix),
+                  [&](std::string_view row, std::string_view entry) {
+                    if (!row.starts_with(prefix)) return false;
+                    if (!visit_entry(row, entry)) next = behind_objects + std::string(row);
+                    return next.empty();
+                  });
+  };
+  const auto formers = former_row(table::objects, {});
+  if (at.state.has_moment())
+    each_entry(formers, [&](std::string_view row, std::string_view entry) {
+      row.remove_prefix(formers.size());
+      const auto kept = !entry.empty() && !at.store.get(table::objects, row);
+      return visit(row, kept ? entry.substr(1) : std::string_view{});
+    });
+  each_entry(std::string(undo_prefix), [&](std::string_view row, std::string_view entry) {
+    return visit(row, has_own_body(entry) ? entry.substr(1) : std::string_view{});
   });
   return next;
 }
@@ -103,7 +117,7 @@ partition_machine::scrubbed partition_machine::scrub_bodies(const std::string& f
   using namespace machine;
   scrubbed done;
   auto rows_left = count * rows_a_body;
-  done.next = each_record(context_->store, from, [&](std::string_view row, std::string_view value) {
+  done.next = each_record(*context_, from, [&](std::string_view row, std::string_view value) {
     if (count == 0 || rows_left-- == 0) return false;
     // A record that cannot be read is the comparison's to mend.
     current_object version{std::string(row), {}};

@@ -271,3 +271,17 @@ TEST_F(MachineHistory, ABodyThatItKeepsIsMendedLikeAnyOther) {
   EXPECT_TRUE(machine->mend_body(row, "first"));
   EXPECT_EQ(as_of(then_ms), (contents{{"k", "first"}}));
 }
+
+TEST_F(MachineHistory, NoBodyIsMissedWhileItIsWoundBack) {
+  change(1000);
+  const auto then = now;
+  const auto then_ms = now_ms++;
+  change(1000);
+  const auto change_and_verify = [&] {
+    change(20);
+    const auto found = machine->scrub_bodies({}, 100'000);
+    EXPECT_EQ(found.next, "");
+    EXPECT_EQ(found.damaged.size(), 0);
+  };
+  EXPECT_EQ(as_of(then_ms, change_and_verify), then);
+}

@@ -112,6 +112,31 @@ TEST_F(MachineMoments, U6ShowsWhatWasWhileAllChangesAndKeepsNothingAfterwards) {
   EXPECT_EQ(rows_in(table::bodies), now.size());
 }
 
+TEST_F(MachineMoments, ABodyThatOnlyItKeepsIsVerifiedLikeAnyOther) {
+  run(put_small("replaced", "first"));
+  std::string row;
+  store.scan(table::bodies, "", [&](std::string_view key, auto) {
+    row = key;
+    return false;
+  });
+  begin();
+  run(put_small("replaced", "second"));
+  run(put_small("new", "third"));
+  store.put(table::bodies, row, "burst");
+  for (const std::size_t at_once : {1, 100}) {
+    std::vector<std::string> damaged;
+    std::string from;
+    do {
+      const auto found = machine->scrub_bodies(from, at_once);
+      damaged.insert(damaged.end(), found.damaged.begin(), found.damaged.end());
+      from = found.next;
+    } while (!from.empty());
+    EXPECT_EQ(damaged, std::vector{row}) << at_once;
+  }
+  EXPECT_TRUE(machine->mend_body(row, "first"));
+  EXPECT_EQ(shown([] {}).at("replaced"), "first");
+}
+
 TEST_F(MachineMoments, PagesThatItNamesAreNoGarbageUntilItLapses) {
   run(put("before", 1));
   run(put("kept", 2));
