@@ -74,10 +74,11 @@ void replica_turns::verify_bodies() try {
   auto found = machine_->scrub_bodies(*pass.from, new_bodies_a_tick);
   pass.from = found.next.empty() ? std::nullopt : std::optional{std::move(found.next)};
   pass.mending = found.damaged.size();
+  // Before it was mended, damage may have been copied to a row that the pass has behind it.
   for (const auto& row : found.damaged)
-    mend(row, [of = verifying_](bool settled) {
+    mend(row, [this, row, of = verifying_](bool settled) {
       --of->mending;
-      of->again = of->again || !settled;
+      of->again = of->again || !settled || !is_damaged(row);
     });
 } catch (const store_error& error) {
   stop("verify", error.code(), error.what());
@@ -156,6 +157,8 @@ bool replica_turns::take_body(const std::string& row, const v1::QueryReply& said
   DUNLIN_REACHED("partition.body_mended");
   log::info("partition.body_mended", {{"partition", options_.id}});
   ++uncommitted_entries_;
+  mends_ = mends::waiting;
+  bytes_since_checkpoint_ = options_.checkpoint_bytes;
   return true;
 } catch (const store_error& error) {
   stop("mend", error.code(), error.what());

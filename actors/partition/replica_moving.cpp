@@ -115,7 +115,8 @@ void replica_turns::on_retire() {
 }
 
 void replica_turns::describe_for_steward(v1::ReplicaStatus& to) try {
-  const auto verified = !verifying_->from && verifying_->mending == 0 && !verifying_->again;
+  const auto verified = !verifying_->from && verifying_->mending == 0 && !verifying_->again &&
+                        mends_ == mends::durable;
   to.set_coming(!maps::has(core_->voters(), options_.self) || (duty_.coming && !verified));
   to.set_seat(seat());
   to.set_requests(requests_.count());

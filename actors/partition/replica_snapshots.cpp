@@ -70,22 +70,25 @@ void replica_turns::checkpoint() {
   if (checkpointing_) return;
   commit();
   const auto applied = machine_->applied();
-  if (stopped_ || (applied == checkpointed_ && !shrunk_)) return;
+  if (stopped_ || (applied == checkpointed_ && !shrunk_ && mends_ == mends::durable)) return;
   shrunk_ = false;
   bytes_since_checkpoint_ = 0;
   if (options_.keeper) {
     checkpointing_ = true;
+    if (mends_ == mends::waiting) mends_ = mends::in_checkpoint;
     self_->send(options_.keeper, checkpoint_state{seat(), applied});
     return;
   }
   options_.store->checkpoint();
   checkpointed_ = applied;
+  mends_ = mends::durable;
 }
 
 void replica_turns::on_checkpointed(const state_checkpointed& done) {
   checkpointing_ = false;
   if (done.failure) return stop("checkpoint", *done.failure, "in the background");
   checkpointed_ = std::max(checkpointed_, done.through);
+  if (mends_ == mends::in_checkpoint) mends_ = mends::durable;
   cut_log(false);
 }
 
@@ -212,6 +215,7 @@ void replica_turns::on_installed(const state_installed& done) try {
   bytes_since_checkpoint_ = 0;
   checkpointed_ = at.index;
   checkpointing_ = false;
+  mends_ = mends::durable;
   // It has brought along whatever damage its sender had.
   scrub_from_.clear();
   scrub_next_ = {};

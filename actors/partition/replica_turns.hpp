@@ -172,9 +172,12 @@ private:
   struct verification {
     std::optional<std::string> from{""};  ///< none: through
     std::size_t mending = 0;
-    bool again = false;  ///< some peer was not heard
+    bool again = false;  ///< some peer was not heard, or some body mended
   };
   std::shared_ptr<verification> verifying_ = std::make_shared<verification>();
+  /// Of mended bodies. They are in no log, so only a checkpoint takes them over a power failure.
+  enum class mends : std::uint8_t { durable, waiting, in_checkpoint };
+  mends mends_ = mends::durable;
 
   unstored_steps unstored_;
   bool log_full_ = false;

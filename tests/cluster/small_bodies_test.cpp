@@ -7,16 +7,18 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 namespace dunlin::testkit {
 namespace {
 
 using namespace std::chrono_literals;
 
 /// n4 serves clients and has nothing else to do. No cache holds what another node has written.
-knobs with_an_entrance() {
+knobs with_an_entrance(const std::string& other_nodes = {}) {
   knobs shape;
   shape.checkpoint_bytes = 256u << 10;
-  shape.topology = three_nodes + R"(
+  shape.topology = three_nodes + other_nodes + R"(
 [[node]]
 name = "n4"
 roles = ["access"]
@@ -34,6 +36,8 @@ scrub_interval = "1m"
 }
 
 struct StoredBodies : testing::Test {
+  explicit StoredBodies(const knobs& shape = with_an_entrance()) : cluster{1, shape} {}
+
   void start() {
     cluster.start_all();
     ASSERT_TRUE(cluster.wait_until_ready(20s));
@@ -68,8 +72,35 @@ struct StoredBodies : testing::Test {
     const auto status = cluster.status(cluster.leader_of(1));
     return joined({status.troubles().begin(), status.troubles().end()});
   }
+  void fill_log(int rows) {
+    for (int key = 0; key < rows; ++key)
+      ASSERT_EQ(
+          cluster.call("n4", "PUT", "/work/z", "", "", {{"x-amz-meta-a", std::string(2000, 'a')}})
+              .status,
+          200);
+    cluster.time().run_for(2s);
+  }
 
-  virtual_cluster cluster{1, with_an_entrance()};
+  virtual_cluster cluster;
+};
+
+struct MovedBodies : StoredBodies {
+  MovedBodies()
+      : StoredBodies{with_an_entrance(R"(
+[[node]]
+name = "n5"
+roles = ["database", "storage"]
+control = "127.0.0.1:7151"
+bulk = "127.0.0.1:7152"
+admin = "127.0.0.1:7153"
+)")} {}
+
+  bool is_coming(const node_id& name) {
+    const auto status = cluster.status(name);
+    return std::ranges::none_of(status.replicas(), [](const v1::ReplicaStatus& one) {
+      return one.partition() == 1 && !one.coming();
+    });
+  }
 };
 
 TEST_F(StoredBodies, OneGoodCopyAnswersAReadAndMendsTheLeader) {
@@ -190,14 +221,6 @@ TEST_F(StoredBodies, ASnapshotDoesNotReplaceTheLastGoodCopy) {
   const auto away = follower(0);
   const auto other = follower(1);
   // Enough for the body to be in its state on disk, and then for a snapshot.
-  const auto fill_log = [this](int rows) {
-    for (int key = 0; key < rows; ++key)
-      ASSERT_EQ(
-          cluster.call("n4", "PUT", "/work/z", "", "", {{"x-amz-meta-a", std::string(2000, 'a')}})
-              .status,
-          200);
-    cluster.time().run_for(2s);
-  };
   fill_log(200);
   cluster.crash(away);
   cluster.time().run_for(4s);
@@ -210,6 +233,37 @@ TEST_F(StoredBodies, ASnapshotDoesNotReplaceTheLastGoodCopy) {
   EXPECT_EQ(joined(check_states(cluster, 20s)), "");
   EXPECT_GT(reached_places()["partition.snapshot_installed"], snapshots);
   EXPECT_EQ(body_at(away).first, "bytes");
+  EXPECT_EQ(read().body, "bytes");
+}
+
+TEST_F(MovedBodies, ANewReplicaHasComeOnlyWhenWhatItMendedSurvivesThePower) {
+  start();
+  const node_id newcomer = "n1";
+  ASSERT_EQ(std::ranges::count(cluster.topology().partition_nodes(1), newcomer), 0);
+  const auto leaving = follower(0);
+  const auto staying = follower(1);
+  fill_log(1000);
+  damage(cluster.leader_of(1));
+  damage(staying);
+  cluster.pause(leaving);
+  cluster.time().run_for(4s);
+  v1::LayoutOrder drain;
+  drain.set_action(v1::LayoutOrder::DRAIN);
+  drain.set_node(leaving);
+  ASSERT_EQ(cluster.order("n4", drain).refusal(), "");
+  cluster.time().run_for(10s);
+  ASSERT_EQ(body_at(newcomer).first, "bites");
+  ASSERT_TRUE(is_coming(newcomer));
+
+  cluster.resume(leaving);
+  for (auto waited = 0ms; waited < 10s && is_coming(newcomer); waited += 5ms)
+    cluster.time().run_for(5ms);
+  ASSERT_FALSE(is_coming(newcomer));
+  cluster.crash(leaving);
+  cluster.crash(newcomer);
+  ASSERT_TRUE(cluster.start(newcomer));
+  cluster.time().run_for(10s);
+  EXPECT_EQ(body_at(newcomer).first, "bytes");
   EXPECT_EQ(read().body, "bytes");
 }
 
