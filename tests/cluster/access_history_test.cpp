@@ -131,6 +131,16 @@ TEST_F(AccessHistory, WhoAsksInTheMomentOfTheAnswerButBeforeItNeedNotKnow) {
   EXPECT_FALSE(history.explains(after, {at(10), at(3)}));
 }
 
+TEST_F(AccessHistory, AKeyMayBeUnknownInTheMomentOfItsAnswerOnlyBeforeIt) {
+  const access_attempt before{"n2", "B", "other", at(201), at(201), unknown_key, history.changes()};
+  now.keys["B"] = {"other", false};
+  change(200, 201);
+  auto after = before;
+  after.after = history.changes();
+  EXPECT_TRUE(history.explains(before, {at(10), at(3)}));
+  EXPECT_FALSE(history.explains(after, {at(10), at(3)}));
+}
+
 TEST_F(AccessHistory, OfAKeyThatWasDeletedElsewhereItHearsAsOthersDo) {
   now.keys["B"] = {"other", false};
   change(150, 151);

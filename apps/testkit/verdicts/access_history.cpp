@@ -45,13 +45,15 @@ std::optional<verdict> verdict_of(int status, const std::string& body) {
 
 /// The states that were the newest at some time in between, as far as is known, from the first on
 /// that may still be met.
-account_history::versions account_history::between(time from, time to, std::size_t first) const {
+account_history::versions account_history::between(time from, const access_attempt& one,
+                                                   std::size_t first) const {
   versions found;
   for (auto i = first; i < states_.size(); ++i) {
-    const bool begun = states_[i].called <= to;
+    const bool begun = states_[i].called <= one.answered;
     const auto overtaken = i + 1 < states_.size() ? states_[i + 1].answered : std::nullopt;
-    // Who asks in the moment of the answer asks after it: the change itself was before.
-    if (begun && (!overtaken || *overtaken > from)) found.push_back(&states_[i].state);
+    // Within the moment of the answer the clock cannot tell who was first; `after` can.
+    if (begun && (!overtaken || *overtaken > from || i >= one.after))
+      found.push_back(&states_[i].state);
   }
   return found;
 }
@@ -79,9 +81,9 @@ std::size_t account_history::known_to(const access_attempt& one, bool known_at::
 account_history::found account_history::found_by(const access_attempt& one,
                                                  const bounds& most) const {
   const auto policies = one.called - most.policy;
-  return {between(one.called - most.user, one.answered, known_to(one, &known_at::user)),
-          between(policies, one.answered, known_to(one, &known_at::managed)),
-          between(policies, one.answered, known_to(one, &known_at::own))};
+  return {between(one.called - most.user, one, known_to(one, &known_at::user)),
+          between(policies, one, known_to(one, &known_at::managed)),
+          between(policies, one, known_to(one, &known_at::own))};
 }
 
 std::set<verdict> account_history::told(const access_attempt& one, const found& by) {

@@ -98,7 +98,7 @@ private:
   struct found {
     versions users, managed, own;
   };
-  versions between(time from, time to, std::size_t first) const;
+  versions between(time from, const access_attempt& one, std::size_t first) const;
   bool is_about(std::size_t at, const std::string& access_key) const;
   std::size_t known_to(const access_attempt& one, bool known_at::*item) const;
   found found_by(const access_attempt& one, const bounds& most) const;
