@@ -14,6 +14,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
+constexpr auto fifth_node = R"(
+[[node]]
+name = "n5"
+roles = ["database", "storage"]
+control = "127.0.0.1:7151"
+bulk = "127.0.0.1:7152"
+admin = "127.0.0.1:7153"
+)";
+
 /// n4 serves clients and has nothing else to do. No cache holds what another node has written.
 knobs with_an_entrance(const std::string& other_nodes = {}) {
   knobs shape;
@@ -85,15 +94,7 @@ struct StoredBodies : testing::Test {
 };
 
 struct MovedBodies : StoredBodies {
-  MovedBodies()
-      : StoredBodies{with_an_entrance(R"(
-[[node]]
-name = "n5"
-roles = ["database", "storage"]
-control = "127.0.0.1:7151"
-bulk = "127.0.0.1:7152"
-admin = "127.0.0.1:7153"
-)")} {}
+  MovedBodies() : StoredBodies{with_an_entrance(fifth_node)} {}
 
   bool is_coming(const node_id& name) {
     const auto status = cluster.status(name);
@@ -151,14 +152,7 @@ TEST_F(StoredBodies, AGoodCopyOnALostNodeIsNotWaitedForAndCountsAgainWhenItIsBac
   damage(follower(0));
   cluster.crash(lost);
   cluster.time().run_for(5s);
-  const auto with_successor = cluster.nodes_with(R"(
-[[node]]
-name = "n5"
-roles = ["database", "storage"]
-control = "127.0.0.1:7151"
-bulk = "127.0.0.1:7152"
-admin = "127.0.0.1:7153"
-)");
+  const auto with_successor = cluster.nodes_with(fifth_node);
   v1::LayoutOrder replace;
   replace.set_action(v1::LayoutOrder::REPLACE);
   replace.set_node(lost);
