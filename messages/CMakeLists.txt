@@ -1,11 +1,16 @@
 set(protos backup balance cache common direct discovery inspect layout link node partition raft region settings spool storage stored)
+set(staging ${CMAKE_CURRENT_BINARY_DIR}/staging)
 foreach(name ${protos})
   list(APPEND proto_files ${CMAKE_CURRENT_SOURCE_DIR}/dunlin/v1/${name}.proto)
   list(APPEND generated ${CMAKE_CURRENT_BINARY_DIR}/dunlin/v1/${name}.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/dunlin/v1/${name}.pb.h)
+list(APPEND staged ${staging}/dunlin/v1/${name}.pb.cc ${staging}/dunlin/v1/${name}.pb.h)
 endforeach()
+# protoc rewrites all of its outputs. Only those that differ are copied, so only their includers are compiled again.
 add_custom_command(OUTPUT ${generated}
-  COMMAND protobuf::protoc --proto_path=${CMAKE_CURRENT_SOURCE_DIR} --cpp_out=${CMAKE_CURRENT_BINARY_DIR} ${proto_files}
-  DEPENDS ${proto_files} VERBATIM)
+  COMMAND ${CMAKE_COMMAND} -E make_directory ${staging} ${CMAKE_CURRENT_BINARY_DIR}/dunlin/v1
+  COMMAND protobuf::protoc --proto_path=${CMAKE_CURRENT_SOURCE_DIR} --cpp_out=${staging} ${proto_files}
+  COMMAND ${CMAKE_COMMAND} -E copy_if_different ${staged} ${CMAKE_CURRENT_BINARY_DIR}/dunlin/v1
+  DEPENDS ${proto_files} COMMENT "Generating Protobuf code" VERBATIM)
 
 # Generated code, apart: without our warnings.
 add_library(dunlin_protocol STATIC ${generated})

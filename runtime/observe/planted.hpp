@@ -5,6 +5,8 @@
 
 #include <cstdint>
 
+#include "runtime/observe/planted_option.hpp"
+
 namespace dunlin {
 
 enum class bug : std::uint8_t {

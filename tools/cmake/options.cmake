@@ -12,9 +12,8 @@ target_compile_options(dunlin_options INTERFACE -Wall -Wextra -Wpedantic -Werror
 target_include_directories(dunlin_options INTERFACE ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
 # The precompiled header is only taken by whoever defines the same.
 target_compile_definitions(dunlin_options INTERFACE $<TARGET_PROPERTY:fmt::fmt,INTERFACE_COMPILE_DEFINITIONS>)
-if(DUNLIN_PLANTED)
-  target_compile_definitions(dunlin_options INTERFACE DUNLIN_PLANTED)
-endif()
+# This is a header instead of a flag, so that presets release and planted share the cached objects that do not read it.
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/runtime/observe/planted_option.hpp CONTENT "#cmakedefine DUNLIN_PLANTED\n")
 if(DUNLIN_SANITIZE)
   target_compile_options(dunlin_options INTERFACE -fsanitize=address,undefined -fno-sanitize=null
     -fno-omit-frame-pointer)
@@ -29,7 +28,10 @@ endif()
 
 find_program(DUNLIN_CCACHE ccache)
 if(DUNLIN_CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${DUNLIN_CCACHE})
+  # ccache needs this sloppiness and -fpch-preprocess to cache a file that uses a precompiled header.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
+    CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${DUNLIN_CCACHE})
+  add_compile_options($<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess>)
 endif()
 find_program(DUNLIN_MOLD mold)
 if(DUNLIN_MOLD)
