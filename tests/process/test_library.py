@@ -31,8 +31,11 @@ class Library(unittest.TestCase):
     def path(self, name):
         return os.path.join(self.folder, name)
 
-    def build_and_run(self, *options):
+    def configure(self, *options):
         run("cmake", "-G", "Ninja", "-S", self.path("source"), "-B", self.path("build"), *options)
+
+    def build_and_run(self, *options):
+        self.configure(*options)
         run("cmake", "--build", self.path("build"))
         self.assertEqual(run(self.path("build/consumer")), "a bird\n")
         self.assertIn("[  PASSED  ] 2 tests", run(self.path("build/shop_test")))  # U4
@@ -41,9 +44,16 @@ class Library(unittest.TestCase):
         run("cmake", "--install", BUILD, "--prefix", self.path("usr"), "--component", "library")
         self.build_and_run(f"-DCMAKE_PREFIX_PATH={self.path('usr')}")
 
-    def test_fetched(self):
+    def fetching(self):
         commit = run("git", "-C", ROOT, "rev-parse", "HEAD").strip()
-        self.build_and_run(f"-DDUNLIN_ADDRESS=file://{ROOT}", f"-DDUNLIN_COMMIT={commit}")
+        return f"-DDUNLIN_ADDRESS=file://{ROOT}", f"-DDUNLIN_COMMIT={commit}"
+
+    def test_fetched(self):
+        self.build_and_run(*self.fetching())
+
+    def test_fetched_is_configured(self):
+        self.configure(*self.fetching())
+        self.assertIn("Linking CXX executable consumer", run("ninja", "-n", "-C", self.path("build")))
 
 
 if __name__ == "__main__":
