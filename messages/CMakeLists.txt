@@ -1,4 +1,4 @@
-set(protos backup balance cache common direct discovery inspect layout link node partition raft region settings spool storage stored)
+set(protos backup balance cache common direct discovery folder inspect layout link node partition raft recovery region settings spool storage stored)
 set(staging ${CMAKE_CURRENT_BINARY_DIR}/staging)
 foreach(name ${protos})
   list(APPEND proto_files ${CMAKE_CURRENT_SOURCE_DIR}/dunlin/v1/${name}.proto)

@@ -67,6 +67,8 @@ std::uint32_t release_needed(const v1::Command& command) {
     case v1::Command::kCompareStates:
     case v1::Command::kRestoreRows: return 1;
     case v1::Command::kSetQuota: return release_of_quotas;
+    case v1::Command::kNoteFacts: return release_of_facts;
+    case v1::Command::kBindPage: return release_of_bound_pages;
     case v1::Command::kRange:
     case v1::Command::kChangeLayout:
       if (came_with_history(command)) return release_of_history;

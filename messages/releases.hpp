@@ -18,6 +18,9 @@ inline constexpr std::uint32_t release_of_backups = 7;
 inline constexpr std::uint32_t release_of_pieces = 8;
 inline constexpr std::uint32_t release_of_history = 9;
 inline constexpr std::uint32_t release_of_loads = 9;
+inline constexpr std::uint32_t release_of_facts = 10;
+inline constexpr std::uint32_t release_of_bound_pages = 10;
+inline constexpr std::uint32_t release_of_inserted_versions = 10;
 
 /// A partition that has not agreed to this release must not be given the command.
 std::uint32_t release_needed(const v1::Command& command);

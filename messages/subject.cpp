@@ -35,6 +35,7 @@ subject subject_of(const v1::Command& command) {
     case is::kCompleteUpload: return keyed(command.complete_upload());
     case is::kAbortUpload: return keyed(command.abort_upload());
     case is::kFencePages: return keyed(command.fence_pages().item());
+    case is::kBindPage: return keyed(command.bind_page().item());
     case is::kRevival: return keyed(command.revival().version());
     case is::kPiece: return keyed(command.piece());
     case is::kDeleteObjects: return least(command.delete_objects());

@@ -39,6 +39,7 @@ partition_replica_actor::behavior_type partition_replica(replica_turns::self_poi
       [&it](const step_aside& wish) { it.on_step_aside(wish.successor); },
       [&it](const replica_duty& duty) { it.on_duty(duty); },
       [&it](const retire&) { it.on_retire(); },
+      [&it](const v1::ForceVoters& order) { it.on_force(order); },
       [&it](caf::tick_atom) { it.on_tick(); },
   };
 }

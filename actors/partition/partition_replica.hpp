@@ -89,6 +89,8 @@ struct partition_replica_options {
   announcing_options announcing;
   /// Where what people should know of this replica is posted; null: nowhere.
   std::shared_ptr<notices> board;
+  /// Is told when a leader proves that the log has lost entries. The replica stops afterwards.
+  std::function<void(const std::string& evidence)> went_back;
   /// Sees every query that this replica answers as the leader (Q24). Null: nobody counts.
   std::function<void(const v1::PartitionQuery&)> looked_up;
   /// Sees the core after every step and what it wants done; for the simulation's checkers.

@@ -53,16 +53,22 @@ static void add_members(const lives& all, members& to) {
 
 std::optional<configuration> configuration_of(const v1::RaftConfiguration& from) {
   if (from.members().empty()) return std::nullopt;
-  return configuration{lives_of(from.members()), lives_of(from.outgoing()), from.order()};
+  return configuration{lives_of(from.members()), lives_of(from.outgoing()), from.order(),
+                       from.recoveries()};
+}
+
+v1::RaftConfiguration to_message(const configuration& all) {
+  v1::RaftConfiguration to;
+  add_members(all.voters, *to.mutable_members());
+  add_members(all.outgoing, *to.mutable_outgoing());
+  to.set_order(all.order);
+  to.set_recoveries(all.recoveries);
+  return to;
 }
 
 configuration_codec stored_configurations() {
   return {[](const configuration& all) {
-            v1::RaftConfiguration to;
-            add_members(all.voters, *to.mutable_members());
-            add_members(all.outgoing, *to.mutable_outgoing());
-            to.set_order(all.order);
-            return buffer(std::make_shared<const std::string>(to.SerializeAsString()));
+            return buffer(std::make_shared<const std::string>(to_message(all).SerializeAsString()));
           },
           [](const std::string& bytes) {
             v1::RaftConfiguration from;
@@ -91,6 +97,7 @@ v1::RaftMessage encode(const message& from, partition_id partition) {
   to.set_lease_from_us(from.lease_from.count());
   to.set_promise_us(from.promise.count());
   to.set_regrouped(from.regrouped);
+  to.set_acknowledged(from.acknowledged);
   if (from.snapshot) encode(*from.snapshot, *to.mutable_snapshot());
   to.mutable_entries()->Reserve(static_cast<int>(from.entries.size()));
   for (const auto& e : from.entries) {
@@ -125,6 +132,7 @@ std::optional<message> decode(const v1::RaftMessage& from) {
   to.lease_from = lease_time{from.lease_from_us()};
   to.promise = lease_time{from.promise_us()};
   to.regrouped = from.regrouped();
+  to.acknowledged = from.acknowledged();
   if (from.has_snapshot()) to.snapshot = decode(from.snapshot());
   to.entries.reserve(static_cast<std::size_t>(from.entries_size()));
   for (const auto& e : from.entries()) {

@@ -18,5 +18,6 @@ std::optional<message> decode(const v1::RaftMessage& from);
 configuration_codec stored_configurations();
 /// None: it names nobody.
 std::optional<configuration> configuration_of(const v1::RaftConfiguration& from);
+v1::RaftConfiguration to_message(const configuration& all);
 
 }  // namespace dunlin::raft

@@ -69,6 +69,11 @@ public:
   /// These are to be the voters, whenever this replica leads. Not while a replica would pass over
   /// the entries that say so.
   void regroup(std::uint64_t order, std::vector<node_id> voters);
+  /// Logs these voters in a new term, without a majority. Committed entries that this log lacks are
+  /// lost. False: a leader is known, the term is not new, or the log does not end at `last`.
+  bool force_voters(const configuration& next, term_t term, position last);
+  /// Whether the message proves that this replica has lost entries that it had acknowledged.
+  bool proves_loss(const message& m) const;
   /// Until it is given again. A change that the log has begun is ended all the same.
   void forget_order();
   /// Who is or may come to be sent the log: the voters, and those of an order not yet carried out.
@@ -118,6 +123,7 @@ public:
   /// As the leader has said last, which may be far ahead.
   index_t known_commit() const { return std::max(commit_, leader_commit_); }
   index_t last_index() const { return log_.last_index(); }
+  term_t last_term() const { return log_.last_term(); }
   index_t first_index() const { return log_.first_index(); }
   /// None: compacted (first_index() - 1 still has one) or beyond the end.
   std::optional<term_t> term_at(index_t index) const { return log_.term_at(index); }

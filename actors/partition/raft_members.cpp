@@ -52,6 +52,23 @@ void raft_core::accept_newcomer() {
   }
 }
 
+// The entry makes this log the newest, so an ordinary election follows.
+bool raft_core::force_voters(const configuration& next, term_t term, position last) {
+  if (!leader_.empty() || installing_ || term <= hard_.term ||
+      last != position{log_.last_term(), log_.last_index()})
+    return false;
+  DUNLIN_REACHED("raft.voters_forced");
+  become_follower(term, {});
+  append({term, last.index + 1, entry_kind::configuration, roster_.encode(next)});
+  return true;
+}
+
+// Only the leader of a later term may cut what was acknowledged, and that term is stored first.
+bool raft_core::proves_loss(const message& m) const {
+  return m.acknowledged > log_.last_index() && m.life_of_receiver == config_.life &&
+         m.term >= hard_.term && is_plausible(m);
+}
+
 // Entries of older terms are never committed by counting (figure 8 of the Raft paper): this one
 // carries them, and no read is answered before it. The first of all says who founded the group.
 entry raft_core::first_of_term() const {

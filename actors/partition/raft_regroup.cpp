@@ -65,7 +65,7 @@ void raft_core::follow_order() {
 // Not before the new voters could commit: the group would stand still until they can.
 void raft_core::enter_joint() {
   const auto& now = roster_.in_force();
-  configuration next{{}, now.voters, ordered_};
+  configuration next{{}, now.voters, ordered_, now.recoveries};
   for (const auto& name : ordered_voters_) {
     const auto stays = now.voters.contains(name);
     if (!stays && !keeps_up(peers_.at(name))) return;

@@ -193,6 +193,8 @@ void raft_core::send_heartbeat(const node_id& name, const progress& peer) {
   beat.log_term = *log_.term_at(beat.log_index);
   beat.commit = commit_;
   beat.settled = settled_;
+  beat.life_of_receiver = peer.life;
+  beat.acknowledged = peer.match();
   beat.read_context = round_.empty() ? 0 : read_context_;
   ask_for_lease(beat);
   send(std::move(beat));

@@ -46,7 +46,8 @@ void raft_roster::renew() {
       in_force_.voters.emplace(name, 0);
   for (const auto& [index, next] : changes_)
     // What a group is founded with is in force at once: every voter has agreed to it.
-    if (index == 1 || next.order != in_force_.order || next.is_joint() != in_force_.is_joint())
+    if (index == 1 || next.order != in_force_.order || next.is_joint() != in_force_.is_joint() ||
+        next.recoveries != in_force_.recoveries)
       in_force_ = next;
   // The order of the founders is the one that people have seen.
   voters_ = founders_;

@@ -26,8 +26,9 @@ using lives = std::map<node_id, life_t>;
 
 struct configuration {
   lives voters;
-  lives outgoing{};         ///< while the voters change: a majority of these is needed too
-  std::uint64_t order = 0;  ///< that made these voters; 0: the group began with them
+  lives outgoing{};              ///< while the voters change: a majority of these is needed too
+  std::uint64_t order = 0;       ///< that made these voters; 0: the group began with them
+  std::uint32_t recoveries = 0;  ///< how often voters were named without a majority
   bool is_joint() const { return !outgoing.empty(); }
 };
 /// How entries of kind configuration say it. Null: they are not read, nor written.
@@ -104,6 +105,7 @@ struct message {
   lease_time promise{};
   snapshot_ptr snapshot;  ///< snapshot: what is offered; null in all others
   bool regrouped = false;
+  index_t acknowledged = 0;  ///< heartbeats: what `life_of_receiver` has reported as durable
 };
 
 enum class role : std::uint8_t { follower, pre_candidate, candidate, leader };

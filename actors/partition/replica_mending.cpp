@@ -49,6 +49,7 @@ struct body_search {
 
 void replica_turns::scrub_bodies() try {
   if (!machine_) return;
+  machine_->count_sealing_keys();
   if (!lost_bodies_.empty()) tell_of_lost_bodies();
   if (stopped_ || options_.scrub_interval.count() == 0) return;
   if (machine_->agreed_release() < release_of_small_bodies) return;

@@ -6,6 +6,8 @@
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -90,7 +92,22 @@ void replica_turns::on_message(const v1::RaftMessage& incoming) {
   auto decoded = raft::decode(incoming);
   if (!decoded) return;
   if (!decoded->regrouped) tell_of_stranger(decoded->from);
+  if (core_->proves_loss(*decoded)) {
+    const auto evidence =
+        fmt::format("it has acknowledged entry {} of partition {} to {}, but its log ends at {}",
+                    decoded->acknowledged, options_.id, decoded->from, core_->last_index());
+    if (options_.went_back) options_.went_back(evidence);
+    return stop("log", ec::stale, evidence);
+  }
   core_->step(std::move(*decoded));
+  turn();
+}
+
+void replica_turns::on_force(const v1::ForceVoters& order) {
+  const auto next = raft::configuration_of(order.configuration());
+  if (!next || !core_->force_voters(*next, order.term(), {order.last_term(), order.last_index()}))
+    return;
+  log::warn("partition.voters_forced", {{"partition", options_.id}, {"after", order.last_index()}});
   turn();
 }
 
@@ -207,6 +224,9 @@ v1::ReplicaStatus replica_turns::status() {
   now.set_commit(core_->commit());
   now.set_applied(core_->applied());
   now.set_last_index(core_->last_index());
+  now.set_last_term(core_->last_term());
+  now.set_life(core_->life());
+  *now.mutable_configuration() = raft::to_message(core_->in_force());
   if (machine_) now.set_tick(machine_->tick());
   if (machine_) machine_->describe(now);  // for the leader, as is the next
   now.set_clock_ms(options_.clock->now_ms());

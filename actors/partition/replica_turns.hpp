@@ -34,6 +34,7 @@ public:
   void on_step_aside(const node_id& successor);
   // replica_moving.cpp
   void on_duty(const replica_duty& duty);
+  void on_force(const v1::ForceVoters& order);
   void on_retire();
   // replica_leading.cpp
   caf::result<v1::CommandReply> on_command(const v1::PartitionCommand& wish);

@@ -265,6 +265,7 @@ private:
       name_pages(one.layout(), garbage_name);
     });
     each<v1::FenceRecord>(table::fences, [&](const std::string& row, const auto& fence) {
+      if (fence.of_plan()) return;
       const auto last = row.substr(row.size() - page_id_bytes);
       for (auto at = named_.lower_bound(fence.first_page());
            at != named_.end() && at->first <= last; ++at)

@@ -18,22 +18,22 @@ static constexpr std::size_t outbox_rows_dropped = 64;
 /// Of a record that goes along with the news of its change; others are asked for.
 static constexpr std::size_t carried_bytes_max = 4u << 10;
 
-std::uint64_t context::next_ordinal(std::string_view type) {
+std::uint64_t context::next_ordinal(std::string_view type, std::uint64_t step) {
   auto& all = *state.mutable_announced();
   const auto found = std::lower_bound(
       all.begin(), all.end(), type,
       [](const v1::AnnouncedType& one, std::string_view name) { return one.type() < name; });
   if (found != all.end() && found->type() == type) {
-    found->set_ordinal(found->ordinal() + 1);
+    found->set_ordinal(found->ordinal() + step);
     return found->ordinal();
   }
   // Appended, then moved to its place: sorted, so that equal counts are equal bytes.
   const auto place = found - all.begin();
   auto& fresh = *all.Add();
   fresh.set_type(std::string(type));
-  fresh.set_ordinal(1);
+  fresh.set_ordinal(step);
   std::rotate(all.begin() + place, all.end() - 1, all.end());
-  return 1;
+  return step;
 }
 
 void context::announce(std::uint64_t tick, std::string_view type, std::string_view key) {
@@ -49,14 +49,14 @@ void context::announce(std::uint64_t tick, std::string_view type, std::string_vi
 }
 
 // Under an ordinal of its own: else nobody would miss it if it were lost.
-void context::announce_all(std::string_view type) {
+void context::announce_all(std::string_view type, std::uint64_t ordinals) {
   v1::OutboxRecord row;
   row.set_tick(next_tick());
   row.set_type(std::string(cached::dropped_rows));
   row.set_key(keys::number(state.announced_through()));
   auto& all = *row.add_dropped_through();
   all.set_type(std::string(type));
-  all.set_ordinal(next_ordinal(type));
+  all.set_ordinal(next_ordinal(type, ordinals));
   put(table::outbox, keys::number(row.tick()), row);
   state.set_outbox_rows(state.outbox_rows() + 1);
   if (state.outbox_rows() > outbox_rows_max) collapse_outbox();

@@ -98,6 +98,11 @@ bool is_held_back(const context& at, const v1::Command& command);
 
 // revivals.cpp
 v1::CommandReply apply(context& at, const v1::Revival& command);
+v1::CommandReply apply(context& at, const v1::NoteFacts& command);
+v1::CommandReply apply(context& at, const v1::BindPage& command);
+/// Records that the plan of these pages is committed. False: it has been committed before.
+bool use_plan(context& at, const v1::Item& item, const v1::Layout& layout);
+void forget_old_fences(context& at);
 
 // seals.cpp
 v1::CommandReply apply(context& at, const v1::SealBucket& command);

@@ -2,6 +2,7 @@
 /// more than one family makes. Internal to the machine.
 #pragma once
 
+#include "actors/partition/machine/key_census.hpp"
 #include "actors/partition/machine/key_codec.hpp"
 #include "messages/dunlin/v1/stored.pb.h"
 #include "runtime/storage/kv_store.hpp"
@@ -40,6 +41,7 @@ struct context {
   v1::PartitionState state{};
   std::deque<v1::StateDigest> digests{};  ///< of the newest comparisons, without rows
   std::function<void(std::uint64_t tick, std::string_view type, std::string_view key)> heard{};
+  key_census sealing_keys{};
 
   bool root() const { return state.partition() == 0; }
 
@@ -71,8 +73,8 @@ struct context {
   /// to one of type "partition". announcements.cpp.
   void announce(std::uint64_t tick, std::string_view type, std::string_view key);
 
-  /// Anything of the type may have changed.
-  void announce_all(std::string_view type);
+  /// Anything of the type may have changed. The announcement takes so many ordinals.
+  void announce_all(std::string_view type, std::uint64_t ordinals = 1);
 
   /// Takes rows away that a queue has (decision 13).
   void trim_outbox(std::uint64_t announced_through);
@@ -109,7 +111,7 @@ struct context {
 
 private:
   std::uint64_t count(counted what) const;
-  std::uint64_t next_ordinal(std::string_view type);
+  std::uint64_t next_ordinal(std::string_view type, std::uint64_t step = 1);
   void collapse_outbox();
 };
 

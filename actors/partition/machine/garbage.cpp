@@ -2,6 +2,7 @@
 #include "actors/partition/machine/history.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/versions.hpp"
+#include "messages/releases.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -12,6 +13,8 @@ namespace dunlin::machine {
 
 /// Far above any upload's life: no commit comes later than this after its pages were fenced.
 static constexpr std::int64_t fence_life_ms = 30ll * 24 * 3600 * 1000;
+/// Four times the life of a plan.
+static constexpr std::int64_t plan_memory_ms = 48ll * 3600 * 1000;
 static constexpr std::size_t fences_forgotten_at_once = 64;
 
 static std::string item_row(const v1::Item& item) {
@@ -94,7 +97,11 @@ bool buried(const context& at, const v1::Item& item, const v1::Layout& layout) {
 }
 
 void take_fence(context& at, const std::string& row, v1::FenceRecord record) {
-  record.set_since_ms(at.elapsed_ms());
+  // All rows expire at one age, so those of plans are dated back.
+  const auto age_ms = record.of_plan() && at.state.release() >= release_of_bound_pages
+                          ? fence_life_ms - plan_memory_ms
+                          : 0;
+  record.set_since_ms(std::max<std::int64_t>(at.elapsed_ms() - age_ms, 0));
   at.put(table::fences, row, record);
   const auto since = static_cast<std::uint64_t>(record.since_ms());
   at.store.put(table::fence_times, keys::number(since) + row, {});
@@ -123,7 +130,7 @@ static void fence(context& at, std::string_view of_item, const v1::PageRun& run)
 }
 
 /// A few of the oldest fences go with every new one, so that the table stays bounded.
-static void forget_old_fences(context& at) {
+void forget_old_fences(context& at) {
   std::vector<std::string> old;
   at.store.scan(table::fence_times, {}, [&](std::string_view row, std::string_view) {
     const auto since = static_cast<std::int64_t>(keys::read_number(row.substr(0, 8)));

@@ -86,6 +86,9 @@ v1::CommandReply apply(context& at, const v1::PutObject& command) {
     return reply(status::FENCED, at.state.tick());
   if (!version_fits(at, {bucket_id, key}, command.record().size()))
     return reply(status::OVER_QUOTA);
+  if (command.precondition().unless_buried() &&
+      !use_plan(at, item_of(bucket_id, key), command.record().layout()))
+    return reply(status::FENCED, at.state.tick());
   return add_version(at, {bucket_id, key}, command.record(), newest);
 }
 

@@ -7,6 +7,7 @@
 #include "actors/partition/machine/former_rows.hpp"
 #include "actors/partition/machine/history.hpp"
 #include "actors/partition/machine/undo_log.hpp"
+#include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
 #include "runtime/observe/planted.hpp"
 
@@ -94,6 +95,8 @@ static v1::CommandReply dispatch(context& at, const v1::Command& command) {
     case v1::Command::kMoment: return apply(at, command.moment());
     case v1::Command::kRevival: return apply(at, command.revival());
     case v1::Command::kPiece: return apply(at, command.piece());
+    case v1::Command::kNoteFacts: return apply(at, command.note_facts());
+    case v1::Command::kBindPage: return apply(at, command.bind_page());
     case v1::Command::kEnvelope:
       // Until all have agreed, as the first release answers what it does not know.
       if (at.state.release() < release_of_versions || command.envelope().has_raise_release() ||
@@ -156,9 +159,22 @@ void partition_machine::skip(std::uint64_t index, std::uint64_t term) {
   context_->put(table::meta, state_key, context_->state);
 }
 
+/// Entries that were lost with a majority have used ticks and ordinals, which caches and clients
+/// have seen. The partition goes on far above them, and tells caches to drop what they hold.
+static void pass_lost_changes(context& at) {
+  constexpr std::uint64_t lost_changes_max = 1ULL << 36U;
+  at.state.set_tick(at.state.tick() + lost_changes_max);
+  const auto types =
+      at.root() ? std::vector{cached::bucket, cached::cluster_map, cached::policy, cached::user}
+                : std::vector{cached::object};
+  for (const auto type : types)
+    at.announce_all(type, lost_changes_max);
+}
+
 void partition_machine::configure(std::uint64_t index, std::uint64_t term,
                                   const v1::RaftConfiguration& is) {
   if (index <= applied()) return;
+  if (is.recoveries() != configuration().recoveries()) pass_lost_changes(*context_);
   *context_->state.mutable_configuration() = is;
   skip(index, term);
 }
@@ -204,6 +220,8 @@ v1::QueryReply partition_machine::answer(const v1::PartitionQuery& query) const 
   reply.set_partition(id());
   reply.set_tick(tick());
   reply.set_leader_time_ms(leader_time_ms());
+  if (query.has_get_news() && context_->root() && agreed_release() >= release_of_facts)
+    *reply.mutable_facts() = context_->state.facts();
   if (query.has_list_buckets())  // whoever ends deletions that were left goes by it
     for (auto& bucket : *reply.mutable_buckets())
       bucket.set_deleting_ms(context_->believed(bucket.deleting_ms()));
@@ -215,6 +233,13 @@ void partition_machine::describe(v1::ReplicaStatus& to) const {
   to.set_agreed_release(context_->state.release());
   to.set_leader_time_ms(leader_time_ms());
   *to.mutable_digests() = {context_->digests.begin(), context_->digests.end()};
+  if (context_->state.has_facts()) *to.mutable_facts() = context_->state.facts();
+  for (const auto& [name, row] : context_->sealing_keys.examples())
+    to.add_sealing_keys(name);
+}
+
+void partition_machine::count_sealing_keys() {
+  context_->sealing_keys.step(context_->store, context_->own_range());
 }
 
 std::uint64_t partition_machine::applied() const { return context_->state.applied_index(); }

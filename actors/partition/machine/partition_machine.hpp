@@ -33,8 +33,9 @@ class undo_log;
 /// 0: the first; 1: time that can be set right, comparison of replicas; 2: versions, locks, tags,
 /// checksums and encryption of objects, settings of buckets, groups and roles; 3: quotas;
 /// 4: small bodies, leases; 5: regions; 6: members and ranges that change; 7: backups; 8: buckets
-/// in pieces; 9: history, loads.
-inline constexpr std::uint32_t newest_release = 9;
+/// in pieces; 9: history, loads; 10: cluster facts, bound pages, versions restored below newer
+/// ones.
+inline constexpr std::uint32_t newest_release = 10;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);
@@ -124,6 +125,8 @@ public:
   std::uint32_t agreed_release() const;  ///< the newest whose commands the partition takes
   /// Adds what a leader asks its group for: releases, time and the newest comparisons.
   void describe(v1::ReplicaStatus& to) const;
+  /// Takes a bounded step in finding the sealing keys that objects need, which describe() reports.
+  void count_sealing_keys();
   partition_id id() const;
   v1::HashRange range() const;
   /// The answer to Weigh.by_use, of items (bucket id, then key) that were asked for.

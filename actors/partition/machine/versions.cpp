@@ -178,6 +178,7 @@ v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord rec
   const auto row = keys::version(name.bucket_id, name.key, tick);
   store_body(at, row, record);
   at.put(table::objects, row, record);
+  at.sealing_keys.note(row, record);
   if (rules.has_quota()) recount(at, name.bucket_id, table::objects, row, {}, usage_of(record));
   at.announce(tick, cached::object, object_item(name.bucket_id, name.key));
   return reply_with(std::move(record));
@@ -188,17 +189,27 @@ v1::CommandReply add_former_version(context& at, object_name name, v1::ObjectRec
   const auto is_null = record.version() == 0;
   if (place == 0 || (!is_null && record.version() != place)) return reply(status::INVALID);
   const auto newest = find_newest(at, name);
-  if (newest && (place_of(newest->record) >= place || (is_null && find_null(at, name, newest))))
+  const auto is_older = newest && place_of(newest->record) >= place;
+  if ((is_older && at.state.release() < release_of_inserted_versions) || find_at(at, name, place) ||
+      (is_null && find_null(at, name, newest)))
     return reply(status::ALREADY_EXISTS);
-  if (newest) note_noncurrent(at, name, newest->record);
+  if (newest) note_noncurrent(at, name, is_older ? record : newest->record);
   record.set_place(place);
   record.set_tick(at.next_tick());
-  record.set_null_place(!is_null && newest ? null_place_of(newest->record) : 0);
+  const auto null_place = !is_null && newest ? null_place_of(newest->record) : 0;
+  record.set_null_place(null_place < place ? null_place : 0);
   const auto row = keys::version(name.bucket_id, name.key, place);
   store_body(at, row, record);
   at.put(table::objects, row, record);
+  at.sealing_keys.note(row, record);
   recount(at, name.bucket_id, table::objects, row, {}, usage_of(record));
-  at.announce(record.tick(), cached::object, object_item(name.bucket_id, name.key));
+  if (!is_older) {
+    at.announce(record.tick(), cached::object, object_item(name.bucket_id, name.key));
+  } else if (is_null) {
+    auto pointing = *newest;
+    pointing.record.set_null_place(place);
+    rewrite_version(at, name, std::move(pointing));
+  }
   return reply_with(std::move(record));
 }
 
@@ -226,6 +237,11 @@ void drop_version(context& at, object_name name, const current_object& old) {
     return at.announce(at.next_tick(), cached::object, object_item(name.bucket_id, name.key));
   DUNLIN_REACHED("machine.older_version_restored");
   forget_noncurrent(at, name, before->record);
+  // Only the newest version knows of a null version that was restored below it.
+  if (const auto null_place = old.record.null_place();
+      at.state.release() >= release_of_inserted_versions && null_place != 0 &&
+      null_place < before->record.version())
+    before->record.set_null_place(null_place);
   // Caches take no record with a tick below that of the one which has just gone.
   rewrite_version(at, name, std::move(*before));
 }

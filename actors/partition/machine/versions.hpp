@@ -31,8 +31,8 @@ std::uint64_t null_place_of(const v1::ObjectRecord& newest);
 v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord record,
                              const std::optional<current_object>& newest);
 
-/// The same of one that keeps its place, its id and its time, and replaces none. ALREADY_EXISTS: it
-/// would not be the newest.
+/// The same of one that keeps its place, its id and its time, and replaces none. It goes below any
+/// newer versions. ALREADY_EXISTS: the key has a version of that id.
 v1::CommandReply add_former_version(context& at, object_name name, v1::ObjectRecord record);
 
 /// For good. If it was the newest, the one before it is the key's object again.
