@@ -21,6 +21,7 @@ void write_credentials(call& at, v1::Session session, const v1::AccessKeyRecord&
                        std::uint32_t seconds) {
   session.set_access_key(new_access_key(at.c.world, "ASIA"));
   session.set_parent(parent.access_key());
+  session.set_issued_ms(at.c.world.now_ms());
   session.set_end_ms((at.c.world.now_ms() / 1000 + seconds) * 1000);
   const auto keys = s3::seal_session(session, parent.secret());
   at.xml.open("Credentials");

@@ -53,6 +53,7 @@ values of_the_caller(const context& c, std::string_view key) {
   if (key == "aws:principaltype") return {c.root_user ? "Account" : role ? "AssumedRole" : "User"};
   if (key == "aws:principalisawsservice" || key == "aws:viaawsservice") return {"false"};
   if (key == "aws:multifactorauthpresent" && c.session) return {"false"};
+  if (key == "aws:tokenissuetime" && c.session) return {exact_iso_time(c.session->issued_ms())};
   if (key.starts_with("aws:principaltag/")) return tags_named(user.particulars().tags(), key);
   return {};
 }
@@ -66,8 +67,16 @@ values of_the_signature(const context& c, std::string_view key) {
     return {by == signed_by::header ? "REST-HEADER"
             : c.proof.by_form()     ? "POST"
                                     : "REST-QUERY-STRING"};
-  const auto signed_ms = parse_amz_time(c.proof.time);
-  return signed_ms ? values{std::to_string(c.world.now_ms() - *signed_ms)} : values();
+  // Version 2 does not say when it was signed, so it counts as older than any limit.
+  return {std::to_string(c.world.now_ms() - parse_amz_time(c.proof.time).value_or(0))};
+}
+
+/// A write has this key only if the header protects the object. With an ETag in place of the star
+/// it overwrites any other content.
+values of_if_none_match(const http::request& request) {
+  const auto reads = request.method == "GET" || request.method == "HEAD";
+  const auto given = header_if(request, "if-none-match");
+  return reads || given == values{"*"} ? given : values();
 }
 
 /// A header that cannot be read says nothing: its verb refuses it.
@@ -89,7 +98,8 @@ values of_s3(const context& c, std::string_view key) {
   if (name == "authtype" || name.starts_with("signature")) return of_the_signature(c, key);
   if (name == "resourceaccount") return {std::string(policy::account)};
   if (name == "x-amz-content-sha256") return {c.proof.payload_hash};
-  if (name.starts_with("x-amz-") || name.starts_with("if-")) return header_if(c.request(), name);
+  if (name == "if-none-match") return of_if_none_match(c.request());
+  if (name.starts_with("x-amz-") || name == "if-match") return header_if(c.request(), name);
   if (name == "object-lock-legal-hold")
     return header_if(c.request(), "x-amz-object-lock-legal-hold");
   if (name == "objectcreationoperation")

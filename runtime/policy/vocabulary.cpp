@@ -46,15 +46,11 @@ constexpr auto other_features = std::to_array<std::string_view>(
 
 /// Those that end in a slash go on with the name of a tag.
 constexpr std::string_view keys_of_aws =
-    "CalledVia CalledViaFirst CalledViaLast CurrentTime EpochTime FederatedProvider "
-    "MultiFactorAuthAge MultiFactorAuthPresent PrincipalAccount PrincipalArn "
-    "PrincipalIsAWSService PrincipalOrgID PrincipalOrgPaths PrincipalServiceName "
-    "PrincipalServiceNamesList PrincipalTag/ PrincipalType Referer RequestTag/ RequestedRegion "
-    "ResourceAccount ResourceOrgID ResourceOrgPaths ResourceTag/ SecureTransport SourceAccount "
-    "SourceArn SourceIdentity SourceIp SourceOrgID SourceOrgPaths SourceOwner SourceVpc "
-    "SourceVpce TagKeys TokenIssueTime UserAgent ViaAWSService VpcSourceIp userid username ";
+    "CurrentTime EpochTime MultiFactorAuthPresent PrincipalAccount PrincipalArn "
+    "PrincipalIsAWSService PrincipalTag/ PrincipalType Referer RequestedRegion ResourceAccount "
+    "SecureTransport SourceIp TokenIssueTime UserAgent ViaAWSService userid username ";
 constexpr std::string_view keys_of_s3 =
-    "AccessPointNetworkOrigin DataAccessPointAccount DataAccessPointArn ExistingObjectTag/ "
+    "ExistingObjectTag/ "
     "ObjectCreationOperation RequestObjectTag/ RequestObjectTagKeys ResourceAccount VersionId "
     "authType delimiter if-match if-none-match max-keys object-lock-legal-hold object-lock-mode "
     "object-lock-remaining-retention-days object-lock-retain-until-date prefix signatureAge "
@@ -63,9 +59,18 @@ constexpr std::string_view keys_of_s3 =
     "x-amz-metadata-directive x-amz-object-ownership x-amz-server-side-encryption "
     "x-amz-server-side-encryption-aws-kms-key-id x-amz-server-side-encryption-customer-algorithm "
     "x-amz-storage-class x-amz-website-redirect-location ";
-/// Those that are answered here, and two that people write beside them.
 constexpr std::string_view keys_of_iam_and_sts =
-    "iam:PolicyARN sts:ExternalId sts:RoleSessionName iam:AWSServiceName iam:PassedToService ";
+    "iam:PolicyARN sts:ExternalId sts:RoleSessionName ";
+/// These have values in requests to IAM and STS only.
+constexpr std::string_view keys_of_tags = "aws:RequestTag/ aws:ResourceTag/ aws:TagKeys ";
+/// AWS has these keys too, but no request here has a value for them.
+constexpr std::string_view keys_without_value =
+    "aws:CalledVia aws:CalledViaFirst aws:CalledViaLast aws:FederatedProvider "
+    "aws:MultiFactorAuthAge aws:PrincipalOrgID aws:PrincipalOrgPaths aws:PrincipalServiceName "
+    "aws:PrincipalServiceNamesList aws:ResourceOrgID aws:ResourceOrgPaths aws:SourceAccount "
+    "aws:SourceArn aws:SourceIdentity aws:SourceOrgID aws:SourceOrgPaths aws:SourceOwner "
+    "aws:SourceVpc aws:SourceVpce aws:VpcSourceIp s3:AccessPointNetworkOrigin "
+    "s3:DataAccessPointAccount s3:DataAccessPointArn iam:AWSServiceName iam:PassedToService ";
 
 template <class Fits>
 bool any_word(std::string_view words, Fits fits) {
@@ -74,16 +79,34 @@ bool any_word(std::string_view words, Fits fits) {
   return false;
 }
 
+bool is_among(std::string_view key, std::string_view words, const std::string& service = {}) {
+  return any_word(words, [&](const std::string& word) {
+    return word.ends_with('/') ? key.starts_with(service + word) : key == service + word;
+  });
+}
+
+bool has_value(std::string_view key) {
+  return is_among(key, keys_of_aws, "aws:") || is_among(key, keys_of_s3, "s3:") ||
+         is_among(key, keys_of_iam_and_sts) || is_among(key, keys_of_tags);
+}
+
 bool is_key(std::string_view key) {
-  const auto among = [&](std::string_view words, const std::string& service) {
-    return any_word(words, [&](const std::string& word) {
-      return word.ends_with('/') ? key.starts_with(service + word) : key == service + word;
-    });
-  };
-  if (key.starts_with("aws:")) return among(keys_of_aws, "aws:");
-  if (key.starts_with("s3:")) return among(keys_of_s3, "s3:");
-  if (key.starts_with("iam:") || key.starts_with("sts:")) return among(keys_of_iam_and_sts, "");
+  for (const auto* service : {"aws:", "s3:", "iam:", "sts:"})
+    if (key.starts_with(service)) return has_value(key) || is_among(key, keys_without_value);
   return key.find(':') != key.npos;  // of a service that is not here
+}
+
+bool covers_service(const statement& in, const std::string& service) {
+  return in.other_actions || std::ranges::any_of(in.actions_written, [&](const std::string& text) {
+           return wildcard(in_lower_case(text.substr(0, text.find(':')))).matches(service);
+         });
+}
+
+/// Whether the statement covers requests that never have the key. A Deny would then apply to all
+/// of them or to none, and neither is what its author meant.
+bool is_blind_to(const statement& in, std::string_view key) {
+  if (covers_service(in, "s3")) return !has_value(key) || is_among(key, keys_of_tags);
+  return !has_value(key) && (covers_service(in, "iam") || covers_service(in, "sts"));
 }
 
 /// What an action is done to, or a resource can be.
@@ -151,6 +174,10 @@ std::string of_statement(const statement& in) {
       return fmt::format("the service in \"{}\" must be in lower case.", one.text());
   for (const auto& key : in.keys())
     if (!is_key(key)) return fmt::format("no request here has the condition key \"{}\".", key);
+  for (const auto& key : in.keys())
+    if (!in.allows && is_blind_to(in, key))
+      return fmt::format(
+          "a Deny cannot depend on \"{}\", which has no value for these actions here.", key);
   return of_actions(in);
 }
 
