@@ -1,5 +1,6 @@
 #include "actors/inspector/rights.hpp"
 
+#include "actors/inspector/bytes_fields.hpp"
 #include "messages/dunlin/v1/partition.pb.h"
 #include "messages/dunlin/v1/storage.pb.h"
 #include "messages/scratch.hpp"
@@ -53,6 +54,27 @@ bool lists_old_pages(const std::string& payload) {
   return wish.ParseFromString(payload) && wish.older_than_s() > 0;
 }
 
+/// The queries that the reading token may ask. Those that return raw rows or bodies are not here.
+bool is_for_readers(const v1::PartitionQuery& query) {
+  using is = v1::PartitionQuery;
+  constexpr std::array allowed{
+      is::BODY_NOT_SET, is::kGetObject,    is::kListObjects,    is::kGetUpload, is::kListUploads,
+      is::kListParts,   is::kListGarbage,  is::kGetBucketRules, is::kFitQuota,  is::kGetBucket,
+      is::kListBuckets, is::kGetAccessKey, is::kGetClusterMap,  is::kGetUser,   is::kListUsers,
+      is::kGetPolicy,   is::kListPolicies, is::kWorld,          is::kGetNews,   is::kGetChangeAge,
+      is::kWeigh};
+  return std::ranges::count(allowed, query.body_case()) > 0;
+}
+
+/// What cannot be parsed is refused later, whoever asks.
+bool asks_for_contents(const v1::AskActor& wish) {
+  if (v1::PartitionQuery query; wish.message() == "PartitionQuery")
+    return query.ParseFromString(wish.payload()) && !is_for_readers(query);
+  v1::RoutedQuery routed;
+  return wish.message() == "RoutedQuery" && routed.ParseFromString(wish.payload()) &&
+         !is_for_readers(routed.query());
+}
+
 template <class Routed>
 std::string bounded(const std::string& payload, std::chrono::milliseconds most) {
   Routed wish;
@@ -63,16 +85,16 @@ std::string bounded(const std::string& payload, std::chrono::milliseconds most) 
 
 right needed_for(const v1::AskActor& wish) {
   if (wish.message() == "ListPages" && lists_old_pages(wish.payload())) return right::unsafe;
+  if (asks_for_contents(wish)) return right::change;
   if (wish.message().empty() || std::ranges::count(readers, wish.message()) > 0) return right::read;
   if (wish.message() == "RoutedCommand" && writes_scratch(wish.payload())) return right::change;
   return right::unsafe;
 }
 
 bool is_secret(const FieldDescriptor& field) {
-  return field.cpp_type() == FieldDescriptor::CPPTYPE_STRING &&
-         (field.name() == "secret" || field.name() == "token" || field.name() == "wrapped_key" ||
-          field.full_name() == "dunlin.v1.StateRow.value" ||
-          field.full_name() == "dunlin.v1.SmallBody.bytes");
+  if (field.type() == FieldDescriptor::TYPE_BYTES) return class_of(field) != field_class::shown;
+  return field.type() == FieldDescriptor::TYPE_STRING &&
+         (field.name() == "secret" || field.name() == "token");
 }
 
 }  // namespace

@@ -1,10 +1,13 @@
 #include "actors/inspector/rights.hpp"
 
+#include "actors/inspector/bytes_fields.hpp"
 #include "messages/scratch.hpp"
 #include "messages/v1.hpp"
 
 #include <gmock/gmock.h>
+#include <google/protobuf/compiler/importer.h>
 
+#include <filesystem>
 #include <set>
 
 namespace {
@@ -30,6 +33,51 @@ std::vector<const Descriptor*> all_messages() {
       all.push_back(file->message_type(i));
   }
   return all;
+}
+
+int count_classified(const Descriptor& type) {
+  auto count = 0;
+  for (int i = 0; i < type.nested_type_count(); ++i)
+    count += count_classified(*type.nested_type(i));
+  for (int i = 0; i < type.field_count(); ++i) {
+    const auto& field = *type.field(i);
+    if (field.type() != field.TYPE_BYTES) continue;
+    EXPECT_NE(inspection::class_of(field), inspection::field_class::unclassified)
+        << "add " << field.full_name() << " to a list in actors/inspector/bytes_fields.cpp";
+    ++count;
+  }
+  return count;
+}
+
+// It reads the sources, so that it also sees files that this binary does not link.
+TEST(InspectionRights, ClassifyEveryBytesField) {
+  google::protobuf::compiler::DiskSourceTree sources;
+  sources.MapPath("", DUNLIN_PROTO_ROOT);
+  google::protobuf::compiler::Importer importer{&sources, nullptr};
+  auto count = 0;
+  for (const auto& one : std::filesystem::directory_iterator(DUNLIN_PROTO_ROOT "/dunlin/v1")) {
+    const auto* file = importer.Import("dunlin/v1/" + one.path().filename().string());
+    ASSERT_NE(file, nullptr) << one;
+    for (int i = 0; i < file->message_type_count(); ++i)
+      count += count_classified(*file->message_type(i));
+  }
+  EXPECT_GT(count, 200);
+}
+
+TEST(InspectionRights, KeepRawRowsFromReaders) {
+  std::vector<v1::RoutedQuery> all(3);
+  all[0].mutable_query()->mutable_read_range();
+  all[1].mutable_query()->mutable_read_moment();
+  all[2].mutable_query()->mutable_get_body();
+  for (const auto& one : all) {
+    EXPECT_EQ(right_to_send("RoutedQuery", one.SerializeAsString()), right::change);
+    EXPECT_EQ(right_to_send("PartitionQuery", one.query().SerializeAsString()), right::change);
+  }
+  v1::QueryReply reply;
+  reply.mutable_range_page()->add_rows()->set_body("private");
+  reply.mutable_range_page()->add_rows()->set_value("private");
+  inspection::hide_secrets(reply);
+  EXPECT_THAT(reply.DebugString(), testing::Not(testing::HasSubstr("private")));
 }
 
 TEST(InspectionRights, CallNothingSafeButQuestions) {
