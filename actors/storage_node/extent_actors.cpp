@@ -2,6 +2,8 @@
 
 #include "actors/storage_node/compare_core.hpp"
 #include "messages/error.hpp"
+#include "messages/page_id.hpp"
+#include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <algorithm>
@@ -63,9 +65,47 @@ static void tend(writer_pointer self) {
   if (again) self->delayed_send(self, *again, caf::update_atom::value);
 }
 
+static void free_step(writer_pointer self, std::size_t pages_max) {
+  auto& state = self->state;
+  sync_all(self);
+  auto& next = state.frees.front();
+  const auto done = state.store.get()->free_some(next.left, pages_max);
+  if (done) {
+    next.left.erase(next.left.begin(), next.left.begin() + static_cast<std::ptrdiff_t>(*done));
+    if (!next.left.empty()) return;
+    next.promise.deliver(next.reply);
+  } else {
+    next.promise.deliver(make_error(done.error()));
+  }
+  state.frees.pop_front();
+}
+
+/// Pages are freed in small steps, so that a page that is to be written waits for one at most.
+static void go_on_freeing(writer_pointer self) {
+  auto& state = self->state;
+  if (state.free_sent || state.frees.empty()) return;
+  free_step(self, state.options.free_pages_max);
+  if (state.frees.empty()) return;
+  state.free_sent = true;
+  if (state.tick_sent)  // pages were written a moment ago
+    self->delayed_send(self, state.options.free_rest, caf::delete_atom::value);
+  else
+    self->send(self, caf::delete_atom::value);
+}
+
+static bool is_to_be_freed(const extent_writer_state& state, const std::string& page) {
+  for (const auto& one : state.frees)
+    for (const auto& span : one.left)
+      if (const auto at = page_distance(span.first, page); at && *at < span.count) return true;
+  return false;
+}
+
 static caf::result<accepted> append(writer_pointer self, extents::page_store& store,
                                     const store_page& wish) {
   auto& state = self->state;
+  // An earlier order to free this page must not take the new copy.
+  while (is_to_be_freed(state, wish.page.page))
+    free_step(self, state.options.free_pages_max);
   if (const auto done = store.append(wish.page); !done) return make_error(done.error());
   auto promise = self->make_response_promise<accepted>();
   state.waiting.push_back(promise);
@@ -80,15 +120,19 @@ static caf::result<accepted> append(writer_pointer self, extents::page_store& st
   return promise;
 }
 
-static caf::result<v1::FreePagesReply> free_pages(extents::page_store& store,
-                                                  const v1::FreePages& wish) {
-  v1::FreePagesReply reply;
+static caf::result<v1::FreePagesReply> free_pages(writer_pointer self, const v1::FreePages& wish) {
+  constexpr std::size_t frees_max = 256;
+  if (self->state.frees.size() >= frees_max) return make_error(ec::overloaded, "pages to free");
+  extent_writer_state::freeing order;
   for (const auto& range : wish.ranges()) {
-    const auto done = store.free(range.first_page(), range.pages());
-    if (!done) return make_error(done.error());
-    reply.set_freed(reply.freed() + range.pages());
+    if (range.first_page().size() != page_id_bytes) return make_error(ec::invalid_argument);
+    order.left.push_back({range.first_page(), range.pages()});
+    order.reply.set_freed(order.reply.freed() + range.pages());
   }
-  return reply;
+  auto promise = order.promise = self->make_response_promise<v1::FreePagesReply>();
+  self->state.frees.push_back(std::move(order));
+  go_on_freeing(self);
+  return promise;
 }
 
 extent_writer_actor::behavior_type extent_writer(writer_pointer self, late_store store,
@@ -101,10 +145,12 @@ extent_writer_actor::behavior_type extent_writer(writer_pointer self, late_store
         return with_store<accepted>(self, [&](auto& store) { return append(self, store, wish); });
       },
       [self](const v1::FreePages& wish) {
-        return with_store<v1::FreePagesReply>(self, [&](auto& store) {
-          sync_all(self);
-          return free_pages(store, wish);
-        });
+        return with_store<v1::FreePagesReply>(self, [&](auto&) { return free_pages(self, wish); });
+      },
+      [self](caf::delete_atom) {
+        self->state.free_sent = false;
+        go_on_freeing(self);
+        if (const auto why = self->state.store.get()->index_failure()) end_with_index(self, *why);
       },
       [self](caf::open_atom) { open(self); },
       [self](caf::update_atom) { tend(self); },
@@ -195,8 +241,15 @@ static v1::ListPagesReply digest_ranges_of(extents::page_store& store, std::uint
   return reply;
 }
 
+static v1::ListPagesReply hash_of(extents::page_store& store, const std::string& page) {
+  v1::ListPagesReply reply;
+  if (const auto read = store.read(page, 0, 0)) reply.set_sha256(crypto::sha256::of(*read->bytes));
+  return reply;
+}
+
 static caf::result<v1::ListPagesReply> survey(extents::page_store& store, const wall_clock& clock,
                                               const v1::ListPages& wish) {
+  if (!wish.hash_of().empty()) return hash_of(store, wish.hash_of());
   if (!wish.sets().empty()) return compare_sets(store, wish);
   if (wish.ranges()) return digest_ranges_of(store, wish.replica_set());
   return list_pages(store, clock, wish);
@@ -230,6 +283,7 @@ static caf::result<checked_page> check(extents::page_store& store, const check_n
   const auto bytes = store.read(found.page, 0, 0);
   // Freed meanwhile is as good as whole.
   found.whole = bytes || bytes.error() == ec::not_found;
+  if (bytes) found.sha256 = crypto::sha256::of(*bytes->bytes);
   return found;
 }
 

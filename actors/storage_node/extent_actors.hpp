@@ -12,6 +12,7 @@
 #include <caf/typed_response_promise.hpp>
 
 #include <chrono>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -43,12 +44,15 @@ struct checked_page {
   std::string page;  ///< empty: there is none, a new round begins
   std::uint32_t replica_set = 0;
   bool whole = false;
+  std::string sha256{};  ///< empty: it could not be read
 };
 
 using extent_writer_actor = caf::typed_actor<
     // Answered when durable.
     caf::replies_to<store_page>::with<accepted>,
     caf::replies_to<v1::FreePages>::with<v1::FreePagesReply>,
+    // INTERNAL: free the next pages.
+    caf::reacts_to<caf::delete_atom>,
     // INTERNAL: open the store.
     caf::reacts_to<caf::open_atom>,
     // INTERNAL: everything that was in the mailbox has been appended: sync.
@@ -68,6 +72,8 @@ struct extent_writer_options {
   std::size_t batch_pages_max = 32;
   std::chrono::milliseconds index_lag{500};  ///< a written row is committed after it
   store_opener open;                         ///< null: the store is open, or somebody else's task
+  std::size_t free_pages_max = 8;            ///< in one step, for which new pages wait
+  std::chrono::milliseconds free_rest{10};   ///< between two steps, while pages are being written
 };
 
 struct extent_writer_state {
@@ -75,6 +81,13 @@ struct extent_writer_state {
   extent_writer_options options;
   late_store store;
   std::vector<caf::typed_response_promise<accepted>> waiting;
+  struct freeing {
+    std::vector<extents::page_span> left;
+    v1::FreePagesReply reply;
+    caf::typed_response_promise<v1::FreePagesReply> promise;
+  };
+  std::deque<freeing> frees;
+  bool free_sent = false;
   bool flush_sent = false;
   bool tick_sent = false;
 };

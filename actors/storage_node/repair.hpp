@@ -9,6 +9,7 @@
 #include "messages/partition.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/map_source.hpp"
+#include "runtime/observe/notices.hpp"
 
 #include <atomic>
 #include <functional>
@@ -43,13 +44,16 @@ struct repair_progress {
 
 using look_atom = caf::atom_constant<caf::atom("look")>;
 
-using repair_actor = caf::typed_actor<caf::replies_to<v1::RepairPages>::with<v1::RepairPagesReply>,
-                                      caf::reacts_to<damaged_page>, caf::reacts_to<pages_freed>,
-                                      caf::replies_to<get_repair_progress>::with<repair_progress>,
-                                      // INTERNAL: something may be due.
-                                      caf::reacts_to<caf::tick_atom>,
-                                      // INTERNAL: see which peers are connected.
-                                      caf::reacts_to<look_atom>>;
+using repair_actor =
+    caf::typed_actor<caf::replies_to<v1::RepairPages>::with<v1::RepairPagesReply>,
+                     caf::reacts_to<damaged_page>, caf::reacts_to<pages_freed>,
+                     // The scrubber has read this page: compare its content with a peer's.
+                     caf::reacts_to<checked_page>,
+                     caf::replies_to<get_repair_progress>::with<repair_progress>,
+                     // INTERNAL: something may be due.
+                     caf::reacts_to<caf::tick_atom>,
+                     // INTERNAL: see which peers are connected.
+                     caf::reacts_to<look_atom>>;
 
 struct repair_options {
   node_id self;
@@ -63,6 +67,7 @@ struct repair_options {
   std::chrono::milliseconds control_timeout{3000};
   std::chrono::milliseconds page_timeout{10'000};
   std::size_t waiting_max = 512;  ///< untried pages; above it no further ones are looked for
+  std::shared_ptr<notices> board;
 };
 
 struct repair_state {
@@ -80,6 +85,8 @@ struct repair_state {
   std::map<node_id, std::uint64_t> connected;  // at the last look
   std::chrono::nanoseconds next_tick{};        // of the earliest tick that is on its way; 0: none
   std::uint64_t losses = 0;                    // of the store, at the last look
+  std::map<std::string, checked_page> differing;  // pages of which a peer has other bytes
+  std::size_t hashes_asked = 0;
 };
 
 /// What the repair of one node stands on.

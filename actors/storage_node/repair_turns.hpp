@@ -21,4 +21,9 @@ void mend(self_pointer self, const repair_core::fetch& what);
 void compare(self_pointer self, const compare_core::question& what);
 void look_for_peers(self_pointer self);
 
+/// Compares a page with the copy of the next node of its set. repair_contents.cpp
+void compare_content(self_pointer self, const checked_page& own);
+/// Checks whether a difference is still there, and keeps the node's status up to date.
+void review_differing(self_pointer self);
+
 }  // namespace dunlin::repairing

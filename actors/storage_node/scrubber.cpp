@@ -37,6 +37,7 @@ static void on_read(self_pointer self, const checked_page& found) {
     log::warn("storage_node.page_damaged", {{"page", page_text(found.page)}});
     self->send(state.repair, damaged_page{found.page, found.replica_set});
   }
+  if (!found.sha256.empty()) self->send(state.repair, found);
   read_next(self);
 }
 

@@ -162,6 +162,7 @@ static v1::DiskStatus to_message(const extents::disk_status& disk) {
   message.set_pages(disk.pages);
   message.set_bytes(disk.bytes);
   message.set_room(disk.room);
+  message.set_capacity(disk.capacity);
   message.set_moved_bytes(disk.moved_bytes);
   return message;
 }

@@ -149,6 +149,18 @@ result<std::uint64_t> disk_pool::free(const std::string& first, std::uint64_t co
   return freed;
 }
 
+result<std::size_t> disk_pool::free_some(const std::vector<page_span>& spans,
+                                         std::size_t pages_max) {
+  auto through = spans.size();
+  for (std::size_t place = 0; place < slots_.size(); ++place) {
+    const auto store = store_of(place);
+    const auto done = store ? store->free_some(spans, pages_max) : spans.size();
+    if (!done) return judged(place, done.error()).error();
+    through = std::min(through, *done);
+  }
+  return through;
+}
+
 result<void> disk_pool::flush() {
   for (std::size_t place = 1; place < slots_.size(); ++place)
     if (const auto store = store_of(place)) static_cast<void>(judged(place, store->flush()));

@@ -43,6 +43,8 @@ public:
   result<void> append(const new_page& page) override;
   result<void> sync() override;
   result<std::uint64_t> free(const std::string& first, std::uint64_t count) override;
+  result<std::size_t> free_some(const std::vector<page_span>& spans,
+                                std::size_t pages_max) override;
   result<void> flush() override;
   std::optional<ec> index_failure() const override { return home()->index_failure(); }
   std::uint64_t losses() const override { return losses_; }

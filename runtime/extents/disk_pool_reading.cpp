@@ -138,7 +138,7 @@ store_status disk_pool::status() {
     }
     const std::scoped_lock held{guard_};
     all.disks.push_back({one.is.folder, one.is.slow, one.is.drains, !store, one.trouble, now.pages,
-                         now.bytes, now.room, one.moved_bytes});
+                         now.bytes, now.room, one.moved_bytes, now.capacity});
   }
   return all;
 }

@@ -57,7 +57,9 @@ public:
   /// One sync of the file, which after an error is never written again.
   result<void> sync() override;
   result<std::uint64_t> free(const std::string& first, std::uint64_t count) override;
-  /// The same of pages that lie anywhere.
+  result<std::size_t> free_some(const std::vector<page_span>& spans,
+                                std::size_t pages_max) override;
+  /// Frees pages that lie anywhere.
   result<void> free_each(const std::vector<std::string>& pages);
   result<void> flush() override;
   std::optional<ec> index_failure() const override;
@@ -143,7 +145,8 @@ private:
   result<void> index_batch(const std::map<std::string, pending_page>& durable);
   result<void> give_back(const place& where);
   result<void> sync_extents(const std::set<std::uint32_t>& numbers);
-  std::map<std::string, place> held_in(const lock&, const std::string& first, std::uint64_t count);
+  std::map<std::string, place> held_in(const lock&, const std::string& first, std::uint64_t count,
+                                       std::size_t pages_max = free_batch);
   result<void> free_batch_of(const std::map<std::string, place>& batch);
   void drop_if_empty(std::uint32_t number);
 

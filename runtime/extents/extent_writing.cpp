@@ -208,14 +208,15 @@ result<void> extent_store::sync_extents(const std::set<std::uint32_t>& numbers) 
 }
 
 std::map<std::string, page_place> extent_store::held_in(const lock&, const std::string& first,
-                                                        std::uint64_t count) {
+                                                        std::uint64_t count,
+                                                        std::size_t pages_max) {
   std::map<std::string, place> found;
   index_->scan(table::pages, page_key(first), [&](std::string_view key, std::string_view value) {
     const auto page = page_of_key(key);
     const auto distance = page ? page_distance(first, *page) : std::nullopt;
     if (!distance || *distance >= count) return false;
     if (const auto where = decode_place(value)) found.emplace(*page, *where);
-    return found.size() < free_batch;
+    return found.size() < pages_max;
   });
   return found;
 }
@@ -234,6 +235,25 @@ result<std::uint64_t> extent_store::free(const std::string& first, std::uint64_t
     if (auto done = free_batch_of(*batch); !done) return done.error();
     freed += batch->size();
   }
+}
+
+result<std::size_t> extent_store::free_some(const std::vector<page_span>& spans,
+                                            std::size_t pages_max) {
+  if (auto done = sync_pending(); !done) return done.error();
+  std::size_t through = 0;
+  const auto batch = guarded(index_failed_, [&]() -> result<std::map<std::string, place>> {
+    const lock held(mutex_);
+    std::map<std::string, place> found;
+    for (auto left = pages_max; through < spans.size(); ++through) {
+      auto some = held_in(held, spans[through].first, spans[through].count, left);
+      left -= some.size();
+      found.merge(some);
+      if (left == 0) break;
+    }
+    return found;
+  });
+  if (auto done = batch ? free_batch_of(*batch) : batch.error(); !done) return done.error();
+  return through;
 }
 
 result<void> extent_store::free_each(const std::vector<std::string>& pages) {

@@ -25,6 +25,12 @@ struct new_page {
   buffer bytes;
 };
 
+/// Pages with consecutive ids.
+struct page_span {
+  std::string first;
+  std::uint64_t count = 0;
+};
+
 /// A verified range of a page.
 struct page_range {
   buffer bytes;
@@ -56,6 +62,7 @@ struct disk_status {
   std::uint64_t bytes = 0;
   std::uint64_t room = 0;
   std::uint64_t moved_bytes = 0;
+  std::uint64_t capacity = 0;
 };
 
 struct store_status {
@@ -90,6 +97,11 @@ public:
   /// Gives the pages first … first + count - 1 back to the file system; durable when it returns.
   /// Unknown ones count as freed. Answers how many were held.
   virtual result<std::uint64_t> free(const std::string& first, std::uint64_t count) = 0;
+
+  /// Frees the first `pages_max` pages that each disk holds of these spans, with one sync for each
+  /// file. Returns how many of the first spans have no page left.
+  virtual result<std::size_t> free_some(const std::vector<page_span>& spans,
+                                        std::size_t pages_max) = 0;
 
   /// Commits the index rows that wait; call when idle. Once the index has failed, whoever met it,
   /// this answers why: the store must be opened anew.
