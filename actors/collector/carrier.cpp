@@ -1,6 +1,7 @@
 #include "actors/collector/carrier.hpp"
 
 #include "actors/collector/carrier_rounds.hpp"
+#include "runtime/extents/page_header.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -67,6 +68,14 @@ public:
       if (one->second.done) set.set_carried(one->second.job.order);
       if (!one->second.hindrance.empty()) all.set_hindrance(one->second.hindrance);
     }
+    // A disk that has no room for one more page does not count as full, so a round that has waited
+    // in vain blames the source of the pages.
+    const auto is_stalled = [](const auto& one) {
+      return one.second.job.what == carrying::task::fetch && !one.second.hindrance.empty();
+    };
+    if (pages.capacity > 0 && pages.room < extents::page_bytes_max + extents::header_bytes_max &&
+        std::ranges::any_of(sets_, is_stalled))
+      all.set_hindrance("the disk of " + options_.self + " is full");
     return all;
   }
 

@@ -100,7 +100,7 @@ static void judge_page(self_pointer self, const v1::QueryReply& listed) {
     if (now.buckets().empty() || now.buckets(0).id() != state.buckets.back().id())
       return end_bucket(self);
     const auto rules = setting_of<v1::LifecycleRules>(now.buckets(0), v1::BucketSetting::LIFECYCLE);
-    if (!rules) return end_bucket(self);
+    if (!rules || now.buckets(0).state() == v1::BucketRecord::DISPUTED) return end_bucket(self);
     for (auto& one : state.walk->on_answer(*rules, listed, state.options.clock->now_ms()))
       state.commands.push_back(std::move(one));
     next_command(self);

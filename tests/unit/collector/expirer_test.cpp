@@ -100,6 +100,18 @@ TEST_F(Expirer, EndsWhatARuleNamesAtTheMidnightAfterItsDays) {
   EXPECT_EQ(garbage_rows(), 3u);
 }
 
+TEST_F(Expirer, EndsNothingInAFrozenBucket) {
+  rule.set_days(1);
+  put_rule();
+  write("k");
+  v1::BucketRecord row;
+  ASSERT_TRUE(row.ParseFromString(partitions.root_store.get(table::buckets, "b").value()));
+  row.set_state(v1::BucketRecord::DISPUTED);
+  partitions.root_store.put(table::buckets, "b", row.SerializeAsString());
+  after(100h);
+  EXPECT_EQ(versions(), texts{"k0"});
+}
+
 TEST_F(Expirer, ARuleThatIsDisabledEndsNothing) {
   rule.set_days(1);
   rule.set_enabled(false);
