@@ -4,6 +4,8 @@
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 
+#include <set>
+
 namespace dunlin::region {
 
 namespace {
@@ -102,6 +104,29 @@ task<v1::GateReply> decide(embassy& at, std::string authority, v1::GateCall call
 }
 
 }  // namespace
+
+task<void> keep_probing(embassy& at) {
+  constexpr std::chrono::milliseconds probe_interval{3000};
+  for (std::set<std::string> silent;;) {
+    co_await at.work.sleep(probe_interval);
+    const auto before = std::exchange(silent, {});
+    const auto state = at.options.world->get();
+    std::string names;
+    if (at.leads && state && !is_away_from_home(*state))
+      for (const auto& one : state->world().regions()) {
+        if (!has_joined(&one) || one.name() == state->self()) continue;
+        const auto reached = co_await at.reaches(one);
+        if (reached) continue;
+        silent.insert(one.name());
+        if (before.contains(one.name())) names += (names.empty() ? "" : ", ") + one.name();
+      }
+    if (names.empty())
+      at.options.board->withdraw("regions");
+    else
+      at.options.board->post("regions", notices::weight::trouble,
+                             "these regions cannot be reached, nor can their buckets: " + names);
+  }
+}
 
 task<void> answer_call(embassy& at, http::exchange_ptr exchange) {
   const auto body = co_await at.work.whole_body(exchange, call_bytes_max);

@@ -79,6 +79,13 @@ task<v1::GateReply> embassy::call(v1::Region whom, v1::GateCall what) {
   co_return reply;
 }
 
+// Every release answers an empty call, with a refusal.
+task<bool> embassy::reaches(v1::Region whom) {
+  auto posting = post(whom, {});
+  const auto answer = co_await posting;
+  co_return answer.has_value();
+}
+
 task<v1::GateReply> embassy::call_home(v1::WorldState state, v1::GateCall what) {
   const auto* home = find_region(state.world(), state.world().home());
   if (!home) throw setback{ec::refused, "this cluster has no home"};

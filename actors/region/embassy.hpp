@@ -29,6 +29,9 @@ public:
   task<v1::GateReply> call(v1::Region whom, v1::GateCall what);
   task<v1::GateReply> call_home(v1::WorldState state, v1::GateCall what);
 
+  /// Whether that cluster answers anything at one of its gates.
+  task<bool> reaches(v1::Region whom);
+
   const envoy_options options;
   bool leads = false;
   std::uint64_t root_tick = 0;  ///< the newest that was seen
@@ -55,6 +58,8 @@ task<v1::WorldQuery::Items> own_items(embassy& at, v1::DirectoryPlace& place);
 
 // desk.cpp
 task<void> answer_call(embassy& at, http::exchange_ptr exchange);
+/// Reports, at the home's root leader, the joined regions whose gates do not answer. Never ends.
+task<void> keep_probing(embassy& at);
 
 // orders.cpp
 task<v1::RegionReport> carry_out(embassy& at, v1::RegionOrder order);

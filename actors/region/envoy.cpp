@@ -82,6 +82,7 @@ envoy_shell::behavior_type envoy(envoy_shell::stateful_pointer<envoy_state> self
   auto* at = &self->state.at.emplace(self, std::move(options));
   at->work.start(region::keep_looking(*at));
   at->work.start(region::keep_following(*at));
+  at->work.start(region::keep_probing(*at));
   at->work.start(region::keep_names_right(*at));
   return {
       [self, at](const envoy_wish& wish) {

@@ -206,6 +206,7 @@ TEST(Regions, ARegionThatIsCutOffServesItsOwnUntilItsTimeIsUp) {
   EXPECT_EQ(world.make("n1", "meanwhile", east).status, 200);
   EXPECT_EQ(world.call("w1", "HEAD", "/meanwhile").status, 503);
   EXPECT_NE(troubles_in(world, west).find("cannot be reached"), std::string::npos);
+  EXPECT_NE(troubles_in(world, east).find("their buckets: " + west), std::string::npos);
   world.iam("n1", "Action=DeleteAccessKey&UserName=bob&AccessKeyId=" + bob.access_key);
   world.time().run_for(2min);
   EXPECT_NE(world.as(bob, "w1", "GET", "/far/k").body.find("offline_max"), std::string::npos);
@@ -215,6 +216,7 @@ TEST(Regions, ARegionThatIsCutOffServesItsOwnUntilItsTimeIsUp) {
   EXPECT_EQ(world.as(bob, "w1", "GET", "/far/k").status, 403);
   EXPECT_EQ(world.call("w2", "HEAD", "/meanwhile").status, 200);
   EXPECT_EQ(troubles_in(world, west), "");
+  EXPECT_EQ(troubles_in(world, east), "");
 }
 
 TEST(Regions, ARegionThatWasOffForADayCatchesUpThoughTheClocksAreApart) {
