@@ -93,9 +93,12 @@ std::string listing_text(const std::string& xml) {
 class proxy_desk {
 public:
   proxy_desk(metadata_proxy_actor::pointer self, metadata_proxy_options options)
-      : options_{std::move(options)}, work{self} {}
+      : options_{std::move(options)}, work{self} {
+    directory_.refresh_endpoints();
+  }
 
   task<void> serve(http::exchange_ptr exchange) {
+    directory_.refresh_endpoints();
     s3::failure met;
     try {
       const proxy_call call{exchange->request()};

@@ -21,6 +21,7 @@ struct metadata_proxy_options {
   std::shared_ptr<http::relay> upstream;
   std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<metrics> counts;
+  std::vector<topology::url> fallbacks{};  ///< further endpoints of the entrance's region
 };
 
 struct proxy_request {

@@ -22,6 +22,7 @@ public:
   proxy_directory(const metadata_proxy_options& options, proxy_errands& work);
 
   task<document> map();
+  void refresh_endpoints() { upstream_.refresh_endpoints(); }
   task<document> bucket(std::string name);
   /// With the addresses of its pages.
   task<boost::json::object> object(std::string bucket_name, std::string key);

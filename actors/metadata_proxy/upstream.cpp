@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <boost/json.hpp>
 
 #include <set>
 
@@ -16,6 +17,7 @@ namespace {
 
 /// Longer than an access node takes to say that it cannot.
 constexpr std::chrono::seconds upstream_patience{35};
+constexpr std::size_t doors_tried_max = 8;
 
 http::destination destination_of(const route& to) { return {{{to.door.at.host, to.door.at.port}}}; }
 
@@ -81,18 +83,58 @@ coro::async<http::relayed> upstream::stream(const route& to, const question& wha
       [through = options_.upstream, order](auto done) { through->pass(order, done); });
 }
 
-// Signed for the other region, the request is forwarded there.
-bool upstream::may_go_round(route& to, ec why) const {
-  if (why != ec::unavailable || to.door.host == options_.entrance.host) return false;
-  to.door = options_.entrance;
+void upstream::refresh_endpoints() {
+  if (work_.now() < refresh_at_) return;
+  refresh_at_ = work_.now() + options_.map_life;
+  work_.start(learn_endpoints());
+}
+
+task<void> upstream::learn_endpoints() {
+  auto asking = ask(own(), {"GET", "/?dunlin-map"});
+  std::string text;
+  try {
+    text = co_await asking;
+  } catch (const s3::failure& why) {
+    if (why.status >= 500) refresh_at_ = work_.now() + std::chrono::seconds(1);
+  }
+  boost::system::error_code wrong;
+  const auto map = boost::json::parse(text, wrong);
+  const auto* told = map.find_pointer("/endpoints", wrong);
+  if (told == nullptr || !told->is_array()) co_return;
+  learnt_.clear();
+  const auto& given = options_.entrance;
+  for (const auto& one : told->get_array()) {
+    const auto url = topology::parse_url(one.is_string() ? one.get_string().c_str() : "");
+    // A loopback address of another machine would mean this one.
+    if (url && url->secure == given.secure && (given.at.loopback() || !url->at.loopback()))
+      learnt_.push_back(*url);
+  }
+}
+
+// A request that is signed for another region is forwarded there by any door of the own one.
+bool upstream::fail_over(route& to, const question& what, ec why, std::set<std::string>& failed) {
+  if (why == ec::overloaded) return false;
+  failed.insert(to.door.host);
+  if (failed.contains(entrance_.host)) {
+    std::vector all{options_.entrance};
+    for (const auto* more : {&options_.fallbacks, &std::as_const(learnt_)})
+      for (const auto& one : *more)
+        if (std::ranges::count(all, one.host, &topology::url::host) == 0) all.push_back(one);
+    const auto at = std::ranges::find(all, entrance_.host, &topology::url::host);
+    entrance_ = all.end() - at > 1 ? *std::next(at) : all.front();
+  }
+  const auto is_harmless = why == ec::unavailable || (what.method == "GET" && why != ec::timed_out);
+  if (!is_harmless || failed.contains(entrance_.host) || failed.size() == doors_tried_max)
+    return false;
+  to.door = entrance_;
   return true;
 }
 
 task<std::string> upstream::ask(route to, question what) {
-  for (;;) {
+  for (std::set<std::string> failed;;) {
     auto calling = call(to, what);
     auto answer = co_await calling;
-    if (!answer && may_go_round(to, answer.error())) continue;
+    if (!answer && fail_over(to, what, answer.error(), failed)) continue;
     if (!answer) throw silence(to, answer.error());
     if (answer->head.status >= 300) throw failure_in(*answer);
     co_return std::move(answer->body);
@@ -100,12 +142,12 @@ task<std::string> upstream::ask(route to, question what) {
 }
 
 task<int> upstream::pass(route to, question what, http::exchange_ptr client) {
-  for (;;) {
+  for (std::set<std::string> failed;;) {
     auto streaming = stream(to, what, client);
     const auto outcome = co_await streaming;
     if (outcome.status != 0) co_return outcome.status;
     if (outcome.by_client) throw s3::error("IncompleteBody");
-    if (!may_go_round(to, *outcome.failure)) throw silence(to, *outcome.failure);
+    if (!fail_over(to, what, *outcome.failure, failed)) throw silence(to, *outcome.failure);
   }
 }
 

@@ -42,6 +42,8 @@ struct options {
   bool forwards_at_once = false;             ///< what is for another region; else 301 first
   std::chrono::milliseconds offline_max{0};  ///< without a word of the home; 0: for ever
   std::optional<direct_options> direct{};    ///< none: no storage node takes tickets
+  /// Returns the URLs at which this cluster serves S3. Null: they are not told.
+  std::function<std::vector<std::string>()> endpoints{};
 };
 
 class services {

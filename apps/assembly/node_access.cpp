@@ -9,6 +9,7 @@
 #include "apps/assembly/node_regions.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/services.hpp"
+#include "runtime/topology/values.hpp"
 
 namespace dunlin::assembly {
 
@@ -44,6 +45,15 @@ s3_gateway_options gateway_options(const node_context& of) {
   options.protocol.forwards_at_once = file.among_regions.forwards_at_once;
   options.protocol.offline_max = file.among_regions.offline_max;
   options.protocol.direct = direct_options_of(of);
+  options.protocol.endpoints = [nodes = of.nodes, scheme = of.cluster.s3_scheme()] {
+    std::vector<std::string> all;
+    for (const auto& node : nodes->all()) {
+      auto at = node.balancer ? node.balancer : node.s3;
+      if (at && topology::wildcard(*at)) at->host = node.control.host;
+      if (at) all.push_back(scheme + "://" + at->text());
+    }
+    return all;
+  };
   return options;
 }
 

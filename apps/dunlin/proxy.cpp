@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
+#include <sstream>
+
 #include <iostream>
 
 namespace dunlin::commands {
@@ -30,9 +32,13 @@ std::string complete(proxy_words& words) {
   options.session_token = environment("AWS_SESSION_TOKEN");
   doors.token = environment("DUNLIN_PROXY_TOKEN");
   doors.ca_file = environment("AWS_CA_BUNDLE");
-  const auto entrance = topology::parse_url(endpoint);
-  if (!entrance) return "give --endpoint or AWS_ENDPOINT_URL as http://HOST:PORT or https://HOST";
-  options.entrance = *entrance;
+  std::istringstream list{endpoint + ","};
+  for (std::string one; std::getline(list, one, ',');) {
+    const auto url = topology::parse_url(one);
+    if (!url) return "give --endpoint or AWS_ENDPOINT_URL as http://HOST:PORT or https://HOST";
+    (options.entrance.host.empty() ? options.entrance : options.fallbacks.emplace_back()) = *url;
+    if (url->secure != options.entrance.secure) return "--endpoint mixes http and https";
+  }
   if (options.access_key.empty() || options.secret.empty())
     return "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY: its clients may do what that user may";
   if (options.object_life > object_life_max) return "--object-life is 5m at most: tickets expire";
@@ -81,7 +87,9 @@ void add_proxy(CLI::App& app, action& chosen) {
       command->add_option("--certificate", words->doors.certificate, "PEM file, for --listen");
   auto* key = command->add_option("--key", words->doors.key, "PEM file")->needs(shown);
   shown->needs(key);
-  command->add_option("--endpoint", words->endpoint, "S3 of any region")
+  command
+      ->add_option("--endpoint", words->endpoint,
+                   "S3 of any region; several of one region with commas")
       ->envname("AWS_ENDPOINT_URL");
   command->add_option("--region", words->options.region, "of that endpoint")
       ->envname("AWS_DEFAULT_REGION");

@@ -64,6 +64,9 @@ tls_session::tls_session(tls_context context, bool as_server)
     SSL_set_accept_state(ssl_.get());
   else
     SSL_set_connect_state(ssl_.get());
+  // A server with several names chooses its certificate by this one. Addresses are never sent.
+  if (const auto* name = X509_VERIFY_PARAM_get0_host(SSL_get0_param(ssl_.get()), 0))
+    SSL_set_tlsext_host_name(ssl_.get(), name);
 }
 
 // Output never waits for room, so the only thing that can be missing is input.

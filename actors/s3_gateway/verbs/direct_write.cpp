@@ -17,6 +17,8 @@ namespace json = boost::json;
 
 constexpr std::uint64_t planned_pages_max = 8192;
 constexpr std::uint64_t commit_bytes_max = 8u << 20;
+/// A parsed value takes many times its text. This allows ten receipts for each page.
+constexpr std::int64_t commit_values_max = 12 * planned_pages_max;
 /// Half the age at which pages without a name are taken for orphans.
 constexpr std::int64_t plan_life_ms = 12 * 3600 * 1000;
 /// Half the time for which replaced pages are known as garbage: a commit that comes again after its
@@ -28,7 +30,9 @@ const v1::ReplicaSetRecord* choose_set(context& c, const v1::ClusterMap& map) {
   const auto& direct = *c.world.options().direct;
   const v1::ReplicaSetRecord* best = nullptr;
   std::int64_t most = std::max<std::int64_t>(map.write_quorum(), 1) - 1;
-  const auto first = static_cast<unsigned char>(c.world.random_bytes(1).back());
+  int first = 0;
+  for (const unsigned char byte : c.world.random_bytes(3))
+    first = first * 256 + byte;
   for (int step = 0; step < map.replica_sets_size(); ++step) {
     const auto& set = map.replica_sets((first + step) % map.replica_sets_size());
     const auto open = std::ranges::count_if(set.nodes(), [&](const auto& node) {
@@ -111,6 +115,9 @@ void expect_receipts(const context& c, const v1::ClusterMap& map, const v1::Page
 }
 
 v1::ObjectRecord record_of(context& c, const v1::ClusterMap& map, const std::string& text) {
+  const auto precedes_value = [](char one) { return one == ',' || one == '[' || one == '{'; };
+  if (std::ranges::count_if(text, precedes_value) > commit_values_max)
+    throw bad_commit("the body has more values than any plan needs.");
   boost::system::error_code wrong;
   const auto value = json::parse(text, wrong);
   if (wrong || !value.is_object()) throw bad_commit("the body is no JSON object.");

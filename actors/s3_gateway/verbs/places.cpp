@@ -20,7 +20,12 @@ task<void> get_world_map(context& c) {
     for (const auto& one : c.regions->world().regions())
       if (has_joined(&one))
         regions.push_back(boost::json::object{{"name", one.name()}, {"endpoint", one.endpoint()}});
-  return answer_json(c, {{"region", c.world.options().region}, {"regions", std::move(regions)}});
+  const auto& find_endpoints = c.world.options().endpoints;
+  const auto endpoints =
+      find_endpoints && !c.anonymous() ? find_endpoints() : std::vector<std::string>{};
+  return answer_json(c, {{"region", c.world.options().region},
+                         {"endpoints", boost::json::array(endpoints.begin(), endpoints.end())},
+                         {"regions", std::move(regions)}});
 }
 
 static boost::json::object describe_bucket(const context& c, const v1::ClusterMap& map) {
