@@ -35,7 +35,7 @@ bool is_for_backups(const v1::RoutedCommand& wish) {
   return !it.has_client() &&
          (it.has_moment() || it.has_revival() || it.has_create_upload() || it.has_put_part() ||
           it.has_abort_upload() || it.has_set_bucket_rules() || it.has_set_quota() ||
-          it.has_change_bucket() || it.has_set_balance());
+          it.has_change_bucket() || it.has_set_balance() || it.has_note_facts());
 }
 
 coro::task<v1::PorterAnswer> ask_partition(porter_state& at, v1::RoutedQuery wish) {

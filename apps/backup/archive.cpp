@@ -1,5 +1,6 @@
 #include "apps/backup/archive.hpp"
 
+#include "apps/backup/claim.hpp"
 #include "messages/piece.hpp"
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/crypto/envelope.hpp"
@@ -83,7 +84,9 @@ archive archive::open(shelf& on, const std::string& phrase) {
   return {on, std::move(key)};
 }
 
-archive archive::open_or_make(shelf& on, const std::string& phrase, random_source& random) {
+archive archive::open_or_make(shelf& on, const std::string& phrase, surroundings& in) {
+  if (on.get(head_name)) return open(on, phrase);
+  claim own{on, in};  // else a second salt could replace the one that a backup has used
   if (on.get(head_name)) return open(on, phrase);
   // With another salt nothing that is there could be read again.
   if (!archive{on, {}}.backups().empty())
@@ -92,10 +95,11 @@ archive archive::open_or_make(shelf& on, const std::string& phrase, random_sourc
   head.set_format(archive_format);
   std::string key;
   if (!phrase.empty()) {
-    head.set_salt(random.bytes(salt_bytes));
+    head.set_salt(in.random_bytes(salt_bytes));
     key = crypto::key_of_phrase(phrase, head.salt());
     head.set_key_name(crypto::name_of_key(key));
   }
+  own.confirm();
   archive{on, {}}.put(head_name, head.SerializeAsString());
   return {on, std::move(key)};
 }
@@ -114,8 +118,14 @@ std::string archive::name_of(const piece& one) const {
 std::string archive::name_of_rows(const std::string& bytes) const { return name_in("rows", bytes); }
 
 void archive::put(const std::string& name, const std::string& bytes) const {
-  shelf_->put(name,
-              is_encrypted() ? crypto::enclose(key_, name, bytes) : bytes + sum_of(name, bytes));
+  const auto stored =
+      is_encrypted() ? crypto::enclose(key_, name, bytes) : bytes + sum_of(name, bytes);
+  if (stored.size() > shelved_bytes_max)
+    throw std::runtime_error{fmt::format(
+        "{} would have more than {} MiB, and could not be read again: back up fewer buckets at a "
+        "time, with --bucket",
+        name, shelved_bytes_max >> 20U)};
+  shelf_->put(name, stored);
 }
 
 std::string archive::get(const std::string& name) const {

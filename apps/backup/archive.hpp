@@ -3,8 +3,8 @@
 #pragma once
 
 #include "apps/backup/shelf.hpp"
+#include "apps/backup/surroundings.hpp"
 #include "messages/dunlin/v1/backup.pb.h"
-#include "runtime/clock.hpp"
 
 #include <array>
 #include <stdexcept>
@@ -28,7 +28,7 @@ class archive {
 public:
   /// `phrase` is empty where nothing is encrypted.
   static archive open(shelf& on, const std::string& phrase);
-  static archive open_or_make(shelf& on, const std::string& phrase, random_source& random);
+  static archive open_or_make(shelf& on, const std::string& phrase, surroundings& in);
 
   bool is_encrypted() const { return !key_.empty(); }
   shelf& files() const { return *shelf_; }

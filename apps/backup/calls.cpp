@@ -97,6 +97,22 @@ v1::ClusterMap read_map(surroundings& in) {
   return ask(in, to_partition(0), question).cluster_map();
 }
 
+v1::QueryReply read_root(surroundings& in) {
+  v1::PartitionQuery question;
+  question.mutable_get_news();
+  return ask(in, to_partition(0), question);
+}
+
+void note_facts(surroundings& in, const v1::NoteFacts& facts) {
+  if (!read_root(in).has_facts()) return;
+  v1::PorterCall call;
+  *call.add_commands() = routed(to_partition(0), {});
+  *call.mutable_commands(0)->mutable_command()->mutable_note_facts() = facts;
+  // The porter of an access node that is not upgraded yet refuses the command.
+  if (const auto said = try_call(in, call); !said && said.error() != ec::invalid_argument)
+    insist(in, call);
+}
+
 status::Status order(surroundings& in, const v1::RoutedCommand& what, const std::string& doing,
                      std::initializer_list<status::Status> also) {
   v1::PorterCall call;

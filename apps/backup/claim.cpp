@@ -17,8 +17,8 @@ constexpr std::int64_t rewritten_ms = 60'000, given_up_ms = 5 * rewritten_ms,
 }  // namespace
 
 // Of two that come at once neither may get it, but never both.
-claim::claim(const archive& of, surroundings& in)
-    : shelf_{of.files()}, in_{in}, name_{"claims/" + crypto::hex(in.random_bytes(16))} {
+claim::claim(shelf& on, surroundings& in)
+    : shelf_{on}, in_{in}, name_{"claims/" + crypto::hex(in.random_bytes(16))} {
   write();
   std::vector<std::string> others;
   shelf_.list("claims", [&](const std::string& name) {
@@ -42,10 +42,16 @@ claim::claim(const archive& of, surroundings& in)
 claim::~claim() { drop(); }
 
 void claim::keep_alive() {
-  const auto age_ms = in_.now_ms() - written_ms_;
-  if (age_ms > given_up_ms)
+  if (std::abs(in_.now_ms() - written_ms_) > rewritten_ms) confirm();
+}
+
+void claim::confirm() {
+  if (in_.now_ms() - written_ms_ > given_up_ms)
     throw std::runtime_error{"this process has stood still for minutes: begin again"};
-  if (age_ms > rewritten_ms) write();
+  if (!shelf_.get(name_))
+    throw std::runtime_error{
+        "another process has taken the archive over: check the clocks, and begin again"};
+  write();
 }
 
 void claim::write() {

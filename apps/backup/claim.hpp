@@ -10,13 +10,16 @@ namespace dunlin::backup {
 class claim {
 public:
   /// Throws if another has the archive.
-  claim(const archive& of, surroundings& in);
+  claim(shelf& on, surroundings& in);
   ~claim();
   claim(const claim&) = delete;
   claim& operator=(const claim&) = delete;
 
   /// Before each change; most calls do nothing. Throws if others may have taken it for dead.
   void keep_alive();
+  /// Before a step that cannot be undone. Also throws if the claim is gone: a process whose clock
+  /// is ahead takes every claim for dead.
+  void confirm();
 
 private:
   void write();

@@ -84,7 +84,6 @@ std::string moment::try_to_begin() {
   if (said != status::OK) return awaited(said);
   said = step_all(moment_step::BEGIN);
   renewed_ms_ = in_.now_ms();
-  taken_ms_ = back_to_ms_ != 0 ? back_to_ms_ : renewed_ms_;
   if (said == status::OK) said = step_all(moment_step::GO_ON);
   if (said == status::OK && covers_all()) return {};
   end();

@@ -25,7 +25,6 @@ public:
   moment(const moment&) = delete;
   moment& operator=(const moment&) = delete;
 
-  std::int64_t taken_ms() const { return taken_ms_; }
   /// In the order of their keys.
   std::vector<partition_id> partitions_of(const std::string& bucket_id) const;
   std::uint64_t tick_of(partition_id id) const { return held_.at(id).tick(); }
@@ -58,7 +57,7 @@ private:
   std::int64_t back_to_ms_;
   std::uint64_t id_ = 0;
   std::map<partition_id, v1::Moment> held_;
-  std::int64_t taken_ms_ = 0, renewed_ms_ = 0;
+  std::int64_t renewed_ms_ = 0;
 };
 
 /// What all partitions have; keep_ms 0: some have none.

@@ -17,6 +17,9 @@ namespace {
 constexpr std::size_t bucket_id_bytes = 16;
 constexpr int restorings_max = 1000;  // of one bucket out of one backup
 constexpr std::uint32_t listed_at_once = 1000;
+constexpr auto follows_home =
+    "this cluster follows the home of its regions, which alone makes buckets and users: restore "
+    "there, or before it joins";
 
 std::optional<v1::BucketRecord> bucket_now(surroundings& in, const std::string& name) {
   v1::PartitionQuery question;
@@ -32,11 +35,36 @@ const v1::SavedBucket& saved_bucket(const restore_source& source, const std::str
   return *found;
 }
 
-void expect_sealing_key(const restore_source& source, const std::string& name) {
-  if (name.empty() || source.sealing_keys.contains(name)) return;
-  throw std::runtime_error{
-      "objects were sealed with a key that not every access node has: add the lines of the former "
-      "cluster's file sealing-keys to that of this one, and dunlin restart"};
+constexpr auto missing_key =
+    "its sealing key is not on every access node; add the former cluster's lines to the file "
+    "sealing-keys, and run dunlin restart";
+
+bool has_sealing_key(const restore_source& source, const v1::SavedVersion& version) {
+  const auto name =
+      version.record().encryption().sealed_by() + version.upload().encryption().sealed_by();
+  return name.empty() || source.sealing_keys.contains(name);
+}
+
+/// `taken_ms` 0: it is finished.
+void note_restore(surroundings& in, const std::string& bucket, std::int64_t taken_ms) {
+  v1::NoteFacts facts;
+  facts.mutable_restore()->set_bucket(bucket);
+  facts.mutable_restore()->set_taken_ms(taken_ms);
+  note_facts(in, facts);
+}
+
+std::string id_of_active_bucket(surroundings& in, const std::string& name) {
+  const auto there = bucket_now(in, name);
+  if (!there || there->state() != v1::BucketRecord::ACTIVE)
+    throw std::runtime_error{"the cluster has no bucket " + name + ": make it first"};
+  return there->id();
+}
+
+void write_anew(const reviver& by, v1::SavedVersion version, const std::string& key) {
+  version.set_key(key);
+  version.mutable_record()->clear_retention();
+  version.mutable_record()->clear_legal_hold();
+  by.revive(std::move(version), true);
 }
 
 class restorer {
@@ -48,8 +76,6 @@ public:
 
   /// Throws before anything is written.
   void expect_room(const v1::SavedBucket& bucket, const std::string& as) {
-    for (const auto& key : bucket.sealed_by())
-      expect_sealing_key(source_, key);
     const auto there = bucket_now(in_, as);
     for (auto turn = 0; turn < restorings_max; ++turn)
       if (!there || there->id() == id_for(bucket, as, turn)) return;
@@ -65,6 +91,8 @@ public:
       all.insert(all.end(), rows.identities().begin(), rows.identities().end());
     }
     expect_no_strangers(all);
+    expect_own_directory();
+    note_restore(in_, "", source_.saved.taken_ms());
     for (auto& item : all) {
       if (item.user().has_home_born()) {  // its trust counted the ticks of another region
         item.mutable_user()->clear_home_born();
@@ -99,11 +127,35 @@ public:
       unless_damaged([&] {
         const auto rows = source_.from.rows(named.name());
         for (const auto& one : rows.versions())
-          crew_.add([this, by, one] { unless_damaged([&] { by.reopen(one); }); });
+          if (is_readable(by, one))
+            crew_.add([this, by, one] { unless_damaged([&] { by.reopen(one); }); });
       });
     crew_.finish();
     set_limits(bucket, as, by.bucket_id);
     ++done_.buckets;
+  }
+
+  void restore_anew(const v1::SavedBucket& bucket, const object_wish& wish) {
+    const reviver by{in_, source_.from, bucket, id_of_active_bucket(in_, wish.bucket)};
+    auto found = false;
+    each_version(source_.from, bucket, wish.key, [&](const v1::SavedVersion& one, bool is_newest) {
+      if (!is_newest || one.record().delete_marker()) return;
+      found = true;
+      if (!is_readable(by, one)) return;
+      crew_.add([this, by, one, key = wish.as + one.key().substr(wish.key.size())] {
+        unless_damaged(
+            [&] {
+              write_anew(by, one, key);
+              count(one);
+            },
+            fmt::format(": {:?} is left out", one.key()));
+      });
+    });
+    crew_.finish();
+    if (!found)
+      throw std::runtime_error{
+          fmt::format("{} had no object below {:?} at that time: choose another backup with --at",
+                      wish.bucket, wish.key)};
   }
 
 private:
@@ -145,14 +197,20 @@ private:
       }
   }
 
+  /// Else a restore that cannot begin would be recorded as unfinished.
+  void expect_own_directory() {
+    v1::PartitionQuery question;
+    question.mutable_world();
+    const auto state = ask(in_, to_partition(0), question).world().state();
+    if (state.has_world() && state.world().home() != state.self())
+      throw std::runtime_error{follows_home};
+  }
+
   bool revive_at_root(v1::Command& command, const std::string& doing) {
     command.mutable_revival()->set_above_tick(source_.saved.root_tick());
     const auto said = order(in_, routed(to_partition(0), command), doing,
                             {status::ALREADY_EXISTS, status::BUCKET_STATE});
-    if (said == status::BUCKET_STATE)
-      throw std::runtime_error{
-          "this cluster follows the home of its regions, which alone makes buckets and users: "
-          "restore there, or before it joins"};
+    if (said == status::BUCKET_STATE) throw std::runtime_error{follows_home};
     return said == status::OK;
   }
 
@@ -216,16 +274,42 @@ private:
 
   /// The oldest first. After a damaged one the others follow: the newest matters most.
   void restore_key(const reviver& by, const std::vector<v1::SavedVersion>& all, bool goes_on) {
-    const auto had = goes_on ? by.newest_place(all.front().key()) : 0;
     for (auto one = all.rbegin(); one != all.rend(); ++one)
-      unless_damaged(
-          [&] {
-            if (place_of(one->record()) <= had || !by.revive(*one, false)) return;
-            const std::scoped_lock held{guard_};
-            ++done_.versions;
-            done_.bytes += one->record().size();
-          },
-          fmt::format(": {:?} is left out", one->key()));
+      unless_damaged([&] { restore_version(by, *one, goes_on); },
+                     fmt::format(": {:?} is left out", one->key()));
+  }
+
+  void restore_version(const reviver& by, const v1::SavedVersion& one, bool goes_on) {
+    auto place = goes_on ? by.place_in_cluster(one) : 0;
+    if (place == 0) {
+      if (!is_readable(by, one)) return;
+      if (by.revive(one, false)) return count(one);
+      place = by.place_in_cluster(one);
+    }
+    if (place == 0)
+      pass_over(by, one, done_.left_out,
+                "a client has written the key; upgrade all nodes, and restore again");
+    else if (place != place_of(one.record()))
+      pass_over(by, one, done_.superseded, "a client has replaced it since");
+  }
+
+  bool is_readable(const reviver& by, const v1::SavedVersion& one) {
+    if (has_sealing_key(source_, one)) return true;
+    pass_over(by, one, done_.left_out, missing_key);
+    return false;
+  }
+
+  void pass_over(const reviver& by, const v1::SavedVersion& one, std::uint64_t& total,
+                 std::string_view why) {
+    in_.tell(fmt::format("{:?} is left out: {}", by.saved.record().name() + "/" + one.key(), why));
+    const std::scoped_lock held{guard_};
+    ++total;
+  }
+
+  void count(const v1::SavedVersion& one) {
+    const std::scoped_lock held{guard_};
+    ++done_.versions;
+    done_.bytes += one.record().size();
   }
 
   void unless_damaged(const std::function<void()>& work, const std::string& so = {}) try {
@@ -280,6 +364,7 @@ restored restore_all(surroundings& in, const restore_source& source) {
   }
   for (const auto& bucket : source.saved.buckets())
     work.restore(bucket, bucket.record().name());
+  if (source.saved.whole()) note_restore(in, "", 0);
   return work.done();
 }
 
@@ -287,7 +372,9 @@ restored restore_bucket(surroundings& in, const restore_source& source, const st
                         const std::string& as) {
   restorer work{in, source};
   work.expect_room(saved_bucket(source, bucket), as);
+  note_restore(in, as, source.saved.taken_ms());
   work.restore(saved_bucket(source, bucket), as);
+  note_restore(in, as, 0);
   return work.done();
 }
 
@@ -298,16 +385,36 @@ restored restore_object(surroundings& in, const restore_source& source, const ob
     throw std::runtime_error{
         fmt::format("{} had no object {:?} at that time: choose another backup with --at",
                     wish.bucket, wish.key)};
-  expect_sealing_key(source, version->record().encryption().sealed_by());
-  const auto there = bucket_now(in, wish.bucket);
-  if (!there || there->state() != v1::BucketRecord::ACTIVE)
-    throw std::runtime_error{"the cluster has no bucket " + wish.bucket + ": make it first"};
-  version->set_key(wish.as);
-  version->mutable_record()->clear_retention();
-  version->mutable_record()->clear_legal_hold();
-  const auto bytes = version->record().size();
-  reviver{in, source.from, bucket, there->id()}.revive(std::move(*version), true);
-  return {.versions = 1, .bytes = bytes};
+  if (!has_sealing_key(source, *version))
+    throw std::runtime_error{fmt::format("{:?} cannot be restored: {}", wish.key, missing_key)};
+  write_anew({in, source.from, bucket, id_of_active_bucket(in, wish.bucket)}, *version, wish.as);
+  return {.versions = 1, .bytes = version->record().size()};
+}
+
+restored restore_prefix(surroundings& in, const restore_source& source, const object_wish& wish) {
+  restorer work{in, source};
+  work.restore_anew(saved_bucket(source, wish.bucket), wish);
+  return work.done();
+}
+
+void each_version(const archive& from, const v1::SavedBucket& bucket, const std::string& prefix,
+                  const std::function<void(const v1::SavedVersion&, bool is_newest)>& visit) {
+  std::string last;
+  for (const auto& named : bucket.rows()) {
+    if (named.last_key() < prefix) continue;
+    const auto rows = from.rows(named.name());
+    for (const auto& one : rows.versions())
+      if (one.key().starts_with(prefix)) visit(one, std::exchange(last, one.key()) != one.key());
+    if (!named.last_key().starts_with(prefix)) return;
+  }
+}
+
+std::string unfinished_restore(surroundings& in, const std::string& bucket) {
+  if (!bucket.empty() && !bucket_now(in, bucket)) return {};  // it was given up and deleted
+  const auto facts = read_root(in).facts();
+  const auto found =
+      std::ranges::find(facts.restores(), bucket, &v1::ClusterFacts::Restore::bucket);
+  return found == facts.restores().end() ? "" : name_of_backup(found->taken_ms());
 }
 
 }  // namespace dunlin::backup

@@ -17,7 +17,9 @@ struct restore_source {
 
 struct restored {
   std::uint64_t buckets = 0, identities = 0, versions = 0, bytes = 0;
-  std::uint64_t damaged = 0;  ///< files of the archive; each is told, and all else is restored
+  std::uint64_t damaged = 0;     ///< files of the archive; each is told, and all else is restored
+  std::uint64_t left_out = 0;    ///< versions and uploads, for other reasons; each is told
+  std::uint64_t superseded = 0;  ///< objects without versions that clients have written meanwhile
 };
 
 /// Null: the backup has none of that name.
@@ -35,5 +37,15 @@ struct object_wish {
 };
 /// What the key held is written anew, into the bucket of that name.
 restored restore_object(surroundings& in, const restore_source& source, const object_wish& wish);
+/// The same for all keys that begin with `wish.key`, which `wish.as` replaces.
+restored restore_prefix(surroundings& in, const restore_source& source, const object_wish& wish);
+
+/// Visits the versions of all keys with the prefix, by key and the newest first.
+void each_version(const archive& from, const v1::SavedBucket& bucket, const std::string& prefix,
+                  const std::function<void(const v1::SavedVersion&, bool is_newest)>& visit);
+
+/// The backup with which a restore of that bucket, or with no name of the whole cluster, has begun.
+/// Empty: no such restore is unfinished.
+std::string unfinished_restore(surroundings& in, const std::string& bucket);
 
 }  // namespace dunlin::backup

@@ -65,8 +65,11 @@ void abort_upload(const reviver& by, const v1::Item& item) {
         {status::NO_SUCH_UPLOAD});
 }
 
-v1::ObjectRecord newest_version(const reviver& by, const std::string& key) {
+/// Without an id: the newest.
+v1::ObjectRecord stored_version(const reviver& by, const std::string& key,
+                                std::optional<std::uint64_t> id) {
   v1::PartitionQuery question;
+  if (id) question.mutable_get_object()->mutable_version()->set_id(*id);
   question.mutable_get_object()->set_bucket_id(by.bucket_id);
   question.mutable_get_object()->set_key(key);
   return ask(by.in, to_bucket(by.bucket_id), question).object();
@@ -78,8 +81,8 @@ std::uint64_t place_of(const v1::ObjectRecord& record) {
   return record.place() != 0 ? record.place() : record.tick();
 }
 
-std::uint64_t reviver::newest_place(const std::string& key) const {
-  return place_of(newest_version(*this, key));
+std::uint64_t reviver::place_in_cluster(const v1::SavedVersion& version) const {
+  return place_of(stored_version(*this, version.key(), version.record().version()));
 }
 
 void reviver::reopen(const v1::SavedVersion& upload) const {
@@ -113,8 +116,9 @@ bool reviver::revive(v1::SavedVersion version, bool anew) const {
   const auto said = order(in, routed(to_bucket(bucket_id), command), restoring(item),
                           {status::ALREADY_EXISTS, status::NO_SUCH_UPLOAD});
   if (said == status::ALREADY_EXISTS && has_parts) abort_upload(*this, item);
+  const auto id = anew ? std::nullopt : std::optional{wish.record().version()};
   if (said == status::NO_SUCH_UPLOAD &&
-      newest_version(*this, item.key()).upload_id() != item.upload_id())
+      stored_version(*this, item.key(), id).upload_id() != item.upload_id())
     throw std::runtime_error{restoring(item) + ": somebody has aborted its upload; begin again"};
   return said != status::ALREADY_EXISTS;
 }

@@ -12,9 +12,9 @@ struct reviver {
   const v1::SavedBucket& saved;
   std::string bucket_id;  ///< in the cluster
 
-  /// Where the newest version of the key stands in the cluster; 0: it has none.
-  std::uint64_t newest_place(const std::string& key) const;
-  /// False: it was there, or a newer one.
+  /// Where the cluster's version of that key and id stands; 0: there is none.
+  std::uint64_t place_in_cluster(const v1::SavedVersion& version) const;
+  /// False: the partition has not taken it, usually because the key has a version of that id.
   bool revive(v1::SavedVersion version, bool anew) const;
   /// Under the id that its client knows.
   void reopen(const v1::SavedVersion& upload) const;

@@ -1,5 +1,7 @@
 #include "apps/backup/s3_shelf.hpp"
 
+#include "runtime/crypto/hash.hpp"
+
 #include <fmt/format.h>
 #include <pugixml.hpp>
 
@@ -15,6 +17,13 @@ namespace {
 
 /// With pauses that double, half a minute in all.
 constexpr int s3_attempts = 8;
+/// A store returns empty pages while it passes over delete markers.
+constexpr int empty_pages_max = 10'000;
+
+bool is_transient(const web_answer& answer) {
+  if (answer.status == 400) return refusal_in(answer).starts_with("HTTP 400 RequestTimeout:");
+  return answer.status == 0 || answer.status == 408 || answer.status == 429 || answer.status >= 500;
+}
 
 class s3_shelf final : public shelf {
 public:
@@ -31,8 +40,11 @@ public:
   }
 
   void put(const std::string& name, const std::string& bytes) override {
-    const auto answer =
-        send({"PUT", url_of(name), bytes, {"Content-Type: application/octet-stream"}});
+    const auto answer = send({"PUT",
+                              url_of(name),
+                              bytes,
+                              {"Content-Type: application/octet-stream",
+                               "Content-MD5: " + crypto::base64(crypto::md5::of(bytes))}});
     if (answer.status != 200) fail("write", name, answer);
   }
 
@@ -52,23 +64,31 @@ public:
   void list(const std::string& folder,
             const std::function<void(const std::string&)>& visit) override {
     const auto below = prefix_ + folder + "/";
-    std::string after;
-    for (auto more = true; more;) {
-      const auto answer = send(
-          {"GET", fmt::format("{}?list-type=2&prefix={}{}", bucket_, url_encoded(below), after)});
+    const auto query = "list-type=2&prefix=" + url_encoded(below);
+    auto next = query;
+    std::string last;
+    for (auto empty_pages = 0; empty_pages++ < empty_pages_max;) {
+      const auto answer = send({"GET", bucket_ + "?" + next});
+      if (answer.status != 200) fail("list", folder, answer);
       pugi::xml_document said;
-      said.load_buffer(answer.body.data(), answer.body.size());
+      const bool parsed = said.load_buffer(answer.body.data(), answer.body.size());
       const auto page = said.child("ListBucketResult");
-      if (answer.status != 200 || page.empty()) fail("list", folder, answer);
-      more = page.child("IsTruncated").text().as_bool();
-      const auto before = after;
+      const std::string_view truncated = page.child_value("IsTruncated");
+      if (!parsed || (truncated != "true" && truncated != "false")) break;
       for (const auto& one : page.children("Contents"))
         if (const std::string key = one.child_value("Key"); key.starts_with(below)) {
           visit(key.substr(prefix_.size()));
-          after = "&start-after=" + url_encoded(key);
+          if (key > last) empty_pages = 0;
+          last = std::max(last, key);
         }
-      if (more && after == before) fail("list all of", folder, answer);
+      if (truncated == "false") return;
+      const std::string token = page.child_value("NextContinuationToken");
+      const auto before = std::exchange(
+          next, token.empty() ? query + "&start-after=" + url_encoded(last)
+                              : fmt::format("continuation-token={}&{}", url_encoded(token), query));
+      if (next == before) break;
     }
+    fail("list all of", folder, {0, "the store's answer is incomplete"});
   }
 
 private:
@@ -80,12 +100,9 @@ private:
       call.headers.push_back("x-amz-security-token: " + place_.session_token);
     for (auto attempt = 1;; ++attempt) {
       auto answer = web_.send(call);
-      const auto passes = answer.status == 0 || answer.status == 429 || answer.status >= 500;
+      if (answer.status != 0) has_answered_ = true;
       // Who has never answered is more likely misspelt than busy.
-      if (!passes || attempt == (has_answered_ ? s3_attempts : 2)) {
-        has_answered_ = true;
-        return answer;
-      }
+      if (!is_transient(answer) || attempt >= (has_answered_ ? s3_attempts : 2)) return answer;
       std::this_thread::sleep_for(std::chrono::milliseconds(125L << attempt));
     }
   }

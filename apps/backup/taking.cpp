@@ -61,23 +61,35 @@ name_set files_in(const archive& of, claim& own) {
   return all;
 }
 
+/// A backup is named by its time, and the cluster's time stands still after a clock was set back.
+std::int64_t unused_time(const archive& of, std::int64_t at_ms) {
+  const auto names = of.backups();
+  while (std::ranges::binary_search(names, name_of_backup(at_ms)))
+    ++at_ms;
+  return at_ms;
+}
+
 class taker {
 public:
   taker(surroundings& in, const archive& into, std::int64_t at_ms)
       : in_{in},
         archive_{into},
-        claim_{into, in},
+        claim_{into.files(), in},
         known_{files_in(into, claim_)},
         moment_{in, at_ms},
         crew_{in.jobs(), [this] { keep_alive(); }} {}
 
-  taken run(std::set<std::string> wanted) {
+  taken run(std::set<std::string> wanted, std::int64_t at_ms) {
+    const auto root = read_root(in_);  // the moment's own commands have just set its time
     moment_.rewind();
     v1::SavedCluster saved;
     const auto map = read_map(in_);
     saved.set_cluster(map.cluster());
     saved.set_balance(map.balance());
-    saved.set_taken_ms(moment_.taken_ms());
+    saved.set_founding(root.facts().founding());
+    saved.set_begun_ms(at_ms != 0 ? root.leader_time_ms()
+                                  : unused_time(archive_, root.leader_time_ms()));
+    saved.set_taken_ms(at_ms != 0 ? at_ms : saved.begun_ms());
     saved.set_root_tick(moment_.tick_of(0));
     saved.set_whole(wanted.empty());
     moment_.each_row(0, table::buckets, {}, [&](const auto& row) {
@@ -91,7 +103,7 @@ public:
       save_bucket(bucket);
     crew_.finish();
     moment_.confirm();
-    claim_.keep_alive();
+    claim_.confirm();
     auto name = archive_.add_backup(saved);
     return {std::move(name), std::move(saved), new_bytes_};
   }
@@ -251,7 +263,14 @@ taken take_backup(surroundings& in, const archive& into, const std::set<std::str
   if (at_ms != 0 && std::ranges::count(into.backups(), name_of_backup(at_ms)) > 0)
     throw std::runtime_error{
         "the archive has a backup of that time already: for another, go back a millisecond more"};
-  return taker{in, into, at_ms}.run(buckets);
+  // This gives a cluster that has just started its founding id, and each backup a tick of its own.
+  v1::NoteFacts facts;
+  facts.set_founding(keys::read_number(in.random_bytes(sizeof(std::uint64_t))) | 1U);
+  note_facts(in, facts);
+  auto made = taker{in, into, at_ms}.run(buckets, at_ms);
+  facts.set_last_backup_ms(made.saved.taken_ms());
+  if (made.saved.whole() && at_ms == 0) note_facts(in, facts);
+  return made;
 }
 
 }  // namespace dunlin::backup

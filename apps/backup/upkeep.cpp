@@ -1,9 +1,9 @@
 #include "apps/backup/upkeep.hpp"
 
+#include "apps/backup/catalog.hpp"
 #include "apps/backup/claim.hpp"
 #include "apps/backup/crew.hpp"
 
-#include <map>
 #include <set>
 #include <unordered_set>
 
@@ -27,15 +27,6 @@ std::vector<std::string> pieces_in(const archive& of, const std::string& rows) {
     for (const auto& one : pieces_of(version))
       all.push_back(of.name_of(one));
   return all;
-}
-
-/// What a backup is of.
-std::vector<std::string> series_of(const v1::SavedCluster& saved) {
-  std::vector<std::string> series{saved.cluster()};
-  if (saved.whole()) return series;
-  for (const auto& bucket : saved.buckets())
-    series.push_back(bucket.record().name());
-  return series;
 }
 
 }  // namespace
@@ -81,17 +72,15 @@ verified verify_archive(surroundings& in, const archive& of) {
 }
 
 pruned prune_archive(surroundings& in, const archive& of, std::size_t keep) {
-  claim own{of, in};
-  std::map<std::vector<std::string>, std::size_t> kept;
+  claim own{of.files(), in};
   std::vector<std::string> old;
   std::set<std::string> rows;
-  const auto backups = of.backups();
-  for (auto name = backups.rbegin(); name != backups.rend(); ++name) {
-    const auto saved = of.backup(*name);
-    if (++kept[series_of(saved)] > keep)
-      old.push_back(*name);
+  for (const auto& [name, kept_as] : plan_retention(read_catalog(of), keep, in.now_ms())) {
+    own.keep_alive();
+    if (kept_as.empty())
+      old.push_back(name);
     else
-      for (auto& one : rows_of(saved))
+      for (auto& one : rows_of(of.backup(name)))
         rows.insert(std::move(one));
   }
   name_set needed;
@@ -102,6 +91,7 @@ pruned prune_archive(surroundings& in, const archive& of, std::size_t keep) {
       needed.add(one);
   }
   needed.sort();
+  own.confirm();
   for (const auto& name : old)
     of.remove_backup(name);
   pruned gone{old.size()};

@@ -16,7 +16,7 @@ verified verify_archive(surroundings& in, const archive& of);
 struct pruned {
   std::uint64_t backups = 0, files = 0;
 };
-/// Keeps the newest whole backups, and as many of each choice of buckets. Removes no piece unless
+/// Keeps the backups that plan_retention() names. Removes no piece unless
 /// it is known of all backups that stay what they need.
 pruned prune_archive(surroundings& in, const archive& of, std::size_t keep);
 

@@ -2,7 +2,6 @@
 
 #include "apps/backup/s3_shelf.hpp"
 #include "runtime/crypto/pem_files.hpp"
-#include "runtime/crypto/random.hpp"
 #include "runtime/disk/posix_disk.hpp"
 
 #include <fmt/format.h>
@@ -89,8 +88,7 @@ void jobs_option(CLI::App& command, archive_arguments& into) {
 opened_archive open_archive(const archive_arguments& given, bool may_make) {
   const auto phrase = phrase_in(given.key_file);
   auto files = shelf_at(given.place, may_make);
-  crypto::system_random random;
-  auto archive = may_make ? backup::archive::open_or_make(*files, phrase, random)
+  auto archive = may_make ? backup::archive::open_or_make(*files, phrase, *without_cluster(1))
                           : backup::archive::open(*files, phrase);
   return {std::move(files), std::move(archive)};
 }
@@ -107,11 +105,15 @@ std::string mistake_in_time(std::string& text) {
   return {};
 }
 
-std::string time_of_backup(const std::string& name) {
-  auto text = name;
-  for (const auto& [place, mark] : {std::pair{4U, '-'}, {7U, '-'}, {13U, ':'}, {16U, ':'}})
-    if (place < text.size()) text.insert(place, 1, mark);
-  return text;
+void choice_options(CLI::App& command, backup::choice& into) {
+  command.add_option("--at", into.at, "the newest backup up to this time of UTC")
+      ->transform(CLI::Validator{mistake_in_time, "TIME"});
+  command.add_option("--from", into.origin, "only backups of this cluster name or founding id")
+      ->check(mistake_if_empty);
+  command.add_option("--bucket", into.bucket, "only this bucket")->check(mistake_if_empty);
 }
+
+// An empty variable in a script must not turn one object into the whole cluster.
+std::string mistake_if_empty(const std::string& text) { return text.empty() ? "it is empty" : ""; }
 
 }  // namespace dunlin::commands

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "apps/backup/archive.hpp"
+#include "apps/backup/catalog.hpp"
 #include "apps/backup/surroundings.hpp"
 #include "apps/dunlin/commands.hpp"
 
@@ -27,8 +28,10 @@ opened_archive open_archive(const archive_arguments& given, bool may_make = fals
 
 /// For CLI::Validator: takes any beginning of a time of UTC, and leaves it as the next has it.
 std::string mistake_in_time(std::string& text);
-/// "2026-12-27T04:20:11.123Z", of a backup's name.
-std::string time_of_backup(const std::string& name);
+std::string mistake_if_empty(const std::string& text);
+/// Adds --at, --from and --bucket.
+void choice_options(CLI::App& command, backup::choice& into);
+using backup::time_of_backup;
 
 struct reached_cluster {
   std::unique_ptr<backup::surroundings> surroundings;

@@ -1,9 +1,11 @@
 #include "apps/backup/moment.hpp"
+#include "apps/backup/restoring.hpp"
 #include "apps/backup/taking.hpp"
 #include "apps/backup/upkeep.hpp"
 #include "apps/dunlin/archive_access.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/room_view.hpp"
+#include "runtime/crypto/hash.hpp"
 #include "runtime/policy/iso_time.hpp"
 #include "runtime/topology/values.hpp"
 
@@ -120,11 +122,13 @@ int list_backups(const archive_arguments& where, bool as_json) {
       const auto saved = opened.archive.backup(name);
       const auto all = totals_of(saved);
       auto of = saved.whole() ? "all" : fmt::format("{}", fmt::join(all.buckets, ", "));
+      if (saved.founding() != 0) of += "; founding " + backup::founding_text(saved.founding());
       if (all.unreadable > 0) of += fmt::format("; {} versions were lost", all.unreadable);
       text += fmt::format(line, time_of_backup(name), saved.cluster(), all.versions,
                           amount(all.bytes), of);
       list.push_back({{"at", time_of_backup(name)},
                       {"cluster", saved.cluster()},
+                      {"founding", backup::founding_text(saved.founding())},
                       {"whole", saved.whole()},
                       {"buckets", boost::json::array(all.buckets.begin(), all.buckets.end())},
                       {"versions", all.versions},
@@ -147,6 +151,53 @@ int verify_backups(const archive_arguments& where) {
         found.damaged, found.files));
   std::cout << fmt::format("{} backups are whole: {} files, {} of objects\n", found.backups,
                            found.files, amount(found.bytes));
+  return done;
+}
+
+struct listing_wish : backup::choice {
+  std::string prefix;
+  bool as_json = false;
+};
+
+std::string key_line(const std::string& bucket, const v1::SavedVersion& one, bool is_newest,
+                     bool as_json) {
+  const auto& record = one.record();
+  const auto* state = record.delete_marker() ? "deleted" : is_newest ? "current" : "noncurrent";
+  const auto time = time_of_backup(backup::name_of_backup(record.modified_ms()));
+  const auto sealed_by = crypto::hex(record.encryption().sealed_by());
+  if (as_json)
+    return boost::json::serialize(boost::json::object{{"bucket", bucket},
+                                                      {"key", one.key()},
+                                                      {"state", state},
+                                                      {"size", record.size()},
+                                                      {"modified", time},
+                                                      {"etag", record.etag()},
+                                                      {"sealing_key", sealed_by}});
+  return fmt::format("{} {:>12} {:<10} {:?}{}", time, record.size(), state,
+                     bucket + "/" + one.key(),
+                     sealed_by.empty() ? "" : " needs sealing key " + sealed_by);
+}
+
+int list_keys(const archive_arguments& where, const listing_wish& wish) {
+  const auto opened = open_archive(where);
+  const auto in = without_cluster(1);
+  const auto saved =
+      opened.archive.backup(backup::choose_backup(opened.archive, wish, in->now_ms()));
+  for (const auto& bucket : saved.buckets())
+    if (wish.bucket.empty() || wish.bucket == bucket.record().name())
+      backup::each_version(
+          opened.archive, bucket, wish.prefix, [&](const auto& one, bool is_newest) {
+            in->heed();
+            std::cout << key_line(bucket.record().name(), one, is_newest, wish.as_json) << "\n";
+          });
+  return std::cout.flush() ? done : complain("the list could not be written");
+}
+
+int plan_pruning(const archive_arguments& where, std::size_t keep) {
+  const auto all = backup::read_catalog(open_archive(where).archive);
+  for (const auto& [name, why] : backup::plan_retention(all, keep, without_cluster(1)->now_ms()))
+    std::cout << (why.empty() ? fmt::format("remove {}\n", time_of_backup(name))
+                              : fmt::format("keep   {}: {}\n", time_of_backup(name), why));
   return done;
 }
 
@@ -189,6 +240,16 @@ void add_backup_list(CLI::App& backup, action& chosen) {
   command->callback([=, &chosen] { chosen = [=] { return list_backups(*where, *as_json); }; });
 }
 
+void add_backup_keys(CLI::App& backup, action& chosen) {
+  auto* command = backup.add_subcommand("keys", "List the objects and versions in a backup.");
+  auto where = archive_argument(*command);
+  auto wish = std::make_shared<listing_wish>();
+  choice_options(*command, *wish);
+  command->add_option("--prefix", wish->prefix, "only keys with this prefix");
+  command->add_flag("--json", wish->as_json, "print one JSON object for each version");
+  command->callback([=, &chosen] { chosen = [=] { return list_keys(*where, *wish); }; });
+}
+
 void add_backup_verify(CLI::App& backup, action& chosen) {
   auto* command = backup.add_subcommand("verify", "Read and check all that the backups need.");
   auto where = archive_argument(*command);
@@ -203,9 +264,13 @@ void add_backup_prune(CLI::App& backup, action& chosen) {
   command->add_option("--keep", *keep, "so many whole ones, and of each choice of buckets")
       ->required()
       ->check(CLI::Range(1, 1'000'000));
+  auto only_plan = std::make_shared<bool>(false);
+  command->add_flag("--plan", *only_plan, "show what would be kept and why, and remove nothing");
   jobs_option(*command, *where);
   command->callback([=, &chosen] {
-    chosen = [=] { return prune_backups(*where, static_cast<std::size_t>(*keep)); };
+    chosen = [=] {
+      return (*only_plan ? plan_pruning : prune_backups)(*where, static_cast<std::size_t>(*keep));
+    };
   });
 }
 
@@ -214,8 +279,8 @@ void add_backup_prune(CLI::App& backup, action& chosen) {
 void add_backup(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand("backup", "Take backups, and look after their archive.");
   command->require_subcommand(1);
-  for (const auto add : {add_backup_create, add_backup_history, add_backup_list, add_backup_verify,
-                         add_backup_prune})
+  for (const auto add : {add_backup_create, add_backup_history, add_backup_list, add_backup_keys,
+                         add_backup_verify, add_backup_prune})
     add(*command, chosen);
 }
 

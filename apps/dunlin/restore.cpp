@@ -1,4 +1,5 @@
 #include "actors/s3_gateway/target.hpp"
+#include "apps/backup/calls.hpp"
 #include "apps/backup/restoring.hpp"
 #include "apps/dunlin/archive_access.hpp"
 #include "apps/dunlin/load.hpp"
@@ -15,31 +16,25 @@ namespace {
 
 constexpr std::size_t object_key_bytes_max = 1024;
 
-struct restore_wish {
-  std::string file, at, bucket, key, as;
+struct restore_wish : backup::choice {
+  std::string file, key, prefix, as;
+  bool writes_anew() const { return !key.empty() || !prefix.empty(); }
 };
 
-/// The newest that is old enough, and has what is asked for. A day means the whole day.
-std::pair<std::string, v1::SavedCluster> choose_backup(const backup::archive& from,
-                                                       const restore_wish& wish) {
-  const auto all = from.backups();
-  for (auto name = all.rbegin(); name != all.rend(); ++name) {
-    const auto time = time_of_backup(*name);
-    if (time.substr(0, wish.at.size()) > wish.at) continue;
-    auto saved = from.backup(*name);
-    if (wish.bucket.empty() ? saved.whole() || time == wish.at + "Z"
-                            : backup::find_bucket(saved, wish.bucket) != nullptr)
-      return {time, std::move(saved)};
-  }
-  throw std::runtime_error{
-      fmt::format("the archive has no backup of {}{}: see dunlin backup list",
-                  wish.bucket.empty() ? "a whole cluster" : "bucket " + wish.bucket,
-                  wish.at.empty() ? "" : " from " + wish.at + " or before")};
+std::string backup_for(backup::surroundings& in, const backup::archive& from, restore_wish wish) {
+  const auto root = backup::read_root(in);
+  wish.own_founding = root.facts().founding();
+  if (!wish.writes_anew())
+    wish.unfinished = backup::unfinished_restore(in, wish.as.empty() ? wish.bucket : wish.as);
+  return backup::choose_backup(from, wish, root.leader_time_ms());
 }
 
 backup::restored restore_from(backup::surroundings& in, const backup::restore_source& source,
                               const restore_wish& wish) {
   if (wish.bucket.empty()) return backup::restore_all(in, source);
+  if (!wish.prefix.empty())
+    return backup::restore_prefix(
+        in, source, {wish.bucket, wish.prefix, wish.as.empty() ? wish.prefix : wish.as});
   if (wish.key.empty())
     return backup::restore_bucket(in, source, wish.bucket, wish.as.empty() ? wish.bucket : wish.as);
   return backup::restore_object(in, source,
@@ -47,16 +42,18 @@ backup::restored restore_from(backup::surroundings& in, const backup::restore_so
 }
 
 int restore(const restore_wish& wish, const archive_arguments& where) {
-  if (!wish.as.empty() &&
-      !(wish.key.empty() ? s3::valid_bucket_name(wish.as) : wish.as.size() <= object_key_bytes_max))
+  if (!wish.as.empty() && !(wish.writes_anew() ? wish.as.size() <= object_key_bytes_max
+                                               : s3::valid_bucket_name(wish.as)))
     return complain(fmt::format("--as: S3 allows no such name: {:?}", wish.as)), called_wrongly;
   const auto cluster = load(wish.file);
   if (!cluster) return called_wrongly;
   const auto token = load_token(*cluster, wish.file);
   if (!token) return failed;
   const auto opened = open_archive(where);
-  const auto [time, saved] = choose_backup(opened.archive, wish);
   const auto reached = reach(*cluster, *token, where.jobs);
+  const auto name = backup_for(*reached.surroundings, opened.archive, wish);
+  const auto time = time_of_backup(name);
+  const auto saved = opened.archive.backup(name);
   std::cout << fmt::format("restoring from backup {} of cluster {}", time, saved.cluster())
             << std::endl;
   const auto all =
@@ -67,7 +64,14 @@ int restore(const restore_wish& wish, const archive_arguments& where) {
     if (one.unreadable() > 0 && (wish.bucket.empty() || wish.bucket == one.record().name()))
       complain(fmt::format("{} versions of {} were lost before this backup was taken",
                            one.unreadable(), one.record().name()));
-  if (all.damaged == 0) return done;
+  if (all.superseded > 0)
+    std::cout << fmt::format("{} objects keep what clients have written since\n", all.superseded);
+  if (all.left_out > 0)
+    complain(
+        fmt::format("not all is restored: {} versions or uploads are left out. To add them later, "
+                    "repeat the command with --at {}",
+                    all.left_out, time));
+  if (all.damaged == 0) return all.left_out > 0 ? failed : done;
   return complain(
       fmt::format("not all is restored: {} files of the archive cannot be used", all.damaged));
 }
@@ -80,18 +84,14 @@ void add_restore(CLI::App& app, action& chosen) {
   auto wish = std::make_shared<restore_wish>();
   auto file = file_argument(*command);
   auto where = archive_argument(*command);
-  // An empty variable in a script must not turn one object into the whole cluster.
-  const CLI::Validator given{[](std::string& text) { return text.empty() ? "it is empty" : ""; },
-                             ""};
-  command->add_option("--at", wish->at, "the newest backup up to this time of UTC")
-      ->transform(CLI::Validator{mistake_in_time, "TIME"});
-  auto* bucket = command->add_option("--bucket", wish->bucket, "only this bucket")->check(given);
-  command->add_option("--key", wish->key, "only this object, written anew")
-      ->needs(bucket)
-      ->check(given);
-  command->add_option("--as", wish->as, "another name for the bucket, or the object")
-      ->needs(bucket)
-      ->check(given);
+  choice_options(*command, *wish);
+  const auto within_bucket = [&](const char* name, std::string& into, const char* help) {
+    return command->add_option(name, into, help)->needs("--bucket")->check(mistake_if_empty);
+  };
+  within_bucket("--key", wish->key, "only this object, written anew");
+  within_bucket("--prefix", wish->prefix, "only the objects with this prefix, written anew")
+      ->excludes("--key");
+  within_bucket("--as", wish->as, "another name for the bucket, the object or the prefix");
   jobs_option(*command, *where);
   command->callback([=, &chosen] {
     wish->file = *file;

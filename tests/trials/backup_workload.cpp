@@ -28,11 +28,6 @@ constexpr std::array restored_buckets{"kept", "mix"};
 constexpr auto doomed_path = "/doomed/object";
 constexpr std::size_t doomed_bytes = 140'000;  // too many for a row
 
-backup::archive plain_archive(backup::shelf& on) {
-  crypto::seeded_random random{1};
-  return backup::archive::open_or_make(on, {}, random);
-}
-
 /// All that clients can see of it.
 std::string as_seen(const std::string& key, v1::ObjectRecord record) {
   record.set_place(record.place() != 0 ? record.place() : record.tick());
@@ -116,7 +111,7 @@ void virtual_surroundings::heed() {
 backup_workload::backup_workload(virtual_cluster& cluster)
     : virtual_surroundings{cluster},
       shelf_{backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(1), "archive")},
-      archive_{plain_archive(*shelf_)} {}
+      archive_{backup::archive::open_or_make(*shelf_, {}, *this)} {}
 
 // A backup of much data reads pages long after their rows, and rows long after its moment.
 result<v1::PorterAnswer> backup_workload::call(const v1::PorterCall& what) {
@@ -237,7 +232,7 @@ void backup_workload::take_past() try {
   if (past_ms_ > now_ms()) return;  // a clock was ahead, and nobody may name a time to come
   // The first archive has the pages already, and would not ask whether the cluster has.
   const auto shelf = backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(2), "past");
-  const auto archive = plain_archive(*shelf);
+  const auto archive = backup::archive::open_or_make(*shelf, {}, *this);
   const auto taken = backup::take_backup(*this, archive, {}, past_ms_);
   expect_readable(taken.saved);
   past_taken_ = true;

@@ -57,7 +57,7 @@ struct EitherArchive : Archive, testing::WithParamInterface<std::string> {};
 }  // namespace
 
 TEST_P(EitherArchive, AFileThatWasChangedCutOrPutInAnothersPlaceIsNotBelieved) {
-  const auto made = archive::open_or_make(*files, GetParam(), random);
+  const auto made = archive::open_or_make(*files, GetParam(), *this);
   made.put("rows/aa/one", "plain words");
   const auto whole = files->get("rows/aa/one").value_or("");
   EXPECT_EQ(whole.find("plain words") == std::string::npos, made.is_encrypted());
@@ -76,13 +76,13 @@ TEST_P(EitherArchive, AFileThatWasChangedCutOrPutInAnothersPlaceIsNotBelieved) {
 INSTANTIATE_TEST_SUITE_P(Keys, EitherArchive, testing::Values("", "a phrase"));
 
 TEST_F(Archive, NoNewHeadIsMadeOverBackups) {
-  add(archive::open_or_make(*files, {}, random), "all", 'a');
+  add(archive::open_or_make(*files, {}, *this), "all", 'a');
   files->remove("archive/head");
-  EXPECT_THROW(archive::open_or_make(*files, {}, random), damage);
+  EXPECT_THROW(archive::open_or_make(*files, {}, *this), damage);
 }
 
 TEST_F(Archive, BackupsOfOneBucketDoNotPushWholeOnesOut) {
-  const auto made = archive::open_or_make(*files, {}, random);
+  const auto made = archive::open_or_make(*files, {}, *this);
   const auto old = add(made, "all", 'a'), whole = add(made, "all", 'b');
   add(made, "photos", 'b');
   add(made, "photos", 'c');
@@ -96,7 +96,7 @@ TEST_F(Archive, BackupsOfOneBucketDoNotPushWholeOnesOut) {
 }
 
 TEST_F(Archive, NothingIsPrunedWhileItIsNotKnownWhatABackupNeeds) {
-  const auto made = archive::open_or_make(*files, {}, random);
+  const auto made = archive::open_or_make(*files, {}, *this);
   const auto old = add(made, "all", 'a');
   add(made, "all", 'b');
   files->remove(made.backup(made.backups().back()).buckets(0).rows(0).name());
@@ -106,8 +106,8 @@ TEST_F(Archive, NothingIsPrunedWhileItIsNotKnownWhatABackupNeeds) {
 }
 
 TEST_F(Archive, OneAtATimeChangesItAndTheDeadAreNotWaitedFor) {
-  const auto made = archive::open_or_make(*files, {}, random);
-  claim first{made, *this};
+  const auto made = archive::open_or_make(*files, {}, *this);
+  claim first{*files, *this};
   for (auto minute = 0; minute < 20; ++minute) {
     now += 61'000;
     first.keep_alive();
@@ -117,6 +117,20 @@ TEST_F(Archive, OneAtATimeChangesItAndTheDeadAreNotWaitedFor) {
   now += 900'000;
   prune_archive(*this, made, 1);
   EXPECT_THROW(first.keep_alive(), std::runtime_error);
+}
+
+TEST_F(Archive, AManifestThatCouldNotBeReadIsNotWritten) {
+  const auto made = archive::open_or_make(*files, {}, *this);
+  EXPECT_THROW(made.put("backups/largeZ", std::string(shelved_bytes_max, 'x')), std::runtime_error);
+  EXPECT_THAT(made.backups(), SizeIs(0));
+}
+
+TEST_F(Archive, AClaimThatAWrongClockHasRemovedIsNotTrusted) {
+  claim first{*files, *this};
+  const auto right = std::exchange(now, now + 86'400'000);
+  const claim second{*files, *this};
+  now = right;
+  EXPECT_THROW(first.confirm(), std::runtime_error);
 }
 
 TEST(Crew, DoesAllJobsAndPassesOnWhatOneThrows) {
