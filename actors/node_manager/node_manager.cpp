@@ -165,6 +165,10 @@ static caf::result<v1::NodeStatus> gather(self_pointer self) {
       *status.add_peers() = std::move(peer);
   if (state.options.roster)
     if (auto roster = state.options.roster()) *status.mutable_roster() = std::move(*roster);
+  if (const auto space = state.options.space ? state.options.space() : ec::unsupported) {
+    status.set_folder_free_bytes(space->free_bytes);
+    status.set_folder_size_bytes(space->total_bytes);
+  }
   auto promise = self->make_response_promise<v1::NodeStatus>();
   all->promise = promise;
   all->open = 1;  // until all are asked

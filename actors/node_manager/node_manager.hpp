@@ -8,6 +8,7 @@
 #include "messages/node.hpp"
 #include "messages/partition.hpp"
 #include "messages/storage.hpp"
+#include "runtime/disk/disk.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -34,7 +35,8 @@ struct node_manager_options {
   std::function<void(const std::string& role, const std::string& reason)> on_fatal;
   /// What the node's map says, if anything has moved; called from the actor.
   std::function<std::optional<v1::Roster>()> roster;
-  bool waits = false;  ///< it cannot become ready in this life
+  std::function<result<disk_space>()> space;  ///< measures the file system of the node's folder
+  bool waits = false;                         ///< it cannot become ready in this life
   /// What an empty root partition is seeded with; none on nodes that may not seed.
   std::optional<v1::SeedCluster> seed;
   std::chrono::milliseconds look_interval{500};

@@ -1,6 +1,7 @@
 #include "actors/page_door/page_door.hpp"
 
 #include "messages/page_id.hpp"
+#include "runtime/crypto/hash.hpp"
 #include "runtime/disk/crc32c.hpp"
 #include "runtime/http/relay.hpp"
 
@@ -92,6 +93,24 @@ private:
     co_return std::move(*answer);
   }
 
+  /// The key's partition decides which bytes a page has: the first that any node was sent.
+  coro::task<void> bind(const allowed& what, const std::string& bytes) {
+    v1::RoutedCommand wish;
+    wish.mutable_route()->set_bucket_id(what.grant.item().bucket_id());
+    wish.set_timeout_ms(static_cast<std::uint32_t>(page_time.count() / 2));
+    auto& binding = *wish.mutable_command()->mutable_bind_page();
+    *binding.mutable_item() = what.grant.item();
+    binding.set_page(what.page);
+    binding.set_sha256(crypto::sha256::of(bytes));
+    auto asking = work.request<v1::CommandReply>(options_.router, page_time, wish);
+    const auto reply = co_await asking;
+    if (!reply && reply.error() == ec::unsupported) co_return;  // it has not agreed to release 10
+    if (reply && reply->status() == v1::CommandReply::ALREADY_EXISTS)
+      throw turned_away{409, "this page was first sent with other bytes: begin with a new plan"};
+    if (!reply || reply->status() != v1::CommandReply::OK)
+      throw turned_away{503, "the object's partition does not answer"};
+  }
+
   coro::task<void> pass(http::exchange_ptr exchange) {
     const auto& request = exchange->request();
     const auto what = judge(request);
@@ -108,6 +127,7 @@ private:
     const auto crc = crc32c(*body);
     if (const auto* said = request.find(tickets::crc_header); said && *said != std::to_string(crc))
       throw turned_away{400, "the bytes do not match x-dunlin-crc32c"};
+    co_await bind(what, *body);
     auto bytes = std::make_shared<const std::string>(std::move(*body));
     co_await transfer(what, std::move(bytes));
     const auto receipt =

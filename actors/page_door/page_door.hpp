@@ -2,6 +2,7 @@
 /// (docs/decisions/0030). GET and PUT /v1/pages/N mean the N-th page, from 0, of the ticket's run.
 #pragma once
 
+#include "messages/partition.hpp"
 #include "messages/storage.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/errands.hpp"
@@ -19,6 +20,7 @@ struct page_door_options {
   page_link_actor pages;
   std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<metrics> counts;
+  partition_router_actor router;
 };
 
 struct page_request {

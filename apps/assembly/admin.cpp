@@ -71,6 +71,17 @@ std::string quoted_key(const std::string& item) {
   return item.empty() ? item : fmt::format("{:?}", spot::of_item(item).key());
 }
 
+cluster_facts facts_of(const v1::ReplicaStatus& root) {
+  const auto& from = root.facts();
+  cluster_facts facts;
+  if (from.founding() != 0) facts.founding = fmt::format("{:016x}", from.founding());
+  if (from.last_backup_ms() != 0)
+    facts.backup_age_s = (root.clock_ms() - from.last_backup_ms()) / 1000;
+  facts.restoring =
+      std::ranges::any_of(from.restores(), [](const auto& one) { return one.bucket().empty(); });
+  return facts;
+}
+
 /// What is on its way but not there yet, and what the node itself complains of.
 std::vector<std::string> troubles_of(const v1::NodeStatus& from) {
   std::vector<std::string> all{from.troubles().begin(), from.troubles().end()};
@@ -118,6 +129,9 @@ node_status to_status(const v1::NodeStatus& from, node_status fixed) {
     one.learner = replica.learner();
     one.release = replica.agreed_release();
     one.members.assign(replica.members().begin(), replica.members().end());
+    for (const auto& key : replica.sealing_keys())
+      one.sealing_keys.push_back(crypto::hex(key));
+    if (replica.has_facts()) one.facts = facts_of(replica);
     if (replica.partition() == 0) continue;  // root owns no range
     one.first_hash = fmt::format("{:#018x}", replica.first_hash());
     one.last_hash = fmt::format("{:#018x}", replica.last_hash());
@@ -220,7 +234,8 @@ void show_status(caf::actor_system& system, const admin_options& options,
         status.doubts = doubts;
         if (options.bundle) describe_bundle(*options.bundle, status);
         if (auto warning = certificate_warning(options.topology))
-          status.warnings.push_back(std::move(*warning));
+          (s3_certificate_expired(options.topology) ? status.troubles : status.warnings)
+              .push_back(std::move(*warning));
         if (!options.keys || from.state() != v1::NodeStatus::READY)
           return respond_json(exchange, to_json(status));
         options.keys->check([exchange, status](const std::optional<std::string>& warning) mutable {
@@ -303,7 +318,7 @@ bool is_shown(const std::string& path) {
 bool is_changed(const std::string& path) {
   return path == "/faults" || path == "/cache" || path == "/balance" || path == "/nodes" ||
          path == "/quota" || path == "/inspect" || path == "/duty" || path == "/region" ||
-         path == "/layout" || path == "/backup";
+         path == "/layout" || path == "/backup" || path == "/recover";
 }
 
 void take_for_groups(caf::actor_system& system, const admin_options& options,
@@ -351,6 +366,7 @@ void take(caf::actor_system& system, metrics& counts, const admin_options& optio
     if (path == "/duty") return serve_duty(system, options.discovery, exchange, body);
     if (path == "/region") return serve_region(system, options.envoy, exchange, body);
     if (path == "/layout") return serve_layout(system, options.steward, exchange, body);
+    if (path == "/recover") return serve_recovery(system, options.recovery, exchange, body);
     if (path == "/nodes") return join(options, exchange, body);
     if (path == "/balance")
       return change_balance(system, options.topology, options.fixed.name, options.balance, exchange,

@@ -66,6 +66,7 @@ struct admin_options {
   discovery_actor discovery{};  ///< null: no groups are
   envoy_actor envoy{};
   steward_actor steward{};
+  recovery_actor recovery{};
   porter_actor porter{};
   token_source tokens{};  ///< null: `token` stays
   std::shared_ptr<crypto::bundle_watch> bundle{};

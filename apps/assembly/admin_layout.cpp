@@ -31,6 +31,19 @@ std::optional<v1::LayoutOrder> read_order(const std::string& body) {
   return order;
 }
 
+template <class Report, class Role, class Order>
+void relay_order(caf::actor_system& system, const Role& role, const http::exchange_ptr& exchange,
+                 const Order& order) {
+  system.spawn([role, exchange, order](caf::event_based_actor* self) {
+    self->request(role, layout_order_time, order)
+        .then(
+            [exchange](const Report& report) {
+              respond_json(exchange, boost::json::serialize(to_object(report)));
+            },
+            [exchange](const caf::error& why) { refuse(exchange, 503, dunlin::render(why)); });
+  });
+}
+
 }  // namespace
 
 void serve_layout(caf::actor_system& system, const steward_actor& steward,
@@ -38,14 +51,18 @@ void serve_layout(caf::actor_system& system, const steward_actor& steward,
   if (!steward) return refuse(exchange, 503, "this node has not joined the cluster yet");
   const auto order = read_order(body);
   if (!order) return refuse(exchange, 400, "send a LayoutOrder of layout.proto, with its action");
-  system.spawn([steward, exchange, order = *order](caf::event_based_actor* self) {
-    self->request(steward, layout_order_time, order)
-        .then(
-            [exchange](const v1::LayoutReport& report) {
-              respond_json(exchange, boost::json::serialize(to_object(report)));
-            },
-            [exchange](const caf::error& why) { refuse(exchange, 503, dunlin::render(why)); });
-  });
+  relay_order<v1::LayoutReport>(system, steward, exchange, *order);
+}
+
+void serve_recovery(caf::actor_system& system, const recovery_actor& recovery,
+                    const http::exchange_ptr& exchange, const std::string& body) {
+  boost::system::error_code error;
+  const auto said = boost::json::parse(body, error);
+  if (error || !said.is_object())
+    return refuse(exchange, 400, "send a RecoveryOrder of recovery.proto");
+  v1::RecoveryOrder order;
+  read_object(said, order);
+  relay_order<v1::RecoveryPlan>(system, recovery, exchange, order);
 }
 
 }  // namespace dunlin::assembly

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "messages/layout.hpp"
+#include "messages/recovery.hpp"
 #include "runtime/http/exchange.hpp"
 
 #include <caf/fwd.hpp>
@@ -13,5 +14,9 @@ namespace dunlin::assembly {
 
 void serve_layout(caf::actor_system& system, const steward_actor& steward,
                   const http::exchange_ptr& exchange, const std::string& body);
+
+/// POST /recover: a v1::RecoveryOrder in, a v1::RecoveryPlan out.
+void serve_recovery(caf::actor_system& system, const recovery_actor& recovery,
+                    const http::exchange_ptr& exchange, const std::string& body);
 
 }  // namespace dunlin::assembly

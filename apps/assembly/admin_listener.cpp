@@ -65,6 +65,7 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   admin.balance = running.balance();
   admin.discovery = running.discovery();
   admin.steward = running.steward();
+  admin.recovery = running.recovery();
   admin.envoy = running.envoy();
   admin.nodes = [&running] { return running.nodes(); };
   admin.join = [&running](const topology::node& joined) { return running.add_node(joined); };

@@ -1,5 +1,6 @@
 #include "apps/assembly/bundle_status.hpp"
 
+#include "apps/assembly/cluster_files.hpp"
 #include "runtime/crypto/random.hpp"
 
 #include <fmt/chrono.h>
@@ -30,7 +31,9 @@ void describe_bundle(crypto::bundle_watch& watch, node_status& into) {
   const auto authority = crypto::validity_of(shown->ca);
   into.bundle = crypto::mark_of(*shown);
   into.certificate_ends = day_text(std::min(own.until, authority.until));
-  if (ends_soon(authority, now))
+  if (auto expired = expiry_of(own, authority, now); !expired.empty())
+    into.troubles.push_back(std::move(expired));
+  else if (ends_soon(authority, now))
     into.warnings.push_back(
         fmt::format("the cluster's CA ends on {}: dunlin renew ca", day_text(authority.until)));
   else if (ends_soon(own, now))

@@ -84,6 +84,10 @@ bool make_bundles(const topology::cluster& of, init_outcome& outcome) {
     return false;
   }
   for (const auto& name : lacking) {
+    if (const auto expired = expiry_of_bundle(of, name); !expired.empty()) {
+      outcome.error = fmt::format("node {} cannot start, because {}", name, expired);
+      return false;
+    }
     // A bundle that is there but does not fit is somebody's: it is shown, not replaced.
     if (there(folder + "/" + name)) {
       outcome.error = fmt::format(
@@ -217,6 +221,32 @@ result<std::optional<layout>> read_mark(const topology::cluster& of, const node_
   auto founds = parse_layout(bytes.str());
   if (!founds) return ec::damaged;
   return founds;
+}
+
+static bool has_expired(const crypto::validity& of, std::int64_t now_s) {
+  return of.until != 0 && of.until < now_s;
+}
+
+static crypto::validity validity_in(const std::string& file) {
+  const auto pem = crypto::read_secret_file(file);
+  return pem ? crypto::validity_of(*pem) : crypto::validity{};
+}
+
+std::string expiry_of(const crypto::validity& own, const crypto::validity& authority,
+                      std::int64_t now_s) {
+  if (has_expired(authority, now_s)) return "the cluster's CA has expired: dunlin renew ca";
+  return has_expired(own, now_s) ? "its certificate has expired: dunlin renew certificates" : "";
+}
+
+std::string expiry_of_bundle(const topology::cluster& of, const node_id& name) {
+  const auto folder = tls_folder(of) + "/" + name;
+  return expiry_of(validity_in(folder + "/certificate.pem"), validity_in(folder + "/ca.pem"),
+                   crypto::system_wall_clock().now_ms() / 1000);
+}
+
+bool s3_certificate_expired(const topology::cluster& of) {
+  return has_expired(validity_in(of.options.s3_certificate),
+                     crypto::system_wall_clock().now_ms() / 1000);
 }
 
 std::optional<std::string> certificate_warning(const topology::cluster& of) {

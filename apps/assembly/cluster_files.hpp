@@ -16,6 +16,10 @@
 #include <string>
 #include <vector>
 
+namespace dunlin::crypto {
+struct validity;
+}
+
 namespace dunlin::assembly {
 
 std::string tls_folder(const topology::cluster& of);
@@ -59,6 +63,14 @@ init_outcome init_cluster(const topology::cluster& of, random_source& random);
 /// How often the node has started, beside what its disk says of it: the bundle outlives the disk.
 std::uint64_t read_incarnation(const topology::cluster& of, const node_id& name);  ///< 0: unknown
 bool keep_incarnation(const topology::cluster& of, const node_id& name, std::uint64_t number);
+
+/// Says that a node's certificate or its CA has expired. Empty: neither has.
+std::string expiry_of(const crypto::validity& own, const crypto::validity& authority,
+                      std::int64_t now_s);
+/// The same for the files of a bundle. Empty also if they are not on this machine.
+std::string expiry_of_bundle(const topology::cluster& of, const node_id& name);
+/// Whether the certificate that S3 clients are shown has expired.
+bool s3_certificate_expired(const topology::cluster& of);
 
 /// What is wrong with the certificate that S3 clients are shown, or soon will be.
 std::optional<std::string> certificate_warning(const topology::cluster& of);

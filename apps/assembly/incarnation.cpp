@@ -25,6 +25,8 @@ result<std::uint64_t> current(disk& storage) {
 
 }  // namespace
 
+result<bool> has_incarnation(disk& storage) { return storage.exists(path); }
+
 result<std::uint64_t> next_incarnation(disk& storage, std::uint64_t first, std::uint64_t seen) {
   const auto last = current(storage);
   if (!last) return last.error();

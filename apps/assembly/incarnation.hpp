@@ -14,4 +14,7 @@ namespace dunlin::assembly {
 result<std::uint64_t> next_incarnation(disk& storage, std::uint64_t first = 1,
                                        std::uint64_t seen = 0);
 
+/// Whether any node has ever started in this folder.
+result<bool> has_incarnation(disk& storage);
+
 }  // namespace dunlin::assembly

@@ -3,7 +3,6 @@
 #include "apps/assembly/seed.hpp"
 #include "apps/assembly/whole_file.hpp"
 #include "messages/cluster_map.hpp"
-#include "runtime/disk/crc32c.hpp"
 
 #include <fmt/format.h>
 
@@ -94,7 +93,6 @@ private:
   std::vector<std::string> found_;
 };
 
-constexpr std::size_t crc_digits = 8;
 constexpr std::size_t bytes_max = 16u << 20;
 
 }  // namespace
@@ -175,19 +173,11 @@ std::optional<layout> completed(layout stored, const topology::cluster& file) {
   return stored;
 }
 
-// Eight digits of CRC-32C, then the record.
-std::string render_layout(const layout& founded) {
-  const auto bytes = founded.SerializeAsString();
-  return fmt::format("{:08x}", crc32c(bytes)) + bytes;
-}
+std::string render_layout(const layout& founded) { return checksummed(founded); }
 
 std::optional<layout> parse_layout(std::string_view bytes) {
-  const auto record = bytes.substr(std::min(crc_digits, bytes.size()));
   layout founded;
-  if (bytes.substr(0, crc_digits) != fmt::format("{:08x}", crc32c(record)) ||
-      !founded.ParseFromArray(record.data(), static_cast<int>(record.size())) ||
-      founded.partitions_size() == 0)
-    return std::nullopt;
+  if (!parse_checksummed(bytes, founded) || founded.partitions_size() == 0) return std::nullopt;
   return founded;
 }
 

@@ -2,6 +2,7 @@
 
 #include "apps/assembly/admin_tokens.hpp"
 #include "apps/assembly/cluster_files.hpp"
+#include "runtime/crypto/pem_files.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <unistd.h>
@@ -47,6 +48,15 @@ result<std::unique_ptr<node>> begin_life(caf::actor_system& system, const topolo
   options.founds = std::move(*founds);
   options.may_found = options.founds.has_value();
   options.incarnation_seen = read_incarnation(of, name);
+  const auto record = tls_folder(of) + "/" + name + "/folder";
+  const auto recorded = crypto::read_secret_file(record);
+  if (!recorded && recorded.error() != ec::not_found) {
+    log::error("node.bundle_not_read", {{"file", record}, {"reason", to_string(recorded.error())}});
+    return recorded.error();
+  }
+  options.last_folder = {record, recorded ? *recorded : "", [record](const std::string& bytes) {
+                           return crypto::write_secret_file(record, bytes).has_value();
+                         }};
   auto running = node::start(system, of, name, std::move(ports), std::move(options));
   if (!running) return running;
   forget_mark(mark);

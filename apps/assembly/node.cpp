@@ -5,6 +5,7 @@
 #include "apps/assembly/incarnation.hpp"
 #include "apps/assembly/node_desk.hpp"
 #include "apps/assembly/node_discovery.hpp"
+#include "apps/assembly/node_folder.hpp"
 #include "apps/assembly/node_inspection.hpp"
 #include "apps/assembly/node_layout.hpp"
 #include "apps/assembly/node_parts.hpp"
@@ -51,8 +52,11 @@ public:
   result<void> start() {
     if (auto done = open_log(of_, log_); !done) return done;
     if (auto done = find_home(); !done) return done;
+    if (auto done = claim_folder(of_); !done) return done;
     recall_map(of_);
     start_router();
+    keep("folder keeper", start_folder_keeper(of_, router_));
+    keep("recovery", recovery_ = start_recovery(of_, database_));
     keep("discovery", discovery_ = start_discovery(of_, joiner_at(joins_)));
     if (asks_others()) {
       keep("layout seeker", start_asking(of_, router_));
@@ -87,7 +91,7 @@ public:
       auto done = start_storage(of_, link_, map_for(services::background), storage_);
       keep_storage();
       if (!done) return done;
-      keep("page door", door_ = start_page_door(of_, storage_.service.node, link_));
+      keep("page door", door_ = start_page_door(of_, storage_.service.node, link_, router_));
     }
     auto bulk = start_bulk(of_, storage_, database_);
     if (!bulk) return bulk.error();
@@ -112,6 +116,7 @@ public:
     return {router_, balance_.source, balance_.admission, balance_.balancer};
   }
   discovery_actor discovery() const override { return discovery_; }
+  recovery_actor recovery() const override { return recovery_; }
   porter_actor porter() const override { return access_.porter; }
   steward_actor steward() const override { return steward_; }
   std::shared_ptr<const layout> map() const override { return of_.map->get(); }
@@ -164,10 +169,12 @@ public:
     caf::anon_send(discovery_, discovery_leave{});
     for (const auto& [id, one] : database_.replicas->all())
       caf::anon_send(one.replica, step_aside{});
+    of_.folder->advance();  // so that every copy made while it ran is older
   }
 
   void stop() override {
     if (std::exchange(stopped_, true)) return;
+    of_.folder->close();
     joins_->open(nullptr);
     maps_->open(nullptr);
     // The manager first: it would report every role that dies now.
@@ -322,6 +329,7 @@ private:
     options.troubles = [board = of_.board] { return board->all(notices::weight::trouble); };
     options.on_fatal = of_.options.on_fatal;
     options.roster = roster_teller(of_);
+    options.space = [storage = &of_.ports.storage] { return storage->space(); };
     options.peers = [links = of_.links, nodes = of_.nodes] {
       std::vector<v1::PeerStatus> all;
       for (const auto& peer : links->peers()) {
@@ -391,6 +399,7 @@ private:
   std::shared_ptr<node_desk<running_node>> maps_ = std::make_shared<node_desk<running_node>>();
   kept_actors kept_;
   discovery_shell discovery_;
+  recovery_actor recovery_;
   region_part region_;
   page_door_actor door_;
   partition_router_shell router_;
@@ -447,6 +456,9 @@ result<std::unique_ptr<node>> node::start(caf::actor_system& system, const topol
   const auto* self = of.find(name);
   if (!self) return ec::not_found;
   auto room = make_ballast(ports.storage, options.ballast_bytes_max);
+  auto board = std::make_shared<notices>();
+  const auto folder = open_folder(ports.storage, of, *self, options, board);
+  if (!folder) return folder.error();
   // Greater than that of any former disk, also where nobody has kept that one: peers refuse older
   // ones.
   const auto seconds =
@@ -459,15 +471,25 @@ result<std::unique_ptr<node>> node::start(caf::actor_system& system, const topol
   auto hops = of.options.hops_kept > 0 ? std::make_shared<hop_log>(of.options.hops_kept) : nullptr;
   auto linking = link_options_of(of, name, *incarnation, hops);
   linking.release = options.tuning.release.value_or(newest_release);
+  linking.folder = *folder;
   auto joins = std::make_shared<join_desk>();
   if (of.options.joins_by_seed) linking.on_knock = joiner_at(joins);
   auto links = std::make_shared<links::node_links>(system, std::move(linking), ports.wires,
                                                    ports.identity, *ports.random, *ports.counts);
   auto loss = make_loss(of, ports);
-  auto made = std::make_unique<running_node>(
-      node_context{system, of, *self, std::move(ports), std::move(options), *incarnation,
-                   std::move(links), std::move(room), std::move(loss), std::move(hops)},
-      std::move(joins));
+  node_context context{system,
+                       of,
+                       *self,
+                       std::move(ports),
+                       std::move(options),
+                       *incarnation,
+                       std::move(links),
+                       std::move(room),
+                       std::move(loss),
+                       std::move(hops)};
+  context.board = std::move(board);
+  context.folder = *folder;
+  auto made = std::make_unique<running_node>(std::move(context), std::move(joins));
   if (auto done = made->start(); !done) return done.error();
   return std::unique_ptr<node>(std::move(made));
 }

@@ -8,6 +8,7 @@
 #include "actors/admission/load_source.hpp"
 #include "actors/balance_source/balance_source.hpp"
 #include "actors/near_cache/cache_event.hpp"
+#include "apps/assembly/bundle_record.hpp"
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/message_loss.hpp"
 #include "messages/balance.hpp"
@@ -21,6 +22,7 @@
 #include "messages/node.hpp"
 #include "messages/partition.hpp"
 #include "messages/porter.hpp"
+#include "messages/recovery.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/crypto/identity.hpp"
 #include "runtime/disk/disk.hpp"
@@ -128,6 +130,7 @@ struct node_options {
   /// found it. Else an empty disk waits until others say what it is to hold.
   bool may_found = true;
   std::uint64_t incarnation_seen = 0;  ///< newest one that is known beside the disk; 0: none
+  bundle_record last_folder;
   std::optional<layout> founds;  ///< what, as `dunlin init` has read the file; none: as it is now
   /// The node has learnt from others where it belongs, and must be started again; on a thread of
   /// the actors. Null: it never asks, and does not start where it would have to.
@@ -182,6 +185,7 @@ public:
   virtual coherence_sampler_actor sampler() const = 0;
   virtual balance_roles balance() const = 0;
   virtual discovery_actor discovery() const = 0;
+  virtual recovery_actor recovery() const = 0;
   /// Null: the node still asks what it is to hold, or plays an older release.
   virtual porter_actor porter() const = 0;  ///< null without the role access
   virtual steward_actor steward() const = 0;

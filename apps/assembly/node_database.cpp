@@ -1,3 +1,4 @@
+#include "apps/assembly/folder_guard.hpp"
 #include "apps/assembly/node_inspection.hpp"
 #include "apps/assembly/node_parts.hpp"
 #include "apps/assembly/seed.hpp"
@@ -176,6 +177,7 @@ result<partition_replica_actor> start_replica(const node_context& of, const layo
     name_office(*actors, id, leader, announcer);
   };
   options.board = of.board;
+  options.went_back = [folder = of.folder](const auto& evidence) { folder->went_back(evidence); };
   options.looked_up = count_lookups(*of.ports.counts);
   const auto& tuning = of.options.tuning;
   if (tuning.entry_bytes_max > 0)

@@ -5,6 +5,8 @@
 #include "runtime/observe/log.hpp"
 #include "runtime/storage/sqlite_store.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -15,6 +17,8 @@ namespace {
 constexpr auto page_index_file = "pages/index.sqlite";
 /// Names the cluster and the node: another's sweeper would take all its pages for orphans.
 constexpr auto disk_owner_file = "pages/owner";
+/// A cluster that is founded anew has the same names.
+constexpr auto disk_founding_file = "pages/founding";
 constexpr std::size_t owner_bytes_max = 256;
 
 using owned_extents = std::unique_ptr<extents::extent_store>;
@@ -43,13 +47,25 @@ std::string claim_disk(disk& where, const std::string& owner) {
   return done ? "" : std::string{to_string(done.error())};
 }
 
+/// Empty: the disk is of this founding, or one of the two ids is not known.
+std::string claim_for_founding(disk& where, std::uint64_t founding) {
+  if (founding == 0) return {};
+  const auto id = fmt::format("{:016x}", founding);
+  const auto said = read_whole_file(where, disk_founding_file, owner_bytes_max);
+  if (!said) return std::string{to_string(said.error())};
+  if (*said) return **said == id ? "" : "it has the pages of another founding of this cluster";
+  (void)write_whole_file(where, disk_founding_file, id);  // a full disk is still read from
+  return {};
+}
+
 std::string why_not_mounted(ec why) {
   if (why == ec::not_found) return "there is no such folder";
   return why == ec::already_exists ? "it is in use" : std::string{to_string(why)};
 }
 
 extents::opened_disk open_disk(const node_ports& ports, const std::string& path,
-                               const std::string& owner, const extents::extent_options& options) {
+                               const std::string& owner, std::uint64_t founding,
+                               const extents::extent_options& options) {
   struct mounted {
     std::shared_ptr<disk> folder;
     owned_extents store;  // goes first
@@ -57,6 +73,8 @@ extents::opened_disk open_disk(const node_ports& ports, const std::string& path,
   const auto folder = ports.mount ? ports.mount(path) : ec::unsupported;
   if (!folder) return {nullptr, why_not_mounted(folder.error())};
   if (auto why = claim_disk(**folder, owner); !why.empty()) return {nullptr, std::move(why)};
+  if (auto why = claim_for_founding(**folder, founding); !why.empty())
+    return {nullptr, std::move(why)};
   std::string_view failure;
   auto store = open_extents(**folder, ports, options, failure);
   if (!store) return {nullptr, std::string{to_string(store.error())}};
@@ -69,7 +87,8 @@ extents::opened_disk open_disk(const node_ports& ports, const std::string& path,
 result<std::shared_ptr<extents::page_store>> open_pages(const node_ports& ports,
                                                         const topology::settings& cluster,
                                                         const topology::node& self,
-                                                        const extents::extent_options& options) {
+                                                        const extents::extent_options& options,
+                                                        std::uint64_t founding) {
   const auto options_for = [&](const topology::page_folder& one) {
     auto made = options;
     made.bytes_max = one.bytes_max;
@@ -90,10 +109,10 @@ result<std::shared_ptr<extents::page_store>> open_pages(const node_ports& ports,
   const auto owner = cluster.name + " " + self.name + "\n";
   for (const auto& one : self.disks)
     if (one.path != own.path)
-      all.push_back(
-          {one.path, one.slow, one.drain, [ports, owner, path = one.path, how = options_for(one)] {
-             return open_disk(ports, path, owner, how);
-           }});
+      all.push_back({one.path, one.slow, one.drain,
+                     [ports, owner, founding, path = one.path, how = options_for(one)] {
+                       return open_disk(ports, path, owner, founding, how);
+                     }});
   return std::make_shared<extents::disk_pool>(std::move(all), cluster.repair_per_second);
 }
 

@@ -13,16 +13,23 @@ void follow(counter& shown, std::uint64_t total) {
   shown.add(std::max(0.0, static_cast<double>(total) - shown.value()));
 }
 
-void set_replica(metrics& counts, const v1::ReplicaStatus& from) {
-  const metrics::labels which{{"partition", std::to_string(from.partition())}};
-  const auto behind =
-      from.known_commit() - std::min<std::uint64_t>(from.applied(), from.known_commit());
-  counts.gauge("dunlin_partition_leads", "1 where this node's replica leads.", which)
-      .set(from.role() == "leader" ? 1 : 0);
-  counts
-      .gauge("dunlin_partition_lag_entries",
-             "Entries that the leader has committed and this replica has not applied.", which)
-      .set(static_cast<double>(behind));
+/// The series of a replica end with it, or alerts would take its partition for leaderless.
+void set_replicas(metrics& counts, const v1::NodeStatus& from) {
+  std::map<metrics::labels, double> leads, lags;
+  for (const auto& one : from.replicas()) {
+    const metrics::labels which{{"partition", std::to_string(one.partition())}};
+    leads[which] = one.role() == "leader" ? 1 : 0;
+    lags[which] =
+        static_cast<double>(one.known_commit() - std::min(one.applied(), one.known_commit()));
+    if (const auto at_ms = one.facts().last_backup_ms())
+      counts
+          .gauge("dunlin_last_backup_seconds", "When the last whole backup was taken, since 1970.")
+          .set(static_cast<double>(at_ms) / 1000);
+  }
+  counts.replace_gauges("dunlin_partition_leads", "1 where this node's replica leads.", leads);
+  counts.replace_gauges("dunlin_partition_lag_entries",
+                        "Entries that the leader has committed and this replica has not applied.",
+                        lags);
 }
 
 void set_disk(metrics& counts, const v1::DiskStatus& from) {
@@ -32,6 +39,8 @@ void set_disk(metrics& counts, const v1::DiskStatus& from) {
   };
   set("dunlin_storage_disk_used_bytes", "What pages take on one of several disks.", from.bytes());
   set("dunlin_storage_disk_room_bytes", "What it still takes.", from.room());
+  set("dunlin_storage_disk_size_bytes", "Its size, or the limit that it was given.",
+      from.capacity());
   set("dunlin_storage_disk_away", "1 where it cannot be used.", from.state() == "away" ? 1 : 0);
   follow(counts.counter("dunlin_storage_disk_moved_bytes_total",
                         "Of pages that have left it for other disks.", which),
@@ -67,8 +76,11 @@ void set_node_gauges(metrics& counts, const v1::NodeStatus& from) {
   counts.gauge("dunlin_node_peers_lost", "Nodes that this one does not reach.")
       .set(static_cast<double>(std::count_if(from.peers().begin(), from.peers().end(),
                                              [](const auto& peer) { return !peer.connected(); })));
-  for (const auto& replica : from.replicas())
-    set_replica(counts, replica);
+  counts.gauge("dunlin_node_folder_free_bytes", "Free space where the node's folder is.")
+      .set(static_cast<double>(from.folder_free_bytes()));
+  counts.gauge("dunlin_node_folder_size_bytes", "The size of that file system.")
+      .set(static_cast<double>(from.folder_size_bytes()));
+  set_replicas(counts, from);
   if (from.has_storage()) set_storage(counts, from.storage());
 }
 

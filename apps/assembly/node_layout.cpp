@@ -17,6 +17,14 @@ std::uint32_t release_played(const node_context& of) {
   return of.options.tuning.release.value_or(newest_release);
 }
 
+v1::Roster roster_of_holders(const layout& map) {
+  auto holders = maps::partition_holders(map);
+  holders.merge(maps::set_holders(map));
+  v1::Roster roster;
+  roster.mutable_holders()->Assign(holders.begin(), holders.end());
+  return roster;
+}
+
 /// Half an entry: the command has to fit beside the last row.
 std::uint32_t range_page_bytes(const node_context& of) {
   auto entry = topology::entry_bytes_max(of.cluster.options);
@@ -138,14 +146,12 @@ warden_actor start_warden(const node_context& of, const database_part& database,
 }
 
 std::function<std::optional<v1::Roster>()> roster_teller(const node_context& of) {
-  return [board = of.map]() -> std::optional<v1::Roster> {
+  const auto founded = of.founded ? std::optional{roster_of_holders(*of.founded)} : std::nullopt;
+  return [board = of.map, founded]() -> std::optional<v1::Roster> {
     const auto map = board->get();
-    if (!map) return std::nullopt;
-    v1::Roster roster;
+    if (!map) return founded;
+    auto roster = roster_of_holders(*map);
     roster.set_epoch(map->epoch());
-    auto holders = maps::partition_holders(*map);
-    holders.merge(maps::set_holders(*map));
-    roster.mutable_holders()->Assign(holders.begin(), holders.end());
     for (const auto& one : map->members())
       if (one.state() == v1::Member::REMOVED) roster.add_removed(one.name());
     for (const auto& one : map->partitions())

@@ -36,6 +36,8 @@
 
 namespace dunlin::assembly {
 
+class folder_guard;
+
 /// What every part is made from. Lives as long as the node.
 struct node_context {
   caf::actor_system& system;
@@ -57,6 +59,7 @@ struct node_context {
       std::make_shared<inspection::directory>(system.clock());
   std::shared_ptr<node_roster> nodes = std::make_shared<node_roster>(cluster.nodes);
   std::shared_ptr<map_board> map = std::make_shared<map_board>();
+  std::shared_ptr<folder_guard> folder;
 
   /// The root partition's id and all others, as far as the node knows them.
   std::vector<partition_id> partition_ids() const;

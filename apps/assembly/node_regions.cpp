@@ -82,10 +82,11 @@ std::optional<s3::direct_options> direct_options_of(const node_context& of) {
 }
 
 page_door_actor start_page_door(const node_context& of, const storage_node_actor& storage,
-                                const page_link_actor& pages) {
+                                const page_link_actor& pages,
+                                const partition_router_actor& router) {
   if (!of.ports.pages) return {};
-  return spawn_page_door(
-      of.system, {of.self.name, sealer_of(of), storage, pages, of.ports.clock, of.ports.counts});
+  return spawn_page_door(of.system, {of.self.name, sealer_of(of), storage, pages, of.ports.clock,
+                                     of.ports.counts, router});
 }
 
 result<void> listen(const node_context& of, const page_door_actor& door) {

@@ -21,7 +21,7 @@ result<void> listen(const node_context& of, const region_part& part, http::accep
 std::optional<s3::direct_options> direct_options_of(const node_context& of);
 /// Null on a node without such an address.
 page_door_actor start_page_door(const node_context& of, const storage_node_actor& storage,
-                                const page_link_actor& pages);
+                                const page_link_actor& pages, const partition_router_actor& router);
 result<void> listen(const node_context& of, const page_door_actor& door);
 
 }  // namespace dunlin::assembly

@@ -28,6 +28,10 @@ json::object to_object(const replica_status& replica) {
       {"last_hash", replica.last_hash}};
   if (!replica.from_key.empty()) made["from_key"] = replica.from_key;
   if (!replica.until_key.empty()) made["until_key"] = replica.until_key;
+  if (!replica.sealing_keys.empty()) made["sealing_keys"] = list(replica.sealing_keys);
+  if (!replica.facts.founding.empty()) made["founding"] = replica.facts.founding;
+  if (replica.facts.backup_age_s) made["backup_age_s"] = *replica.facts.backup_age_s;
+  if (replica.facts.restoring) made["restoring"] = true;
   return made;
 }
 
@@ -57,6 +61,10 @@ replica_status read_replica(const json::value& value) {
   from.read("last_hash", replica.last_hash);
   from.read("from_key", replica.from_key);
   from.read("until_key", replica.until_key);
+  from.read("sealing_keys", replica.sealing_keys);
+  from.read("founding", replica.facts.founding);
+  if (from.find("backup_age_s")) from.read("backup_age_s", replica.facts.backup_age_s.emplace());
+  from.read("restoring", replica.facts.restoring);
   return replica;
 }
 

@@ -23,6 +23,13 @@ struct peer_status {
   std::string error;  ///< why not; empty if connected
 };
 
+/// As v1::ClusterFacts.
+struct cluster_facts {
+  std::string founding;                      ///< empty: not drawn yet
+  std::optional<std::int64_t> backup_age_s;  ///< none: no backup is recorded
+  bool restoring = false;                    ///< a restore of the whole cluster is unfinished
+};
+
 struct replica_status {
   partition_id id = 0;
   std::string role;  ///< leader, follower, candidate, learner, stopped
@@ -37,6 +44,8 @@ struct replica_status {
   bool learner = false;             ///< new disk: it neither votes nor counts yet
   std::uint32_t release = 0;        ///< whose commands the partition takes
   std::string from_key, until_key;  ///< where it begins or ends within a bucket; quoted, for people
+  std::vector<std::string> sealing_keys;  ///< the names of those that its objects need
+  cluster_facts facts;                    ///< only the root partition has them
 };
 
 /// What the node's discovery daemon says of one that is not plainly well, or not in service.
@@ -58,7 +67,7 @@ struct disk_status {
   std::uint64_t room = 0;
 };
 
-/// What the node's map says; at epoch 0 nothing: the cluster is as it was founded.
+/// What the node's map says; at epoch 0 only holders: the cluster is as it was founded.
 struct roster_status {
   std::uint64_t epoch = 0;
   std::vector<node_id> holders;  ///< of replicas or copies

@@ -1,4 +1,5 @@
 #include "actors/collector/carrier.hpp"
+#include "apps/assembly/folder_guard.hpp"
 #include "apps/assembly/node_disks.hpp"
 #include "apps/assembly/node_parts.hpp"
 #include "apps/assembly/note_keeper.hpp"
@@ -17,14 +18,15 @@ store_opener opener(const node_context& of) {
   if (of.options.tuning.extent_bytes_max > 0)
     options.extent_bytes_max = of.options.tuning.extent_bytes_max;
   of.board->post("pages", notices::weight::trouble, "its pages are still being opened");
-  return [ports = of.ports, cluster = of.cluster.options, self = of.self, options, board = of.board,
-          tell = of.options.opened_pages]() -> result<shared_store> {
-    auto store = open_pages(ports, cluster, self, options);
-    if (!store) return store.error();
-    if (tell) tell(*store);
-    board->withdraw("pages");
-    return store;
-  };
+  return
+      [ports = of.ports, cluster = of.cluster.options, self = of.self, options, board = of.board,
+       founding = of.folder->founding(), tell = of.options.opened_pages]() -> result<shared_store> {
+        auto store = open_pages(ports, cluster, self, options, founding);
+        if (!store) return store.error();
+        if (tell) tell(*store);
+        board->withdraw("pages");
+        return store;
+      };
 }
 
 page_at_hand at_hand_in(const late_store& store) {
@@ -46,6 +48,7 @@ storage_service_options options_of(const node_context& of) {
     return map->has_left(set, self);
   };
   options.repair.self = of.self.name;
+  options.repair.board = of.board;
   options.repair.storage_at = of.storage_at();
   options.repair.peers = of.connected_peers();
   options.repair.fetches.bytes_per_second = objects.repair_per_second;

@@ -39,6 +39,10 @@ result<sockets::tls_context> leg_tls(const topology::cluster& of, const crypto::
 result<void> open_links(process_ports& made, const topology::cluster& of,
                         const topology::node& self, std::shared_ptr<sockets::io_threads> threads) {
   const auto bundle = crypto::watch_bundle(tls_folder(of), self.name);
+  if (const auto expired = expiry_of_bundle(of, self.name); !bundle && !expired.empty()) {
+    log::error("node.bundle_not_read", {{"reason", expired}});
+    return bundle.error();
+  }
   if (!bundle)
     return failed("node.bundle_not_read", tls_folder(of) + "/" + self.name, bundle.error());
   made.bundle = *bundle;

@@ -1,6 +1,11 @@
 #include "apps/assembly/whole_file.hpp"
 
+#include "runtime/disk/crc32c.hpp"
 #include "runtime/disk/path.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
 
 namespace dunlin::assembly {
 
@@ -36,6 +41,18 @@ result<std::optional<std::string>> read_whole_file(disk& storage, const std::str
   if (!bytes) return bytes.error();
   if (bytes->size() > bytes_max) return ec::damaged;
   return std::optional{std::move(*bytes)};
+}
+
+std::string checksummed(const google::protobuf::MessageLite& record) {
+  const auto bytes = record.SerializeAsString();
+  return fmt::format("{:08x}", crc32c(bytes)) + bytes;
+}
+
+bool parse_checksummed(std::string_view bytes, google::protobuf::MessageLite& into) {
+  constexpr std::size_t crc_digits = 8;
+  const auto record = bytes.substr(std::min(crc_digits, bytes.size()));
+  return bytes.substr(0, crc_digits) == fmt::format("{:08x}", crc32c(record)) &&
+         into.ParseFromArray(record.data(), static_cast<int>(record.size()));
 }
 
 }  // namespace dunlin::assembly

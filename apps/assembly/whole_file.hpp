@@ -4,6 +4,8 @@
 
 #include "runtime/disk/disk.hpp"
 
+#include <google/protobuf/message_lite.h>
+
 #include <optional>
 #include <string>
 
@@ -15,5 +17,10 @@ result<void> write_whole_file(disk& storage, const std::string& path, const std:
 /// None: there is no such file. ec::damaged: it is longer than `bytes_max`.
 result<std::optional<std::string>> read_whole_file(disk& storage, const std::string& path,
                                                    std::size_t bytes_max);
+
+/// Eight hexadecimal digits of CRC-32C, then the record.
+std::string checksummed(const google::protobuf::MessageLite& record);
+/// False: the bytes are damaged.
+bool parse_checksummed(std::string_view bytes, google::protobuf::MessageLite& into);
 
 }  // namespace dunlin::assembly

@@ -2,6 +2,7 @@
 
 #include "apps/dunlin/access_view.hpp"
 #include "apps/dunlin/card.hpp"
+#include "apps/dunlin/cluster_troubles.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -75,7 +76,9 @@ partition_view view_partition(const assembly::replica_status& said,
 assembly::roster_status newest_roster(const std::vector<node_answer>& answers) {
   assembly::roster_status newest;
   for (const auto& answer : answers)
-    if (answer.status && answer.status->roster.epoch > newest.epoch) newest = answer.status->roster;
+    if (answer.status && (answer.status->roster.epoch > newest.epoch ||
+                          (newest.epoch == 0 && newest.holders.empty())))
+      newest = answer.status->roster;
   return newest;
 }
 
@@ -150,7 +153,29 @@ std::vector<std::string> some(std::vector<std::string> words, std::size_t shown)
   return words;
 }
 
-void judge(cluster_view& view, const std::string& full_disks) {
+void add_stored_facts(cluster_view& view, const std::vector<node_answer>& answers) {
+  std::uint64_t applied = 0;
+  for (const auto& answer : answers)
+    if (answer.status)
+      for (const auto& replica : answer.status->partitions) {
+        view.needed_sealing_keys.insert(replica.sealing_keys.begin(), replica.sealing_keys.end());
+        if (replica.id != 0 || replica.applied < applied) continue;
+        applied = replica.applied;
+        view.facts = replica.facts;
+      }
+}
+
+std::string facts_text(const assembly::cluster_facts& facts) {
+  if (facts.founding.empty()) return {};
+  const auto age = facts.backup_age_s;
+  return fmt::format(
+      "founding {}; {}\n", facts.founding,
+      age ? fmt::format("the last backup is {} h {} min old", *age / 3600, *age / 60 % 60)
+          : "no backup is recorded");
+}
+
+void judge(cluster_view& view, const std::string& full_disks,
+           const std::vector<std::string>& of_cluster) {
   std::vector<std::string> absent, unfit, leaderless;
   auto serves = false, balances = false, takes_legs = false;
   for (const auto& node : view.nodes) {
@@ -178,6 +203,7 @@ void judge(cluster_view& view, const std::string& full_disks) {
   if (!absent.empty()) reasons.push_back("down: " + list_some(absent));
   if (!unfit.empty()) reasons.push_back("not ready: " + list_some(unfit));
   view.serves = reasons.empty() && serves;
+  reasons.insert(reasons.end(), of_cluster.begin(), of_cluster.end());
   if (!full_disks.empty()) reasons.push_back(full_disks);
   troubles = some(std::move(troubles), troubles_max);
   reasons.insert(reasons.end(), troubles.begin(), troubles.end());
@@ -225,15 +251,16 @@ cluster_view view_of(const topology::cluster& of, const std::vector<node_answer>
         view_node(of, of.nodes[i], i < answers.size() ? answers[i] : node_answer{}));
   add_doubts(view.nodes, answers);
   view.partitions = view_partitions(of, answers, view.nodes);
-  const auto removed = newest_roster(answers).removed;
+  const auto roster = newest_roster(answers);
   for (auto& node : view.nodes)
-    if (std::ranges::count(removed, node.name) > 0) {
+    if (std::ranges::count(roster.removed, node.name) > 0) {
       node.state = "removed";
       node.error.clear();
       node.doubt.reset();
     }
   compare_access_nodes(view);
-  judge(view, want_of_room(of, answers));
+  add_stored_facts(view, answers);
+  judge(view, want_of_room(of, answers), cluster_troubles(view, answers, roster.holders));
   return view;
 }
 
@@ -271,6 +298,8 @@ std::string to_json(const cluster_view& view) {
                                       {"replicas", array(partition.replicas)}});
   return json::serialize(json::object{
       {"cluster", view.cluster},
+      {"founding", view.facts.founding},
+      {"backup_age_s", or_null(view.facts.backup_age_s)},
       {"nodes", std::move(nodes)},
       {"partitions", std::move(partitions)},
       {"health", json::object{{"verdict", to_string(view.health)}, {"reason", view.reason}}}});
@@ -294,7 +323,7 @@ std::string to_text(const cluster_view& view) {
     for (const auto& warning : node.warnings)
       text += fmt::format("{:<12} warning: {}\n", "", warning);
   }
-  text += certificates_text(view);
+  text += certificates_text(view) + facts_text(view.facts);
   text += fmt::format("\n{:<10} {:<12} {:>6}  {:<24} {}\n", "partition", "leader", "term",
                       "replicas", "range");
   for (const auto& partition : view.partitions)

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -48,6 +49,8 @@ struct cluster_view {
   verdict health = verdict::down;
   bool serves = false;  ///< every node is ready and every partition has a leader
   std::string reason;
+  assembly::cluster_facts facts;
+  std::set<std::string> needed_sealing_keys;
 };
 
 /// `answers` are in the order of `of.nodes`. ok: every node is ready, every partition has a leader,

@@ -56,6 +56,7 @@ void add_restart(CLI::App& app, action& chosen);
 void add_upgrade(CLI::App& app, action& chosen);
 void add_backup(CLI::App& app, action& chosen);
 void add_restore(CLI::App& app, action& chosen);
+void add_recover(CLI::App& app, action& chosen);
 void add_renew(CLI::App& app, action& chosen);
 void add_renew_keys(CLI::App& renew, action& chosen);  ///< under `dunlin renew`
 

@@ -1,5 +1,6 @@
 #include "apps/dunlin/poll.hpp"
 
+#include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/proto_json.hpp"
 #include "apps/dunlin/hold.hpp"
 #include "apps/dunlin/launch.hpp"
@@ -78,6 +79,9 @@ std::vector<node_answer> ask_nodes(const topology::cluster& of, const std::strin
       answers[i].error = "stopped by `dunlin node stop`; `dunlin up` starts it again";
     else if (read_hold(held_file(of, of.nodes[i].name)))
       answers[i].error = "held down by `dunlin shell` or `dunlin run`, until that heals it or ends";
+    else if (const auto expired = assembly::expiry_of_bundle(of, of.nodes[i].name);
+             !expired.empty())
+      answers[i].error += "; " + expired;
   }
   return answers;
 }

@@ -72,8 +72,14 @@ private:
   /// That nodes differ in their sealing keys is what a restart may be about to mend.
   cluster_view look() const {
     auto answers = ask_nodes(of_, token_, 2s);
-    for (auto& one : answers)
-      if (one.status && one.status->sealing_keys) one.status->sealing_keys->clear();
+    for (auto& one : answers) {
+      if (!one.status) continue;
+      if (one.status->sealing_keys) one.status->sealing_keys->clear();
+      for (auto& replica : one.status->partitions) {
+        replica.sealing_keys.clear();
+        replica.facts.restoring = false;  // a restore may be waiting for those keys
+      }
+    }
     return view_of(of_, answers);
   }
 

@@ -18,6 +18,7 @@ buffer encode(const greeting& words) {
   hello.set_wire_min(words.wire_min);
   hello.set_wire_max(words.wire_max);
   hello.set_release(words.release);
+  hello.set_folder(words.folder);
   hello.set_nonce(words.nonce);
   hello.set_certificate(words.certificate);
   return encode(frame);
@@ -29,8 +30,9 @@ buffer encode_proof(std::string signature) {
   return encode(frame);
 }
 
-buffer encode_ping(std::uint64_t sequence) {
+buffer encode_ping(std::uint64_t sequence, const std::string& folder) {
   v1::LinkFrame frame;
+  frame.mutable_ping()->set_folder(folder);
   frame.mutable_ping()->set_sequence(sequence);
   return encode(frame);
 }
@@ -50,8 +52,9 @@ buffer encode_goodbye(ec reason, const std::string& detail) {
 }
 
 greeting to_greeting(const v1::Hello& hello) {
-  return {hello.cluster(),  hello.node(),  hello.incarnation(), hello.wire_min(),
-          hello.wire_max(), hello.nonce(), hello.certificate(), hello.release()};
+  return {hello.cluster(),     hello.node(),     hello.incarnation(),
+          hello.wire_min(),    hello.wire_max(), hello.nonce(),
+          hello.certificate(), hello.release(),  hello.folder()};
 }
 
 ec to_ec(std::uint32_t code) {

@@ -96,7 +96,7 @@ void perform(self_pointer self, const link_core::send_proof& out) {
 }
 
 void perform(self_pointer self, const link_core::send_ping& out) {
-  send_frame(self, out.wire, encode_ping(out.sequence));
+  send_frame(self, out.wire, encode_ping(out.sequence, out.folder));
 }
 
 void perform(self_pointer self, const link_core::send_goodbye& out) {
@@ -236,7 +236,7 @@ void take_words(self_pointer self, const wire_words& words) {
       return perform_all(self, core.on_proof(now(self), wire, frame.proof().signature()));
     case v1::LinkFrame::kPing:
       if (core.live() == wire) send_frame(self, wire, encode_pong(frame.ping().sequence()));
-      return;
+      return perform_all(self, core.on_folder(now(self), wire, frame.ping().folder()));
     case v1::LinkFrame::kPong: return;  // it was heard, which is all a ping asks
     case v1::LinkFrame::kGoodbye:
       perform_all(self, core.on_goodbye(now(self), wire, to_ec(frame.goodbye().reason().code()),

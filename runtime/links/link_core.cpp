@@ -2,6 +2,7 @@
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace dunlin::links {
 
@@ -56,9 +57,11 @@ link_core::effects link_core::on_tick(time now) {
     DUNLIN_REACHED("link.peer_silent");
     append(out, drop_live(now, ec::timed_out, "nothing heard", true));
   }
-  if (live_ && now - last_sent_ >= options_.ping_after) {
+  const auto revision = options_.folder ? options_.folder->revision() : 0;
+  if (live_ && (now - last_sent_ >= options_.ping_after || revision != folder_told_)) {
     last_sent_ = now;
-    out.push_back(send_ping{*live_, ++pings_});
+    const auto is_news = std::exchange(folder_told_, revision) != revision;
+    out.push_back(send_ping{*live_, ++pings_, is_news ? options_.folder->greeting_for(peer_) : ""});
   }
   append(out, dial_if_due(now));
   return out;
@@ -137,19 +140,42 @@ link_core::effects link_core::on_proof(time now, wire_id wire, const std::string
                                 : proof_text(true, *side.theirs, side.ours);
   if (!identity_.verify(side.theirs->certificate, peer_, text, signature))
     return refuse(now, wire, {ec::refused, "the proof of identity is wrong"});
-  // Two greetings of different lives may have crossed.
-  if (side.theirs->incarnation < incarnation_)
-    return refuse(now, wire, {ec::stale, "a newer incarnation is connected"});
+  auto why = judge_proven(*side.theirs);
   effects out;
-  if (side.dialed) append(out, prove(wire, side, true));
-  append(out, promote(now, wire));
+  // Even a peer that is refused needs the proof, to believe what it was told about its folder.
+  if (side.dialed && (!why || options_.folder)) append(out, prove(wire, side, true));
+  append(out, why ? refuse(now, wire, std::move(*why)) : promote(now, wire));
   return out;
 }
 
+std::optional<link_core::refused> link_core::judge_proven(const greeting& words) const {
+  if (options_.folder)
+    if (auto why = options_.folder->objection(peer_, words.folder); !why.empty())
+      return refused{ec::refused, std::move(why)};
+  // Two greetings of different lives may have crossed.
+  if (words.incarnation < incarnation_)
+    return refused{ec::stale, "a newer incarnation has been seen"};
+  return std::nullopt;
+}
+
+link_core::effects link_core::on_folder(time now, wire_id wire, const std::string& words) {
+  if (live_ != wire || !options_.folder || words.empty()) return {};
+  if (const auto why = options_.folder->objection(peer_, words); !why.empty())
+    return drop_live(now, ec::refused, why, true);
+  options_.folder->remember(peer_, words);
+  return {};
+}
+
 greeting link_core::make_greeting() {
-  return {options_.cluster,        options_.self,    options_.incarnation,
-          wire_version_min,        wire_version_max, random_.bytes(nonce_bytes),
-          identity_.certificate(), options_.release};
+  return {options_.cluster,
+          options_.self,
+          options_.incarnation,
+          wire_version_min,
+          wire_version_max,
+          random_.bytes(nonce_bytes),
+          identity_.certificate(),
+          options_.release,
+          options_.folder ? options_.folder->greeting_for(peer_) : ""};
 }
 
 std::optional<link_core::refused> link_core::judge(const candidate& wire,
@@ -162,7 +188,8 @@ std::optional<link_core::refused> link_core::judge(const candidate& wire,
   // Empty on a plain wire, where only the proof counts.
   if (!wire.transport_certificate.empty() && wire.transport_certificate != words.certificate)
     return refused{ec::refused, "not the certificate of the connection"};
-  if (words.incarnation < incarnation_)
+  // A peer that checks its folder is refused after the proofs, when it has learnt why.
+  if (words.incarnation < incarnation_ && words.folder.empty())
     return refused{ec::stale, "a newer incarnation has been seen"};
   return std::nullopt;
 }
@@ -198,6 +225,7 @@ link_core::effects link_core::promote(time now, wire_id wire) {
   }
   live_ = wire;
   incarnation_ = life;
+  folder_told_ = 0;
   last_received_ = last_sent_ = up_since_ = now;
   last_error_.clear();
   out.push_back(up{wire, life});

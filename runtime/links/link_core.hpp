@@ -29,6 +29,7 @@ struct greeting {
   std::string nonce;
   std::string certificate;
   std::uint32_t release = 0;
+  std::string folder{};
 };
 
 /// What a proof signs: both sides' words, and who of them dialed.
@@ -54,6 +55,7 @@ public:
   struct send_ping {
     wire_id wire;
     std::uint64_t sequence;
+    std::string folder{};
   };
   struct send_goodbye {
     wire_id wire;
@@ -104,6 +106,8 @@ public:
   effects on_hello(time now, wire_id wire, greeting words);
   effects on_proof(time now, wire_id wire, const std::string& signature);
   effects on_goodbye(time now, wire_id wire, ec reason, const std::string& detail);
+  /// A ping has brought news of the peer's folder.
+  effects on_folder(time now, wire_id wire, const std::string& words);
   effects on_garbage(time now, wire_id wire);
   effects on_closed(time now, wire_id wire, ec reason);
   effects stop();
@@ -140,6 +144,7 @@ private:
 
   greeting make_greeting();
   std::optional<refused> judge(const candidate& wire, const greeting& words) const;
+  std::optional<refused> judge_proven(const greeting& words) const;
   effects refuse(time now, wire_id wire, refused why);
   effects prove(wire_id wire, const candidate& side, bool by_dialer);
   effects promote(time now, wire_id wire);
@@ -160,6 +165,7 @@ private:
   std::uint32_t release_ = 0;      ///< of that life
   time last_received_{}, last_sent_{}, up_since_{};
   std::uint64_t pings_ = 0;
+  std::uint64_t folder_told_ = 0;  ///< the revision that was last sent on the live wire
   std::string last_error_ = "not connected yet";
   bool stopped_ = false;
 

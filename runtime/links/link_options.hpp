@@ -2,6 +2,7 @@
 #pragma once
 
 #include "messages/vocabulary.hpp"
+#include "runtime/links/folder_check.hpp"
 #include "runtime/observe/hop_log.hpp"
 
 #include <chrono>
@@ -40,6 +41,7 @@ struct link_options {
   /// A node with a certificate of the cluster has knocked (links.hpp); on a thread of the actors.
   /// Null: nobody may.
   std::function<void(const node_id& node, const std::string& about)> on_knock{};
+  std::shared_ptr<folder_check> folder{};  ///< null: folders are not checked
 };
 
 }  // namespace dunlin::links

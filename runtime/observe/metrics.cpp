@@ -7,6 +7,7 @@
 #include <prometheus/text_serializer.h>
 
 #include <mutex>
+#include <utility>
 
 namespace dunlin {
 
@@ -46,6 +47,7 @@ struct metrics::registry {
   std::map<std::pair<std::string, labels>, std::unique_ptr<real_counter>> counters;
   std::map<std::pair<std::string, labels>, std::unique_ptr<real_gauge>> gauges;
   std::map<std::pair<std::string, labels>, std::unique_ptr<real_timing>> timings;
+  std::map<std::string, std::map<labels, prometheus::Gauge*>> replaced;
 };
 
 metrics::metrics() : registry_(std::make_unique<registry>()) {}
@@ -79,6 +81,17 @@ timing& metrics::timing(const std::string& name, const std::string& help, const 
                                              .Register(registry_->prometheus)
                                              .Add(with, timing_bounds));
   return *slot;
+}
+
+void metrics::replace_gauges(const std::string& name, const std::string& help,
+                             const std::map<labels, double>& all) {
+  const auto lock = std::scoped_lock{registry_->guard};
+  auto& family = prometheus::BuildGauge().Name(name).Help(help).Register(registry_->prometheus);
+  auto& series = registry_->replaced[name];
+  for (const auto& [with, one] : std::exchange(series, {}))
+    if (!all.contains(with)) family.Remove(one);
+  for (const auto& [with, value] : all)
+    (series[with] = &family.Add(with))->Set(value);
 }
 
 std::string metrics::text() const {

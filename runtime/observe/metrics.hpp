@@ -42,6 +42,9 @@ public:
                            const labels& with = {});
   dunlin::gauge& gauge(const std::string& name, const std::string& help, const labels& with = {});
   dunlin::timing& timing(const std::string& name, const std::string& help, const labels& with = {});
+  /// Makes these the only series of a gauge. It is not for names that gauge() is called with.
+  void replace_gauges(const std::string& name, const std::string& help,
+                      const std::map<labels, double>& all);
   /// Prometheus text format.
   std::string text() const;
 

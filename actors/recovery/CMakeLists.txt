@@ -1,0 +1,1 @@
+dunlin_library(recovery SOURCES recovery.cpp recovery_plan.cpp LINK dunlin::messages dunlin::observe)

@@ -1,0 +1,123 @@
+// `dunlin recover`: the last resort after the loss of a majority (docs/recovery.md).
+#include "apps/assembly/proto_json.hpp"
+#include "apps/dunlin/load.hpp"
+#include "apps/dunlin/poll.hpp"
+#include "messages/cluster_map.hpp"
+#include "messages/dunlin/v1/recovery.pb.h"
+#include "runtime/monotonic.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <CLI/CLI.hpp>
+
+#include <iostream>
+#include <thread>
+
+namespace dunlin::commands {
+
+namespace {
+
+constexpr std::chrono::seconds recovery_time_max{120}, recovery_call_time{15};
+
+struct recover_flags {
+  bool only_plan = false, confirmed = false;
+};
+
+v1::RecoveryPlan send_recovery(const topology::cluster& of, const std::string& token,
+                               const v1::RecoveryOrder& order) {
+  http::call call;
+  call.method = "POST";
+  call.target = "/recover";
+  call.bearer_token = token;
+  call.timeout = recovery_call_time;
+  call.body = boost::json::serialize(assembly::to_object(order));
+  v1::RecoveryPlan plan;
+  if (auto error = ask_any(of, call, plan); !error.empty()) plan.set_refusal(std::move(error));
+  return plan;
+}
+
+std::string recovery_of(const v1::RecoveryPlan::Partition& one) {
+  if (!one.obstacle().empty()) return "cannot be recovered: " + one.obstacle();
+  if (one.source().empty()) return "has a majority, and should elect a leader by itself";
+  return fmt::format(
+      "has lost its replicas on {}. It will go on from entry {} on {}, last changed at {:%FT%T}Z",
+      fmt::join(one.lost(), ", "), one.last_index(), one.source(),
+      fmt::gmtime(static_cast<std::time_t>(one.last_change_ms() / 1000)));
+}
+
+void show_recovery(const v1::RecoveryPlan& plan) {
+  for (const auto& one : plan.partitions())
+    std::cout << fmt::format("Partition {} {}.\n", one.id(), recovery_of(one));
+  for (const auto& warning : plan.warnings())
+    std::cout << warning << "\n";
+}
+
+bool confirms_recovery(const std::string& cluster) {
+  std::cout << fmt::format("Type the cluster's name, {}, to go on: ", cluster) << std::flush;
+  std::string typed;
+  return std::getline(std::cin, typed) && typed == cluster;
+}
+
+int carry_out_recovery(const topology::cluster& of, const std::string& token,
+                       const v1::RecoveryOrder& order, const std::set<partition_id>& planned) {
+  const auto is_planned = [&](const auto& one) { return planned.contains(one.id()); };
+  v1::RecoveryPlan left;
+  for (const auto end = monotonic_now() + recovery_time_max; monotonic_now() < end;
+       std::this_thread::sleep_for(std::chrono::seconds(1))) {
+    left = send_recovery(of, token, order);
+    if (left.refusal().empty() && std::ranges::none_of(left.partitions(), is_planned)) break;
+  }
+  if (!left.refusal().empty()) return complain(left.refusal());
+  show_recovery(left);
+  if (!left.partitions().empty())
+    return complain("not every partition has a leader; the same command goes on from here");
+  std::cout << "Every partition has a leader. `dunlin status` says ok when all data are copied.\n";
+  return done;
+}
+
+int recover(const std::string& file, recover_flags flags) {
+  const auto cluster = load(file);
+  if (!cluster) return called_wrongly;
+  const auto token = load_token(*cluster, file);
+  if (!token) return failed;
+  v1::RecoveryOrder order;
+  const auto plan = send_recovery(*cluster, *token, order);
+  if (!plan.refusal().empty()) return complain(plan.refusal());
+  if (plan.partitions().empty()) {
+    std::cout << "Every partition has a leader, so there is nothing to recover.\n";
+    return done;
+  }
+  show_recovery(plan);
+  std::set<partition_id> planned;
+  for (const auto& one : plan.partitions()) {
+    if (one.obstacle().empty()) planned.insert(one.id());
+    for (const auto& name : one.lost())
+      if (!maps::has(order.lost(), name)) order.add_lost(name);
+  }
+  if (order.lost().empty()) return complain("nothing was changed");
+  std::cout << fmt::format(
+      "Later changes will be lost, even if they were acknowledged. The former folders of {} can "
+      "never be used again.\n",
+      fmt::join(order.lost(), ", "));
+  if (flags.only_plan) return done;
+  if (!flags.confirmed && !confirms_recovery(cluster->options.name))
+    return complain("not confirmed, so nothing was changed; scripts confirm with --yes");
+  return carry_out_recovery(*cluster, *token, order, planned);
+}
+
+}  // namespace
+
+void add_recover(CLI::App& app, action& chosen) {
+  auto* command = app.add_subcommand(
+      "recover",
+      "Last resort: continue from the surviving replicas of partitions that have lost a majority. "
+      "It may lose acknowledged writes.");
+  auto file = file_argument(*command);
+  auto flags = std::make_shared<recover_flags>();
+  auto* plan = command->add_flag("--plan", flags->only_plan, "show what would be done, and stop");
+  command->add_flag("--yes", flags->confirmed, "do not ask for confirmation")->excludes(plan);
+  command->callback([=, &chosen] { chosen = [=] { return recover(*file, *flags); }; });
+}
+
+}  // namespace dunlin::commands
