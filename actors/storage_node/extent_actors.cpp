@@ -72,8 +72,10 @@ static void free_step(writer_pointer self, std::size_t pages_max) {
   const auto done = state.store.get()->free_some(next.left, pages_max);
   if (done) {
     next.left.erase(next.left.begin(), next.left.begin() + static_cast<std::ptrdiff_t>(*done));
-    if (!next.left.empty()) return;
-    next.promise.deliver(next.reply);
+    if (next.left.empty())
+      next.promise.deliver(next.reply);
+    else
+      state.frees.push_back(std::move(next));  // a short order does not wait for a long one
   } else {
     next.promise.deliver(make_error(done.error()));
   }
@@ -84,13 +86,22 @@ static void free_step(writer_pointer self, std::size_t pages_max) {
 static void go_on_freeing(writer_pointer self) {
   auto& state = self->state;
   if (state.free_sent || state.frees.empty()) return;
-  free_step(self, state.options.free_pages_max);
+  const auto is_writing = state.tick_sent;  // pages were written a moment ago
+  constexpr std::size_t pages_beside_writes = 2;
+  free_step(self, is_writing ? pages_beside_writes : state.options.free_pages_max);
   if (state.frees.empty()) return;
   state.free_sent = true;
-  if (state.tick_sent)  // pages were written a moment ago
+  if (is_writing)
     self->delayed_send(self, state.options.free_rest, caf::delete_atom::value);
   else
     self->send(self, caf::delete_atom::value);
+}
+
+/// Each batch also frees as many pages as it has written, so freeing keeps up with any load.
+static void end_batch(writer_pointer self) {
+  const auto written = self->state.waiting.size();
+  sync_all(self);
+  if (written > 0 && !self->state.frees.empty()) free_step(self, written);
 }
 
 static bool is_to_be_freed(const extent_writer_state& state, const std::string& page) {
@@ -111,7 +122,7 @@ static caf::result<accepted> append(writer_pointer self, extents::page_store& st
   state.waiting.push_back(promise);
   // With a failed index this turn is the last one: who waits hears why.
   if (state.waiting.size() >= state.options.batch_pages_max || store.index_failure()) {
-    sync_all(self);
+    end_batch(self);
   } else if (!state.flush_sent) {
     // It lines up behind what is in the mailbox now: those pages share the sync.
     state.flush_sent = true;
@@ -156,7 +167,7 @@ extent_writer_actor::behavior_type extent_writer(writer_pointer self, late_store
       [self](caf::update_atom) { tend(self); },
       [self](caf::flush_atom) {
         self->state.flush_sent = false;
-        sync_all(self);
+        end_batch(self);
       },
       [self](caf::tick_atom) {
         self->state.tick_sent = false;

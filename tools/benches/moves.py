@@ -74,6 +74,34 @@ def repair(_seconds, quick):
     return [figure("copies of a dead node / budget", part, "x", ">= 0.6", part >= 0.6, f"{copied >> 20} MiB in {took:.0f} s; {conditions()}")]
 
 
+def freeing(seconds: float, _quick: bool) -> list:
+    """The pages of deleted objects are freed ten minutes later, so this takes a quarter of an hour."""
+    count = 15_000
+    with Cluster(21500) as cluster, closing(Client(cluster)) as client:
+        def pages_left() -> int:
+            return int(json.loads(order(cluster, "status", "--json"))["nodes"][0]["used_bytes"]) // (32 << 10)
+
+        def watch(at_least: float = 0) -> None:
+            """Returns when no pages have gone for a second. Its polling disturbs both measurements alike."""
+            end, before = time.monotonic() + at_least, float("inf")
+            while (now := pages_left()) < before or time.monotonic() < end:
+                before = now
+                time.sleep(1)
+
+        client.open_bucket("many")
+        for method, body in ("PUT", bytes(32 << 10)), ("DELETE", b""):
+            for i in range(count):
+                client.send(method, f"/many/{i * 7919 % count}", body)
+        rest, during = probe_while(cluster, "many", count, lambda: watch(4 * seconds)), []
+        while (held := pages_left()) > (len(rest) + len(during)) // 2 + count // 20:
+            time.sleep(0.2)
+            if pages_left() < held:
+                during += probe_while(cluster, "many", count, watch)
+    ratio = p99(sorted(during)) / p99(rest)
+    return [figure("p99 while deleted objects are freed / at rest", ratio, "x", "<= 2", ratio <= 2,
+                   f"of {len(during)}; at rest {p99(rest):.1f} ms; {conditions()}")]
+
+
 def listed(client):
     """The number of keys, a hash of them all, and the seconds that it took."""
     count, digest, after, began = 0, 0, b"", time.monotonic()
@@ -127,7 +155,7 @@ def idle(seconds, _quick):
 def run(seconds, quick=False, only=None):
     install("wrk", "python3-boto3")
     figures = []
-    parts = {part.__name__: part for part in (requests, repair, listing, idle)}
+    parts = {part.__name__: part for part in (requests, repair, listing, idle, freeing)}
     for name in chosen(only, parts):
         for one in parts[name](seconds, quick):
             show(one)
