@@ -196,6 +196,11 @@ assembly::node_options virtual_cluster::options_of(const node_id& name) {
   };
   options.may_found = machine.may_found;
   options.incarnation_seen = machine.incarnation;
+  options.last_folder = {"tls/" + name + "/folder", machine.folder_record,
+                         [&machine](const std::string& bytes) {
+                           machine.folder_record = bytes;
+                           return true;
+                         }};
   options.start_again = [this, name, &machine, life = machine.life] {
     time_.events().after({}, [this, name, &machine, life] {
       if (machine.life != life) return;

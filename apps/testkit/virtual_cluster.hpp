@@ -95,6 +95,20 @@ public:
   bool runs(const node_id& name) const { return machines_.at(name).node != nullptr; }
   /// The power fails, and when it is back the node finds an empty disk.
   void replace_disk(const node_id& name);
+  /// A copy of a node's folder, and of what its bundle records.
+  struct machine_image {
+    std::shared_ptr<simulation::sim_disk> folder;
+    std::string folder_record;
+    std::uint64_t incarnation = 0;
+  };
+  machine_image image_of(const node_id& name) const;
+  /// The power fails, and the whole machine is set back to the image.
+  void restore_image(const node_id& name, const machine_image& image);
+  /// Starts a stopped node on a copy of `folder`. If the node refuses it, this returns the error
+  /// line, and the node is stopped and has its own folder again. Empty: it runs on the copy.
+  std::string try_folder(const node_id& name, const simulation::sim_disk& folder);
+  /// One step of `dunlin recover`; waits in virtual time.
+  v1::RecoveryPlan recover(const node_id& through, const std::vector<node_id>& lost);
   /// Those of its file, beside its own folder.
   virtual_mounts& mounts(const node_id& name) { return machines_.at(name).mounts; }
 
@@ -350,6 +364,7 @@ private:
     std::uint64_t disks = 1;        // that it had so far
     bool may_found = true;          // its mark is there until it has started once
     std::uint64_t incarnation = 0;  // as its bundle has it
+    std::string folder_record;      // likewise
     std::uint32_t release = newest_release;
     std::chrono::nanoseconds stood_still{0}, still_since{0};
     std::map<partition_id, std::weak_ptr<kv_store>> states;

@@ -125,6 +125,15 @@ sim_disk::sim_disk(std::uint64_t seed, std::uint64_t capacity_bytes)
 
 sim_disk::~sim_disk() = default;
 
+std::unique_ptr<sim_disk> sim_disk::copy(std::uint64_t seed) const {
+  auto made = std::make_unique<sim_disk>(seed, capacity_);
+  for (const auto& [path, of] : files_)
+    made->files_[path] = std::make_shared<inode>(inode{of->now, of->now});
+  made->durable_files_ = made->files_;
+  made->folders_ = folders_;
+  return made;
+}
+
 // ---- faults ----
 
 std::optional<ec> sim_disk::enter(disk_call what, const std::string& path) {

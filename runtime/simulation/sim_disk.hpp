@@ -97,6 +97,8 @@ public:
 
   const counts& counted() const { return counts_; }
   std::uint64_t used_bytes() const;
+  /// A snapshot of what the files show now, with all of it durable.
+  std::unique_ptr<sim_disk> copy(std::uint64_t seed) const;
 
   // ---- the port ----
 

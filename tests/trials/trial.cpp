@@ -13,6 +13,7 @@
 #include "tests/trials/client_workload.hpp"
 #include "tests/trials/clock_check.hpp"
 #include "tests/trials/copy_watch.hpp"
+#include "tests/trials/directed_trials.hpp"
 #include "tests/trials/findings.hpp"
 #include "tests/trials/hang_check.hpp"
 #include "tests/trials/layout_check.hpp"
@@ -21,6 +22,7 @@
 #include "tests/trials/quota_check.hpp"
 #include "tests/trials/quota_workload.hpp"
 #include "tests/trials/race_workload.hpp"
+#include "tests/trials/recovery_check.hpp"
 #include "tests/trials/rest_checks.hpp"
 #include "tests/trials/state_checks.hpp"
 #include "tests/trials/ticket_workload.hpp"
@@ -58,6 +60,8 @@ constexpr std::size_t undecided_max = 3;    // keys of some thirty: a soak allow
 constexpr auto time_to_move = 240s;
 /// Of so many seeds one idles for a minute anyway: a cluster can also go wrong by being left alone.
 constexpr std::uint64_t rests_every = 13;
+/// One of so many seeds ends with the loss of a majority.
+constexpr std::uint64_t recovers_every = 7;
 
 /// After these others may lead, and who led may not know.
 bool unseats_leaders(fault what) {
@@ -76,11 +80,18 @@ bool unseats_leaders(fault what) {
 
 double told_at(const std::string& line) { return std::stod(line); }
 
+findings directed_findings(std::uint64_t seed) {
+  findings found;
+  run_directed_trial(seed, found);
+  return found;
+}
+
 class trial {
 public:
   explicit trial(const trial_options& what)
       : what_(what),
         before_(reached_places()),
+        found_(directed_findings(what.seed)),
         cluster_(std::make_unique<virtual_cluster>(what.seed, draw_knobs(what.seed))),
         clients_(*cluster_, {.bucket = "mix", .crowd_buckets = {"mix", "work"}}),
         races_(*cluster_, {.rounds = 24, .uploads = what.seed % 16 == 0 ? 1 : 0, .pause = 1200ms}),
@@ -166,6 +177,7 @@ public:
     check_coherence();
     await_moves();
     check_rest();
+    if (what_.seed % recovers_every == 0) lose_majority();
     check_end();
   }
 
@@ -180,7 +192,7 @@ public:
     report_.history = cluster_->history();
     if (report_.virtual_seconds == 0) report_end();
     report_.operations = cluster_->requests();
-    report_.faults = faults_.counts();
+    report_.faults.insert(faults_.counts().begin(), faults_.counts().end());
     report_.faults.insert(renewals_.counts().begin(), renewals_.counts().end());
     report_.faults.insert(tokens_.counts().begin(), tokens_.counts().end());
     report_.faults.insert(orders_.counts().begin(), orders_.counts().end());
@@ -386,6 +398,12 @@ private:
     if (collects_soon(*cluster_)) rest.check_collection(faults_.greatest_lead());
   }
 
+  void lose_majority() {
+    await_moves();
+    ++report_.faults["lost_majority"];
+    found_.add_all("recovery", check_recovery(*cluster_, "mix"));
+  }
+
   /// Of a quorum of two, one copy may be damaged and the other on a node that nobody waits for.
   bool may_lack_good_copies() const {
     return faults_.counts().contains("flip_bits") && copies_.saw_a_node_lost();
@@ -411,6 +429,7 @@ private:
 
   trial_options what_;
   std::map<std::string, std::uint64_t> before_;
+  findings found_;  // before the cluster, since only one virtual cluster may exist at a time
   std::unique_ptr<virtual_cluster> cluster_;
   client_workload clients_;
   race_workload races_;
@@ -434,7 +453,6 @@ private:
   bool under_faults_ = true;
   bool ends_ = true;
   std::deque<std::string> trace_;
-  findings found_;
   trial_report report_;
 };
 

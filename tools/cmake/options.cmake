@@ -12,7 +12,7 @@ target_compile_options(dunlin_options INTERFACE -Wall -Wextra -Wpedantic -Werror
 target_include_directories(dunlin_options INTERFACE ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
 # The precompiled header is only taken by whoever defines the same.
 target_compile_definitions(dunlin_options INTERFACE $<TARGET_PROPERTY:fmt::fmt,INTERFACE_COMPILE_DEFINITIONS>)
-# This is a header instead of a flag, so that presets release and planted share the cached objects that do not read it.
+# This is a header instead of a flag, so that switching the option rebuilds only the files that read it.
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/runtime/observe/planted_option.hpp CONTENT "#cmakedefine DUNLIN_PLANTED\n")
 if(DUNLIN_SANITIZE)
   target_compile_options(dunlin_options INTERFACE -fsanitize=address,undefined -fno-sanitize=null

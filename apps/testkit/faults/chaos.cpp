@@ -11,15 +11,17 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::array<std::string_view, 37> names = {
-    "crash",      "silent_crash", "crash_at_call", "crash_leader", "crash_all",   "crash_staggered",
-    "crash_loop", "away_long",    "pause",         "cut_one_way",  "cut_both",    "isolate_leader",
-    "halves",     "bridge",       "sees_some",     "flapping",     "swizzle",     "break_wires",
-    "slow_node",  "loss",         "adversary",     "narrow",       "clock_jump",  "clock_drift",
-    "full_disk",  "full_disks",   "last_byte",     "disk_error",   "disk_errors", "slow_disk",
-    "flip_bits",  "failed_sync",  "hung_disk",     "emptied_disk", "late_node",   "clock_year",
-    "old_release"};
-static_assert(names.size() == static_cast<std::size_t>(fault::old_release) + 1);
+constexpr std::array<std::string_view, 41> names = {
+    "crash",           "silent_crash",   "crash_at_call",  "crash_leader",    "crash_all",
+    "crash_staggered", "crash_loop",     "away_long",      "pause",           "cut_one_way",
+    "cut_both",        "isolate_leader", "halves",         "bridge",          "sees_some",
+    "flapping",        "swizzle",        "break_wires",    "slow_node",       "loss",
+    "adversary",       "narrow",         "clock_jump",     "clock_drift",     "full_disk",
+    "full_disks",      "last_byte",      "disk_error",     "disk_errors",     "slow_disk",
+    "flip_bits",       "failed_sync",    "hung_disk",      "emptied_disk",    "late_node",
+    "clock_year",      "old_release",    "foreign_folder", "swapped_folders", "old_folder",
+    "missing_mount"};
+static_assert(names.size() == static_cast<std::size_t>(fault::missing_mount) + 1);
 
 }  // namespace
 
@@ -139,6 +141,10 @@ void chaos::dispatch(fault what) {
     case fault::late_node: return come_late(victim);
     case fault::clock_year: return shift_year(victim);
     case fault::old_release: return run_old_release(victim);
+    case fault::foreign_folder: return give_foreign_folder(victim);
+    case fault::swapped_folders: return swap_folders(victim);
+    case fault::old_folder: return void(put_back_later(victim));
+    case fault::missing_mount: return lose_mount();
   }
 }
 

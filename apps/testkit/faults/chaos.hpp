@@ -47,14 +47,18 @@ enum class fault : std::uint8_t {
   disk_error,   ///< in one call, by and by
   disk_errors,  ///< in many calls for a while
   slow_disk,
-  flip_bits,     ///< in extents and small bodies of the unlucky node
-  failed_sync,   ///< of files that are written on; the node ends, and starts with what the cache
-                 ///< shows
-  hung_disk,     ///< no call comes back for a while
-  emptied_disk,  ///< a node comes back with nothing on its disk
-  late_node,     ///< all end; one comes back long after the others
-  clock_year,    ///< a clock is a year off
-  old_release,   ///< a node runs the release before this one for a while
+  flip_bits,        ///< in extents and small bodies of the unlucky node
+  failed_sync,      ///< of files that are written on; the node ends, and starts with what the cache
+                    ///< shows
+  hung_disk,        ///< no call comes back for a while
+  emptied_disk,     ///< a node comes back with nothing on its disk
+  late_node,        ///< all end; one comes back long after the others
+  clock_year,       ///< a clock is a year off
+  old_release,      ///< a node runs the release before this one for a while
+  foreign_folder,   ///< a node is started on its folder of another founding
+  swapped_folders,  ///< two nodes are started on each other's folders
+  old_folder,       ///< a copy of a node's folder is put back
+  missing_mount,    ///< a node runs on an empty folder, and then its own is back
 };
 
 std::string_view to_string(fault what);
@@ -127,7 +131,17 @@ private:
   void fail_sync(const node_id& victim);
   void hang_disk(const node_id& victim);
 
+  // chaos_folders.cpp
+  void offer_folder(const node_id& victim, const simulation::sim_disk& folder,
+                    const std::string& what);
+  void give_foreign_folder(const node_id& victim);
+  void swap_folders(const node_id& victim);
+  /// False: the node does not vote now, so its folder has no progress that could go back.
+  bool put_back_later(const node_id& victim);
+  void lose_mount();
+
   // chaos_renewal.cpp
+  bool may_lose_a_disk() const;
   void replace_disk(milliseconds off);
   void empty_disk(const node_id& late);
   void come_late(const node_id& victim);

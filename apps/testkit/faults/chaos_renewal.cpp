@@ -22,10 +22,14 @@ void chaos::replace_disk(milliseconds off) {
   });
 }
 
+bool chaos::may_lose_a_disk() const {
+  const auto& of = cluster_.topology().options;
+  return of.partition_replicas >= 3 && of.object_replicas >= 3 && of.write_quorum >= 2;
+}
+
 /// Of the unlucky node, whatever else happens to it: what others hold must do.
 void chaos::empty_disk(const node_id& late) {
-  const auto& of = cluster_.topology().options;
-  if (of.partition_replicas < 3 || of.object_replicas < 3 || of.write_quorum < 2) return;
+  if (!may_lose_a_disk()) return;
   if (late == unlucky_ || random_() % 2 == 0) return replace_disk(length());
   // What the others commit without the late one is on their disks alone. These come back last: the
   // late one and the empty one must not take themselves for the group.

@@ -1,0 +1,58 @@
+// The verbs of a virtual cluster that give a node another folder, and recovery from lost ones.
+#include "apps/testkit/raft_watch.hpp"
+#include "apps/testkit/virtual_cluster.hpp"
+
+#include <caf/event_based_actor.hpp>
+
+namespace dunlin::testkit {
+
+virtual_cluster::machine_image virtual_cluster::image_of(const node_id& name) const {
+  const auto& machine = machines_.at(name);
+  return {machine.disk->copy(seed_), machine.folder_record, machine.incarnation};
+}
+
+void virtual_cluster::restore_image(const node_id& name, const machine_image& image) {
+  crash(name);
+  tell(name, "is set back to an image");
+  auto& machine = machines_.at(name);
+  machine.disk = image.folder->copy(seed_);
+  machine.folder_record = image.folder_record;
+  machine.incarnation = image.incarnation;
+  set_disk_fault(machine);
+  watch_->renewed(name);
+}
+
+std::string virtual_cluster::try_folder(const node_id& name, const simulation::sim_disk& folder) {
+  auto& machine = machines_.at(name);
+  auto other = std::exchange(machine.disk, folder.copy(seed_));
+  const auto lines = error_lines_.size();
+  try {
+    start(name);
+    return {};
+  } catch (const start_refused& refusal) {
+    std::string line = error_lines_.size() > lines ? error_lines_[lines] : refusal.what();
+    error_lines_.resize(lines);
+    std::swap(machine.disk, other);
+    power_off(name, false);
+    return line;
+  }
+}
+
+v1::RecoveryPlan virtual_cluster::recover(const node_id& through,
+                                          const std::vector<node_id>& lost) {
+  v1::RecoveryOrder order;
+  order.mutable_lost()->Assign(lost.begin(), lost.end());
+  // A recovery gives up committed entries, which Raft's invariants would hold against it.
+  if (!lost.empty() && watch_->violations().empty()) *watch_ = {};
+  const auto heard = std::make_shared<std::optional<v1::RecoveryPlan>>();
+  time_.system().spawn(
+      [heard, order, role = machines_.at(through).node->recovery()](caf::event_based_actor* self) {
+        self->request(role, std::chrono::seconds(15), order)
+            .then([heard](const v1::RecoveryPlan& plan) { *heard = plan; },
+                  [heard](const caf::error&) { heard->emplace().set_refusal("no answer"); });
+      });
+  time_.run_until([&] { return heard->has_value(); }, std::chrono::seconds(20));
+  return heard->value();
+}
+
+}  // namespace dunlin::testkit
