@@ -11,6 +11,7 @@ dunlin_test(test_checkers SOURCES access_history_test.cpp checkers_test.cpp look
 dunlin_test(test_safeguards SOURCES safeguards_test.cpp LINK dunlin::trials)
 dunlin_test(test_snapshot SOURCES snapshot_test.cpp LINK dunlin::trials)
 dunlin_test(test_moves SOURCES moves_test.cpp pieces_test.cpp LINK dunlin::trials)
+dunlin_test(test_silent_loss SOURCES folders_test.cpp page_guards_test.cpp LINK dunlin::trials)
 dunlin_test(test_linearizable SOURCES linearizable_test.cpp LINK dunlin::linearizable)
 dunlin_test(test_replay_cluster SOURCES replay_test.cpp LINK dunlin::replay_virtual)
 

@@ -203,6 +203,40 @@ TEST_F(Proxy, ACommitThatComesAgainNeverBringsBackPagesThatAreGarbage) {
   EXPECT_EQ(world.call("n1", "GET", "/far/k").body, "later");
 }
 
+TEST_F(Proxy, NoNodeTakesOtherBytesForAPageThanTheFirstDid) {
+  const auto nodes = ask("POST", "/v1/writes/far/new?size=30000").body.at("nodes");
+  const std::string meant(30'000, 'm'), other(30'000, 'o');
+  const auto body = write("/far/new", meant, 2);
+  for (const auto* when : {"before the commit", "after it"}) {
+    for (const auto& node : nodes.as_array())
+      EXPECT_EQ(page(node, "PUT", body.at("ticket"), 0, other).head.status, 409) << when;
+    EXPECT_EQ(commit("/far/new", body), 200);
+  }
+  for (const auto& node : nodes.as_array())
+    EXPECT_EQ(page(node, "PUT", body.at("ticket"), 0, meant).head.status, 200);
+}
+
+TEST_F(Proxy, APlanIsNotUsedAgainAfterItsPagesWereFreed) {
+  const auto nodes = ask("POST", "/v1/writes/far/new?size=30000").body.at("nodes");
+  const std::string bytes(30'000, 'm');
+  auto body = write("/far/new", bytes);
+  ASSERT_EQ(commit("/far/new", body), 200);
+  ASSERT_EQ(ask("DELETE", "/v1/objects/far/new").status, 200);
+  world.time().run_for(15min);
+  for (const auto& node : nodes.as_array())
+    body.at("pages").at(0).at(node.at("node").as_string()) =
+        page(node, "PUT", body.at("ticket"), 0, bytes).body;
+  EXPECT_NE(commit("/far/new", body), 200);
+  EXPECT_EQ(world.call("n1", "GET", "/far/new").status, 404);
+}
+
+TEST_F(Proxy, ACommitOfVeryManyValuesIsRefusedBeforeItIsParsed) {
+  const auto answer = ask("POST", "/v1/commits/far/k",
+                          json::serialize(json::object{{"pages", json::array(200'000, 0)}}));
+  EXPECT_EQ(answer.status, 400);
+  EXPECT_TRUE(answer.body.at("message").as_string().ends_with("more values than any plan needs."));
+}
+
 TEST_F(Proxy, ARegionThatItCannotReachIsAskedThroughItsOwn) {
   world.network().split({"host"}, {"w1", "w2", "w3"});
   EXPECT_EQ(ask("GET", "/v1/objects/far/k").body.at("size"), large.size());

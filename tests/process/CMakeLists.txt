@@ -1,7 +1,8 @@
 # The real binary from a topology file on loopback, with the S3 clients people use. One at a time: each
 # starts a cluster of three processes.
 if(TARGET dunlin)
-  foreach(name first_object clients topology_edits replaced_disks released_data hosts kill_a_node restart_and_drain coherence roles balance access full_disk bad_input operators trial overload shell discovery regions region_cut moves released_growth backup renewal upgrade machines)
+  foreach(name first_object clients topology_edits replaced_disks released_data hosts kill_a_node restart_and_drain coherence roles balance access full_disk bad_input operators trial overload shell discovery regions region_cut moves released_growth backup renewal upgrade machines
+      folders honest_status archives guards alerts)
     add_test(NAME process.${name}
       COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py -v)
     set_tests_properties(process.${name} PROPERTIES LABELS process RUN_SERIAL TRUE TIMEOUT 300 SKIP_RETURN_CODE 77

@@ -1,0 +1,59 @@
+"""promtool evaluates the alerts of docs/metrics.md on what a real node exports."""
+import json
+import os
+import re
+import subprocess
+import sys
+import unittest
+import urllib.request
+from pathlib import Path
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
+from tests.support.cluster import ClusterTest, dunlin, wait_for  # noqa: E402
+
+ROOT = Path(__file__).resolve().parents[2]
+PAGE = ROOT / "docs/metrics.md"
+
+
+class Alerts(ClusterTest):
+    nodes = 1
+
+    def scrape(self):
+        token = Path(self.cluster.folder, "data/admin-token").read_text().strip()
+        request = urllib.request.Request(f"http://127.0.0.1:{self.cluster.ports['n1']['admin']}/metrics",
+                                         headers={"Authorization": "Bearer " + token})
+        with urllib.request.urlopen(request) as answer:
+            return dict(line.rsplit(" ", 1) for line in answer.read().decode().splitlines() if line.startswith("dunlin_"))
+
+    def expect(self, changed, *firing):
+        """The node's series stay as they are for two hours, with a disk that is half full unless `changed` says otherwise."""
+        series = self.scrape()
+        changed = {"dunlin_node_folder_free_bytes": 50, "dunlin_node_folder_size_bytes": 100, **changed}
+        self.assertLessEqual(changed.keys(), series.keys())
+        folder = Path(self.cluster.folder)
+        (folder / "rules.yml").write_text(re.search(r"```yaml\n(groups:.*?)```", PAGE.read_text(), re.S)[1])
+        (folder / "test.yml").write_text(json.dumps({"rule_files": ["rules.yml"], "tests": [{
+            "interval": "1m",
+            "input_series": [{"series": name, "values": f"{float(value):f}+0x120"} for name, value in {**series, **changed}.items()],
+            "promql_expr_test": [{"expr": 'group by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "2h",
+                                  "exp_samples": [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in firing]}]}]}))
+        done = subprocess.run([ROOT / "tools/promtool", "test", "rules", "test.yml"], cwd=folder, capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_each_fires_for_its_cause_alone(self):
+        self.expect({})
+        self.expect({"dunlin_node_folder_free_bytes": 10, "dunlin_storage_used_bytes": 0}, "DunlinDiskFillsUp")
+        self.expect({'dunlin_partition_leads{partition="0"}': 0}, "DunlinPartitionWithoutLeader")
+        self.expect({"dunlin_storage_missing_copies": 3}, "DunlinCopiesMissing")
+
+    def test_a_partition_that_has_ended_leaves_no_series(self):
+        def leads():
+            return sum(name.startswith("dunlin_partition_leads") for name in self.scrape())
+        for verb, partition, series in ("split", "3", 5), ("merge", "4", 4):
+            done = dunlin("partition", verb, self.cluster.file, partition, "--watch")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            wait_for(f"{series} series", 10, lambda: leads() == series)
+
+
+if __name__ == "__main__":
+    unittest.main()

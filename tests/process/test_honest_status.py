@@ -1,0 +1,74 @@
+"""`dunlin status` judges the cluster's own members and data, and names the cause of what is wrong."""
+import json
+import os
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
+from tests.support.cluster import Cluster, can_mount, content, dunlin, wait_for  # noqa: E402
+
+
+def reason(file):
+    return json.loads(dunlin("status", file, "--json").stdout)["health"]["reason"]
+
+
+class HonestStatus(unittest.TestCase):
+    def make(self, **options):
+        cluster = Cluster(**options)
+        self.addCleanup(cluster.close)
+        return cluster
+
+    def test_a_dead_member_counts_although_the_file_lacks_it(self):
+        cluster = self.make(nodes=4)
+        cluster.up()
+        yesterday = Path(cluster.folder, "yesterday.toml")
+        yesterday.write_text(Path(cluster.file).read_text().rpartition("[[node]]")[0])
+        dunlin("node", "stop", cluster.file, "n4")
+        wait_for("n4 is named", 10, lambda: "n4 (down)" in reason(yesterday))
+
+    def test_a_sealing_key_is_missed_for_as_long_as_an_object_needs_it(self):
+        cluster = self.make(nodes=1)
+        cluster.up()
+        cluster.s3("n1").create_bucket(Bucket="data")
+        for key in "ab":
+            cluster.s3("n1").put_object(Bucket="data", Key=key, Body=b"secret", ServerSideEncryption="AES256")
+        cluster.down()
+        os.remove(f"{cluster.folder}/data/sealing-keys")
+        cluster.start_node("n1")
+        for key in "ab":
+            wait_for("the key is named", 10, lambda: reason(cluster.file).startswith("stored objects need sealing key"))
+            cluster.s3("n1").delete_object(Bucket="data", Key=key)
+        cluster.wait_verdict("ok")
+
+    def test_an_expired_certificate_is_named(self):
+        cluster = self.make(nodes=1)
+        dunlin("init", cluster.file)
+        certificate = f"{cluster.folder}/data/tls/n1/certificate.pem"
+        subprocess.run(["openssl", "x509", "-in", certificate, "-key", f"{cluster.folder}/data/tls/n1/key.pem", "-days", "-1",
+                        "-out", certificate + ".old"], check=True)
+        os.rename(certificate + ".old", certificate)
+        for words in ["status", cluster.file], ["node", cluster.file, "n1"], ["up", cluster.file, "--detach"]:
+            done = dunlin(*words)
+            self.assertIn("certificate has expired", done.stdout + done.stderr, words)
+
+    @unittest.skipUnless(can_mount(), "needs a small file system")
+    def test_a_move_to_a_disk_that_fills_names_that_disk(self):
+        cluster = self.make(nodes=1, partitions=1, extra='repair_per_second = "2MiB"')
+        cluster.up()
+        s3 = cluster.s3("n1")
+        s3.create_bucket(Bucket="data")
+        for i in range(60):
+            s3.put_object(Bucket="data", Key=str(i), Body=content(i, 1 << 20))
+        cluster.add_to_file("n2", '["storage"]')
+        dunlin("init", cluster.file)
+        cluster.down()
+        cluster.up(small=["n2"], small_mib=256)
+        self.assertEqual(dunlin("apply", cluster.file).returncode, 0)
+        Path(f"/proc/{cluster.pid('n2')}/root{cluster.folder}/data/n2/filler").write_bytes(bytes(228 << 20))
+        wait_for("the disk is named", 45, lambda: "the disk of n2 is full" in reason(cluster.file))
+
+
+if __name__ == "__main__":
+    unittest.main()
