@@ -8,6 +8,7 @@ if(TARGET dunlin)
     set_tests_properties(process.${name} PROPERTIES LABELS process RUN_SERIAL TRUE TIMEOUT 300 SKIP_RETURN_CODE 77
       ENVIRONMENT "DUNLIN_BINARY=$<TARGET_FILE:dunlin>;DUNLIN_CHECK=$<TARGET_FILE:dunlin-check>;DUNLIN_OVERLOAD=$<TARGET_FILE:dunlin-overload>;PYTHONDONTWRITEBYTECODE=1")
   endforeach()
+  set_tests_properties(process.released_data PROPERTIES TIMEOUT 600)  # it starts each released cluster twice
 
   # Another project that finds Dunlin installed; the one that fetches it is built by tools/test.
   add_test(NAME process.library COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_library.py Library.test_installed -v)

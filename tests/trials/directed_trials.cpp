@@ -2,6 +2,7 @@
 
 #include "apps/testkit/virtual_cluster.hpp"
 #include "messages/cluster_map.hpp"
+#include "tests/trials/state_checks.hpp"
 
 #include <fmt/format.h>
 
@@ -33,7 +34,7 @@ knobs directed_knobs() {
         if (key != "s3" || *role == 'a')
           shape.topology += fmt::format("{} = \"127.0.0.1:{}\"\n", key, ++port);
     }
-  shape.tuning.sweep_interval = shape.tuning.orphan_age = 1s;
+  shape.tuning.garbage_grace = shape.tuning.sweep_interval = shape.tuning.orphan_age = 1s;
   shape.tuning.survey_interval = 1s;
   return shape;
 }
@@ -75,18 +76,21 @@ void split_bucket(virtual_cluster& cluster) {
 
 /// Slow uploads are committed between a sweeper's look-up and its fence.
 void commit_before_fence(virtual_cluster& cluster, findings& found) {
-  const std::string body(directed_page_bytes + 1, 'x');
+  const std::string body(2 * directed_page_bytes + 1, 'x');
+  // A sweeper fences in its second sweep. All uploads end at once, at some time within that.
+  const auto pause = 6s + static_cast<int>(cluster.seed() / directed_period % 8) * 290ms;
   const auto stored = std::make_shared<std::vector<std::string>>();
   for (const auto* name : {"s1", "s2", "s3"})
     cluster.network().slow(name, 100ms);
   for (auto i = 0; i < 24; ++i) {
     const auto path = fmt::format("/work/{}", i);
-    cluster.send_slowly("a1", path, body, directed_page_bytes, 1000ms + i * 250ms,
+    cluster.send_slowly("a1", path, body, 2 * directed_page_bytes, pause,
                         [stored, path](const auto& heard) {
                           if (heard.status == 200) stored->push_back(path);
                         });
   }
   cluster.time().run_for(25s);
+  found.add_all("state", check_rows(served_rows(*cluster.state(cluster.leader_of(1), 1))));
   for (const auto& path : *stored)
     if (cluster.call("a2", "GET", path).body != body)
       found.add("answers", path + " was acknowledged, and a sweeper has freed its pages");
@@ -113,6 +117,7 @@ void return_with_last_copies(virtual_cluster& cluster, findings& found) {
   insist_on(cluster, order);
   cluster.time().run_for(15s);
   require(!maps::set_holders(cluster.layout()).contains(holder), "remove " + holder);
+  cluster.fill_disk(holder, 40U << 20U);  // with room it would offer its pages before it frees any
   cluster.start(holder);
   cluster.time().run_for(20s);
   if (cluster.call("a2", "GET", "/work/last").body != body)
