@@ -61,7 +61,33 @@ static bool came_with_loads(const v1::Command& command) {
                              &v1::PartitionRecord::load);
 }
 
+static bool came_with_acls(const v1::Command& command) {
+  const auto new_checksum = [](const auto& in) {
+    return in.checksum().algorithm() > v1::Checksum::SHA256;
+  };
+  const auto new_record = [&](const auto& in) {
+    return in.record().has_acl() || new_checksum(in.record());
+  };
+  const auto new_settings = [](const auto& all) {
+    return std::ranges::any_of(
+        all, [](const auto& one) { return one.kind() >= v1::BucketSetting::ACLS; });
+  };
+  switch (command.body_case()) {
+    case v1::Command::kPutObject: return new_record(command.put_object());
+    case v1::Command::kCreateUpload: return new_record(command.create_upload());
+    case v1::Command::kPutPart: return new_checksum(command.put_part().record());
+    case v1::Command::kChangeObject: return command.change_object().has_acl();
+    case v1::Command::kCreateBucket: return new_settings(command.create_bucket().settings());
+    case v1::Command::kChangeBucket: return new_settings(command.change_bucket().set());
+    case v1::Command::kRevival:
+      return new_record(command.revival().version()) ||
+             new_settings(command.revival().bucket().settings());
+    default: return false;
+  }
+}
+
 std::uint32_t release_needed(const v1::Command& command) {
+  if (came_with_acls(command)) return release_of_acls;
   switch (command.body_case()) {
     case v1::Command::kRaiseRelease: return std::max(1u, command.raise_release().release());
     case v1::Command::kCompareStates:

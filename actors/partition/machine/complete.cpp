@@ -68,6 +68,7 @@ static v1::ObjectRecord object_of(const v1::UploadRecord& upload,
   if (command.has_checksum()) *object.mutable_checksum() = command.checksum();
   if (upload.has_retention()) *object.mutable_retention() = upload.retention();
   object.set_legal_hold(upload.legal_hold());
+  if (upload.has_acl()) *object.mutable_acl() = upload.acl();
   if (upload.has_encryption()) *object.mutable_encryption() = upload.encryption();
   return object;
 }

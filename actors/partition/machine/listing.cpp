@@ -136,6 +136,7 @@ static v1::ListedObject listed(const std::string& key, const v1::ObjectRecord& r
   item.set_etag(record.etag());
   item.set_modified_ms(record.modified_ms());
   item.set_owner(record.owner());
+  if (record.has_acl()) item.set_acl_owner(record.acl().owner());
   item.set_tick(record.tick());
   item.set_storage_class(record.storage_class());
   item.set_version(record.version());

@@ -1,4 +1,4 @@
-// What of a version may change after it was written: tags, lock, metadata.
+// What of a version may change after it was written: tags, lock, ACL, metadata.
 #include "actors/partition/machine/versions.hpp"
 
 #include <utility>
@@ -39,6 +39,8 @@ static void change(const context& at, const v1::ChangeObject& command, v1::Objec
   if (command.has_retention()) *record.mutable_retention() = command.retention();
   if (record.retention().mode() == v1::Retention::NONE) record.clear_retention();
   if (command.legal_hold() != v1::HOLD_UNSET) record.set_legal_hold(command.legal_hold());
+  if (command.has_acl()) *record.mutable_acl() = command.acl();
+  if (record.acl().owner().empty()) record.clear_acl();
   if (!command.has_metadata()) return;
   *record.mutable_content_headers() = command.metadata().content_headers();
   *record.mutable_user_metadata() = command.metadata().user_metadata();

@@ -242,6 +242,11 @@ void drop_version(context& at, object_name name, const current_object& old) {
       at.state.release() >= release_of_inserted_versions && null_place != 0 &&
       null_place < before->record.version())
     before->record.set_null_place(null_place);
+  // A listing continues from the place of the null version, even after that version was deleted.
+  if (const auto null_place = null_place_of(old.record);
+      at.state.release() >= release_of_kept_null_place && null_place != 0 &&
+      before->record.version() != 0)
+    before->record.set_null_place(null_place);
   // Caches take no record with a tick below that of the one which has just gone.
   rewrite_version(at, name, std::move(*before));
 }
