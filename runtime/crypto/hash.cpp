@@ -21,6 +21,8 @@ static const EVP_MD* fetched(std::string_view name) {
   static const EVP_MD* const sha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   static const EVP_MD* const md5 = EVP_MD_fetch(nullptr, "MD5", nullptr);
   static const EVP_MD* const sha1 = EVP_MD_fetch(nullptr, "SHA1", nullptr);
+  static const EVP_MD* const sha512 = EVP_MD_fetch(nullptr, "SHA512", nullptr);
+  if (name == "SHA512") return sha512;
   if (name == "SHA1") return sha1;
   return name == "MD5" ? md5 : sha256;
 }

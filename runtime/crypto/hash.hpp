@@ -37,7 +37,13 @@ public:
   static std::string of(std::string_view bytes);
 };
 
-/// 16 bytes. For ETag and Content-MD5 only: it proves nothing against an adversary.
+/// 64 bytes.
+class sha512 : public digest {
+public:
+  sha512() : digest("SHA512") {}
+};
+
+/// 16 bytes. For ETags and checksums only: it proves nothing against an adversary.
 class md5 : public digest {
 public:
   md5() : digest("MD5") {}
