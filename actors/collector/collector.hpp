@@ -56,6 +56,7 @@ struct collector_options {
   /// is one entry of the log, behind which clients wait.
   std::uint32_t expiry_items = 100;
   std::chrono::milliseconds expiry_pause{20};
+  std::chrono::milliseconds lifecycle_day = std::chrono::days(1);
 };
 
 /// Frees garbage past its grace at every replica, then lets its partition forget it.

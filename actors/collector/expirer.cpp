@@ -148,7 +148,8 @@ static void list_buckets(self_pointer self) {
 static void next_bucket(self_pointer self) {
   auto& state = self->state;
   if (state.buckets.empty()) return state.more ? list_buckets(self) : end_round(self);
-  state.walk.emplace(state.buckets.back().id(), state.options.expiry_items);
+  state.walk.emplace(state.buckets.back().id(), state.options.expiry_items,
+                     state.options.lifecycle_day.count());
   next_page(self);
 }
 
@@ -168,6 +169,8 @@ static void begin_round(self_pointer self) {
 }
 
 collector_actor::behavior_type expirer(self_pointer self, collector_options options) {
+  options.sweep_interval = std::min(options.sweep_interval, options.lifecycle_day / 4);
+  options.interval = std::min(options.interval, options.lifecycle_day / 8);
   self->state.rounds = {options.interval, *options.random};
   self->state.options = std::move(options);
   end_round(self);

@@ -72,14 +72,14 @@ void expiry_walk::judge(const v1::LifecycleRules& rules, const v1::ListedObject&
   if (!goes_on || !one.noncurrent()) end_key(to);
   const lifecycle::subject what{one.key(), one.size(), one.tags()};
   if (!one.noncurrent() && one.delete_marker()) {
-    if (has_come(lifecycle::of_lone_marker(rules, one.key(), one.modified_ms()), now_ms))
+    if (has_come(lifecycle::of_lone_marker(rules, one.key(), one.modified_ms(), day_ms_), now_ms))
       marker_ = one;
   } else if (!one.noncurrent()) {
-    if (has_come(lifecycle::of_current(rules, what, one.modified_ms()), now_ms))
+    if (has_come(lifecycle::of_current(rules, what, one.modified_ms(), day_ms_), now_ms))
       add_removal(to, one).mutable_precondition()->set_if_tick(one.tick());
-  } else if (goes_on &&
-             has_come(lifecycle::of_noncurrent(rules, what, last_->modified_ms(), noncurrent_++),
-                      now_ms)) {
+  } else if (goes_on && has_come(lifecycle::of_noncurrent(rules, what, last_->modified_ms(),
+                                                          noncurrent_++, day_ms_),
+                                 now_ms)) {
     auto& made = add_removal(to, one);
     made.mutable_version()->set_id(one.version());
     made.mutable_precondition()->set_if_tick(one.tick());
@@ -114,7 +114,8 @@ std::vector<v1::Command> expiry_walk::on_uploads(const v1::LifecycleRules& rules
                                                  std::int64_t now_ms) {
   std::vector<v1::Command> commands;
   for (const auto& one : listed.uploads()) {
-    if (!has_come(lifecycle::of_upload(rules, one.key(), one.record().initiated_ms()), now_ms))
+    if (!has_come(lifecycle::of_upload(rules, one.key(), one.record().initiated_ms(), day_ms_),
+                  now_ms))
       continue;
     auto& abort = *commands.emplace_back().mutable_abort_upload();
     abort.set_bucket_id(bucket_id_);
@@ -133,7 +134,8 @@ std::vector<v1::Command> expiry_walk::on_answer(const v1::LifecycleRules& rules,
   if (stage_ == stage::through) return {};
   // A partition's time moves with its log, in which nothing may have happened for days.
   answered_by_ = listed.partition();
-  if (met_.insert(answered_by_).second && listed.leader_time_ms() + stillness_ms_max < now_ms) {
+  if (met_.insert(answered_by_).second &&
+      listed.leader_time_ms() + std::min(stillness_ms_max, day_ms_ / 8) < now_ms) {
     v1::Command nothing;
     nothing.mutable_forget_garbage();
     return {std::move(nothing)};

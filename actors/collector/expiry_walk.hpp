@@ -8,6 +8,7 @@
 #include "messages/dunlin/v1/partition.pb.h"
 #include "messages/dunlin/v1/settings.pb.h"
 #include "messages/vocabulary.hpp"
+#include "runtime/lifecycle/due.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -24,8 +25,9 @@ bool walks(const v1::ClusterMap& map, const node_id& self, const std::string& bu
 
 class expiry_walk {
 public:
-  expiry_walk(std::string bucket_id, std::uint32_t page_items)
-      : bucket_id_(std::move(bucket_id)), page_items_(page_items) {}
+  expiry_walk(std::string bucket_id, std::uint32_t page_items,
+              std::int64_t day_ms = lifecycle::day_ms)
+      : bucket_id_(std::move(bucket_id)), page_items_(page_items), day_ms_(day_ms) {}
 
   /// None: it is through.
   std::optional<v1::PartitionQuery> question() const;
@@ -50,6 +52,7 @@ private:
   enum class stage : std::uint8_t { versions, uploads, through };
   std::string bucket_id_;
   std::uint32_t page_items_;
+  std::int64_t day_ms_;
   stage stage_ = stage::versions;
   std::set<partition_id> met_;
   partition_id answered_by_ = 0;

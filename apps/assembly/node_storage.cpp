@@ -109,6 +109,7 @@ result<void> start_storage(const node_context& of, const links::page_link_servic
   collecting.board = of.board;
   collecting.counts = of.ports.counts;
   collecting.notes = start_note_keeper(of);
+  collecting.lifecycle_day = of.cluster.options.lifecycle_day;
   const auto& tuning = of.options.tuning;
   if (tuning.collect_interval.count() > 0) collecting.interval = tuning.collect_interval;
   // A record that a cache serves may have been replaced for as long as that.

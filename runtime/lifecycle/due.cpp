@@ -20,9 +20,9 @@ bool is_about(const v1::LifecycleRule& rule, const subject& what) {
 }
 
 /// S3 counts on to the next midnight UTC. No days: never.
-time after(std::uint32_t days, std::int64_t since_ms) {
+time after(std::uint32_t days, std::int64_t since_ms, std::int64_t day) {
   if (days == 0) return std::nullopt;
-  return (since_ms / day_ms + days + 1) * day_ms;
+  return (since_ms / day + days + 1) * day;
 }
 
 template <class When>
@@ -42,31 +42,31 @@ const google::protobuf::RepeatedPtrField<v1::Header>& no_tags() {
 }  // namespace
 
 std::optional<due> of_current(const v1::LifecycleRules& all, const subject& what,
-                              std::int64_t written_ms) {
+                              std::int64_t written_ms, std::int64_t day) {
   return earliest(all, what, [&](const v1::LifecycleRule& rule) {
-    return rule.has_date_ms() ? time(rule.date_ms()) : after(rule.days(), written_ms);
+    return rule.has_date_ms() ? time(rule.date_ms()) : after(rule.days(), written_ms, day);
   });
 }
 
 std::optional<due> of_noncurrent(const v1::LifecycleRules& all, const subject& what,
-                                 std::int64_t since_ms, std::uint64_t newer) {
+                                 std::int64_t since_ms, std::uint64_t newer, std::int64_t day) {
   return earliest(all, what, [&](const v1::LifecycleRule& rule) {
-    return newer < rule.noncurrent_kept() ? time() : after(rule.noncurrent_days(), since_ms);
+    return newer < rule.noncurrent_kept() ? time() : after(rule.noncurrent_days(), since_ms, day);
   });
 }
 
 std::optional<due> of_lone_marker(const v1::LifecycleRules& all, std::string_view key,
-                                  std::int64_t written_ms) {
+                                  std::int64_t written_ms, std::int64_t day) {
   return earliest(all, {key, 0, no_tags()}, [&](const v1::LifecycleRule& rule) {
     if (rule.lone_markers()) return time(written_ms);
-    return rule.has_date_ms() ? time(rule.date_ms()) : after(rule.days(), written_ms);
+    return rule.has_date_ms() ? time(rule.date_ms()) : after(rule.days(), written_ms, day);
   });
 }
 
 std::optional<due> of_upload(const v1::LifecycleRules& all, std::string_view key,
-                             std::int64_t begun_ms) {
+                             std::int64_t begun_ms, std::int64_t day) {
   return earliest(all, {key, 0, no_tags()}, [&](const v1::LifecycleRule& rule) {
-    return after(rule.upload_days(), begun_ms);
+    return after(rule.upload_days(), begun_ms, day);
   });
 }
 

@@ -25,18 +25,20 @@ struct due {
   const v1::LifecycleRule* by = nullptr;
 };
 
+/// `day` is the length of a day in milliseconds, which a test cluster may shorten.
 std::optional<due> of_current(const v1::LifecycleRules& all, const subject& what,
-                              std::int64_t written_ms);
+                              std::int64_t written_ms, std::int64_t day = day_ms);
 
 /// `since_ms`: when its successor was written. `newer`: noncurrent versions of its key that are.
 std::optional<due> of_noncurrent(const v1::LifecycleRules& all, const subject& what,
-                                 std::int64_t since_ms, std::uint64_t newer);
+                                 std::int64_t since_ms, std::uint64_t newer,
+                                 std::int64_t day = day_ms);
 
 /// Of a delete marker that hides nothing.
 std::optional<due> of_lone_marker(const v1::LifecycleRules& all, std::string_view key,
-                                  std::int64_t written_ms);
+                                  std::int64_t written_ms, std::int64_t day = day_ms);
 
 std::optional<due> of_upload(const v1::LifecycleRules& all, std::string_view key,
-                             std::int64_t begun_ms);
+                             std::int64_t begun_ms, std::int64_t day = day_ms);
 
 }  // namespace dunlin::lifecycle

@@ -3,8 +3,7 @@
 #include "runtime/policy/arn.hpp"
 #include "runtime/policy/iso_time.hpp"
 #include "runtime/policy/mistake.hpp"
-
-#include <arpa/inet.h>
+#include "runtime/policy/network.hpp"
 
 #include <algorithm>
 #include <array>
@@ -69,38 +68,6 @@ std::optional<double> number_of(std::string_view text) {
 std::optional<double> date_of(std::string_view text) {
   if (const auto ms = parse_iso_time(text)) return static_cast<double>(*ms) / 1000;
   return number_of(text);
-}
-
-/// IPv4 stands in IPv6's ::ffff:0:0/96, which is how a listener for both names such a peer.
-struct network {
-  std::array<unsigned char, 16> address{};
-  unsigned bits = 128;
-  bool v4 = false;
-
-  bool has(const network& host) const {
-    if (v4 != host.v4) return false;
-    for (unsigned bit = 0; bit < bits; ++bit)
-      if (((address[bit / 8] ^ host.address[bit / 8]) & (0x80u >> bit % 8)) != 0) return false;
-    return true;
-  }
-};
-
-std::optional<network> network_of(std::string_view text) {
-  const auto slash = text.find('/');
-  const bool short_form = text.find(':') == std::string_view::npos;
-  const auto host = std::string(short_form ? "::ffff:" : "").append(text.substr(0, slash));
-  network out;
-  if (inet_pton(AF_INET6, host.c_str(), out.address.data()) != 1) return std::nullopt;
-  if (short_form && host.find('.') == std::string::npos) return std::nullopt;
-  constexpr std::array<unsigned char, 12> mapped{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
-  out.v4 = std::equal(mapped.begin(), mapped.end(), out.address.begin());
-  if (slash == std::string_view::npos) return out;
-  const auto* end = text.data() + text.size();
-  const auto read = std::from_chars(text.data() + slash + 1, end, out.bits);
-  if (read.ec != std::errc() || read.ptr != end || out.bits > (short_form ? 32u : 128u))
-    return std::nullopt;
-  if (short_form) out.bits += 96;
-  return out;
 }
 
 bool fits_arn(const std::string& given, const std::vector<pattern_piece>& wanted) {

@@ -103,6 +103,11 @@ static verdict judge(const std::vector<document_ptr>& all, const question& asked
   return out;
 }
 
+bool forbids(const grounds& on, const question& asked) {
+  return judge(on.policies, asked) == verdict::denied ||
+         (on.limits && judge(*on.limits, asked) != verdict::allowed);
+}
+
 bool may(const grounds& on, const question& asked) {
   const auto said = judge(on.policies, asked);
   if (said == verdict::denied) return false;

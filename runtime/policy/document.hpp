@@ -98,6 +98,9 @@ struct grounds {
   std::optional<std::vector<document_ptr>> limits{};
 };
 
+/// Whether a denial or a session's limits rule it out, whatever else may grant it.
+bool forbids(const grounds& on, const question& asked);
+
 /// An explicit denial anywhere wins; else the root user may, the owner may, and whoever is allowed
 /// to by any of the policies.
 bool may(const grounds& on, const question& asked);

@@ -86,6 +86,15 @@ words described(const settings& what) {
   if (what.split_rate != settings{}.split_rate)
     into["metadata.split_rate"] = fmt::format("{}", what.split_rate);
   if (what.free_min > 0) into["objects.free_min"] = fmt::format("{}", what.free_min);
+  if (!what.website_domains.empty())
+    into["s3.website_domain"] = fmt::format("{}", fmt::join(what.website_domains, ", "));
+  if (!what.trusted_proxies.empty())
+    into["s3.trusted_proxies"] = fmt::format("{}", fmt::join(what.trusted_proxies, ", "));
+  if (what.object_ownership != settings{}.object_ownership)
+    into["s3.object_ownership"] = what.object_ownership;
+  if (what.signature_v2) into["s3.signature_v2"] = show(true);
+  if (what.lifecycle_day != settings{}.lifecycle_day)
+    into["s3.lifecycle_day"] = show_duration(what.lifecycle_day);
   const auto& among = what.among_regions;
   if (among.forwards_at_once) into["region.redirect"] = "proxy";
   if (among.offline_max != region_settings{}.offline_max)

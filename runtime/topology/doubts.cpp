@@ -25,6 +25,10 @@ std::vector<std::string> doubts(const cluster& of) {
         "the racks '{}' of {} and '{}' of {} count as two; if they are one, write them alike",
         known->second->rack, known->second->name, one.rack, one.name));
   }
+  if (of.options.lifecycle_day != settings{}.lifecycle_day)
+    sentences.emplace_back(
+        "s3.lifecycle_day makes lifecycle rules delete objects early; set it only in test "
+        "clusters");
   return sentences;
 }
 

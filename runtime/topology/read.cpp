@@ -1,4 +1,5 @@
 // Text → draft, each value where it stands.
+#include "runtime/policy/network.hpp"
 #include "runtime/topology/balance_keys.hpp"
 #include "runtime/topology/cache_keys.hpp"
 #include "runtime/topology/encoding.hpp"
@@ -123,6 +124,18 @@ private:
     from.finish();
   }
 
+  static void read_domains(table_reader& from, const std::string& key,
+                           std::vector<std::string>& to) {
+    if (!from.texts(key, to)) return;
+    for (auto& name : to) {
+      if (!good_domain(name))
+        from.refuse(key, fmt::format("'{}' is no domain", name),
+                    "give a name such as \"s3.example.org\"");
+      std::transform(name.begin(), name.end(), name.begin(),
+                     [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    }
+  }
+
   void s3_section() {
     auto from = section("s3");
     auto& to = into_.value.options;
@@ -137,14 +150,24 @@ private:
                   "give certificate and key under [s3], or neither");
     if (certified) to.s3_certificate = absolute_path(folder_of_file().string(), to.s3_certificate);
     if (keyed) to.s3_key = absolute_path(folder_of_file().string(), to.s3_key);
-    if (from.texts("domain", to.s3_domains))
-      for (auto& name : to.s3_domains) {
-        if (!good_domain(name))
-          from.refuse("domain", fmt::format("'{}' is no domain", name),
-                      "give a name such as \"s3.example.org\"");
-        std::transform(name.begin(), name.end(), name.begin(),
-                       [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-      }
+    read_domains(from, "domain", to.s3_domains);
+    read_domains(from, "website_domain", to.website_domains);
+    for (const auto& name : to.website_domains)
+      if (std::ranges::count(to.s3_domains, name) > 0)
+        from.refuse("website_domain", fmt::format("'{}' is also in s3.domain", name),
+                    "give websites a name of their own");
+    from.texts("trusted_proxies", to.trusted_proxies);
+    for (const auto& proxy : to.trusted_proxies)
+      if (!policy::network_of(proxy))
+        from.refuse("trusted_proxies", fmt::format("'{}' is not an address or network", proxy),
+                    "write for example \"10.0.0.7\" or \"10.0.0.0/24\"");
+    if (auto& mode = to.object_ownership; from.text("object_ownership", mode) &&
+                                          mode != "BucketOwnerEnforced" &&
+                                          mode != "BucketOwnerPreferred" && mode != "ObjectWriter")
+      from.refuse("object_ownership", fmt::format("'{}' is unknown", mode),
+                  "give BucketOwnerEnforced, BucketOwnerPreferred or ObjectWriter");
+    from.flag("signature_v2", to.signature_v2);
+    from.duration("lifecycle_day", to.lifecycle_day, std::chrono::seconds(1), std::chrono::days(1));
     from.number("requests_max", to.requests_max, 1, 65536);
     from.number("connections_max", to.connections_max, 1, 65536);
     from.size("object_bytes_max", to.object_bytes_max, 1u << 20, std::uint64_t(5) << 30);

@@ -103,7 +103,12 @@ struct settings {
   bool s3_insecure = false;      ///< plain S3 on addresses other than loopback
   std::string s3_certificate;    ///< PEM file, chain included; absolute; empty: S3 without TLS
   std::string s3_key;            ///< PEM file; absolute
-  std::vector<std::string> s3_domains;  ///< buckets may stand before them: bucket.s3.example
+  std::vector<std::string> s3_domains;       ///< buckets may stand before them: bucket.s3.example
+  std::vector<std::string> website_domains;  ///< the same, for buckets that are served as websites
+  std::vector<std::string> trusted_proxies;  ///< addresses and networks
+  std::string object_ownership = "BucketOwnerEnforced";  ///< the default for new buckets
+  bool signature_v2 = false;  ///< whether version 2 is accepted in the Authorization header
+  std::chrono::milliseconds lifecycle_day = std::chrono::days(1);
 
   std::uint32_t partitions = 3;          ///< besides the root partition
   std::uint32_t partition_replicas = 3;  ///< odd; root has as many
