@@ -10,8 +10,9 @@ dunlin_library(s3_core
     chunks.cpp presigned.cpp sigv2.cpp object_read.cpp verbs/fixed_settings.cpp copy_source.cpp verbs/copy.cpp
     cors.cpp digests.cpp documents.cpp encryption.cpp expiry.cpp form_data.cpp form_policy.cpp grounds.cpp lifecycle_rules.cpp object_lock.cpp
     older_form.cpp part_list.cpp principals.cpp removal.cpp request_facts.cpp session.cpp tags.cpp version_id.cpp
-    verbs/bucket_cors.cpp verbs/bucket_settings.cpp verbs/bucket_tags.cpp verbs/get_attributes.cpp verbs/object_changes.cpp verbs/ownership.cpp
+    verbs/bucket_cors.cpp verbs/bucket_settings.cpp verbs/bucket_tags.cpp verbs/get_attributes.cpp verbs/object_changes.cpp trusted_proxies.cpp
     verbs/post_object.cpp verbs/versioning.cpp direct.cpp regions.cpp verbs/direct_write.cpp verbs/places.cpp
+    acl/grants.cpp acl/requests.cpp acl/rights.cpp acl/verbs.cpp website/configuration.cpp website/endpoint.cpp website/verbs.cpp
   LINK dunlin::cluster_map dunlin::tickets dunlin::topology Boost::json dunlin::lifecycle dunlin::releases dunlin::vocabulary dunlin::planted dunlin::policy dunlin::protocol dunlin::crypto dunlin::crc32 dunlin::crc32c pugixml::pugixml fmt::fmt ALONE verbs/delete_objects.cpp)
 
 # Shell: one actor a request.

@@ -1,5 +1,7 @@
 #include "actors/s3_gateway/access.hpp"
 
+#include "actors/s3_gateway/acl/requests.hpp"
+#include "actors/s3_gateway/acl/rights.hpp"
 #include "actors/s3_gateway/grounds.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/object_read.hpp"
@@ -19,7 +21,9 @@ bool needs_tags(const context& c, const gathered& on, const std::vector<permissi
     return std::ranges::any_of(all, [](const auto& one) { return one->asks_object_tags; });
   };
   if (c.judged || c.where.key.empty()) return false;
-  if (!asks(on.grounds.policies) && !(on.grounds.limits && asks(*on.grounds.limits))) return false;
+  if (!asks(on.grounds.policies) && !asks(on.grounds.denials) &&
+      !(on.grounds.limits && asks(*on.grounds.limits)))
+    return false;
   return std::ranges::any_of(wanted, [](const permission& one) {
     return one.action.starts_with("s3:GetObject") || one.action.ends_with("Tagging") ||
            one.action.ends_with("Acl");
@@ -39,9 +43,15 @@ task<judgement> judge_each(context& c, const std::vector<permission>& wanted, bo
   judgement out;
   out.sure = on.sure;
   const auto who = asker_of(c, c.bucket.policy_tick());
-  for (const auto& each : wanted)
-    out.may.push_back(
-        policy::may(on.grounds, {who, each.action, each.resource, facts_of(c, each.facts)}));
+  for (const auto& each : wanted) {
+    const policy::question asked{who, each.action, each.resource, facts_of(c, each.facts)};
+    bool may = policy::may(on.grounds, asked);
+    if (!may && !policy::forbids(on.grounds, asked)) {
+      may = co_await acls_allow(c, each, sure);
+      if (c.judged && c.judged->record && !c.judged->confirmed) out.sure = false;
+    }
+    out.may.push_back(may);
+  }
   co_return out;
 }
 
@@ -83,18 +93,23 @@ std::vector<permission> permissions_of(const context& c) {
   const auto with = [&](std::string_view header, std::string_view action) {
     if (!header_text(c.request(), header).empty()) all.push_back(permission_for(action, c.where));
   };
-  with("x-amz-tagging", "s3:PutObjectTagging");
-  with("x-amz-object-lock-mode", "s3:PutObjectRetention");
-  with("x-amz-object-lock-legal-hold", "s3:PutObjectLegalHold");
+  if (c.what->describes_object()) {
+    with("x-amz-tagging", "s3:PutObjectTagging");
+    with("x-amz-object-lock-mode", "s3:PutObjectRetention");
+    with("x-amz-object-lock-legal-hold", "s3:PutObjectLegalHold");
+    if (asks_for_grants(c.request())) all.push_back(permission_for("s3:PutObjectAcl", c.where));
+  }
   // It would let the client test guesses of an ETag.
   if (header_text(c.request(), "if-match") != "*") with("if-match", "s3:GetObject");
   return all;
 }
 
 task<std::vector<bool>> may_each(context& c, std::vector<permission> wanted, bool own) {
+  const auto judged_before = c.judged;
   auto said = co_await judge_each(c, wanted, own, false);
   if (!said.all() && !said.sure && !planted(bug::denied_by_a_cache)) {
     DUNLIN_REACHED("gateway.access_confirmed_before_a_no");
+    if (!planted(bug::acl_denied_by_a_cache)) c.judged = judged_before;
     said = co_await judge_each(c, wanted, own, true);
   }
   co_return std::move(said.may);

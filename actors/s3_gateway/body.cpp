@@ -15,14 +15,15 @@ constexpr std::size_t framed_read_min = 4096;
 constexpr std::uint64_t kept_body_bytes_max = 256u << 10;
 
 /// Of the body without any frames.
-std::uint64_t length_of(const context& c) {
+std::optional<std::uint64_t> length_of(const context& c) {
   const auto plain = c.proof.in_chunks() ? std::nullopt : c.request().content_length;
   const auto* header = find_header(c.request(), decoded_length);
-  if (!header && !plain)
-    throw error("MissingContentLength",
-                "Give the length of the body: Content-Length, or with chunks "
-                "x-amz-decoded-content-length.");
-  if (!header) return *plain;
+  if (!header && !plain &&
+      (c.proof.in_chunks() ||
+       lower(find_list(c.request(), "content-encoding").value_or("")).find("aws-chunked") !=
+           std::string::npos))
+    throw error("MissingContentLength", "An aws-chunked body needs x-amz-decoded-content-length.");
+  if (!header) return plain;
   const auto decoded = parse_number(trimmed(*header), INT64_MAX);
   if (!decoded) throw error("InvalidArgument", "x-amz-decoded-content-length is no number.");
   // It would be stored with its frames.
@@ -32,16 +33,24 @@ std::uint64_t length_of(const context& c) {
   return *decoded;
 }
 
+failure too_large(std::uint64_t bytes, std::uint64_t bytes_max) {
+  auto large = error("EntityTooLarge");
+  large.details = {{"ProposedSize", std::to_string(bytes)},
+                   {"MaxSizeAllowed", std::to_string(bytes_max)}};
+  return large;
+}
+
 failure body_failure(ec code) {
   if (code == ec::timed_out) return error("RequestTimeout");
-  if (code == ec::closed) return error("IncompleteBody");
+  if (code == ec::closed || code == ec::bad_message) return error("IncompleteBody");
   return error_of(code);
 }
 
 }  // namespace
 
 void expect_length(const http::request& request) {
-  if (!find_header(request, "content-length") && !find_header(request, decoded_length))
+  if (request.content_length && !find_header(request, "content-length") &&
+      !find_header(request, decoded_length))
     throw error("MissingContentLength");
 }
 
@@ -51,22 +60,18 @@ bool keeps_body(const context& c) {
          c.world.request().content_length.value_or(UINT64_MAX) <= kept_body_bytes_max;
 }
 
-body_reader::body_reader(context& c, std::uint64_t bytes_max) : c_(c) {
+body_reader::body_reader(context& c, std::uint64_t bytes_max) : c_(c), bytes_max_(bytes_max) {
   digests.expect_md5(c.request());
   if (c.what->body != body_kind::part_list) digests.expect_checksum(c.request());
   if (c.proof.payload_hash != unsigned_payload && !c.proof.in_chunks())
     payload_hash_ = c.proof.payload_hash;
-  length_ = left_ = length_of(c);
+  length_ = length_of(c);
+  left_ = length_.value_or(bytes_max);
   if (c.proof.in_chunks())
-    chunks_.emplace(c.proof, c.secret, length_);
+    chunks_.emplace(c.proof, c.secret, left_);
   else
     digests.take_trailer(std::nullopt);
-  if (length_ > bytes_max) {
-    auto large = error("EntityTooLarge");
-    large.details = {{"ProposedSize", std::to_string(length_)},
-                     {"MaxSizeAllowed", std::to_string(bytes_max)}};
-    throw large;
-  }
+  if (left_ > bytes_max) throw too_large(left_, bytes_max);
 }
 
 task<std::string> body_reader::read(std::size_t size) {
@@ -86,9 +91,11 @@ task<std::string> body_reader::read(std::size_t size) {
 
 /// False: the body has ended.
 task<bool> body_reader::pull(std::size_t size) {
+  if (drained_) co_return false;
   if (chunks_) size = std::max(size, framed_read_min);
   auto bytes = co_await read(size);
-  if (bytes.empty()) co_return false;
+  drained_ = bytes.empty();
+  if (drained_) co_return false;
   if (!ahead_.empty()) ahead_.reserve(ahead_.size() + size);  // the rest of the piece: one copy
   if (chunks_)
     chunks_->feed(bytes, ahead_);
@@ -96,6 +103,7 @@ task<bool> body_reader::pull(std::size_t size) {
     ahead_ = std::move(bytes);
   else
     ahead_ += bytes;
+  if (!length_ && ahead_.size() > left_) throw too_large(read_, bytes_max_);
   if (ahead_.size() > left_)
     throw error("IncompleteBody", "The body is longer than it was said to be.");
   co_return true;
@@ -110,10 +118,11 @@ task<void> body_reader::read_to_end() {
 }
 
 task<std::string> body_reader::next() {
-  const auto wanted = std::min<std::uint64_t>(left_, c_.world.options().piece_bytes);
+  auto wanted = std::min<std::uint64_t>(left_, c_.world.options().piece_bytes);
   while (ahead_.size() < wanted) {
     const bool more = co_await pull(wanted - ahead_.size());
-    if (!more) throw error("IncompleteBody");
+    if (!more && length_) throw error("IncompleteBody");
+    if (!more) wanted = ahead_.size();
   }
   auto piece = std::exchange(ahead_, ahead_.substr(wanted));
   piece.resize(wanted);
@@ -142,7 +151,7 @@ void body_reader::prove() {
 }
 
 task<std::string> read_all(context& c, std::uint64_t bytes_max) {
-  if (length_of(c) > bytes_max) throw error("MaxMessageLengthExceeded");
+  if (length_of(c).value_or(0) > bytes_max) throw error("MaxMessageLengthExceeded");
   body_reader body(c, bytes_max);
   std::string all;
   for (;;) {

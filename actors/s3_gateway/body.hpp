@@ -12,8 +12,7 @@
 
 namespace dunlin::s3 {
 
-/// Objects and parts say their length; without it HTTP means an empty body, and S3 an answer:
-/// throws MissingContentLength.
+/// Throws MissingContentLength unless the body has a length or comes in HTTP chunks.
 void expect_length(const http::request& request);
 
 /// Whether its body can be read a second time: a small one is kept while the bucket may turn out to
@@ -28,7 +27,7 @@ public:
   /// options::piece_bytes of the body, fewer only at its end; empty: it ended and everything
   /// matched. Throws IncompleteBody, RequestTimeout, XAmzContentSHA256Mismatch, BadDigest.
   task<std::string> next() override;
-  std::uint64_t least_bytes() const override { return length_; }
+  std::uint64_t least_bytes() const override { return length_.value_or(0); }
 
 private:
   task<std::string> read(std::size_t size);
@@ -37,8 +36,10 @@ private:
   void prove();
 
   context& c_;
-  std::uint64_t length_;
-  std::uint64_t left_;
+  std::optional<std::uint64_t> length_;  ///< none: the last HTTP chunk ends the body
+  std::uint64_t bytes_max_;
+  std::uint64_t left_;  ///< of the length, or else of the limit
+  bool drained_ = false;
   std::size_t read_ = 0;  ///< with frames
   std::optional<chunk_decoder> chunks_;
   std::string ahead_;  ///< read and decoded, not yet given

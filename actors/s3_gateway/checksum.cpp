@@ -13,14 +13,17 @@ namespace dunlin::s3 {
 
 namespace {
 
-constexpr std::array all_checksums{v1::Checksum::CRC32, v1::Checksum::CRC32C,
-                                   v1::Checksum::CRC64NVME, v1::Checksum::SHA1,
-                                   v1::Checksum::SHA256};
+constexpr std::array all_checksums{
+    v1::Checksum::CRC32,   v1::Checksum::CRC32C,   v1::Checksum::CRC64NVME, v1::Checksum::SHA1,
+    v1::Checksum::SHA256,  v1::Checksum::SHA512,   v1::Checksum::MD5,       v1::Checksum::XXHASH64,
+    v1::Checksum::XXHASH3, v1::Checksum::XXHASH128};
 
 std::size_t bytes_of(checksum_kind kind) {
   if (kind == v1::Checksum::SHA1) return 20;
   if (kind == v1::Checksum::SHA256) return 32;
-  return kind == v1::Checksum::CRC64NVME ? 8 : 4;
+  if (kind == v1::Checksum::SHA512) return 64;
+  if (kind == v1::Checksum::MD5 || kind == v1::Checksum::XXHASH128) return 16;
+  return kind == v1::Checksum::CRC32 || kind == v1::Checksum::CRC32C ? 4 : 8;
 }
 
 std::string big_endian(std::uint64_t value, std::size_t bytes) {
@@ -40,7 +43,7 @@ std::uint64_t from_big_endian(std::string_view bytes) {
 }  // namespace
 
 std::span<const checksum_kind> checksum_kinds() { return all_checksums; }
-bool is_crc(checksum_kind kind) { return bytes_of(kind) <= 8; }
+bool is_crc(checksum_kind kind) { return kind <= v1::Checksum::CRC64NVME; }
 
 std::optional<checksum_kind> checksum_named(std::string_view name) {
   for (const auto kind : all_checksums)
@@ -103,8 +106,8 @@ std::optional<v1::Checksum> checksum_of_upload(const http::request& request) {
   out.set_composite(*kind != v1::Checksum::CRC64NVME && !(is_crc(*kind) && type == "FULL_OBJECT"));
   if (!type.empty() && type != checksum_type(out))
     throw error("InvalidRequest",
-                "x-amz-checksum-type is FULL_OBJECT for CRC64NVME, COMPOSITE for SHA1 and SHA256, "
-                "and either for CRC32 and CRC32C.");
+                "x-amz-checksum-type is FULL_OBJECT for CRC64NVME, either type for CRC32 and "
+                "CRC32C, and COMPOSITE for the others.");
   return out;
 }
 
@@ -129,24 +132,33 @@ void write_checksum_kind(xml_writer& xml, const v1::Checksum& of) {
 running_checksum::running_checksum(checksum_kind kind) : kind_(kind) {
   if (kind == v1::Checksum::SHA256) digest_ = crypto::sha256();
   if (kind == v1::Checksum::SHA1) digest_ = crypto::sha1();
+  if (kind == v1::Checksum::SHA512) digest_ = crypto::sha512();
+  if (kind == v1::Checksum::MD5) digest_ = crypto::md5();
+  if (kind == v1::Checksum::XXHASH64) xxhash_.emplace(crypto::xxhash::variant::xxh64);
+  if (kind == v1::Checksum::XXHASH3) xxhash_.emplace(crypto::xxhash::variant::xxh3);
+  if (kind == v1::Checksum::XXHASH128) xxhash_.emplace(crypto::xxhash::variant::xxh128);
 }
 
 void running_checksum::update(std::string_view bytes) {
   if (digest_)
     digest_->update(bytes);
+  else if (xxhash_)
+    xxhash_->update(bytes);
   else if (kind_ == v1::Checksum::CRC32)
     crc_ = crypto::crc32(bytes, crc_);
   else if (kind_ == v1::Checksum::CRC32C)
     crc_ = crc32c(bytes, crc_);
   else
-    crc64_.process_bytes(bytes.data(), bytes.size());
+    crc64_ = crypto::crc64(bytes, crc64_);
 }
 
 v1::Checksum running_checksum::finish() {
   v1::Checksum out;
   out.set_algorithm(kind_);
-  const auto crc = kind_ == v1::Checksum::CRC64NVME ? crc64_.checksum() : std::uint64_t{crc_};
-  out.set_value(digest_ ? digest_->finish() : big_endian(crc, bytes_of(kind_)));
+  const auto crc = kind_ == v1::Checksum::CRC64NVME ? crc64_ : std::uint64_t{crc_};
+  out.set_value(digest_   ? digest_->finish()
+                : xxhash_ ? xxhash_->finish()
+                          : big_endian(crc, bytes_of(kind_)));
   return out;
 }
 

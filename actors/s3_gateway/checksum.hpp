@@ -1,11 +1,12 @@
 /// CHECKSUMS of S3 (x-amz-checksum-*): their names, their text, and those of objects in parts.
-/// Other algorithms are refused by the guard. Pure.
+/// Pure.
 #pragma once
 
 #include "actors/s3_gateway/xml.hpp"
 #include "messages/dunlin/v1/stored.pb.h"
 #include "runtime/crypto/crc64.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/crypto/xxhash.hpp"
 #include "runtime/http/exchange.hpp"
 
 #include <cstdint>
@@ -18,6 +19,9 @@
 namespace dunlin::s3 {
 
 using checksum_kind = v1::Checksum::Algorithm;
+
+/// S3 adds this checksum to an object that comes without one.
+inline constexpr checksum_kind default_checksum = v1::Checksum::CRC64NVME;
 
 /// Of a name as in x-amz-sdk-checksum-algorithm, whatever its case.
 std::optional<checksum_kind> checksum_named(std::string_view name);
@@ -53,7 +57,8 @@ public:
 private:
   checksum_kind kind_;
   std::uint32_t crc_ = 0;
-  crypto::crc64_nvme crc64_;
+  std::uint64_t crc64_ = 0;
+  std::optional<crypto::xxhash> xxhash_;
   std::optional<crypto::digest> digest_;
 };
 

@@ -101,6 +101,12 @@ verdict judge_read(const http::request& request, const std::string& etag,
   return verdict::go_on;
 }
 
+std::string failed_condition(const http::request& request, verdict said) {
+  if (said == verdict::failed)
+    return find_header(request, "if-match") ? "If-Match" : "If-Unmodified-Since";
+  return find_header(request, "if-none-match") ? "If-None-Match" : "If-Modified-Since";
+}
+
 std::optional<byte_range> read_range(const http::request& request, const std::string& etag,
                                      std::int64_t modified_ms, std::uint64_t size) {
   const auto* header = find_header(request, "range");

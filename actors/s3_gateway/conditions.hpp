@@ -23,6 +23,9 @@ enum class verdict { go_on, not_modified, failed };
 /// RFC 9110 13.2.2: If-Match beats If-Unmodified-Since, If-None-Match beats If-Modified-Since.
 verdict judge_read(const http::request& request, const std::string& etag, std::int64_t modified_ms);
 
+/// Returns the name of the header because of which judge_read() gave that verdict.
+std::string failed_condition(const http::request& request, verdict said);
+
 struct byte_range {
   std::uint64_t offset = 0;
   std::uint64_t length = 0;

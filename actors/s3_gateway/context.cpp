@@ -78,7 +78,11 @@ namespace {
 
 /// Why the bucket is not the one that the client means, if that is so.
 std::optional<failure> refusal_of(const context& c, const cache_answer& said) {
-  if (!said.record) return error("NoSuchBucket");
+  if (!said.record) {
+    auto missing = error("NoSuchBucket");
+    missing.details.emplace_back("BucketName", c.where.bucket);
+    return missing;
+  }
   const auto& bucket = said.record->bucket();
   if (bucket.state() == v1::BucketRecord::ELSEWHERE) return elsewhere(bucket.region());
   if (bucket.state() == v1::BucketRecord::CLAIMING)

@@ -38,11 +38,12 @@ struct context {
   bool body_taken = false;    ///< some of the body's bytes are gone: the request cannot begin anew
   std::string body_kept{};    ///< what was read of a body that is kept instead (body.hpp)
   bool answered = false;      ///< the head went out: an error can only cut now
-  /// The object whose tags have decided: no other may be served or changed.
+  /// The object whose tags or ACL have decided: no other may be served or changed.
   std::optional<cache_answer> judged{};
-  std::vector<http::header> cors{};  ///< for whatever is answered
-  shared_world regions{};            ///< null: the cluster stands alone
-  std::optional<bool> home_heard{};  ///< since the request came; none: it was not asked
+  bool replaces_only_judged = false;  ///< an ACL allows this write, but not over another's object
+  std::vector<http::header> cors{};   ///< for whatever is answered
+  shared_world regions{};             ///< null: the cluster stands alone
+  std::optional<bool> home_heard{};   ///< since the request came; none: it was not asked
 
   bool anonymous() const { return !signed_in.record; }
   const http::request& request() const { return meant ? *meant : world.request(); }
@@ -86,6 +87,9 @@ task<void> answer(context& c, int status, std::vector<http::header> headers, std
 task<void> answer_xml(context& c, std::string document, std::vector<http::header> headers);
 inline task<void> answer_xml(context& c, std::string document) {
   return answer_xml(c, std::move(document), {});
+}
+inline task<void> answer_redirect(context& c, int status, const std::string& location) {
+  return answer(c, status, {{"Location", location}}, {});
 }
 inline task<void> answer_status(context& c, int status) { return answer(c, status, {}, {}); }
 

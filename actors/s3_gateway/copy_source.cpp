@@ -103,8 +103,12 @@ task<void> copy_source::open() {
     throw shown;
   }
   key_ = open_data_key(from_, record().encryption());
-  if (judge_read(from_.request(), record().etag(), record().modified_ms()) != verdict::go_on)
-    throw error("PreconditionFailed");
+  const auto said = judge_read(from_.request(), record().etag(), record().modified_ms());
+  if (said == verdict::go_on) co_return;
+  auto failed = error("PreconditionFailed");
+  failed.details.emplace_back("Condition",
+                              "x-amz-copy-source-" + failed_condition(from_.request(), said));
+  throw failed;
 }
 
 void copy_source::add_version(std::vector<http::header>& to) const {

@@ -27,7 +27,10 @@ void content_digests::expect_checksum(const http::request& request) {
     trails_ = true;
   }
   const auto* algorithm = find_header(request, "x-amz-sdk-checksum-algorithm");
-  if (algorithm && checksum_named(trimmed(*algorithm)) != kind_)
+  if (algorithm && kind_ && checksum_named(trimmed(*algorithm)) != kind_)
+    throw error("BadDigest",
+                "x-amz-sdk-checksum-algorithm names another checksum than the one that was sent.");
+  if (algorithm && !kind_)
     throw error("InvalidRequest",
                 "x-amz-sdk-checksum-algorithm specified, but no corresponding x-amz-checksum-* or "
                 "x-amz-trailer headers were found.");

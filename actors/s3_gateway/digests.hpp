@@ -19,6 +19,7 @@ public:
   void expect_checksum(const http::request& request);
   /// Before the first byte: this checksum is wanted. Throws InvalidRequest if another was promised.
   void compute(checksum_kind kind);
+  bool computes_a_checksum() const { return kind_.has_value(); }
   bool promises_any() const { return wanted_md5_ || kind_; }
 
   void update(std::string_view bytes);

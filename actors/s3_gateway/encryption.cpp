@@ -35,7 +35,7 @@ bool asks_for_sealing(const http::request& request) {
   if (!find_header(request, sse)) return false;
   const auto word = header_text(request, sse);
   if (word.starts_with("aws:kms")) throw not_implemented("header", sse);
-  if (word != "AES256") throw error("InvalidEncryptionAlgorithmError");
+  if (word != "AES256") throw invalid_argument(sse, word, "The encryption method must be AES256.");
   return true;
 }
 
@@ -73,7 +73,7 @@ data_key new_data_key(context& c) {
   return made;
 }
 
-data_key open_data_key(const context& c, const v1::Encryption& stored) {
+data_key open_data_key(const context& c, const v1::Encryption& stored, std::string_view wrong_key) {
   const auto given = customer_key(c.request());
   const bool needed = !stored.wrapped_key().empty() && stored.sealed_by().empty();
   if (needed == given.empty())
@@ -82,7 +82,7 @@ data_key open_data_key(const context& c, const v1::Encryption& stored) {
   if (stored.wrapped_key().empty()) return {};
   if (needed) {
     auto secret = crypto::unwrap_key(given, stored.wrapped_key());
-    if (!secret) throw error("AccessDenied", "This is encrypted with another key than you sent.");
+    if (!secret) throw error(wrong_key, "This is encrypted with another key than you sent.");
     return {std::move(*secret), stored};
   }
   for (const auto& sealing : c.world.options().sealing_keys)

@@ -26,8 +26,9 @@ bool names_encryption(const http::request& request);
 data_key new_data_key(context& c);
 
 /// Of what was stored so. Throws InvalidRequest if the client's key is missing or needless,
-/// AccessDenied if it is another.
-data_key open_data_key(const context& c, const v1::Encryption& stored);
+/// and the code `wrong_key` if it is another.
+data_key open_data_key(const context& c, const v1::Encryption& stored,
+                       std::string_view wrong_key = "AccessDenied");
 
 /// The MD5 of what only the client may know would let others test guesses.
 std::string etag_under(const data_key& key, const std::string& md5_hex);

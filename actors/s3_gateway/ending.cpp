@@ -19,6 +19,11 @@ task<std::optional<failure>> failure_of(task<void> served) {
 
 task<outcome> end_failed(context& c, const failure& why, refusal said) {
   outcome out{why.status, why.code, c.answered, c.what};
+  constexpr std::size_t cause_bytes_max = 200;
+  for (const auto& [name, value] : why.details)
+    if (name == "Header" || name == "Parameter" || name == "HeadersNotSigned" ||
+        name == "ArgumentName")
+      out.cause = percent_encode(value.substr(0, cause_bytes_max), false);
   if (c.answered) {
     c.world.cut();
     co_return out;

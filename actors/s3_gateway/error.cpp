@@ -16,7 +16,9 @@ struct known_error {
 };
 
 constexpr auto known_errors = std::to_array<known_error>({
-    {"AccessControlListNotSupported", 400, "The bucket has no ACLs: grant rights by a policy."},
+    {"AccessControlListNotSupported", 400,
+     "The bucket does not allow ACLs. Switch them on with PutBucketOwnershipControls, or use a "
+     "policy."},
     {"AccessDenied", 403, "Access Denied"},
     {"AccessForbidden", 403, "No CORS rule of the bucket allows this origin, method and headers."},
     {"AuthorizationHeaderMalformed", 400, "The authorization header you provided is invalid."},
@@ -43,7 +45,7 @@ constexpr auto known_errors = std::to_array<known_error>({
      "The AWS Access Key Id you provided does not exist in our records."},
     {"InvalidArgument", 400, "Invalid Argument"},
     {"InvalidBucketAclWithObjectOwnership", 400,
-     "Buckets have no ACLs here: grant rights by a policy."},
+     "A bucket with the object ownership BucketOwnerEnforced must have a private ACL."},
     {"InvalidBucketName", 400, "The specified bucket is not valid."},
     {"InvalidBucketState", 409, "Object lock needs versioning, which must be and stay enabled."},
     {"InvalidChunkSizeError", 400, "Send at least 8192 bytes in every chunk but the last."},
@@ -60,8 +62,11 @@ constexpr auto known_errors = std::to_array<known_error>({
      "The list of parts was not in ascending order. Parts must be ordered by part number."},
     {"InvalidPolicyDocument", 400, "The policy of the form cannot be read."},
     {"InvalidRange", 416, "The requested range is not satisfiable"},
+    {"InvalidRedirectLocation", 400,
+     "A redirect location begins with /, http:// or https://, and has at most 2 KiB."},
     {"InvalidRequest", 400, "Invalid Request"},
     {"InvalidRetentionPeriod", 400, "A default retention lasts from 1 day to 100 years."},
+    {"InvalidStorageClass", 400, "S3 has no such storage class. Use STANDARD."},
     {"InvalidTag", 400, "The tag is not valid."},
     {"InvalidToken", 400, "The token is malformed, or not that of this access key."},
     {"InvalidURI", 400, "Couldn't parse the specified URI."},
@@ -121,6 +126,7 @@ constexpr auto known_errors = std::to_array<known_error>({
      "key "
      "and signing method."},
     {"SlowDown", 503, "Please reduce your request rate."},
+    {"UnexpectedContent", 400, "Give the ACL either in headers or in the body."},
     {"XAmzContentSHA256Mismatch", 400,
      "The provided 'x-amz-content-sha256' header does not match what was computed."},
     // Not of S3 itself; MinIO's name for a full cluster. 507 says what it is, and SDKs do not retry
@@ -139,6 +145,12 @@ failure error(std::string_view code, std::string message) {
   return {found->status, std::string(code), std::move(message), {}, {}};
 }
 
+failure invalid_argument(std::string_view name, std::string_view value, std::string message) {
+  auto wrong = error("InvalidArgument", std::move(message));
+  wrong.details = {{"ArgumentName", std::string(name)}, {"ArgumentValue", std::string(value)}};
+  return wrong;
+}
+
 bool surely_not_run(ec code) {
   return code == ec::unavailable || code == ec::overloaded || code == ec::disk_full ||
          code == ec::unsupported;
@@ -151,7 +163,7 @@ failure error_of(ec code) {
     case ec::unsupported:
       return error(
           "NotImplemented",
-          "This needs release 2 on all database nodes: finish the upgrade of the cluster.");
+          "This needs a newer release on all database nodes: finish the upgrade of the cluster.");
     case ec::not_leader:
     case ec::unavailable:
     case ec::timed_out:

@@ -25,6 +25,9 @@ struct failure {
 /// asserts.
 failure error(std::string_view code, std::string message = {});
 
+/// Returns InvalidArgument with the elements that name the argument.
+failure invalid_argument(std::string_view name, std::string_view value, std::string message);
+
 /// What the client hears when the cluster says no.
 failure error_of(ec code);
 

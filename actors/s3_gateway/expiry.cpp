@@ -9,8 +9,9 @@ namespace dunlin::s3 {
 void add_expiry(std::vector<http::header>& to, const context& c, const v1::ObjectRecord& record) {
   const auto rules = setting_of<v1::LifecycleRules>(c.bucket, v1::BucketSetting::LIFECYCLE);
   if (!rules) return;
-  const auto due = lifecycle::of_current(*rules, {c.where.key, record.size(), record.tags()},
-                                         record.modified_ms());
+  const auto due =
+      lifecycle::of_current(*rules, {c.where.key, record.size(), record.tags()},
+                            record.modified_ms(), c.world.options().lifecycle_day.count());
   if (!due) return;
   to.push_back({"x-amz-expiration", "expiry-date=\"" + http_time(due->at_ms) + "\", rule-id=\"" +
                                         percent_encode(due->by->id(), false) + "\""});
@@ -18,7 +19,9 @@ void add_expiry(std::vector<http::header>& to, const context& c, const v1::Objec
 
 void add_abort_date(std::vector<http::header>& to, const context& c, std::int64_t begun_ms) {
   const auto rules = setting_of<v1::LifecycleRules>(c.bucket, v1::BucketSetting::LIFECYCLE);
-  const auto due = rules ? lifecycle::of_upload(*rules, c.where.key, begun_ms) : std::nullopt;
+  const auto due = rules ? lifecycle::of_upload(*rules, c.where.key, begun_ms,
+                                                c.world.options().lifecycle_day.count())
+                         : std::nullopt;
   if (!due) return;
   to.push_back({"x-amz-abort-date", http_time(due->at_ms)});
   to.push_back({"x-amz-abort-rule-id", percent_encode(due->by->id(), false)});

@@ -102,8 +102,10 @@ task<gathered> gather(context& c, bool sure) {
   if (c.what->on_a_bucket()) {
     out.sure = out.sure && c.bucket_sure;
     out.grounds.owner = !c.anonymous() && c.bucket.owner() == c.user;
-    if (!c.bucket.policy().empty() && (!c.anonymous() || is_open_without_a_key(c)))
-      out.grounds.policies.push_back(bucket_document(c));
+    if (!c.bucket.policy().empty()) {
+      const bool may_allow = !c.anonymous() || is_open_without_a_key(c);
+      (may_allow ? out.grounds.policies : out.grounds.denials).push_back(bucket_document(c));
+    }
   }
   if (c.anonymous()) co_return out;
   const auto held = c.signed_in.record;

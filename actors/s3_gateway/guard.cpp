@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/error.hpp"
 #include "actors/s3_gateway/header_guard.hpp"
 #include "actors/s3_gateway/version_id.hpp"
+#include "runtime/http/text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -95,6 +96,14 @@ bool means_another(const operation& chosen, std::string_view name) {
   });
 }
 
+/// S3 adds sub-resources over time, and they have no value. If a write ignored one, or a misspelled
+/// versionId, it would overwrite or delete the object itself.
+bool may_select(const std::string& name, const std::string& value) {
+  const auto same = [&](std::string_view known) { return http::same_name(name, known); };
+  return (value.empty() && !lower(name).starts_with("x-")) || same("uploadId") ||
+         std::ranges::any_of(unbuilt, same);
+}
+
 void check_parameters(const operation& chosen, const target& where) {
   names seen;
   for (const auto& [name, value] : where.parameters) {
@@ -109,8 +118,7 @@ void check_parameters(const operation& chosen, const target& where) {
     if (means_another(chosen, name))
       throw error("InvalidArgument",
                   "This operation does not accept the query parameter " + name + ".");
-    // S3 ignores what it does not know; on a write it might mean something to the client.
-    if (!chosen.reads()) throw not_implemented("query parameter", name);
+    if (!chosen.reads() && may_select(name, value)) throw not_implemented("query parameter", name);
   }
 }
 

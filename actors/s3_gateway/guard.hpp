@@ -1,4 +1,4 @@
-/// GUARD: which operation a request asks for, and proof that every word of it was understood. What
+/// GUARD: which operation a request asks for, and proof that nothing which matters is ignored. What
 /// is known to S3 but not built answers 501 NotImplemented and never falls through to another verb:
 /// `DELETE /b?lifecycle` must not delete a bucket.
 #pragma once

@@ -1,12 +1,15 @@
 #include "actors/s3_gateway/handle.hpp"
 
 #include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/acl/requests.hpp"
 #include "actors/s3_gateway/body.hpp"
+#include "actors/s3_gateway/conditions.hpp"
 #include "actors/s3_gateway/ending.hpp"
 #include "actors/s3_gateway/one_reading.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/sign_in.hpp"
 #include "actors/s3_gateway/verbs.hpp"
+#include "actors/s3_gateway/website/endpoint.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <optional>
@@ -64,6 +67,7 @@ task<void> make_sure_before_body(context& c) {
 task<void> serve_on_bucket(context& c) {
   const bool sure = c.what->bucket == bucket_source::leader;
   co_await find_bucket(c, sure);
+  if (may_refuse_acl(c)) co_await confirm_bucket(c);
   co_await authorize(c);
   co_await make_sure_before_body(c);
   auto running = run_on_bucket(c);
@@ -78,16 +82,23 @@ task<void> serve(context& c) {
   // Before the Host of S3 Control stands the account, not a bucket.
   const bool control = is_s3_control(c.request());
   if (!c.request().entrance.empty())
-    c.host.bucket = c.request().bucket_of_host;
-  else if (host && !control)
+    c.host = read_forwarded_host(c.request().bucket_of_host);
+  else if (host)
     c.host = read_host(*host, c.world.options().names);
+  if (control && !c.host.website) c.host = {};
   co_await find_regions(c);
-  c.where = parse_target(c.request().target, c.host.bucket);
+  const std::string_view raw = c.request().target;
+  c.where = parse_target(c.host.website ? raw.substr(0, raw.find('?')) : raw, c.host.bucket);
   if (c.request().method == "OPTIONS") {
     co_await preflight(c);
     co_return;
   }
   if (find_header(c.request(), "origin")) co_await find_cors(c);
+  if (c.host.website) {
+    read_as_website(c);
+    co_await serve_on_bucket(c);
+    co_return;
+  }
   co_await authenticate(c);
   if (control) c.where = control_target(c.where);
   if (c.anonymous() && c.where.bucket.empty()) throw error("AccessDenied");
@@ -107,6 +118,20 @@ task<void> serve(context& c) {
 std::string resource_of(const http::request& request, const std::string& bucket_of_host) {
   const auto path = request.target.substr(0, request.target.find('?'));
   return bucket_of_host.empty() ? path : "/" + bucket_of_host + path;
+}
+
+/// Adds the element by which S3 names what an error is about. Some clients choose an exception by
+/// it.
+void add_subject(const context& c, failure& to) {
+  if (!to.details.empty()) return;
+  if (to.code == "NoSuchKey") to.details.emplace_back("Key", c.where.key);
+  if (to.code == "NoSuchUpload") to.details.emplace_back("UploadId", c.where.value("uploadId"));
+  if (to.code != "PreconditionFailed") return;
+  const auto none_match = header_text(c.request(), "if-none-match");
+  const bool exists =
+      !c.what->reads() && (none_match == "*" || !find_header(c.request(), "if-match"));
+  to.details.emplace_back(
+      "Condition", exists ? "If-None-Match" : failed_condition(c.request(), verdict::failed));
 }
 
 http::response error_head(const failure& what, const http::request& request, std::size_t size) {
@@ -137,7 +162,10 @@ task<outcome> handle(services& world) {
   auto met = co_await failure_of(std::move(served));
   if (met) met = co_await pass_on(c, std::move(met));
   if (!met) co_return outcome{0, {}, false, c.what};
-  auto said = error_answer(*met, c.request(), c.host.bucket, world.options().host_id);
+  add_subject(c, *met);
+  auto said = c.host.website
+                  ? website_error(*met, c.request())
+                  : error_answer(*met, c.request(), c.host.bucket, world.options().host_id);
   auto& headers = said.head.headers;
   headers.insert(headers.end(), c.cors.begin(), c.cors.end());
   // SDKs that have signed for another region try again with this one.

@@ -12,6 +12,7 @@ struct outcome {
   std::string code;  ///< S3's word for what went wrong; empty: nothing
   bool cut = false;  ///< failed after the head had gone out
   const operation* what = &no_operation;
+  std::string cause{};  ///< the name of the header or parameter that was refused, if one was
 };
 
 /// Authenticates, guards, runs the verb, answers errors. Never throws.

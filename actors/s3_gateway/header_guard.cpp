@@ -10,55 +10,62 @@ namespace dunlin::s3 {
 
 namespace {
 
-/// x-amz-* headers that change nothing, or nothing in the values given.
-bool harmless(const std::string& name, std::string_view value) {
-  static const names always = {"x-amz-date",          "x-amz-content-sha256",
-                               "x-amz-user-agent",    "x-amz-checksum-mode",
-                               "x-amz-request-payer", "x-amz-expected-bucket-owner",
-                               "x-amz-security-token"};
-  if (contains(always, name) || name.rfind("x-amz-meta-", 0) == 0) return true;
-  if (name == "x-amz-acl") return value == "private" || value == "bucket-owner-full-control";
-  // s3fs leaves it on plain writes, whose metadata are the request's anyway.
-  if (name == "x-amz-metadata-directive") return value == "REPLACE";
-  // No object has annotations.
-  if (name == "x-amz-object-annotation-directive") return value == "COPY" || value == "EXCLUDE";
-  if (name == "x-amz-tagging") return value.empty();
-  if (name == "x-amz-bypass-governance-retention") return true;  // verbs that it concerns read it
-  if (name == "x-amz-server-side-encryption-bucket-key-enabled") return lower(value) == "false";
-  if (name == "x-amz-storage-class") return value == "STANDARD";
-  if (name == "x-amz-object-ownership") return value == "BucketOwnerEnforced";
-  if (name == "x-amz-bucket-object-lock-enabled") return lower(value) == "false";
-  return false;
+bool begins_with_any(std::string_view name, const names& prefixes) {
+  return std::ranges::any_of(prefixes, [&](std::string_view one) { return name.starts_with(one); });
 }
 
-/// Of the body at hand, or of the object that a list of parts makes.
-bool checksum_is_kept(const operation& what, const std::string& name, std::string_view value) {
-  if (what.body == body_kind::none) return false;
-  if (name == "x-amz-trailer") return what.body != body_kind::part_list;
-  if (name == "x-amz-sdk-checksum-algorithm") return checksum_named(value).has_value();
-  constexpr std::string_view prefix = "x-amz-checksum-";
-  return name.rfind(prefix, 0) == 0 && checksum_named(name.substr(prefix.size()));
+/// Whether the header decides what a new object holds, or how it is protected.
+bool shapes_an_object(std::string_view name, std::string_view value) {
+  static const names families = {"x-amz-server-side-encryption",
+                                 "x-amz-object-lock-",
+                                 "x-amz-copy-source",
+                                 "x-amz-grant-",
+                                 "x-amz-rename-source",
+                                 "x-amz-write-offset-bytes"};
+  if (name == "x-amz-server-side-encryption-bucket-key-enabled")
+    return false;  // it only saves calls to KMS
+  if (name == "x-amz-acl") return value != "private" && value != "bucket-owner-full-control";
+  return name == "x-amz-tagging" || begins_with_any(name, families);
 }
 
-/// S3 answers so where the bucket's owner owns everything, as here.
-void expect_no_acl(const operation& what, const std::string& name) {
-  if (what.reads() || (name != "x-amz-acl" && !name.starts_with("x-amz-grant-"))) return;
-  throw error(what.on_a_bucket() ? "AccessControlListNotSupported"
-                                 : "InvalidBucketAclWithObjectOwnership");
+bool is_condition(std::string_view name) {
+  static const names families = {"if-match",          "if-none-match",
+                                 "if-modified-since", "if-unmodified-since",
+                                 "x-amz-if-",         "x-amz-object-if-"};
+  return begins_with_any(name, families);
 }
 
-/// Of the algorithms of checksums, the known ones.
-bool is_its_own(const operation& what, const std::string& name, std::string_view value) {
-  return contains(what.headers, name) &&
-         (name != "x-amz-checksum-algorithm" || checksum_named(value));
-}
-
-/// Conditions and ranges that a write does not look at would be promises not kept.
-bool condition_is_kept(const operation& what, const std::string& name) {
-  static const names conditions = {"if-match", "if-none-match", "if-modified-since",
-                                   "if-unmodified-since"};
+/// Judges a header that the operation's row does not list.
+bool can_ignore(const operation& what, std::string_view name, std::string_view value) {
+  if (what.reads() || value.empty()) return true;
   if (name == "content-range") return what.body != body_kind::data;
-  return what.reads() || !contains(conditions, name);
+  if (name == "x-amz-trailer") return what.body != body_kind::part_list;
+  if (name == "x-amz-bucket-namespace") return value == "global";
+  return !is_condition(name) && !(what.describes_object() && shapes_an_object(name, value));
+}
+
+/// The client would believe that its bytes were verified.
+bool asks_for_unknown_checksum(const operation& what, std::string_view name,
+                               std::string_view value) {
+  constexpr std::string_view prefix = "x-amz-checksum-";
+  if (what.body == body_kind::none && !contains(what.headers, name)) return false;
+  if (name == "x-amz-checksum-algorithm" || name == "x-amz-sdk-checksum-algorithm")
+    return !checksum_named(value);
+  return name.starts_with(prefix) && name != "x-amz-checksum-mode" &&
+         name != "x-amz-checksum-type" && !checksum_named(name.substr(prefix.size()));
+}
+
+/// Each of them is stored as STANDARD.
+bool is_storage_class(std::string_view value) {
+  static const names all = {"STANDARD",   "REDUCED_REDUNDANCY",  "STANDARD_IA",
+                            "ONEZONE_IA", "INTELLIGENT_TIERING", "GLACIER_IR",
+                            "GLACIER",    "DEEP_ARCHIVE"};
+  return value.empty() || contains(all, value);
+}
+
+failure naming_header(failure refused, const std::string& name) {
+  refused.details.emplace_back("Header", name);
+  return refused;
 }
 
 /// Of these there is one, or nobody knows which is meant. Lists and metadata may come in several
@@ -66,13 +73,15 @@ bool condition_is_kept(const operation& what, const std::string& name) {
 bool stands_alone(std::string_view name) {
   static const names all = {"content-disposition", "content-md5",         "content-type", "expires",
                             "if-modified-since",   "if-unmodified-since", "if-range",     "range"};
-  return contains(all, name) || (name.starts_with("x-amz-") && !name.starts_with("x-amz-meta-"));
+  static const names lists = {"x-amz-meta-", "x-amz-object-attributes",
+                              "x-amz-optional-object-attributes", "x-amz-cf-id"};
+  return contains(all, name) || (name.starts_with("x-amz-") && !begins_with_any(name, lists));
 }
 
 void expect_once(std::vector<std::string>& seen, const std::string& name) {
   if (!stands_alone(name)) return;
   if (std::find(seen.begin(), seen.end(), name) != seen.end())
-    throw error("InvalidArgument", "The header " + name + " is given twice.");
+    throw naming_header(error("InvalidArgument", "The header " + name + " is given twice."), name);
   seen.push_back(name);
 }
 
@@ -92,14 +101,13 @@ void check_headers(const operation& what, const http::request& request) {
     const auto name = lower(header.name);
     expect_once(seen, name);
     const auto value = trimmed(header.value);
-    const bool amz = name.rfind("x-amz-", 0) == 0;
-    if (is_its_own(what, name, value)) continue;
-    if (name == "x-amz-decoded-content-length" && what.body != body_kind::none) continue;
-    if (amz && !harmless(name, value) && !checksum_is_kept(what, name, value)) {
-      expect_no_acl(what, name);
+    if (asks_for_unknown_checksum(what, name, value))
+      throw naming_header(error("InvalidRequest", name + " names an unknown checksum algorithm."),
+                          name);
+    if (name == "x-amz-storage-class" && what.describes_object() && !is_storage_class(value))
+      throw naming_header(error("InvalidStorageClass"), name);
+    if (!contains(what.headers, name) && !can_ignore(what, name, value))
       throw not_implemented("header", header.name);
-    }
-    if (!condition_is_kept(what, name)) throw not_implemented("header", header.name);
   }
 }
 

@@ -8,6 +8,7 @@ namespace dunlin::s3 {
 
 namespace {
 
+constexpr std::string_view website_mark = "website:";
 constexpr std::size_t rivals_max = 8;  // each is looked up
 
 /// Of an IPv6 address only its bracket is left, which is no name with a dot.
@@ -51,17 +52,33 @@ std::vector<std::string> front_parts(const std::string& name) {
 host_reading read_host(std::string_view header, const endpoint_names& known) {
   host_reading out;
   const auto name = name_of(header);
+  if (contains(known.websites, name) && !contains(known.nodes, name) && valid_bucket_name(name) &&
+      !has_no_room_for_a_bucket(name))
+    return {.bucket = name, .website = true};
   if (has_no_room_for_a_bucket(name) || contains(known.domains, name)) return out;
   auto bucket = before_a_domain(name, known.domains);
   if (contains(known.nodes, name)) {
     if (valid_bucket_name(bucket)) out.rivals.push_back(std::move(bucket));
     return out;
   }
+  if (auto site = before_a_domain(name, known.websites);
+      !site.empty() && (bucket.empty() || site.size() < bucket.size()))
+    return {.bucket = std::move(site), .website = true};
   out.bucket = std::move(bucket);
   if (!out.bucket.empty()) return out;
   out.rivals = front_parts(name);
   out.in_doubt = valid_bucket_name(name.substr(0, name.find('.')));
   return out;
+}
+
+std::string forwarded_text(const host_reading& host) {
+  return host.website ? std::string(website_mark) + host.bucket : host.bucket;
+}
+
+host_reading read_forwarded_host(std::string_view text) {
+  const bool website = text.starts_with(website_mark);
+  return {.bucket = std::string(text.substr(website ? website_mark.size() : 0)),
+          .website = website};
 }
 
 }  // namespace dunlin::s3

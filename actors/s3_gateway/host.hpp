@@ -14,8 +14,9 @@ namespace dunlin::s3 {
 
 /// Names by which clients reach the cluster, in lower case.
 struct endpoint_names {
-  std::vector<std::string> domains;  ///< a bucket may stand before each of them
-  std::vector<std::string> nodes;    ///< of the nodes' addresses
+  std::vector<std::string> domains;     ///< a bucket may stand before each of them
+  std::vector<std::string> nodes;       ///< of the nodes' addresses
+  std::vector<std::string> websites{};  ///< domains under which buckets are served as websites
 };
 
 struct host_reading {
@@ -24,9 +25,15 @@ struct host_reading {
   std::vector<std::string> rivals;
   /// Nothing speaks against the first label as a bucket but that no domain is configured.
   bool in_doubt = false;
+  bool website = false;
 };
 
 /// Port, case and a final dot do not matter. Among domains the longest wins.
 host_reading read_host(std::string_view header, const endpoint_names& known);
+
+/// Encodes and decodes a reading for the region that a request is forwarded to. A release without
+/// websites refuses the text of a website as an invalid bucket name.
+std::string forwarded_text(const host_reading& host);
+host_reading read_forwarded_host(std::string_view text);
 
 }  // namespace dunlin::s3

@@ -43,9 +43,13 @@ void read_terms(life_rule& rule, const xml_element& in) {
   if (const auto size = size_in(in, "ObjectSizeLessThan")) rule.set_smaller_than(*size);
   for (const auto& child : in.children)
     if (child.name == "Tag") *rule.add_tags() = read_tag(child);
+  std::set<std::string> keys;
+  for (const auto& tag : rule.tags())
+    if (!keys.insert(tag.name()).second)
+      throw error("InvalidRequest", "A Filter names each tag key once.");
   check_tags(*rule.mutable_tags(), object_tags_max);
   if (rule.has_smaller_than() && rule.smaller_than() <= rule.larger_than())
-    throw error("InvalidArgument", "ObjectSizeLessThan must be more than ObjectSizeGreaterThan.");
+    throw error("InvalidRequest", "ObjectSizeLessThan must be more than ObjectSizeGreaterThan.");
 }
 
 void read_filter(life_rule& rule, const xml_element& in) {

@@ -57,13 +57,6 @@ std::string read_token(const std::string& token) {
   throw error("InvalidArgument", "The continuation token provided is incorrect");
 }
 
-void write_owner(xml_writer& xml, std::string_view element, const std::string& name) {
-  xml.open(element);
-  xml.text("ID", name);
-  xml.text("DisplayName", name);
-  xml.close();
-}
-
 void write_prefixes(xml_writer& xml,
                     const google::protobuf::RepeatedPtrField<std::string>& prefixes, bool url) {
   for (const auto& prefix : prefixes) {

@@ -28,7 +28,6 @@ std::string shown(const std::string& key, bool url);
 std::string make_token(const std::string& after);
 std::string read_token(const std::string& token);  ///< throws InvalidArgument
 
-void write_owner(xml_writer& xml, std::string_view element, const std::string& name);
 void write_prefixes(xml_writer& xml,
                     const google::protobuf::RepeatedPtrField<std::string>& prefixes, bool url);
 

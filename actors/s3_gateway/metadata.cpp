@@ -12,6 +12,8 @@ namespace {
 
 constexpr std::string_view user_prefix = "x-amz-meta-";
 
+constexpr std::string_view redirect_header = "x-amz-website-redirect-location";
+constexpr std::size_t redirect_bytes_max = 2048;
 constexpr auto content_names =
     std::to_array<std::string_view>({"Content-Type", "Cache-Control", "Content-Disposition",
                                      "Content-Encoding", "Content-Language", "Expires"});
@@ -59,6 +61,14 @@ void read_metadata(const http::request& request, stored_headers& content, stored
     header.set_name(std::string(name));
     header.set_value(*value);
   }
+  if (const auto to = header_text(request, redirect_header); !to.empty()) {
+    if (to.size() > redirect_bytes_max ||
+        !(to.starts_with('/') || to.starts_with("http://") || to.starts_with("https://")))
+      throw error("InvalidRedirectLocation");
+    auto& header = *content.Add();
+    header.set_name(std::string(redirect_header));
+    header.set_value(std::string(to));
+  }
   std::size_t user_bytes = 0;
   for (const auto& given : request.headers) {
     const auto name = lower(given.name);
@@ -98,6 +108,8 @@ std::vector<http::header> object_headers(const v1::ObjectRecord& record, const t
   out.push_back({"ETag", "\"" + record.etag() + "\""});
   out.push_back({"Last-Modified", http_time(record.modified_ms())});
   out.push_back({"Accept-Ranges", "bytes"});
+  if (const auto* to = redirect_location(record))
+    out.push_back({std::string(redirect_header), *to});
   for (const auto& header : record.user_metadata())
     out.push_back({std::string(user_prefix) + header.name(), header.value()});
   return out;
@@ -109,6 +121,19 @@ std::vector<http::header> unchanged_headers(std::vector<http::header> all) {
            header.name != "Cache-Control" && header.name != "Expires";
   });
   return all;
+}
+
+const std::string* redirect_location(const v1::ObjectRecord& record) {
+  return stored(record, redirect_header);
+}
+
+void copy_content_headers(const v1::ObjectRecord& source, v1::ObjectRecord& copy) {
+  stored_headers all;
+  for (const auto& header : source.content_headers())
+    if (header.name() != redirect_header) *all.Add() = header;
+  for (const auto& header : copy.content_headers())
+    if (header.name() == redirect_header) *all.Add() = header;
+  *copy.mutable_content_headers() = std::move(all);
 }
 
 }  // namespace dunlin::s3

@@ -24,4 +24,9 @@ std::vector<http::header> object_headers(const v1::ObjectRecord& record, const t
 /// Those of them that a 304 repeats (RFC 9110, 15.4.5): the client has the rest.
 std::vector<http::header> unchanged_headers(std::vector<http::header> all);
 
+/// Returns where a website redirects requests for this object, or null.
+const std::string* redirect_location(const v1::ObjectRecord& record);
+/// Gives `copy` the content headers of `source`, except that it keeps its own redirect location.
+void copy_content_headers(const v1::ObjectRecord& source, v1::ObjectRecord& copy);
+
 }  // namespace dunlin::s3

@@ -85,10 +85,10 @@ task<cache_answer> resolve_object(context& c, bool confirmed) {
   co_return said;
 }
 
-task<void> pin_object(context& c) {
+task<void> pin_object(context& c, bool confirmed) {
   cache_answer said;
   try {
-    said = co_await find_object(c, true);
+    said = co_await find_object(c, confirmed);
   } catch (const failure& why) {
     if (why.status >= 500) throw;
   }

@@ -15,7 +15,7 @@ namespace dunlin::s3 {
 task<cache_answer> resolve_object(context& c, bool confirmed);
 
 /// Fills context::judged, which resolve_object() answers from then on.
-task<void> pin_object(context& c);
+task<void> pin_object(context& c, bool confirmed = true);
 
 /// x-amz-version-id, unless the bucket has never had versions.
 void add_version_id(std::vector<http::header>& to, const context& c, std::uint64_t version);

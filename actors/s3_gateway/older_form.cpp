@@ -17,6 +17,7 @@ static std::optional<v1::Command> as_keys(const v1::RemoveVersions& versions) {
 }
 
 std::optional<v1::Command> older_form(v1::Command command) {
+  if (release_needed(command) >= release_of_acls) return std::nullopt;
   switch (command.body_case()) {
     case v1::Command::kPutObject: {
       auto& put = *command.mutable_put_object();

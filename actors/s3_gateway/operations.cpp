@@ -1,6 +1,8 @@
 #include "actors/s3_gateway/operations.hpp"
 
+#include "actors/s3_gateway/acl/verbs.hpp"
 #include "actors/s3_gateway/verbs.hpp"
+#include "actors/s3_gateway/website/verbs.hpp"
 
 namespace dunlin::s3 {
 
@@ -63,6 +65,8 @@ operation of_version(std::string_view name, std::string_view method, std::string
           .action = action,
           .version_action = version_action,
           .rights = rights,
+          // The bucket's ownership decides what an ACL means.
+          .bucket = selector == "acl" ? bucket_source::leader : bucket_source::cache,
           .verb = verb};
 }
 
@@ -87,9 +91,16 @@ std::span<const operation> operations() {
                                 "x-amz-server-side-encryption-customer-key-md5"};
   // Reads have a word of their own against it; to parts some clients say it again.
   static const names of_encryption = joined(of_keys, {"x-amz-server-side-encryption"});
-  static const names of_new_objects = joined(
-      of_encryption, {"x-amz-tagging", "x-amz-object-lock-mode",
-                      "x-amz-object-lock-retain-until-date", "x-amz-object-lock-legal-hold"});
+  static const names of_acls = {"x-amz-acl",
+                                "x-amz-grant-read",
+                                "x-amz-grant-write",
+                                "x-amz-grant-read-acp",
+                                "x-amz-grant-write-acp",
+                                "x-amz-grant-full-control"};
+  static const names of_new_objects =
+      joined(joined(of_encryption, of_acls),
+             {"x-amz-tagging", "x-amz-object-lock-mode", "x-amz-object-lock-retain-until-date",
+              "x-amz-object-lock-legal-hold"});
   static const operation all[] = {
       // ---- buckets ----
       // It reads like a bucket without objects, and who mirrors that deletes its own copies.
@@ -202,8 +213,12 @@ std::span<const operation> operations() {
               "s3:PutBucketOwnershipControls", put_ownership),
       setting("DeleteBucketOwnershipControls", "DELETE", "ownershipControls",
               "s3:PutBucketOwnershipControls", delete_ownership),
-      setting("GetBucketAcl", "GET", "acl", "s3:GetBucketAcl", get_acl),
-      setting("PutBucketAcl", "PUT", "acl", "s3:PutBucketAcl", put_acl),
+      setting("GetBucketAcl", "GET", "acl", "s3:GetBucketAcl", get_bucket_acl),
+      setting("PutBucketAcl", "PUT", "acl", "s3:PutBucketAcl", put_bucket_acl),
+      setting("GetBucketWebsite", "GET", "website", "s3:GetBucketWebsite", get_website),
+      setting("PutBucketWebsite", "PUT", "website", "s3:PutBucketWebsite", put_website),
+      setting("DeleteBucketWebsite", "DELETE", "website", "s3:DeleteBucketWebsite",
+              unset<v1::BucketSetting::WEBSITE>),
 
       // ---- objects ----
       {.name = "ListObjects",
@@ -295,6 +310,7 @@ std::span<const operation> operations() {
        .headers = of_encryption,
        .action = "s3:GetObject",
        .version_action = "s3:GetObjectVersion",
+       .serves_cached_object = true,
        .verb = get_object},
       {.name = "HeadObject",
        .method = "HEAD",
@@ -303,6 +319,7 @@ std::span<const operation> operations() {
        .headers = of_encryption,
        .action = "s3:GetObject",
        .version_action = "s3:GetObjectVersion",
+       .serves_cached_object = true,
        .verb = get_object},
       {.name = "GetObjectAttributes",
        .method = "GET",
@@ -346,9 +363,9 @@ std::span<const operation> operations() {
       of_version("PutObjectLegalHold", "PUT", "legal-hold", "s3:PutObjectLegalHold", {},
                  put_legal_hold, rights_check::by_verb),
       of_version("GetObjectAcl", "GET", "acl", "s3:GetObjectAcl", "s3:GetObjectVersionAcl",
-                 get_acl),
+                 get_object_acl),
       of_version("PutObjectAcl", "PUT", "acl", "s3:PutObjectAcl", "s3:PutObjectVersionAcl",
-                 put_acl),
+                 put_object_acl),
 
       // ---- uploads in parts ----
       {.name = "ListMultipartUploads",
@@ -412,8 +429,7 @@ std::span<const operation> operations() {
       // ---- what cannot be set: tools read all of it, and stop at a 501 ----
       question("GetBucketReplication", "replication", "s3:GetReplicationConfiguration",
                [](context&) { return answer_unset("ReplicationConfigurationNotFoundError"); }),
-      question("GetBucketWebsite", "website", "s3:GetBucketWebsite",
-               [](context&) { return answer_unset("NoSuchWebsiteConfiguration"); }),
+
       question("GetBucketAccelerateConfiguration", "accelerate", "s3:GetAccelerateConfiguration",
                [](context& c) { return answer_empty(c, "AccelerateConfiguration"); }),
       question("GetBucketLogging", "logging", "s3:GetBucketLogging",

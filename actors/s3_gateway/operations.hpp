@@ -1,5 +1,5 @@
 /// OPERATIONS: all that the gateway knows of an S3 operation before it runs its verb, a row each.
-/// What a row does not mention, a write is refused for.
+/// The guard decides about the headers and parameters that a row does not mention.
 #pragma once
 
 #include "actors/s3_gateway/task.hpp"
@@ -67,9 +67,14 @@ struct operation {
   bucket_source bucket = bucket_source::cache;
   misreading misread = misreading::harmless;
   bool at_any_entrance = false;  ///< clients learn by it where a bucket is: it is never redirected
+  bool serves_cached_object = false;  ///< so the cached ACL of that object may decide, too
   task<void> (*verb)(context&) = nullptr;
 
   bool reads() const { return method == "GET" || method == "HEAD"; }
+  /// Whether its headers describe a new object. Those of an upload's later requests do not.
+  bool describes_object() const {
+    return action == "s3:PutObject" && !contains(selectors, "uploadId");
+  }
   bool on_a_bucket() const { return bucket != bucket_source::nobody; }
 };
 

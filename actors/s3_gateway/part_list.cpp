@@ -98,11 +98,11 @@ std::optional<v1::Checksum> checksum_of_object(const http::request& request,
                                                const std::vector<listed_part>& wanted,
                                                const part_rows& stored) {
   const auto said = checksum_in(request);
-  if (!said && !upload.has_checksum()) return {};
-  auto kind = upload.has_checksum() ? upload.checksum() : *said;
+  auto kind = upload.has_checksum() ? upload.checksum() : said.value_or(v1::Checksum());
+  if (kind.algorithm() == v1::Checksum::NONE) kind.set_algorithm(default_checksum);
   if (!is_crc(kind.algorithm())) kind.set_composite(true);
   const auto type = header_text(request, "x-amz-checksum-type");
-  if (!type.empty() && type != checksum_type(kind))
+  if ((said || upload.has_checksum()) && !type.empty() && type != checksum_type(kind))
     throw error("BadDigest",
                 "The upload's checksum is of type " + std::string(checksum_type(kind)) + ".");
   std::vector<const v1::PartRecord*> parts;
@@ -110,7 +110,7 @@ std::optional<v1::Checksum> checksum_of_object(const http::request& request,
     parts.push_back(&stored.at(part.number));
   const bool known = std::ranges::all_of(
       parts, [&](const auto* part) { return part->checksum().algorithm() == kind.algorithm(); });
-  // A node of an earlier release has taken some.
+  // The parts came with checksums of their own, or through a node of an earlier release.
   if (!known && !said) return {};
   if (!known)
     throw error("InvalidRequest",
@@ -118,7 +118,10 @@ std::optional<v1::Checksum> checksum_of_object(const http::request& request,
                 "begin the upload.");
   if (upload.checksum().composite()) expect_every_part(wanted);
   auto whole = checksum_of_parts(kind, parts);
-  if (said && !same_checksum(*said, whole))
+  const bool wrong_count = said && said->composite() &&
+                           header_text(request, checksum_header(said->algorithm())) !=
+                               checksum_text(whole, static_cast<int>(parts.size()));
+  if (wrong_count || (said && !same_checksum(*said, whole)))
     throw error("BadDigest", "The checksum you specified did not match that of the parts.");
   return whole;
 }

@@ -12,12 +12,27 @@ namespace dunlin::s3 {
 namespace {
 
 bool is_of_signature(std::string_view name) {
-  // botocore repeats the last two in URLs of version 2; what is signed is the header.
   static const names all = {
-      "X-Amz-Algorithm",     "X-Amz-Credential", "X-Amz-Date",     "X-Amz-Expires",
-      "X-Amz-SignedHeaders", "X-Amz-Signature",  "AWSAccessKeyId", "Expires",
-      "Signature",           "content-type",     "content-md5"};
+      "X-Amz-Algorithm", "X-Amz-Credential", "X-Amz-Date", "X-Amz-Expires", "X-Amz-SignedHeaders",
+      "X-Amz-Signature", "AWSAccessKeyId",   "Expires",    "Signature"};
   return contains(all, name);
+}
+
+bool describes_content(std::string_view name) {
+  static const names all = {"cache-control", "content-disposition", "content-encoding",
+                            "content-language", "content-type"};
+  return contains(all, name);
+}
+
+bool stands_for_a_header(const parameter& one) {
+  const auto name = lower(one.name);
+  return name.starts_with("x-amz-") || describes_content(name) || name == "content-md5" ||
+         name == "if-match" || name == "if-none-match";
+}
+
+/// Version 2 signs these two as headers only, so anybody could add them to a link's query.
+bool is_unsigned(const target& where, std::string_view name) {
+  return (name == "content-type" || name == "content-md5") && !where.find("X-Amz-Signature");
 }
 
 /// The SDK for JavaScript sums the body that it has while it presigns, which is none. Its users
@@ -30,17 +45,23 @@ bool sums_no_body(const target& where, std::string_view name) {
 }  // namespace
 
 signed_by how_signed(const http::request& request, const target& where) {
-  if (find_header(request, "authorization")) return signed_by::header;
+  if (const auto* header = find_header(request, "authorization"))
+    return header->starts_with("AWS ") ? signed_by::header_v2 : signed_by::header;
   if (where.find("X-Amz-Algorithm") || where.find("X-Amz-Signature") ||
       where.find("X-Amz-Credential"))
     return signed_by::url_v4;
   return where.find("Signature") ? signed_by::url_v2 : signed_by::nobody;
 }
 
+bool has_query_headers(const target& where) {
+  return std::ranges::any_of(where.parameters, stands_for_a_header);
+}
+
 http::request with_query_headers(http::request request, const target& where) {
   for (const auto& one : where.parameters) {
     const auto name = lower(one.name);
-    if (!name.starts_with("x-amz-") || is_of_signature(one.name) || sums_no_body(where, name))
+    if (!stands_for_a_header(one) || is_unsigned(where, name) || is_of_signature(one.name) ||
+        sums_no_body(where, name))
       continue;
     if (!http::token(one.name) || !fits_a_header(one.value))
       throw error("InvalidArgument", "The parameter " + percent_encode(name, false) +
@@ -48,7 +69,7 @@ http::request with_query_headers(http::request request, const target& where) {
     const auto* sent = find_header(request, name);
     if (!sent)
       request.headers.push_back({name, one.value});
-    else if (trimmed(*sent) != trimmed(one.value))
+    else if (!describes_content(name) && trimmed(*sent) != trimmed(one.value))
       throw error("InvalidArgument", name + " is given twice, with different values.");
   }
   return request;
@@ -56,7 +77,7 @@ http::request with_query_headers(http::request request, const target& where) {
 
 target without_presigning(target where) {
   std::erase_if(where.parameters, [](const parameter& one) {
-    return is_of_signature(one.name) || lower(one.name).starts_with("x-amz-");
+    return is_of_signature(one.name) || stands_for_a_header(one);
   });
   return where;
 }

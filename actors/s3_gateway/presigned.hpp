@@ -8,12 +8,13 @@
 
 namespace dunlin::s3 {
 
-enum class signed_by : std::uint8_t { header, url_v4, url_v2, form_v4, form_v2, nobody };
+enum class signed_by : std::uint8_t { header, header_v2, url_v4, url_v2, form_v4, form_v2, nobody };
 
 /// By its head, which says nothing of a form.
 signed_by how_signed(const http::request& request, const target& where);
 
-/// With the x-amz- parameters that stand for headers. Throws InvalidArgument for what can be no
+bool has_query_headers(const target& where);
+/// With the parameters that stand for headers. Throws InvalidArgument for what can be no
 /// header, or contradicts one.
 http::request with_query_headers(http::request request, const target& where);
 

@@ -53,7 +53,7 @@ http::relay_order order_for(context& c, const v1::Region& region) {
   head.headers.push_back({std::string(forwarded::id), head.id});
   head.headers.push_back({std::string(forwarded::peer), head.peer});
   head.headers.push_back({std::string(forwarded::secure), head.secure ? "true" : "false"});
-  head.headers.push_back({std::string(forwarded::bucket_of_host), c.host.bucket});
+  head.headers.push_back({std::string(forwarded::bucket_of_host), forwarded_text(c.host)});
   if (find_header(c.request(), "x-amz-copy-source")) order.patience = copy_patience;
   return order;
 }

@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/object_lock.hpp"
 #include "actors/s3_gateway/tags.hpp"
 #include "actors/s3_gateway/times.hpp"
+#include "actors/s3_gateway/trusted_proxies.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/lifecycle/due.hpp"
 #include "runtime/policy/arn.hpp"
@@ -35,12 +36,6 @@ values among(const further_facts& all, std::string_view key) {
   return found;
 }
 
-std::string address_of(std::string_view peer) {
-  peer = peer.substr(0, peer.rfind(':'));
-  if (peer.starts_with('[')) peer = peer.substr(1, peer.find_first_of("%]") - 1);
-  return std::string(peer);
-}
-
 values of_the_caller(const context& c, std::string_view key) {
   if (key == "aws:userid") return {c.anonymous() ? "anonymous" : caller_id(c)};
   if (c.anonymous()) return key == "aws:principaltype" ? values{"Anonymous"} : values();
@@ -61,13 +56,11 @@ values of_the_caller(const context& c, std::string_view key) {
 values of_the_signature(const context& c, std::string_view key) {
   if (c.anonymous()) return {};
   const auto by = c.proof.by;
-  const bool v2 = by == signed_by::url_v2 || by == signed_by::form_v2;
+  const bool v2 = by == signed_by::header_v2 || by == signed_by::url_v2 || by == signed_by::form_v2;
   if (key == "s3:signatureversion") return {v2 ? "AWS" : "AWS4-HMAC-SHA256"};
   if (key == "s3:authtype")
-    return {by == signed_by::header ? "REST-HEADER"
-            : c.proof.by_form()     ? "POST"
-                                    : "REST-QUERY-STRING"};
-  // Version 2 does not say when it was signed, so it counts as older than any limit.
+    return {c.proof.by_header() ? "REST-HEADER" : c.proof.by_form() ? "POST" : "REST-QUERY-STRING"};
+  // A link or form of version 2 does not say when it was signed, so it is older than any limit.
   return {std::to_string(c.world.now_ms() - parse_amz_time(c.proof.time).value_or(0))};
 }
 
@@ -81,6 +74,7 @@ values of_if_none_match(const http::request& request) {
 
 /// A header that cannot be read says nothing: its verb refuses it.
 further_facts of_new_object(const context& c) try {
+  if (!c.what->describes_object()) return {};
   auto all = facts_of_tags(tags_in(c.request()));
   if (const auto retention = retention_in(c.request(), c.world.now_ms()))
     for (auto& one : facts_of_retention(*retention, c.world.now_ms()))

@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/s3_request.hpp"
 
 #include "actors/s3_gateway/patience.hpp"
+#include "actors/s3_gateway/trusted_proxies.hpp"
 #include "messages/body_name.hpp"
 #include "messages/error.hpp"
 #include "messages/query_type.hpp"
@@ -76,7 +77,9 @@ public:
         parts_(std::move(parts)) {}
 
   const s3::options& options() const override { return options_->protocol; }
-  const http::request& request() const override { return exchange_->request(); }
+  const http::request& request() const override {
+    return proxied_ ? *proxied_ : exchange_->request();
+  }
   s3::confirm_limit& confirmations() override { return *parts_->confirmations; }
   policy::document_shelf& documents() override { return *parts_->documents; }
   std::int64_t now_ms() const override { return parts_->clock->now_ms(); }
@@ -352,6 +355,8 @@ private:
   http::exchange_ptr exchange_;
   gateway_options options_;
   gateway_parts parts_;
+  std::optional<http::request> proxied_ =
+      s3::behind_proxies(exchange_->request(), options_->trusted_proxies);
   held<object_writer_actor> writer_;
   held<object_reader_actor> reader_;
   buffer at_hand_;  // instead of a reader: what is left of the range
@@ -406,6 +411,7 @@ void report(const s3_request_state& state, const s3::outcome& out) {
               {"method", request.method},
               {"status", status},
               {"code", out.code},
+              {"cause", out.cause},
               {"cut", out.cut},
               {"peer", request.peer}});
 }

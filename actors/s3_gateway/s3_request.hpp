@@ -12,6 +12,7 @@
 #include "runtime/http/exchange.hpp"
 #include "runtime/observe/hop_log.hpp"
 #include "runtime/observe/metrics.hpp"
+#include "runtime/policy/network.hpp"
 
 #include <caf/actor.hpp>
 #include <caf/local_actor.hpp>
@@ -44,6 +45,7 @@ struct s3_gateway_options {
   std::chrono::milliseconds metadata_timeout{15'000};
   std::chrono::milliseconds cache_timeout{5'000};    ///< what a near cache answers by itself
   std::chrono::milliseconds object_timeout{30'000};  ///< one write, finish or read of object bytes
+  std::vector<policy::network> trusted_proxies{};
 };
 
 /// What every request of a node shares. Thread safe things only: requests run on any thread.

@@ -7,6 +7,7 @@
 #include "actors/s3_gateway/task.hpp"
 #include "messages/cached_record.hpp"
 #include "messages/dunlin/v1/partition.pb.h"
+#include "messages/dunlin/v1/settings.pb.h"
 #include "messages/dunlin/v1/stored.pb.h"
 #include "messages/vocabulary.hpp"
 #include "messages/world.hpp"
@@ -44,6 +45,9 @@ struct options {
   std::optional<direct_options> direct{};    ///< none: no storage node takes tickets
   /// Returns the URLs at which this cluster serves S3. Null: they are not told.
   std::function<std::vector<std::string>()> endpoints{};
+  v1::BucketAcls::Ownership ownership = v1::BucketAcls::BucketOwnerEnforced;  ///< for new buckets
+  bool signature_v2 = false;  ///< whether version 2 is accepted in the Authorization header
+  std::chrono::milliseconds lifecycle_day = std::chrono::days(1);
 };
 
 class services {

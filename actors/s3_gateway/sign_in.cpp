@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/session.hpp"
 #include "actors/s3_gateway/sigv2.hpp"
 #include "messages/cache_types.hpp"
+#include "runtime/crypto/hash.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 #include "runtime/policy/arn.hpp"
@@ -27,11 +28,34 @@ const std::string& held_key(const context& c) {
   return c.session ? c.session->parent() : c.proof.access_key;
 }
 
-std::string right_signature(const context& c, const std::string& secret) {
-  if (c.proof.by_form()) return form_signature_of(c.proof, secret);
-  if (c.proof.by == signed_by::url_v2)
-    return v2_signature_of(c.world.request(), c.as_signed, secret);
-  return signature_of(c.world.request(), c.as_signed, c.proof, secret);
+bool is_claimed(const context& c, const std::string& signature) {
+  return crypto::constant_time_equal(signature, c.proof.signature);
+}
+
+bool v2_signature_fits(const context& c, const std::string& secret) {
+  if (is_claimed(c, v2_signature_of(c.world.request(), c.as_signed, secret))) return true;
+  if (c.as_signed.bucket.empty() || !c.as_signed.key.empty()) return false;
+  // botocore signs /bucket/ and sends /bucket.
+  auto with_slash = c.world.request();
+  with_slash.target = c.host.bucket.empty() ? "/" + c.as_signed.bucket + "/" : "/";
+  return is_claimed(c, v2_signature_of(with_slash, c.as_signed, secret));
+}
+
+/// A client that sends a plus sign in the path and signs it as %2B means the plus sign.
+bool v4_signature_fits(context& c, const std::string& secret) {
+  const auto& sent = c.world.request();
+  if (is_claimed(c, signature_of(sent, c.as_signed, c.proof, secret))) return true;
+  if (sent.target.find('+') >= sent.target.find('?')) return false;
+  auto literal = parse_target(sent.target, c.host.bucket, plus_in_path::literal);
+  if (!is_claimed(c, signature_of(sent, literal, c.proof, secret))) return false;
+  c.as_signed = std::move(literal);
+  return true;
+}
+
+bool signature_fits(context& c, const std::string& secret) {
+  if (c.proof.by_form()) return is_claimed(c, form_signature_of(c.proof, secret));
+  const bool v2 = c.proof.by == signed_by::url_v2 || c.proof.by == signed_by::header_v2;
+  return v2 ? v2_signature_fits(c, secret) : v4_signature_fits(c, secret);
 }
 
 /// Signs the client in, or says why not.
@@ -45,7 +69,7 @@ std::optional<failure> sign_in(context& c, const cache_answer& said) {
     auto secret = c.session
                       ? open_session(*c.session, c.proof.token, key.secret(), c.world.now_ms())
                       : key.secret();
-    expect_signature(right_signature(c, secret), c.proof.signature);
+    if (!signature_fits(c, secret)) return error("SignatureDoesNotMatch");
     c.secret = std::move(secret);
   } catch (const failure& why) {
     return why;
@@ -60,6 +84,8 @@ claim claim_of(const context& c) {
   const auto by = how_signed(c.request(), c.where);
   if (by == signed_by::nobody) return read_anonymous_claim(c.request());
   if (by == signed_by::url_v2) return read_v2_claim(c.where, c.world.now_ms());
+  if (by == signed_by::header_v2 && c.world.options().signature_v2)
+    return read_v2_header_claim(c.request(), c.world.now_ms());
   const auto read = by == signed_by::url_v4 ? read_url_claim : read_claim;
   return read(c.request(), c.where, regions_taken(c), c.world.now_ms());
 }
@@ -84,10 +110,12 @@ task<void> prove(context& c) {
 
 task<void> authenticate(context& c) {
   c.proof = claim_of(c);
-  if (c.proof.by == signed_by::nobody) co_return;
-  if (c.proof.by != signed_by::header) c.meant = with_query_headers(c.request(), c.where);
-  co_await prove(c);
-  if (c.proof.by != signed_by::header) c.where = without_presigning(c.as_signed);
+  if (has_query_headers(c.where)) c.meant = with_query_headers(c.request(), c.where);
+  if (c.proof.by != signed_by::nobody) {
+    co_await prove(c);
+    c.where = c.as_signed;
+  }
+  c.where = without_presigning(std::move(c.where));
 }
 
 task<void> confirm_user(context& c) {

@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/error.hpp"
 #include "actors/s3_gateway/guard.hpp"
 #include "actors/s3_gateway/presigned.hpp"
+#include "actors/s3_gateway/times.hpp"
 #include "runtime/crypto/sha1.hpp"
 
 #include <algorithm>
@@ -35,6 +36,19 @@ std::string v2_resource(const http::request& request, const target& where) {
   return out;
 }
 
+std::string v2_date_line(const http::request& request, const target& where) {
+  if (!find_header(request, "authorization")) return where.value("Expires");
+  return find_header(request, "x-amz-date") ? "" : std::string(header_text(request, "date"));
+}
+
+/// Clients spell the time zone in several ways.
+std::optional<std::int64_t> v2_time(std::string_view text) {
+  for (const std::string_view zone : {" GMT", " UTC", " +0000", " -0000"})
+    if (text.ends_with(zone))
+      return parse_http_time(std::string(text.substr(0, text.size() - zone.size())) + " GMT");
+  return parse_amz_time(text);
+}
+
 std::string v2_amz_headers(const http::request& request) {
   std::map<std::string, std::string> sorted;
   for (const auto& header : request.headers) {
@@ -44,7 +58,7 @@ std::string v2_amz_headers(const http::request& request) {
   }
   std::string out;
   for (const auto& [name, values] : sorted)
-    if (name.starts_with("x-amz-")) out += name + ":" + values + "\n";
+    if (name.starts_with("x-amz-") && name != "x-amz-cf-id") out += name + ":" + values + "\n";
   return out;
 }
 
@@ -64,13 +78,30 @@ claim read_v2_claim(const target& where, std::int64_t now_ms) {
   return out;
 }
 
+claim read_v2_header_claim(const http::request& request, std::int64_t now_ms) {
+  const auto text =
+      trimmed(header_text(request, "authorization").substr(std::string_view("AWS").size()));
+  const auto colon = text.rfind(':');
+  if (colon == std::string_view::npos || colon == 0)
+    throw error("InvalidArgument", "Write the Authorization header as AWS AccessKeyId:Signature.");
+  const auto time =
+      v2_time(header_text(request, find_header(request, "x-amz-date") ? "x-amz-date" : "date"));
+  expect_timely(time, now_ms);
+  auto out = read_anonymous_claim(request);
+  out.by = signed_by::header_v2;
+  out.access_key = text.substr(0, colon);
+  out.signature = text.substr(colon + 1);
+  out.time = amz_time(*time);
+  return out;
+}
+
 std::string v2_signature_of(const http::request& request, const target& where,
                             std::string_view secret) {
   auto to_sign = request.method + "\n";
   for (const auto* name : {"content-md5", "content-type"})
     to_sign += find_list(request, name).value_or("") + "\n";
-  to_sign += where.value("Expires") + "\n" + v2_amz_headers(with_query_headers(request, where)) +
-             v2_resource(request, where);
+  to_sign += v2_date_line(request, where) + "\n" +
+             v2_amz_headers(with_query_headers(request, where)) + v2_resource(request, where);
   return crypto::base64(crypto::hmac_sha1(secret, to_sign));
 }
 

@@ -1,4 +1,4 @@
-/// SIGNATURE V2, of presigned URLs only: s3cmd makes no others, nor boto3 unless it is told. Pure.
+/// SIGNATURE V2, in presigned URLs and in the Authorization header. Pure.
 #pragma once
 
 #include "actors/s3_gateway/sigv4.hpp"
@@ -11,6 +11,9 @@ namespace dunlin::s3 {
 
 /// Throws AccessDenied for a URL that is incomplete or has expired.
 claim read_v2_claim(const target& where, std::int64_t now_ms);
+
+/// Throws InvalidArgument, AccessDenied or RequestTimeTooSkewed.
+claim read_v2_header_claim(const http::request& request, std::int64_t now_ms);
 
 std::string v2_signature_of(const http::request& request, const target& where,
                             std::string_view secret);

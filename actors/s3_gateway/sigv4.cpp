@@ -90,18 +90,10 @@ void read_time(claim& out, const http::request& request, std::int64_t now_ms) {
     time = parse_amz_time(trimmed(*amz));
   else if (const auto* date = find_header(request, "date"))
     time = parse_http_time(trimmed(*date));
-  if (!time)
-    throw error("AccessDenied", "AWS authentication requires a valid Date or x-amz-date header");
-  out.time = amz_time(*time);
-  if (out.time.substr(0, 8) != out.date)
+  if (time) out.time = amz_time(*time);
+  if (time && out.time.substr(0, 8) != out.date)
     throw malformed("the date of the Credential does not match that of the request.");
-  if (*time > now_ms + skew_ms_max || *time < now_ms - skew_ms_max) {
-    auto skewed = error("RequestTimeTooSkewed");
-    skewed.details = {{"RequestTime", iso_time(*time)},
-                      {"ServerTime", iso_time(now_ms)},
-                      {"MaxAllowedSkewMilliseconds", std::to_string(skew_ms_max)}};
-    throw skewed;
-  }
+  expect_timely(time, now_ms);
 }
 
 /// Each would be hashed as often as it is named: megabytes for a head of some kilobytes.
@@ -119,6 +111,8 @@ void check_signed_headers(const claim& claimed, const http::request& request) {
   if (!is_signed("host")) missing = "host";
   for (const auto& header : request.headers) {
     const auto name = lower(header.name);
+    // CloudFront adds its id after the client has signed. The payload's hash is signed anyway.
+    if (name == "x-amz-cf-id" || name == "x-amz-content-sha256") continue;
     if (name.rfind("x-amz-", 0) == 0 && !is_signed(name))
       missing += missing.empty() ? name : ", " + name;
   }
@@ -265,6 +259,17 @@ void read_url_time(claim& out, const target& where, std::int64_t now_ms) {
 }
 
 }  // namespace
+
+void expect_timely(std::optional<std::int64_t> time, std::int64_t now_ms) {
+  if (!time)
+    throw error("AccessDenied", "AWS authentication requires a valid Date or x-amz-date header");
+  if (*time <= now_ms + skew_ms_max && *time >= now_ms - skew_ms_max) return;
+  auto skewed = error("RequestTimeTooSkewed");
+  skewed.details = {{"RequestTime", iso_time(*time)},
+                    {"ServerTime", iso_time(now_ms)},
+                    {"MaxAllowedSkewMilliseconds", std::to_string(skew_ms_max)}};
+  throw skewed;
+}
 
 claim read_claim(const http::request& request, const target& where, signed_regions regions,
                  std::int64_t now_ms) {

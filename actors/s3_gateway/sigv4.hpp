@@ -38,6 +38,7 @@ struct claim {
   std::string token{};        ///< of temporary keys
   std::string form_policy{};  ///< what the signature of a form is of
 
+  bool by_header() const { return by == signed_by::header || by == signed_by::header_v2; }
   bool by_form() const { return by == signed_by::form_v4 || by == signed_by::form_v2; }
   bool in_chunks() const { return payload_hash.starts_with("STREAMING-"); }
 };
@@ -66,6 +67,9 @@ claim read_url_claim(const http::request& request, const target& where, signed_r
 /// small `body` itself.
 claim read_iam_claim(const http::request& request, const target& where, signed_regions regions,
                      std::int64_t now_ms, std::string_view body, std::string_view service);
+
+/// Throws AccessDenied without a time, and RequestTimeTooSkewed.
+void expect_timely(std::optional<std::int64_t> time, std::int64_t now_ms);
 
 /// Of a request without a signature: only what it says of its body.
 claim read_anonymous_claim(const http::request& request);

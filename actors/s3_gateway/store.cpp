@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/store.hpp"
 
+#include "actors/s3_gateway/acl/rights.hpp"
 #include "actors/s3_gateway/conditions.hpp"
 #include "actors/s3_gateway/expiry.hpp"
 #include "actors/s3_gateway/object_write.hpp"
@@ -41,6 +42,13 @@ task<void> expect_quota(context& c, std::string upload_id, std::uint32_t part,
   expect_ok(reply.status());
 }
 
+/// Returns whether it added the checksum. Under a client's key it would let others test guesses.
+bool add_default_checksum(byte_source& body, const data_key& key) {
+  if (body.digests.computes_a_checksum() || key.of_the_client()) return false;
+  body.digests.compute(default_checksum);
+  return true;
+}
+
 /// A body as it is stored: encrypted, if there is a key.
 class stored_pieces {
 public:
@@ -56,6 +64,9 @@ public:
     size_ += piece.size();
     co_return piece;
   }
+
+  std::uint64_t size() const { return size_; }
+  std::uint64_t announced_size() const { return body_.least_bytes(); }
 
   /// After its end: fills in what an object and a part have alike.
   template <class Record>
@@ -74,13 +85,18 @@ private:
 };
 
 /// `piece` and all the rest, durable at the write quorum and proven; nothing refers to it yet.
-task<v1::Layout> store_pages(context& c, std::string upload_id, std::string piece,
-                             stored_pieces& rest) {
+task<v1::Layout> store_pages(context& c, std::string upload_id, std::uint32_t part,
+                             std::string piece, stored_pieces& rest) {
   if (piece.empty()) co_return v1::Layout();
-  auto item = item_named(c, std::move(upload_id));
+  auto item = item_named(c, upload_id);
   auto opened = co_await c.world.open_write(std::move(item));
   if (!opened) throw error_of(opened.error());
-  while (!piece.empty()) {
+  for (auto checked = rest.announced_size(); !piece.empty();) {
+    // A body without a length is checked again each time that it has doubled.
+    if (rest.size() > 2 * checked) {
+      checked = rest.size();
+      co_await expect_quota(c, upload_id, part, checked);
+    }
     auto bytes = std::make_shared<const std::string>(std::move(piece));
     auto written = co_await c.world.write(std::move(bytes));
     if (!written) throw error_of(written.error());
@@ -116,6 +132,7 @@ task<std::optional<v1::ObjectRecord>> store_beside_row(context& c, v1::ObjectRec
 
 task<v1::ObjectRecord> name_object(context& c, v1::ObjectRecord record, v1::Precondition wanted) {
   record.set_owner(c.bucket.owner());
+  protect_others_objects(c, wanted);
   v1::Command command;
   auto& put = *command.mutable_put_object();
   put.set_bucket_id(c.bucket.id());
@@ -137,6 +154,7 @@ task<v1::ObjectRecord> store_object(context& c, v1::ObjectRecord record, data_ke
                                     v1::Precondition wanted, byte_source& body) {
   std::string no_upload;
   co_await expect_quota(c, no_upload, 0, body.least_bytes());
+  add_default_checksum(body, key);
   stored_pieces pieces(body, key, key.stored.nonce());
   auto first = co_await pieces.next();
   if (is_small(c, first)) {
@@ -145,7 +163,7 @@ task<v1::ObjectRecord> store_object(context& c, v1::ObjectRecord record, data_ke
     auto stored = co_await store_beside_row(c, record, first, wanted);
     if (stored) co_return std::move(*stored);
   }
-  auto layout = co_await store_pages(c, no_upload, std::move(first), pieces);
+  auto layout = co_await store_pages(c, no_upload, 0, std::move(first), pieces);
   *record.mutable_layout() = std::move(layout);
   pieces.describe(record);
   record = co_await name_object(c, std::move(record), std::move(wanted));
@@ -168,7 +186,8 @@ task<stored_part> store_part(context& c, std::string upload_id, std::uint32_t nu
   expect_ok(found.status());
   const auto& upload = found.upload();
   if (upload.has_checksum()) body.digests.compute(upload.checksum().algorithm());
-  const auto key = open_data_key(c, upload.encryption());
+  const auto key = open_data_key(c, upload.encryption(), "InvalidRequest");
+  const bool unasked = add_default_checksum(body, key);
   stored_part part;
   part.record.set_number(number);
   // Anew for each try: the part that it replaces may have had other bytes.
@@ -176,7 +195,7 @@ task<stored_part> store_part(context& c, std::string upload_id, std::uint32_t nu
   co_await expect_quota(c, upload_id, number, body.least_bytes());
   stored_pieces pieces(body, key, part.record.nonce());
   auto first = co_await pieces.next();
-  auto layout = co_await store_pages(c, upload_id, std::move(first), pieces);
+  auto layout = co_await store_pages(c, upload_id, number, std::move(first), pieces);
   *part.record.mutable_layout() = std::move(layout);
   pieces.describe(part.record);
 
@@ -189,7 +208,7 @@ task<stored_part> store_part(context& c, std::string upload_id, std::uint32_t nu
   auto route = to_bucket(c.bucket.id());
   const auto reply = co_await execute(c, std::move(route), std::move(command));
   expect_ok(reply.status());
-  if (reply.release() < release_of_versions) part.record.clear_checksum();
+  if (unasked || reply.release() < release_of_versions) part.record.clear_checksum();
   add_encryption(part.headers, c, key.stored);
   co_return part;
 }

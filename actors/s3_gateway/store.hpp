@@ -1,6 +1,7 @@
 /// STORE: a body's way to its replicas, and the command that gives it a name.
 #pragma once
 
+#include "actors/s3_gateway/acl/requests.hpp"
 #include "actors/s3_gateway/body.hpp"
 #include "actors/s3_gateway/encryption.hpp"
 #include "actors/s3_gateway/metadata.hpp"
@@ -17,6 +18,7 @@ data_key describe_new(context& c, Record& record) {
   if (const auto retention = retention_in(c.request(), c.world.now_ms()))
     *record.mutable_retention() = *retention;
   record.set_legal_hold(legal_hold_in(c.request()));
+  if (auto acl = acl_of_new_object(c)) *record.mutable_acl() = std::move(*acl);
   auto key = new_data_key(c);
   if (key) *record.mutable_encryption() = key.stored;
   return key;

@@ -78,11 +78,11 @@ std::string target::value(std::string_view name) const {
   return found ? *found : std::string();
 }
 
-target parse_target(std::string_view raw, std::string_view bucket_of_host) {
+target parse_target(std::string_view raw, std::string_view bucket_of_host, plus_in_path plus) {
   if (raw.empty() || raw.front() != '/') throw error("InvalidURI");
   const auto question = std::min(raw.find('?'), raw.size());
   target out;
-  out.path = percent_decode(raw.substr(0, question), false);
+  out.path = percent_decode(raw.substr(0, question), plus == plus_in_path::space);
   if (question < raw.size()) out.parameters = parse_parameters(raw.substr(question + 1));
   out.bucket = bucket_of_host;
   if (out.bucket.empty())
@@ -126,6 +126,14 @@ bool valid_bucket_name(std::string_view name) {
   for (const char c : name)
     if (!alphanumeric(c) && c != '-' && c != '.') return false;
   return name.find("..") == std::string_view::npos && !looks_like_address(name);
+}
+
+bool valid_new_bucket_name(std::string_view name) {
+  for (const auto* prefix : {"xn--", "sthree-", "amzn-s3-demo-"})
+    if (name.starts_with(prefix)) return false;
+  for (const auto* suffix : {"-s3alias", "--ol-s3", ".mrap", "--x-s3", "--table-s3"})
+    if (name.ends_with(suffix)) return false;
+  return valid_bucket_name(name) && name.find(".-") == name.npos && name.find("-.") == name.npos;
 }
 
 const std::string* find_header(const http::request& request, std::string_view name) {

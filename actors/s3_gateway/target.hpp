@@ -30,9 +30,13 @@ struct target {
   std::string value(std::string_view name) const;
 };
 
+/// S3 reads a plus sign in the path as a space.
+enum class plus_in_path : std::uint8_t { space, literal };
+
 /// Path style, unless the Host names a bucket: then the whole path is the key. Throws InvalidURI or
 /// KeyTooLongError. The bucket's name is not judged here.
-target parse_target(std::string_view raw, std::string_view bucket_of_host = {});
+target parse_target(std::string_view raw, std::string_view bucket_of_host = {},
+                    plus_in_path plus = plus_in_path::space);
 
 /// name=value&…, decoded; a plus is a blank. Throws InvalidURI.
 std::vector<parameter> parse_parameters(std::string_view text);
@@ -43,8 +47,10 @@ std::string percent_encode(std::string_view bytes, bool keep_slash);
 /// A decoded path at the address that the client has just used.
 std::string url_of(const http::request& request, std::string_view path);
 
-/// S3's rules for new names; an existing bucket obeys them too.
+/// Whether a bucket can have this name.
 bool valid_bucket_name(std::string_view name);
+/// Also refuses the names that S3 reserves. SDKs treat some of them as other kinds of resource.
+bool valid_new_bucket_name(std::string_view name);
 
 /// The first header of that name, whatever its case; null if absent.
 const std::string* find_header(const http::request& request, std::string_view name);

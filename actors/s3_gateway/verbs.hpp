@@ -22,6 +22,8 @@ task<void> delete_objects(context& c);
 
 task<void> put_object(context& c);
 task<void> get_object(context& c);  // and HEAD
+/// Does the work of get_object, and answers the whole object with `status`.
+task<void> serve_object(context& c, int status);
 task<void> delete_object(context& c);
 
 // In verbs/copy.cpp.
@@ -55,6 +57,8 @@ task<void> set_rules(context& c, std::string bucket_id, v1::BucketRules rules);
 task<v1::BucketRules> rules_of_bucket(context& c);
 
 // In verbs/object_changes.cpp.
+/// Applies the change to the version that the request names, and answers with `status`.
+task<void> change_version(context& c, v1::ChangeObject change, int status);
 task<void> get_object_tags(context& c);
 task<void> put_object_tags(context& c);
 task<void> delete_object_tags(context& c);
@@ -89,13 +93,6 @@ task<void> put_encryption(context& c);
 task<void> get_public_access(context& c);
 task<void> put_public_access(context& c);
 task<void> delete_setting(context& c, v1::BucketSetting::Kind kind);
-
-// In verbs/ownership.cpp. ACLs are of a bucket or an object.
-task<void> get_acl(context& c);
-task<void> put_acl(context& c);
-task<void> get_ownership(context& c);
-task<void> put_ownership(context& c);
-task<void> delete_ownership(context& c);
 
 // In verbs/fixed_settings.cpp. S3 says "nothing set" by an error, or by an empty document.
 task<void> answer_unset(std::string_view code);

@@ -2,6 +2,7 @@
 #include "actors/coordinator/coordinator.hpp"
 #include "actors/management/manage.hpp"
 #include "actors/porter/porter.hpp"
+#include "actors/s3_gateway/acl/grants.hpp"
 #include "actors/s3_gateway/s3_request.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "apps/assembly/node_inspection.hpp"
@@ -17,7 +18,7 @@ namespace {
 
 /// By which names clients may come, besides numeric addresses.
 s3::endpoint_names names_of(const topology::cluster& cluster) {
-  s3::endpoint_names out{cluster.options.s3_domains, {}};
+  s3::endpoint_names out{cluster.options.s3_domains, {}, cluster.options.website_domains};
   const auto add = [&](const topology::endpoint& at) { out.nodes.push_back(s3::lower(at.host)); };
   for (const auto& node : cluster.nodes) {
     for (const auto& at : {node.control, node.bulk, node.admin})
@@ -37,6 +38,11 @@ s3_gateway_options gateway_options(const node_context& of) {
   options.protocol.names = names_of(of.cluster);
   options.protocol.object_bytes_max = file.object_bytes_max;
   options.protocol.piece_bytes = file.page_bytes;
+  options.protocol.ownership = s3::ownership_named(file.object_ownership).value();
+  options.protocol.signature_v2 = file.signature_v2;
+  options.protocol.lifecycle_day = file.lifecycle_day;
+  for (const auto& proxy : file.trusted_proxies)
+    options.trusted_proxies.push_back(policy::network_of(proxy).value());
   // Partitions agree on a release among their voters, but every access node must be able to read.
   // Nothing has moved before all were upgraded; and who has been removed greets nobody.
   options.protocol.small_bytes = [links = of.links, map = of.map, bytes = file.small_bytes] {
@@ -111,10 +117,12 @@ access_part start_access(const node_context& of, const partition_router_actor& r
       std::make_shared<request_gate>(of.cluster.options.requests_max, refuse_s3_request);
   access.start = [s3 = start_requests(of, caches, services::s3, std::move(parts)),
                   iam = start_requests(of, caches, services::management, std::move(managing)),
-                  actors = of.actors,
+                  names = names_of(of.cluster), actors = of.actors,
                   book = of.ports.book](caf::local_actor& parent, http::exchange_ptr exchange) {
     show_request(*actors, book.get(), exchange->request());
-    const bool manages = iam::is_management_request(exchange->request());
+    const bool manages =
+        iam::is_management_request(exchange->request()) &&
+        !s3::read_host(s3::header_text(exchange->request(), "host"), names).website;
     return (manages ? iam : s3)(parent, std::move(exchange));
   };
   access.refuse = refuse_s3_request;

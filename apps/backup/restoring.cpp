@@ -67,6 +67,14 @@ void write_anew(const reviver& by, v1::SavedVersion version, const std::string& 
   by.revive(std::move(version), true);
 }
 
+/// Returns whether the bucket had the setting.
+bool drop_setting(v1::BucketRecord& bucket, v1::BucketSetting::Kind kind) {
+  const auto found = std::ranges::find(bucket.settings(), kind, &v1::BucketSetting::kind);
+  if (found == bucket.settings().end()) return false;
+  bucket.mutable_settings()->erase(found);
+  return true;
+}
+
 class restorer {
 public:
   restorer(surroundings& in, const restore_source& source)
@@ -237,13 +245,12 @@ private:
           fmt::format("{} gets no policy: that of {} names the other bucket", as, record.name()));
       record.clear_policy();
       record.clear_policy_for_anybody();
+      if (drop_setting(record, v1::BucketSetting::ACLS))
+        in_.tell(as + " has ACLs switched off, because that policy may have limited them");
     }
     record.set_name(as);
     record.set_region(read_map(in_).region());
-    auto& settings = *record.mutable_settings();
-    settings.erase(std::remove_if(settings.begin(), settings.end(),
-                                  [](auto& one) { return one.kind() == one.LIFECYCLE; }),
-                   settings.end());
+    drop_setting(record, v1::BucketSetting::LIFECYCLE);
     *command.mutable_revival()->mutable_bucket() = record;
     revive_at_root(command, doing);
     return record.id();

@@ -11,7 +11,7 @@ namespace dunlin {
 
 namespace {
 
-constexpr std::array<std::string_view, 60> names = {
+constexpr std::array<std::string_view, 62> names = {
     "none",
     "old_term_commit_by_counting",
     "answer_before_fsync",
@@ -72,6 +72,8 @@ constexpr std::array<std::string_view, 60> names = {
     "former_ca_dropped_early",
     "coming_taken_unfilled",
     "former_token_refused",
+    "public_acl_not_ignored",
+    "acl_denied_by_a_cache",
 };
 
 bug chosen() {

@@ -70,6 +70,8 @@ enum class bug : std::uint8_t {
   former_ca_dropped_early,
   coming_taken_unfilled,
   former_token_refused,
+  public_acl_not_ignored,
+  acl_denied_by_a_cache,
 };
 
 #ifdef DUNLIN_PLANTED

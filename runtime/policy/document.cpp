@@ -105,12 +105,13 @@ static verdict judge(const std::vector<document_ptr>& all, const question& asked
 
 bool forbids(const grounds& on, const question& asked) {
   return judge(on.policies, asked) == verdict::denied ||
+         judge(on.denials, asked) == verdict::denied ||
          (on.limits && judge(*on.limits, asked) != verdict::allowed);
 }
 
 bool may(const grounds& on, const question& asked) {
   const auto said = judge(on.policies, asked);
-  if (said == verdict::denied) return false;
+  if (said == verdict::denied || judge(on.denials, asked) == verdict::denied) return false;
   if (on.limits && judge(*on.limits, asked) != verdict::allowed) return false;
   return on.root || on.owner || said == verdict::allowed;
 }

@@ -96,6 +96,7 @@ struct grounds {
   std::vector<document_ptr> policies;  ///< of the user and of the bucket, in any order
   /// Of a session that was given policies: what none of them allows it may not.
   std::optional<std::vector<document_ptr>> limits{};
+  std::vector<document_ptr> denials{};  ///< policies of which only the Deny statements count
 };
 
 /// Whether a denial or a session's limits rule it out, whatever else may grant it.

@@ -50,7 +50,7 @@ bool keeps_its_bytes(const context& c, const copy_source& source, const v1::Obje
   const auto& [before, after] = std::tie(source.record().encryption(), copy.encryption());
   return source.record().has_encryption() == copy.has_encryption() &&
          before.sealed_by() == after.sealed_by() && !source.key().of_the_client() &&
-         !copy.has_retention() && copy.legal_hold() == v1::HOLD_UNSET &&
+         !c.replaces_only_judged && !copy.has_retention() && copy.legal_hold() == v1::HOLD_UNSET &&
          !find_header(c.request(), "x-amz-checksum-algorithm") &&
          !find_setting(c.bucket, v1::BucketSetting::VERSIONS);
 }
@@ -63,6 +63,7 @@ task<bool> copy_in_place(context& c, const copy_source& source, const v1::Object
   change.set_bucket_id(c.bucket.id());
   change.set_key(c.where.key);
   *change.mutable_precondition() = wanted;
+  if (copy.has_acl() || source.record().has_acl()) *change.mutable_acl() = copy.acl();
   *change.mutable_tags()->mutable_all() = copy.tags();
   *change.mutable_metadata()->mutable_content_headers() = copy.content_headers();
   *change.mutable_metadata()->mutable_user_metadata() = copy.user_metadata();
@@ -124,7 +125,7 @@ task<void> copy_object(context& c) {
   co_await source.open();
   if (!new_tags) co_await take_tags(c, source, copy);
   if (!new_metadata) {
-    *copy.mutable_content_headers() = source.record().content_headers();
+    copy_content_headers(source.record(), copy);
     *copy.mutable_user_metadata() = source.record().user_metadata();
   }
   // With a version it is how people restore that.
@@ -134,7 +135,7 @@ task<void> copy_object(context& c) {
     co_return;
   }
   if (!new_metadata && !names_encryption(c.request()) &&
-      !find_header(c.request(), "x-amz-storage-class") &&
+      !find_header(c.request(), "x-amz-storage-class") && !redirect_location(copy) &&
       !find_header(c.request(), "x-amz-checksum-algorithm"))
     throw error("InvalidRequest",
                 "A copy of an object onto itself must change something: send "

@@ -1,4 +1,5 @@
 #include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/acl/requests.hpp"
 #include "actors/s3_gateway/body.hpp"
 #include "actors/s3_gateway/bucket_write.hpp"
 #include "actors/s3_gateway/regions.hpp"
@@ -93,10 +94,10 @@ task<bool> win_name(context& c, v1::BucketRecord bucket) {
 }  // namespace
 
 task<void> create_bucket(context& c) {
-  if (!valid_bucket_name(c.where.bucket)) throw error("InvalidBucketName");
+  if (!valid_new_bucket_name(c.where.bucket)) throw error("InvalidBucketName");
   const auto& region = c.world.options().region;
   v1::TagSet tags;
-  if (c.request().content_length.value_or(0) > 0) {
+  if (c.request().content_length != 0u) {
     const auto body = co_await read_all(c, configuration_bytes_max);
     tags = read_configuration(c, body);
   } else {
@@ -111,7 +112,9 @@ task<void> create_bucket(context& c) {
   body.set_region(region);
   if (!tags.tags().empty()) co_await add_tags(c, tags, body);
   if (wants_lock(c.request())) co_await add_lock(c, body);
-  const bool plain = body.settings().empty();
+  const auto ownership = ownership_named(header_text(c.request(), "x-amz-object-ownership"));
+  const bool plain = body.settings().empty() && !asks_for_grants(c.request());
+  co_await add_acls(c, body);
   const auto reply = co_await execute_on_bucket(c, std::move(command));
   const auto state = reply.bucket().state();
   bool taken = state == v1::BucketRecord::ELSEWHERE || state == v1::BucketRecord::DISPUTED;
@@ -126,7 +129,10 @@ task<void> create_bucket(context& c) {
                       reply.bucket().owner() == c.user);
   // As S3 does it in us-east-1: making the account's bucket again is no error there, so a retry
   // after a lost answer succeeds. But who has asked for a lock must not believe that it has one.
-  if (there && !(plain && region == "us-east-1")) throw error("BucketAlreadyOwnedByYou");
+  const bool same_ownership =
+      !ownership || ownership == acls_of(reply.bucket()).value_or(v1::BucketAcls()).ownership();
+  if (there && !(plain && same_ownership && region == "us-east-1"))
+    throw error("BucketAlreadyOwnedByYou");
   if (!there) expect_ok(reply.status());
   std::vector<http::header> headers;
   headers.push_back({"Location", "/" + c.where.bucket});

@@ -1,4 +1,5 @@
 #include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/acl/rights.hpp"
 #include "actors/s3_gateway/conditions.hpp"
 #include "actors/s3_gateway/removal.hpp"
 #include "actors/s3_gateway/verbs.hpp"
@@ -16,6 +17,7 @@ task<std::optional<std::vector<v1::Removal>>> remove_one(context& c, removal_wis
   bool bypass = false;
   if (wish.has_version()) bypass = co_await bypasses_governance(c);
   wish.set_bypass_governance(bypass);
+  if (c.replaces_only_judged) protect_others_objects(c, *wish.mutable_precondition());
   const std::vector<removal_wish> one(1, std::move(wish));
   auto done = co_await remove_all(c, one);
   co_return done;

@@ -36,7 +36,13 @@ task<extract> extract_of(context& c, const v1::ObjectRecord& record) {
   const auto number = static_cast<int>(part_number_of(c.where));
   if (find_header(c.request(), "range"))
     throw error("InvalidRequest", "Give either Range or partNumber.");
-  if (number > 1 && number > record.parts_size()) throw error("InvalidPartNumber");
+  if (number > 1 && number > record.parts_size()) {
+    auto beyond = error("InvalidPartNumber");
+    beyond.details.emplace_back("PartNumberRequested", std::to_string(number));
+    beyond.details.emplace_back("ActualPartCount",
+                                std::to_string(std::max(record.parts_size(), 1)));
+    throw beyond;
+  }
   out = {byte_range{0, record.size()}, record.checksum()};
   if (record.parts().empty()) co_return out;
   part_cursor parts(c, record);
@@ -68,14 +74,20 @@ task<void> add_tags_and_lock(context& c, const v1::ObjectRecord& record,
 
 void check_wishes(const context& c) {
   if (find_header(c.request(), "x-amz-server-side-encryption"))
-    throw error("InvalidArgument", "x-amz-server-side-encryption is for writes: leave it out.");
+    throw invalid_argument("x-amz-server-side-encryption",
+                           header_text(c.request(), "x-amz-server-side-encryption"),
+                           "x-amz-server-side-encryption is for writes: leave it out.");
   if (!c.anonymous()) return;
   for (const auto& one : c.where.parameters)
     if (one.name.starts_with("response-"))
       throw error("InvalidRequest", "Only signed requests can choose the headers of their answer.");
 }
 
-task<void> send_object(context& c, const v1::ObjectRecord& record) {
+task<void> send_object(context& c, const v1::ObjectRecord& record, int whole_status) {
+  if (const auto* to = c.host.website ? redirect_location(record) : nullptr) {
+    co_await answer_redirect(c, 301, *to);
+    co_return;
+  }
   auto key = open_data_key(c, record.encryption());
   auto headers = object_headers(record, c.where);
   switch (judge_read(c.request(), record.etag(), record.modified_ms())) {
@@ -97,7 +109,7 @@ task<void> send_object(context& c, const v1::ObjectRecord& record) {
   co_await add_tags_and_lock(c, record, headers);
   const auto range = wanted.range.value_or(byte_range{0, record.size()});
   // Content-Range cannot say an empty part.
-  const int status = wanted.range && range.length > 0 ? 206 : 200;
+  const int status = wanted.range && range.length > 0 ? 206 : whole_status;
   if (status == 206)
     headers.push_back({"Content-Range", "bytes " + std::to_string(range.offset) + "-" +
                                             std::to_string(range.offset + range.length - 1) + "/" +
@@ -121,18 +133,22 @@ task<void> send_object(context& c, const v1::ObjectRecord& record) {
 
 }  // namespace
 
+task<void> get_object(context& c) {
+  check_wishes(c);
+  return serve_object(c, 200);
+}
+
 // A record from the cache may be as old as the bound: what it makes fail is tried once more with
 // what the leader says. And a replaced object's pages are freed after a grace; its successor has
 // new ones (decision 18).
-task<void> get_object(context& c) {
-  check_wishes(c);
+task<void> serve_object(context& c, int status) {
   bool confirmed = false;
   for (int attempt = 1;; ++attempt) {
     const auto said = co_await resolve_object(c, confirmed);
     std::optional<failure> failed;
     bool gone = false;
     try {
-      co_await send_object(c, said.record->object());
+      co_await send_object(c, said.record->object(), status);
     } catch (const unreadable& again) {
       gone = again.why == ec::not_found || again.why == ec::damaged;
       failed = error_of(again.why);
@@ -144,6 +160,11 @@ task<void> get_object(context& c) {
     if (c.answered || !may_differ || attempt == 2) throw std::move(*failed);
     DUNLIN_REACHED("gateway.object_resolved_again");
     confirmed = true;
+    if (!c.judged) continue;
+    // The newer record may have other tags or another ACL.
+    co_await pin_object(c);
+    std::vector<permission> wanted(1, permission_of(*c.what, c.where));
+    co_await expect_rights(c, std::move(wanted));
   }
 }
 

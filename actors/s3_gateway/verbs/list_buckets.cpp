@@ -1,3 +1,4 @@
+#include "actors/s3_gateway/acl/grants.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
@@ -35,10 +36,7 @@ task<void> list_buckets(context& c) {
   co_await ask_home(c);                                     // else as last known
   xml_writer xml;
   xml.open_root("ListAllMyBucketsResult");
-  xml.open("Owner");
-  xml.text("ID", account_owner);
-  xml.text("DisplayName", account_owner);
-  xml.close();
+  write_owner(xml, "Owner", std::string(account_owner));
   xml.open("Buckets");
   bool more = true;
   std::uint64_t listed = 0;

@@ -1,3 +1,4 @@
+#include "actors/s3_gateway/acl/requests.hpp"
 #include "actors/s3_gateway/checksum.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/times.hpp"
@@ -47,9 +48,7 @@ wish read_wish(const target& where) {
   }
   out.owners = where.value("fetch-owner") == "true";
   const auto* token = where.find("continuation-token");
-  if (token && token->empty())
-    throw error("InvalidArgument", "The continuation token provided is incorrect");
-  out.after = token ? read_token(*token) : position_of(where, "start-after");
+  out.after = token && !token->empty() ? read_token(*token) : position_of(where, "start-after");
   return out;
 }
 
@@ -109,8 +108,11 @@ std::string document_of(const context& c, const wish& w, const v1::QueryReply& r
   if (w.url) xml.text("EncodingType", "url");
   xml.boolean("IsTruncated", reply.truncated());
   write_position(xml, w, c.where, reply);
+  const bool has_acls = acls_of(c.bucket).has_value();
   for (const auto& object : reply.objects())
-    write_object(xml, object, c.bucket.owner(), w);
+    write_object(xml, object,
+                 has_acls && !object.acl_owner().empty() ? object.acl_owner() : c.bucket.owner(),
+                 w);
   write_prefixes(xml, reply.common_prefixes(), w.url);
   xml.close();
   return xml.take();

@@ -1,3 +1,4 @@
+#include "actors/s3_gateway/acl/grants.hpp"
 #include "actors/s3_gateway/checksum.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/times.hpp"

@@ -23,6 +23,22 @@ task<void> expect_right_with(context& c, further_facts facts) {
   return expect_rights(c, std::move(wanted));
 }
 
+task<void> answer_detail(context& c, const v1::ObjectRecord& of, xml_writer& xml) {
+  xml.close();
+  std::vector<http::header> headers;
+  add_version_id(headers, c, of.version());
+  return answer_xml(c, xml.take(), std::move(headers));
+}
+
+/// Why a version has no retention or hold.
+task<failure> no_lock(context& c) {
+  const auto rules = co_await rules_of_bucket(c);
+  co_return rules.has_lock() ? error("NoSuchObjectLockConfiguration")
+                             : error_of(v1::CommandReply::BUCKET_STATE);
+}
+
+}  // namespace
+
 task<void> change_version(context& c, v1::ChangeObject change, int status) {
   change.set_bucket_id(c.bucket.id());
   change.set_key(c.where.key);
@@ -41,22 +57,6 @@ task<void> change_version(context& c, v1::ChangeObject change, int status) {
   add_version_id(headers, c, reply.version());
   co_await answer(c, status, std::move(headers), std::string());
 }
-
-task<void> answer_detail(context& c, const v1::ObjectRecord& of, xml_writer& xml) {
-  xml.close();
-  std::vector<http::header> headers;
-  add_version_id(headers, c, of.version());
-  return answer_xml(c, xml.take(), std::move(headers));
-}
-
-/// Why a version has no retention or hold.
-task<failure> no_lock(context& c) {
-  const auto rules = co_await rules_of_bucket(c);
-  co_return rules.has_lock() ? error("NoSuchObjectLockConfiguration")
-                             : error_of(v1::CommandReply::BUCKET_STATE);
-}
-
-}  // namespace
 
 task<void> get_object_tags(context& c) {
   const auto found = co_await resolve_object(c, false);

@@ -1,5 +1,6 @@
 /// A browser's form. Once its fields are read and proven it is a PutObject with these for headers.
 #include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/acl/requests.hpp"
 #include "actors/s3_gateway/documents.hpp"
 #include "actors/s3_gateway/form_policy.hpp"
 #include "actors/s3_gateway/header_guard.hpp"
@@ -174,6 +175,7 @@ task<void> post_object(context& c) {
     file.allowed = judge_form(form, c.where.bucket, c.world.now_ms());
   }
   file.allowed.most = std::min(file.allowed.most, c.world.options().object_bytes_max);
+  if (may_refuse_acl(c)) co_await confirm_bucket(c);
   auto wanted = permissions_of(c);
   co_await expect_rights(c, std::move(wanted));
   file.digests.expect_md5(c.request());
