@@ -1,20 +1,20 @@
 dunlin_library(raft
-  SOURCES raft_core.cpp raft_election.cpp raft_lease.cpp raft_log.cpp raft_members.cpp raft_progress.cpp raft_reads.cpp raft_regroup.cpp raft_replication.cpp raft_roster.cpp raft_snapshots.cpp
+  SOURCES raft/raft_core.cpp raft/raft_election.cpp raft/raft_lease.cpp raft/raft_log.cpp raft/raft_members.cpp raft/raft_progress.cpp raft/raft_reads.cpp raft/raft_regroup.cpp raft/raft_replication.cpp raft/raft_roster.cpp raft/raft_snapshots.cpp
   LINK dunlin::vocabulary dunlin::planted)
 
 # For tests and the testkit: no node asks it.
-dunlin_library(raft_invariants SOURCES raft_invariants.cpp LINK dunlin::raft)
+dunlin_library(raft_invariants SOURCES raft/raft_invariants.cpp LINK dunlin::raft)
 
 add_subdirectory(machine)
 
 dunlin_library(announcer_core
-  SOURCES announcer_core.cpp change_memory.cpp gathered_updates.cpp queue_selection.cpp
+  SOURCES announcer/announcer_core.cpp announcer/change_memory.cpp announcer/gathered_updates.cpp announcer/queue_selection.cpp
   LINK dunlin::vocabulary dunlin::protocol)
 
 dunlin_library(leader_core
-  SOURCES group_clock.cpp state_comparison.cpp
+  SOURCES leader/group_clock.cpp leader/state_comparison.cpp
   LINK dunlin::vocabulary dunlin::planted dunlin::protocol)
 
 dunlin_library(partition
-  SOURCES announcer.cpp announcer_figures.cpp body_salvage.cpp leader_desk.cpp leader_duties.cpp leader_rows.cpp log_writer.cpp partition_leader.cpp partition_replica.cpp raft_codec.cpp replica_announcing.cpp replica_applying.cpp replica_disk.cpp replica_leading.cpp replica_mending.cpp replica_moving.cpp replica_snapshots.cpp replica_turns.cpp state_files.cpp state_keeper.cpp
-  LINK dunlin::raft dunlin::partition_machine dunlin::announcer_core dunlin::leader_core dunlin::messages dunlin::observe dunlin::disk dunlin::crypto dunlin::scheduling ALONE log_writer.cpp partition_leader.cpp)
+  SOURCES announcer/announcer.cpp announcer/announcer_figures.cpp replica/body_salvage.cpp leader/leader_desk.cpp leader/leader_duties.cpp leader/leader_rows.cpp replica/log_writer.cpp leader/partition_leader.cpp replica/partition_replica.cpp raft/raft_codec.cpp replica/replica_announcing.cpp replica/replica_applying.cpp replica/replica_disk.cpp replica/replica_leading.cpp replica/replica_mending.cpp replica/replica_moving.cpp replica/replica_snapshots.cpp replica/replica_turns.cpp replica/state_files.cpp replica/state_keeper.cpp
+  LINK dunlin::raft dunlin::partition_machine dunlin::announcer_core dunlin::leader_core dunlin::messages dunlin::observe dunlin::disk dunlin::crypto dunlin::scheduling ALONE replica/log_writer.cpp leader/partition_leader.cpp)

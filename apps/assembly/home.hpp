@@ -1,7 +1,7 @@
 /// HOME: what the disk of a database node says of where it belongs, found before any role starts.
 #pragma once
 
-#include "actors/partition/raft_types.hpp"
+#include "actors/partition/raft/raft_types.hpp"
 #include "apps/assembly/layout.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/disk/wal/wal.hpp"
@@ -10,7 +10,7 @@
 
 namespace dunlin::assembly {
 
-/// Which life of this node's disk the log belongs to (actors/partition/raft_roster.hpp).
+/// Which life of this node's disk the log belongs to (actors/partition/raft/raft_roster.hpp).
 struct log_life {
   raft::life_t number = 0;  ///< 0: the log is older than lives
   bool founding = false;    ///< it began with the cluster

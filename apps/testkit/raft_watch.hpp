@@ -2,8 +2,8 @@
 /// of every replica (Q1, U4).
 #pragma once
 
-#include "actors/partition/raft_core.hpp"
-#include "actors/partition/raft_invariants.hpp"
+#include "actors/partition/raft/raft_core.hpp"
+#include "actors/partition/raft/raft_invariants.hpp"
 
 #include <map>
 #include <set>

@@ -1,5 +1,5 @@
 // The verbs of a virtual cluster that concern one machine: pauses, clocks, disks; and the trace.
-#include "actors/partition/state_keeper.hpp"
+#include "actors/partition/replica/state_keeper.hpp"
 #include "apps/testkit/node_clock.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
 #include "messages/collector.hpp"

@@ -8,7 +8,7 @@
 #include "actors/cache_update/cache_subscriber.hpp"
 #include "actors/message_queue/message_queue.hpp"
 #include "actors/near_cache/near_cache.hpp"
-#include "actors/partition/announcer.hpp"
+#include "actors/partition/announcer/announcer.hpp"
 #include "apps/testkit/lookup_watch.hpp"
 #include "tests/support/sources.hpp"
 #include "tests/support/virtual_system.hpp"

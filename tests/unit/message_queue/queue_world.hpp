@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/message_queue/message_queue.hpp"
-#include "actors/partition/log_writer.hpp"
+#include "actors/partition/replica/log_writer.hpp"
 #include "messages/error.hpp"
 #include "runtime/simulation/sim_disk.hpp"
 #include "tests/support/sources.hpp"

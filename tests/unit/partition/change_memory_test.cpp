@@ -1,4 +1,4 @@
-#include "actors/partition/change_memory.hpp"
+#include "actors/partition/announcer/change_memory.hpp"
 
 #include <gtest/gtest.h>
 

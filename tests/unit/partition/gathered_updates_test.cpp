@@ -1,5 +1,5 @@
 /// Many changes in one enqueue instruction (Q7, Q11, Q12).
-#include "actors/partition/gathered_updates.hpp"
+#include "actors/partition/announcer/gathered_updates.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "actors/partition/group_clock.hpp"
+#include "actors/partition/leader/group_clock.hpp"
 
 #include <gtest/gtest.h>
 

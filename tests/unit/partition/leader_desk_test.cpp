@@ -1,4 +1,4 @@
-#include "actors/partition/leader_desk.hpp"
+#include "actors/partition/leader/leader_desk.hpp"
 
 #include <gmock/gmock.h>
 

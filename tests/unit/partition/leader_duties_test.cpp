@@ -1,6 +1,6 @@
 // What a leader does for its group by itself: releases, time, rows that differ.
+#include "actors/partition/leader/partition_leader.hpp"
 #include "actors/partition/machine/partition_machine.hpp"
-#include "actors/partition/partition_leader.hpp"
 #include "messages/error.hpp"
 #include "tests/support/sources.hpp"
 #include "tests/support/virtual_system.hpp"

@@ -1,4 +1,4 @@
-#include "actors/partition/log_writer.hpp"
+#include "actors/partition/replica/log_writer.hpp"
 
 #include "messages/error.hpp"
 #include "runtime/simulation/sim_disk.hpp"

@@ -1,4 +1,4 @@
-#include "actors/partition/partition_leader.hpp"
+#include "actors/partition/leader/partition_leader.hpp"
 
 #include "messages/error.hpp"
 #include "tests/support/sources.hpp"

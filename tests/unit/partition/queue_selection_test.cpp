@@ -1,5 +1,5 @@
 /// Which queue a change goes to (Q7).
-#include "actors/partition/queue_selection.hpp"
+#include "actors/partition/announcer/queue_selection.hpp"
 
 #include "tests/support/sources.hpp"
 

@@ -1,4 +1,4 @@
-#include "actors/partition/raft_codec.hpp"
+#include "actors/partition/raft/raft_codec.hpp"
 
 #include <gtest/gtest.h>
 

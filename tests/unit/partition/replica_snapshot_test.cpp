@@ -1,5 +1,5 @@
 // A replica that needs what the others' logs have forgotten (Q1, decision 9).
-#include "actors/partition/raft_codec.hpp"
+#include "actors/partition/raft/raft_codec.hpp"
 #include "tests/unit/partition/replica_world.hpp"
 
 #include <gmock/gmock.h>

@@ -2,8 +2,8 @@
 /// disks, virtual time, and a network of relays that a test cuts. Raft's invariants are watched.
 #pragma once
 
-#include "actors/partition/partition_replica.hpp"
-#include "actors/partition/raft_invariants.hpp"
+#include "actors/partition/raft/raft_invariants.hpp"
+#include "actors/partition/replica/partition_replica.hpp"
 #include "messages/error.hpp"
 #include "runtime/simulation/sim_disk.hpp"
 #include "tests/support/sources.hpp"

@@ -1,4 +1,4 @@
-#include "actors/partition/state_comparison.hpp"
+#include "actors/partition/leader/state_comparison.hpp"
 
 #include <gtest/gtest.h>
 

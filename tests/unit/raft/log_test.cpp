@@ -1,4 +1,4 @@
-#include "actors/partition/raft_log.hpp"
+#include "actors/partition/raft/raft_log.hpp"
 
 #include <gmock/gmock.h>
 

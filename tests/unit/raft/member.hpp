@@ -2,8 +2,8 @@
 /// that remembers what it applied.
 #pragma once
 
-#include "actors/partition/raft_core.hpp"
-#include "actors/partition/raft_invariants.hpp"
+#include "actors/partition/raft/raft_core.hpp"
+#include "actors/partition/raft/raft_invariants.hpp"
 
 #include <deque>
 #include <functional>

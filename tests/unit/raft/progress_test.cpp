@@ -1,4 +1,4 @@
-#include "actors/partition/raft_progress.hpp"
+#include "actors/partition/raft/raft_progress.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "actors/partition/raft_core.hpp"
+#include "actors/partition/raft/raft_core.hpp"
 #include "apps/assembly/process_ports.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/scheduling/frugal_scheduler.hpp"

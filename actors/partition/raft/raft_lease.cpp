@@ -1,0 +1,54 @@
+// Leases: a majority that has promised to elect nobody for a while spares reads their round of
+// heartbeats (docs/decisions/0026).
+#include "actors/partition/raft/raft_core.hpp"
+
+#include <algorithm>
+
+namespace dunlin::raft {
+
+namespace {
+
+/// Of every replica, whatever its options say: one that starts does not know what they said before.
+/// Never to be made shorter by a release.
+constexpr lease_time promise_max = std::chrono::milliseconds(800);
+
+/// A follower's clock may run so many times as fast as its leader's.
+constexpr int rate_ratio_max = 2;
+
+}  // namespace
+
+// No promise leaves before a term is stored.
+void raft_core::keep_former_promise() {
+  if (config_.clock && hard_.term > 0 && !is_alone())
+    promised_until_ = config_.clock() + promise_max;
+}
+
+void raft_core::ask_for_lease(message& heartbeat) const {
+  if (asks_for_lease_ && config_.clock) heartbeat.lease_from = config_.clock();
+}
+
+void raft_core::promise_lease(const message& heartbeat, message& reply) {
+  if (heartbeat.lease_from <= lease_time{} || !config_.clock) return;
+  reply.lease_from = heartbeat.lease_from;
+  reply.promise = std::min(config_.promise, promise_max);
+  promised_until_ = std::max(promised_until_, config_.clock() + reply.promise);
+}
+
+bool raft_core::is_promised() const { return config_.clock && config_.clock() < promised_until_; }
+
+// Counted from when the heartbeat left: nobody knows how long it and its answer were under way.
+void raft_core::take_promise(const message& reply, progress& peer) const {
+  if (reply.promise <= lease_time{} || !config_.clock || reply.lease_from > config_.clock()) return;
+  const auto holds = std::min(reply.promise, promise_max) / rate_ratio_max;
+  peer.lease_until = std::max(peer.lease_until, reply.lease_from + holds);
+}
+
+// Who is told to campaign gets votes in spite of promises, and may be told at any later time.
+bool raft_core::has_lease() const {
+  if (!asks_for_lease_ || !config_.clock || !may_read() || handed_over_in_ == hard_.term)
+    return false;
+  const auto now = config_.clock();
+  return is_quorum_with([&](const progress& peer) { return now < peer.lease_until; });
+}
+
+}  // namespace dunlin::raft

@@ -1,0 +1,123 @@
+// What a replica does for clients while it leads: it keeps a leader, proposes and answers.
+#include "actors/partition/replica/replica_turns.hpp"
+
+#include "messages/error.hpp"
+#include "runtime/observe/log.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace dunlin {
+
+void replica_turns::follow_role() {
+  const auto leads = core_->leads();
+  if (leader_ && (!leads || led_term_ != core_->term())) {
+    log::info("partition.leadership_lost", {{"partition", options_.id}, {"term", led_term_}});
+    self_->send(leader_, leadership_lost{core_->leader()});
+    leader_ = nullptr;
+    stop_announcing();
+    proposals_.clear();
+    forget_comers();
+  }
+  // Elected while its state is being replaced, it takes office in the turn after that.
+  if (!leads || leader_ || installing_) return;
+  led_term_ = core_->term();
+  step_aside_next_ = now() + step_aside_wait_;
+  log::info("partition.leader_elected", {{"partition", options_.id}, {"term", led_term_}});
+  leader_options options;
+  options.partition = options_.id;
+  options.term = led_term_;
+  options.replica = self_;
+  options.clock = options_.clock;
+  options.limits.bytes_max = options_.entry_bytes_max;
+  options.client_lifetime = options_.client_lifetime;
+  options.self = options_.self;
+  options.peers = peers_of(led_voters_ = core_->voters());
+  options.board = options_.board;
+  if (options_.compare_interval.count() > 0) options.comparing.interval = options_.compare_interval;
+  options.comparing.bytes_max =
+      std::min<std::size_t>(options.comparing.bytes_max, options_.entry_bytes_max / 2);
+  leader_ = self_->spawn<caf::linked>(partition_leader, std::move(options));
+  start_announcing();
+  if (options_.took_office) options_.took_office(leader_, announcer_);
+}
+
+caf::result<v1::CommandReply> replica_turns::on_command(const v1::PartitionCommand& wish) {
+  if (!leader_) return make_error(ec::not_leader, core_->leader());
+  if (full()) {
+    // While another takes over, a router had better wait for it than give up.
+    const auto moving = !core_->transfer_target().empty();
+    return make_error(moving ? ec::unavailable : ec::disk_full, "no room on disk");
+  }
+  // As before release 4: its sender writes pages instead, for which other disks may have room.
+  if (!take_room_for_body(wish.command()))
+    return make_error(ec::unsupported, "no room for small bodies");
+  requests_.add(wish.command());
+  return self_->delegate(leader_, wish);
+}
+
+void replica_turns::on_propose(const propose_round& wish) {
+  auto refuse = [&](ec reason) {
+    // A leader of an older term is being told that it is over, which answers its requests.
+    if (leader_ && wish.term == led_term_) self_->send(leader_, round_refused{wish.round, reason});
+  };
+  if (wish.term != core_->term()) return refuse(ec::not_leader);
+  if (!wish.only_for.empty() && !is_read_only_by(wish.only_for)) return refuse(ec::unavailable);
+  const auto at = core_->propose(wish.batch);
+  if (!at) return refuse(at.error());
+  proposals_[at->index] = {at->term, wish.round};
+  turn();
+}
+
+void replica_turns::answer_applied(const raft::entry& e, std::vector<v1::CommandReply> replies) {
+  const auto found = proposals_.find(e.index);
+  if (found == proposals_.end()) return;
+  const auto ours = found->second;
+  proposals_.erase(found);
+  // Another term's entry in its place: the leader of that term has been told that it is over.
+  if (leader_ && ours.term == e.term && ours.term == led_term_)
+    self_->send(leader_, round_applied{ours.round, std::move(replies)});
+}
+
+caf::result<v1::QueryReply> replica_turns::on_query(const v1::PartitionQuery& wish) {
+  if (wish.has_get_body()) {
+    auto reply = look_up(wish);
+    if (!reply) return make_error(reply.error());
+    return std::move(*reply);
+  }
+  const auto id = core_->read();
+  if (!id) return make_error(id.error(), core_->leader());
+  auto promise = self_->make_response_promise<v1::QueryReply>();
+  reads_.add(*id, {promise, wish});
+  turn();
+  return promise;
+}
+
+void replica_turns::answer_reads(const raft::ready& work) {
+  for (const auto id : work.reads_failed)
+    reads_.fail(id, make_error(ec::not_leader, core_->leader()));
+  for (const auto& done : work.reads)
+    reads_.on_confirmed(done.id, done.index);
+  while (auto one = reads_.take_due(core_->applied()))
+    answer(*one);
+}
+
+void replica_turns::answer(waiting_reads::read& one) {
+  if (is_of_a_client(one.query)) requests_.add(one.query);
+  if (options_.looked_up) options_.looked_up(one.query);
+  if (one.query.weigh().by_use()) {
+    one.promise.deliver(machine_->weigh(requests_.items()));
+    return;
+  }
+  auto reply = one.query.has_get_change_age() ? change_age(one.query.get_change_age())
+                                              : machine_->answer(one.query);
+  if (reply.status() == v1::CommandReply::BODY_DAMAGED)
+    return mend_and_answer(reply.damaged_row(), std::move(one));
+  // A map from before layouts were kept does not say who votes here.
+  if (reply.cluster_map().epoch() > 0 && reply.cluster_map().root_nodes_size() == 0)
+    reply.mutable_cluster_map()->mutable_root_nodes()->Assign(options_.voters.begin(),
+                                                              options_.voters.end());
+  one.promise.deliver(std::move(reply));
+}
+
+}  // namespace dunlin

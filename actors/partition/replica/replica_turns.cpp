@@ -1,0 +1,241 @@
+#include "actors/partition/replica/replica_turns.hpp"
+
+#include "actors/partition/raft/raft_codec.hpp"
+#include "messages/cluster_map.hpp"
+#include "messages/error.hpp"
+#include "runtime/observe/log.hpp"
+#include "runtime/observe/reached.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace dunlin {
+
+/// Older replicas pass over the entry that names the members, and would never learn it again.
+static constexpr std::uint32_t release_of_lives = 1;
+
+replica_turns::replica_turns(self_pointer self, partition_replica_options options)
+    : self_{self}, options_{std::move(options)}, changes_{{}, now_us()} {}
+
+std::chrono::milliseconds replica_turns::now() const {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(
+      self_->clock().now().time_since_epoch());
+}
+
+std::chrono::microseconds replica_turns::now_us() const {
+  return std::chrono::duration_cast<std::chrono::microseconds>(
+      self_->clock().now().time_since_epoch());
+}
+
+void replica_turns::start() try {
+  open_state();
+  checkpointed_ = options_.recovered.compacted_index;
+  auto restored = restored_from(std::exchange(options_.recovered, {}), machine_->applied());
+  restored.accepted = accepted();
+  if (!begin_where_log_and_state_agree(restored)) return;
+  raft::options config;
+  config.self = options_.self;
+  config.voters = options_.voters;
+  config.life = options_.life;
+  config.founding = options_.founding;
+  config.codec = raft::stored_configurations();
+  config.election_ticks = std::max(2, static_cast<int>(options_.election / options_.heartbeat));
+  if (options_.clock->since_boot())
+    config.clock = [clock = options_.clock] { return clock->since_boot().value(); };
+  // The first of the ticks before an election may come at once.
+  config.promise = (config.election_ticks - 1) * options_.heartbeat;
+  // What comes in one message is stored under one token: a log with little room takes it piecemeal.
+  config.append_bytes_max = options_.entry_bytes_max;
+  if (options_.inflight_bytes_max > 0) config.inflight_bytes_max = options_.inflight_bytes_max;
+  if (options_.inflight_messages_max > 0)
+    config.inflight_messages_max = options_.inflight_messages_max;
+  auto random = [source = options_.random] { return source->next(); };
+  core_ = std::make_unique<raft::raft_core>(std::move(config), random, std::move(restored));
+  step_aside_wait_ = options_.room_interval;
+  if (options_.keeper)
+    self_->send(options_.keeper,
+                keep_state{seat(), self_, options_.store->background(), options_.id});
+  self_->send(options_.writer, log_join{self_});
+  arm_tick();
+} catch (const store_error& error) {
+  stop("start", error.code(), error.what());
+}
+
+void replica_turns::stop(const char* step, ec reason, const std::string& detail) {
+  if (stopped_) return;
+  log::error("partition.stopped", {{"partition", options_.id},
+                                   {"step", step},
+                                   {"reason", to_string(reason)},
+                                   {"detail", detail}});
+  end(make_error(reason, step));
+}
+
+void replica_turns::end(const caf::error& reason) {
+  if (std::exchange(stopped_, true)) return;
+  reads_.fail_all(make_error(ec::stopping));
+  if (leader_) self_->send(leader_, leadership_lost{});
+  stop_announcing();
+  self_->quit(reason);
+}
+
+// Aligned, so that all groups of a node beat together and their messages share frames.
+void replica_turns::arm_tick() {
+  const auto period = options_.heartbeat;
+  const auto wait = period - now() % period;
+  self_->delayed_send(self_, wait, caf::tick_atom_v);
+}
+
+void replica_turns::on_message(const v1::RaftMessage& incoming) {
+  if (incoming.partition() != options_.id) return;
+  auto decoded = raft::decode(incoming);
+  if (!decoded) return;
+  if (!decoded->regrouped) tell_of_stranger(decoded->from);
+  if (core_->proves_loss(*decoded)) {
+    const auto evidence =
+        fmt::format("it has acknowledged entry {} of partition {} to {}, but its log ends at {}",
+                    decoded->acknowledged, options_.id, decoded->from, core_->last_index());
+    if (options_.went_back) options_.went_back(evidence);
+    return stop("log", ec::stale, evidence);
+  }
+  core_->step(std::move(*decoded));
+  turn();
+}
+
+void replica_turns::on_force(const v1::ForceVoters& order) {
+  const auto next = raft::configuration_of(order.configuration());
+  if (!next || !core_->force_voters(*next, order.term(), {order.last_term(), order.last_index()}))
+    return;
+  log::warn("partition.voters_forced", {{"partition", options_.id}, {"after", order.last_index()}});
+  turn();
+}
+
+/// Two files that disagreed when the cluster was founded: neither side would ever find a quorum.
+void replica_turns::tell_of_stranger(const node_id& from) {
+  if (!options_.board || from == options_.self || core_->in_force().order > 0 ||
+      maps::has(core_->voters(), from) || maps::has(duty_.holders, from) || peers_.contains(from))
+    return;
+  options_.board->post("voters of partition " + std::to_string(options_.id),
+                       notices::weight::trouble,
+                       from + " votes on partition " + std::to_string(options_.id) +
+                           ", but not as this node knows it: they were founded with different "
+                           "topology files");
+}
+
+void replica_turns::on_stored(const log_stored& done) {
+  log_full_ = done.full;
+  if (done.token == 0) return;
+  unstored_.on_stored(done.token);
+  core_->on_stored(done.token);
+  if (reset_token_ != 0 && reset_token_ <= done.token) {
+    reset_token_ = 0;
+    self_->send(options_.keeper, forget_mark{seat()});
+  }
+  turn();
+}
+
+void replica_turns::on_tick() {
+  arm_tick();
+  if (retiring_ && !installing_) return on_retire();
+  watch_disk();
+  if (installing_) DUNLIN_REACHED("partition.tick_without_a_state");
+  core_->let_newcomers_in(machine_ && machine_->agreed_release() >= release_of_lives);
+  core_->let_lease(options_.read_lease && machine_ &&
+                   machine_->agreed_release() >= release_of_leases);
+  follow_order();
+  // Who cannot store a vote had better not ask for any: the others would wait for it.
+  if (core_->leads() || !disk_.is_silent()) core_->tick();
+  // A leader that steps down for want of a quorum may have nothing else to do.
+  if (options_.observer && !core_->has_ready()) options_.observer(*core_, {});
+  if (now() - room_looked_for_ >= options_.room_interval) look_for_room();
+  cut_log(false);
+  follow_snapshots();
+  turn();
+  if (!stopped_) scrub_bodies();
+  if (!stopped_) verify_bodies();
+  if (!stopped_) give_back_room();
+  if (!stopped_) commit();
+}
+
+void replica_turns::on_step_aside(const node_id& successor) {
+  core_->step_aside(successor);
+  turn();
+}
+
+void replica_turns::turn() {
+  try {
+    while (!stopped_ && core_->has_ready())
+      perform(core_->take_ready());
+  } catch (const store_error& error) {
+    return stop("apply", error.code(), error.what());
+  }
+  if (stopped_) return;
+  follow_role();
+  follow_voters();
+  tell_leader();
+}
+
+void replica_turns::perform(raft::ready work) {
+  if (options_.observer) options_.observer(*core_, work);
+  store(work);
+  for (const auto& m : work.messages)
+    if (const auto& to = peer(m.to)) self_->send(to, raft::encode(m, options_.id));
+  apply_all(work);
+  answer_reads(work);
+  offer_rows();
+  if (work.fetch) fetch(work);
+}
+
+void replica_turns::store(raft::ready& work) {
+  if (work.token == 0) return;
+  if (work.reset) {
+    unstored_.forget(*work.reset, work.forgets_rest);
+    reset_token_ = work.token;
+  }
+  const auto& step = unstored_.add(
+      {self_, seat(), work.token, std::move(work.hard), work.reset, std::move(work.entries)});
+  if (!unstored_.blocked()) self_->send(options_.writer, step);
+}
+
+void replica_turns::tell_leader() {
+  const auto term = core_->term();
+  if (!options_.leader_known || core_->leader().empty() || term == told_term_) return;
+  told_term_ = term;  // a term has one leader at most
+  options_.leader_known(core_->leader(), term);
+}
+
+v1::ReplicaStatus replica_turns::status() {
+  v1::ReplicaStatus now;
+  now.set_partition(options_.id);
+  switch (core_->current_role()) {
+    case raft::role::leader: now.set_role("leader"); break;
+    case raft::role::follower: now.set_role("follower"); break;
+    case raft::role::pre_candidate:
+    case raft::role::candidate: now.set_role("candidate"); break;
+  }
+  const auto learner = !core_->is_member() || checkpointed_ < configured_;
+  if (learner && !core_->leads()) now.set_role("learner");
+  if (installing_ || core_->wanted()) now.set_role("catching up");
+  now.set_learner(learner);
+  now.set_known_commit(core_->known_commit());
+  now.set_leader(core_->leader());
+  now.set_term(core_->term());
+  now.set_commit(core_->commit());
+  now.set_applied(core_->applied());
+  now.set_last_index(core_->last_index());
+  now.set_last_term(core_->last_term());
+  now.set_life(core_->life());
+  *now.mutable_configuration() = raft::to_message(core_->in_force());
+  if (machine_) now.set_tick(machine_->tick());
+  if (machine_) machine_->describe(now);  // for the leader, as is the next
+  now.set_clock_ms(options_.clock->now_ms());
+  for (const auto& voter : core_->voters())
+    now.add_members(voter);
+  now.set_first_hash(options_.first_hash);
+  now.set_last_hash(options_.last_hash);
+  describe_for_steward(now);
+  return now;
+}
+
+}  // namespace dunlin

@@ -1,0 +1,211 @@
+/// REPLICA TURNS: the state of a partition replica and one turn of it: an input to the core, then
+/// all the work that the core has ready. Internal to the replica.
+#pragma once
+
+#include "actors/partition/announcer/change_memory.hpp"
+#include "actors/partition/replica/body_room.hpp"
+#include "actors/partition/replica/disk_watch.hpp"
+#include "actors/partition/replica/partition_replica.hpp"
+#include "actors/partition/replica/request_tally.hpp"
+#include "actors/partition/replica/unstored_steps.hpp"
+#include "actors/partition/replica/waiting_reads.hpp"
+
+#include <map>
+#include <set>
+#include <string>
+
+namespace dunlin {
+
+class replica_turns {
+public:
+  using self_pointer = partition_replica_actor::stateful_pointer<partition_replica_state>;
+
+  replica_turns(self_pointer self, partition_replica_options options);
+
+  /// Ends the actor if its store is broken, or does not belong to its log.
+  void start();
+  /// Ends the actor; what waits is told.
+  void stop(const char* step, ec reason, const std::string& detail);
+  void end(const caf::error& reason);
+
+  void on_message(const v1::RaftMessage& incoming);
+  void on_stored(const log_stored& done);
+  void on_tick();
+  void on_step_aside(const node_id& successor);
+  // replica_moving.cpp
+  void on_duty(const replica_duty& duty);
+  void on_force(const v1::ForceVoters& order);
+  void on_retire();
+  // replica_leading.cpp
+  caf::result<v1::CommandReply> on_command(const v1::PartitionCommand& wish);
+  caf::result<v1::QueryReply> on_query(const v1::PartitionQuery& wish);
+  void on_propose(const propose_round& wish);
+  // replica_disk.cpp
+  void on_refused(const log_refused& no);
+  // replica_announcing.cpp
+  void on_announced(const rows_announced& done);
+  // replica_snapshots.cpp
+  void on_share(const log_share& share);
+  void on_checkpointed(const state_checkpointed& done);
+  void on_copied(const state_copied& done);
+  void on_fetched(const state_fetched& done);
+  void on_installed(const state_installed& done);
+  const state_keeper_actor& keeper() const { return options_.keeper; }
+  v1::ReplicaStatus status();
+
+private:
+  struct proposal {
+    raft::term_t term;
+    std::uint64_t round;
+  };
+
+  void turn();
+  void perform(raft::ready work);
+  void store(raft::ready& work);
+  void tell_of_stranger(const node_id& from);
+  void tell_leader();
+  std::uint32_t seat() const { return options_.seat.value_or(options_.id); }
+  bool full() const { return log_full_ || disk_full_; }
+
+  // replica_applying.cpp
+  void apply_all(const raft::ready& work);
+  void apply(const raft::entry& e);
+  void configure(const raft::entry& e, const v1::RaftConfiguration& members);
+  std::optional<raft::configuration> accepted() const;
+  void commit();
+
+  // replica_moving.cpp
+  const partition_actor& peer(const node_id& name);
+  std::map<node_id, partition_actor> peers_of(const std::vector<node_id>& names);
+  void follow_voters();
+  bool is_read_only_by(const std::vector<node_id>& names) const;
+  void forget_comers();
+  void follow_order();
+  bool may_come(const node_id& name);
+  bool is_of_earlier_stay(const node_id& name, const v1::ReplicaStatus& said) const;
+  void describe_for_steward(v1::ReplicaStatus& to);
+
+  // replica_leading.cpp
+  void follow_role();
+  void answer_applied(const raft::entry& e, std::vector<v1::CommandReply> replies);
+  void answer_reads(const raft::ready& work);
+  void answer(waiting_reads::read& one);
+
+  // replica_mending.cpp
+  void scrub_bodies();
+  void verify_bodies();
+  void note_if_lost(const std::string& row);
+  void tell_of_lost_bodies();
+  bool is_damaged(const std::string& row);
+  void mend_and_answer(const std::string& row, waiting_reads::read one);
+  /// `done` hears false if a peer that may have the bytes has not answered.
+  void mend(const std::string& row, std::function<void(bool settled)> done);
+  bool take_body(const std::string& row, const v1::QueryReply& said);
+  result<v1::QueryReply> look_up(const v1::PartitionQuery& query);
+
+  // replica_disk.cpp
+  void watch_disk();
+  void tell_of_disk() const;
+  void look_for_room();
+  void leave_to_one_with_room();
+  void tell_of_room();
+  std::uint64_t find_room_for_bodies() const;
+  bool take_room_for_body(const v1::Command& command);
+  void give_back_room();
+
+  // replica_announcing.cpp
+  void start_announcing();
+  void stop_announcing();
+  void offer_rows();
+  void show_outbox(std::uint64_t rows);
+  void remember_changes();
+  v1::QueryReply change_age(const v1::GetChangeAge& of) const;
+
+  // replica_snapshots.cpp
+  bool begin_where_log_and_state_agree(raft::restored& from);
+  void cut_log(bool force);
+  void checkpoint();
+  raft::index_t cut_index(bool force) const;
+  void follow_snapshots();
+  void make_copy();
+  void fetch(const raft::ready& work);
+  void refuse_fetch(const raft::snapshot& offered);
+  void open_state();
+  void arm_tick();
+  std::chrono::milliseconds now() const;
+  std::chrono::microseconds now_us() const;
+
+  self_pointer self_;
+  partition_replica_options options_;
+  std::unique_ptr<partition_machine> machine_;
+  std::unique_ptr<raft::raft_core> core_;
+  std::map<node_id, partition_actor> peers_;  // whom it has had to do with
+  replica_duty duty_;
+  /// Of a node that is ordered in.
+  struct comer {
+    std::uint32_t release = 0;
+    raft::index_t heard_at = 0;  ///< the end of the log when it said so
+    bool asked = false;          ///< and not heard yet
+  };
+  std::map<node_id, std::shared_ptr<comer>> comers_;
+  bool stopped_ = false;
+  bool retiring_ = false;
+
+  partition_leader_actor leader_;  // of led_term_; null: this replica does not lead
+  raft::term_t led_term_ = 0;
+  std::vector<node_id> led_voters_;      // as the leader was told
+  std::uint64_t inherited_through_ = 0;  // ticks whose changes were not seen here
+  request_tally requests_;
+  raft::term_t told_term_ = 0;  // whose leader leader_known has heard of
+  std::map<raft::index_t, proposal> proposals_;
+  change_memory changes_;              // that are announced
+  announcer_actor announcer_;          // of led_term_; null: none
+  std::uint64_t offered_through_ = 0;  // it was given the rows up to this tick
+  std::size_t offer_room_ = 0;         // rows that it would take now
+  gauge* outbox_rows_ = nullptr;       // of the registry; null: never shown
+  std::uint64_t outbox_shown_ = 0;
+  waiting_reads reads_;
+
+  std::string scrub_from_;  // empty: between two rounds
+  std::chrono::milliseconds scrub_next_{};
+  std::set<std::string> lost_bodies_;  // rows of which no replica has a good copy
+  /// A snapshot brings its sender's damage along: a new replica looks for it before old ones go.
+  struct verification {
+    std::optional<std::string> from{""};  ///< none: through
+    std::size_t mending = 0;
+    bool again = false;  ///< some peer was not heard, or some body mended
+  };
+  std::shared_ptr<verification> verifying_ = std::make_shared<verification>();
+  /// Of mended bodies. They are in no log, so only a checkpoint takes them over a power failure.
+  enum class mends : std::uint8_t { durable, waiting, in_checkpoint };
+  mends mends_ = mends::durable;
+
+  unstored_steps unstored_;
+  bool log_full_ = false;
+  log_share log_share_;
+  bool disk_full_ = false;
+  body_room body_room_;
+  bool store_changed_ = true;  // since it was last asked to shrink
+  bool shrunk_ = false;        // since the last checkpoint
+  disk_watch disk_;
+  std::chrono::milliseconds room_looked_for_{};
+  std::chrono::milliseconds step_aside_next_{}, step_aside_wait_{};
+
+  std::size_t uncommitted_entries_ = 0;
+  std::size_t uncommitted_bytes_ = 0;
+  std::uint64_t bytes_since_checkpoint_ = 0;
+  raft::index_t checkpointed_ = 0;  // the store survives a crash up to here
+  bool checkpointing_ = false;      // asked, not yet answered
+  raft::index_t configured_ = 0;    // the newest entry of this life that says who belongs here
+
+  // As the leader: a copy of the state, asked for or made.
+  raft::index_t copy_floor_ = 0;  // the copy is of this index or a later one; 0: none
+  std::string copy_;              // its identity
+  std::chrono::milliseconds copy_next_{};
+  // As a follower.
+  raft::snapshot_ptr fetching_;    // the keeper is at it; null: it is not
+  bool installing_ = false;        // there is no machine
+  std::uint64_t reset_token_ = 0;  // once stored the log knows of the installed state; 0: it does
+};
+
+}  // namespace dunlin
