@@ -13,13 +13,15 @@ using namespace std::chrono_literals;
 /// Between a cache's bound and a "yes" that it gave just before, at the client.
 constexpr auto slack = 5ms;
 
-/// What it says of GetBucketLocation on the bucket, to that user.
-std::string text_of(document what, const std::string& bucket, const std::string& user) {
+enum class acl_on : std::uint8_t { nothing, bucket, object };
+
+/// What it says of the guest's request on that path.
+std::string text_of(document what, const std::string& path, const std::string& user) {
   return fmt::format(
       R"({{"Version":"2012-10-17","Statement":[{{"Effect":"{}","Principal":{{"AWS":"{}"}},)"
       R"("Action":"{}","Resource":"arn:aws:s3:::{}"}}]}})",
       what == document::denies ? "Deny" : "Allow", user,
-      what == document::silent ? "s3:DeleteBucket" : "s3:GetBucketLocation", bucket);
+      what == document::silent ? "s3:Delete*" : "s3:*", path.substr(1));
 }
 
 }  // namespace
@@ -29,6 +31,9 @@ struct bucket_policy_workload::place {
   int changes_left = 0;
   bool known = false;  // that it is there
   account_history history;
+  acl_on acl = acl_on::nothing;
+
+  std::string path() const { return "/" + name + (acl == acl_on::object ? "/page" : ""); }
 };
 
 bucket_policy_workload::bucket_policy_workload(virtual_cluster& cluster,
@@ -108,24 +113,36 @@ void bucket_policy_workload::live() {
   auto& one = *places_.emplace_back(std::make_unique<place>());
   one.name = fmt::format("open-{}", ++lives_);
   one.changes_left = options_.changes;
+  one.acl = static_cast<acl_on>(below(3));
   later(options_.pause_max, [this, &one] { make(one); });
 }
 
 void bucket_policy_workload::make(place& one) {
   account_state made;
   made.exists = true;
+  made.attached = true;
   made.keys[key_] = {secret_, false};
   one.history.begin(std::move(made), cluster_.time().now());
-  cluster_.send(any_node(), "PUT", "/" + one.name, "", "", [this, &one](const answer& seen) {
-    if (seen.status != 200) return live();
-    one.known = true;
-    one.history.took_place(cluster_.time().now());
-    later(options_.pause_max, [this, &one] { next(one); });
-  });
+  cluster_.send(any_node(), "PUT", "/" + one.name, "", "",
+                [this, &one](const answer& seen) {
+                  if (seen.status != 200) return live();
+                  one.history.took_place(cluster_.time().now());
+                  if (one.acl == acl_on::object) return put_acl(one, false);
+                  one.known = true;
+                  later(options_.pause_max, [this, &one] { next(one); });
+                },
+                {{"x-amz-object-ownership",
+                  one.acl == acl_on::nothing ? "BucketOwnerEnforced" : "ObjectWriter"}});
 }
 
 void bucket_policy_workload::next(place& one) {
   if (stopped_ || one.changes_left-- == 0) return live();
+  if (const auto turn = below(4); one.acl != acl_on::nothing && turn < 3)
+    return turn == 0 ? toggle_ignoring(one)
+                     : put_acl(one, one.history.newest().managed != document::allows);
+  // A policy that speaks hides what the ACL says, so it does not stay long.
+  if (one.acl != acl_on::nothing && one.history.newest().own != document::none)
+    return put(one, document::none);
   constexpr document kinds[] = {document::allows, document::allows, document::denies,
                                 document::silent, document::none};
   const auto now = one.history.newest().own;
@@ -142,18 +159,52 @@ void bucket_policy_workload::put(place& one, document what) {
   const auto through = any_node();
   const bool removes = what == document::none;
   cluster_.send(through, removes ? "DELETE" : "PUT", "/" + one.name,
-                "policy=", removes ? std::string() : text_of(what, one.name, guest_),
-                [this, &one, through](const answer& seen) { changed(one, through, seen); });
+                "policy=", removes ? std::string() : text_of(what, one.path(), guest_),
+                [this, &one, through](const answer& seen) {
+                  changed(one, {through, true, false, true}, seen);
+                });
 }
 
-void bucket_policy_workload::changed(place& one, const node_id& through, const answer& seen) {
-  if (seen.status == 204) {
-    one.history.took_place(cluster_.time().now(), {through, true, true, true});
+/// An object gets its ACL either by PutObjectAcl or by being written again.
+void bucket_policy_workload::put_acl(place& one, bool allows) {
+  auto then = one.history.newest();
+  then.managed = allows ? document::allows : document::silent;
+  one.history.begin(std::move(then), cluster_.time().now());
+  const auto through = any_node();
+  const bool writes = one.acl == acl_on::object && (!one.known || below(2) == 0);
+  const auto* canned = !allows ? "private" : below(2) == 0 ? "public-read" : "authenticated-read";
+  cluster_.send(through, "PUT", one.path(), writes ? "" : "acl=", "",
+                [this, &one, through](const answer& seen) {
+                  changed(one, {through, false, true, false}, seen);
+                },
+                {{"x-amz-acl", canned}});
+}
+
+void bucket_policy_workload::toggle_ignoring(place& one) {
+  auto then = one.history.newest();
+  then.attached = !then.attached;
+  const auto block = fmt::format(
+      "<PublicAccessBlockConfiguration><IgnorePublicAcls>{}</IgnorePublicAcls></"
+      "PublicAccessBlockConfiguration>",
+      !then.attached);
+  one.history.begin(std::move(then), cluster_.time().now());
+  const auto through = any_node();
+  cluster_.send(through, "PUT", "/" + one.name, "publicAccessBlock=", block,
+                [this, &one, through](const answer& seen) {
+                  changed(one, {through, true, false, true}, seen);
+                });
+}
+
+void bucket_policy_workload::changed(place& one, const known_at& where, const answer& seen) {
+  const auto& through = where.node;
+  if (seen.status == 200 || seen.status == 204) {
+    one.known = true;
+    one.history.took_place(cluster_.time().now(), where);
     look_after_change(one, through);
     return later(options_.pause_max, [this, &one] { next(one); });
   }
   if (seen.status != 0 && seen.status < 500)
-    mistakes_.push_back(fmt::format("a change of the policy of {} through {} answered {} {}",
+    mistakes_.push_back(fmt::format("a change of the rights on {} through {} answered {} {}",
                                     one.name, through, seen.status, seen.body));
   live();
 }
@@ -172,7 +223,7 @@ void bucket_policy_workload::read() {
 
 /// What is wrong shows where somebody asks at once, and where somebody asks just after the bound.
 void bucket_policy_workload::look_after_change(place& one, const node_id& changed_at) {
-  const auto soon = std::chrono::duration_cast<std::chrono::milliseconds>(bounds().policy) + 1ms;
+  const auto soon = std::chrono::duration_cast<std::chrono::milliseconds>(bounds(one).policy) + 1ms;
   for (const auto wait : {0ms, 0ms, soon, soon + 20ms}) {
     ++open_;
     cluster_.time().events().after(wait,
@@ -189,8 +240,8 @@ void bucket_policy_workload::ask(place& one, const node_id& through, std::functi
   }
   const access_attempt attempt{
       through, key_, secret_, cluster_.time().now(), {}, {}, one.history.changes()};
-  cluster_.send_as({key_, secret_, cluster_.root().region}, through, "GET", "/" + one.name,
-                   "location=", "",
+  cluster_.send_as({key_, secret_, cluster_.root().region}, through, "GET", one.path(),
+                   one.acl == acl_on::nothing ? "location=" : "", "",
                    [this, &one, attempt, done = std::move(done)](const answer& seen) {
                      judge(one, attempt, seen);
                      done();
@@ -210,18 +261,21 @@ void bucket_policy_workload::judge(place& one, access_attempt attempt, const ans
   }
   attempt.said = *said;
   ++counts_[*said];
-  if (one.history.explains(attempt, bounds())) return;
+  if (one.history.explains(attempt, bounds(one))) return;
   std::string could;
-  for (const auto fine : one.history.possible(attempt, bounds()))
+  for (const auto fine : one.history.possible(attempt, bounds(one)))
     could += fmt::format("{}{}", could.empty() ? "" : " or ", to_text(fine));
   mistakes_.push_back(what + ", it should have been " + could);
 }
 
 /// The guest itself never changes; what the bucket's record says may be as old as its cache may.
-account_history::bounds bucket_policy_workload::bounds() const {
-  const auto& cache = cluster_.topology().options.caches.at("bucket");
-  const std::chrono::nanoseconds most = cache.validated ? 0ns : cache.staleness_max + slack;
-  return {most, most};
+account_history::bounds bucket_policy_workload::bounds(const place& one) const {
+  const auto bound = [this](const char* type) -> std::chrono::nanoseconds {
+    const auto& cache = cluster_.topology().options.caches.at(type);
+    return cache.validated ? 0ns : cache.staleness_max + slack;
+  };
+  return {bound("bucket"),
+          std::max(bound("bucket"), one.acl == acl_on::object ? bound("object") : 0ns)};
 }
 
 void bucket_policy_workload::read_all() {

@@ -6,6 +6,9 @@
 /// What the guest was told is judged when it comes, as of an account with one policy
 /// (access_history.hpp): a policy is part of its bucket's record, so a "yes" may be as old as the
 /// bound of the bucket caches, and a "no" only what was so while the request was on its way.
+///
+/// Two of three buckets also have an ACL, on the bucket or on one object. The history treats it as
+/// a managed policy, which IgnorePublicAcls detaches.
 #pragma once
 
 #include "apps/testkit/verdicts/access_history.hpp"
@@ -63,14 +66,16 @@ private:
   void make(place& one);
   void next(place& one);
   void put(place& one, document what);
-  void changed(place& one, const node_id& through, const answer& seen);
+  void put_acl(place& one, bool allows);
+  void toggle_ignoring(place& one);
+  void changed(place& one, const known_at& where, const answer& seen);
 
   // the guest's requests
   void read();
   void look_after_change(place& one, const node_id& changed_at);
   void ask(place& one, const node_id& through, std::function<void()> done);
   void judge(place& one, access_attempt attempt, const answer& seen);
-  account_history::bounds bounds() const;
+  account_history::bounds bounds(const place& one) const;
 
   void later(std::chrono::milliseconds most, std::function<void()> what);
   std::uint64_t below(std::uint64_t bound) { return random_() % bound; }

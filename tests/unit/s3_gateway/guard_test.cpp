@@ -98,44 +98,24 @@ TEST(Guard, TheListOfSubResourcesIsTheOneOfS3) {
     EXPECT_NE(std::find(all.begin(), all.end(), name), all.end()) << name;
 }
 
-TEST(Guard, HeadersThatChangeTheMeaningAnswer501) {
-  const std::vector<http::header> headers = {
-      {"x-amz-server-side-encryption-aws-kms-key-id", "k"},
-      {"x-amz-copy-source-range", "bytes=0-1"},
-      {"x-amz-copy-source-if-match", "e"},
-      {"x-amz-metadata-directive", "COPY"},
-      {"x-amz-tagging-directive", "REPLACE"},
-      {"x-amz-website-redirect-location", "/"},
-      {"x-amz-storage-class", "GLACIER"},
-      {"x-amz-object-ownership", "ObjectWriter"},
-      {"x-amz-write-offset-bytes", "1"},
-      {"x-amz-mfa", "1"},
-      {"x-amz-checksum-type", "FULL_OBJECT"},
-      {"x-amz-mp-object-size", "1"},
-      {"x-amz-if-match-size", "1"},
-      {"x-amz-something-new", "1"},
-  };
-  for (const auto& header : headers)
-    for (const auto* method : {"GET", "PUT", "DELETE"})
-      for (const auto* raw : {"/b", "/b/k"})
-        EXPECT_EQ(refusal_of(method, raw, {header}), "NotImplemented")
-            << method << " " << raw << " " << header.name << ": " << header.value;
-}
-
-TEST(Guard, WhatDescribesANewObjectIsRefusedWhereNoneIsMade) {
-  for (const auto* name : {"x-amz-server-side-encryption", "x-amz-object-lock-mode",
-                           "x-amz-object-lock-legal-hold", "x-amz-tagging"}) {
-    EXPECT_EQ(refusal_of("PUT", "/b", {{name, "x"}}), "NotImplemented") << name;
-    EXPECT_EQ(refusal_of("DELETE", "/b/k", {{name, "x"}}), "NotImplemented") << name;
+TEST(Guard, AHeaderIsRefusedOnlyWhereIgnoringItWouldBreakAPromise) {
+  for (const auto* name : {"x-amz-server-side-encryption-aws-kms-key-id", "x-amz-copy-source-range",
+                           "x-amz-object-lock-event-hold", "x-amz-write-offset-bytes"}) {
+    EXPECT_EQ(refusal_of("PUT", "/b/k", {{name, "1"}}), "NotImplemented") << name;
+    EXPECT_EQ(refusal_of("GET", "/b/k", {{name, "1"}}), "") << name;
+    EXPECT_EQ(refusal_of("DELETE", "/b/k", {{name, "1"}}), "") << name;
   }
-}
-
-TEST(Guard, GrantsAreRefusedAsByABucketWhoseOwnerIsEnforced) {
-  for (const auto& header :
-       {http::header{"x-amz-acl", "public-read"}, http::header{"x-amz-grant-read", "id=1"}}) {
-    EXPECT_EQ(refusal_of("PUT", "/b", {header}), "InvalidBucketAclWithObjectOwnership");
-    EXPECT_EQ(refusal_of("PUT", "/b/k", {header}), "AccessControlListNotSupported");
-  }
+  EXPECT_EQ(refusal_of("DELETE", "/b/k", {{"x-amz-if-match-size", "1"}}), "NotImplemented");
+  for (const auto* name : {"x-amz-server-side-encryption", "x-amz-object-lock-mode", "x-amz-acl"})
+    EXPECT_EQ(refusal_of("POST", "/b/k?dunlin-commit", {{name, "x"}}), "NotImplemented") << name;
+  EXPECT_EQ(refusal_of("PUT", "/b/k",
+                       {{"x-amz-something-new", "1"}, {"x-amz-storage-class", "STANDARD_IA"}}),
+            "");
+  EXPECT_EQ(refusal_of("PUT", "/b/k", {{"x-amz-storage-class", "FAST"}}), "InvalidStorageClass");
+  EXPECT_EQ(
+      refusal_of("GET", "/b/k?attributes",
+                 {{"x-amz-object-attributes", "ETag"}, {"x-amz-object-attributes", "Checksum"}}),
+      "");
 }
 
 TEST(Guard, ConditionsThatAWriteWouldNotKeepAnswer501) {
@@ -151,9 +131,10 @@ TEST(Guard, ConditionsThatAWriteWouldNotKeepAnswer501) {
   EXPECT_EQ(refusal_of("POST", "/b?delete", {{"If-Match", "a"}}), "NotImplemented");
 }
 
-TEST(Guard, UnknownParametersAreRefusedOnWritesAndIgnoredOnReads) {
+TEST(Guard, UnknownParametersAreIgnoredUnlessTheyMaySelectAnotherWrite) {
+  EXPECT_EQ(refusal_of("PUT", "/b/k?unheard-of=1&x-trace"), "");
   for (const auto* method : {"PUT", "DELETE"})
-    for (const auto* raw : {"/b?unheard-of", "/b/k?unheard-of=1", "/b?Lifecycle"})
+    for (const auto* raw : {"/b?unheard-of", "/b/k?VersionId=1", "/b?Lifecycle"})
       EXPECT_EQ(refusal_of(method, raw), "NotImplemented") << method << raw;
   EXPECT_EQ(refusal_of("GET", "/b?unheard-of"), "");
   EXPECT_EQ(refusal_of("GET", "/b/k?unheard-of"), "");
@@ -261,8 +242,8 @@ TEST(Guard, DeletingALifecycleDoesNotDeleteTheBucket) {
 
 TEST(Guard, TheMessageNamesWhatIsRefused) {
   cluster world;
-  const auto got = client(world).put("/bucket/k", "", {{"x-amz-mfa", "1"}});
-  EXPECT_TRUE(element(got.body, "Message").ends_with(": x-amz-mfa")) << got.body;
+  const auto got = client(world).put("/bucket/k", "", {{"x-amz-if-match-size", "1"}});
+  EXPECT_TRUE(element(got.body, "Message").ends_with(": x-amz-if-match-size")) << got.body;
 }
 
 }  // namespace dunlin::s3::test
