@@ -26,10 +26,11 @@ target_link_libraries(dunlin_protocol PUBLIC protobuf::libprotobuf)
 
 # What most files read, compiled once for all of them (tools/cmake/options.cmake).
 dunlin_headers(dunlin_headers)
+dunlin_headers(dunlin_lean_headers LEAN)
 
 # C++23, by the name that clang 14 knows too.
 set_source_files_properties(unfilled.cpp PROPERTIES COMPILE_OPTIONS -std=c++2b SKIP_PRECOMPILE_HEADERS ON)
-dunlin_library(vocabulary SOURCES page_id.cpp vocabulary.cpp bucket_hash.cpp run_set.cpp unfilled.cpp LINK Boost::headers PkgConfig::XXHASH
+dunlin_library(vocabulary LEAN SOURCES page_id.cpp vocabulary.cpp bucket_hash.cpp run_set.cpp unfilled.cpp LINK Boost::headers PkgConfig::XXHASH
   ALONE unfilled.cpp)
 dunlin_library(query_type SOURCES query_type.cpp LINK dunlin::protocol)
 dunlin_library(releases SOURCES releases.cpp LINK dunlin::protocol)

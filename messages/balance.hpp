@@ -2,7 +2,7 @@
 #pragma once
 
 #include "messages/dunlin/v1/balance.pb.h"
-#include "messages/protobuf_inspect.hpp"
+#include "messages/protobuf_mail.hpp"
 
 #include <caf/replies_to.hpp>
 #include <caf/typed_actor.hpp>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "messages/dunlin/v1/inspect.pb.h"
-#include "messages/protobuf_inspect.hpp"
+#include "messages/protobuf_mail.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/replies_to.hpp>

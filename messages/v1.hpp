@@ -10,4 +10,4 @@
 #include "messages/dunlin/v1/raft.pb.h"
 #include "messages/dunlin/v1/storage.pb.h"
 #include "messages/dunlin/v1/stored.pb.h"
-#include "messages/protobuf_inspect.hpp"
+#include "messages/protobuf_mail.hpp"

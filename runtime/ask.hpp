@@ -7,27 +7,60 @@
 #include <caf/detail/type_traits.hpp>
 #include <caf/error.hpp>
 
+#include <caf/behavior.hpp>
+#include <caf/response_handle.hpp>
+#include <caf/scheduled_actor.hpp>
 #include <type_traits>
 #include <utility>
 
 namespace dunlin {
+
+/// Does the work of a CAF behavior with two handlers, and compiles to a fraction of its code.
+template <class Answer, class Done, class Failed>
+class answer_handler final : public caf::detail::behavior_impl {
+public:
+  answer_handler(caf::scheduled_actor* self, caf::message_id id, Done&& done, Failed&& failed)
+      : self_(self), id_(id), done_(std::move(done)), failed_(std::move(failed)) {}
+
+  caf::match_case::result invoke(caf::detail::invoke_result_visitor& result,
+                                 caf::type_erased_tuple& mail) override {
+    const bool answered = mail.match_elements<Answer>();
+    if (!answered && !mail.match_elements<caf::error>()) return caf::match_case::no_match;
+    self_->clock().cancel_request_timeout(self_, id_);
+    if (answered) {
+      done_(mail.get_as<Answer>(0));
+    } else {
+      auto why = mail.get_as<caf::error>(0);
+      failed_(why);
+    }
+    result(caf::unit);
+    return caf::match_case::match;
+  }
+
+private:
+  caf::scheduled_actor* self_;
+  caf::message_id id_;
+  Done done_;
+  Failed failed_;
+};
+
+/// Fails to compile unless `Done` takes what the asked actor answers.
+template <class Done, class Self, class Output>
+caf::message_id checked_id(const caf::response_handle<Self, Output, false>& request) {
+  caf::detail::type_checker<Output, Done>::check();
+  return request.id();
+}
 
 /// As self->request(to, timeout, what).then(done, failed).
 template <class Self, class Handle, class Timeout, class Request, class Done, class Failed>
 void ask(Self* self, const Handle& to, Timeout timeout, Request&& what, Done done, Failed failed) {
   using arguments = typename caf::detail::get_callable_trait<Done>::arg_types;
   using answer_type = std::decay_t<typename caf::detail::tl_head<arguments>::type>;
-  auto answer = self->request(to, timeout, std::forward<Request>(what));
-  const auto id = answer.id();
-  answer.then(
-      [self, id, done = std::move(done)](const answer_type& said) mutable {
-        self->clock().cancel_request_timeout(self, id);
-        done(said);
-      },
-      [self, id, failed = std::move(failed)](caf::error& why) mutable {
-        self->clock().cancel_request_timeout(self, id);
-        failed(why);
-      });
+  const auto id = checked_id<Done>(self->request(to, timeout, std::forward<Request>(what)));
+  caf::behavior::impl_ptr handler(
+      new answer_handler<answer_type, Done, Failed>(self, id, std::move(done), std::move(failed)),
+      false);
+  self->add_multiplexed_response_handler(id, caf::behavior(std::move(handler)));
 }
 
 }  // namespace dunlin

@@ -1,5 +1,12 @@
-dunlin_headers(dunlin_test_headers HEADERS <gmock/gmock.h> <gtest/gtest.h> OPTIONS ${DUNLIN_TEST_OPTIONS})
-target_link_libraries(dunlin_test_headers PRIVATE GTest::gtest GTest::gmock)
+# Tests spend their time in the code that they test, so their own code gets little optimisation. The linker may prefer
+# a test's copy of a template to the product's, which is why whole clusters and Raft keep -O1.
+set(gtest <gmock/gmock.h> <gtest/gtest.h>)
+dunlin_headers(dunlin_test_headers HEADERS ${gtest} OPTIONS -O0)
+dunlin_headers(dunlin_lean_test_headers LEAN HEADERS ${gtest} OPTIONS -O1)
+dunlin_headers(dunlin_node_test_headers HEADERS ${gtest} [["apps/testkit/virtual_cluster.hpp"]] OPTIONS -O1)
+foreach(headers dunlin_test_headers dunlin_lean_test_headers dunlin_node_test_headers)
+  target_link_libraries(${headers} PRIVATE GTest::gtest GTest::gmock)
+endforeach()
 add_subdirectory(unit)
 foreach(folder cluster fuzz simulation scenarios process)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)

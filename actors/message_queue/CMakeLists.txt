@@ -1,4 +1,4 @@
-dunlin_library(queue_core
+dunlin_library(queue_core LEAN
   SOURCES batch_ring.cpp batch_writer.cpp news_board.cpp pending_batch.cpp queue_core.cpp queue_core_news.cpp
     queue_core_subscriptions.cpp spool_log.cpp subscriber_cursor.cpp type_set.cpp
   LINK dunlin::vocabulary)

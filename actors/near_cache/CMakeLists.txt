@@ -1,4 +1,4 @@
-dunlin_library(near_cache_core
+dunlin_library(near_cache_core LEAN
   SOURCES entry_store.cpp near_cache_core.cpp near_cache_core_keep.cpp near_cache_core_listing.cpp near_cache_core_updates.cpp
   LINK dunlin::vocabulary dunlin::planted)
 dunlin_library(cached_type SOURCES cached_type.cpp mirror_listing.cpp near_cache_status.cpp

@@ -1,9 +1,9 @@
-dunlin_library(raft
+dunlin_library(raft LEAN
   SOURCES raft/raft_core.cpp raft/raft_election.cpp raft/raft_lease.cpp raft/raft_log.cpp raft/raft_members.cpp raft/raft_progress.cpp raft/raft_reads.cpp raft/raft_regroup.cpp raft/raft_replication.cpp raft/raft_roster.cpp raft/raft_snapshots.cpp
   LINK dunlin::vocabulary dunlin::planted)
 
 # For tests and the testkit: no node asks it.
-dunlin_library(raft_invariants SOURCES raft/raft_invariants.cpp LINK dunlin::raft)
+dunlin_library(raft_invariants LEAN SOURCES raft/raft_invariants.cpp LINK dunlin::raft)
 
 add_subdirectory(machine)
 

@@ -1,4 +1,4 @@
 # Taking and restoring, in any surroundings.
-dunlin_library(backup SOURCES archive.cpp calls.cpp claim.cpp crew.cpp disk_shelf.cpp moment.cpp restoring.cpp reviver.cpp taking.cpp upkeep.cpp catalog.cpp
+dunlin_library(backup COLD SOURCES archive.cpp calls.cpp claim.cpp crew.cpp disk_shelf.cpp moment.cpp restoring.cpp reviver.cpp taking.cpp upkeep.cpp catalog.cpp
   LINK dunlin::layout dunlin::partition_machine dunlin::crypto fmt::fmt)
-dunlin_library(backup_web SOURCES s3_shelf.cpp web.cpp LINK dunlin::backup CURL::libcurl pugixml::pugixml)
+dunlin_library(backup_web LEAN COLD SOURCES s3_shelf.cpp web.cpp LINK dunlin::backup CURL::libcurl pugixml::pugixml)

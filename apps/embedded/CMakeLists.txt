@@ -5,7 +5,7 @@ set_target_properties(dunlin_embedded PROPERTIES OUTPUT_NAME dunlin EXPORT_NAME 
 target_include_directories(dunlin_embedded INTERFACE $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:include>)
 target_compile_features(dunlin_embedded INTERFACE cxx_std_17)
 target_link_libraries(dunlin_embedded PRIVATE dunlin_options dunlin::assembly dunlin::worlds CURL::libcurl pugixml::pugixml fmt::fmt)
-target_precompile_headers(dunlin_embedded REUSE_FROM dunlin_headers)
+target_precompile_headers(dunlin_embedded REUSE_FROM dunlin_node_headers)
 
 # For dunlin/gtest.hpp: the same library, and the GoogleTest that the other project has found or fetched.
 add_library(dunlin_testing INTERFACE)

@@ -6,8 +6,8 @@ foreach(name library show tasks checks actors watches faults clients prompt)
   string(APPEND modules "      R\"lua(${text})lua\",\n")
 endforeach()
 configure_file(vocabulary.cpp.in vocabulary.cpp @ONLY)
-dunlin_library(scenario_vocabulary SOURCES ${CMAKE_CURRENT_BINARY_DIR}/vocabulary.cpp)
+dunlin_library(scenario_vocabulary LEAN SOURCES ${CMAKE_CURRENT_BINARY_DIR}/vocabulary.cpp)
 
-dunlin_library(scenario_history SOURCES history.cpp LINK dunlin::linearizable fmt::fmt)
-dunlin_library(scenario SOURCES actor_primitives.cpp client_primitives.cpp fault_primitives.cpp lua_message.cpp primitives.cpp sandbox.cpp stage.cpp
+dunlin_library(scenario_history LEAN SOURCES history.cpp LINK dunlin::linearizable fmt::fmt)
+dunlin_library(scenario COLD SOURCES actor_primitives.cpp client_primitives.cpp fault_primitives.cpp lua_message.cpp primitives.cpp sandbox.cpp stage.cpp
   LINK dunlin::scenario_vocabulary dunlin::scenario_history dunlin::worlds PkgConfig::LUA)

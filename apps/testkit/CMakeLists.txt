@@ -1,6 +1,6 @@
 # What scenarios and tests stand on: a simulated cluster, faults/ that strike it, verdicts/ on what
 # its clients saw. Dunlin's own workloads and checks of its insides are in tests/trials.
-dunlin_library(testkit
+dunlin_library(testkit NODE
   SOURCES knobs.cpp lookup_watch.cpp signed_request.cpp virtual_clients.cpp virtual_cluster.cpp virtual_layout.cpp virtual_machine.cpp virtual_mounts.cpp virtual_requests.cpp virtual_streams.cpp
     management_words.cpp faults/chaos.cpp faults/chaos_disks.cpp faults/chaos_network.cpp faults/chaos_power.cpp faults/chaos_releases.cpp faults/chaos_renewal.cpp faults/renewer.cpp faults/reshaper.cpp faults/token_renewer.cpp
     verdicts/access_history.cpp verdicts/listing_check.cpp verdicts/s3_history.cpp faults/chaos_folders.cpp virtual_folders.cpp
@@ -8,5 +8,5 @@ dunlin_library(testkit
 set_target_properties(dunlin_testkit PROPERTIES UNITY_BUILD_BATCH_SIZE 10)
 
 # These need no cluster: histories of real processes are judged by them too.
-dunlin_library(linearizable SOURCES verdicts/linearizable.cpp)
-dunlin_library(verdict SOURCES verdicts/history.cpp verdicts/verdict.cpp LINK dunlin::linearizable dunlin::vocabulary Boost::json fmt::fmt)
+dunlin_library(linearizable LEAN SOURCES verdicts/linearizable.cpp)
+dunlin_library(verdict LEAN SOURCES verdicts/history.cpp verdicts/verdict.cpp LINK dunlin::linearizable dunlin::vocabulary Boost::json fmt::fmt)

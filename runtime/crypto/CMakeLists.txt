@@ -1,4 +1,4 @@
-dunlin_library(crypto SOURCES hash.cpp random.cpp cluster_ca.cpp x509.cpp pem_files.cpp sha1.cpp shown_certificate.cpp cipher.cpp
+dunlin_library(crypto LEAN SOURCES hash.cpp random.cpp cluster_ca.cpp x509.cpp pem_files.cpp sha1.cpp shown_certificate.cpp cipher.cpp
     bundle_watch.cpp envelope.cpp renewal.cpp
   LINK dunlin::planted dunlin::vocabulary OpenSSL::Crypto)
-dunlin_library(crc32 SOURCES crc32.cpp crc64.cpp xxhash.cpp LINK dunlin_options Boost::headers PkgConfig::ISAL PkgConfig::XXHASH)
+dunlin_library(crc32 LEAN SOURCES crc32.cpp crc64.cpp xxhash.cpp LINK dunlin_options Boost::headers PkgConfig::ISAL PkgConfig::XXHASH)

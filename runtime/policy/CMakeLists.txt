@@ -1,4 +1,4 @@
-dunlin_library(policy
+dunlin_library(policy LEAN
   SOURCES arn.cpp document.cpp document_shelf.cpp read_document.cpp wildcard.cpp
     condition.cpp iso_time.cpp network.cpp variables.cpp vocabulary.cpp
   LINK dunlin::vocabulary fmt::fmt)

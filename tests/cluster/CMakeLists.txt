@@ -1,23 +1,8 @@
-# Whole clusters on virtual time.
-dunlin_test(test_virtual_cluster SOURCES virtual_cluster_test.cpp LINK dunlin::trials)
-dunlin_test(test_chaos SOURCES chaos_test.cpp LINK dunlin::trials)
-dunlin_test(test_fault_verbs SOURCES fault_verbs_test.cpp LINK dunlin::trials)
-dunlin_test(test_coherence SOURCES coherence_objects_test.cpp coherence_races_test.cpp coherence_test.cpp LINK dunlin::trials ALONE coherence_test.cpp)
-dunlin_test(test_users SOURCES users_test.cpp LINK dunlin::trials)
-dunlin_test(test_world SOURCES discovery_test.cpp proxy_test.cpp regions_test.cpp LINK dunlin::testkit dunlin::metadata_proxy)
-dunlin_test(test_flood SOURCES flood_test.cpp flood_world.cpp LINK dunlin::trials)
-dunlin_test(test_trial SOURCES trial_test.cpp LINK dunlin::trials)
-dunlin_test(test_checkers SOURCES access_history_test.cpp checkers_test.cpp lookup_watch_test.cpp LINK dunlin::trials)
-dunlin_test(test_safeguards SOURCES safeguards_test.cpp LINK dunlin::trials)
-dunlin_test(test_snapshot SOURCES snapshot_test.cpp LINK dunlin::trials)
-dunlin_test(test_moves SOURCES moves_test.cpp pieces_test.cpp LINK dunlin::trials)
-dunlin_test(test_silent_loss SOURCES folders_test.cpp page_guards_test.cpp LINK dunlin::trials)
-dunlin_test(test_linearizable SOURCES linearizable_test.cpp LINK dunlin::linearizable)
-dunlin_test(test_replay_cluster SOURCES replay_test.cpp LINK dunlin::replay_virtual)
-
-# One test file each: what operators and disks do to a cluster, and what it keeps all the same.
-foreach(name sweep disks repair releases sizes renewal founding small_bodies shared_log regrouping)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.cpp)
-    dunlin_test(test_${name} SOURCES ${name}_test.cpp LINK dunlin::trials)
-  endif()
-endforeach()
+# Whole clusters on virtual time. Files that are compiled together share most of their cost, so there is one binary.
+dunlin_test(test_cluster NODE
+  SOURCES access_history_test.cpp chaos_test.cpp checkers_test.cpp coherence_objects_test.cpp coherence_races_test.cpp discovery_test.cpp
+    fault_verbs_test.cpp virtual_cluster_test.cpp disks_test.cpp flood_test.cpp flood_world.cpp folders_test.cpp linearizable_test.cpp
+    lookup_watch_test.cpp moves_test.cpp page_guards_test.cpp pieces_test.cpp proxy_test.cpp regions_test.cpp regrouping_test.cpp
+    releases_test.cpp renewal_test.cpp repair_test.cpp coherence_test.cpp safeguards_test.cpp shared_log_test.cpp sizes_test.cpp
+    small_bodies_test.cpp snapshot_test.cpp sweep_test.cpp trial_test.cpp users_test.cpp replay_test.cpp
+  LINK dunlin::trials dunlin::metadata_proxy dunlin::replay_virtual)

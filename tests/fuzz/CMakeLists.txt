@@ -1,4 +1,4 @@
-dunlin_library(fuzz_targets
+dunlin_library(fuzz_targets COLD
   SOURCES chunks.cpp form.cpp http.cpp policy.cpp query.cpp signature.cpp targets.cpp xml.cpp
   LINK dunlin::fake_world dunlin::management dunlin::request_tracker)
 

@@ -21,17 +21,24 @@ BINARY = os.environ.get("DUNLIN_BINARY", "dunlin")
 ROLES = '["database", "storage", "access"]'
 
 
+CLAIMS = []
+
+
 def free_ports(count):
     """Ports nobody listens on, below those the kernel gives to outgoing connections."""
     held, ports = [], []
     while len(ports) < count:
         port = random.randrange(15000, 30000)
-        probe = socket.socket()
+        probe, claim = socket.socket(), socket.socket(socket.AF_UNIX)
         try:
+            # The claim lasts as long as this process, so a test beside it leaves the port alone while a node is down.
+            claim.bind(f"\0dunlin-test-port-{port}")
             probe.bind(("127.0.0.1", port))
         except OSError:
             probe.close()
+            claim.close()
             continue
+        CLAIMS.append(claim)
         held.append(probe)
         ports.append(port)
     for probe in held:

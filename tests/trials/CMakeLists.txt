@@ -1,5 +1,5 @@
 # What proves Dunlin's own code on the testkit: workloads, checks of its insides, and their mix.
-dunlin_library(trials
+dunlin_library(trials NODE COLD
   SOURCES backup_workload.cpp brake_check.cpp bucket_policy_workload.cpp bucket_workload.cpp cache_checks.cpp client_workload.cpp clock_check.cpp copy_watch.cpp hang_check.cpp layout_check.cpp line_checks.cpp lookup_workload.cpp
     object_workload.cpp page_ledger.cpp quiet_checks.cpp race_workload.cpp register_workload.cpp rest_checks.cpp state_checks.cpp trial.cpp user_workload.cpp
     piece_workload.cpp quota_check.cpp quota_workload.cpp ticket_workload.cpp version_workload.cpp directed_trials.cpp recovery_check.cpp

@@ -18,7 +18,7 @@ from . import fanout, gets
 from .common import chosen, DUNLIN, ROOT, conditions, figure, guarded, install, show, stop
 
 REPLAY = os.path.join(ROOT, "build/release/apps/replay/dunlin-replay")
-FLOOD_TEST = os.path.join(ROOT, "build/release/tests/cluster/test_flood")
+FLOOD_TEST = os.path.join(ROOT, "build/release/tests/cluster/test_cluster")
 TYPES = ("user", "bucket", "policy", "object")
 A, B = "A", "B"
 TRACES_NODES = {A: 8, B: 16}
@@ -277,7 +277,7 @@ def simulated_flood(writes):
     name = f"{writes} writes at 10 % loss, simulation: copies older than 1 s"
 
     def take():
-        run = subprocess.run([FLOOD_TEST], env=dict(os.environ, DUNLIN_WRITES=str(writes)), capture_output=True, text=True, check=False,
+        run = subprocess.run([FLOOD_TEST, "--gtest_filter=Flood*"], env=dict(os.environ, DUNLIN_WRITES=str(writes)), capture_output=True, text=True, check=False,
                              timeout=900)
         said = re.search(r"(\d+) writes, (\d+) messages lost; (\d+) answers, .* the oldest (\d+) ms", run.stdout)
         if not said or int(said[1]) < writes:

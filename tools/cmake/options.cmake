@@ -32,6 +32,8 @@ if(DUNLIN_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
     CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${DUNLIN_CCACHE})
   add_compile_options($<$<CXX_COMPILER_ID:GNU>:-fpch-preprocess>)
+  # __FILE__ must be the same in every checkout, or a second checkout would miss the cache.
+  add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 endif()
 find_program(DUNLIN_MOLD mold)
 if(DUNLIN_MOLD)
@@ -44,38 +46,58 @@ if(CMAKE_UNITY_BUILD)
   target_compile_options(dunlin_options INTERFACE -Wno-subobject-linkage)  # "another file" is the same one there
 endif()
 
-# dunlin_headers(NAME [HEADERS…] [OPTIONS…]): what most files read, and HEADERS, compiled once for all of them.
+# dunlin_headers(NAME [LEAN] [HEADERS…] [OPTIONS…]): what most files read, and HEADERS, compiled once for all of them.
+# LEAN leaves out CAF and Protobuf.
 function(dunlin_headers name)
-  cmake_parse_arguments(ARG "" "" "HEADERS;OPTIONS" ${ARGN})
+  cmake_parse_arguments(ARG "LEAN" "" "HEADERS;OPTIONS" ${ARGN})
   file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp CONTENT "// Nothing but a precompiled header.\n")
   add_library(${name} OBJECT ${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp)
   target_compile_options(${name} PRIVATE ${ARG_OPTIONS})
-  target_link_libraries(${name} PRIVATE dunlin_options dunlin::protocol caf::core Boost::headers PkgConfig::XXHASH fmt::fmt)
+  target_link_libraries(${name} PRIVATE dunlin_options Boost::headers PkgConfig::XXHASH fmt::fmt)
+  if(NOT ARG_LEAN)
+    target_link_libraries(${name} PRIVATE dunlin::protocol caf::core)
+    list(PREPEND ARG_HEADERS <caf/all.hpp> [["messages/v1.hpp"]])
+  endif()
   target_precompile_headers(${name} PRIVATE <algorithm> <chrono> <deque> <functional> <map> <memory> <mutex> <optional>
-    <random> <set> <string> <variant> <vector> <fmt/format.h> <caf/all.hpp> [["messages/v1.hpp"]] ${ARG_HEADERS})
+    <random> <set> <string> <variant> <vector> <fmt/format.h> ${ARG_HEADERS})
 endfunction()
 
-# dunlin_library(NAME SOURCES … LINK targets… [ALONE sources…]): one static library a folder, alias dunlin::NAME.
+# dunlin_library(NAME [LEAN|NODE] [COLD] SOURCES … LINK targets… [ALONE sources…]): one static library, alias dunlin::NAME.
+# LEAN: it uses neither CAF nor Protobuf. NODE: it includes node.hpp. COLD: its speed does not matter.
 function(dunlin_library name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;LINK;ALONE" ${ARGN})
+  cmake_parse_arguments(ARG "LEAN;NODE;COLD" "" "SOURCES;LINK;ALONE" ${ARGN})
   set_source_files_properties(${ARG_ALONE} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   add_library(dunlin_${name} STATIC ${ARG_SOURCES})
   add_library(dunlin::${name} ALIAS dunlin_${name})
   target_link_libraries(dunlin_${name} PUBLIC dunlin_options ${ARG_LINK})
-  target_precompile_headers(dunlin_${name} REUSE_FROM dunlin_headers)
+  if(ARG_COLD)
+    target_compile_options(dunlin_${name} PRIVATE $<$<CONFIG:Release>:-O1>)
+  endif()
+  set(headers dunlin_headers)
+  if(ARG_LEAN)
+    set(headers dunlin_lean_headers)
+  elseif(ARG_NODE)
+    set(headers dunlin_node_headers)
+  endif()
+  target_precompile_headers(dunlin_${name} REUSE_FROM ${headers})
 endfunction()
 
-# Tests spend their time in what they test: their own code is compiled in half the time so.
-set(DUNLIN_TEST_OPTIONS -O1)
-
-# dunlin_test(NAME SOURCES … LINK … [ALONE sources…]): one GoogleTest binary; every TEST becomes a ctest.
+# dunlin_test(NAME [LEAN|NODE] SOURCES … LINK … [ALONE sources…]): one GoogleTest binary; every TEST becomes a ctest.
+# A test is compiled with the options of its precompiled header (tests/CMakeLists.txt).
 function(dunlin_test name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;LINK;ALONE" ${ARGN})
+  cmake_parse_arguments(ARG "LEAN;NODE" "" "SOURCES;LINK;ALONE" ${ARGN})
   set_source_files_properties(${ARG_ALONE} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE dunlin_options ${ARG_LINK} GTest::gtest GTest::gmock GTest::gtest_main)
-  target_compile_options(${name} PRIVATE ${DUNLIN_TEST_OPTIONS})
-  target_precompile_headers(${name} REUSE_FROM dunlin_test_headers)
+  set(headers dunlin_test_headers)
+  if(ARG_LEAN)
+    set(headers dunlin_lean_test_headers)
+  elseif(ARG_NODE)
+    set(headers dunlin_node_test_headers)
+  endif()
+  get_target_property(options ${headers} COMPILE_OPTIONS)
+  target_compile_options(${name} PRIVATE ${options})
+  target_precompile_headers(${name} REUSE_FROM ${headers})
   # Large pages: a virtual cluster fills a hundred megabytes within a second (tools/measure/soak/main.cpp).
   gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST PROPERTIES TIMEOUT 170
     ENVIRONMENT "GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.trim_threshold=1073741824:glibc.malloc.mmap_threshold=1073741824")

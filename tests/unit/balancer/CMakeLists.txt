@@ -1,4 +1,4 @@
-dunlin_test(test_balancer_core SOURCES selection_test.cpp balancer_core_test.cpp
+dunlin_test(test_balancer_core LEAN SOURCES selection_test.cpp balancer_core_test.cpp
   balancer_core_moves_test.cpp balancer_model_test.cpp failure_window_test.cpp
   LINK dunlin::balancer_core dunlin::crypto)
 dunlin_test(test_balancer SOURCES balancer_test.cpp

@@ -1,4 +1,4 @@
-dunlin_test(test_near_cache
+dunlin_test(test_near_cache LEAN
   SOURCES bounds_test.cpp heard_log_test.cpp mirror_test.cpp model.cpp model_test.cpp races_test.cpp reads_test.cpp
           updates_test.cpp
   LINK dunlin::near_cache_core)

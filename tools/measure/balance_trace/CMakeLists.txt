@@ -1,1 +1,1 @@
-dunlin_library(balance_trace SOURCES trace.cpp trace_workload.cpp)
+dunlin_library(balance_trace LEAN SOURCES trace.cpp trace_workload.cpp)

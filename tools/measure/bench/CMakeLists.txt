@@ -4,6 +4,7 @@ target_link_libraries(dunlin-kv PRIVATE dunlin::assembly CLI11::CLI11 fmt::fmt)
 add_executable(dunlin-overload overload_driver.cpp)
 target_link_libraries(dunlin-overload PRIVATE dunlin_options CLI11::CLI11 fmt::fmt)
 
-dunlin_library(balance_figures SOURCES balance_figures.cpp LINK Boost::headers fmt::fmt)
+dunlin_library(balance_figures LEAN SOURCES balance_figures.cpp LINK Boost::headers fmt::fmt)
 add_executable(dunlin-balance balance_driver.cpp balance_sink.cpp)
 target_link_libraries(dunlin-balance PRIVATE dunlin_options dunlin::balance_figures dunlin::balance_trace Boost::headers CLI11::CLI11 fmt::fmt)
+target_precompile_headers(dunlin-kv REUSE_FROM dunlin_node_headers)
