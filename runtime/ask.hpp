@@ -8,7 +8,8 @@
 #include <caf/error.hpp>
 
 #include <caf/behavior.hpp>
-#include <caf/response_handle.hpp>
+#include <caf/duration.hpp>
+#include <caf/response_type.hpp>
 #include <caf/scheduled_actor.hpp>
 #include <type_traits>
 #include <utility>
@@ -44,19 +45,23 @@ private:
   Failed failed_;
 };
 
-/// Fails to compile unless `Done` takes what the asked actor answers.
-template <class Done, class Self, class Output>
-caf::message_id checked_id(const caf::response_handle<Self, Output, false>& request) {
-  caf::detail::type_checker<Output, Done>::check();
-  return request.id();
-}
-
 /// As self->request(to, timeout, what).then(done, failed).
-template <class Self, class Handle, class Timeout, class Request, class Done, class Failed>
-void ask(Self* self, const Handle& to, Timeout timeout, Request&& what, Done done, Failed failed) {
+template <class Handle, class Timeout, class Request, class Done, class Failed>
+void ask(caf::scheduled_actor* self, const Handle& to, Timeout timeout, Request&& what, Done done,
+         Failed failed) {
   using arguments = typename caf::detail::get_callable_trait<Done>::arg_types;
   using answer_type = std::decay_t<typename caf::detail::tl_head<arguments>::type>;
-  const auto id = checked_id<Done>(self->request(to, timeout, std::forward<Request>(what)));
+  // This fails to compile unless the actor takes the request, and `done` takes its answer.
+  caf::detail::type_checker<
+      caf::response_type_t<typename Handle::signatures, std::decay_t<Request>>, Done>::check();
+  const auto request = self->new_request_id(caf::message_priority::normal);
+  const auto id = request.response_id();
+  if (to) {
+    to->eq_impl(request, self->ctrl(), self->context(), std::forward<Request>(what));
+    self->request_response_timeout(caf::duration(timeout), request);
+  } else {
+    self->eq_impl(id, self->ctrl(), self->context(), caf::make_error(caf::sec::invalid_argument));
+  }
   caf::behavior::impl_ptr handler(
       new answer_handler<answer_type, Done, Failed>(self, id, std::move(done), std::move(failed)),
       false);

@@ -1,13 +1,9 @@
 #include "actors/s3_gateway/s3_request.hpp"
 
-#include "actors/s3_gateway/patience.hpp"
 #include "actors/s3_gateway/trusted_proxies.hpp"
-#include "messages/body_name.hpp"
 #include "messages/error.hpp"
-#include "messages/query_type.hpp"
-#include "runtime/ask.hpp"
+#include "runtime/client/call.hpp"
 #include "runtime/observe/log.hpp"
-#include "runtime/observe/reached.hpp"
 #include "runtime/scheduling/long_turn.hpp"
 
 #include <caf/all.hpp>
@@ -23,55 +19,39 @@ constexpr std::size_t long_piece_bytes = 64u << 10;
 using gateway_parts = std::shared_ptr<const s3_gateway_parts>;
 using gateway_options = std::shared_ptr<const s3_gateway_options>;
 
-/// The router gives up first, so that its more precise error is heard.
-constexpr std::chrono::milliseconds grace{1000};
-
-/// A helper actor of this request: told to quit when it is let go.
-template <class Handle>
-class held {
-public:
-  held() = default;
-  held(held&& other) noexcept : handle_(std::exchange(other.handle_, Handle())) {}
-  held& operator=(held&& other) noexcept {
-    if (this != &other) take(std::exchange(other.handle_, Handle()));
-    return *this;
-  }
-  ~held() { take(Handle()); }
-  void take(Handle next) {
-    if (handle_) caf::anon_send_exit(handle_, caf::exit_reason::user_shutdown);
-    handle_ = std::move(next);
-  }
-  const Handle& get() const { return handle_; }
-
-private:
-  Handle handle_;
-};
-
 constexpr std::size_t hop_path_bytes_max = 200;
 
-/// What the hop of a call is called; without a name it has none.
-struct call_name {
-  hop::kind is{};
-  std::string_view what{};
-};
+using client_setup = std::shared_ptr<const cluster_io::setup>;
 
-void add_outcome(hop& to, const cache_answer& said) {
-  to.detail = said.from_cache ? "held" : "asked";
-}
-void add_outcome(hop& to, const v1::CommandReply& said) {
-  to.instance = said.partition();
-  if (said.status() == v1::CommandReply::OK) to.first = said.tick();
-}
-void add_outcome(hop&, const auto&) {}
+constexpr std::chrono::seconds envoy_timeout{15};
 
-/// The verbs' services by messages.
-class request_services final : public s3::services {
+client_setup setup_of(const s3_gateway_options& options, const s3_gateway_parts& parts) {
+  cluster_io::setup made{options.protocol.host_id,
+                         parts.router,
+                         parts.coordinator,
+                         parts.caches,
+                         parts.beside,
+                         parts.hops,
+                         parts.at_hand};
+  if (parts.numbers)
+    made.on_query = [numbers = parts.numbers](std::string_view type) {
+      numbers
+          ->counter("dunlin_s3_database_queries_total",
+                    "Reads of partitions that S3 requests needed", {{"type", std::string(type)}})
+          .add();
+    };
+  return std::make_shared<const cluster_io::setup>(std::move(made));
+}
+
+/// Adds the HTTP exchange and the other regions to the cluster client.
+class request_services final : public s3::services, public cluster_io::actor_client {
 public:
   /// `turned` is called whenever the coroutine may have ended.
   request_services(s3_request_actor::pointer self, std::function<void()> turned,
-                   http::exchange_ptr exchange, gateway_options options, gateway_parts parts)
-      : self_(self),
-        turned_(std::move(turned)),
+                   http::exchange_ptr exchange, gateway_options options, gateway_parts parts,
+                   client_setup with)
+      : actor_client(self, std::move(with), exchange->request().id, std::move(turned)),
+        self_(self),
         exchange_(std::move(exchange)),
         options_(std::move(options)),
         parts_(std::move(parts)) {}
@@ -85,58 +65,6 @@ public:
   std::int64_t now_ms() const override { return parts_->clock->now_ms(); }
   std::string random_bytes(std::size_t size) override { return parts_->random->bytes(size); }
   void cut() override { exchange_->cut(); }
-
-  s3::async<result<v1::CommandReply>> execute(v1::Route to, v1::Command command) override {
-    const call_name name{hop::kind::router, body_name(command)};
-    v1::RoutedCommand message;
-    *message.mutable_route() = std::move(to);
-    *message.mutable_command() = std::move(command);
-    message.mutable_command()->set_trace_id(request().id);
-    message.set_timeout_ms(static_cast<std::uint32_t>(options_->metadata_timeout.count()));
-    return call<v1::CommandReply, v1::CommandReply>(
-        parts_->router, options_->metadata_timeout + grace, std::move(message),
-        [](const v1::CommandReply& reply) { return reply; }, name);
-  }
-
-  s3::async<result<v1::QueryReply>> ask(v1::Route to, v1::PartitionQuery query) override {
-    count_query(type_of(query));
-    const call_name name{hop::kind::router, body_name(query)};
-    v1::RoutedQuery message;
-    *message.mutable_route() = std::move(to);
-    *message.mutable_query() = std::move(query);
-    message.mutable_query()->set_trace_id(request().id);
-    message.set_timeout_ms(static_cast<std::uint32_t>(options_->metadata_timeout.count()));
-    return call<v1::QueryReply, v1::QueryReply>(
-        parts_->router, options_->metadata_timeout + grace, std::move(message),
-        [](const v1::QueryReply& reply) { return reply; }, name);
-  }
-
-  s3::async<result<cache_answer>> look_up(std::string_view type, std::string key,
-                                          bool confirmed) override {
-    // It gives up after the router, with the router's error.
-    return call<cache_answer, cache_answer>(cache(type), options_->metadata_timeout + 2 * grace,
-                                            cache_look_up{std::move(key), confirmed, request().id},
-                                            [this, type](const cache_answer& answer) {
-                                              if (!answer.from_cache) count_query(type);
-                                              return answer;
-                                            },
-                                            {hop::kind::cache, type});
-  }
-
-  s3::async<result<std::uint64_t>> begin_write(std::string_view type, std::string key) override {
-    return call<std::uint64_t, cache_ticket>(cache(type), options_->cache_timeout,
-                                             cache_begin_write{std::move(key)},
-                                             [](cache_ticket ticket) { return ticket.id; });
-  }
-
-  s3::async<result<void>> end_write(std::string_view type, cache_written what) override {
-    // In their mailboxes before the client has its answer, so also before what it asks next.
-    const auto [first, last] = parts_->beside.equal_range(type);
-    for (auto other = first; other != last; ++other)
-      caf::anon_send(other->second, cache_written{0, what.key});
-    return call<void, accepted>(cache(type), options_->cache_timeout, std::move(what),
-                                [](accepted) { return result<void>(); });
-  }
 
   s3::async<result<std::string>> read_body(std::size_t size) override {
     using answer = s3::async<result<std::string>>;
@@ -175,55 +103,13 @@ public:
     }};
   }
 
-  s3::async<result<void>> open_write(v1::Item item) override {
-    return call<void, object_writer_actor>(parts_->coordinator, options_->object_timeout,
-                                           dunlin::open_write{std::move(item), request().id},
-                                           [this](const object_writer_actor& writer) {
-                                             writer_.take(writer);
-                                             return result<void>();
-                                           });
-  }
-
-  s3::async<result<void>> write(buffer bytes) override {
-    patience_.moved(bytes->size());
-    return call<void, accepted>(writer_.get(), options_->object_timeout,
-                                object_bytes{std::move(bytes)},
-                                [](accepted) { return result<void>(); });
-  }
-
-  s3::async<result<v1::Layout>> finish_write() override {
-    return call<v1::Layout, v1::Layout>(writer_.get(), options_->object_timeout, finish_object{},
-                                        [](const v1::Layout& layout) { return layout; });
-  }
-
-  s3::async<result<void>> open_read(v1::Layout layout, std::uint64_t offset,
-                                    std::uint64_t length) override {
-    reader_.take({});
-    if (take_at_hand(layout, offset, length)) return s3::ready(result<void>());
-    return call<void, object_reader_actor>(
-        parts_->coordinator, options_->object_timeout,
-        dunlin::open_read{std::move(layout), offset, length, request().id},
-        [this](const object_reader_actor& reader) {
-          reader_.take(reader);
-          return result<void>();
-        });
-  }
-
-  s3::async<result<buffer>> next(std::size_t size) override {
-    if (at_hand_) return s3::ready(result<buffer>(next_at_hand(size)));
-    patience_.moved(size);
-    return call<buffer, object_bytes>(reader_.get(), options_->object_timeout, next_bytes{size},
-                                      [](const object_bytes& piece) { return piece.bytes; });
-  }
-
   shared_world regions() const override {
     return parts_->world ? parts_->world->get() : services::regions();
   }
 
   s3::async<result<envoy_answer>> ask_envoy(envoy_wish wish) override {
-    return call<envoy_answer, envoy_answer>(parts_->envoy, options_->metadata_timeout,
-                                            std::move(wish),
-                                            [](envoy_answer said) { return said; });
+    return call<envoy_answer, envoy_answer>(parts_->envoy, envoy_timeout, std::move(wish),
+                                            [](envoy_answer said) { return said; }, {});
   }
 
   s3::async<http::relayed> forward(http::relay_order order) override {
@@ -285,38 +171,6 @@ public:
   std::optional<caf::timespan> answered_after() const { return answered_after_; }
 
 private:
-  near_cache_actor cache(std::string_view type) const {
-    const auto found = parts_->caches.find(type);
-    return found == parts_->caches.end() ? near_cache_actor() : found->second;
-  }
-
-  bool take_at_hand(const v1::Layout& layout, std::uint64_t offset, std::uint64_t length) {
-    const auto began = hop_time(self_);
-    at_hand_ = parts_->at_hand ? parts_->at_hand(layout, offset, length) : nullptr;
-    if (!at_hand_) return false;
-    DUNLIN_REACHED("gateway.range_at_hand");
-    if (!parts_->hops) return true;
-    auto read = hop_since({hop::kind::page, "read"}, began);
-    read.peer = options().host_id;
-    parts_->hops->add(std::move(read));
-    return true;
-  }
-
-  buffer next_at_hand(std::size_t size) {
-    const auto all = at_hand_;
-    at_hand_ = std::make_shared<const std::string>(all->substr(std::min(size, all->size())));
-    return at_hand_->empty() ? all : std::make_shared<const std::string>(all->substr(0, size));
-  }
-
-  /// The database was asked for this request, if only together with others (Q24).
-  void count_query(std::string_view type) const {
-    if (!parts_->numbers || type.empty()) return;
-    parts_->numbers
-        ->counter("dunlin_s3_database_queries_total", "Reads of partitions that S3 requests needed",
-                  {{"type", std::string(type)}})
-        .add();
-  }
-
   std::function<void(result<void>)> left() {
     s3_request_actor me(self_);
     return [me](result<void> sent) {
@@ -327,43 +181,15 @@ private:
     };
   }
 
-  hop hop_since(const call_name& name, std::chrono::nanoseconds began) const {
-    return {.key = request_key(request().id),
-            .is = name.is,
-            .what = name.what,
-            .began = began,
-            .ended = hop_time(self_)};
-  }
-
-  template <class Reply>
-  void end_step(const call_name& name, std::chrono::nanoseconds began, const Reply& reply) {
-    patience_.step_took(std::chrono::duration_cast<s3::patience::time>(hop_time(self_) - began));
-    if (name.what.empty()) return;
-    auto done = hop_since(name, began);
-    if constexpr (std::is_same_v<Reply, ec>) done.error = reply;
-    add_outcome(done, reply);
-    parts_->hops->add(std::move(done));
-  }
-
-  /// One request whose reply `convert` turns into the coroutine's value. Every way ends in `done`.
-  template <class Value, class Reply, class Handle, class Message, class Convert>
-  s3::async<result<Value>> call(Handle to, std::chrono::milliseconds timeout, Message message,
-                                Convert convert, call_name name = {});
-
   s3_request_actor::pointer self_;
-  std::function<void()> turned_;
   http::exchange_ptr exchange_;
   gateway_options options_;
   gateway_parts parts_;
   std::optional<http::request> proxied_ =
       s3::behind_proxies(exchange_->request(), options_->trusted_proxies);
-  held<object_writer_actor> writer_;
-  held<object_reader_actor> reader_;
-  buffer at_hand_;  // instead of a reader: what is left of the range
   std::function<void(result<std::string>)> on_body_;
   std::function<void(result<void>)> on_left_;
   std::function<void(http::relayed)> on_relayed_;
-  s3::patience patience_;
   int status_ = 0;
   caf::actor_clock::time_point began_ = self_->clock().now();
   std::optional<caf::timespan> answered_after_;
@@ -424,37 +250,14 @@ void end_if_done(self_pointer self) {
   self->quit();
 }
 
-template <class Value, class Reply, class Handle, class Message, class Convert>
-s3::async<result<Value>> request_services::call(Handle to, std::chrono::milliseconds timeout,
-                                                Message message, Convert convert, call_name name) {
-  if (!parts_->hops) name = {};
-  using answer = s3::async<result<Value>>;
-  return answer{[this, to = std::move(to), timeout, message = std::move(message), convert,
-                 name](typename answer::resume done) {
-    if (!to) return done(ec::unavailable);
-    const auto began = hop_time(self_);
-    dunlin::ask(
-        self_, to, patience_.allows(timeout), message,
-        [this, done, convert, name, began](const Reply& reply) {
-          end_step(name, began, reply);
-          done(convert(reply));
-          turned_();
-        },
-        [this, done, name, began](const caf::error& error) {
-          end_step(name, began, code_of(error));
-          done(code_of(error));
-          turned_();
-        });
-  }};
-}
-
 s3_request_actor::behavior_type s3_request(self_pointer self, http::exchange_ptr exchange,
-                                           gateway_options options, gateway_parts parts) {
+                                           gateway_options options, gateway_parts parts,
+                                           client_setup with) {
   auto& state = self->state;
   state.parts = parts;
   state.world = std::make_unique<request_services>(
       self, [self] { end_if_done(self); }, std::move(exchange), std::move(options),
-      std::move(parts));
+      std::move(parts), std::move(with));
   state.running = state.parts->handle(*state.world);
   state.running.start();
   end_if_done(self);
@@ -479,8 +282,10 @@ s3_request_actor::behavior_type s3_request(self_pointer self, http::exchange_ptr
 request_starter s3_request_starter(s3_gateway_options options, s3_gateway_parts parts) {
   auto shared_options = std::make_shared<const s3_gateway_options>(std::move(options));
   auto shared_parts = std::make_shared<const s3_gateway_parts>(std::move(parts));
-  return [shared_options, shared_parts](caf::local_actor& parent, http::exchange_ptr exchange) {
-    auto started = parent.spawn(s3_request, std::move(exchange), shared_options, shared_parts);
+  return [shared_options, shared_parts, with = setup_of(*shared_options, *shared_parts)](
+             caf::local_actor& parent, http::exchange_ptr exchange) {
+    auto started =
+        parent.spawn(s3_request, std::move(exchange), shared_options, shared_parts, with);
     return caf::actor_cast<caf::actor>(started);
   };
 }

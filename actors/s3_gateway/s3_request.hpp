@@ -42,9 +42,7 @@ using s3_request_actor = caf::typed_actor<caf::reacts_to<body_arrived>, caf::rea
 
 struct s3_gateway_options {
   s3::options protocol;
-  std::chrono::milliseconds metadata_timeout{15'000};
-  std::chrono::milliseconds cache_timeout{5'000};    ///< what a near cache answers by itself
-  std::chrono::milliseconds object_timeout{30'000};  ///< one write, finish or read of object bytes
+
   std::vector<policy::network> trusted_proxies{};
 };
 

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <cstdint>
 
-namespace dunlin::s3 {
+namespace dunlin::cluster_io {
 
 class patience {
 public:
@@ -35,4 +35,4 @@ private:
   std::uint64_t moved_ = 0;
 };
 
-}  // namespace dunlin::s3
+}  // namespace dunlin::cluster_io

@@ -1,0 +1,153 @@
+#include "messages/body_name.hpp"
+#include "messages/query_type.hpp"
+#include "runtime/client/call.hpp"
+#include "runtime/observe/reached.hpp"
+
+#include <caf/send.hpp>
+
+namespace dunlin::cluster_io {
+
+/// The router gives up first, so that its more precise error is heard.
+static constexpr std::chrono::milliseconds grace{1000};
+
+template <class Handle>
+static void replace(Handle& helper, Handle next) {
+  if (helper) caf::anon_send_exit(helper, caf::exit_reason::user_shutdown);
+  helper = std::move(next);
+}
+
+actor_client::~actor_client() {
+  replace(reader_, {});
+  replace(writer_, {});
+}
+
+answer<v1::CommandReply> actor_client::execute(v1::Route to, v1::Command command) {
+  const call_name name{hop::kind::router, body_name(command)};
+  v1::RoutedCommand message;
+  *message.mutable_route() = std::move(to);
+  *message.mutable_command() = std::move(command);
+  message.mutable_command()->set_trace_id(trace_id_);
+  message.set_timeout_ms(static_cast<std::uint32_t>(with_->metadata_timeout.count()));
+  return call<v1::CommandReply, v1::CommandReply>(
+      with_->router, with_->metadata_timeout + grace, std::move(message),
+      [](const v1::CommandReply& reply) { return reply; }, name);
+}
+
+answer<v1::QueryReply> actor_client::ask(v1::Route to, v1::PartitionQuery query) {
+  count_query(type_of(query));
+  const call_name name{hop::kind::router, body_name(query)};
+  v1::RoutedQuery message;
+  *message.mutable_route() = std::move(to);
+  *message.mutable_query() = std::move(query);
+  message.mutable_query()->set_trace_id(trace_id_);
+  message.set_timeout_ms(static_cast<std::uint32_t>(with_->metadata_timeout.count()));
+  return call<v1::QueryReply, v1::QueryReply>(
+      with_->router, with_->metadata_timeout + grace, std::move(message),
+      [](const v1::QueryReply& reply) { return reply; }, name);
+}
+
+answer<cache_answer> actor_client::look_up(std::string_view type, std::string key, bool confirmed) {
+  // It gives up after the router, with the router's error.
+  return call<cache_answer, cache_answer>(cache(type), with_->metadata_timeout + 2 * grace,
+                                          cache_look_up{std::move(key), confirmed, trace_id_},
+                                          [this, type](const cache_answer& answer) {
+                                            if (!answer.from_cache) count_query(type);
+                                            return answer;
+                                          },
+                                          {hop::kind::cache, type});
+}
+
+answer<std::uint64_t> actor_client::begin_write(std::string_view type, std::string key) {
+  return call<std::uint64_t, cache_ticket>(cache(type), with_->cache_timeout,
+                                           cache_begin_write{std::move(key)},
+                                           [](cache_ticket ticket) { return ticket.id; }, {});
+}
+
+answer<void> actor_client::end_write(std::string_view type, cache_written what) {
+  // In their mailboxes before the client has its answer, so also before what it asks next.
+  const auto [first, last] = with_->beside.equal_range(type);
+  for (auto other = first; other != last; ++other)
+    caf::anon_send(other->second, cache_written{0, what.key});
+  return call<void, accepted>(cache(type), with_->cache_timeout, std::move(what),
+                              [](accepted) { return result<void>(); }, {});
+}
+
+answer<void> actor_client::open_write(v1::Item item) {
+  return call<void, object_writer_actor>(with_->coordinator, with_->object_timeout,
+                                         dunlin::open_write{std::move(item), trace_id_},
+                                         [this](const object_writer_actor& writer) {
+                                           replace(writer_, writer);
+                                           return result<void>();
+                                         },
+                                         {});
+}
+
+answer<void> actor_client::write(buffer bytes) {
+  patience_.moved(bytes->size());
+  return call<void, accepted>(writer_, with_->object_timeout, object_bytes{std::move(bytes)},
+                              [](accepted) { return result<void>(); }, {});
+}
+
+answer<v1::Layout> actor_client::finish_write() {
+  return call<v1::Layout, v1::Layout>(writer_, with_->object_timeout, finish_object{},
+                                      [](const v1::Layout& layout) { return layout; }, {});
+}
+
+answer<void> actor_client::open_read(v1::Layout layout, std::uint64_t offset,
+                                     std::uint64_t length) {
+  replace(reader_, {});
+  if (take_at_hand(layout, offset, length)) return coro::ready(result<void>());
+  return call<void, object_reader_actor>(
+      with_->coordinator, with_->object_timeout,
+      dunlin::open_read{std::move(layout), offset, length, trace_id_},
+      [this](const object_reader_actor& reader) {
+        replace(reader_, reader);
+        return result<void>();
+      },
+      {});
+}
+
+answer<buffer> actor_client::next(std::size_t size) {
+  if (at_hand_) return coro::ready(result<buffer>(next_at_hand(size)));
+  patience_.moved(size);
+  return call<buffer, object_bytes>(reader_, with_->object_timeout, next_bytes{size},
+                                    [](const object_bytes& piece) { return piece.bytes; }, {});
+}
+
+near_cache_actor actor_client::cache(std::string_view type) const {
+  const auto found = with_->caches.find(type);
+  return found == with_->caches.end() ? near_cache_actor() : found->second;
+}
+
+bool actor_client::take_at_hand(const v1::Layout& layout, std::uint64_t offset,
+                                std::uint64_t length) {
+  const auto began = hop_time(actor_);
+  at_hand_ = with_->at_hand ? with_->at_hand(layout, offset, length) : nullptr;
+  if (!at_hand_) return false;
+  DUNLIN_REACHED("gateway.range_at_hand");
+  if (!with_->hops) return true;
+  auto read = hop_since({hop::kind::page, "read"}, began);
+  read.peer = with_->node;
+  with_->hops->add(std::move(read));
+  return true;
+}
+
+buffer actor_client::next_at_hand(std::size_t size) {
+  const auto all = at_hand_;
+  at_hand_ = std::make_shared<const std::string>(all->substr(std::min(size, all->size())));
+  return at_hand_->empty() ? all : std::make_shared<const std::string>(all->substr(0, size));
+}
+
+hop actor_client::hop_since(const call_name& name, std::chrono::nanoseconds began) const {
+  return {.key = request_key(trace_id_),
+          .is = name.is,
+          .what = name.what,
+          .began = began,
+          .ended = hop_time(actor_)};
+}
+
+void actor_client::count_query(std::string_view type) const {
+  if (with_->on_query && !type.empty()) with_->on_query(type);
+}
+
+}  // namespace dunlin::cluster_io

@@ -1,0 +1,51 @@
+/// CLUSTER CLIENT: partitions, near caches and pages, for a coroutine that serves one request. It
+/// knows neither HTTP nor CAF. actor_client implements it by messages, and tests answer at once.
+#pragma once
+
+#include "messages/cached_record.hpp"
+#include "messages/dunlin/v1/partition.pb.h"
+#include "messages/vocabulary.hpp"
+#include "runtime/task.hpp"
+
+namespace dunlin::cluster_io {
+
+template <class T>
+using answer = coro::async<result<T>>;
+
+class cluster_client {
+public:
+  virtual ~cluster_client() = default;
+
+  /// These two go through the router, which finds the leader and runs a command exactly once.
+  virtual answer<v1::CommandReply> execute(v1::Route to, v1::Command command) = 0;
+  virtual answer<v1::QueryReply> ask(v1::Route to, v1::PartitionQuery query) = 0;
+
+  /// Reads an item of a type in messages/cache_types.hpp. With `confirmed` its leader is asked.
+  virtual answer<cache_answer> look_up(std::string_view type, std::string key, bool confirmed) = 0;
+  /// Takes a ticket before a command that changes the item. end_write() must always follow.
+  virtual answer<std::uint64_t> begin_write(std::string_view type, std::string key) = 0;
+  virtual answer<void> end_write(std::string_view type, cache_written what) = 0;
+
+  /// These write the pages of one item. A second open_write() abandons the first.
+  virtual answer<void> open_write(v1::Item item) = 0;
+  virtual answer<void> write(buffer bytes) = 0;
+  virtual answer<v1::Layout> finish_write() = 0;
+
+  /// These read one range, which an empty buffer ends. A second open_read() abandons the first.
+  virtual answer<void> open_read(v1::Layout layout, std::uint64_t offset, std::uint64_t length) = 0;
+  virtual answer<buffer> next(std::size_t size) = 0;
+};
+
+inline v1::Route to_root() {
+  v1::Route route;
+  route.set_partition(0);
+  return route;
+}
+
+inline v1::Route to_bucket(const std::string& bucket_id) {
+  v1::Route route;
+  route.set_bucket_id(bucket_id);
+  return route;
+}
+
+}  // namespace dunlin::cluster_io
