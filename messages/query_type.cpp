@@ -21,6 +21,7 @@ std::string_view type_of(const v1::PartitionQuery& query) {
     case q::kGetPolicy: return "policy";
     case q::kListPolicies: return "policy_listing";
     case q::kGetClusterMap: return "cluster_map";
+    case q::kModule: return "module";
     case q::kWorld:
     case q::kGetBody:
     case q::kReadRange:

@@ -103,7 +103,9 @@ std::uint32_t release_needed(const v1::Command& command) {
     case v1::Command::kPiece: return release_of_pieces;
     case v1::Command::kMoment:
       return came_with_history(command) ? release_of_history : release_of_backups;
-    case v1::Command::kRevival: return release_of_backups;
+    case v1::Command::kRevival:
+      return command.revival().has_row() ? release_of_modules : release_of_backups;
+    case v1::Command::kModule: return std::max(release_of_modules, command.module().release());
     case v1::Command::kWorld: return release_of_regions;
     case v1::Command::kPutObject:
       if (command.put_object().precondition().unless_buried()) return release_of_regions;

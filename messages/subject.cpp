@@ -36,7 +36,10 @@ subject subject_of(const v1::Command& command) {
     case is::kAbortUpload: return keyed(command.abort_upload());
     case is::kFencePages: return keyed(command.fence_pages().item());
     case is::kBindPage: return keyed(command.bind_page().item());
-    case is::kRevival: return keyed(command.revival().version());
+    case is::kRevival:
+      return command.revival().has_row() ? keyed(command.revival().row())
+                                         : keyed(command.revival().version());
+    case is::kModule: return keyed(command.module());
     case is::kPiece: return keyed(command.piece());
     case is::kDeleteObjects: return least(command.delete_objects());
     case is::kRemoveVersions: return least(command.remove_versions());
@@ -52,6 +55,7 @@ subject subject_of(const v1::PartitionQuery& query) {
   const auto& objects = query.list_objects();
   const auto& uploads = query.list_uploads();
   switch (query.body_case()) {
+    case is::kModule: return keyed(query.module());
     case is::kGetObject: return keyed(query.get_object());
     case is::kGetUpload: return keyed(query.get_upload());
     case is::kListParts: return keyed(query.list_parts());

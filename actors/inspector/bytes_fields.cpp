@@ -12,6 +12,8 @@ static constexpr std::string_view hidden_fields =
     "Inspected.payload Knock.signature ListPagesReply.sha256 OfferReply.token "
     "PageTransfer.ticket Ping.folder PorterAnswer.bytes PorterCall.Write.bytes RaftEntry.data "
     "RaftSnapshot.identity RangePage.Row.body RangePage.Row.value Region.invitation "
+    "AnswerRecord.payload CommandReply.payload ModuleCall.payload ModuleRecord.payload "
+    "QueryReply.payload "
     "SmallBody.bytes StateRow.value Ticket.secret WorldCommand.Invite.invitation ";
 
 /// Names, ids, positions and metadata.
@@ -37,6 +39,7 @@ static constexpr std::string_view shown_fields =
     "ListPages.hash_of ListPages.last ListParts.bucket_id ListParts.key ListParts.upload_id "
     "ListPolicies.after ListUploads.bucket_id ListUploads.delimiter ListUploads.key_marker "
     "ListUploads.prefix ListUploads.upload_id_marker ListedObject.key ListedUpload.key "
+    "ModuleCall.bucket_id ModuleCall.key ModuleRow.bucket_id ModuleRow.key ModuleRow.suffix "
     "Mark.item Moment.undone_to ObjectRecord.upload_id OfferConnection.client "
     "OpenTransfer.first_page OutboxRecord.key PageRange.first_page PageRun.first_page "
     "PageTransfer.page PartRecord.nonce Particulars.description Particulars.trust "

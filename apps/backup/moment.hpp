@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <stdexcept>
 #include <vector>
 
@@ -28,6 +29,10 @@ public:
   /// In the order of their keys.
   std::vector<partition_id> partitions_of(const std::string& bucket_id) const;
   std::uint64_t tick_of(partition_id id) const { return held_.at(id).tick(); }
+
+  /// Returns the tables of modules that must be saved. The cluster says which, so a program that
+  /// does not know a module still saves it.
+  const std::set<table>& module_tables(partition_id id) const { return module_tables_.at(id); }
 
   /// To be called every few seconds; most calls do nothing.
   void keep_alive();
@@ -57,6 +62,7 @@ private:
   std::int64_t back_to_ms_;
   std::uint64_t id_ = 0;
   std::map<partition_id, v1::Moment> held_;
+  std::map<partition_id, std::set<table>> module_tables_;
   std::int64_t renewed_ms_ = 0;
 };
 

@@ -93,10 +93,12 @@ public:
   }
 
   void restore_identities() {
+    std::vector<v1::SavedVersion> module_rows;
     std::vector<v1::DirectoryItem> all;
     for (const auto& name : source_.saved.identities()) {
       const auto rows = source_.from.rows(name);
       all.insert(all.end(), rows.identities().begin(), rows.identities().end());
+      module_rows.insert(module_rows.end(), rows.versions().begin(), rows.versions().end());
     }
     expect_no_strangers(all);
     expect_own_directory();
@@ -111,6 +113,10 @@ public:
       if (revive_at_root(command, "restoring " + item.user().name() + item.policy().name()))
         ++done_.identities;
     }
+    v1::SavedBucket root;
+    root.set_tick(source_.saved.root_tick());
+    for (const auto& one : module_rows)
+      restore_row({in_, source_.from, root, ""}, one);
   }
 
   void restore(const v1::SavedBucket& bucket, const std::string& as) {
@@ -136,7 +142,9 @@ public:
         const auto rows = source_.from.rows(named.name());
         for (const auto& one : rows.versions())
           if (is_readable(by, one))
-            crew_.add([this, by, one] { unless_damaged([&] { by.reopen(one); }); });
+            crew_.add([this, by, one] {
+              unless_damaged([&] { one.has_row() ? restore_row(by, one) : by.reopen(one); });
+            });
       });
     crew_.finish();
     set_limits(bucket, as, by.bucket_id);
@@ -298,6 +306,11 @@ private:
                 "a client has written the key; upgrade all nodes, and restore again");
     else if (place != place_of(one.record()))
       pass_over(by, one, done_.superseded, "a client has replaced it since");
+  }
+
+  void restore_row(const reviver& by, const v1::SavedVersion& one) {
+    if (by.revive_row(one)) return count(one);
+    pass_over(by, one, done_.superseded, "the cluster has that row already");
   }
 
   bool is_readable(const reviver& by, const v1::SavedVersion& one) {

@@ -1,5 +1,6 @@
 #include "apps/backup/reviver.hpp"
 
+#include "messages/module_call.hpp"
 #include "runtime/crypto/hash.hpp"
 
 #include <fmt/format.h>
@@ -83,6 +84,18 @@ std::uint64_t place_of(const v1::ObjectRecord& record) {
 
 std::uint64_t reviver::place_in_cluster(const v1::SavedVersion& version) const {
   return place_of(stored_version(*this, version.key(), version.record().version()));
+}
+
+bool reviver::revive_row(const v1::SavedVersion& version) const {
+  v1::Command command;
+  command.mutable_revival()->set_above_tick(saved.tick());
+  auto& row = *command.mutable_revival()->mutable_row() = version.row();
+  const auto item = owner_of_row(row.table(), bucket_id, version.key(), row.suffix());
+  naming(&row, item);
+  for (const auto& part : version.parts())
+    *row.mutable_record()->mutable_pages() = written_again(*this, item, part.layout());
+  const auto to = bucket_id.empty() ? to_partition(0) : to_bucket(bucket_id);
+  return order(in, routed(to, command), restoring(item), {status::ALREADY_EXISTS}) == status::OK;
 }
 
 void reviver::reopen(const v1::SavedVersion& upload) const {

@@ -16,6 +16,10 @@ struct reviver {
   std::uint64_t place_in_cluster(const v1::SavedVersion& version) const;
   /// False: the partition has not taken it, usually because the key has a version of that id.
   bool revive(v1::SavedVersion version, bool anew) const;
+  /// Restores a row of a module, to the root partition if `bucket_id` is empty. Returns false if
+  /// the
+  /// cluster has a row of that name.
+  bool revive_row(const v1::SavedVersion& version) const;
   /// Under the id that its client knows.
   void reopen(const v1::SavedVersion& upload) const;
 };

@@ -41,6 +41,14 @@ v1::SavedVersion version_in(table where, v1::RangePage::Row& row) {
   if (!tail) throw std::runtime_error{"the key of a row cannot be understood"};
   v1::SavedVersion version;
   version.set_key(std::move(tail->key));
+  if (static_cast<int>(where) >= table_count) {
+    auto& saved = *version.mutable_row();
+    saved.set_table(static_cast<std::uint32_t>(where));
+    saved.set_suffix(std::string(tail->rest));
+    auto& record = *saved.mutable_record() = record_in<v1::ModuleRecord>(row);
+    if (record.has_pages()) version.add_parts()->set_allocated_layout(record.release_pages());
+    return version;
+  }
   if (where == table::uploads)
     *version.mutable_upload() = record_in<v1::UploadRecord>(row);
   else
@@ -136,12 +144,14 @@ private:
     });
     v1::SavedRows rows;
     std::size_t bytes = 0;
-    const auto add = [&](v1::DirectoryItem item) {
+    const auto added = [&](const google::protobuf::Message& item) {
       bytes += item.ByteSizeLong();
-      *rows.add_identities() = std::move(item);
       if (bytes < rows_bytes_max) return;
       saved.add_identities(store_rows(std::exchange(rows, {})));
       bytes = 0;
+    };
+    const auto add = [&](v1::DirectoryItem item) {
+      added(*rows.add_identities() = std::move(item));
     };
     moment_.each_row(0, table::policies, {}, [&](const auto& row) {
       v1::DirectoryItem item;
@@ -156,7 +166,10 @@ private:
       // Its keys belong to a cluster, not to its data.
       if (!item.user().root()) add(std::move(item));
     });
-    if (!rows.identities().empty()) saved.add_identities(store_rows(rows));
+    for (const auto where : moment_.module_tables(0))
+      moment_.each_row(0, where, {},
+                       [&](auto& row) { added(*rows.add_versions() = version_in(where, row)); });
+    if (bytes > 0) saved.add_identities(store_rows(rows));
   }
 
   void save_bucket(v1::SavedBucket& bucket) {
@@ -170,11 +183,15 @@ private:
       rules.clear_unshared();
       rules.clear_closing();
     });
-    save_table(table::objects, bucket, *bucket.mutable_rows());
-    save_table(table::uploads, bucket, *bucket.mutable_uploads());
+    save_table(table::objects, partitions, bucket, *bucket.mutable_rows());
+    save_table(table::uploads, partitions, bucket, *bucket.mutable_uploads());
+    for (const auto partition : partitions)
+      for (const auto where : moment_.module_tables(partition))
+        save_table(where, {partition}, bucket, *bucket.mutable_uploads());
   }
 
-  void save_table(table where, v1::SavedBucket& bucket, named_rows& into) {
+  void save_table(table where, const std::vector<partition_id>& partitions, v1::SavedBucket& bucket,
+                  named_rows& into) {
     const auto& id = bucket.record().id();
     std::vector<v1::SavedVersion> some;
     std::size_t bytes = 0;
@@ -187,7 +204,7 @@ private:
       bytes += version.ByteSizeLong();
       some.push_back(std::move(version));
     };
-    for (const auto partition : moment_.partitions_of(id))
+    for (const auto partition : partitions)
       moment_.each_row(partition, where, keys::bucket(id), [&](auto& row) {
         auto version = version_in(where, row);
         add_parts(version, partition, id);
@@ -229,7 +246,7 @@ private:
         bucket.set_unreadable(bucket.unreadable() + 1);
         continue;
       }
-      bucket.set_versions(bucket.versions() + (version.has_record() ? 1 : 0));
+      bucket.set_versions(bucket.versions() + (version.has_upload() ? 0 : 1));
       bucket.set_bytes(bucket.bytes() + record.size());
       if (const auto by =
               record.encryption().sealed_by() + version.upload().encryption().sealed_by();

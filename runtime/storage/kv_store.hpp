@@ -39,6 +39,8 @@ enum class table : std::uint8_t {
   bodies = 21,         ///< of small objects, under the keys of their rows
 };
 inline constexpr int table_count = 22;
+/// The numbers from table_count on belong to modules. Such a table is empty until its first write.
+inline constexpr int tables_max = 64;
 
 /// The store cannot go on (I/O error, no space, damage). Whoever owns the store stops: its memory
 /// and disk may disagree. The one exception of the state machines; it never crosses a message.

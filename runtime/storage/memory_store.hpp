@@ -21,7 +21,7 @@ public:
 private:
   using rows = std::map<std::string, std::string, std::less<>>;
   rows& of(table where);
-  std::array<rows, table_count> tables_;
+  std::array<rows, tables_max> tables_;
 };
 
 }  // namespace dunlin

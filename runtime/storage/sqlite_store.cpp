@@ -57,7 +57,9 @@ struct sqlite_store::parts {
   sqlite_options options;
   std::shared_ptr<sqlite_shared> shared;
   sqlite_connection connection;
-  std::array<std::array<sqlite_statement, query_count>, table_count> statements;
+  std::array<std::array<sqlite_statement, query_count>, tables_max> statements;
+  std::array<std::optional<bool>, tables_max>
+      created;  ///< whether a module's table exists, once that is known
   bool in_transaction = false;
   std::int64_t page_bytes = page_bytes_of_new;
 
@@ -78,6 +80,16 @@ struct sqlite_store::parts {
     DUNLIN_ASSERT(number < statements.size());
     return statements[number][static_cast<std::size_t>(what)];
   }
+  bool has(table where) {
+    const auto number = static_cast<int>(where);
+    if (number < table_count) return true;
+    auto& known = created.at(number);
+    if (!known)
+      known = connection.number(("SELECT count(*) FROM sqlite_master WHERE name='t" +
+                                 std::to_string(number) + "'")
+                                    .c_str()) > 0;
+    return *known;
+  }
   class loan;
 };
 
@@ -88,12 +100,16 @@ const std::string table_of_bodies = "CREATE TABLE IF NOT EXISTS t" +
                                     std::to_string(static_cast<int>(table::bodies)) +
                                     "(key BLOB PRIMARY KEY, value BLOB NOT NULL)";
 
+std::string table_of_rows(std::int64_t number) {
+  return "CREATE TABLE t" + std::to_string(number) +
+         "(key BLOB PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID";
+}
+
 /// What makes a store of `known` tables one of today.
 std::vector<std::string> tables_from(std::int64_t known) {
   std::vector<std::string> all{table_of_bodies};
   for (auto at = known; at < sqlite_counted_tables; ++at)
-    all.push_back("CREATE TABLE t" + std::to_string(at) +
-                  "(key BLOB PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID");
+    all.push_back(table_of_rows(at));
   all.push_back("PRAGMA application_id=" + std::to_string(sqlite_application_id));
   all.push_back("PRAGMA user_version=" + std::to_string(sqlite_counted_tables));
   return all;
@@ -260,6 +276,7 @@ result<std::unique_ptr<sqlite_store>> sqlite_store::open(disk& storage, const st
 }
 
 std::optional<std::string> sqlite_store::get(table where, std::string_view key) {
+  if (!state_->has(where)) return std::nullopt;
   parts::loan statement(*state_, query::get, where, key);
   if (!statement.step()) return std::nullopt;
   return std::string(statement.column(0));
@@ -267,6 +284,10 @@ std::optional<std::string> sqlite_store::get(table where, std::string_view key) 
 
 void sqlite_store::put(table where, std::string_view key, std::string_view value) {
   state_->begin();
+  if (!state_->has(where)) {
+    state_->connection.run(table_of_rows(static_cast<int>(where)));
+    state_->created.at(static_cast<std::size_t>(where)) = true;
+  }
   parts::loan statement(*state_, query::put, where, key);
   statement.bind(2, value);
   statement.step();
@@ -274,16 +295,18 @@ void sqlite_store::put(table where, std::string_view key, std::string_view value
 
 void sqlite_store::erase(table where, std::string_view key) {
   state_->begin();
-  parts::loan(*state_, query::erase, where, key).step();
+  if (state_->has(where)) parts::loan(*state_, query::erase, where, key).step();
 }
 
 void sqlite_store::scan(table where, std::string_view from, const visitor& visit) {
+  if (!state_->has(where)) return;
   parts::loan statement(*state_, query::scan, where, from);
   while (statement.step() && visit(statement.column(0), statement.column(1)))
     continue;
 }
 
 void sqlite_store::scan_back(table where, std::string_view from, const visitor& visit) {
+  if (!state_->has(where)) return;
   parts::loan statement(*state_, query::scan_back, where, from);
   while (statement.step() && visit(statement.column(0), statement.column(1)))
     continue;

@@ -11,7 +11,7 @@
 
 namespace dunlin::testing {
 
-using map_tables = std::array<std::map<std::string, std::string, std::less<>>, table_count>;
+using map_tables = std::array<std::map<std::string, std::string, std::less<>>, tables_max>;
 
 class map_store : public kv_store {
 public:

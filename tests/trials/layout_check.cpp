@@ -47,7 +47,7 @@ void find_stray_replicas(virtual_cluster& cluster, const v1::ClusterMap& map, fi
 
 bool has_foreign_rows(kv_store& state, const v1::HashRange& own) {
   auto found = false;
-  for (const auto where : machine::bucket_tables)
+  for (const auto where : machine::bucket_tables())
     state.scan(where, {}, [&](std::string_view row, std::string_view) {
       found = found || !machine::lies_in(own, row);
       return !found;

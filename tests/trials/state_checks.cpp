@@ -455,7 +455,7 @@ partition_rows served_rows(kv_store& state) {
     std::erase_if(rows.tables[which],
                   [&](const auto& one) { return !machine::lies_in(ranges.own(), one.first); });
   };
-  for (const auto which : machine::bucket_tables)
+  for (const auto which : machine::bucket_tables())
     keep_own(which);
   keep_own(table::bodies);
   keep_own(table::garbage_items);

@@ -9,6 +9,13 @@
 
 namespace dunlin::machine {
 
+std::vector<table> bucket_tables() {
+  std::vector<table> all;
+  for (const auto& step : transfer_steps())
+    if (spec_of(step.id).begins_with_bucket()) all.push_back(step.id);
+  return all;
+}
+
 bool lies_in(const v1::HashRange& range, std::string_view row) {
   constexpr auto hash_bytes = sizeof(std::uint64_t);
   if (row.size() < hash_bytes) return false;
@@ -24,7 +31,7 @@ bool lies_in(const v1::HashRange& range, std::string_view row) {
 
 std::string first_row(const v1::HashRange& range, table where) {
   auto begin = maps::begin_of(range);
-  if (where == table::settings || where == table::seals) begin.item = begin.bucket_id();
+  if (spec_of(where).place == placed::by_bucket) begin.item = begin.bucket_id();
   return keys::row_at(begin);
 }
 
@@ -39,7 +46,7 @@ bool goes_with(const v1::HashRange& range, table where, std::string_view row,
     const auto place = read_undo_row(row);
     return place && lies_in(range, place->key) && !planted(bug::history_left_behind);
   }
-  return std::ranges::count(bucket_tables, where) > 0 && lies_in(range, row);
+  return spec_of(where).begins_with_bucket() && lies_in(range, row);
 }
 
 std::string note_row(std::uint64_t number) {
@@ -47,7 +54,7 @@ std::string note_row(std::uint64_t number) {
 }
 
 bool change_notes::is_given(table where, std::string_view key) const {
-  return std::ranges::count(bucket_tables, where) > 0 && lies_in(state_->ranges().range(), key);
+  return spec_of(where).begins_with_bucket() && lies_in(state_->ranges().range(), key);
 }
 
 void change_notes::note(table where, std::string_view key) {

@@ -2,6 +2,7 @@
 /// partition is giving away: these are read again (docs/decisions/0032). Internal to the machine.
 #pragma once
 
+#include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/store_layer.hpp"
 #include "messages/dunlin/v1/stored.pb.h"
 
@@ -11,11 +12,9 @@
 
 namespace dunlin::machine {
 
-/// Whose keys begin with the hash of their bucket, and which go with it. Small bodies go with their
-/// objects; garbage and the undo log, which lie by their age, after all these.
-inline constexpr std::array bucket_tables{table::settings, table::seals,   table::uploads,
-                                          table::parts,    table::objects, table::pages,
-                                          table::fences};
+/// Returns the tables whose keys begin with their bucket, in the order in which a split copies
+/// them.
+std::vector<table> bucket_tables();
 
 /// Of a row of one of these. That of a whole bucket lies in each range that has a piece of it.
 bool lies_in(const v1::HashRange& range, std::string_view row);

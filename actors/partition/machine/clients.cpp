@@ -1,6 +1,7 @@
 #include "actors/partition/machine/commands.hpp"
 #include "runtime/observe/reached.hpp"
 
+#include "actors/partition/machine/modules.hpp"
 #include "runtime/observe/planted.hpp"
 
 #include <vector>
@@ -100,6 +101,7 @@ admission admit(context& at, const v1::ClientStamp& stamp) {
     DUNLIN_REACHED("machine.answered_from_kept");
     auto again = reply(static_cast<status::Status>(kept->status()), kept->tick());
     again.set_version(kept->version());
+    if (!kept->payload().empty()) again.set_payload(kept->payload());
     *again.mutable_removals() = kept->removals();
     return {false, std::move(again)};
   }
@@ -117,6 +119,10 @@ void keep_answer(context& at, const v1::ClientStamp& stamp, const v1::CommandRep
   answer.set_status(static_cast<std::uint32_t>(reply.status()));
   answer.set_tick(reply.tick());
   answer.set_version(reply.version());
+  if (reply.payload().size() > kept_payload_bytes_max)
+    answer.set_status(status::UNKNOWN_CLIENT);
+  else if (!reply.payload().empty())
+    answer.set_payload(reply.payload());
   *answer.mutable_removals() = reply.removals();
   at.put(table::answers, keys::answer(row, stamp.sequence()), answer);
 }

@@ -1,5 +1,6 @@
 // Whether all replicas hold the same rows: hashed range by range, each at its own place in the log,
 // and put right there where one has other rows than most.
+#include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "messages/bucket_hash.hpp"
 #include "runtime/observe/reached.hpp"
@@ -17,9 +18,11 @@ static constexpr std::uint32_t bytes_max = 512u << 10;
 static constexpr std::size_t erased_at_once = 20'000;
 static constexpr std::string_view state_row = "state";
 static constexpr std::string_view compared_row = "compared";  // where the newest range began
-/// Not bodies: their records say what they must be, and a majority may hold the same damage, since
-/// snapshots copy it.
-static constexpr int compared_tables = static_cast<int>(table::bodies);
+
+static bool is_compared(std::uint32_t number) {
+  const auto* spec = find_table(number);
+  return spec && spec->comparison == compared::yes;
+}
 
 using place = std::pair<int, std::string>;  // table, key
 
@@ -27,15 +30,17 @@ static place to_place(const v1::RowPlace& from) {
   return {static_cast<int>(from.table()), from.key()};
 }
 
-static bool is_place(const v1::RowPlace& where) { return where.table() < compared_tables; }
+static bool is_place(const v1::RowPlace& where) { return is_compared(where.table()); }
 
 /// Rows from one place on until `visit` answers false. Without the record of the state, which
 /// changes with every entry: its counters are compared by themselves.
 template <class Visit>
 static void each_from(kv_store& store, const place& from, Visit visit) {
   bool more = true;
-  for (int number = from.first; more && number < compared_tables; ++number) {
-    const auto where = static_cast<table>(number);
+  for (const auto& spec : catalog()) {
+    const auto where = spec.id;
+    const auto number = static_cast<int>(where);
+    if (!more || number < from.first || spec.comparison == compared::no) continue;
     store.scan(where, number == from.first ? from.second : std::string{},
                [&](std::string_view key, std::string_view value) {
                  if (where == table::meta && key == state_row) return true;
@@ -118,7 +123,7 @@ static void take_state(context& at, v1::PartitionState is) {
 v1::CommandReply apply(context& at, const v1::RestoreRows& command) {
   const auto& range = command.range();
   const auto strays = std::any_of(range.rows().begin(), range.rows().end(),
-                                  [](const auto& row) { return row.table() >= compared_tables; });
+                                  [](const auto& row) { return !is_compared(row.table()); });
   if (strays || !is_place(range.from()) || !is_place(range.end())) return reply(status::INVALID);
   if (range.index() != at.state.applied_index()) return reply(status::PRECONDITION_FAILED);
   std::map<place, std::string_view> wanted;

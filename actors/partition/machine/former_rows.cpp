@@ -6,14 +6,6 @@
 
 namespace dunlin::machine {
 
-bool is_saved(table where, bool root) {
-  if (!root)
-    return where == table::settings || where == table::objects || where == table::uploads ||
-           where == table::parts;
-  return where == table::buckets || where == table::users || where == table::access_keys ||
-         where == table::policies;
-}
-
 std::string former_row(table where, std::string_view key) {
   return (std::string(former_prefix) + static_cast<char>(where)).append(key);
 }

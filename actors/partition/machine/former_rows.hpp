@@ -2,6 +2,7 @@
 /// backup holds a moment (docs/decisions/0033). Internal to the machine.
 #pragma once
 
+#include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/store_layer.hpp"
 #include "messages/dunlin/v1/stored.pb.h"
 
@@ -9,9 +10,6 @@
 #include <string_view>
 
 namespace dunlin::machine {
-
-/// Whether backups read it.
-bool is_saved(table where, bool root);
 
 /// In table::meta. The value is empty if the row was not there, else one byte and what it held.
 inline constexpr std::string_view former_prefix = "former/";

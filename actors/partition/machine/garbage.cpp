@@ -1,5 +1,6 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/history.hpp"
+#include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/releases.hpp"
@@ -68,6 +69,7 @@ static bool in_garbage(const context& at, std::string_view of_item, const v1::Pa
 
 /// Layouts that the item's own rows refer to.
 static std::vector<v1::Layout> referenced(const context& at, const v1::Item& item) {
+  if (auto pages = pages_of_row(at, item)) return {std::move(*pages)};
   std::vector<v1::Layout> layouts;
   if (item.upload_id().empty()) {
     if (auto object = find_object(at, item.bucket_id(), item.key()))

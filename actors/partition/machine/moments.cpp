@@ -158,7 +158,7 @@ v1::CommandReply apply(context& at, const v1::MomentCommand& command) {
 status::Status answer(const context& at, const v1::ReadMoment& query, v1::QueryReply& reply) {
   if (!at.state.has_moment() || at.state.moment().id() != query.id()) return status::NO_SUCH_KEY;
   const auto where = static_cast<table>(query.table());
-  if (query.table() >= table_count || !is_saved(where, at.root())) return status::INVALID;
+  if (!find_table(query.table()) || !is_saved(where, at.root())) return status::INVALID;
   if (!at.state.moment().undone_to().empty()) return status::PRECONDITION_FAILED;
   auto& page = *reply.mutable_range_page();
   auto& next = *page.mutable_to()->mutable_from();

@@ -6,6 +6,7 @@
 #include "actors/partition/machine/directory.hpp"
 #include "actors/partition/machine/former_rows.hpp"
 #include "actors/partition/machine/history.hpp"
+#include "actors/partition/machine/modules.hpp"
 #include "actors/partition/machine/undo_log.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
@@ -97,6 +98,7 @@ static v1::CommandReply dispatch(context& at, const v1::Command& command) {
     case v1::Command::kPiece: return apply(at, command.piece());
     case v1::Command::kNoteFacts: return apply(at, command.note_facts());
     case v1::Command::kBindPage: return apply(at, command.bind_page());
+    case v1::Command::kModule: return apply(at, command.module());
     case v1::Command::kEnvelope:
       // Until all have agreed, as the first release answers what it does not know.
       if (at.state.release() < release_of_versions || command.envelope().has_raise_release() ||
@@ -208,6 +210,7 @@ static status::Status dispatch(const context& at, const v1::PartitionQuery& quer
     case v1::PartitionQuery::kGetPolicy: return answer(at, query.get_policy(), reply);
     case v1::PartitionQuery::kListPolicies: return answer(at, query.list_policies(), reply);
     case v1::PartitionQuery::kWorld: return answer(at, query.world(), reply);
+    case v1::PartitionQuery::kModule: return answer(at, query.module(), reply);
     case v1::PartitionQuery::kGetChangeAge: break;
     case v1::PartitionQuery::BODY_NOT_SET: break;
   }

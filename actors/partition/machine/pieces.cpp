@@ -71,7 +71,7 @@ bool has_whole_bucket(const context& at, std::string_view bucket_id) {
 bool meets_closing(const context& at, const v1::Command& command) {
   const auto adds = command.has_put_object() || command.has_complete_upload() ||
                     command.has_delete_objects() || command.has_remove_versions() ||
-                    command.has_revival();
+                    command.has_revival() || command.has_module();
   if (!adds || !at.state.has_ranges() || planted(bug::closing_ignored)) return false;
   const auto [bucket_id, key] = subject_of(command);
   return at.owns(bucket_id, key) == status::OK && rules_of(at, bucket_id).closing();

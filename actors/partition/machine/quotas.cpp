@@ -43,7 +43,6 @@ static void count_from(v1::Quota& quota, table where, std::string_view row) {
 }
 
 /// False: `rows_left` ran out before the bucket's rows in that table did.
-template <class Record>
 static bool count_table(const context& at, table where, const std::string& bucket_row,
                         v1::Quota& quota, std::uint32_t& rows_left) {
   bool through = true;
@@ -56,7 +55,7 @@ static bool count_table(const context& at, table where, const std::string& bucke
       return false;
     }
     --rows_left;
-    add_usage(quota, {}, usage_of(context::parse<Record>(value)));
+    add_usage(quota, {}, spec_of(where).count(value));
     return true;
   });
   return through;
@@ -65,12 +64,12 @@ static bool count_table(const context& at, table where, const std::string& bucke
 static void count_on(const context& at, const std::string& bucket_row, v1::Quota& quota,
                      std::uint32_t rows) {
   if (!quota.has_uncounted()) return;
-  if (quota.uncounted().table() == static_cast<std::uint32_t>(table::objects)) {
-    if (!count_table<v1::ObjectRecord>(at, table::objects, bucket_row, quota, rows)) return;
-    count_from(quota, table::parts, bucket_row);
+  for (const auto& spec : catalog()) {
+    if (!spec.count || spec.number() < quota.uncounted().table()) continue;
+    if (spec.number() > quota.uncounted().table()) count_from(quota, spec.id, bucket_row);
+    if (!count_table(at, spec.id, bucket_row, quota, rows)) return;
   }
-  if (count_table<v1::PartRecord>(at, table::parts, bucket_row, quota, rows))
-    quota.clear_uncounted();
+  quota.clear_uncounted();
 }
 
 v1::CommandReply apply(context& at, const v1::SetQuota& command) {

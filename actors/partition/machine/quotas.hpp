@@ -2,14 +2,11 @@
 /// (docs/decisions/0023). Internal to the machine.
 #pragma once
 
+#include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/versions.hpp"
 
 namespace dunlin::machine {
 
-/// Of one row.
-struct usage {
-  std::uint64_t bytes = 0, objects = 0;
-};
 /// The bytes of a multipart object are those of its part rows.
 usage usage_of(const v1::ObjectRecord& record);
 usage usage_of(const v1::PartRecord& record);

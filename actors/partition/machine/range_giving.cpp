@@ -27,8 +27,10 @@ public:
 
   status::Status read() {
     const auto has_history = at_.state.history().keep_ms() > 0;
-    while (!full_ && cursor_.step() <= bucket_tables.size() + (has_history ? 1 : 0))
-      read_table();
+    for (const auto& step : transfer_steps())
+      if (!full_ && cursor_.step() <= step.number && (step.id != table::meta || has_history) &&
+          spec_of(step.id).is_used_at(at_.state.release()))
+        read_table(step);
     if (!full_) read_notes();
     if (!reply_.damaged_row().empty()) return status::BODY_DAMAGED;
     page_.set_more(full_);
@@ -40,11 +42,12 @@ public:
   }
 
 private:
-  void read_table() {
+  void read_table(const transfer_step& step) {
+    if (cursor_.step() < step.number) cursor_.clear_from();
+    cursor_.set_step(step.number);
     const auto& range = at_.state.ranges().range();
-    const auto by_bucket = cursor_.step() < bucket_tables.size();
-    const auto by_age = cursor_.step() == bucket_tables.size() ? table::garbage : table::meta;
-    const auto where = by_bucket ? bucket_tables.at(cursor_.step()) : by_age;
+    const auto where = step.id;
+    const auto by_bucket = spec_of(where).begins_with_bucket();
     auto first = by_bucket ? first_row(range, where) : std::string{};
     if (where == table::meta) first = undo_prefix;
     at_.store.scan(where, std::max(cursor_.from(), first), [&](auto row, auto value) {

@@ -71,9 +71,10 @@ void cut_range(context& at, v1::RangeState& ranges) {
   if (!planted(bug::cut_not_announced)) at.announce_all(cached::object);
 }
 
-bool belongs(const v1::RangePage::Row& row, const v1::HashRange& range) {
+bool belongs(const context& at, const v1::RangePage::Row& row, const v1::HashRange& range) {
   const auto where = static_cast<table>(row.table());
-  if (row.table() >= static_cast<std::uint32_t>(table_count)) return false;
+  const auto* spec = find_table(row.table());
+  if (!spec || !spec->is_used_at(at.state.release())) return false;
   if (where == table::garbage) return v1::GarbageRecord{}.ParseFromString(row.value());
   if (where == table::fences && !v1::FenceRecord{}.ParseFromString(row.value())) return false;
   return goes_with(range, where, row.key(), row.value());
@@ -103,7 +104,8 @@ void take_row(context& at, const v1::RangePage::Row& row) {
 
 status::Status take_page(context& at, v1::RangeState& ranges, const v1::RangePage& page) {
   if (page.from().SerializeAsString() != ranges.cursor().SerializeAsString()) return status::OK;
-  if (!std::ranges::all_of(page.rows(), [&](auto& row) { return belongs(row, ranges.range()); }))
+  if (!std::ranges::all_of(page.rows(),
+                           [&](auto& row) { return belongs(at, row, ranges.range()); }))
     return status::INVALID;
   // What it changes from now on must be newer than all that the giver has made.
   at.state.set_tick(std::max(at.state.tick(), page.tick()));
@@ -143,7 +145,7 @@ void tidy_range(context& at, v1::RangeState& ranges) {
   erase_some(at, table::meta, std::string(note_prefix), left,
              [](std::string_view row) { return row.starts_with(note_prefix); });
   if (!maps::contains(ranges.own(), maps::begin_of(ranges.range())))
-    for (const auto where : bucket_tables)
+    for (const auto where : bucket_tables())
       erase_some(at, where, first_row(ranges.range(), where), left,
                  [&](std::string_view row) { return lies_in(ranges.range(), row); });
   ranges.set_untidy(left == 0 || !tidy_history(at, ranges));

@@ -1,5 +1,6 @@
 // What a replica must know to apply an entry, and how a partition agrees to take more.
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/modules.hpp"
 #include "actors/partition/machine/partition_machine.hpp"
 #include "runtime/observe/planted.hpp"
 
@@ -21,6 +22,9 @@ std::string unknown_in(const Message& message) {
   const auto& values = *message.GetReflection();
   const auto& type = *message.GetDescriptor();
   if (!values.GetUnknownFields(message).empty()) return type.name();
+  static const auto* const module_call = v1::ModuleCall::descriptor();
+  if (&type == module_call)
+    return machine::unknown_in_call(static_cast<const v1::ModuleCall&>(message));
   for (int i = 0; i < type.real_oneof_decl_count(); ++i) {
     const auto* field = values.GetOneofFieldDescriptor(message, type.oneof_decl(i));
     if (field == nullptr || !holds_messages(field)) continue;

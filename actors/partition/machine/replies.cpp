@@ -1,3 +1,4 @@
+#include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/subject.hpp"
 
@@ -63,6 +64,10 @@ void attach_records(const context& at, const v1::Command& command, v1::CommandRe
   if (command.has_range()) *reply.mutable_ranges() = at.state.ranges();
   if (command.has_moment()) *reply.mutable_moment() = at.state.moment();
   if (command.has_moment() && at.state.has_history()) *reply.mutable_history() = at.state.history();
+  if (command.has_moment())
+    for (const auto& spec : catalog())
+      if (spec.of_module() && spec.is_used_at(at.state.release()) && is_saved(spec.id, at.root()))
+        reply.add_saved_tables(spec.number());
   if (command.has_piece() || reply.status() == status::IN_PIECES) attach_piece(to, command);
   if (!at.root()) return attach_object(to, command);
   switch (command.body_case()) {

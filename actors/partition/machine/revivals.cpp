@@ -2,6 +2,7 @@
 // (docs/decisions/0033). Nothing that is there is replaced, unless a version comes anew.
 #include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/directory.hpp"
+#include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
 
@@ -116,6 +117,7 @@ v1::CommandReply apply(context& at, const v1::Revival& command) {
   if (is_for_root && follows_a_home(at)) return reply(status::BUCKET_STATE);
   at.state.set_tick(std::max(at.state.tick(), command.above_tick()));
   if (command.has_version()) return revive(at, command.version());
+  if (command.has_row()) return revive_row(at, command.row());
   if (command.has_bucket()) return revive(at, command.bucket());
   if (command.has_identity()) return revive(at, command.identity());
   if (const auto code = at.owns(command.prepare()); code != status::OK) return reply(code);

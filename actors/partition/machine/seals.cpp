@@ -1,3 +1,4 @@
+#include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "messages/releases.hpp"
@@ -20,10 +21,12 @@ static void each_own(const context& at, table where, std::string_view bucket_id,
 
 bool has_objects(const context& at, std::string_view bucket_id) {
   bool found = false;
-  each_own(at, table::objects, bucket_id, [&](std::string_view) {
-    found = true;
-    return false;
-  });
+  for (const auto& spec : catalog())
+    if (spec.keeps == keeps_bucket::yes)
+      each_own(at, spec.id, bucket_id, [&](std::string_view) {
+        found = true;
+        return false;
+      });
   return found;
 }
 

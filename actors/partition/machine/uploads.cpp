@@ -1,4 +1,5 @@
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
 #include "actors/partition/machine/versions.hpp"
@@ -152,6 +153,13 @@ static bool exists(const context& at, const v1::ListParts& query, v1::QueryReply
 
 status::Status answer(const context& at, const v1::ListParts& query, v1::QueryReply& reply) {
   if (const auto code = owns_upload(at, query); code != status::OK) return code;
+  // A sweeper asks about the row of a module as about an upload with one part.
+  if (auto pages = pages_of_row(at, item_of(query.bucket_id(), query.key(), query.upload_id()))) {
+    auto& part = *reply.add_parts();
+    part.set_number(1);
+    *part.mutable_layout() = std::move(*pages);
+    return status::OK;
+  }
   if (!exists(at, query, reply)) return status::NO_SUCH_UPLOAD;
   const auto wanted = std::min(query.items_max(), items_max);
   if (wanted == 0 || query.after() >= part_number_max) return status::OK;

@@ -1,5 +1,6 @@
 // How a partition's bytes, or its requests, lie among its keys: by that a steward chooses where to
 // cut it (docs/decisions/0035).
+#include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/partition_machine.hpp"
 #include "actors/partition/machine/versions.hpp"
@@ -34,18 +35,22 @@ spot spot_of_row(std::string_view row) {
 status::Status answer(const context& at, const v1::Weigh& query, v1::QueryReply& reply) {
   if (at.root()) return status::INVALID;
   std::vector<std::pair<std::string, std::uint64_t>> rows;
-  const auto from = std::max(query.from(), first_row(at.own_range(), table::objects));
-  at.store.scan(table::objects, from, [&](std::string_view row, std::string_view value) {
-    if (!lies_in(at.own_range(), row)) return false;
-    if (rows.size() == rows_weighed_at_once) {
-      reply.set_truncated(true);
-      reply.set_next_after(std::string{row});
-      return false;
-    }
-    const auto record = context::parse<v1::ObjectRecord>(value);
-    rows.emplace_back(row, row.size() + value.size() + (record.has_body() ? record.size() : 0));
-    return true;
-  });
+  for (const auto& spec : catalog()) {
+    if (!spec.weigh) continue;
+    const auto enough = rows.size() + rows_weighed_at_once + 1;
+    at.store.scan(spec.id, std::max(query.from(), first_row(at.own_range(), spec.id)),
+                  [&](std::string_view row, std::string_view value) {
+                    if (!lies_in(at.own_range(), row)) return false;
+                    rows.emplace_back(row, row.size() + spec.weigh(value));
+                    return rows.size() < enough;
+                  });
+  }
+  std::ranges::sort(rows);
+  if (rows.size() > rows_weighed_at_once) {
+    reply.set_truncated(true);
+    reply.set_next_after(rows[rows_weighed_at_once].first);
+    rows.resize(rows_weighed_at_once);
+  }
   const auto stride = rows.size() / marks_an_answer + 1;
   for (std::size_t place = 0; const auto& [row, weight] : rows) {
     if (place++ % stride == 0) add_mark(at, spot_of_row(row), reply);

@@ -1,0 +1,53 @@
+/// MODULE ROWS: a module's access to its rows under one key. They always lie in one partition, and
+/// a suffix tells them apart. This class looks after size limits, quotas, fences and garbage.
+#pragma once
+
+#include "actors/partition/machine/catalog.hpp"
+#include "actors/partition/machine/context.hpp"
+
+namespace dunlin::machine {
+
+/// Returns the start of the rows under that key. The bucket id is empty in the root partition.
+std::string module_prefix(std::string_view bucket_id, std::string_view key);
+
+class module_reader {
+public:
+  module_reader(const context& at, std::string bucket_id, std::string key);
+
+  std::optional<v1::ModuleRecord> get(table where, std::string_view suffix) const;
+  /// Visits the rows from that suffix on, in order, until `visit` returns false.
+  void scan(
+      table where, std::string_view from,
+      const std::function<bool(std::string_view suffix, const v1::ModuleRecord&)>& visit) const;
+  /// Returns the leader's time, which is the same on every replica.
+  std::int64_t now_ms() const { return reading_.state.leader_time_ms(); }
+
+protected:
+  const context& reading_;
+  std::string bucket_id_, key_, prefix_;
+};
+
+class module_writer : public module_reader {
+public:
+  module_writer(context& at, std::string bucket_id, std::string key)
+      : module_reader(at, std::move(bucket_id), std::move(key)), at_(at) {}
+
+  /// Returns INVALID, FENCED or OVER_QUOTA without changing anything. A run of pages that the row
+  /// no longer names becomes garbage. A row keeps or drops each run as a whole.
+  [[nodiscard]] status::Status put(table where, std::string_view suffix,
+                                   const v1::ModuleRecord& record);
+  void erase(table where, std::string_view suffix);
+
+private:
+  context& at_;
+};
+
+/// Returns OK if this partition takes changes under that key.
+status::Status may_serve(const context& at, std::string_view bucket_id, std::string_view key);
+
+/// Returns the pages that the item's row names, or nothing if the item is no row of a module.
+std::optional<v1::Layout> pages_of_row(const context& at, const v1::Item& item);
+
+v1::CommandReply revive_row(context& at, const v1::ModuleRow& row);
+
+}  // namespace dunlin::machine

@@ -1,0 +1,71 @@
+#include "actors/partition/machine/modules.hpp"
+
+#include "actors/partition/machine/partition_machine.hpp"
+#include "messages/releases.hpp"
+
+namespace dunlin::machine {
+
+namespace {
+
+std::map<std::uint32_t, module_spec>& all_modules() {
+  static std::map<std::uint32_t, module_spec> all;
+  return all;
+}
+
+/// Returns null if the payload cannot be read.
+std::unique_ptr<module_spec::message> parse_payload(const module_spec::message& type,
+                                                    const v1::ModuleCall& call) {
+  std::unique_ptr<module_spec::message> read(type.New());
+  return read->ParseFromString(call.payload()) ? std::move(read) : nullptr;
+}
+
+const module_spec* agreed_module(const context& at, const v1::ModuleCall& call) {
+  const auto found = all_modules().find(call.module());
+  if (found == all_modules().end() ||
+      at.state.release() < std::max(found->second.release, call.release()))
+    return nullptr;
+  return &found->second;
+}
+
+}  // namespace
+
+void add_module(module_spec spec) {
+  DUNLIN_ASSERT(spec.release >= release_of_modules && spec.release <= newest_release &&
+                !all_modules().contains(spec.id));
+  for (const auto& one : spec.tables) {
+    DUNLIN_ASSERT(!one.is_used_at(spec.release - 1));
+    add_table(one);
+  }
+  const auto id = spec.id;
+  all_modules().emplace(id, std::move(spec));
+}
+
+std::string unknown_in_call(const v1::ModuleCall& command) {
+  const auto found = all_modules().find(command.module());
+  if (found == all_modules().end()) return "module " + std::to_string(command.module());
+  const auto read = parse_payload(*found->second.command, command);
+  return read ? unknown_in(*read) : std::string();
+}
+
+v1::CommandReply apply(context& at, const v1::ModuleCall& command) {
+  const auto* spec = agreed_module(at, command);
+  const auto read = spec ? parse_payload(*spec->command, command) : nullptr;
+  auto said = reply(read ? may_serve(at, command.bucket_id(), command.key()) : status::INVALID);
+  if (said.status() != status::OK) return said;
+  module_writer rows(at, command.bucket_id(), command.key());
+  said.set_status(spec->apply(rows, *read, *said.mutable_payload()));
+  said.set_tick(at.state.tick());
+  return said;
+}
+
+status::Status answer(const context& at, const v1::ModuleCall& query, v1::QueryReply& reply) {
+  const auto* spec = agreed_module(at, query);
+  const auto read = spec ? parse_payload(*spec->query, query) : nullptr;
+  if (!read || !unknown_in(*read).empty()) return status::INVALID;
+  if (const auto code = may_serve(at, query.bucket_id(), query.key()); code != status::OK)
+    return code;
+  return spec->answer(module_reader(at, query.bucket_id(), query.key()), *read,
+                      *reply.mutable_payload());
+}
+
+}  // namespace dunlin::machine

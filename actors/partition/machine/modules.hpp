@@ -1,0 +1,59 @@
+/// MODULES: features that bring their own tables, commands and queries, with their own .proto file
+/// (docs/extending.md). The partition runs each command exactly once, and moves and saves the rows.
+#pragma once
+
+#include "actors/partition/machine/module_rows.hpp"
+#include "messages/module_call.hpp"
+
+namespace dunlin::machine {
+
+/// A longer reply is not kept, so a retry of its command learns only that the outcome is unknown.
+inline constexpr std::size_t kept_payload_bytes_max = 4096;
+
+struct module_spec {
+  using message = google::protobuf::Message;
+
+  /// `apply` must be deterministic, and must check before it writes.
+  template <class Command, class Query, class Reply>
+  module_spec(const module_protocol<Command, Query, Reply>& protocol,
+              std::vector<table_spec> tables,
+              status::Status (*apply)(module_writer&, const Command&, Reply&),
+              status::Status (*answer)(const module_reader&, const Query&, Reply&))
+      : id(protocol.id),
+        release(protocol.release),
+        tables(std::move(tables)),
+        command(&Command::default_instance()),
+        query(&Query::default_instance()),
+        apply(untyped(apply)),
+        answer(untyped(answer)) {}
+
+  template <class Rows>
+  using handler = std::function<status::Status(Rows&, const message&, std::string& payload)>;
+
+  std::uint32_t id, release;
+  std::vector<table_spec> tables;
+  const message *command, *query;
+  handler<module_writer> apply;
+  handler<const module_reader> answer;
+
+private:
+  template <class Rows, class Request, class Reply>
+  static handler<Rows> untyped(status::Status (*typed)(Rows&, const Request&, Reply&)) {
+    return [typed](Rows& rows, const message& request, std::string& payload) {
+      Reply said;
+      const auto code = typed(rows, static_cast<const Request&>(request), said);
+      payload = said.SerializeAsString();
+      return code;
+    };
+  }
+};
+
+/// Must be called before any partition runs.
+void add_module(module_spec spec);
+
+/// Names what this release does not know of the command; empty if it knows all.
+std::string unknown_in_call(const v1::ModuleCall& command);
+v1::CommandReply apply(context& at, const v1::ModuleCall& command);
+status::Status answer(const context& at, const v1::ModuleCall& query, v1::QueryReply& reply);
+
+}  // namespace dunlin::machine
