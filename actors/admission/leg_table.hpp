@@ -28,6 +28,7 @@ struct expected_leg {
   double demand = 0;        ///< what it used there, in capacities of a unit node; 0: unknown
   double credit = 0;        ///< part of this node's capacity that it was credited
   std::chrono::milliseconds accepted_at{};  ///< of the actor's clock
+  std::uint32_t attempt = 0;
 };
 
 class leg_table final : public http::leg_book {

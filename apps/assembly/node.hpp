@@ -11,6 +11,7 @@
 #include "apps/assembly/bundle_record.hpp"
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/message_loss.hpp"
+#include "apps/assembly/role_handles.hpp"
 #include "messages/balance.hpp"
 #include "messages/cache_control.hpp"
 #include "messages/coherence.hpp"
@@ -66,12 +67,12 @@ struct node_ports {
   std::shared_ptr<metrics> counts;
 
   // Of connections that are balanced (docs/decisions/0015).
-  sockets::stream_port* clients = nullptr;  ///< of a balancer; null: no balancer here
-  sockets::stream_port* legs = nullptr;     ///< from where a balancer dials access nodes
-  std::shared_ptr<leg_table> book;          ///< of the entry's legs; null: none come here
-  std::shared_ptr<load_source> load;        ///< with `book`: what this node's resources do
-  std::shared_ptr<const http::client_traffic> direct;  ///< of the entry's own clients; null: none
-  std::shared_ptr<balance_recorder> recorder;          ///< null: nothing is recorded
+  sockets::stream_port* clients = nullptr;       ///< of a balancer; null: no balancer here
+  sockets::stream_port* legs = nullptr;          ///< from where a balancer dials access nodes
+  std::shared_ptr<leg_table> book;               ///< of the entry's legs; null: none come here
+  std::shared_ptr<load_source> load;             ///< with `book`: what this node's resources do
+  std::shared_ptr<http::client_traffic> direct;  ///< of the entry's own clients; null: none
+  std::shared_ptr<balance_recorder> recorder;    ///< null: nothing is recorded
   /// Where a node that joins while this one runs is to be found; before it is dialled. Null: the
   /// ports find every node.
   std::function<void(const topology::node&)> learn;
@@ -181,18 +182,17 @@ public:
   virtual node_manager_actor manager_of(const node_id& name) const = 0;
   /// Reaches the near caches of every service.
   virtual cache_control_actor caches() const = 0;
-  /// Knows how stale what they served was; null: nobody measures.
-  virtual coherence_sampler_actor sampler() const = 0;
+
   virtual balance_roles balance() const = 0;
-  virtual discovery_actor discovery() const = 0;
-  virtual recovery_actor recovery() const = 0;
-  /// Null: the node still asks what it is to hold, or plays an older release.
-  virtual porter_actor porter() const = 0;  ///< null without the role access
-  virtual steward_actor steward() const = 0;
+  /// Returns the actors that the roles in roles.cpp offer.
+  virtual const role_handles& roles() const = 0;
+  template <class Handle>
+  Handle find(std::string_view name) const {
+    return roles().find<Handle>(name);
+  }
   /// The newest that it knows. Null: nothing has moved since the cluster was founded.
   virtual std::shared_ptr<const layout> map() const = 0;
-  /// Null in a cluster without gates.
-  virtual envoy_actor envoy() const = 0;
+
   /// Spawned when it is first asked for.
   virtual inspector_actor inspector() = 0;
   virtual std::uint64_t incarnation() const = 0;

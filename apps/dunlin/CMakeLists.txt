@@ -24,7 +24,7 @@ dunlin_library(upkeep_commands COLD SOURCES archive_access.cpp backup.cpp porter
   LINK dunlin::commands dunlin::backup_web dunlin::s3_gateway)
 if(TARGET dunlin_assembly)  # the one place that knows every role
   add_executable(dunlin main.cpp)
-  target_link_libraries(dunlin PRIVATE dunlin::stage_commands dunlin::proxy_commands dunlin::upkeep_commands dunlin::assembly)
+  target_link_libraries(dunlin PRIVATE dunlin::stage_commands dunlin::proxy_commands dunlin::upkeep_commands dunlin::node_process)
   if(NOT DUNLIN_SANITIZE)  # decision 0005
     target_link_libraries(dunlin PRIVATE PkgConfig::TCMALLOC)
   endif()

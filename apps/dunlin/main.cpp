@@ -1,5 +1,5 @@
-#include "apps/assembly/run_node.hpp"
 #include "apps/dunlin/commands.hpp"
+#include "apps/process/run_node.hpp"
 
 int main(int argc, char** argv) {
   using namespace dunlin::commands;

@@ -1,6 +1,6 @@
 #include "apps/embedded/member.hpp"
 
-#include "apps/assembly/admin_listener.hpp"
+#include "apps/admin/admin_listener.hpp"
 #include "apps/assembly/life.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/scheduling/frugal_scheduler.hpp"

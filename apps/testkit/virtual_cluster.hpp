@@ -178,10 +178,17 @@ public:
 
   /// Of a running node, for ask().
   discovery_actor discovery(const node_id& name) const {
-    return machines_.at(name).node->discovery();
+    return machines_.at(name).node->find<discovery_actor>("discovery");
   }
-  porter_actor porter(const node_id& name) const { return machines_.at(name).node->porter(); }
-  envoy_actor envoy(const node_id& name) const { return machines_.at(name).node->envoy(); }
+  const assembly::role_handles& roles(const node_id& name) const {
+    return machines_.at(name).node->roles();
+  }
+  porter_actor porter(const node_id& name) const {
+    return machines_.at(name).node->find<porter_actor>("porter");
+  }
+  envoy_actor envoy(const node_id& name) const {
+    return machines_.at(name).node->find<envoy_actor>("envoy");
+  }
   /// From its next start on the node has another topology file than the others.
   void set_topology(const node_id& name, const std::string& text);
   std::vector<topology::node> nodes_known_to(const node_id& name) const {

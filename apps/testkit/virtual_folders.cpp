@@ -46,7 +46,8 @@ v1::RecoveryPlan virtual_cluster::recover(const node_id& through,
   if (!lost.empty() && watch_->violations().empty()) *watch_ = {};
   const auto heard = std::make_shared<std::optional<v1::RecoveryPlan>>();
   time_.system().spawn(
-      [heard, order, role = machines_.at(through).node->recovery()](caf::event_based_actor* self) {
+      [heard, order, role = machines_.at(through).node->find<recovery_actor>("recovery")](
+          caf::event_based_actor* self) {
         self->request(role, std::chrono::seconds(15), order)
             .then([heard](const v1::RecoveryPlan& plan) { *heard = plan; },
                   [heard](const caf::error&) { heard->emplace().set_refusal("no answer"); });

@@ -140,7 +140,8 @@ partition_id virtual_cluster::partition_of(const std::string& bucket_id) const {
 
 void virtual_cluster::give_order(const node_id& through, const v1::LayoutOrder& what,
                                  std::function<void(const v1::LayoutReport&)> done) {
-  const auto steward = runs(through) ? machines_.at(through).node->steward() : steward_actor{};
+  const auto steward =
+      runs(through) ? machines_.at(through).node->find<steward_actor>("steward") : steward_actor{};
   if (!steward) return time_.events().after({}, [done = std::move(done)] { done(no_answer()); });
   if (what.action() != v1::LayoutOrder::SHOW)
     tell(fmt::format("order {} {} {} through {}", v1::LayoutOrder::Action_Name(what.action()),

@@ -155,7 +155,7 @@ void virtual_cluster::lose_cache_updates(const node_id& name, double fraction) {
 
 std::vector<staleness> virtual_cluster::sampled(const node_id& name) {
   if (!runs(name)) return {};
-  const auto sampler = machines_.at(name).node->sampler();
+  const auto sampler = machines_.at(name).node->find<coherence_sampler_actor>("sampler");
   if (!sampler) return {};
   const auto heard = std::make_shared<std::optional<staleness_report>>();
   time_.system().spawn([heard, sampler](caf::event_based_actor* self) {

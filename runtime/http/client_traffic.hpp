@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include "runtime/http/leg.hpp"
 
 namespace dunlin::http {
 
@@ -16,6 +17,12 @@ struct client_traffic {
   std::atomic<std::size_t> open = 0;  ///< connections, now
   std::atomic<std::size_t> in_request = 0;
   std::atomic<std::size_t> resting = 0;  ///< between requests: these give way to newcomers
+
+  /// Is called for each new connection, which keeps the result until it closes. Set it before the
+  /// entry serves.
+  std::function<std::shared_ptr<void>(const std::string& client,
+                                      std::function<leg_counts()> counts)>
+      on_open;
 
   /// Places that a newcomer cannot have.
   std::size_t held() const {

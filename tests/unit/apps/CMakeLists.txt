@@ -3,7 +3,7 @@ dunlin_test(test_cluster_files SOURCES balance_status_test.cpp ballast_test.cpp 
 # What was founded, and what a node's disk keeps of it.
 dunlin_test(test_home SOURCES find_layout_test.cpp home_test.cpp layout_file_test.cpp layout_test.cpp whole_file_test.cpp
   LINK dunlin::node dunlin::layout dunlin::crypto dunlin::sim_disk)
-dunlin_test(test_admin SOURCES admin_balance_test.cpp admin_http_test.cpp admin_test.cpp LINK dunlin::assembly dunlin::sim_http)
+dunlin_test(test_admin SOURCES admin_balance_test.cpp admin_http_test.cpp admin_test.cpp LINK dunlin::admin dunlin::sim_http)
 dunlin_test(test_commands
   SOURCES apply_plan_test.cpp balance_view_test.cpp cache_view_test.cpp card_test.cpp cluster_view_test.cpp coherence_test.cpp completion_test.cpp launch_test.cpp log_rotation_test.cpp process_test.cpp restart_policy_test.cpp rollout_test.cpp room_view_test.cpp access_view_test.cpp
   LINK dunlin::commands ALONE cluster_view_test.cpp coherence_test.cpp)

@@ -1,5 +1,5 @@
 /// GET and POST of /balance and /nodes: settings changed live (B13), nodes that join (F1).
-#include "apps/assembly/admin.hpp"
+#include "apps/admin/admin.hpp"
 #include "apps/assembly/balance_status.hpp"
 #include "apps/assembly/nodes_status.hpp"
 #include "messages/error.hpp"

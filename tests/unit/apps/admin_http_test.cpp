@@ -1,4 +1,4 @@
-#include "apps/assembly/admin_http.hpp"
+#include "apps/admin/admin_http.hpp"
 
 #include <gtest/gtest.h>
 

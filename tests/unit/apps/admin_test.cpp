@@ -1,4 +1,4 @@
-#include "apps/assembly/admin.hpp"
+#include "apps/admin/admin.hpp"
 
 #include "apps/assembly/cache_change_status.hpp"
 #include "apps/assembly/fault_status.hpp"

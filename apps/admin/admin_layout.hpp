@@ -1,5 +1,5 @@
 /// GET and POST /layout of the admin listener: a v1::LayoutOrder in, a v1::LayoutReport out, as
-/// JSON. Internal to apps/assembly.
+/// JSON. Internal to apps/admin.
 #pragma once
 
 #include "messages/layout.hpp"
@@ -14,9 +14,5 @@ namespace dunlin::assembly {
 
 void serve_layout(caf::actor_system& system, const steward_actor& steward,
                   const http::exchange_ptr& exchange, const std::string& body);
-
-/// POST /recover: a v1::RecoveryOrder in, a v1::RecoveryPlan out.
-void serve_recovery(caf::actor_system& system, const recovery_actor& recovery,
-                    const http::exchange_ptr& exchange, const std::string& body);
 
 }  // namespace dunlin::assembly

@@ -1,6 +1,6 @@
-#include "apps/assembly/admin_balance.hpp"
+#include "apps/admin/admin_balance.hpp"
 
-#include "apps/assembly/admin_http.hpp"
+#include "apps/admin/admin_http.hpp"
 #include "apps/assembly/balance_status.hpp"
 #include "apps/assembly/json_reader.hpp"
 #include "messages/error.hpp"

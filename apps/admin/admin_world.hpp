@@ -1,11 +1,10 @@
 /// The admin plane's paths for discovery and regions (admin.hpp).
 #pragma once
 
-#include "apps/assembly/admin.hpp"
+#include "apps/admin/admin.hpp"
 
 namespace dunlin::assembly {
 
-bool is_groups_path(std::string_view path);
 /// GET /v1/groups, /v1/groups/GROUP; PUT {"address", "ttl"} and DELETE /v1/groups/GROUP/ID.
 void serve_groups(caf::actor_system& system, const discovery_actor& daemon,
                   const http::exchange_ptr& exchange, std::string_view path);

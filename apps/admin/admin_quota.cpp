@@ -1,6 +1,6 @@
-#include "apps/assembly/admin_quota.hpp"
+#include "apps/admin/admin_quota.hpp"
 
-#include "apps/assembly/admin_http.hpp"
+#include "apps/admin/admin_http.hpp"
 #include "apps/assembly/quota_status.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/error.hpp"

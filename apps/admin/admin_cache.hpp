@@ -1,5 +1,5 @@
 /// POST /cache: instructions to near caches, checked as the topology file is. Internal to
-/// apps/assembly.
+/// apps/admin.
 #pragma once
 
 #include "messages/cache_control.hpp"

@@ -1,6 +1,6 @@
-#include "apps/assembly/run_node.hpp"
+#include "apps/process/run_node.hpp"
 
-#include "apps/assembly/admin_listener.hpp"
+#include "apps/admin/admin_listener.hpp"
 #include "apps/assembly/life.hpp"
 #include "apps/assembly/node.hpp"
 #include "apps/assembly/process_ports.hpp"

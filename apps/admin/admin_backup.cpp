@@ -1,6 +1,6 @@
-#include "apps/assembly/admin_backup.hpp"
+#include "apps/admin/admin_backup.hpp"
 
-#include "apps/assembly/admin_http.hpp"
+#include "apps/admin/admin_http.hpp"
 #include "messages/error.hpp"
 #include "messages/piece.hpp"
 #include "runtime/observe/log.hpp"

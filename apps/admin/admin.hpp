@@ -1,32 +1,10 @@
 /// ADMIN PLANE of one node (decision 22): HTTP+JSON on an own listener, loopback by default.
-///   GET /health/live    200 while the process answers; no token
-///   GET /health/ready   200 when the node is ready, else 503; no token
-///   GET /status         node_status as JSON (node_status.hpp); bearer token
-///   GET /coherence      coherence_status as JSON (coherence_status.hpp); bearer token
-///   GET /metrics        Prometheus text; bearer token
-///   GET, POST /faults   fault_status as JSON (fault_status.hpp), what is lost on purpose; POST
-///                       {"cache_update_loss": x} sets it until the node ends; bearer token
-///   GET /balance        balance_status as JSON (balance_status.hpp); bearer token
-///   POST /balance       other settings of balancing for the whole cluster (admin_balance.hpp)
-///   GET, POST /nodes    nodes_status as JSON (nodes_status.hpp): the topology in use; POST of one
-///                       node: it joins; bearer token
-///   POST /quota         shows, sets or takes away the quota of a bucket (quota_status.hpp); bearer
-///                       token
-///   POST /cache         an instruction to near caches (admin_cache.hpp), until the node ends;
-///                       answered with cache_change_status as JSON; bearer token
-///   POST /inspect       the shell's calls (admin_inspect.hpp); bearer token
-///   /v1/groups…         members of groups (admin_world.hpp); bearer token, or that of applications
-///   POST /duty          what people say of a member; bearer token
-///   GET, POST /region   the regions, and orders about them (region.proto); bearer token
-///   GET, POST /layout   what moves, and orders about members and partitions (layout.proto);
-///                       bearer token
-///   POST /backup        rows and bytes as they are stored (admin_backup.hpp); bearer token
-/// The reading token (cluster_files.hpp) does for every GET, and for calls of the shell that read.
+/// admin_routes() in admin.cpp is the table of its routes, and docs/admin-api.md is made from it.
 #pragma once
 
+#include "apps/admin/credentials_check.hpp"
 #include "apps/assembly/admin_tokens.hpp"
 #include "apps/assembly/coherence_status.hpp"
-#include "apps/assembly/credentials_check.hpp"
 #include "apps/assembly/message_loss.hpp"
 #include "apps/assembly/node.hpp"
 #include "apps/assembly/node_figures.hpp"
@@ -66,7 +44,7 @@ struct admin_options {
   discovery_actor discovery{};  ///< null: no groups are
   envoy_actor envoy{};
   steward_actor steward{};
-  recovery_actor recovery{};
+  role_handles roles{};  ///< for the routes that pass a message to a role
   porter_actor porter{};
   token_source tokens{};  ///< null: `token` stays
   std::shared_ptr<crypto::bundle_watch> bundle{};

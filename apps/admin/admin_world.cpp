@@ -1,6 +1,6 @@
-#include "apps/assembly/admin_world.hpp"
+#include "apps/admin/admin_world.hpp"
 
-#include "apps/assembly/admin_http.hpp"
+#include "apps/admin/admin_http.hpp"
 #include "apps/assembly/json_reader.hpp"
 #include "apps/assembly/proto_json.hpp"
 #include "messages/error.hpp"
@@ -80,11 +80,6 @@ void register_instance(caf::actor_system& system, const discovery_actor& daemon,
 }
 
 }  // namespace
-
-bool is_groups_path(std::string_view path) {
-  return path.starts_with(groups_path) &&
-         (path.size() == groups_path.size() || path[groups_path.size()] == '/');
-}
 
 void serve_groups(caf::actor_system& system, const discovery_actor& daemon,
                   const http::exchange_ptr& exchange, std::string_view path) {

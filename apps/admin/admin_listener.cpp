@@ -1,6 +1,6 @@
-#include "apps/assembly/admin_listener.hpp"
+#include "apps/admin/admin_listener.hpp"
 
-#include "apps/assembly/admin.hpp"
+#include "apps/admin/admin.hpp"
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
@@ -48,12 +48,12 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   admin.token = *token;
   admin.tokens = watch_tokens(of, *token);
   admin.bundle = ports.bundle.watch;
-  admin.porter = running.porter();
+  admin.porter = running.find<porter_actor>("porter");
   admin.manager = running.manager();
   admin.loss = running.loss();
   admin.caches = running.caches();
   admin.topology = of;
-  admin.sampler = running.sampler();
+  admin.sampler = running.find<coherence_sampler_actor>("sampler");
   admin.fixed.name = self.name;
   admin.fixed.pid = ::getpid();
   admin.fixed.version = version();
@@ -63,10 +63,10 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   if (self.roles.contains(topology::role::access)) admin.fixed.sealing_keys = sealing_key_names(of);
   admin.inspector = running.inspector();
   admin.balance = running.balance();
-  admin.discovery = running.discovery();
-  admin.steward = running.steward();
-  admin.recovery = running.recovery();
-  admin.envoy = running.envoy();
+  admin.discovery = running.find<discovery_actor>("discovery");
+  admin.steward = running.find<steward_actor>("steward");
+  admin.roles = running.roles();
+  admin.envoy = running.find<envoy_actor>("envoy");
   admin.nodes = [&running] { return running.nodes(); };
   admin.join = [&running](const topology::node& joined) { return running.add_node(joined); };
   auto done = (*server)->serve(admin_plane(system, *ports.counts, std::move(admin)));

@@ -1,4 +1,4 @@
-#include "apps/assembly/credentials_check.hpp"
+#include "apps/admin/credentials_check.hpp"
 
 #include "apps/assembly/cluster_files.hpp"
 

@@ -1,5 +1,5 @@
 /// /balance of the admin plane: how connections are placed here, and new settings for the whole
-/// cluster (B13). Internal to apps/assembly.
+/// cluster (B13). Internal to apps/admin.
 #pragma once
 
 #include "apps/assembly/node.hpp"

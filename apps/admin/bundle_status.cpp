@@ -1,4 +1,4 @@
-#include "apps/assembly/bundle_status.hpp"
+#include "apps/admin/bundle_status.hpp"
 
 #include "apps/assembly/cluster_files.hpp"
 #include "runtime/crypto/random.hpp"

@@ -1,14 +1,15 @@
-#include "apps/assembly/admin.hpp"
+#include "apps/admin/admin.hpp"
 
-#include "apps/assembly/admin_backup.hpp"
-#include "apps/assembly/admin_balance.hpp"
-#include "apps/assembly/admin_cache.hpp"
-#include "apps/assembly/admin_http.hpp"
-#include "apps/assembly/admin_inspect.hpp"
-#include "apps/assembly/admin_layout.hpp"
-#include "apps/assembly/admin_quota.hpp"
-#include "apps/assembly/admin_world.hpp"
-#include "apps/assembly/bundle_status.hpp"
+#include "apps/admin/admin_backup.hpp"
+#include "apps/admin/admin_balance.hpp"
+#include "apps/admin/admin_cache.hpp"
+#include "apps/admin/admin_http.hpp"
+#include "apps/admin/admin_inspect.hpp"
+#include "apps/admin/admin_layout.hpp"
+#include "apps/admin/admin_quota.hpp"
+#include "apps/admin/admin_world.hpp"
+#include "apps/admin/bundle_status.hpp"
+#include "apps/admin/routes.hpp"
 #include "apps/assembly/cache_change_status.hpp"
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/fault_status.hpp"
@@ -32,22 +33,6 @@ namespace dunlin::assembly {
 namespace {
 
 constexpr auto answer_timeout = std::chrono::seconds(5);
-
-bool authorised(const http::request& request, const std::string& token) {
-  const auto* given = request.find("Authorization");
-  if (!given) return false;
-  // Compared as hashes, so that not even the token's length shows in the time it takes.
-  return crypto::constant_time_equal(crypto::sha256::of(*given),
-                                     crypto::sha256::of("Bearer " + token));
-}
-
-/// By one of the admin tokens that count now, or by what is derived from it.
-bool authorised(const http::request& request, const admin_options& options,
-                std::string (*derived)(const std::string&) = nullptr) {
-  return std::ranges::any_of(options.tokens(), [&](const std::string& token) {
-    return authorised(request, derived ? derived(token) : token);
-  });
-}
 
 /// Asks the manager from an actor of its own: the HTTP thread must not wait.
 template <class Answer>
@@ -199,22 +184,6 @@ void show_metrics(caf::actor_system& system, metrics& counts, const admin_option
       [show](const caf::error&) { show({}); });
 }
 
-/// True: it was such a path, and is or will be answered.
-bool show_health(caf::actor_system& system, const admin_options& options, const std::string& path,
-                 const http::exchange_ptr& exchange) {
-  if (path == "/health/live") {
-    respond(exchange, 200, "text/plain", "live\n");
-    return true;
-  }
-  if (path != "/health/ready") return false;
-  ask_manager(system, options.manager, exchange, [exchange](const v1::NodeStatus& status) {
-    if (status.state() == v1::NodeStatus::READY)
-      return respond(exchange, 200, "text/plain", "ready\n");
-    refuse(exchange, 503, "not ready");
-  });
-  return true;
-}
-
 void show_faults(const admin_options& options, const http::exchange_ptr& exchange) {
   const auto& loss = *options.loss;
   respond_json(exchange, to_json(fault_status{options.fixed.name, loss.fraction(), loss.batches(),
@@ -243,27 +212,6 @@ void show_status(caf::actor_system& system, const admin_options& options,
           respond_json(exchange, to_json(status));
         });
       });
-}
-
-void show(caf::actor_system& system, metrics& counts, const admin_options& options,
-          const std::string& path, const http::exchange_ptr& exchange) {
-  if (path == "/faults") return show_faults(options, exchange);
-  if (path == "/nodes") return show_nodes(options, exchange);
-  if (path == "/balance")
-    return show_balance(system, options.fixed.name, options.balance, exchange);
-  if (path == "/metrics") return show_metrics(system, counts, options, exchange);
-  if (path == "/coherence")
-    return ask_coherence(
-        system, counts, options,
-        [exchange](const coherence_status& status) { respond_json(exchange, to_json(status)); },
-        [exchange](const caf::error& error) { refuse(exchange, 503, dunlin::render(error)); });
-  if (path == "/layout")
-    return serve_layout(system, options.steward, exchange, R"({"action": "SHOW"})");
-  if (path == "/region")
-    return serve_region(system, options.envoy, exchange, R"({"action": "list"})");
-  ask_doubts(system, options.discovery, [&system, options, exchange](auto doubts) {
-    show_status(system, options, exchange, std::move(doubts));
-  });
 }
 
 // ---- what is changed ----
@@ -310,81 +258,124 @@ void change(caf::actor_system& system, const admin_options& options,
   });
 }
 
-bool is_shown(const std::string& path) {
-  return path == "/status" || path == "/coherence" || path == "/metrics" || path == "/faults" ||
-         path == "/balance" || path == "/nodes" || path == "/region" || path == "/layout";
+void show_ready(const admin_call& c) {
+  ask_manager(c.system, c.options.manager, c.exchange,
+              [exchange = c.exchange](const v1::NodeStatus& status) {
+                if (status.state() == v1::NodeStatus::READY)
+                  return respond(exchange, 200, "text/plain", "ready\n");
+                refuse(exchange, 503, "not ready");
+              });
 }
 
-bool is_changed(const std::string& path) {
-  return path == "/faults" || path == "/cache" || path == "/balance" || path == "/nodes" ||
-         path == "/quota" || path == "/inspect" || path == "/duty" || path == "/region" ||
-         path == "/layout" || path == "/backup" || path == "/recover";
+void show_coherence(const admin_call& c) {
+  ask_coherence(
+      c.system, c.counts, c.options,
+      [exchange = c.exchange](const coherence_status& status) {
+        respond_json(exchange, to_json(status));
+      },
+      [exchange = c.exchange](const caf::error& error) {
+        refuse(exchange, 503, dunlin::render(error));
+      });
 }
 
-void take_for_groups(caf::actor_system& system, const admin_options& options,
-                     const http::exchange_ptr& exchange, const std::string& path) {
-  const auto& request = exchange->request();
-  if (!authorised(request, options) && !authorised(request, options, groups_token) &&
-      !(request.method == "GET" && authorised(request, options, reading_token)))
-    return refuse(exchange, 401, "send what `dunlin members token` prints as a bearer token");
-  serve_groups(system, options.discovery, exchange, path);
+void show_status_with_doubts(const admin_call& c) {
+  ask_doubts(c.system, c.options.discovery,
+             [&system = c.system, options = c.options, exchange = c.exchange](auto doubts) {
+               show_status(system, options, exchange, std::move(doubts));
+             });
 }
 
-void take(caf::actor_system& system, metrics& counts, const admin_options& options,
-          const http::exchange_ptr& exchange) {
-  const auto& request = exchange->request();
-  const auto path = request.target.substr(0, request.target.find('?'));
-  const auto gets = request.method == "GET";
-  if (gets && show_health(system, options, path, exchange)) return;
-  if (options.discovery && is_groups_path(path))
-    return take_for_groups(system, options, exchange, path);
-  if (!gets && !(request.method == "POST" && is_changed(path)))
-    return refuse(exchange, 405, "GET, or of some paths POST, is served here");
-  if (gets && !is_shown(path)) return refuse(exchange, 404, "no such path");
-  const auto may_change = authorised(request, options);
-  if (!may_change && !authorised(request, options, reading_token))
-    return refuse(exchange, 401, "send the token of FOLDER/admin-token as a bearer token");
-  if (gets) return show(system, counts, options, path, exchange);
-  if (path == "/inspect" && !options.inspector) return refuse(exchange, 404, "no such path");
-  if (path == "/inspect")
-    return read_body(
-        exchange, [&system, to = options.inspector, may_change, exchange](const std::string& body) {
-          serve_inspection(system, to, may_change, exchange, body);
-        });
-  if (path == "/backup" && may_change) return serve_backup(system, options.porter, exchange);
-  log::write(may_change ? log::level::info : log::level::warn, "admin.called",
-             {{"peer", request.peer},
-              {"token", may_change ? "admin" : "reading"},
-              {"call", "POST " + path},
-              {"allowed", may_change}});
-  if (!may_change)
-    return refuse(exchange, 403, "this token only reads; the call needs FOLDER/admin-token");
-  read_body(exchange, [&system, options, exchange, path](const std::string& body) {
-    if (path == "/cache") return change(system, options, exchange, body);
-    if (path == "/quota")
-      return serve_quota(system, options.fixed.name, options.balance.router, exchange, body);
-    if (path == "/duty") return serve_duty(system, options.discovery, exchange, body);
-    if (path == "/region") return serve_region(system, options.envoy, exchange, body);
-    if (path == "/layout") return serve_layout(system, options.steward, exchange, body);
-    if (path == "/recover") return serve_recovery(system, options.recovery, exchange, body);
-    if (path == "/nodes") return join(options, exchange, body);
-    if (path == "/balance")
-      return change_balance(system, options.topology, options.fixed.name, options.balance, exchange,
-                            body);
-    set_faults(options, exchange, body);
-  });
+void take_for_groups(const admin_call& c) {
+  if (!c.options.discovery) return refuse(c.exchange, 404, "no such path");
+  serve_groups(c.system, c.options.discovery, c.exchange, c.path);
+}
+
+void take_inspection(const admin_call& c) {
+  if (!c.options.inspector) return refuse(c.exchange, 404, "no such path");
+  serve_inspection(c.system, c.options.inspector, c.may_change, c.exchange, c.body);
 }
 
 }  // namespace
+
+std::vector<admin_route>& admin_routes() {
+  using enum admin_token;
+  using call = const admin_call&;
+  static std::vector<admin_route> all{
+      {"GET", "/health/live", none, "Answers 200 while the process runs.",
+       [](call c) { respond(c.exchange, 200, "text/plain", "live\n"); }},
+      {"GET", "/health/ready", none, "Answers 200 if the node is ready, and otherwise 503.",
+       show_ready},
+      {"GET", "/status", reading, "Returns the node's status (`apps/assembly/node_status.hpp`).",
+       show_status_with_doubts},
+      {"GET", "/coherence", reading,
+       "Returns the state of caches and queue (`apps/assembly/coherence_status.hpp`).",
+       show_coherence},
+      {"GET", "/metrics", reading, "Returns the metrics as Prometheus text.",
+       [](call c) { show_metrics(c.system, c.counts, c.options, c.exchange); }},
+      {"GET", "/faults", reading, "Returns how many cache updates the node loses on purpose.",
+       [](call c) { show_faults(c.options, c.exchange); }},
+      {"POST", "/faults", admin, "Sets `cache_update_loss` until the node stops.",
+       [](call c) { set_faults(c.options, c.exchange, c.body); }},
+      {"POST", "/cache", admin, "Changes or empties near caches (`apps/admin/admin_cache.hpp`).",
+       [](call c) { change(c.system, c.options, c.exchange, c.body); }},
+      {"GET", "/balance", reading,
+       "Returns how connections are placed (`apps/assembly/balance_status.hpp`).",
+       [](call c) { show_balance(c.system, c.options.fixed.name, c.options.balance, c.exchange); }},
+      {"POST", "/balance", admin,
+       "Changes the cluster's balancing settings (`apps/admin/admin_balance.hpp`).",
+       [](call c) {
+         change_balance(c.system, c.options.topology, c.options.fixed.name, c.options.balance,
+                        c.exchange, c.body);
+       }},
+      {"GET", "/nodes", reading, "Returns the topology in use (`apps/assembly/nodes_status.hpp`).",
+       [](call c) { show_nodes(c.options, c.exchange); }},
+      {"POST", "/nodes", admin, "Lets an access node or balancer join.",
+       [](call c) { join(c.options, c.exchange, c.body); }},
+      {"POST", "/quota", admin,
+       "Shows, sets or removes a bucket's quota (`apps/assembly/quota_status.hpp`).",
+       [](call c) {
+         serve_quota(c.system, c.options.fixed.name, c.options.balance.router, c.exchange, c.body);
+       }},
+      {"POST", "/duty", admin, "Sets the `duty` of a `member`.",
+       [](call c) { serve_duty(c.system, c.options.discovery, c.exchange, c.body); }},
+      {"GET", "/region", reading, "Lists the regions.",
+       [](call c) {
+         serve_region(c.system, c.options.envoy, c.exchange, R"({"action": "list"})");
+       }},
+      {"POST", "/region", admin, "Carries out a `RegionOrder`.",
+       [](call c) { serve_region(c.system, c.options.envoy, c.exchange, c.body); }},
+      {"GET", "/layout", reading, "Returns members, partitions and moves as a `LayoutReport`.",
+       [](call c) {
+         serve_layout(c.system, c.options.steward, c.exchange, R"({"action": "SHOW"})");
+       }},
+      {"POST", "/layout", admin, "Carries out a `LayoutOrder`.",
+       [](call c) { serve_layout(c.system, c.options.steward, c.exchange, c.body); }},
+      route<v1::RecoveryOrder, v1::RecoveryPlan, recovery_actor>(
+          "POST", "/recover", admin, "recovery",
+          "Plans or runs the recovery from a lost majority."),
+      {"POST", "/inspect", reading,
+       "Serves the shell, in binary Protobuf. A call that changes something needs the admin token.",
+       take_inspection},
+      {"POST", "/backup", admin, "Reads or writes rows and pages for backups, in binary Protobuf.",
+       [](call c) { serve_backup(c.system, c.options.porter, c.exchange); },
+       route_style::self_served},
+      {"GET", "/v1/groups/", application, "Lists all groups, or the members of `GROUP`.",
+       take_for_groups, route_style::self_served},
+      {"PUT", "/v1/groups/", application, "Registers `GROUP/ID` with an `address` and a `ttl`.",
+       take_for_groups, route_style::self_served},
+      {"DELETE", "/v1/groups/", application, "Removes `GROUP/ID`.", take_for_groups,
+       route_style::self_served},
+  };
+  return all;
+}
 
 http::acceptor admin_plane(caf::actor_system& system, metrics& counts, admin_options options) {
   if (!options.tokens) options.tokens = [token = options.token] { return std::vector{token}; };
   if (options.balance.router)
     options.keys =
         std::make_shared<credentials_check>(system, options.balance.router, options.topology);
-  return [&system, &counts, options = std::move(options)](const http::exchange_ptr& exchange) {
-    take(system, counts, options, exchange);
-  };
+  return [&system, &counts, options = std::make_shared<const admin_options>(std::move(options))](
+             const http::exchange_ptr& exchange) { dispatch(system, counts, options, exchange); };
 }
 
 }  // namespace dunlin::assembly

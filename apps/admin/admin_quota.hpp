@@ -1,5 +1,5 @@
 /// POST /quota of the admin listener (quota_status.hpp). One request counts some thousand rows: a
-/// "set" is repeated while its answer says "counting". Internal to apps/assembly.
+/// "set" is repeated while its answer says "counting". Internal to apps/admin.
 #pragma once
 
 #include "messages/partition.hpp"

@@ -1,8 +1,8 @@
-#include "apps/assembly/admin_inspect.hpp"
+#include "apps/admin/admin_inspect.hpp"
 
 #include "actors/inspector/named_actor.hpp"
 #include "actors/inspector/rights.hpp"
-#include "apps/assembly/admin_http.hpp"
+#include "apps/admin/admin_http.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <caf/event_based_actor.hpp>

@@ -1,5 +1,5 @@
 /// POST /inspect of the admin plane: a v1::Inspect for the node's inspector and its v1::Inspected,
-/// both as Protobuf bytes. Internal to apps/assembly.
+/// both as Protobuf bytes. Internal to apps/admin.
 #pragma once
 
 #include "messages/inspector.hpp"

@@ -1,6 +1,7 @@
-#include "apps/assembly/admin_layout.hpp"
+#include "apps/admin/admin_layout.hpp"
 
-#include "apps/assembly/admin_http.hpp"
+#include "apps/admin/admin_http.hpp"
+#include "apps/admin/routes.hpp"
 #include "apps/assembly/nodes_status.hpp"
 #include "apps/assembly/proto_json.hpp"
 #include "messages/error.hpp"
@@ -12,8 +13,6 @@
 namespace dunlin::assembly {
 
 namespace {
-
-constexpr std::chrono::seconds layout_order_time{50};
 
 /// What is not understood must not be taken for an order to show.
 std::optional<v1::LayoutOrder> read_order(const std::string& body) {
@@ -31,19 +30,6 @@ std::optional<v1::LayoutOrder> read_order(const std::string& body) {
   return order;
 }
 
-template <class Report, class Role, class Order>
-void relay_order(caf::actor_system& system, const Role& role, const http::exchange_ptr& exchange,
-                 const Order& order) {
-  system.spawn([role, exchange, order](caf::event_based_actor* self) {
-    self->request(role, layout_order_time, order)
-        .then(
-            [exchange](const Report& report) {
-              respond_json(exchange, boost::json::serialize(to_object(report)));
-            },
-            [exchange](const caf::error& why) { refuse(exchange, 503, dunlin::render(why)); });
-  });
-}
-
 }  // namespace
 
 void serve_layout(caf::actor_system& system, const steward_actor& steward,
@@ -52,17 +38,6 @@ void serve_layout(caf::actor_system& system, const steward_actor& steward,
   const auto order = read_order(body);
   if (!order) return refuse(exchange, 400, "send a LayoutOrder of layout.proto, with its action");
   relay_order<v1::LayoutReport>(system, steward, exchange, *order);
-}
-
-void serve_recovery(caf::actor_system& system, const recovery_actor& recovery,
-                    const http::exchange_ptr& exchange, const std::string& body) {
-  boost::system::error_code error;
-  const auto said = boost::json::parse(body, error);
-  if (error || !said.is_object())
-    return refuse(exchange, 400, "send a RecoveryOrder of recovery.proto");
-  v1::RecoveryOrder order;
-  read_object(said, order);
-  relay_order<v1::RecoveryPlan>(system, recovery, exchange, order);
 }
 
 }  // namespace dunlin::assembly

@@ -1,4 +1,4 @@
-#include "apps/assembly/admin_cache.hpp"
+#include "apps/admin/admin_cache.hpp"
 
 #include "apps/assembly/cache_instruction.hpp"
 #include "apps/assembly/json_reader.hpp"

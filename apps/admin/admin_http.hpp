@@ -1,4 +1,4 @@
-/// What every path of the admin listener is answered with. Internal to apps/assembly.
+/// What every path of the admin listener is answered with. Internal to apps/admin.
 #pragma once
 
 #include "runtime/http/exchange.hpp"

@@ -1,0 +1,89 @@
+/// ADMIN ROUTES: one row for each route. Authorization, the audit log, the conversion of JSON and
+/// the reference page follow from the row.
+#pragma once
+
+#include "apps/admin/admin.hpp"
+#include "apps/admin/admin_http.hpp"
+#include "messages/error.hpp"
+#include "runtime/ask.hpp"
+
+#include <caf/event_based_actor.hpp>
+
+namespace dunlin::assembly {
+
+/// The least token that a route accepts.
+enum class admin_token : std::uint8_t {
+  none,
+  application,  ///< that of `dunlin members token`; a GET also accepts the reading token
+  reading,
+  admin,
+};
+
+enum class route_style : bool {
+  plain,
+  self_served,  ///< the handler reads the body, and decides which accepted calls it logs
+};
+
+/// Lives until the handler returns.
+struct admin_call {
+  caf::actor_system& system;
+  metrics& counts;
+  const admin_options& options;
+  http::exchange_ptr exchange;
+  std::string path, body;
+  bool may_change;  ///< the caller has the admin token
+};
+
+struct admin_route {
+  std::string_view method;
+  std::string_view path;  ///< with a final slash, it also stands for all paths below it
+  admin_token token;
+  std::string summary;
+  std::function<void(const admin_call&)> handle;
+  route_style style = route_style::plain;
+};
+
+/// A test may append to it before any listener starts.
+std::vector<admin_route>& admin_routes();
+
+void dispatch(caf::actor_system& system, metrics& counts,
+              const std::shared_ptr<const admin_options>& options,
+              const http::exchange_ptr& exchange);
+
+/// Returns the table of docs/admin-api.md.
+std::string describe_routes();
+
+/// Answers 400 and returns false if the body has an unknown or ill-typed member.
+bool read_request(const admin_call& call, google::protobuf::Message& into);
+void respond_message(const http::exchange_ptr& to, const google::protobuf::Message& reply);
+
+/// Asks the role, and answers with its reply as JSON.
+template <class Reply, class Handle, class Request>
+void relay_order(caf::actor_system& system, const Handle& role, const http::exchange_ptr& exchange,
+                 const Request& request) {
+  system.spawn([=](caf::event_based_actor* self) {
+    ask(
+        self, role, std::chrono::seconds(50), request,
+        [exchange](const Reply& reply) { respond_message(exchange, reply); },
+        [exchange](const caf::error& why) { refuse(exchange, 503, dunlin::render(why)); });
+  });
+}
+
+/// Makes a route that passes its JSON body to the actor which a role offers under that name.
+template <class Request, class Reply, class Handle>
+admin_route route(std::string_view method, std::string_view path, admin_token token,
+                  const std::string& role, const std::string& summary) {
+  return {method, path, token,
+          summary + " It takes a `" + Request::descriptor()->name() + "` and returns a `" +
+              Reply::descriptor()->name() + "`.",
+          [role](const admin_call& call) {
+            const auto actor = call.options.roles.find<Handle>(role);
+            if (!actor)
+              return refuse(call.exchange, 503, "this node does not run the role " + role);
+            Request request;
+            if (read_request(call, request))
+              relay_order<Reply>(call.system, actor, call.exchange, request);
+          }};
+}
+
+}  // namespace dunlin::assembly

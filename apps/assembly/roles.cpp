@@ -1,0 +1,339 @@
+#include "apps/assembly/roles.hpp"
+
+#include "apps/assembly/node_folder.hpp"
+#include "apps/assembly/seed.hpp"
+#include "messages/cache_types.hpp"
+#include "messages/services.hpp"
+#include "runtime/observe/log.hpp"
+
+#include <fmt/format.h>
+
+namespace dunlin::assembly {
+
+namespace {
+
+using topology::role;
+
+/// Who has the root partition, or may know.
+std::vector<node_id> root_nodes(const node_state& node) {
+  // Without a layout: where the file would place it, unless racks or nodes have changed since.
+  // And the others: a node that was founded with another file hears of its mistake from them.
+  auto all = node.of.founded ? voters_of(*node.of.founded, 0) : node.of.cluster.partition_nodes(0);
+  for (const auto& one : node.of.nodes->all())
+    if (one.roles.contains(role::database) && !maps::has(all, one.name))
+      all.push_back(one.name);
+  return all;
+}
+
+result<void> start_router(node_state& node) {
+  partition_router_options options;
+  options.self = node.of.self.name;
+  options.incarnation = node.of.incarnation;
+  options.root_nodes = root_nodes(node);
+  options.hops = node.of.hops;
+  options.find = [links = node.of.links](const node_id& at, partition_id id) {
+    return links->at<partition_actor>(at, "partition", id);
+  };
+  node.router = node.of.system.spawn(partition_router, std::move(options),
+                                     node.of.ports.random.get(), node.of.ports.counts.get());
+  node.keep("partition router", node.router);
+  if (node.of.options.opened_router) node.of.options.opened_router(node.router);
+  return {};
+}
+
+map_source map_for(const node_state& node, std::uint64_t service) {
+  return {node.router, node.caches.of(service, cached::cluster_map)};
+}
+
+result<void> start_near_caches(node_state& node) {
+  node.caches = start_caches(node.of, node.router);
+  for (const auto& [service, caches] : node.caches.services)
+    for (const auto& [type, cache] : caches) {
+      node.keep(fmt::format("near cache of {} of service {}", type, services::name_of(service)),
+                cache);
+      if (node.of.options.opened_cache) node.of.options.opened_cache(service, type, cache);
+    }
+  node.keep("cache subscriber", node.caches.subscriber);
+  node.keep("coherence sampler", node.caches.sampler);
+  node.offer("sampler", node.caches.sampler);
+  return {};
+}
+
+result<void> start_manager(node_state& node) {
+  node_manager_options options;
+  options.self = node.of.self.name;
+  options.incarnation = node.of.incarnation;
+  options.warnings = node.of.options.warnings;
+  const auto room = node.has(role::database) ? node.of.room : nullptr;
+  options.more_warnings = [loss = node.of.loss, board = node.of.board, room] {
+    auto all = loss->warnings();
+    if (auto full = room ? room->shortage() : std::string{}; !full.empty())
+      all.push_back(std::move(full));
+    for (auto& one : board->all(notices::weight::warning))
+      all.push_back(std::move(one));
+    return all;
+  };
+  options.troubles = [board = node.of.board] { return board->all(notices::weight::trouble); };
+  options.on_fatal = node.of.options.on_fatal;
+  options.roster = roster_teller(node.of);
+  options.space = [storage = &node.of.ports.storage] { return storage->space(); };
+  options.peers = [links = node.of.links, nodes = node.of.nodes] {
+    std::vector<v1::PeerStatus> all;
+    for (const auto& peer : links->peers()) {
+      if (nodes->is_removed(peer.node)) continue;
+      auto& one = all.emplace_back();
+      one.set_node(peer.node);
+      one.set_connected(peer.connected);
+      one.set_error(peer.last_error);
+    }
+    return all;
+  };
+  options.waits = node.asks_others();
+  if (const auto given = node.of.options.tuning.ready_interval; given.count() > 0)
+    options.look_interval = given;
+  // A seed may be large, and those who lead or elect the root partition are enough to propose it.
+  if (node.of.options.seed && !options.waits && !node.of.map->get() &&
+      node.database.replicas->all().contains(0)) {
+    options.seed = make_seed(node.of.cluster, *node.of.options.seed);
+    if (node.of.founded) *options.seed->mutable_map() = *node.of.founded;
+  }
+
+  node_roles roles;
+  roles.router = node.router;
+  for (const auto& [id, one] : node.database.replicas->all()) {
+    roles.replicas.emplace(id, one.replica);
+    roles.watched.emplace_back("partition " + std::to_string(id), one.replica.address());
+  }
+  if (node.storage.service.node) roles.storage = node.storage.service.node;
+  roles.queue = node.queue;
+  if (node.caches.subscriber) roles.subscribers.push_back(node.caches.subscriber);
+  for (const auto& [service, caches] : node.caches.services)
+    for (const auto& [type, cache] : caches)
+      roles.caches.push_back(cache);
+  for (const auto& [name, role] : node.kept)
+    roles.watched.emplace_back(name, role.address());
+  node.manager = node.of.system.spawn(node_manager, std::move(options), std::move(roles));
+  node.of.links->serve("node_manager", 0, node_manager_actor(node.manager));
+  return {};
+}
+
+result<void> keep_folder_roles(node_state& node) {
+  node.keep("folder keeper", start_folder_keeper(node.of, node.router));
+  node.keep_and_offer("recovery", start_recovery(node.of, node.database));
+  return {};
+}
+
+result<void> keep_discovery(node_state& node) {
+  node.keep_and_offer<discovery_actor>("discovery",
+                                       node.discovery = start_discovery(node.of, node.on_join));
+  if (node.asks_others()) node.keep("layout seeker", start_asking(node.of, node.router));
+  return {};
+}
+
+/// A node that joins has nobody to hear from until it has knocked.
+result<void> knock(node_state& node) {
+  caf::anon_send(node.discovery, caf::tick_atom_v, std::int64_t{-1});
+  return {};
+}
+
+result<void> keep_envoy(node_state& node) {
+  node.region = start_region(node.of, node.router);
+  node.keep_and_offer<envoy_actor>("envoy", node.region.envoy);
+  return {};
+}
+
+result<void> keep_steward(node_state& node) {
+  node.keep_and_offer<steward_actor>(
+      "steward", node.steward = start_steward(node.of, node.router, node.discovery));
+  return {};
+}
+
+result<void> keep_page_link(node_state& node) {
+  node.keep("page link", node.link = node.of.system.spawn(links::page_link, node.of.self.name,
+                                                          &node.of.ports.bulk));
+  return {};
+}
+
+result<void> keep_log(node_state& node) {
+  auto opened = start_log(node.of, node.log);
+  node.keep("log writer", node.log.writer);
+  return opened;
+}
+
+result<void> keep_database(node_state& node) {
+  node.database.leader_known = [router = node.router, envoy = node.region.envoy,
+                                steward = node.steward, self = node.of.self.name](
+                                   partition_id id, const node_id& leader, std::uint64_t term) {
+    caf::anon_send(router, leader_news{id, leader, term});
+    if (id == 0 && envoy) caf::anon_send(envoy, root_office{leader == self});
+    if (id == 0 && steward) caf::anon_send(steward, steward_office{leader == self});
+  };
+  auto done = start_database(node.of, node.link, node.log, node.database);
+  node.keep("state keeper", node.database.keeper);
+  if (done) node.keep("layout seeker", start_asking(node.of, node.router));
+  return done;
+}
+
+void hand_over_leaderships(node_state& node) {
+  for (const auto& [id, one] : node.database.replicas->all())
+    caf::anon_send(one.replica, step_aside{});
+}
+
+result<void> keep_queue(node_state& node) {
+  node.keep("message queue", node.queue = start_queue(node.of, node.router, node.log));
+  return {};
+}
+
+/// The database and the queue have taken their entries by now.
+result<void> release_log(node_state& node) {
+  if (const auto log = std::exchange(node.log.log, nullptr)) log->release_recovered();
+  return {};
+}
+
+result<void> keep_storage(node_state& node) {
+  auto done = start_storage(node.of, node.link, map_for(node, services::background), node.storage);
+  const auto& service = node.storage.service;
+  node.keep("storage node", service.node);
+  node.keep("repair", service.repair);
+  node.keep("extent writer", service.writer);
+  for (const auto& reader : service.readers)
+    node.keep("extent reader", reader);
+  node.keep("carrier", node.storage.carrier);
+  for (const auto& collector : node.storage.collectors)
+    node.keep("collector", collector);
+  if (done)
+    node.keep("page door",
+              node.door = start_page_door(node.of, service.node, node.link, node.router));
+  return done;
+}
+
+result<void> keep_page_server(node_state& node) {
+  auto bulk = start_bulk(node.of, node.storage, node.database);
+  if (!bulk) return bulk.error();
+  node.keep("page server", *bulk);
+  return {};
+}
+
+result<void> keep_access(node_state& node) {
+  node.access =
+      start_access(node.of, node.router, node.link, node.caches, node.storage, node.region);
+  node.keep("coordinator", node.access.coordinator);
+  node.keep_and_offer("porter", node.access.porter);
+  node.keep("access node", node.access.entry);
+  return {};
+}
+
+result<void> listen_for_s3(node_state& node) {
+  const auto& of = node.of;
+  const auto requests = acceptor_of(node.access.entry, node.access.gate);
+  if (auto done = listen(of, node.region, requests); !done) return done;
+  if (!of.ports.s3) return {};
+  auto done = of.ports.s3->serve(requests);
+  if (!done)
+    log::error("node.s3_not_listening",
+               {{"address", of.self.s3 ? of.self.s3->text() : of.self.leg->text()},
+                {"reason", to_string(done.error())}});
+  return done;
+}
+
+result<void> keep_balance(node_state& node) {
+  node.balance = start_balance(
+      node.of, map_for(node, node.has(role::access) ? services::s3 : services::background));
+  node.keep("balance source", node.balance.source);
+  node.keep("admission", node.balance.admission);
+  node.keep("balancer", node.balance.balancer);
+  return {};
+}
+
+result<void> keep_warden(node_state& node) {
+  node.keep("warden", start_warden(node.of, node.database, node.storage, node.on_map));
+  return {};
+}
+
+result<void> tell_balance(node_state& node, const map_change& change) {
+  if (change.has_other_nodes) node.balance.use(node.of, node.of.nodes->all());
+  return {};
+}
+
+result<void> tell_queue(node_state& node, const map_change&) {
+  caf::anon_send(node.queue, queue_partitions{node.of.partition_ids()});
+  return {};
+}
+
+result<void> tell_caches(node_state& node, const map_change&) {
+  const auto ids = node.of.partition_ids();
+  if (node.caches.subscriber)
+    caf::anon_send(node.caches.subscriber,
+                   grid_changed{node.of.nodes->queues(), {ids.begin(), ids.end()}});
+  return {};
+}
+
+result<void> wake_steward(node_state& node, const map_change&) {
+  caf::anon_send(node.steward, steward_wake{});
+  return {};
+}
+
+result<void> rehost(node_state& node, const map_change& change) {
+  return host_replicas(node.of, change.map, node.log, node.database,
+                       [&](partition_id id, const auto& replica) {
+                         caf::anon_send(node.manager, replica_hosted{id, replica});
+                         if (replica) name_replica(*node.of.actors, id, replica);
+                       });
+}
+
+std::vector<role_description>& all_roles() {
+  static std::vector<role_description> all{
+      {.name = "router", .needs_layout = false, .start = start_router},
+      {.name = "folder", .needs_layout = false, .start = keep_folder_roles},
+      {.name = "discovery",
+       .needs_layout = false,
+       .start = keep_discovery,
+       .listen = {knock, 3},
+       .drain = {[](node_state& node) { caf::anon_send(node.discovery, discovery_leave{}); }}},
+      {.name = "envoy", .start = keep_envoy},
+      {.name = "steward", .start = keep_steward, .on_map = {wake_steward}},
+      {.name = "page link", .start = keep_page_link},
+      {.name = "log", .start = keep_log},
+      {.name = "database",
+       .enabled_by = role::database,
+       .start = keep_database,
+       .drain = {hand_over_leaderships},
+       .on_map = {rehost}},
+      {.name = "caches", .start = start_near_caches, .on_map = {tell_caches, 3}},
+      {.name = "queue", .enabled_by = role::queue, .start = keep_queue, .on_map = {tell_queue, 2}},
+      {.name = "recovered log", .start = release_log},
+      {.name = "storage",
+       .enabled_by = role::storage,
+       .start = keep_storage,
+       .listen = {[](node_state& node) { return listen(node.of, node.door); }, 2}},
+      {.name = "page server", .start = keep_page_server},
+      {.name = "access",
+       .enabled_by = role::access,
+       .start = keep_access,
+       .listen = {listen_for_s3}},
+      {.name = "balance",
+       .start = keep_balance,
+       .listen = {[](node_state& node) { return listen(node.of, node.balance); }, 1},
+       .on_map = {tell_balance, 1}},
+      {.name = "warden", .start = keep_warden},
+      // The manager stays last, because it watches the actors of all roles before it.
+      {.name = "manager",
+       .needs_layout = false,
+       .start = start_manager,
+       .drain = {[](node_state& node) { caf::anon_send(node.manager, v1::BeginDrain{}); }, 1}},
+  };
+  return all;
+}
+
+}  // namespace
+
+std::span<const role_description> role_descriptions() { return all_roles(); }
+
+void add_role(const role_description& one) { all_roles().insert(all_roles().end() - 1, one); }
+
+std::shared_ptr<const cluster_io::setup> node_state::client_setup() const {
+  return std::make_shared<const cluster_io::setup>(cluster_io::setup{
+      .node = of.self.name, .router = router, .coordinator = access.coordinator, .hops = of.hops});
+}
+
+}  // namespace dunlin::assembly

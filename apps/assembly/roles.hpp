@@ -1,0 +1,94 @@
+/// ROLES: what a node starts, as one list of descriptions (docs/extending.md).
+#pragma once
+
+#include "actors/node_manager/node_manager.hpp"
+#include "actors/partition_router/partition_router.hpp"
+#include "apps/assembly/node_discovery.hpp"
+#include "apps/assembly/node_inspection.hpp"
+#include "apps/assembly/node_layout.hpp"
+#include "apps/assembly/node_parts.hpp"
+#include "apps/assembly/node_regions.hpp"
+#include "runtime/client/actor_client.hpp"
+
+#include <climits>
+#include <span>
+
+namespace dunlin::assembly {
+
+/// What the roles of one node have started so far. A new role needs no field here: it offers its
+/// actors by name.
+struct node_state {
+  node_context& of;
+  joiner on_join;
+  std::function<result<void>(const layout&)> on_map;
+  kept_actors kept;
+  role_handles offered;
+  partition_router_shell router;
+  discovery_shell discovery;
+  region_part region;
+  steward_shell steward;
+  links::page_link_service link;
+  log_part log;
+  database_part database;
+  cache_part caches;
+  message_queue_shell queue;
+  storage_part storage;
+  page_door_actor door;
+  access_part access;
+  balance_part balance;
+  node_manager_shell manager;
+
+  /// Whether the node must first learn from others what it is to hold.
+  bool asks_others() const {
+    return of.self.roles.contains(topology::role::database) && !of.founded;
+  }
+  bool has(topology::role which) const { return of.self.roles.contains(which) && !asks_others(); }
+
+  /// The node stops if this actor dies, and ends the actor when it stops. The shell lists it.
+  template <class Handle>
+  void keep(std::string name, const Handle& actor) {
+    if (actor) kept.emplace_back(std::move(name), caf::actor_cast<caf::actor>(actor));
+  }
+  template <class Handle>
+  void offer(const std::string& name, const Handle& actor) {
+    offered.add(name, actor);
+  }
+  template <class Handle>
+  void keep_and_offer(const std::string& name, const Handle& actor) {
+    keep(name, actor);
+    offer(name, actor);
+  }
+
+  /// Its clients reach partitions, and on an access node also pages. They have no near caches.
+  std::shared_ptr<const cluster_io::setup> client_setup() const;
+};
+
+struct map_change {
+  const layout& map;
+  bool has_other_nodes;
+};
+
+/// Hooks of one kind run in the order of their ranks, and then in the order of the list.
+template <class Signature>
+struct role_hook {
+  Signature* run = nullptr;
+  int rank = INT_MAX;
+};
+
+struct role_description {
+  std::string_view name;
+  std::optional<topology::role> enabled_by{};  ///< none: every node has it
+  bool needs_layout = true;  ///< false: it also runs while the node asks what it is to hold
+  result<void> (*start)(node_state&);
+  role_hook<result<void>(node_state&)> listen{};  ///< runs when all roles have started
+  role_hook<void(node_state&)> drain{};           ///< runs when the node begins to stop
+  role_hook<result<void>(node_state&, const map_change&)>
+      on_map{};  ///< runs on the warden's thread
+};
+
+/// Returns the roles in the order in which they start.
+std::span<const role_description> role_descriptions();
+/// Adds a role that the product does not have. Must be called before any node starts.
+void add_role(const role_description& one);
+
+}  // namespace dunlin::assembly
