@@ -102,3 +102,16 @@ function(dunlin_test name)
   gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST PROPERTIES TIMEOUT 170
     ENVIRONMENT "GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.trim_threshold=1073741824:glibc.malloc.mmap_threshold=1073741824")
 endfunction()
+
+# dunlin_protocol(NAME): compiles NAME.proto of the current folder into dunlin::NAME_protocol. Only the targets that
+# include its header are built again when it changes.
+function(dunlin_protocol name)
+  set(source ${CMAKE_CURRENT_SOURCE_DIR}/${name}.proto)
+  set(generated ${CMAKE_CURRENT_BINARY_DIR}/${name}.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/${name}.pb.h)
+  add_custom_command(OUTPUT ${generated} DEPENDS ${source} VERBATIM
+    COMMAND protobuf::protoc -I${PROJECT_SOURCE_DIR} -I${PROJECT_SOURCE_DIR}/messages --cpp_out=${PROJECT_BINARY_DIR} ${source})
+  add_library(dunlin_${name}_protocol STATIC ${generated})
+  add_library(dunlin::${name}_protocol ALIAS dunlin_${name}_protocol)
+  target_compile_options(dunlin_${name}_protocol PRIVATE ${DUNLIN_SHAREABLE})
+  target_link_libraries(dunlin_${name}_protocol PUBLIC dunlin::protocol)
+endfunction()

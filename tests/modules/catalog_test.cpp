@@ -1,0 +1,194 @@
+// Every table of the catalog goes through a sweep, a split, a backup, a restore and a merge.
+#include "actors/partition/machine/change_notes.hpp"
+#include "actors/partition/machine/key_codec.hpp"
+#include "apps/backup/calls.hpp"
+#include "apps/backup/moment.hpp"
+#include "apps/backup/restoring.hpp"
+#include "apps/backup/taking.hpp"
+#include "apps/backup/upkeep.hpp"
+#include "tests/modules/fixture.hpp"
+
+namespace dunlin::modules_test {
+
+namespace {
+
+using machine::placed;
+using machine::table_spec;
+using rows = std::map<std::string, std::string>;
+
+/// Every run of pages in this test holds these bytes.
+const std::string page_text(100, 'p');
+
+rows rows_in(guest_cluster& cluster, partition_id partition, table where) {
+  rows all;
+  cluster.state(cluster.leader_of(partition), partition)
+      ->scan(where, {}, [&](auto key, auto value) {
+        // A fence starts a new life in the partition that takes it.
+        all.emplace(key, where == table::fences ? "" : value);
+        return true;
+      });
+  return all;
+}
+
+/// Returns what the rows of a table that is placed by content are about.
+std::set<std::string> subjects_of(table where, const rows& all, const v1::HashRange& range) {
+  std::set<std::string> subjects;
+  for (const auto& [key, value] : all)
+    if (machine::goes_with(range, where, key, value))
+      subjects.insert(
+          where == table::garbage
+              ? machine::context::parse<v1::GarbageRecord>(value).layout().SerializeAsString()
+              : key);
+  return subjects;
+}
+
+v1::Layout pages_in(const table_spec& spec, const std::string& value) {
+  using machine::context;
+  v1::Layout pages;
+  if (spec.pages == machine::pages_of::row) return context::parse<v1::ModuleRecord>(value).pages();
+  if (spec.pages == machine::pages_of::upload)
+    return context::parse<v1::PartRecord>(value).layout();
+  if (spec.id == table::objects) return context::parse<v1::ObjectRecord>(value).layout();
+  *pages.add_runs() = context::parse<v1::PageRun>(value);
+  return pages;
+}
+
+void expect_pages(guest_cluster& cluster, const table_spec& spec) {
+  if (spec.pages == machine::pages_of::nothing) return;
+  int read = 0;
+  for (const auto& [key, value] : rows_in(cluster, 1, spec.id))
+    for (const auto& piece : backup::pieces_of(pages_in(spec, value))) {
+      EXPECT_EQ(backup::read_piece(cluster.porters, piece), page_text);
+      ++read;
+    }
+  EXPECT_GT(read, 0);
+}
+
+/// Gives every table rows, on both sides of the key "m". Returns pages that no row names.
+v1::Layout fill(guest_cluster& cluster) {
+  const auto send = [&](const char* method, const std::string& path, const std::string& query = {},
+                        const std::string& body = {}) {
+    const auto said = cluster.call("n1", method, path, query, body);
+    EXPECT_LT(said.status, 300) << said.body;
+    return said.body;
+  };
+  backup::moment(cluster.porters).keep_history(1h);
+  send("PUT", "/gone");
+  send("DELETE", "/gone");
+  send("PUT", "/work");
+  send("PUT", "/work", "versioning=",
+       "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
+  v1::Layout orphans;
+  for (const std::string key : {"a", "z"}) {
+    for (const auto& body : {page_text, page_text, std::string("small")})
+      send("PUT", "/work/" + key, "", body);
+    const auto begun = send("POST", "/work/" + key, "uploads=");
+    send("PUT", "/work/" + key,
+         "partNumber=1&uploadId=" + begun.substr(begun.find("<UploadId>") + 10, 32), page_text);
+    cluster.visit(key, "this becomes garbage");
+    cluster.visit(key, page_text);
+    orphans = backup::write_piece(cluster.porters,
+                                  owner_of_row(static_cast<std::uint32_t>(guestbook::entries),
+                                               cluster.id_of("work"), key, keys::number(0)),
+                                  page_text);
+  }
+  v1::Command user, access, policy, note;
+  user.mutable_create_user()->set_name("alice");
+  access.mutable_create_access_key()->set_user("alice");
+  access.mutable_create_access_key()->set_access_key("KEY");
+  access.mutable_create_access_key()->set_secret("secret");
+  policy.mutable_put_policy()->set_name("none");
+  policy.mutable_put_policy()->set_document("{}");
+  note.mutable_revival()->mutable_row()->set_table(static_cast<std::uint32_t>(root_notes));
+  note.mutable_revival()->mutable_row()->mutable_record()->set_payload("note");
+  for (const auto& command : {user, access, policy, note})
+    EXPECT_EQ(cluster.run(0, command)->status(), status::OK);
+  return orphans;
+}
+
+void reshape(guest_cluster& cluster, const v1::LayoutOrder& order, int partitions) {
+  ASSERT_EQ(cluster.order("n1", order).refusal(), "");
+  cluster.time().run_for(30s);
+  ASSERT_EQ(cluster.layout().partitions_size(), partitions);
+  ASSERT_FALSE(cluster.layout().has_handover());
+}
+
+void expect_as_placed(guest_cluster& cluster, const table_spec& spec, const rows& before) {
+  if (spec.place == placed::in_root) {
+    EXPECT_EQ(rows_in(cluster, 0, spec.id), before);
+  }
+  const auto map = cluster.layout();
+  for (const auto& partition : map.partitions()) {
+    const auto range = maps::range_of(partition);
+    const auto held = rows_in(cluster, partition.id(), spec.id);
+    if (spec.place == placed::by_content) {
+      EXPECT_FALSE(subjects_of(spec.id, before, range).empty());
+      EXPECT_EQ(subjects_of(spec.id, held, range), subjects_of(spec.id, before, range));
+    } else if (spec.place != placed::locally) {
+      auto own = before;
+      std::erase_if(own, [&](const auto& row) {
+        return spec.place == placed::in_root || !machine::lies_in(range, row.first);
+      });
+      EXPECT_EQ(held, own);
+    }
+  }
+}
+
+}  // namespace
+
+TEST(Catalog, TheRowsAndPagesOfEveryTableSurviveAsDeclared) {
+  guest_cluster cluster;
+  const auto each_table = [](const char* after,
+                             const std::function<void(const table_spec&)>& check) {
+    for (const auto& spec : machine::catalog()) {
+      SCOPED_TRACE(fmt::format("table {} after {}", spec.name, after));
+      check(spec);
+    }
+  };
+  const auto home_of = [](const table_spec& spec) {
+    return spec.place == placed::in_root ? 0u : 1u;
+  };
+  const auto orphans = fill(cluster);
+  cluster.time().run_for(30s);
+  EXPECT_FALSE(backup::read_piece(cluster.porters, backup::pieces_of(orphans).at(0)));
+  std::map<table, rows> before;
+  each_table("a sweep", [&](const table_spec& spec) {
+    before[spec.id] = rows_in(cluster, home_of(spec), spec.id);
+    EXPECT_TRUE(spec.place == placed::locally || !before[spec.id].empty())
+        << "Give it rows in fill().";
+    expect_pages(cluster, spec);
+  });
+
+  v1::LayoutOrder split, merge;
+  split.set_action(v1::LayoutOrder::SPLIT);
+  split.set_bucket("work");
+  split.set_key("m");
+  ASSERT_NO_FATAL_FAILURE(reshape(cluster, split, 2));
+  each_table("a split",
+             [&](const auto& spec) { expect_as_placed(cluster, spec, before[spec.id]); });
+
+  const auto shelf = backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(1), "archive");
+  const auto archive = backup::archive::open_or_make(*shelf, {}, cluster.porters);
+  const auto taken = backup::take_backup(cluster.porters, archive, {}, 0);
+  EXPECT_EQ(backup::prune_archive(cluster.porters, archive, 1).files, 0u);
+
+  merge.set_action(v1::LayoutOrder::MERGE);
+  merge.set_partition(2);
+  ASSERT_NO_FATAL_FAILURE(reshape(cluster, merge, 1));
+  each_table("a merge",
+             [&](const auto& spec) { expect_as_placed(cluster, spec, before[spec.id]); });
+
+  // Bucket ids, ticks and page ids change in a restore, so rows are counted and pages are read.
+  guest_cluster restored;
+  backup::restore_all(restored.porters, {archive, taken.saved, {}});
+  restored.time().run_for(30s);
+  each_table("a restore", [&](const table_spec& spec) {
+    if (spec.backups == machine::in_backups::no && spec.place != placed::with_object) return;
+    EXPECT_EQ(rows_in(restored, home_of(spec), spec.id).size(), before[spec.id].size());
+    expect_pages(restored, spec);
+  });
+  EXPECT_EQ(rows_in(restored, 0, root_notes), before[root_notes]);
+  EXPECT_EQ(restored.visit("z"), page_text);
+}
+
+}  // namespace dunlin::modules_test
