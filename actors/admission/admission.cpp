@@ -23,6 +23,7 @@ void use(self_pointer self, const balance::settings& settings, std::uint64_t ver
   auto& state = self->state;
   state.options.settings = settings;
   state.options.balance_version = version;
+  state.shared_settings = std::make_shared<balance::settings>(settings);
   state.core->configure(settings);
   state.options.legs->honour_declared_load(settings.load.declared);
   record_settings(self);
@@ -34,6 +35,7 @@ void settle_ended(self_pointer self) {
   for (const auto& one : state.options.legs->take_ended()) {
     record_leg(self, one.connection, one.agreed, true);
     state.core->on_ended(one.connection, one.agreed.accepted_at, one.agreed.credit);
+    state.options.connections->remove_balanced(one.connection);
     state.moved_away.erase(one.connection);
     state.throttled.erase(one.connection);
     state.drain_after.erase(one.connection);
@@ -42,8 +44,10 @@ void settle_ended(self_pointer self) {
 
 void settle_expired(self_pointer self) {
   auto& state = self->state;
-  for (const auto& one : state.options.legs->expire(now(self)))
+  for (const auto& one : state.options.legs->expire(now(self))) {
     state.core->on_never_came(one.agreed.accepted_at, one.agreed.credit);
+    state.options.connections->remove_balanced(one.connection);
+  }
 }
 
 admission_core::accounts accounts_of(const leg_table& legs) {
@@ -131,12 +135,25 @@ void hear(self_pointer self, const v1::PeerIndicators& said) {
     state.options.on_later_settings(said.balance_version());
 }
 
+std::shared_ptr<connection_context> context_from(const admission_options& given) {
+  auto made = std::make_shared<connection_context>();
+  made->node = given.self;
+  made->incarnation = given.incarnation;
+  made->legs = given.legs;
+  made->find_balancer = given.find_balancer;
+  made->boundary_timeout = given.boundary_timeout;
+  made->call_timeout = given.call_timeout;
+  return made;
+}
+
 void start(self_pointer self, admission_options options) {
   auto& state = self->state;
   state.options = std::move(options);
   if (state.options.incarnation == 0 && state.options.wall)
     state.options.incarnation = static_cast<std::uint64_t>(state.options.wall->now_ms());
+  if (!state.options.connections) state.options.connections = std::make_shared<connection_table>();
   const auto& given = state.options;
+  state.for_connections = context_from(given);
   state.core.emplace(
       admission_core::node{given.self, given.incarnation, given.capacity, given.legs_max},
       given.settings);
@@ -205,7 +222,6 @@ admission_shell::behavior_type admission(admission_shell::stateful_pointer<admis
       },
       [self](const drain_legs& wish) { return drain(self, wish.within); },
       [self](take_legs_again) { end_drain(self); },
-      [self](const leg_stopped& leg) { on_stopped(self, leg); },
       [self](caf::tick_atom, std::int64_t armed_for) {
         if (self->state.timer.fires(armed_for)) on_time(self);
       },

@@ -44,19 +44,13 @@ struct legs_drained {
   std::size_t left = 0;  ///< 0: all have gone
 };
 
-/// INTERNAL: a leg has come to its boundary, or says why it does not.
-struct leg_stopped {
-  std::uint64_t connection = 0;
-  bool at_boundary = false;
-  ec why = ec::closed;
-  std::string unread;
-};
+class connection_table;
 
 /// What the node itself says to it besides.
 using admission_shell =
     admission_actor::extend<caf::reacts_to<use_balance_settings>, caf::reacts_to<use_access_peers>,
                             caf::replies_to<drain_legs>::with<legs_drained>,
-                            caf::reacts_to<take_legs_again>, caf::reacts_to<leg_stopped>,
+                            caf::reacts_to<take_legs_again>,
                             caf::reacts_to<caf::tick_atom, std::int64_t>>;
 
 struct admission_options {
@@ -70,6 +64,7 @@ struct admission_options {
 
   std::shared_ptr<load_source> load;
   std::shared_ptr<leg_table> legs;
+  std::shared_ptr<connection_table> connections;  ///< If null, the actor keeps a table of its own.
   /// Those who come straight have places too; null: nobody does.
   std::shared_ptr<const http::client_traffic> direct;
   /// Tells the admission actor of another node; one-way, may be lost.
@@ -104,4 +99,3 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::use_access_peers)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::drain_legs)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::take_legs_again)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::legs_drained)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::leg_stopped)

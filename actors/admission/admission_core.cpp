@@ -82,12 +82,17 @@ std::vector<peer_level> admission_core::digest(time now, occupancy here) const {
 
 // ---- taking ----
 
+balance::offer admission_core::weigh(time now, const offer& wish, occupancy here) const {
+  auto weighed = first_attempt(now, here);
+  weighed.attempt = wish.attempt;
+  weighed.last_resort = wish.last_resort;
+  weighed.cooling = cooling(now, wish);
+  return weighed;
+}
+
 admission_core::answer admission_core::on_offer(time now, const offer& wish, occupancy here) {
   answer made;
-  made.weighed = first_attempt(now, here);
-  made.weighed.attempt = wish.attempt;
-  made.weighed.last_resort = wish.last_resort;
-  made.weighed.cooling = cooling(now, wish);
+  made.weighed = weigh(now, wish, here);
   made.verdict = balance::decide(settings_.accept, made.weighed);
   if (!made.verdict.accepted) return made;
   // Beyond twice the node nobody is believed.

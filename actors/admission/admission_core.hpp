@@ -85,6 +85,8 @@ public:
   double fleet_level(time now) const { return peers_.fleet_level(now, {published_, capacity()}); }
 
   // ---- taking ----
+  /// Returns everything that the verdict on this offer depends on.
+  balance::offer weigh(time now, const offer& wish, occupancy here) const;
   answer on_offer(time now, const offer& wish, occupancy here);
   void on_never_came(time accepted_at, double credit) { meter_.on_never_came(accepted_at, credit); }
   void on_ended(std::uint64_t connection, time accepted_at, double credit);

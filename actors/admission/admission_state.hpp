@@ -3,6 +3,7 @@
 
 #include "actors/admission/admission.hpp"
 #include "actors/admission/admission_core.hpp"
+#include "actors/admission/connection/connection_table.hpp"
 #include "runtime/wake_timer.hpp"
 
 #include <map>
@@ -26,13 +27,14 @@ struct admission_state {
   /// One connection on its way to another node.
   struct move {
     admission_core::origin from;
-    bool close = false;    ///< a plain close: nobody is told
-    bool stopped = false;  ///< its leg is at the boundary, or is not to be; the balancer is told
-    bool left = false;     ///< at the boundary: it stays no longer
+    /// The connection has stopped at a request boundary, and will not continue here.
+    std::shared_ptr<std::atomic<bool>> left = std::make_shared<std::atomic<bool>>(false);
   };
 
   admission_options options;
   std::optional<admission_core> core;
+  std::shared_ptr<connection_context> for_connections;
+  std::shared_ptr<const balance::settings> shared_settings;
   admission_figures figures;
   wake_timer timer;
 
@@ -59,13 +61,13 @@ admission_core::occupancy occupancy(const admission_state& state);
 void tell_peers(self_pointer self);
 
 // ---- admission_offers.cpp ----
-v1::OfferReply answer(self_pointer self, const v1::OfferConnection& offer);
+caf::result<v1::OfferReply> answer(self_pointer self, const v1::OfferConnection& offer);
+/// Makes `actor` the actor of the connection with this number.
+void adopt(self_pointer self, std::uint64_t connection, const balanced_connection& actor);
 
 // ---- admission_moves.cpp ----
 void rebalance(self_pointer self);
-void begin_move(self_pointer self, std::uint64_t connection, bool drain);
-void close_plainly(self_pointer self, std::uint64_t connection);
-void on_stopped(self_pointer self, const leg_stopped& leg);
+void begin_move(self_pointer self, std::uint64_t connection, move_connection::purpose why);
 caf::result<legs_drained> drain(self_pointer self, std::chrono::milliseconds within);
 void drain_on(self_pointer self);
 void end_drain(self_pointer self);

@@ -36,16 +36,8 @@ void add_legs(self_pointer self, v1::AdmissionStatus& to) {
                    [&](const auto& a, const auto& b) { return demand(a) > demand(b); });
   for (std::size_t i = 0; i < std::min(all.size(), legs_shown_max); ++i) {
     const auto& leg = all[i];
-    auto& one = *to.add_legs();
-    one.set_connection(leg.connection);
-    one.set_balancer(leg.agreed.balancer);
-    one.set_client(leg.client);
-    one.set_age_ms(static_cast<std::uint64_t>((at - leg.agreed.accepted_at).count()));
-    one.set_requests(leg.counts.requests);
-    one.set_bytes_in(leg.counts.bytes_in);
-    one.set_bytes_out(leg.counts.bytes_out);
+    auto& one = *to.add_legs() = status_of(leg, at);
     one.set_demand(demand(leg));
-    one.set_drops(leg.counts.drops);
   }
 }
 
@@ -159,7 +151,7 @@ void record_leg(self_pointer self, std::uint64_t connection, const expected_leg&
   leg.set_ended(ended);
   const auto move = state.moves.find(connection);
   leg.set_moved(state.moved_away.contains(connection) ||
-                (move != state.moves.end() && move->second.left));
+                (move != state.moves.end() && *move->second.left));
   state.options.recorder->record(made);
 }
 

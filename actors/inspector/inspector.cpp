@@ -108,7 +108,7 @@ caf::result<v1::Inspected> ask_actor(self_pointer self, const v1::Inspect& whole
   const auto& wish = whole.ask();
   const auto one = state.options.actors->find(wish.name());
   auto to = one ? caf::actor_cast<caf::strong_actor_ptr>(one->address) : nullptr;
-  if (!one || (one->address && !to)) return no_such_actor(self, wish.name());
+  if (!one || !to) return no_such_actor(self, wish.name());
   const auto handler = one->messages->find(wish.message().empty() ? one->status : wish.message());
   if (handler == one->messages->end()) return no_such_message(self, wish, *one);
   if (inspection::needed_for(whole) == inspection::right::unsafe && !wish.unsafe())

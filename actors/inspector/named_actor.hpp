@@ -32,8 +32,8 @@ struct question {
 using message_table = std::map<std::string, std::function<void(const question&)>, std::less<>>;
 
 struct named_actor {
-  caf::actor_addr address;  ///< null: it is a state that others keep, as a connection is
-  std::string status;       ///< the message that asks for its state; empty: none
+  caf::actor_addr address;
+  std::string status;  ///< the message that asks for its state; empty: none
   std::shared_ptr<const message_table> messages = std::make_shared<message_table>();
 };
 

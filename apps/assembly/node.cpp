@@ -1,5 +1,6 @@
 #include "apps/assembly/node.hpp"
 
+#include "actors/admission/connection/connection_table.hpp"
 #include "actors/node_manager/node_manager.hpp"
 #include "actors/partition_router/partition_router.hpp"
 #include "apps/assembly/incarnation.hpp"
@@ -46,7 +47,9 @@ joiner joiner_at(std::shared_ptr<join_desk> desk) {
 class running_node final : public node {
 public:
   running_node(node_context context, std::shared_ptr<join_desk> joins)
-      : of_(std::move(context)), joins_(std::move(joins)) {}
+      : of_(std::move(context)), joins_(std::move(joins)) {
+    of_.connections = std::make_shared<connection_table>();
+  }
   ~running_node() override { stop(); }
 
   result<void> start() {
@@ -152,6 +155,7 @@ public:
     // Who writes and serves for others ends after them: else they would report its end.
     for (auto one = parts_.kept.rbegin(); one != parts_.kept.rend(); ++one)
       caf::anon_send_exit(one->second, caf::exit_reason::kill);
+    of_.connections->close();
     of_.links->stop();
   }
 

@@ -1,4 +1,5 @@
 // Who takes the requests of clients: the entry, the S3 and management services, the coordinator.
+#include "actors/admission/connection/connection_table.hpp"
 #include "actors/coordinator/coordinator.hpp"
 #include "actors/management/manage.hpp"
 #include "actors/porter/porter.hpp"
@@ -112,14 +113,18 @@ access_part start_access(const node_context& of, const partition_router_actor& r
   parts.handle = s3::handle;
   managing.handle = iam::manage;
 
+  if (of.ports.direct)
+    of.ports.direct->on_open =
+        std::bind_front(&connection_table::add_direct, of.connections, std::ref(of.system));
+
   access_node_options access;
   access.gate = made.gate =
       std::make_shared<request_gate>(of.cluster.options.requests_max, refuse_s3_request);
   access.start = [s3 = start_requests(of, caches, services::s3, std::move(parts)),
                   iam = start_requests(of, caches, services::management, std::move(managing)),
-                  names = names_of(of.cluster), actors = of.actors,
+                  names = names_of(of.cluster), actors = of.actors, open = of.connections,
                   book = of.ports.book](caf::local_actor& parent, http::exchange_ptr exchange) {
-    show_request(*actors, book.get(), exchange->request());
+    show_request(*actors, *open, book.get(), exchange->request());
     const bool manages =
         iam::is_management_request(exchange->request()) &&
         !s3::read_host(s3::header_text(exchange->request(), "host"), names).website;

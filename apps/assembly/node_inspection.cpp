@@ -1,5 +1,6 @@
 #include "apps/assembly/node_inspection.hpp"
 
+#include "actors/admission/connection/connection_table.hpp"
 #include "actors/inspector/inspector.hpp"
 #include "apps/assembly/node_faults.hpp"
 #include "apps/assembly/node_figures.hpp"
@@ -20,30 +21,6 @@ using inspection::named_actor;
 using inspection::question;
 
 constexpr std::string_view connections = "connection";
-
-std::string connection_name(const leg_table::open_leg& leg) {
-  return fmt::format("{}/{}", connections, leg.connection);
-}
-
-/// A connection lives on the entry's threads; its state is in the leg table.
-named_actor named_connection(const leg_table::open_leg& leg) {
-  v1::LegStatus status;
-  status.set_connection(leg.connection);
-  status.set_balancer(leg.agreed.balancer);
-  status.set_client(leg.client);
-  status.set_requests(leg.counts.requests);
-  status.set_bytes_in(leg.counts.bytes_in);
-  status.set_bytes_out(leg.counts.bytes_out);
-  status.set_drops(leg.counts.drops);
-  auto messages = std::make_shared<message_table>();
-  messages->emplace(
-      "GetConnectionStatus", [status, since = leg.agreed.accepted_at](const question& it) mutable {
-        status.set_age_ms(
-            static_cast<std::uint64_t>((hop_time(it.self) - since) / std::chrono::milliseconds{1}));
-        it.done(&status);
-      });
-  return {{}, "GetConnectionStatus", std::move(messages)};
-}
 
 named_actor named_manager(const node_context& of, const inspected_roles& roles) {
   auto made = named(roles.manager, "GetNodeStatus");
@@ -126,12 +103,13 @@ void name_office(inspection::directory& in, partition_id partition,
     in.add(fmt::format("announcer/{}", partition), named(announcer, "GetAnnouncerStatus"));
 }
 
-void show_request(inspection::directory& to, const leg_table* legs, const http::request& what) {
-  if (!legs || !to.watches_some(connections)) return;
-  for (const auto& leg : legs->open()) {
+void show_request(inspection::directory& to, const connection_table& open, const leg_table* legs,
+                  const http::request& what) {
+  if (!to.watches_some(connections)) return;
+  for (const auto& leg : open.open(legs)) {
     if (leg.client != what.peer) continue;
     v1::ActorEvent event;
-    event.set_name(connection_name(leg));
+    event.set_name(leg.name);
     event.set_what(what.method);
     event.set_from(leg.client);
     event.set_trace_id(what.id);
@@ -146,13 +124,12 @@ inspector_actor start_inspector(const node_context& of, const inspected_roles& r
     of.actors->add(name, std::move(one));
   for (const auto& [id, one] : roles.database.replicas->all())
     name_replica(*of.actors, id, one.replica);
-  if (of.ports.book)
-    of.actors->set_passing([book = of.ports.book] {
-      inspection::directory::entries open;
-      for (const auto& leg : book->open())
-        open[connection_name(leg)] = named_connection(leg);
-      return open;
-    });
+  of.actors->set_passing([table = of.connections, book = of.ports.book] {
+    inspection::directory::entries open;
+    for (const auto& one : table->open(book.get()))
+      open[one.name] = named(one.actor, "GetConnectionStatus");
+    return open;
+  });
   return spawn_inspector(of.system,
                          {of.self.name, of.actors, of.hops, make_fault_imposer(of, roles)});
 }

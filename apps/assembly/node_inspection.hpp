@@ -38,7 +38,8 @@ void name_office(inspection::directory& in, partition_id partition,
                  const leader_status_actor& leader, const announcer_status_actor& announcer);
 
 /// To whoever watches the connection that it came on.
-void show_request(inspection::directory& to, const leg_table* legs, const http::request& what);
+void show_request(inspection::directory& to, const connection_table& open, const leg_table* legs,
+                  const http::request& what);
 
 void name_replica(inspection::directory& in, partition_id partition,
                   const partition_actor& replica);

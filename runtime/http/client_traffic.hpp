@@ -3,11 +3,12 @@
 /// those who read it.
 #pragma once
 
+#include "runtime/http/leg.hpp"
+
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include "runtime/http/leg.hpp"
 
 namespace dunlin::http {
 

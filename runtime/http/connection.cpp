@@ -41,7 +41,10 @@ void connection::spawn(task (connection::*work)()) {
 }
 
 void connection::start() {
-  account_.open();
+  account_.open(peer_, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    return self ? self->account_.counts(0) : leg_counts{};
+  });
   spawn(&connection::serve);
 }
 void connection::start_refused() { spawn(&connection::answer_overload); }

@@ -30,11 +30,14 @@ public:
   /// Null: a leg, or nobody asks.
   explicit connection_account(client_traffic* traffic) : traffic_{traffic} {}
 
-  void open() {
+  void open(const std::string& client, std::function<leg_counts()> counts) {
     open_ = traffic_ != nullptr;
-    if (open_) ++traffic_->open;
+    if (!open_) return;
+    ++traffic_->open;
+    if (traffic_->on_open) registration_ = traffic_->on_open(client, std::move(counts));
   }
   void close() {
+    registration_.reset();
     rest(0);
     be_busy(false);
     if (std::exchange(open_, false)) --traffic_->open;
@@ -87,6 +90,7 @@ public:
 private:
   client_traffic* const traffic_;
   bool open_ = false;  // and counted as that
+  std::shared_ptr<void> registration_;
   tally in_, out_, requests_, drops_;
   std::atomic<bool> busy_ = false;
   std::atomic<std::uint64_t> rest_ = 0;
