@@ -136,7 +136,8 @@ class Configured(WithBucket):
         s3.put_object(Bucket=self.bucket, Key="a b+ü", Body=b"old", ContentType="text/plain", Metadata={"a": "1"})
         self.assertEqual(s3.get_object(Bucket=self.bucket, Key="a b+ü")["Body"].read(), b"old")
         self.assertEqual(len(s3.list_objects(Bucket=self.bucket, Prefix="a")["Contents"]), 1)
-        s3.abort_multipart_upload(**self.at, UploadId=s3.create_multipart_upload(**self.at)["UploadId"])
+        # The other client begins the upload, because Debian's botocore signs "?uploads" twice with version 2.
+        s3.abort_multipart_upload(**self.at, UploadId=self.s3.create_multipart_upload(**self.at)["UploadId"])
         self.assertRaisesRegex(Exception, "SignatureDoesNotMatch", self.version_2("wrong").list_buckets)
 
     def test_a_website_and_its_acls_survive_a_backup(self):

@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/error.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/policy/arn.hpp"
 
 #include <algorithm>
 #include <array>
@@ -118,6 +119,14 @@ std::optional<v1::BucketAcls::Ownership> ownership_named(std::string_view name) 
 void write_owner(xml_writer& xml, std::string_view element, const std::string& name) {
   xml.open(element);
   write_identity(xml, name.empty() ? anonymous_owner : name);
+  xml.close();
+}
+
+void write_initiator(xml_writer& xml, const std::string& user) {
+  if (user.empty() || user == "root") return write_owner(xml, "Initiator", user);
+  xml.open("Initiator");
+  xml.text("ID", policy::user_arn(user));
+  xml.text("DisplayName", user);
   xml.close();
 }
 

@@ -18,6 +18,8 @@ std::optional<v1::BucketAcls::Ownership> ownership_named(std::string_view name);
 
 /// Writes an element with the owner's canonical id and name.
 void write_owner(xml_writer& xml, std::string_view element, const std::string& name);
+/// Identifies an IAM user by its ARN, and the root user by its canonical id.
+void write_initiator(xml_writer& xml, const std::string& user);
 
 /// The owners that an ACL can name.
 struct acl_owners {

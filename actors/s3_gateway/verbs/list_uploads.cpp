@@ -16,7 +16,7 @@ void write_upload(xml_writer& xml, const v1::ListedUpload& upload, const std::st
   xml.open("Upload");
   xml.text("Key", shown(upload.key(), url));
   xml.text("UploadId", show_upload_id(upload.record().upload_id()));
-  write_owner(xml, "Initiator", upload.record().owner());
+  write_initiator(xml, upload.record().owner());
   write_owner(xml, "Owner", owner);
   write_checksum_kind(xml, upload.record().checksum());
   xml.text("StorageClass", "STANDARD");

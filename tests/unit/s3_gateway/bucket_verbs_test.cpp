@@ -153,7 +153,8 @@ TEST_F(BucketVerbs, ListingPagesThroughManyBuckets) {
     EXPECT_EQ(root.put("/bucket-" + std::to_string(100 + i)).status, 200);
   const auto all = root.get("/");
   EXPECT_EQ(elements(all.body, "Name").size(), 25u);
-  EXPECT_EQ(element(all.body, "ID"), "root");
+  EXPECT_EQ(element(all.body, "ID"),
+            "361f2d930f18eb38da87576006c9f8ecb1bcdc47ad6bc07c3933dd9d553cca09");
   const auto first = root.get("/?max-buckets=10");
   EXPECT_EQ(elements(first.body, "Name").size(), 10u);
   const auto token = element(first.body, "ContinuationToken");

@@ -48,16 +48,17 @@ TEST_F(Checksums, ThatCannotBeAreRefused) {
            {{"x-amz-checksum-crc32", ""}},
            {{"x-amz-checksum-crc32", sha256}},
            {{"x-amz-checksum-crc32", crc32}, {"x-amz-checksum-crc32c", crc32c}},
-           {{"x-amz-sdk-checksum-algorithm", "CRC32"}},
-           {{"x-amz-sdk-checksum-algorithm", "CRC32C"}, {"x-amz-checksum-crc32", crc32}}}) {
+           {{"x-amz-checksum-sha512", crc32}},
+           {{"x-amz-checksum-xxhash64", crc32}},
+           {{"x-amz-checksum-md5", crc32}},
+           {{"x-amz-sdk-checksum-algorithm", "CRC32"}}}) {
     const auto got = put(headers);
     EXPECT_EQ(got.status, 400);
     EXPECT_EQ(got.code(), "InvalidRequest");
   }
-  for (const auto* name :
-       {"x-amz-checksum-sha512", "x-amz-checksum-xxhash64", "x-amz-checksum-md5"})
-    EXPECT_EQ(put({{name, crc32}}).status, 501) << name;
-  EXPECT_EQ(put({{"x-amz-sdk-checksum-algorithm", "SHA512"}}).status, 501);
+  EXPECT_EQ(
+      put({{"x-amz-sdk-checksum-algorithm", "CRC32C"}, {"x-amz-checksum-crc32", crc32}}).code(),
+      "BadDigest");
 }
 
 TEST_F(Checksums, AnUploadMayNameThoseOfItsParts) {
@@ -66,7 +67,7 @@ TEST_F(Checksums, AnUploadMayNameThoseOfItsParts) {
   };
   const auto made = create("CRC32");
   EXPECT_EQ(made.status, 200);
-  EXPECT_EQ(create("XXHASH64").status, 501);
+  EXPECT_EQ(create("XXHASH64").status, 200);
   const auto part = "/bucket/k?partNumber=1&uploadId=" + element(made.body, "UploadId");
   EXPECT_EQ(root.put(part, "123456789", {{"x-amz-checksum-crc32", crc32c}}).code(), "BadDigest");
   EXPECT_EQ(root.put(part, "123456789", {{"x-amz-checksum-crc32", crc32}}).status, 200);

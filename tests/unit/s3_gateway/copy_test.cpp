@@ -64,7 +64,7 @@ TEST_F(Copies, KeepMetadataOrReplaceAllOfIt) {
 TEST_F(Copies, SourcesAreDecodedOnce) {
   EXPECT_EQ(root.put("/from/a%3F%2B%2541", "odd").status, 200);
   for (const auto* source :
-       {"/from/a%3F%2B%2541", "from%2Fa?+%2541", "from/a?+%2541?versionId=null"})
+       {"/from/a%3F%2B%2541", "from%2Fa?%2B%2541", "from/a?%2B%2541?versionId=null"})
     EXPECT_EQ(copy(source).status, 200) << source;
   for (const auto* source : {"", "from", "from/", "//k", "from/%zz", "from/k?versionId=7"})
     EXPECT_EQ(copy(source).code(), "InvalidArgument") << source;

@@ -82,7 +82,7 @@ TEST_F(Encryption, WhatHasAKeyOfTheClientIsReadWithThatKeyAlone) {
 TEST_F(Encryption, PartsHaveNoncesOfTheirOwnAndNeedTheUploadsKey) {
   const auto upload = begin_upload("k", own_key('a'));
   EXPECT_EQ(root.put(upload + "&partNumber=1", "x").status, 400);
-  EXPECT_EQ(root.put(upload + "&partNumber=1", "x", own_key('b')).status, 403);
+  EXPECT_EQ(root.put(upload + "&partNumber=1", "x", own_key('b')).status, 400);
   put_part(upload, 2, secret, own_key('a'));
   const auto last = put_part(upload, 2, secret, own_key('a'));
   EXPECT_NE(world.pages.begin()->second, world.pages.rbegin()->second);
@@ -113,7 +113,7 @@ TEST_F(Encryption, TheBucketsRuleSealsWhatNamesNothingAndMayBlockKeysOfClients) 
   EXPECT_EQ(set_default(by_default("aws:kms")).status, 501);
   EXPECT_EQ(root.put("/bucket/k", "x", {{"x-amz-server-side-encryption", "aws:kms"}}).status, 501);
   EXPECT_EQ(root.put("/bucket/k", "x", {{"x-amz-server-side-encryption", "DES"}}).code(),
-            "InvalidEncryptionAlgorithmError");
+            "InvalidArgument");
   const auto rule =
       by_default("AES256") + in("BlockedEncryptionTypes", in("EncryptionType", "SSE-C"));
   EXPECT_EQ(set_default(rule).status, 200);

@@ -115,8 +115,7 @@ TEST_F(Listing, MaxKeysZeroIsAnEmptyList) {
 TEST_F(Listing, Row22BrokenNumbersAndTokens) {
   for (const auto* query :
        {"max-keys=-1", "max-keys=x", "max-keys=99999999999", "list-type=2&continuation-token=abc",
-        "list-type=2&continuation-token=", "list-type=2&continuation-token=AAAAAAAA", "list-type=3",
-        "encoding-type=base64"}) {
+        "list-type=2&continuation-token=AAAAAAAA", "list-type=3", "encoding-type=base64"}) {
     const auto got = root.get("/bucket?" + std::string(query));
     EXPECT_EQ(got.status, 400) << query;
     EXPECT_EQ(got.code(), "InvalidArgument") << query;

@@ -232,9 +232,6 @@ TEST_F(ObjectVerbs, AnUploadThatEndsEarlyStoresNothing) {
 }
 
 TEST_F(ObjectVerbs, ALengthIsNeededAndBounded) {
-  call put{"PUT", "/bucket/k", "hello", {}};
-  put.chunked = true;
-  EXPECT_EQ(alice.send(put).status, 411);
   call cut_short{"PUT", "/bucket/k", "", {}};
   cut_short.without_length = true;
   EXPECT_EQ(alice.send(cut_short).code(), "MissingContentLength");

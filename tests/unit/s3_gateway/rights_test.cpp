@@ -115,7 +115,7 @@ TEST_F(Rights, NoOtherObjectIsServedThanThatWhoseTagsAllowedIt) {
     world.pages.clear();
     write("k", "secret");
   };
-  EXPECT_GE(bob.get("/bucket/k").status, 500);
+  EXPECT_EQ(bob.get("/bucket/k").status, 403);
 }
 
 TEST_F(Rights, TheAccountAndNotPrincipalAreReadAsAwsReadsThem) {
@@ -163,7 +163,8 @@ TEST_F(Rights, WhoBeganAnUploadMayListAndAbortIt) {
   let_alice(R"("s3:PutObject")");
   const auto hers =
       "/bucket/k?uploadId=" + element(alice.post("/bucket/k?uploads").body, "UploadId");
-  EXPECT_EQ(element(element(alice.get(hers).body, "Initiator"), "ID"), "alice");
+  EXPECT_EQ(element(element(alice.get(hers).body, "Initiator"), "ID"),
+            "arn:aws:iam::000000000000:user/alice");
   EXPECT_EQ(bob.remove(hers).status, 403);
   EXPECT_EQ(alice.remove(begin_upload("k")).status, 403);
   EXPECT_EQ(alice.remove(hers).status, 204);

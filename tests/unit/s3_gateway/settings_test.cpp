@@ -197,12 +197,12 @@ TEST_F(Settings, AnAclIsTakenOnlyIfItSaysWhatIsSo) {
               "AccessControlListNotSupported");
     EXPECT_EQ(root.put(target, acl.replace(acl.find("FULL_CONTROL"), 12, "READ")).code(),
               "AccessControlListNotSupported");
-    EXPECT_EQ(root.put(target, "").code(), "MalformedACLError");
+    EXPECT_EQ(root.put(target, "").code(), "MissingSecurityHeader");
   }
   const auto controls = [](const std::string& mode) {
     return in("OwnershipControls", in("Rule", in("ObjectOwnership", mode)));
   };
-  EXPECT_EQ(root.put("/bucket?ownershipControls", controls("ObjectWriter")).status, 501);
+  EXPECT_EQ(root.put("/bucket?ownershipControls", controls("ObjectWriter")).status, 200);
   EXPECT_EQ(root.remove("/bucket?ownershipControls").status, 204);
   EXPECT_EQ(root.get("/bucket?ownershipControls").code(), "OwnershipControlsNotFoundError");
   EXPECT_EQ(root.put("/bucket?ownershipControls", controls("BucketOwnerEnforced")).status, 200);

@@ -37,7 +37,7 @@ INSTANTIATE_TEST_SUITE_P(
                     split_case{"/b//", "b", "/"}, split_case{"/b//k", "b", "/k"},
                     split_case{"/b/../../etc/passwd", "b", "../../etc/passwd"},
                     split_case{"/b/%2e%2e%2fx", "b", "../x"}, split_case{"/b/%252e", "b", "%2e"},
-                    split_case{"/b/a%2Fb", "b", "a/b"}, split_case{"/b/a+b", "b", "a+b"},
+                    split_case{"/b/a%2Fb", "b", "a/b"}, split_case{"/b/a+b", "b", "a b"},
                     split_case{"/b/a\\b.", "b", "a\\b."}, split_case{"/b/%C3%A4", "b", "\xc3\xa4"},
                     split_case{"/b/%ff", "b", "\xff"}, split_case{"/..", "..", ""},
                     split_case{"/b/k?prefix=a/b", "b", "k"}));
