@@ -68,8 +68,10 @@ void sample(self_pointer self) {
   auto open = accounts_of(*state.options.legs);
   auto done = state.options.legs->sum();
   done.declared = state.core->on_declared(at, open);
-  state.core->on_load(at, state.options.load->sample(since, done, state.options.settings.load),
-                      open.size());
+  auto measured = state.options.load->sample(since, done, state.options.settings.load);
+  for (auto& one : measured)
+    one.load = std::max(one.load, state.pretended_load * one.native);
+  state.core->on_load(at, std::move(measured), open.size());
   const auto* direct = state.options.direct.get();
   state.core->on_accounts(at, std::move(open), direct ? direct->requests.load() : 0,
                           direct ? direct->bytes.load() : 0);
@@ -222,6 +224,7 @@ admission_shell::behavior_type admission(admission_shell::stateful_pointer<admis
       },
       [self](const drain_legs& wish) { return drain(self, wish.within); },
       [self](take_legs_again) { end_drain(self); },
+      [self](pretend_load fault) { self->state.pretended_load = fault.fraction; },
       [self](caf::tick_atom, std::int64_t armed_for) {
         if (self->state.timer.fires(armed_for)) on_time(self);
       },

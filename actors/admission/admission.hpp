@@ -44,13 +44,18 @@ struct legs_drained {
   std::size_t left = 0;  ///< 0: all have gone
 };
 
+/// A fault: each resource counts as used to at least this fraction. Zero ends it.
+struct pretend_load {
+  double fraction = 0;
+};
+
 class connection_table;
 
 /// What the node itself says to it besides.
 using admission_shell =
     admission_actor::extend<caf::reacts_to<use_balance_settings>, caf::reacts_to<use_access_peers>,
                             caf::replies_to<drain_legs>::with<legs_drained>,
-                            caf::reacts_to<take_legs_again>,
+                            caf::reacts_to<take_legs_again>, caf::reacts_to<pretend_load>,
                             caf::reacts_to<caf::tick_atom, std::int64_t>>;
 
 struct admission_options {
@@ -97,5 +102,6 @@ admission_shell spawn_admission(caf::actor_system& system, admission_options opt
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::use_balance_settings)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::use_access_peers)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::drain_legs)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::pretend_load)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::take_legs_again)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::legs_drained)

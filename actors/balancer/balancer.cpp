@@ -139,9 +139,20 @@ void perform(self_pointer self, const core::attach& what) {
 
 void perform(self_pointer self, const core::refuse& what) {
   log::debug("balancer.refused", {{"line", what.line}});
-  if (const auto line = line_of(self, what.line))
-    line->refuse(std::chrono::ceil<std::chrono::seconds>(what.retry_after),
-                 crypto::hex(self->state.options.random->bytes(8)));
+  const auto line = line_of(self, what.line);
+  if (!line) return;
+  auto id = crypto::hex(self->state.options.random->bytes(8));
+  std::ranges::transform(id, id.begin(), [](unsigned char c) { return std::toupper(c); });
+  if (const auto& hops = self->state.options.hops)
+    hops->add({.key = request_key(id),
+               .is = hop::kind::request,
+               .error = ec::refused,
+               .peer = self->state.clients[what.line].address,
+               .first = 503,
+               .last = what.line,
+               .began = hop_time(self),
+               .ended = hop_time(self)});
+  line->refuse(std::chrono::ceil<std::chrono::seconds>(what.retry_after), std::move(id));
 }
 
 void perform(self_pointer self, const core::prepare& what) {

@@ -4,6 +4,8 @@
 #include "runtime/observe/log.hpp"
 #include "runtime/scheduling/turn_watch.hpp"
 
+#include <caf/scheduled_actor.hpp>
+
 #include <algorithm>
 #include <mutex>
 #include <utility>
@@ -14,6 +16,22 @@ bool covers(std::string_view pattern, std::string_view name) {
   return pattern.empty() || name == pattern ||
          (name.starts_with(pattern) && name[pattern.size()] == '/');
 }
+
+namespace {
+
+/// CAF delivers the timeout of a request even if its answer has come, and the actor drops it.
+struct response_filter : caf::scheduled_actor {
+  static bool is_dropped(const caf::actor_addr& by, const caf::mailbox_element& mail) {
+    const auto* actor =
+        dynamic_cast<caf::scheduled_actor*>(caf::actor_cast<caf::abstract_actor*>(by));
+    return actor != nullptr && mail.mid.is_response() &&
+           mail.content().match_elements<caf::error>() &&
+           (actor->*&response_filter::awaited_responses_).empty() &&
+           (actor->*&response_filter::multiplexed_responses_).count(mail.mid) == 0;
+  }
+};
+
+}  // namespace
 
 struct watch_board::watcher {
   struct seen {
@@ -43,7 +61,8 @@ struct watch_board::watcher {
   void follow(const std::string& name, const caf::actor_addr& address) {
     turns.erase(name);
     if (turns.size() >= actors_max) return;
-    turns.try_emplace(name, address, [this, name](const caf::mailbox_element& mail) {
+    turns.try_emplace(name, address, [this, name, address](const caf::mailbox_element& mail) {
+      if (response_filter::is_dropped(address, mail)) return;
       auto event = has_room() ? describe(mail) : std::nullopt;
       if (!event) return;
       event->set_name(name);

@@ -14,6 +14,7 @@
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/fault_status.hpp"
 #include "apps/assembly/nodes_status.hpp"
+#include "apps/assembly/quota_status.hpp"
 #include "messages/error.hpp"
 #include "messages/spot.hpp"
 #include "runtime/crypto/hash.hpp"
@@ -331,10 +332,14 @@ std::vector<admin_route>& admin_routes() {
        [](call c) { show_nodes(c.options, c.exchange); }},
       {"POST", "/nodes", admin, "Lets an access node or balancer join.",
        [](call c) { join(c.options, c.exchange, c.body); }},
-      {"POST", "/quota", admin,
-       "Shows, sets or removes a bucket's quota (`apps/assembly/quota_status.hpp`).",
+      {"POST", "/quota", reading,
+       "Shows a bucket's quota. The admin token may also set or remove it "
+       "(`apps/assembly/quota_status.hpp`).",
        [](call c) {
-         serve_quota(c.system, c.options.fixed.name, c.options.balance.router, c.exchange, c.body);
+         const auto wish = parse_quota_wish(c.body);
+         if ((wish && wish->action == quota_action::show) || admit_change(c.exchange, c.may_change))
+           serve_quota(c.system, c.options.fixed.name, c.options.balance.router, c.exchange,
+                       c.body);
        }},
       {"POST", "/duty", admin, "Sets the `duty` of a `member`.",
        [](call c) { serve_duty(c.system, c.options.discovery, c.exchange, c.body); }},

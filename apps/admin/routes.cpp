@@ -43,6 +43,18 @@ const admin_route* find_route(const std::string& method, const std::string& path
 
 }  // namespace
 
+bool admit_change(const http::exchange_ptr& exchange, bool may_change) {
+  const auto& request = exchange->request();
+  log::write(may_change ? log::level::info : log::level::warn, "admin.called",
+             {{"peer", request.peer},
+              {"token", may_change ? "admin" : "reading"},
+              {"call", request.method + " " + request.target.substr(0, request.target.find('?'))},
+              {"allowed", may_change}});
+  if (!may_change)
+    refuse(exchange, 403, "this token only reads; the call needs FOLDER/admin-token");
+  return may_change;
+}
+
 void dispatch(caf::actor_system& system, metrics& counts,
               const std::shared_ptr<const admin_options>& options,
               const http::exchange_ptr& exchange) {
@@ -59,14 +71,9 @@ void dispatch(caf::actor_system& system, metrics& counts,
                       ? "send what `dunlin members token` prints as a bearer token"
                       : "send the token of FOLDER/admin-token as a bearer token");
   const auto is_plain = row->style == route_style::plain;
-  if (row->token == admin_token::admin && (is_plain || !may_change))
-    log::write(may_change ? log::level::info : log::level::warn, "admin.called",
-               {{"peer", request.peer},
-                {"token", may_change ? "admin" : "reading"},
-                {"call", request.method + " " + path},
-                {"allowed", may_change}});
-  if (row->token == admin_token::admin && !may_change)
-    return refuse(exchange, 403, "this token only reads; the call needs FOLDER/admin-token");
+  if (row->token == admin_token::admin && (is_plain || !may_change) &&
+      !admit_change(exchange, may_change))
+    return;
   const auto handle = [=, &system, &counts](const std::string& body) {
     row->handle({system, counts, *options, exchange, path, body, may_change});
   };

@@ -50,6 +50,9 @@ void dispatch(caf::actor_system& system, metrics& counts,
               const std::shared_ptr<const admin_options>& options,
               const http::exchange_ptr& exchange);
 
+/// Logs a call that needs the admin token. Answers 403 and returns false if the caller lacks it.
+bool admit_change(const http::exchange_ptr& exchange, bool may_change);
+
 /// Returns the table of docs/admin-api.md.
 std::string describe_routes();
 

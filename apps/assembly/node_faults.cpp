@@ -30,6 +30,7 @@ public:
     if (ports_) ports_->set(of_ports(after));
     set_loss(before.cache_update_loss(), after.cache_update_loss());
     set_drain(before.drain_within_ms(), after.drain_within_ms());
+    if (before.load() != after.load()) caf::anon_send(admission_, pretend_load{after.load()});
     if (after.ByteSizeLong() == 0)
       board_->withdraw("shell");
     else
@@ -42,6 +43,10 @@ private:
   std::string objection(const v1::Faults& wish) const {
     if (!(wish.cache_update_loss() >= 0 && wish.cache_update_loss() < 1))
       return "of cache updates 0 or more can be lost, and less than 1";
+    if (std::isnan(wish.load()) || wish.load() < 0 || wish.load() > 2)
+      return "a load is a number from 0 to 2";
+    if (wish.load() > 0 && !admission_)
+      return "no balancer places connections on this node, so it reports no load";
     if (wish.drain_within_ms() > 0 && !admission_)
       return "no balancer places connections here, so there are none to drain";
     for (const auto& one : wish.delays())

@@ -84,6 +84,7 @@ public:
 
   /// Throws before anything is written.
   void expect_room(const v1::SavedBucket& bucket, const std::string& as) {
+    if (auto* meter = in_.meter()) meter->expect(bucket.versions(), bucket.bytes());
     const auto there = bucket_now(in_, as);
     for (auto turn = 0; turn < restorings_max; ++turn)
       if (!there || there->id() == id_for(bucket, as, turn)) return;
@@ -153,6 +154,12 @@ public:
 
   void restore_anew(const v1::SavedBucket& bucket, const object_wish& wish) {
     const reviver by{in_, source_.from, bucket, id_of_active_bucket(in_, wish.bucket)};
+    if (auto* meter = in_.meter())
+      each_version(source_.from, bucket, wish.key,
+                   [&](const v1::SavedVersion& one, bool is_newest) {
+                     if (is_newest && !one.record().delete_marker())
+                       meter->expect(1, one.record().size());
+                   });
     auto found = false;
     each_version(source_.from, bucket, wish.key, [&](const v1::SavedVersion& one, bool is_newest) {
       if (!is_newest || one.record().delete_marker()) return;
@@ -301,6 +308,7 @@ private:
       if (by.revive(one, false)) return count(one);
       place = by.place_in_cluster(one);
     }
+    in_.advance(1, one.record().size());
     if (place == 0)
       pass_over(by, one, done_.left_out,
                 "a client has written the key; upgrade all nodes, and restore again");
@@ -327,6 +335,7 @@ private:
   }
 
   void count(const v1::SavedVersion& one) {
+    in_.advance(1, one.record().size());
     const std::scoped_lock held{guard_};
     ++done_.versions;
     done_.bytes += one.record().size();

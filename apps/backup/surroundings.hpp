@@ -1,6 +1,7 @@
 /// SURROUNDINGS of whoever takes or restores a backup: a process, or a simulation.
 #pragma once
 
+#include "apps/backup/progress.hpp"
 #include "messages/dunlin/v1/backup.pb.h"
 #include "messages/vocabulary.hpp"
 
@@ -25,6 +26,12 @@ public:
   virtual std::size_t jobs() const = 0;
   /// Throws if somebody wants the work to end.
   virtual void heed() = 0;
+  /// Returns null if no progress is shown. The work is then not counted in advance.
+  virtual progress* meter() { return nullptr; }
+
+  void advance(std::uint64_t versions, std::uint64_t bytes) {
+    if (auto* shown = meter()) shown->advance(versions, bytes);
+  }
 };
 
 }  // namespace dunlin::backup

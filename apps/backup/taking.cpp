@@ -107,6 +107,9 @@ public:
     });
     if (!wanted.empty()) throw std::runtime_error{"the cluster has no bucket " + *wanted.begin()};
     if (saved.whole()) save_identities(saved);
+    if (auto* meter = in_.meter())
+      for (const auto& bucket : saved.buckets())
+        count_work(bucket.record().id(), *meter);
     for (auto& bucket : *saved.mutable_buckets())
       save_bucket(bucket);
     crew_.finish();
@@ -172,6 +175,14 @@ private:
     if (bytes > 0) saved.add_identities(store_rows(rows));
   }
 
+  void count_work(const std::string& bucket_id, progress& meter) {
+    for (const auto partition : moment_.partitions_of(bucket_id))
+      moment_.each_row(partition, table::objects, keys::bucket(bucket_id), [&](const auto& row) {
+        keep_alive();
+        meter.expect(1, record_in<v1::ObjectRecord>(row).size());
+      });
+  }
+
   void save_bucket(v1::SavedBucket& bucket) {
     const auto& id = bucket.record().id();
     const auto partitions = moment_.partitions_of(id);
@@ -224,8 +235,11 @@ private:
   std::set<std::size_t> save_pieces(const std::vector<v1::SavedVersion>& all) {
     for (std::size_t place = 0; place < all.size(); ++place)
       for (const auto& one : pieces_of(all[place]))
-        if (auto name = archive_.name_of(one); !known_.has(name))
+        if (auto name = archive_.name_of(one); known_.has(name))
+          in_.advance(0, one.length());
+        else
           crew_.add([this, place, one, name = std::move(name)] {
+            in_.advance(0, one.length());
             if (const auto bytes = read_piece(in_, one)) return store(name, *bytes);
             const std::scoped_lock held{guard_};
             lost_.insert(place);
@@ -239,6 +253,7 @@ private:
     v1::SavedRows rows;
     for (std::size_t place = 0; auto& version : all) {
       const auto& record = version.record();
+      in_.advance(version.has_record() ? 1 : 0, record.body().bytes().size());
       if (lost.contains(place++) || (record.has_body() && record.body().bytes().empty())) {
         moment_.confirm();
         in_.tell(fmt::format("left out, the cluster has lost its bytes: {:?}",

@@ -10,8 +10,8 @@ configure_file(laptop_topology.hpp.in laptop_topology.hpp @ONLY)
 dunlin_library(commands COLD
   SOURCES dispatch.cpp load.cpp init.cpp check.cpp completion.cpp up.cpp down.cpp node.cpp own_cluster.cpp status.cpp cache.cpp coherence.cpp faults.cpp balance.cpp admin.cpp apply.cpp apply_plan.cpp env.cpp quota.cpp access_view.cpp
     balance_view.cpp cache_view.cpp card.cpp cluster_view.cpp coherence_view.cpp launch.cpp log_rotation.cpp poll.cpp process.cpp restart_policy.cpp room_view.cpp supervisor.cpp watch.cpp what_if.cpp hold.cpp reading_token.cpp
-    disks.cpp members.cpp moves.cpp moves_view.cpp regions.cpp rollout.cpp steward_line.cpp cluster_troubles.cpp
-  LINK dunlin::cluster_files dunlin::layout dunlin::node_status dunlin::what_if dunlin::topology dunlin::crypto dunlin::observe dunlin::http
+    disks.cpp members.cpp moves.cpp moves_view.cpp regions.cpp rollout.cpp steward_line.cpp cluster_troubles.cpp help.cpp
+  LINK dunlin::progress dunlin::cluster_files dunlin::layout dunlin::node_status dunlin::what_if dunlin::topology dunlin::crypto dunlin::observe dunlin::http
     CLI11::CLI11 Boost::json fmt::fmt ALONE admin.cpp)
 # Those that can hold a whole simulated cluster.
 dunlin_library(stage_commands COLD SOURCES explain.cpp prompt.cpp run.cpp run_processes.cpp shell.cpp worlds.cpp

@@ -1,6 +1,7 @@
 #include "apps/dunlin/commands.hpp"
 #include "apps/dunlin/completion.hpp"
 
+#include "apps/dunlin/help.hpp"
 #include "runtime/observe/version.hpp"
 
 #include <fmt/format.h>
@@ -50,6 +51,9 @@ int dispatch(int argc, char** argv, node_runner run,
       std::cout << word << "\n";
     return done;
   }
+  group_commands(app);
+  if (const auto code = offer_help(app, words)) return *code;
+
   try {
     app.parse(argc, argv);
     return chosen();

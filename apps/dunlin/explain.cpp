@@ -32,7 +32,7 @@ std::vector<topology::endpoint> client_doors(const topology::cluster& of) {
 
 /// Makes the request; answers its id, or nothing if no door answers.
 std::string make_request(worlds::world& world, const std::string& method, const std::string& path) {
-  const auto doors = client_doors(world.cluster());
+  const auto doors = client_doors(world.regions().front());
   if (doors.empty()) return {};
   const auto session = world.connect(doors);
   for (std::size_t tries = 0; tries < doors.size(); ++tries) {
@@ -56,9 +56,9 @@ int explain_request(std::vector<std::string> words) {
         fmt::format("explain takes {}; an id is the 16 digits of x-amz-request-id", explain_forms));
     return called_wrongly;
   }
-  const auto cluster = load(words.size() > own_words ? words.front() : own_cluster_file());
-  if (!cluster) return called_wrongly;
-  const auto world = live_world_of(*cluster);
+  const auto cluster = load_world(words.size() > own_words ? words.front() : own_cluster_file());
+  if (cluster.empty()) return called_wrongly;
+  const auto world = live_world_of(cluster);
   if (!world) return failed;
   auto id = names_object ? make_request(*world, first, words.back().substr(4)) : first;
   if (id.empty())

@@ -1,5 +1,6 @@
 #include "apps/dunlin/moves_view.hpp"
 
+#include "apps/backup/progress.hpp"
 #include "apps/dunlin/room_view.hpp"
 
 #include <fmt/format.h>
@@ -51,9 +52,10 @@ bool is_moving(const v1::LayoutReport& report) {
 std::string progress_line(const v1::LayoutReport& report) {
   std::vector<std::string> parts;
   if (report.sets_to_move() + report.partitions_to_move() > 0)
-    parts.push_back(fmt::format("to move: replica sets {}, partitions {}; {}, {} s at the budget",
-                                report.sets_to_move(), report.partitions_to_move(),
-                                amount(report.bytes_to_move()), report.seconds()));
+    parts.push_back(fmt::format(
+        "to move: replica sets {}, partitions {}; {}, {} at the configured rate",
+        report.sets_to_move(), report.partitions_to_move(), amount(report.bytes_to_move()),
+        backup::time_left(std::chrono::seconds(report.seconds()))));
   if (!report.handover().empty()) parts.push_back(report.handover());
   if (parts.empty()) return is_moving(report) ? "a node waits to be let go\n" : "nothing moves\n";
   return fmt::format("{}\n", fmt::join(parts, "; "));

@@ -22,7 +22,7 @@ using parser = result<Status> (*)(std::string_view json);
 
 /// Why a node did not do what it was asked for.
 std::string reason_of(const http::answer& said) {
-  if (said.status == 401 || said.status == 403)
+  if (said.status == 401)
     return "it refuses our admin token: does this folder belong to that cluster?";
   boost::system::error_code error;
   const auto body = boost::json::parse(said.body, error);

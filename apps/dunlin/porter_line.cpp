@@ -6,9 +6,11 @@
 #include "messages/releases.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/random.hpp"
+#include "runtime/monotonic.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <csignal>
@@ -61,6 +63,8 @@ public:
     return crypto::system_random{}.bytes(size);
   }
   void tell(const std::string& sentence) override { std::cerr << "dunlin: " + sentence + "\n"; }
+  /// A scheduled job stays quiet unless it sets DUNLIN_PROGRESS.
+  backup::progress* meter() override { return shows_progress_ ? &progress_ : nullptr; }
   std::size_t jobs() const override { return jobs_; }
   void heed() override {
     if (is_interrupted) throw std::runtime_error{"broken off; the same command goes on from here"};
@@ -69,6 +73,10 @@ public:
 private:
   std::vector<std::string> urls_;
   std::string token_;
+  bool shows_progress_ = ::isatty(STDERR_FILENO) != 0 || std::getenv("DUNLIN_PROGRESS") != nullptr;
+  backup::progress progress_{monotonic_now,
+                             [](const std::string& line) { std::cerr << line + "\n"; },
+                             std::chrono::seconds{2}};
   std::size_t jobs_;
   std::atomic<std::size_t> current_ = 0;
   backup::web web_{{.direct = true}};

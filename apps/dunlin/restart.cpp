@@ -1,4 +1,5 @@
 // `dunlin restart` and `dunlin upgrade`: one node after the other, each when the cluster is whole.
+#include "apps/backup/progress.hpp"
 #include "apps/dunlin/launch.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/rollout.hpp"
@@ -59,8 +60,13 @@ public:
       complain(one);
     if (!plan.objections.empty()) return failed;
     if (wish_.only_check) return done;
-    for (const auto& name : plan.order)
+    const auto began = monotonic_now();
+    for (std::size_t back = 0; const auto& name : plan.order) {
       roll(name);
+      if (const auto left = plan.order.size() - ++back; left > 0)
+        std::cout << fmt::format("{} of {} nodes done, {}\n", back, plan.order.size(),
+                                 backup::time_left((monotonic_now() - began) * left / back));
+    }
     if (wish_.version.empty()) return done;
     await([this] { return not_agreed(); });
     std::cout << fmt::format("all nodes run {}, and all partitions have agreed to it\n",

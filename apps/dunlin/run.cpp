@@ -107,8 +107,8 @@ int perform(worlds::world& world, const run_wishes& wish, const std::string& scr
 }
 
 /// In a process of its own, which ends without taking the world apart.
-int run_once(const topology::cluster& cluster, const run_wishes& wish, const std::string& script,
-             std::uint64_t seed) try {
+int run_once(const std::vector<topology::cluster>& cluster, const run_wishes& wish,
+             const std::string& script, std::uint64_t seed) try {
   const auto seconds = [](const worlds::world& of) {
     return std::chrono::duration<double>{of.now()}.count();
   };
@@ -137,13 +137,13 @@ int run_scenario(const run_wishes& wish) {
     complain("the topology file comes first: dunlin run FILE SCENARIO.lua");
     return called_wrongly;
   }
-  const auto cluster = load(wish.file);
-  const auto script = cluster ? read_scenario(wish.scenario) : std::nullopt;
+  const auto cluster = load_world(wish.file);
+  const auto script = !cluster.empty() ? read_scenario(wish.scenario) : std::nullopt;
   if (!script) return called_wrongly;
   count_interrupts();
   const seed_runs runs{wish.seed.value_or(fresh_seed()), wish.seeds, wish.jobs,
                        std::chrono::seconds{wish.cpu_seconds},
-                       [&](std::uint64_t seed) { return run_once(*cluster, wish, *script, seed); }};
+                       [&](std::uint64_t seed) { return run_once(cluster, wish, *script, seed); }};
   const auto outcome = run_in_processes(runs);
   const auto& failure = outcome.first_failure;
   if (failure) std::cout << failure->output;

@@ -140,10 +140,10 @@ private:
 };
 
 int shell(const std::string& file, const stage_wishes& wish) {
-  const auto cluster = load(file);
-  if (!cluster) return called_wrongly;
+  const auto cluster = load_world(file);
+  if (cluster.empty()) return called_wrongly;
   count_interrupts();
-  const auto world = wish.seed ? simulated_world_of(*cluster, *wish.seed) : live_world_of(*cluster);
+  const auto world = wish.seed ? simulated_world_of(cluster, *wish.seed) : live_world_of(cluster);
   if (!world) return failed;
   return shell_session{*world, wish, wish.seed.value_or(fresh_seed())}.run();
 }

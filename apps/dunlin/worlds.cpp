@@ -4,6 +4,7 @@
 #include "apps/dunlin/hold.hpp"
 #include "apps/dunlin/launch.hpp"
 #include "apps/dunlin/load.hpp"
+#include "apps/dunlin/regions.hpp"
 #include "apps/worlds/live_world.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/topology/values.hpp"
@@ -73,26 +74,44 @@ CLI::Validator duration_between(std::chrono::milliseconds least, std::chrono::mi
 
 }  // namespace
 
-std::unique_ptr<worlds::world> live_world_of(const topology::cluster& of) {
+std::vector<topology::cluster> load_world(const std::string& file) {
+  if (const auto files = topology::read_world_file(file)) return load_regions(*files);
+  if (auto cluster = load(file)) return {std::move(*cluster)};
+  return {};
+}
+
+std::unique_ptr<worlds::world> live_world_of(const std::vector<topology::cluster>& regions) {
+  const auto& of = regions.front();
   const auto token = load_token(of, of.file);
   if (!token) return nullptr;
   worlds::live_options options{of, *token};
   const auto reads_only = assembly::is_reading_token(*token);
   if (const auto keys = assembly::read_credentials(of); keys && !reads_only)
     options.root = {keys->access_key, keys->secret_key, of.options.region};
-  options.set_life = [of, reads_only](const node_id& node, life how, auto lease) {
+  for (auto other = std::next(regions.begin()); other != regions.end(); ++other) {
+    const auto own = load_token(*other, other->file);
+    if (!own) return nullptr;
+    options.further_regions.emplace_back(*other, *own);
+  }
+  options.set_life = [regions, reads_only](const node_id& node, life how, auto lease) {
     if (reads_only) throw impossible("this token only reads; faults need FOLDER/admin-token");
-    set_process_life(of, node, how, lease);
+    for (const auto& region : regions)
+      if (region.find(node) != nullptr) set_process_life(region, node, how, lease);
   };
   raise_open_files();
   return worlds::open_live_world(std::move(options));
 }
 
-std::unique_ptr<worlds::virtual_world> simulated_world_of(const topology::cluster& of,
-                                                          std::uint64_t seed) {
-  std::ostringstream text;
-  text << std::ifstream{of.file}.rdbuf();
-  return worlds::virtual_world::open(text.str(), seed);
+std::unique_ptr<worlds::virtual_world> simulated_world_of(
+    const std::vector<topology::cluster>& regions, std::uint64_t seed) {
+  std::vector<std::string> texts;
+  for (const auto& region : regions) {
+    std::ostringstream text;
+    text << std::ifstream{region.file}.rdbuf();
+    texts.push_back(text.str());
+  }
+  return worlds::virtual_world::open(texts.front(), seed, {},
+                                     {std::next(texts.begin()), texts.end()});
 }
 
 std::uint64_t fresh_seed() { return crypto::system_random{}.next() % 1'000'000'000; }

@@ -15,12 +15,15 @@ class App;
 
 namespace dunlin::commands {
 
-/// The cluster that runs. Null, with the reason told on stderr, if there is no token for it.
-std::unique_ptr<worlds::world> live_world_of(const topology::cluster& of);
+/// Reads a topology file or a file of regions. Prints the mistakes and returns nothing if it has
+/// any.
+std::vector<topology::cluster> load_world(const std::string& file);
 
+/// The cluster that runs. Null, with the reason told on stderr, if there is no token for it.
+std::unique_ptr<worlds::world> live_world_of(const std::vector<topology::cluster>& regions);
 /// Throws worlds::impossible.
-std::unique_ptr<worlds::virtual_world> simulated_world_of(const topology::cluster& of,
-                                                          std::uint64_t seed);
+std::unique_ptr<worlds::virtual_world> simulated_world_of(
+    const std::vector<topology::cluster>& regions, std::uint64_t seed);
 
 /// Short enough to be typed.
 std::uint64_t fresh_seed();

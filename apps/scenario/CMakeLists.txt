@@ -1,6 +1,6 @@
 # The vocabulary is Lua, compiled into the program; each file may use those before it.
 set(modules "")
-foreach(name library show tasks checks actors watches faults clients prompt)
+foreach(name library show tasks checks actors partitions watches faults clients users operations prompt)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS lua/${name}.lua)
   file(READ lua/${name}.lua text)
   string(APPEND modules "      R\"lua(${text})lua\",\n")
@@ -10,4 +10,6 @@ dunlin_library(scenario_vocabulary LEAN SOURCES ${CMAKE_CURRENT_BINARY_DIR}/voca
 
 dunlin_library(scenario_history LEAN SOURCES history.cpp LINK dunlin::linearizable fmt::fmt)
 dunlin_library(scenario COLD SOURCES actor_primitives.cpp client_primitives.cpp fault_primitives.cpp lua_message.cpp primitives.cpp sandbox.cpp stage.cpp
-  LINK dunlin::scenario_vocabulary dunlin::scenario_history dunlin::worlds PkgConfig::LUA)
+    backup_primitives.cpp operation_primitives.cpp
+  LINK dunlin::backup dunlin::scenario_vocabulary dunlin::scenario_history dunlin::worlds PkgConfig::LUA)
+set_target_properties(dunlin_scenario PROPERTIES UNITY_BUILD_BATCH_SIZE 9)

@@ -1,6 +1,7 @@
 // Primitives of lua/actors.lua and lua/watches.lua: nodes, leaders, messages by name.
 #include "apps/scenario/binding.hpp"
 #include "apps/worlds/explain.hpp"
+#include "messages/cluster_map.hpp"
 #include "messages/scratch.hpp"
 #include "runtime/topology/spelling.hpp"
 
@@ -22,8 +23,12 @@ int nodes_with(lua_State* lua, backstage& of) {
   if (!wanted) return give(lua, of.director.nodes());
   std::vector<std::string> roles;
   for (const auto role : topology::all_roles) {
-    if (to_string(role) == *wanted) return give(lua, of.world.cluster().nodes_with(role));
-    roles.emplace_back(to_string(role));
+    if (roles.emplace_back(to_string(role)) != *wanted) continue;
+    auto names = of.director.nodes();
+    std::erase_if(names, [&](const auto& name) {
+      return !of.world.cluster().find(name)->roles.contains(role);
+    });
+    return give(lua, names);
   }
   const auto shown = wanted->substr(0, 100);
   throw impossible(
@@ -81,27 +86,27 @@ int check_ready(lua_State* lua, backstage& of) {
 
 int find_leader(lua_State* lua, backstage& of) {
   const auto partition = luaL_checkinteger(lua, 1);
-  const auto last = of.world.cluster().options.partitions;
-  if (partition < 0 || partition > last)
-    throw impossible(fmt::format("there is no partition {}; they are 0 to {}", partition, last));
-  of.director.find_leader(static_cast<partition_id>(partition), callback(lua, of));
+  const auto region = text_at(lua, 2);
+  of.director.find_leader(static_cast<partition_id>(partition), callback(lua, of), region);
   return 0;
 }
 
-int find_bucket(lua_State* lua, backstage& of) {
-  const auto name = text_at(lua, 1);
-  of.director.find_partition_of_bucket(name, callback(lua, of));
-  return 0;
+int region_of(lua_State* lua, backstage& of) {
+  return give(lua, of.world.region_of(text_at(lua, 1)));
 }
 
 int scratch_bucket(lua_State* lua, backstage&) {
   return give(lua, scratch::bucket_of(text_at(lua, 1)));
 }
 
-int find_scratch_key(lua_State* lua, backstage& of) {
-  const auto id = scratch::bucket_of(text_at(lua, 1));
-  of.director.find_partition_of_id(id, callback(lua, of));
-  return 0;
+/// Takes an encoded cluster map, a bucket's id and a key.
+int owner(lua_State* lua, backstage&) {
+  v1::ClusterMap map;
+  const auto* found = map.ParseFromString(text_at(lua, 1))
+                          ? maps::owner(map, spot::of(text_at(lua, 2), text_at(lua, 3)))
+                          : nullptr;
+  if (found == nullptr) throw impossible("the cluster has no map yet");
+  return give(lua, found->id());
 }
 
 int explain(lua_State* lua, backstage& of) {
@@ -117,9 +122,9 @@ constexpr luaL_Reg of_actors[] = {
     {"expect_node", bound<expect_node>},
     {"explain", bound<explain>},
     {"fields", bound<fields>},
-    {"find_bucket", bound<find_bucket>},
+    {"region_of", bound<region_of>},
     {"find_leader", bound<find_leader>},
-    {"find_scratch_key", bound<find_scratch_key>},
+    {"owner", bound<owner>},
     {"inspect", bound<inspect>},
     {"inspect_all", bound<inspect_all>},
     {"nodes_with", bound<nodes_with>},

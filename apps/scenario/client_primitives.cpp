@@ -14,7 +14,7 @@ std::vector<topology::endpoint> doors_of(const backstage& of, const std::string&
   const auto& cluster = of.world.cluster();
   std::vector<topology::endpoint> doors;
   if (name == "balancer" && !cluster.find(name)) {
-    for (const auto& node : cluster.nodes)
+    for (const auto& node : of.world.regions().front().nodes)
       if (node.balancer) doors.push_back(*node.balancer);
     if (doors.empty()) throw impossible("this cluster has no balancer; name an access node");
     return doors;
@@ -43,6 +43,9 @@ int close_session(lua_State* lua, backstage& of) {
 int send_request(lua_State* lua, backstage& of) {
   const auto session = of.sessions.at(luaL_checkinteger(lua, 1));
   worlds::s3_call call{text_at(lua, 2), text_at(lua, 3), text_at(lua, 4), {}, text_at(lua, 6)};
+  const auto signer = texts_at(lua, 7);
+  std::tie(call.access_key, call.secret_key, call.region, call.service) =
+      std::tie(signer.at(0), signer.at(1), signer.at(2), signer.at(3));
   const auto headers = texts_at(lua, 5);
   for (std::size_t i = 0; i + 1 < headers.size(); i += 2)
     call.headers.push_back({headers[i], headers[i + 1]});

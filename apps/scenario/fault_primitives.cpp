@@ -59,6 +59,12 @@ const std::map<std::string, plan_edit> plan_edits{
     {"fill_disk",
      [](auto& plan, const auto& it) { plan.full.insert(it.names.begin(), it.names.end()); }},
     {"drain", [](auto& plan, const auto& it) { plan.drained[it.names.at(0)] = it.time(); }},
+    {"load",
+     [](auto& plan, const auto& it) {
+       plan.loads[it.names.at(0)] = it.amount;
+       if (it.amount == 0) plan.loads.erase(it.names.at(0));
+     }},
+    {"strike", [](auto& plan, const auto& it) { plan.strikes.insert(it.names.at(0)); }},
     {"lose", [](auto& plan, const auto& it) { plan.cache_update_loss = it.amount; }},
     {"set_cache",  // the type, then keys and values
      [](auto& plan, const auto& it) {

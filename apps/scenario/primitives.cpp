@@ -99,8 +99,8 @@ void backstage::enter(const std::function<void(lua_State*)>& work) {
 
 void push_primitives(lua_State* lua, backstage& of) {
   lua_newtable(lua);
-  for (const auto* some :
-       {+of_the_stage, actor_primitives(), client_primitives(), fault_primitives()})
+  for (const auto* some : {+of_the_stage, actor_primitives(), client_primitives(),
+                           fault_primitives(), backup_primitives(), operation_primitives()})
     add_primitives(lua, of, some);
   const auto set = [lua](const char* name, const auto& value) {
     push(lua, value);
@@ -112,7 +112,10 @@ void push_primitives(lua_State* lua, backstage& of) {
   set("simulated", of.world.simulated());
   set("is_session", of.options.save != nullptr);
   set("mebibytes_max", of.options.limits.bytes_max >> 20);
-  set("partitions", settings.partitions);
+  std::vector<std::string> regions;
+  for (const auto& one : of.world.regions())
+    regions.push_back(one.options.region);
+  set("regions", regions);
   set("objects_validated", objects.validated);
   set("objects_staleness_max", objects.staleness_max);
 }

@@ -2,6 +2,7 @@
 /// that wait take a Lua function, which is called later, and once. Internal to apps/scenario.
 #pragma once
 
+#include "apps/backup/shelf.hpp"
 #include "apps/scenario/history.hpp"
 #include "apps/scenario/stage.hpp"
 #include "apps/worlds/director.hpp"
@@ -26,6 +27,7 @@ struct backstage {
   stage_options options;
   worlds::director director;
   history calls;
+  std::unique_ptr<backup::shelf> archive;  ///< Holds the scenario's backups in memory.
   /// Closed by the vocabulary, not by Lua's collector, whose times differ from run to run.
   std::map<std::int64_t, std::shared_ptr<worlds::s3_session>> sessions;
   std::size_t expectations = 0;

@@ -96,7 +96,7 @@ struct stage::inside : backstage {
       to.proof += fmt::format("; {} on {} ({} without an answer): linearizable, nothing lost",
                               counted(said.calls, "call"), counted(said.keys, "key"), said.unknown);
     if (said.keys_left_out > 0)
-      to.proof += fmt::format("; {} not judged, since `request` changed them",
+      to.proof += fmt::format("; {} not judged, since `request` or `restore` changed them",
                               counted(said.keys_left_out, "key"));
   }
 };

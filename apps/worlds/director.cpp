@@ -52,8 +52,21 @@ v1::Inspect question_for(const std::string& name, const google::protobuf::Messag
 
 director::director(world& of, std::uint64_t holder, std::chrono::milliseconds lease)
     : world_{of}, holder_{holder}, lease_{lease} {
-  for (const auto& node : of.cluster().nodes)
-    nodes_.push_back(node.name);
+  learn_nodes();
+}
+
+void director::learn_nodes() {
+  nodes_.clear();
+  for (const auto& node : world_.cluster().nodes)
+    if (!removed_.contains(node.name)) nodes_.push_back(node.name);
+}
+
+void director::set_removed(const node_id& name, bool removed) {
+  if (removed)
+    removed_.insert(name);
+  else
+    removed_.erase(name);
+  learn_nodes();
 }
 
 void director::expect_node(const node_id& name) const {
@@ -94,9 +107,11 @@ void director::next_change() {
 
 void director::impose(fault_plan next, on_done done) {
   const auto before = std::exchange(plan_, std::move(next));
-  const auto one_done = after_all(nodes_.size(), std::move(done));
+  const auto one_done = after_all(world_.cluster().nodes.size(), std::move(done));
   world_.disturb(plan_);
-  for (const auto& node : nodes_) {
+  // Removed nodes may still hold faults. The list is copied, because `done` may add a node.
+  for (const auto& described : std::vector(world_.cluster().nodes)) {
+    const auto& node = described.name;
     const auto was = before.life_of(node), is = plan_.life_of(node);
     try {
       if (was != life::runs || is != life::runs) world_.set_life(node, is, lease_);
@@ -166,19 +181,21 @@ void director::check_ready(on_done done) {
       if (!status) return done(all.at(node).failure().detail());
       if (status->state() != v1::NodeStatus::READY) return done(node + " is not ready");
       for (const auto& peer : status->peers())
-        if (!peer.connected()) return done(fmt::format("{} has no link to {}", node, peer.node()));
+        if (!peer.connected() && !removed_.contains(peer.node()))
+          return done(fmt::format("{} has no link to {}", node, peer.node()));
     }
     done({});
   });
 }
 
-void director::find_leader(partition_id partition,
-                           std::function<void(std::optional<node_id>)> done) {
+void director::find_leader(partition_id partition, std::function<void(std::optional<node_id>)> done,
+                           const std::string& region) {
   ask_all(question_for(fmt::format("partition/{}", partition), v1::GetReplicaStatus{}),
-          [done](const answers& all) {
+          [this, done, region](const answers& all) {
             std::optional<node_id> leader;
             std::uint64_t term = 0;
             for (const auto& [node, said] : all) {
+              if (!region.empty() && world_.region_of(node) != region) continue;
               const auto replica = read_answer<v1::ReplicaStatus>(said);
               if (!replica || replica->role() != "leader" || replica->term() <= term) continue;
               leader = node;
@@ -195,7 +212,7 @@ void director::ask_a_router(const google::protobuf::Message& message,
 
 void director::ask_routers_from(std::size_t first, v1::Inspect wish,
                                 std::function<void(const v1::Inspected&)> done) {
-  if (first == nodes_.size())
+  if (first >= nodes_.size())
     return world_.after({},
                         [done] { done(failed_inspection(ec::unavailable, "no node can tell")); });
   if (plan_.life_of(nodes_[first]) != life::runs) return ask_routers_from(first + 1, wish, done);

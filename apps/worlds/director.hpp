@@ -24,6 +24,10 @@ public:
   director(world& of, std::uint64_t holder, std::chrono::milliseconds lease);
 
   const std::vector<node_id>& nodes() const { return nodes_; }
+  /// Reads the world's list of nodes again, after one was added.
+  void learn_nodes();
+  /// A node that has been removed from the cluster is neither listed nor asked.
+  void set_removed(const node_id& name, bool removed);
   /// Throws `impossible`, which offers the nearest name.
   void expect_node(const node_id& name) const;
 
@@ -37,7 +41,8 @@ public:
   /// With why not: some node is down, or does not say that it is ready.
   void check_ready(on_done done);
   /// The node that leads in the highest term, if it says so itself.
-  void find_leader(partition_id partition, std::function<void(std::optional<node_id>)> done);
+  void find_leader(partition_id partition, std::function<void(std::optional<node_id>)> done,
+                   const std::string& region = {});
 
   using on_partition = std::function<void(std::optional<partition_id>, const std::string& why_not)>;
   void find_partition_of_bucket(const std::string& name, on_partition done);
@@ -63,6 +68,7 @@ private:
   std::uint64_t holder_;
   std::chrono::milliseconds lease_;
   std::vector<node_id> nodes_;
+  std::set<node_id> removed_;
   fault_plan plan_;
   std::set<node_id> holding_;  ///< nodes that may hold a share
   std::deque<wish> wishes_;    ///< the first is under way

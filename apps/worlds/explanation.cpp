@@ -40,6 +40,7 @@ public:
 
   std::string text() {
     const auto& whole = top_.hop;
+    if (whole.what().empty() && error_of(whole) == ec::refused) return refusal();
     text_ = fmt::format("{}   {}   {:.1f} ms   {}\n", whole.detail(),
                         whole.first() > 0 ? std::to_string(whole.first()) : "no answer",
                         milliseconds(whole.took_us()), hops_.id);
@@ -90,6 +91,22 @@ private:
              one.took_us(), verdict(one));
       return;
     }
+  }
+
+  /// The balancer itself has answered. Its hop has the number of the connection in `last`.
+  std::string refusal() {
+    text_ = fmt::format(
+        "{} balancer answered 503, because no access node accepted the connection from {}   {}\n",
+        top_.node, top_.hop.peer(), hops_.id);
+    const auto without_attempts = text_.size();
+    if (const auto offers = hops_.of_client.find(top_.node); offers != hops_.of_client.end())
+      for (const auto& one : offers->second)
+        if (one.first() == top_.hop.last())
+          line(1, fmt::format("{} admission, attempt {}", one.peer(), one.instance()), nullptr,
+               one.took_us(), verdict(one));
+    if (text_.size() == without_attempts)
+      text_ += "  it made no attempt, because no access node was reachable\n";
+    return text_;
   }
 
   static std::string verdict(const Hop& offer) {

@@ -28,6 +28,7 @@ void fault_plan::heal(const node_id& node) {
   slow.erase(node);
   full.erase(node);
   drained.erase(node);
+  loads.erase(node);
 }
 
 v1::Faults fault_plan::share_of(const node_id& node, const std::vector<node_id>& all) const {
@@ -45,6 +46,7 @@ v1::Faults fault_plan::share_of(const node_id& node, const std::vector<node_id>&
       delay.set_ms(ms);
     }
   }
+  if (loads.contains(node)) share.set_load(loads.at(node));
   share.set_disk_full(full.contains(node));
   share.set_drain_within_ms(ms_of(drained, node));
   share.set_cache_update_loss(cache_update_loss);
@@ -70,6 +72,10 @@ std::vector<std::string> fault_plan::described() const {
     all.push_back(fmt::format("the disk of {} full", node));
   for (const auto& [node, within] : drained)
     all.push_back(node + " drained");
+  for (const auto& [node, load] : loads)
+    all.push_back(fmt::format("{} at load {}", node, load));
+  for (const auto& kind : strikes)
+    all.push_back("struck by " + kind);
   if (cache_update_loss > 0)
     all.push_back(fmt::format("{} of cache updates lost", cache_update_loss));
   for (const auto& [type, settings] : caches)

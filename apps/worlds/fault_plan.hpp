@@ -26,6 +26,8 @@ struct fault_plan {
   std::map<node_id, std::chrono::milliseconds> slow;  ///< added to all that it sends and gets
   std::set<node_id> full;
   std::map<node_id, std::chrono::milliseconds> drained;  ///< within so long
+  std::map<node_id, double> loads;
+  std::set<std::string> strikes;  ///< Kinds of simulated faults that may not have ended yet.
   double cache_update_loss = 0;
   std::map<std::string, words> caches;  ///< by type
 

@@ -22,14 +22,6 @@ std::string address_of(topology::endpoint door) {
   return door.text();
 }
 
-/// Of an admin listener's refusal.
-std::string words_of(const transfers::answer& said) {
-  boost::system::error_code error;
-  const auto body = boost::json::parse(said.body, error);
-  const auto* why = body.is_object() ? body.as_object().if_contains("error") : nullptr;
-  return why && why->is_string() ? why->as_string().c_str() : fmt::format("HTTP {}", said.status);
-}
-
 v1::Inspected to_inspected(const node_id& node, const transfers::answer& said) {
   const auto failed = [&](ec code, std::string_view words) {
     return failed_inspection(code, fmt::format("{} {}", node, words));
@@ -43,7 +35,8 @@ v1::Inspected to_inspected(const node_id& node, const transfers::answer& said) {
                               version()));
   if (said.status == 401)
     return failed(ec::closed, "refuses the token: does the folder belong to that cluster?");
-  if (said.status != 200) return failed(ec::refused, "refuses: " + words_of(said));
+  if (said.status != 200)
+    return failed(ec::refused, "refuses: " + reason_in(said.status, said.body));
   v1::Inspected answer;
   if (!answer.ParseFromString(said.body) || answer.node() != node)
     return failed(ec::closed, "is not who answers at its admin address");
@@ -52,9 +45,16 @@ v1::Inspected to_inspected(const node_id& node, const transfers::answer& said) {
 
 class real_world final : public world {
 public:
-  explicit real_world(live_options options) : options_{std::move(options)} {}
+  explicit real_world(live_options options) : options_{std::move(options)} {
+    std::vector all{options_.cluster};
+    tokens_[options_.cluster.options.region] = options_.token;
+    for (const auto& [region, token] : options_.further_regions) {
+      all.push_back(region);
+      tokens_[region.options.region] = token;
+    }
+    set_regions(std::move(all));
+  }
 
-  const topology::cluster& cluster() const override { return options_.cluster; }
   bool simulated() const override { return false; }
   time now() const override { return monotonic_exact() - opened_; }
 
@@ -83,13 +83,13 @@ public:
   void inspect(const node_id& node, const v1::Inspect& wish, std::chrono::milliseconds timeout,
                std::function<void(v1::Inspected)> done) override {
     auto& line = admin_lines_[node];
-    transfers::request call{
-        "POST",
-        "http://" + address_of(cluster().find(node)->admin) + "/inspect",
-        {{"Authorization", "Bearer " + options_.token}, {"Content-Type", "application/x-protobuf"}},
-        wish.SerializeAsString(),
-        timeout,
-        line.connections};
+    transfers::request call{"POST",
+                            "http://" + address_of(cluster().find(node)->admin) + "/inspect",
+                            {{"Authorization", "Bearer " + tokens_.at(region_of(node))},
+                             {"Content-Type", "application/x-protobuf"}},
+                            wish.SerializeAsString(),
+                            timeout,
+                            line.connections};
     auto start = [this, &line, node, call = std::move(call), done = std::move(done)] {
       ++line.open;
       transfers_.start(call, [&line, node, done](const transfers::answer& said) {
@@ -101,6 +101,19 @@ public:
     if (wish.has_faults()) return start();  // a lease must not wait behind a scenario's load
     line.waiting.push_back(std::move(start));
     line.go_on();
+  }
+
+  void administer(const node_id& node, const std::string& path, std::string body,
+                  std::function<void(s3_answer)> done) override {
+    transfers_.start({"POST",
+                      "http://" + address_of(cluster().find(node)->admin) + path,
+                      {{"Authorization", "Bearer " + tokens_.at(region_of(node))}},
+                      std::move(body),
+                      std::chrono::seconds{60},
+                      admin_lines_[node].connections},
+                     [done = std::move(done)](transfers::answer said) {
+                       done({said.status, {}, std::move(said.body)});
+                     });
   }
 
   void set_life(const node_id& node, life how, std::chrono::milliseconds lease) override {
@@ -127,11 +140,12 @@ private:
         : of_{of}, doors_{std::move(doors)} {}
 
     void send(s3_call call, std::function<void(s3_answer)> done) override {
-      const auto& cluster = of_.cluster();
-      const auto address = address_of(doors_[door_ % doors_.size()]);
+      const auto& door = doors_[door_ % doors_.size()];
+      const auto& cluster = of_.region_at(door);
+      const auto address = address_of(door);
       call.headers.push_back({"Host", address});
-      auto head = testkit::signed_request(*of_.options_.root, call.method, call.path, call.query,
-                                          std::move(call.headers), call.body,
+      auto head = testkit::signed_request(call.signer(*of_.options_.root), call.method, call.path,
+                                          call.query, std::move(call.headers), call.body,
                                           crypto::system_wall_clock{}.now_ms());
       of_.transfers_.start(
           {call.method, cluster.s3_scheme() + "://" + address + head.target,
@@ -153,7 +167,15 @@ private:
     std::uint64_t connects_ = 0;
   };
 
+  const topology::cluster& region_at(const topology::endpoint& door) const {
+    for (const auto& region : regions())
+      for (const auto& node : region.nodes)
+        if (node.s3 == door || node.balancer == door) return region;
+    return cluster();
+  }
+
   live_options options_;
+  std::map<std::string, std::string> tokens_;  // by region
   time opened_ = monotonic_exact();
   std::multimap<time, std::function<void()>> timers_;
   transfers transfers_;

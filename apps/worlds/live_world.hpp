@@ -17,6 +17,8 @@ struct live_options {
   std::optional<testkit::credentials> root;  ///< none: there are no S3 sessions
   /// As world::set_life.
   std::function<void(const node_id&, life, std::chrono::milliseconds lease)> set_life;
+  /// Each has its own token. The root user of `cluster` is known in all of them.
+  std::vector<std::pair<topology::cluster, std::string>> further_regions{};
 };
 
 std::unique_ptr<world> open_live_world(live_options options);

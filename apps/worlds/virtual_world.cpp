@@ -1,6 +1,8 @@
 #include "apps/worlds/virtual_world.hpp"
 
 #include "apps/testkit/virtual_cluster.hpp"
+#include "apps/worlds/simulated_admin.hpp"
+#include "apps/worlds/simulated_faults.hpp"
 #include "runtime/faults/faulty_ports.hpp"
 #include "runtime/scheduling/turn_watch.hpp"
 
@@ -34,38 +36,45 @@ struct only_world {
   ~only_world() { a_world_is_open = false; }
 };
 
-testkit::knobs shape_of(const std::string& text) {
-  const auto read = topology::read_text(text, "virtual.toml");
+topology::cluster read_region(const std::string& text) {
+  auto read = topology::read_text(text, "virtual.toml");
   if (!read.read) throw impossible("it cannot be simulated: " + read.mistakes.front().render());
+  return std::move(*read.read);
+}
+
+testkit::knobs shape_of(const std::string& text, const std::vector<std::string>& further_regions) {
+  const auto home = read_region(text);
+  auto nodes = home.nodes.size();
+  for (const auto& one : further_regions)
+    nodes += read_region(one).nodes.size();
   constexpr auto nodes_max = std::numeric_limits<simulation::virtual_time::group>::max();
-  if (read.read->nodes.size() > nodes_max)
+  if (nodes > nodes_max)
     throw impossible(fmt::format("at most {} nodes can be simulated", nodes_max));
   testkit::knobs shape;
+  shape.regions = further_regions;
   shape.topology = text;
   shape.streams = true;
   // Segments are filled with zeros when they are made, which would be most of a short run.
-  shape.wal_segment_bytes = std::min<std::uint64_t>(read.read->options.wal_segment_bytes, 2u << 20);
-  shape.wal_bytes_max = read.read->options.wal_bytes_max;
+  shape.wal_segment_bytes = std::min<std::uint64_t>(home.options.wal_segment_bytes, 2u << 20);
+  shape.wal_bytes_max = home.options.wal_bytes_max;
   return shape;
 }
 
 class simulated_world final : public virtual_world {
 public:
   simulated_world(const std::string& topology, std::uint64_t seed,
-                  std::optional<std::int64_t> wall_ms)
-      : cluster_{seed, shape_of(topology)} {
+                  std::optional<std::int64_t> wall_ms,
+                  const std::vector<std::string>& further_regions)
+      : cluster_{seed, shape_of(topology, further_regions)} {
+    read_regions();
     cluster_.time().driver().set_observer(
         [](auto, caf::scheduled_actor& next) { scheduling::show_turn(&next); });
-    // Trials overload nodes by chance. Here nothing goes wrong that the scenario has not said.
-    for (const auto& node : cluster_.nodes()) {
-      cluster_.load(node).set(0.05);
-      cluster_.load(node).set_leg(0.001);
-    }
+    for (const auto& node : cluster().nodes)
+      calm(node.name);
     if (wall_ms) set_clocks(*wall_ms);
     cluster_.start_all();
   }
 
-  const topology::cluster& cluster() const override { return cluster_.topology(); }
   bool simulated() const override { return true; }
   const testkit::credentials& root() const override { return cluster_.root(); }
   std::uint64_t fingerprint() const override { return cluster_.history(); }
@@ -116,6 +125,26 @@ public:
     });
   }
 
+  void administer(const node_id& node, const std::string& path, std::string body,
+                  std::function<void(s3_answer)> done) override {
+    after({}, [=, this] {
+      const auto region = std::ranges::find_if(
+          regions(), [&](const auto& one) { return one.find(node) != nullptr; });
+      post_to_simulated(cluster_, *region, node, path, body, [this, done](const s3_answer& said) {
+        after(admin_round_trip, [=] { done(said); });
+      });
+    });
+  }
+
+  simulated_faults& machines() override {
+    if (!faults_)
+      faults_.emplace(cluster_, [this](const node_id& added) {
+        read_regions();
+        calm(added);
+      });
+    return *faults_;
+  }
+
   void set_life(const node_id& node, life how, std::chrono::milliseconds) override try {
     if (how == life::crashed) return cluster_.crash(node);
     if (!cluster_.runs(node)) cluster_.start(node);
@@ -130,6 +159,7 @@ public:
 
   void disturb(const fault_plan& plan) override {
     auto& network = cluster_.network();
+    if (plan.strikes.empty() && !disturbed_.strikes.empty()) machines().end_strikes();
     for (const auto& [one, other] : disturbed_.cuts)
       if (!plan.cuts.contains({one, other})) {
         network.heal(one, other);
@@ -137,8 +167,10 @@ public:
       }
     for (const auto& [one, other] : plan.cuts)
       network.cut_both(one, other);
-    for (const auto& node : cluster_.nodes()) {
-      network.slow(node, plan.slow.contains(node) ? plan.slow.at(node) : 0ms);
+    for (const auto& one : cluster().nodes) {
+      const auto& node = one.name;
+      if (plan.slow.contains(node) || disturbed_.slow.contains(node))
+        network.slow(node, plan.slow.contains(node) ? plan.slow.at(node) : 0ms);
       if (plan.full.contains(node) == disturbed_.full.contains(node)) continue;
       if (plan.full.contains(node))
         cluster_.fill_disk(node, simulated_free_bytes);
@@ -172,7 +204,7 @@ private:
 
     void send(s3_call call, std::function<void(s3_answer)> done) override {
       auto head =
-          testkit::signed_request(of_.root(), call.method, call.path, call.query,
+          testkit::signed_request(call.signer(of_.root()), call.method, call.path, call.query,
                                   std::move(call.headers), call.body, of_.cluster_.wall_ms());
       of_.send(*client_, std::move(head), std::move(call.body), std::move(done));
     }
@@ -182,6 +214,18 @@ private:
     simulated_world& of_;
     std::shared_ptr<sim_http_client> client_;
   };
+
+  void read_regions() {
+    std::vector all{cluster_.topology()};
+    std::ranges::transform(cluster_.shape().regions, std::back_inserter(all), read_region);
+    set_regions(std::move(all));
+  }
+
+  /// Trials overload nodes by chance. Here nothing goes wrong that the scenario has not said.
+  void calm(const node_id& node) {
+    cluster_.load(node).set(0.05);
+    cluster_.load(node).set_leg(0.001);
+  }
 
   /// Up to the next event, so that who waits for it goes on at its very time.
   void pass_some_time() {
@@ -221,14 +265,16 @@ private:
   testkit::virtual_cluster cluster_;
   simulation::event_loop& events_ = cluster_.time().events();
   fault_plan disturbed_;
+  std::optional<simulated_faults> faults_;
   std::uint64_t sessions_ = 0;
 };
 
 }  // namespace
 
-std::unique_ptr<virtual_world> virtual_world::open(const std::string& topology, std::uint64_t seed,
-                                                   std::optional<std::int64_t> wall_ms) {
-  return std::make_unique<simulated_world>(topology, seed, wall_ms);
+std::unique_ptr<virtual_world> virtual_world::open(
+    const std::string& topology, std::uint64_t seed, std::optional<std::int64_t> wall_ms,
+    const std::vector<std::string>& further_regions) {
+  return std::make_unique<simulated_world>(topology, seed, wall_ms, further_regions);
 }
 
 }  // namespace dunlin::worlds

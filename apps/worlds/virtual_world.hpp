@@ -17,7 +17,8 @@ public:
   /// `topology` is the text of a file. With `wall_ms` the nodes' clocks begin at that time of day.
   /// The nodes are started. Throws `impossible`.
   static std::unique_ptr<virtual_world> open(const std::string& topology, std::uint64_t seed,
-                                             std::optional<std::int64_t> wall_ms = {});
+                                             std::optional<std::int64_t> wall_ms = {},
+                                             const std::vector<std::string>& further_regions = {});
 
   virtual const testkit::credentials& root() const = 0;
   /// Of all that has happened: equal for equal runs.

@@ -28,6 +28,16 @@ struct s3_call {
   std::string query;  ///< escaped, sorted by name
   std::vector<http::header> headers;
   std::string body;
+  std::string access_key{}, secret_key{};  ///< If empty, the root user signs.
+  std::string region{};                    ///< If empty, the call is signed for the home region.
+  std::string service = "s3";
+
+  template <class Credentials>
+  Credentials signer(const Credentials& root) const {
+    return {access_key.empty() ? root.access_key : access_key,
+            access_key.empty() ? root.secret : secret_key, region.empty() ? root.region : region,
+            service};
+  }
 };
 
 struct s3_answer {
@@ -36,7 +46,7 @@ struct s3_answer {
   std::string body;
 };
 
-/// The root user on one keep-alive connection. Each call is sent once; after one that had no answer
+/// One keep-alive connection. Each call is sent once; after one that had no answer
 /// the next goes to the next door.
 class s3_session {
 public:
@@ -48,13 +58,19 @@ public:
   virtual std::uint64_t connects() const = 0;
 };
 
+class simulated_faults;
+
 class world {
 public:
   using time = std::chrono::nanoseconds;  ///< since the world was opened
 
   virtual ~world() = default;
 
-  virtual const topology::cluster& cluster() const = 0;
+  /// Has the settings of the home region, and the nodes of all regions.
+  const topology::cluster& cluster() const { return all_; }
+  /// The home region comes first.
+  const std::vector<topology::cluster>& regions() const { return regions_; }
+  const std::string& region_of(const node_id& node) const;
   virtual bool simulated() const = 0;
 
   virtual time now() const = 0;
@@ -69,6 +85,13 @@ public:
                        std::chrono::milliseconds timeout,
                        std::function<void(v1::Inspected)> done) = 0;
 
+  /// Posts to a route of the node's admin API.
+  virtual void administer(const node_id& node, const std::string& path, std::string body,
+                          std::function<void(s3_answer)> done) = 0;
+
+  /// Returns what only a simulation can do. A live world throws `impossible`.
+  virtual simulated_faults& machines();
+
   /// Makes it so, or renews it; a live node runs again when the lease is over. Throws `impossible`.
   virtual void set_life(const node_id& node, life how, std::chrono::milliseconds lease) = 0;
   /// Of the plan, what a simulated node cannot do to itself: its network and its disk.
@@ -76,7 +99,18 @@ public:
 
   /// What is wrong inside the nodes, as far as this world can look.
   virtual std::vector<std::string> complaints() { return {}; }
+
+protected:
+  /// Throws `impossible` if two regions have nodes of the same name.
+  void set_regions(std::vector<topology::cluster> regions);
+
+private:
+  std::vector<topology::cluster> regions_;
+  topology::cluster all_;
 };
+
+/// Returns the reason in an error response of the admin API.
+std::string reason_in(int status, const std::string& body);
 
 inline v1::Inspected failed_inspection(ec code, std::string words) {
   v1::Inspected answer;

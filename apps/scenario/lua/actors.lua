@@ -26,6 +26,8 @@ local function ask_all(wish, visit)
   return why
 end
 
+D.ask_all = ask_all
+
 function D.learn_actors() return ask_all({list = {}}, function(node, answer) D.known[node] = answer.actors end) end
 
 function D.each_status(visit)
@@ -41,29 +43,10 @@ function D.try_ask(node, name, message, fields)
   return answer.message == "" or core.decode(answer.message, answer.payload)
 end
 
-D.verb("nodes([ROLE])", "The names of all nodes, or of those with a role: database, storage, access, queue, balancer.",
-  function(role) return core.nodes_with(role and D.check(role, "string", "a role")) end)
-
-D.verb("partitions()", "The numbers of all partitions; 0 is the root partition.", function()
-  local all = {}
-  for id = 0, core.partitions do all[id + 1] = id end
-  return all
-end)
-
 D.ready = D.verb("ready()", "True if every node runs, is ready and has its links; else false, and why.", function()
   local why = D.await(core.check_ready)
   if why == "" then return true end
   return false, why
-end)
-
-D.verb("leader(PARTITION)", "The node that leads the partition now; nil if none says so.", function(partition)
-  if not math.tointeger(partition) then D.fail('a partition is a number; partition_of "/bucket" gives it') end
-  return D.await(core.find_leader, partition)
-end)
-
-D.verb("partition_of(PATH)", 'The partition that holds the objects of "/bucket".', function(path)
-  local partition, why = D.await(core.find_bucket, D.check(path, "string", "a path"):match "^/?([^/]*)")
-  return partition or D.fail("%s", why)
 end)
 
 local status_columns = D.columns("node", "state", "leads", "links", "pages", "warnings")
@@ -111,6 +94,7 @@ D.ask = D.verb("ask(NAME [, MESSAGE [, FIELDS]])",
   function(address, message, fields)
     local node, name = D.split(address)
     if message ~= nil then D.check(message, "string", "a message's name") end
+    if fields ~= nil and message == nil then D.fail("fields need the name of a message") end
     if fields ~= nil then D.check(fields, "table", "a message's fields") end
     local answer, why = D.try_ask(D.node(node), name == "" and "manager" or name, message or "", fields)
     return answer or D.fail("%s", why)

@@ -48,10 +48,10 @@ D.verb("eventually(TIME, WORDS, FUNCTION)",
 D.verb("needs{nodes = 3, ROLE = N, …}", "Ends with exit code 2 on a cluster that has fewer nodes, or fewer with a role.",
   function(wishes)
     for what, wanted in D.pairs(D.check(wishes, "table", "what is needed")) do
-      local there = #core.nodes_with(what ~= "nodes" and what or nil)
+      local there = what == "regions" and #core.regions or #core.nodes_with(what ~= "nodes" and what or nil)
       if there < D.check(wanted, "number", "a count") then
         local words = ("it needs %s %s, and this cluster has %d; name a topology file with more"):format(
-          wanted, what == "nodes" and "nodes" or "nodes with the role " .. what, there)
+          wanted, (what == "nodes" or what == "regions") and what or "nodes with the role " .. what, there)
         core.finished("unfit", D.place() .. words)
         D.fail("%s", words)
       end

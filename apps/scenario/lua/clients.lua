@@ -17,7 +17,11 @@ local function bytes_of(value, what, bytes_max)
   return value
 end
 
-local function add_methods(class, name)
+local function add_methods(class, name, usages)
+  for _, usage in ipairs(usages) do
+    local method = usage:match "^[%w_]+"
+    class[method] = D.exact(usage, class[method], true)
+  end
   return {__name = name, __index = function(_, key)
     return class[key] or D.fail("%s has no '%s'; %s", name, D.tostring(key), (core.suggest(D.tostring(key), D.keys(class))))
   end}
@@ -106,12 +110,15 @@ end
 
 --- After the session's other calls. `call.began` and `call.ended` are called even if the task is cancelled.
 local function send(session, call, done)
-  local function go_on()
+  local function go_on(redirected_to)
     open(session)
-    if call.began then call.began() end
-    core.send(session.number, call.method, call.path, call.query, call.headers, call.body, function(status, headers, body, connects)
+    if call.began and not redirected_to then call.began() end
+    local signer = {session.key.access_key or "", session.key.secret_key or "", redirected_to or session.region, call.service or "s3"}
+    core.send(session.number, call.method, call.path, call.query, call.headers, call.body, signer, function(status, headers, body, connects)
       local answer = answer_of(status, headers, body)
       session.connects = session.connects + connects
+      -- Like the SDKs, the client signs once more for the bucket's region.
+      if status == 301 and headers["x-amz-bucket-region"] and not redirected_to then return go_on(headers["x-amz-bucket-region"]) end
       if call.ended then call.ended(answer) end
       table.remove(session.calls, 1)
       if session.calls[1] then session.calls[1]() else rest(session) end
@@ -158,7 +165,6 @@ local function recorded(session, call, path, words)
 end
 
 local S3, sessions = {}, setmetatable({}, {__mode = "k"})
-local s3_meta = add_methods(S3, "an S3 client")
 
 local function session_of(client) return sessions[client] or D.fail("a client's verbs are called with a colon: client:get(PATH)") end
 
@@ -175,6 +181,9 @@ function S3:put(path, body, condition)
       D.fail("a put has one condition, if_absent or if_match; request() sends any header")
     end
   end
+  if body == nil and session.region ~= D.region() and not is_object(D.check(path, "string", "a path")) then
+    body = ("<CreateBucketConfiguration><LocationConstraint>%s</LocationConstraint></CreateBucketConfiguration>"):format(session.region)
+  end
   local call = call_of("PUT", path, {body = body, headers = headers})
   call.expects = expects
   return recorded(session, call, path, "put " .. quoted(call.body) .. words)
@@ -187,7 +196,7 @@ function S3:delete(path) return recorded(session_of(self), call_of("DELETE", pat
 function S3:request(method, path, options)
   local session = session_of(self)
   if not D.check(method, "string", "a method"):find "^%u+$" then D.fail('a method is "GET", "PUT", …') end
-  local call = call_of(method, path, D.check(options or {}, "table", "the options"))
+  local call = call_of(method, path, D.options(options, {query = "table", headers = "table", body = "any"}))
   if method ~= "GET" and method ~= "HEAD" and (is_object(path) or path ~= "/" and (method == "POST" or call.query:find "lifecycle=")) then
     core.leave_out(is_object(path) and path or path:gsub("/$", "") .. "/")
   end
@@ -217,24 +226,36 @@ function S3:close()
   if #session.calls == 0 then close(session) end
 end
 
-local function s3(door)
+local s3_meta = add_methods(S3, "an S3 client", {"put(PATH, BODY, CONDITION)", "get(PATH); request() takes headers",
+  "head(PATH); request() takes headers", "delete(PATH); request() takes headers", "request(METHOD, PATH, OPTIONS)", "list(PREFIX)",
+  "connects()", "close()"})
+
+--- Posts a form of IAM's query protocol.
+function D.post_form(client, parameters)
+  local call = call_of("POST", "/", {body = query_of(parameters), headers = {["content-type"] = "application/x-www-form-urlencoded"}})
+  call.service = "iam"
+  return D.await(send, session_of(client), call)
+end
+
+local function s3(door, options)
   last_session = last_session + 1
   local client = setmetatable({}, s3_meta)
-  local session = {number = last_session, door = D.check(door, "string", "a door"), calls = {}, connects = 0}
+  local session = {number = last_session, door = D.check(door, "string", "a door"), calls = {}, connects = 0,
+                   key = D.signing_key(options)}
   open(session)
+  session.region = door == "balancer" and D.region() or core.region_of((D.split(door)))
   rest(session)
   sessions[client] = session
   return client
 end
 
-D.verb("s3(DOOR)", 'A client with a connection of its own to "n1", "n1/balancer" or any "balancer". It has :put(PATH [, BODY '
+D.s3 = D.verb("s3(DOOR [, {user = NAME} or {key = KEY}])", 'A client with a connection of its own to "n1", "n1/balancer" or any "balancer". It has :put(PATH [, BODY '
   .. "[, {if_absent = true} or {if_match = ETAG}]]), :get, :head and :delete(PATH), :list(PREFIX), :request(METHOD, PATH, {query, "
   .. "headers, body}), :connects() and :close(). An answer has .status (0: none), .ok, .body, .etag, .code, .headers, .request_id.", s3)
 
 -- ---- keys and values, straight at a node's router ----
 
 local KV, routers = {}, setmetatable({}, {__mode = "k"})
-local kv_meta = add_methods(KV, "a kv client")
 local refused = 13  -- ec::refused: the token only reads
 
 local kv_answer_meta = {__name = "answer", __concat = joined, __tostring = function(answer)
@@ -273,11 +294,14 @@ function KV:delete(key)
 end
 
 function KV:partition_of(key)
-  local partition, why = D.await(core.find_scratch_key, bytes_of(key, "a key", 1024))
-  return partition or D.fail("%s", why)
+  key = bytes_of(key, "a key", 1024)
+  return D.owner(D.region(), core.scratch_bucket(key), key)
 end
 
+local kv_meta = add_methods(KV, "a kv client", {"put(KEY, VALUE)", "get(KEY)", "delete(KEY)", "partition_of(KEY)"})
+
 local function kv(node)
+  if core.region_of(D.node(node)) ~= D.region() then D.fail("kv works only in the home region, %s", D.region()) end
   local client = setmetatable({}, kv_meta)
   routers[client] = D.node(node)
   return client
@@ -294,6 +318,15 @@ end
 -- ---- after the end ----
 
 local readers, patience = 8, 30
+
+--- A policy may keep even the root user from reading. The admin token is not subject to policies.
+local function read_as_admin(path)
+  local bucket, key, region = D.locate(path)
+  local number = core.called(path, "get with the admin token", false)
+  local seen = D.blocking(core.read_as_admin, region, bucket.id, key)
+  core.answered(number, "done", seen ~= "" and seen, seen == "" and "nothing" or "md5 " .. seen, 0)
+  return true
+end
 
 --- Every key that was written is read once more, so that the history shows what is lost.
 function D.read_back()
@@ -320,7 +353,7 @@ function D.read_back()
         local key = keys[taken]
         local read, why = D.poll(patience, function()
           local answer = key:find "^kv " and values:get(key:sub(4)) or objects:get(key)
-          return answer.ok or answer.status == 404, tostring(answer)
+          return answer.ok or answer.status == 404 or answer.code == "AccessDenied" and read_as_admin(key), tostring(answer)
         end)
         if not read then D.fail("%s was written and cannot be read, though all is healed: %s", key, why) end
       end

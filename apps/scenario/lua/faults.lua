@@ -15,8 +15,7 @@ local function node_list(some)
 end
 
 local function of_nodes(kind, help)
-  D.verb(kind .. "(NODES)", help, function(some, more)
-    if more ~= nil then D.fail('%s takes one name, or a list as {"n1", "n2"}, and lasts until it is healed', kind) end
+  D.verb(kind .. "(NODES)", help, function(some)
     local names = node_list(some)
     change(kind .. " " .. table.concat(names, ", "), kind, names)
   end)
@@ -29,13 +28,17 @@ of_nodes("resume", "Lets a paused node go on.")
 of_nodes("fill_disk", "The node finds its disk full. No real disk is filled.")
 
 D.verb("cut(NODES [, OTHERS])", "Nothing passes between these and the others, or all others; each a name or a list. Clients still get in.",
-  function(side, others, more)
-    if more ~= nil then D.fail('cut takes two sides, each a name or a list as {"n1", "n2"}, and lasts until it is healed') end
+  function(side, others)
     side = node_list(side)
     local inside, ends = {}, {}
     for _, node in ipairs(side) do inside[node] = true end
-    for _, other in ipairs(others and node_list(others) or core.nodes_with()) do
+    for _, other in ipairs(others and node_list(others) or D.nodes(nil, core.region_of(side[1]))) do
       for _, node in ipairs(inside[other] and {} or side) do table.move({node, other}, 1, 2, #ends + 1, ends) end
+    end
+    for i = 1, core.simulated and 0 or #ends, 2 do
+      if core.region_of(ends[i]) ~= core.region_of(ends[i + 1]) then
+        D.fail("a scenario cannot cut live regions from each other; simulate them with --seed")
+      end
     end
     if #ends == 0 then D.fail("there is no other node to cut %s from", table.concat(side, ", ")) end
     change(("cut %s from %s"):format(table.concat(side, ", "), others and table.concat(node_list(others), ", ") or "the others"),
@@ -57,6 +60,29 @@ D.verb("drain(NODE [, TIME])", "The access node takes no connections from balanc
       return admission.draining and #admission.legs == 0
     end) or false
   end)
+
+D.verb("set_load(NODE, FRACTION)", "Makes an access node report at least this load; 0 ends it.", function(node, fraction)
+  change(("set the load of %s to %g"):format(D.node(node), D.check(fraction, "number", "a load")), "load", {node}, fraction)
+end)
+
+D.verb("fault_kinds()", "Lists the faults that strike() can inject.", core.fault_kinds)
+
+D.verb("strike(KIND)", "Injects one of the soak's faults into a simulation. The seed chooses its victims and its duration. "
+    .. "Returns a description.",
+  function(kind)
+    local struck, story = pcall(core.strike, D.check(kind, "string", "a fault's kind"))
+    if not struck then D.fail("cannot strike with %s: %s", kind, story) end
+    D.await(core.change, "strike", {kind}, 0)
+    D.tell("%s: %s", kind, story)
+    return story
+  end)
+
+D.verb("erase(NODES)", "Gives crashed nodes of a simulation empty folders.", function(some)
+  for _, node in ipairs(node_list(some)) do
+    core.erase(node)
+    D.tell("erase %s", node)
+  end
+end)
 
 D.verb("lose_cache_updates(FRACTION)", "So much of what queues and caches tell each other is lost; 0 ends it.", function(fraction)
   D.check(fraction, "number", "a fraction")
@@ -102,8 +128,7 @@ D.verb("set_cache(TYPE, {KEY = VALUE, …})", "Sets the near caches of a type on
   end)
 
 D.verb("heal([NODES])", "Ends every fault and setting of this run, or the faults of some nodes; starts those that are down.",
-  function(some, more)
-    if more ~= nil then D.fail('heal takes one name, or a list as {"n1", "n2"}') end
+  function(some)
     local names = some and node_list(some) or {}
     change(some and "heal " .. table.concat(names, ", ") or "heal", "heal", names)
   end)

@@ -156,11 +156,35 @@ setmetatable(D.globals, {
   end,
 })
 
+--- Wraps a function so that it refuses more arguments than `usage` names. A method also takes its object.
+function D.exact(usage, work, is_method)
+  local named = usage:match "^[%w_]+(.*)":gsub("%b{}", "_")
+  if type(work) ~= "function" or named:find "…" then return work end
+  local count = (named == "()" and 0 or select(2, named:gsub(",", "")) + 1) + (is_method and 1 or 0)
+  return function(...)
+    for i = count + 1, select("#", ...) do
+      if select(i, ...) ~= nil then
+        D.fail("too many arguments; write %s%s", usage, usage:find "NODES" and ', where NODES is one name or a list as {"n1", "n2"}' or "")
+      end
+    end
+    return work(...)
+  end
+end
+
+--- Checks a table of options against `types`, which maps each allowed name to its Lua type.
+function D.options(given, types)
+  for name, value in D.pairs(given == nil and {} or D.check(given, "table", "the options")) do
+    if not types[name] then D.fail("there is no option '%s'; %s", D.tostring(name), (core.suggest(D.tostring(name), D.keys(types)))) end
+    if types[name] ~= "any" then D.check(value, types[name], name) end
+  end
+  return given or {}
+end
+
 --- `usage` begins with its name.
 function D.verb(usage, help, value)
   local name = usage:match "^[%w_]+"
   D.verbs[#D.verbs + 1] = {name = name, usage = usage, help = help}
-  D.globals[name] = value
+  D.globals[name] = D.exact(usage, value)
   return value
 end
 

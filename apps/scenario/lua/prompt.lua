@@ -39,6 +39,7 @@ end)
 
 function entries.open()
   D.in_foreground(function()
+    if not core.simulated then D.learn_maps() end  -- removed nodes need not answer
     local why = D.learn_actors()
     if next(D.known) == nil or why and not core.is_session then D.fail("%s", why) end
     if why then core.say(why) end
@@ -46,6 +47,10 @@ function entries.open()
       local ready, why_not = D.poll(ready_within, D.ready, ready_interval)
       if not ready then D.fail("the cluster is not ready within %d s: %s", ready_within, why_not) end
       D.learn_actors()
+    end
+    if core.simulated then
+      D.learn_maps()
+      D.join_regions()
     end
     D.each_status(function(_, status) D.learn_staleness(status) end)
   end)
@@ -137,7 +142,7 @@ local function verb_names()
 end
 
 local first_arguments = {
-  ask = addresses, watch = addresses, actors = addresses, help = verb_names,
+  ask = addresses, watch = addresses, actors = addresses, help = verb_names, strike = core.fault_kinds,
   nodes = function() return {"access", "balancer", "database", "queue", "storage"} end,
   s3 = function() return {"balancer", table.unpack(core.nodes_with())} end,
   set_cache = function() return {"bucket", "cluster_map", "object", "policy", "user"} end,

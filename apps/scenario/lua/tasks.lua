@@ -127,8 +127,8 @@ end
 D.go = D.verb("go(FUNCTION)", "Begins a task beside this one. Gives its handle, with :join() and :cancel().", function(work)
   local task = begin(D.check(work, "function", "what a task does"), current and current.scope or top_scope)
   return setmetatable({
-    join = function() if not task.over then await_among(task.waiters) end end,
-    cancel = function() cancel(task) end,
+    join = D.exact("join()", function() if not task.over then await_among(task.waiters) end end, true),
+    cancel = D.exact("cancel()", function() cancel(task) end, true),
   }, {__tostring = function() return ("task %d, %s"):format(task.number, task.over and "ended" or "running") end})
 end)
 

@@ -87,7 +87,7 @@ D.verb("watch(NAME [, WORD] [, FUNCTION])",
   'Prints the messages that actors hear, and their births and deaths: "n1/router", "*/leader". With WORD only messages '
     .. "that have it in their name; with FUNCTION that gets each event instead. Gives a handle with .events and :stop().",
   function(address, only, hear)
-    if type(only) == "function" then only, hear = nil, only end
+    if type(only) == "function" and hear == nil then only, hear = nil, only end
     local watch = {events = {}, only = only and D.check(only, "string", "a word"),
                    hear = hear and D.check(hear, "function", "who hears")}
     watch.node, watch.pattern = D.split(address)
@@ -108,7 +108,7 @@ D.verb("watch(NAME [, WORD] [, FUNCTION])",
       for _, node in ipairs(nodes_of(watch)) do D.await(fetch, node) end
       remove(watch)
     end
-    return setmetatable({events = watch.events, stop = stop}, {__tostring = function() return "watching " .. address end})
+    return setmetatable({events = watch.events, stop = D.exact("stop()", stop, true)}, {__tostring = function() return "watching " .. address end})
   end)
 
 D.verb("unwatch()", "Ends all watches.", D.end_watches)

@@ -1,0 +1,96 @@
+// Primitives of lua/operations.lua: calls of the admin API, and changes to simulated machines.
+#include "apps/assembly/nodes_status.hpp"
+#include "apps/assembly/proto_json.hpp"
+#include "apps/scenario/binding.hpp"
+#include "apps/worlds/simulated_faults.hpp"
+
+#include <boost/json.hpp>
+
+namespace dunlin::scenario {
+
+namespace {
+
+/// Takes a message's name and its fields.
+int json_of_message(lua_State* lua, backstage&) {
+  const auto message = new_message(text_at(lua, 1));
+  read_message(lua, 2, *message);
+  return give(lua, boost::json::serialize(assembly::to_object(*message)));
+}
+
+int json_of_text(lua_State* lua, backstage&) {
+  return give(lua, boost::json::serialize(boost::json::string(text_at(lua, 1))));
+}
+
+int message_of_json(lua_State* lua, backstage&) {
+  const auto message = new_message(text_at(lua, 1));
+  assembly::read_object(boost::json::parse(text_at(lua, 2)), *message);
+  return give(lua, *message);
+}
+
+/// Calls back with the HTTP status, and with the body or the reason of an error.
+int administer(lua_State* lua, backstage& of) {
+  const auto node = text_at(lua, 1), path = text_at(lua, 2);
+  auto body = text_at(lua, 3);
+  of.world.administer(node, path, std::move(body), [done = callback(lua, of)](const auto& said) {
+    done(said.status, said.status == 200 ? said.body : worlds::reason_in(said.status, said.body));
+  });
+  return 0;
+}
+
+/// Takes a node's name, and optionally another rack and weight.
+int member(lua_State* lua, backstage& of) {
+  auto node = *of.world.cluster().find(text_at(lua, 1));
+  node.rack = text_or_none(lua, 2).value_or(node.rack);
+  node.weight = static_cast<std::uint32_t>(luaL_optinteger(lua, 3, node.weight));
+  return give(lua, assembly::to_member(node));
+}
+
+int set_removed(lua_State* lua, backstage& of) {
+  of.director.set_removed(text_at(lua, 1), lua_toboolean(lua, 2) != 0);
+  return 0;
+}
+
+int new_machine(lua_State* lua, backstage& of) {
+  constexpr std::size_t nodes_max = 255;
+  const auto name = text_at(lua, 1);
+  auto& machines = of.world.machines();
+  if (of.world.cluster().find(name) != nullptr)
+    throw worlds::impossible("there is a node " + name + " already");
+  if (of.world.cluster().nodes.size() >= nodes_max)
+    throw worlds::impossible("at most 255 nodes can be simulated");
+  const auto node =
+      machines.new_machine(name, texts_at(lua, 2), text_at(lua, 3), lua_toboolean(lua, 4) != 0);
+  of.director.learn_nodes();
+  return give(lua, assembly::to_member(node));
+}
+
+int erase_machine(lua_State* lua, backstage& of) {
+  of.world.machines().erase(text_at(lua, 1));
+  return 0;
+}
+
+int strike(lua_State* lua, backstage& of) {
+  return give(lua, of.world.machines().strike(text_at(lua, 1)));
+}
+
+int fault_kinds(lua_State* lua, backstage&) { return give(lua, worlds::simulated_faults::kinds()); }
+
+constexpr auto of_operations = std::to_array<luaL_Reg>({
+    {"administer", bound<administer>},
+    {"erase", bound<erase_machine>},
+    {"fault_kinds", bound<fault_kinds>},
+    {"json_of_message", bound<json_of_message>},
+    {"json_of_text", bound<json_of_text>},
+    {"member", bound<member>},
+    {"message_of_json", bound<message_of_json>},
+    {"new_machine", bound<new_machine>},
+    {"set_removed", bound<set_removed>},
+    {"strike", bound<strike>},
+    {nullptr, nullptr},
+});
+
+}  // namespace
+
+const luaL_Reg* operation_primitives() { return of_operations.data(); }
+
+}  // namespace dunlin::scenario

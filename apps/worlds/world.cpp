@@ -1,0 +1,41 @@
+#include "apps/worlds/world.hpp"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+namespace dunlin::worlds {
+
+void world::set_regions(std::vector<topology::cluster> regions) {
+  regions_ = std::move(regions);
+  all_ = regions_.front();
+  all_.nodes.clear();
+  for (const auto& region : regions_)
+    for (const auto& node : region.nodes) {
+      if (all_.find(node.name) != nullptr)
+        throw impossible(fmt::format(
+            "two regions have a node named '{}'; name the file of one region instead", node.name));
+      all_.nodes.push_back(node);
+    }
+}
+
+const std::string& world::region_of(const node_id& node) const {
+  for (const auto& region : regions_)
+    if (region.find(node) != nullptr) return region.options.region;
+  throw impossible(fmt::format("there is no node '{}'", node));
+}
+
+simulated_faults& world::machines() {
+  throw impossible("a scenario cannot do this to a live cluster; simulate the cluster with --seed");
+}
+
+std::string reason_in(int status, const std::string& body) {
+  if (status == 0) return "the node does not answer";
+  boost::system::error_code error;
+  const auto json = boost::json::parse(body, error);
+  const auto* why = json.is_object() ? json.as_object().if_contains("error") : nullptr;
+  return why != nullptr && why->is_string() ? why->as_string().c_str()
+                                            : fmt::format("HTTP {}", status);
+}
+
+}  // namespace dunlin::worlds
