@@ -16,12 +16,13 @@ static bool is_trouble(const sweep_ledger::brake& one) {
 static std::string text_of(partition_id id, const sweep_ledger::brake& one, const node_id& node) {
   if (one.went_back)
     return fmt::format(
-        "partition {} has forgotten changes that it had confirmed to {}: nothing that it does not "
-        "know is deleted there; were disks of its database nodes emptied or replaced?",
+        "partition {} has forgotten changes that it had confirmed to {}, so its unreferenced pages "
+        "are kept there. Check whether its database nodes have old or empty disks, and see "
+        "recovery.md",
         id, node);
   return fmt::format(
-      "partition {} does not know {} of {} objects and uploads whose pages {} holds: none of them "
-      "is deleted; are objects missing?",
+      "partition {} does not know {} of {} objects and uploads whose pages {} holds, so these "
+      "pages are kept. Check whether objects are missing, and see recovery.md",
       id, one.strangers, one.items, node);
 }
 

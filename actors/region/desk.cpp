@@ -87,12 +87,14 @@ v1::WorldCommand command_of(const std::string& region, const v1::GateCall& call)
 
 task<v1::GateReply> decide(embassy& at, std::string authority, v1::GateCall call) {
   const auto state = co_await at.look();
-  if (!state.has_world() || is_away_from_home(state)) throw refusal("this cluster is no home");
+  if (!state.has_world() || is_away_from_home(state))
+    throw refusal("this cluster is not a home region");
   if (call.has_check()) co_return co_await check_newcomer(at, state, authority, call.check());
   if (call.has_join()) co_return co_await admit_newcomer(at, authority, call.join());
   const auto* caller = region_of_authority(state.world(), authority);
   if (!has_joined(caller))
-    throw refusal(caller ? "this region has been revoked" : "this cluster is no region of mine");
+    throw refusal(caller ? "this region has been revoked"
+                         : "that cluster has not joined this home region");
   if (call.has_follow()) co_return co_await page_for(at, authority, call.follow());
   auto command = command_of(caller->name(), call);
   const auto status = co_await at.tell(std::move(command));

@@ -109,8 +109,8 @@ void show_disputes(embassy& at, const std::vector<std::string>& names) {
   if (names.empty()) return at.options.board->withdraw("disputed names");
   at.options.board->post(
       "disputed names", notices::weight::trouble,
-      fmt::format("frozen, since the home has given their names to other buckets: {}; they are "
-                  "served again when those are deleted",
+      fmt::format("frozen, because the home region has given their names to other buckets: {}; "
+                  "delete those buckets to make these available again",
                   fmt::join(names, ", ")));
 }
 
@@ -178,8 +178,8 @@ task<void> keep_following(embassy& at) {
       if (at.work.now() - fine_at >= silence_shown_after)
         at.options.board->post("home", notices::weight::trouble,
                                met.sentence +
-                                   "; until then no buckets are made or deleted here, "
-                                   "and users are as last known");
+                                   "; until then no buckets are created or deleted here, and "
+                                   "changes to users do not arrive");
     }
     if (!waited) co_await at.work.sleep(look_interval / 2);
   }

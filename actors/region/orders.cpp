@@ -15,7 +15,7 @@ setback cannot(std::string sentence) { return {ec::refused, std::move(sentence)}
 
 void expect_home(const v1::WorldState& state) {
   if (is_away_from_home(state))
-    throw cannot("only the home does that: ask region " + state.world().home());
+    throw cannot("only the home region does that: ask region " + state.world().home());
 }
 
 void expect_release(const embassy& at) {
@@ -25,7 +25,8 @@ void expect_release(const embassy& at) {
 
 task<void> invite(embassy& at, const std::string& name, v1::RegionReport& to) {
   if (!topology::good_name(name))
-    throw cannot("'" + name + "' is no region: use lower-case letters, digits and inner dashes");
+    throw cannot("'" + name +
+                 "' is not a region name: use lower-case letters, digits and inner dashes");
   const auto state = co_await at.look();
   expect_home(state);
   expect_release(at);
@@ -51,7 +52,7 @@ v1::Invitation read_invitation(const embassy& at, const std::string& token) {
   const auto bytes = crypto::from_base64(token);
   v1::Invitation read;
   if (!bytes || !read.ParseFromString(*bytes) || read.home().authority().empty())
-    throw cannot("that is no token of `dunlin region invite`, or not all of it");
+    throw cannot("that is not a complete token of `dunlin region invite`");
   if (read.region() != at.options.self.name())
     throw cannot("the invitation is for region " + read.region() + ", and this cluster's is " +
                  at.options.self.name() + ": set region under [s3], and start it again");

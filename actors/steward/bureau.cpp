@@ -32,7 +32,8 @@ coro::task<std::optional<v1::LayoutReport>> try_order(bureau& at, const v1::Layo
   if (is_same(draft, as_it_is)) co_return report;
   if (auto why = at.not_upgraded(map, said); !why.empty()) throw refusal{std::move(why), true};
   if (!order.plan().empty() && order.plan() != report.plan())
-    throw refusal{fmt::format("the plan is {} by now, not {}", report.plan(), order.plan())};
+    throw refusal{fmt::format("the plan is now {}, not {}: review it again with --plan",
+                              report.plan(), order.plan())};
   if (order.only_plan()) co_return report;
   // Who has waited for a silent node to answer must not lose to every step meanwhile.
   const auto newer = co_await at.read_map();
@@ -122,8 +123,9 @@ std::string bureau::not_upgraded(const v1::ClusterMap& map, const survey& said) 
       return replica != nullptr && replica->agreed_release() >= release_of_moves;
     };
     if (std::ranges::none_of(one.nodes(), has_agreed))
-      return fmt::format("partition {} has not agreed to release {} yet, which takes all its nodes",
-                         one.id(), release_of_moves);
+      return fmt::format(
+          "partition {} has not agreed to release {} yet: upgrade and start all its nodes",
+          one.id(), release_of_moves);
   }
   return {};
 }

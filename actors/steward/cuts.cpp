@@ -39,7 +39,8 @@ coro::task<scales> weigh_objects(bureau& at, partition_id id) {
 
 coro::task<spot> named_cut(bureau& at, const v1::ClusterMap& map, const v1::LayoutOrder& order) {
   if (order.key().empty() || order.key().size() > cut_key_bytes_max)
-    throw refusal{fmt::format("a bucket is cut at a key of 1 to {} bytes", cut_key_bytes_max)};
+    throw refusal{
+        fmt::format("a bucket can be split at a key of 1 to {} bytes", cut_key_bytes_max)};
   v1::PartitionQuery question;
   question.mutable_get_bucket()->set_name(order.bucket());
   const auto found = co_await inquire(at, 0, question);
@@ -49,8 +50,8 @@ coro::task<spot> named_cut(bureau& at, const v1::ClusterMap& map, const v1::Layo
   question.mutable_get_bucket_rules()->set_bucket_id(id);
   const auto first = co_await inquire(at, maps::owner(map, spot::of(id))->id(), question);
   if (first.rules().has_quota())
-    throw refusal{fmt::format("{} has a quota, which one partition counts: reset that first",
-                              order.bucket())};
+    throw refusal{fmt::format(
+        "{} has a quota, so it must stay in one partition: reset the quota first", order.bucket())};
   co_return spot::of(id, order.key());
 }
 
@@ -83,7 +84,7 @@ coro::task<std::optional<spot>> find_cut(bureau& at, const v1::LayoutOrder& orde
   if (!order.bucket().empty()) {
     if (!within_buckets)
       throw refusal{
-          fmt::format("a bucket is cut only when all nodes run release {}: dunlin upgrade",
+          fmt::format("a bucket can be split only when all nodes run release {}: dunlin upgrade",
                       release_of_pieces),
           true};
     co_return co_await named_cut(at, map, order);

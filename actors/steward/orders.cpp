@@ -79,7 +79,7 @@ private:
     });
     if (!left.empty())
       throw refusal{fmt::format(
-          "too few other nodes, or too little room on them, for what {} holds: add a node first",
+          "too few other nodes, or too little space on them, for the data of {}: add a node first",
           fmt::join(left, ", "))};
   }
 
@@ -94,7 +94,7 @@ private:
       return;
     }
     if (duties_of(wanted) != duties_of(*known))
-      tell("* node {} takes {}, where it took {}", wanted.name(), duties_of(wanted),
+      tell("* node {} will hold {} instead of {}", wanted.name(), duties_of(wanted),
            duties_of(*known));
     if (wanted.rack() != known->rack())
       tell("* node {} is in rack {}, no longer in {}", wanted.name(), wanted.rack(), known->rack());
@@ -122,7 +122,8 @@ private:
 
   void drain(v1::Member& one) {
     if (one.state() == v1::Member::REMOVED) throw refusal{one.name() + " has been removed"};
-    if (one.state() != v1::Member::DRAINED) tell("- node {} gives away all it holds", one.name());
+    if (one.state() != v1::Member::DRAINED)
+      tell("- node {} moves all its data to other nodes", one.name());
     one.set_state(v1::Member::DRAINED);
   }
 
@@ -136,7 +137,7 @@ private:
     const auto silent = said_.of(one.name()) == nullptr;
     if (one.state() != v1::Member::LEAVING)
       tell("- node {} leaves{}", one.name(),
-           silent ? "; it does not answer, so what it holds is copied from others" : "");
+           silent ? "; it does not answer, so its data are copied from other replicas" : "");
     if (silent && order_.force() && !one.given_up())
       tell("- pages that only {} has are given up", one.name());
     one.set_state(v1::Member::LEAVING);
@@ -146,7 +147,7 @@ private:
 
   void replace() {
     if (order_.members_size() != 1 || order_.members(0).name() == order_.node())
-      throw refusal{"a node is replaced by one of another name"};
+      throw refusal{"the new node needs a different name"};
     remove(named());
     admit(order_.members(0));
     resume(*find(order_.members(0).name()));

@@ -94,9 +94,9 @@ std::string begin_split(v1::ClusterMap& draft, const survey& said, const spot& c
   open_handover(draft, id, child.id(), maps::from_on(maps::range_of(parent), cut));
   if (!cut.item.empty())
     return fmt::format(
-        "+ partition {} takes all from key {:?} of bucket {:#018x} on of partition {}", child.id(),
-        cut.key(), cut.hash, id);
-  return fmt::format("+ partition {} takes the buckets from {:#018x} on of partition {}",
+        "+ partition {} takes the keys from {:?} of bucket {:#018x} onwards from partition {}",
+        child.id(), cut.key(), cut.hash, id);
+  return fmt::format("+ partition {} takes the buckets from {:#018x} onwards from partition {}",
                      child.id(), cut.hash, id);
 }
 
@@ -105,8 +105,8 @@ std::string begin_merge(v1::ClusterMap& draft, partition_id id) {
   expect_no_handover(draft);
   const auto* taker = below(draft, giver);
   if (id <= draft.founded_partitions() || taker == nullptr)
-    throw refusal{
-        fmt::format("partition {} is one that the cluster was founded with: these stay", id)};
+    throw refusal{fmt::format(
+        "partition {} is one that the cluster was founded with, so it cannot be merged", id)};
   open_handover(draft, id, taker->id(), maps::range_of(giver));
   return fmt::format("- partition {} gives its buckets to partition {}", id, taker->id());
 }

@@ -123,20 +123,20 @@ private:
           outdated.insert(name);
     for (const auto& name : outdated)
       made_.add_troubles(
-          fmt::format("{} is to take partitions, and runs an older release: upgrade it", name));
+          fmt::format("{} must receive partitions, but runs an older release: upgrade it", name));
   }
 
   void add_troubles() {
     for (const auto& name : unrelieved(draft_))
       made_.add_troubles(fmt::format(
-          "no other node can take what {} holds: add one, or make room on the others", name));
+          "no other node can take the data of {}: add one, or free space on the others", name));
     if (!needed_.empty())
       made_.add_troubles(fmt::format(
           "some pages may be only on {}: bring one back, or give them up with dunlin node remove "
           "--force",
           fmt::join(needed_, ", ")));
     for (const auto& name : awaited_)
-      made_.add_troubles(fmt::format("{} is to take data, and does not answer", name));
+      made_.add_troubles(fmt::format("{} must receive data, but does not answer: start it", name));
     add_outdated();
     for (const auto& [name, holds] : said_.answers())
       if (!holds.hindrance().empty())

@@ -161,9 +161,10 @@ coro::task<void> rounds::see_through(v1::Handover handover) {
 void rounds::show(const v1::LayoutReport& report) const {
   std::vector<std::string> moves;
   if (report.sets_to_move() + report.partitions_to_move() > 0)
-    moves.push_back(fmt::format("{} replica sets and {} partitions are moving: {} MiB to go, {} s",
-                                report.sets_to_move(), report.partitions_to_move(),
-                                report.bytes_to_move() >> 20, report.seconds()));
+    moves.push_back(
+        fmt::format("{} replica sets and {} partitions are moving: {} MiB to go, about {} s left",
+                    report.sets_to_move(), report.partitions_to_move(),
+                    report.bytes_to_move() >> 20, report.seconds()));
   if (!report.handover().empty()) moves.push_back(report.handover());
   post_or_withdraw(*at_.options.board, "moves", notices::weight::warning,
                    fmt::format("{}", fmt::join(moves, "; ")));
@@ -176,11 +177,10 @@ void rounds::show(const v1::LayoutReport& report) const {
   std::uint64_t short_of_copies = 0;
   for (int copies = 0; copies + 1 < by_copies.size(); ++copies)
     short_of_copies += by_copies[copies];
-  set("dunlin_moves_sets", "Replica sets that are not where they are to be.",
-      report.sets_to_move());
-  set("dunlin_moves_partitions", "The same of partitions.", report.partitions_to_move());
-  set("dunlin_moves_bytes", "What is still to be copied for both.", report.bytes_to_move());
-  set("dunlin_moves_short_bytes", "Of replica sets of which a node does not answer.",
+  set("dunlin_moves_sets", "Replica sets that must still move.", report.sets_to_move());
+  set("dunlin_moves_partitions", "Partitions that must still move.", report.partitions_to_move());
+  set("dunlin_moves_bytes", "Bytes that the moves must still copy.", report.bytes_to_move());
+  set("dunlin_moves_short_bytes", "Bytes in replica sets that have an unreachable node.",
       short_of_copies);
 }
 

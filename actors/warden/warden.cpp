@@ -32,7 +32,7 @@ void follow(warden_state& state, const v1::ClusterMap& map) {
     state.followed = map.epoch();
     return state.hindrance.clear();
   }
-  const auto why = "it cannot work by the new map: " + std::string(to_string(done.error()));
+  const auto why = "it cannot apply the new cluster map: " + std::string(to_string(done.error()));
   if (std::exchange(state.hindrance, why) != why)
     log::warn("node.map_not_followed", {{"reason", to_string(done.error())}});
 }

@@ -78,14 +78,14 @@ std::vector<std::string> troubles_of(const v1::NodeStatus& from) {
     all.push_back(
         replica.known_commit() == 0 && replica.leader().empty()
             ? fmt::format("partition {} has a new disk here and waits for its other replicas; if "
-                          "it never had a leader: dunlin init --found, and start this node again",
+                          "it never had a leader, run dunlin init --found and restart this node",
                           replica.partition())
             : fmt::format("partition {} catches up on a new disk, {} of {} entries",
                           replica.partition(), replica.applied(), replica.known_commit()));
   }
   const auto& storage = from.storage();
   if (storage.lacking() > 0)
-    all.push_back(fmt::format("{} copies of pages are still to come", storage.lacking()));
+    all.push_back(fmt::format("{} copies of pages are still being fetched", storage.lacking()));
   if (storage.uncompared_size() > 0)
     all.push_back(fmt::format("pages are still to be compared with {}",
                               fmt::join(storage.uncompared(), ", ")));
@@ -142,7 +142,8 @@ node_status to_status(const v1::NodeStatus& from, node_status fixed) {
             fmt::format("disk {} is {}: {}", one.folder(), one.state(), one.trouble()));
     }
     if (storage.full())
-      status.warnings.push_back("the data folder is full: no new pages are stored here");
+      status.warnings.push_back(
+          "the data folder is full: no new pages are stored here; add a disk or delete objects");
   }
   status.warnings.insert(status.warnings.end(), from.warnings().begin(), from.warnings().end());
   status.troubles = troubles_of(from);
@@ -234,10 +235,9 @@ void join(const admin_options& options, const http::exchange_ptr& exchange,
   const auto node = parse_node(body);
   if (!node) return refuse(exchange, 400, "send a node as GET /nodes shows them");
   if (const auto done = options.join(*node); !done)
-    return refuse(
-        exchange, 409,
-        "only nodes that have no other roles than access and balancer join a cluster that "
-        "runs, each under a name of its own");
+    return refuse(exchange, 409,
+                  "this route admits only nodes with a new name and no roles other than access and "
+                  "balancer; use dunlin apply");
   show_nodes(options, exchange);
 }
 

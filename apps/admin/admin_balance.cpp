@@ -97,14 +97,15 @@ struct change {
 using change_ptr = std::shared_ptr<const change>;
 
 std::string conflict(std::uint64_t version) {
-  return fmt::format(
-      "the cluster's settings of balancing have version {}: look at them, and try again", version);
+  return fmt::format("the cluster's balancing settings have version {}: review them, and try again",
+                     version);
 }
 
 void settle(const change_ptr& of, const v1::CommandReply& reply,
             const balance_change_status& made) {
   if (reply.status() == v1::CommandReply::PRECONDITION_FAILED)
-    return refuse(of->exchange, 409, "somebody has changed the settings meanwhile: look at them");
+    return refuse(of->exchange, 409,
+                  "somebody has changed the settings meanwhile: review them, and try again");
   if (reply.status() != v1::CommandReply::OK)
     return refuse(of->exchange, 400, "the root partition refuses it: is it too long?");
   log::info("balance.settings_set", {{"version", made.version}, {"changes", made.changes}});

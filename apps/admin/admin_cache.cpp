@@ -38,7 +38,7 @@ std::variant<change_caches, std::string> read_cache_instruction(const topology::
   const auto* set = from.find("set");
   if (drop == (set != nullptr) || (set && !set->is_object())) return form;
   if (drop && !made.type.empty() && !of.options.caches.contains(made.type))
-    return "'" + made.type + "' is no type of near caches";
+    return "'" + made.type + "' is not a type of near cache";
   if (drop) return made;
   const auto read = read_cache_words(of, made.type, words_of(set->as_object()));
   if (const auto* mistakes = std::get_if<std::string>(&read)) return *mistakes;

@@ -110,7 +110,7 @@ void serve_quota(caf::actor_system& system, const node_id& self,
     return refuse(exchange, 400,
                   R"(send {"bucket": NAME, "action": "show", "set" or "reset"}; )"
                   R"(to set, "bytes_max" or "objects_max" too)");
-  if (!router) return refuse(exchange, 503, "this node has no way to the partitions");
+  if (!router) return refuse(exchange, 503, "this node cannot reach the partitions");
   system.spawn([exchange, router, self, wish = *wish](caf::event_based_actor* asker) {
     v1::RoutedQuery step;
     step.mutable_route()->set_partition(0);

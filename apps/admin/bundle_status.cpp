@@ -35,22 +35,22 @@ void describe_bundle(crypto::bundle_watch& watch, node_status& into) {
     into.troubles.push_back(std::move(expired));
   else if (ends_soon(authority, now))
     into.warnings.push_back(
-        fmt::format("the cluster's CA ends on {}: dunlin renew ca", day_text(authority.until)));
+        fmt::format("the cluster's CA expires on {}: dunlin renew ca", day_text(authority.until)));
   else if (ends_soon(own, now))
-    into.warnings.push_back(
-        fmt::format("its certificate ends on {}: dunlin renew certificates", day_text(own.until)));
+    into.warnings.push_back(fmt::format("its certificate expires on {}: dunlin renew certificates",
+                                        day_text(own.until)));
   if (watch.is_stuck())
     into.warnings.push_back(
-        fmt::format("the files in tls/{} do not fit each other, or have ended: it goes on with "
-                    "those that it had, but would not start again",
+        fmt::format("the files in tls/{} do not fit each other, or have expired: the node keeps "
+                    "using the former ones, but cannot restart until you replace them",
                     into.name));
 }
 
 std::string bundle_metrics(crypto::bundle_watch& watch) {
   const auto shown = watch.newest();
   return fmt::format(
-      "# HELP {0} When the node's certificate or its CA ends, since 1970.\n# TYPE {0} gauge\n{0} "
-      "{1}\n",
+      "# HELP {0} Unix time at which the node's certificate or its CA expires.\n# TYPE {0} "
+      "gauge\n{0} {1}\n",
       "dunlin_certificate_end_seconds",
       std::min(crypto::validity_of(shown->certificate).until,
                crypto::validity_of(shown->ca).until));

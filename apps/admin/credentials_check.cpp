@@ -17,17 +17,17 @@ namespace {
 /// `dunlin up` waits a second for a status.
 constexpr auto question_timeout = std::chrono::milliseconds(700);
 constexpr const char* mend =
-    "put the former keys back, or make new ones (aws iam create-access-key --user-name root) and "
-    "write those";
+    "put the former keys back, or create new ones (aws iam create-access-key --user-name root) and "
+    "write them into that file";
 
 std::optional<std::string> judge(const credentials& written, const v1::QueryReply& known,
                                  const std::string& file) {
   if (known.status() != v1::CommandReply::OK || known.access_key().revoked())
-    return fmt::format("{}: the cluster does not take the access key {}; {}", file,
+    return fmt::format("{}: the cluster does not accept the access key {}; {}", file,
                        written.access_key, mend);
   if (known.access_key().secret() != written.secret_key)
-    return fmt::format("{}: the secret of access key {} is another one; {}", file,
-                       written.access_key, mend);
+    return fmt::format("{}: the secret of access key {} is wrong; {}", file, written.access_key,
+                       mend);
   return {};
 }
 

@@ -60,7 +60,7 @@ std::string ballast::shortage() {
   const auto to_mib = [](std::uint64_t bytes) { return std::to_string(bytes >> 20) + " MiB"; };
   const auto space = disk_.space();
   return "the disk has " + to_mib(space ? space->free_bytes : 0) +
-         " free: partitions change nothing here until it is more than " +
+         " free: partitions on this node stop writing until it has more than " +
          to_mib(options_.reserve_bytes);
 }
 

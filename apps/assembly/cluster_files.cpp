@@ -45,7 +45,7 @@ bool there(const std::string& path) {
 }
 
 std::string fail(std::string_view what, const std::string& path, ec code) {
-  return fmt::format("cannot {} {}: {}; may you write there, and is there room?", what, path,
+  return fmt::format("cannot {} {}: {}; check the permissions and the free space", what, path,
                      to_string(code));
 }
 

@@ -92,7 +92,7 @@ result<std::optional<layout>> find_layout(disk& storage, const topology::cluster
   auto kept = read_layout(storage);
   if (!kept && kept.error() == ec::damaged)
     tell({layout_file() +
-          " is damaged: remove it, and this node asks the others what it is to hold"});
+          " is damaged: remove it, and the node fetches the layout from the other nodes"});
   if (!kept) return kept.error();
   const auto begins = founds && life.blank && (!*kept || maps::is_as_founded(**kept));
   if (begins) kept = founds;
@@ -125,8 +125,8 @@ result<std::vector<std::string>> adopt_layout(disk& storage, const topology::clu
   const auto whole = completed(lasting(heard), file);
   if (!whole)
     return std::vector<std::string>{
-        "the file places partitions or copies on other nodes than the cluster has them on: start "
-        "once with nodes, racks and their order as they were when the cluster was founded"};
+        "the file places partitions or copies on other nodes than the cluster does: start once "
+        "with the nodes, racks and node order that the cluster was founded with"};
   // A map that has changed says itself where its members are.
   auto found = maps::is_as_founded(*whole) ? misfits(file, *whole) : disagreements(file, *whole);
   if (!found.empty()) return found;

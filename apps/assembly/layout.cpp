@@ -64,8 +64,8 @@ private:
   template <class Number>
   void number(std::string_view key, std::uint32_t says, Number founded) {
     if (says != static_cast<std::uint64_t>(founded))
-      add("{} is {}, but the cluster was founded with {}, which stays: put {} back", key, says,
-          founded, founded);
+      add("{} is {}, but the cluster was founded with {}, which cannot change: put {} back", key,
+          says, founded, founded);
   }
 
   void present(const names& wanted, role which, std::string_view what) {
@@ -82,7 +82,7 @@ private:
             "file",
             name, what);
       else if (!node->roles.contains(which))
-        add("node {} has not the role {} any more, but it {}: give it back, or have the running "
+        add("node {} no longer has the role {}, but it {}: add the role again, or have the running "
             "cluster apply the file",
             name, to_string(which), what);
     }

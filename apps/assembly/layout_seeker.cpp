@@ -41,8 +41,8 @@ void compare(const parts& with, const layout& heard) {
   if (!maps::is_as_founded(heard) || places_alike(*with.own, heard)) return;
   log::error("node.layout_differs");
   with.board->post(about, notices::weight::trouble,
-                   "this node was founded with another topology file than the cluster, and holds "
-                   "what nobody looks for here: stop it, empty its folder, and start it again");
+                   "this node was founded with another topology file than the cluster, so it holds "
+                   "the wrong partitions: stop it, empty its folder, and start it again");
 }
 
 void take(self_pointer self, const parts& with, const v1::QueryReply& reply) {
@@ -76,11 +76,10 @@ void ask(self_pointer self, const parts& with) {
   self->request(with.router, 2 * timeout, question)
       .then([self, with](const v1::QueryReply& reply) { take(self, with, reply); },
             [self, with](const caf::error&) {
-              wait(
-                  self, with,
-                  "this disk is empty: it waits for the cluster's root partition to say what it is "
-                  "to hold; are the other database nodes up, and all in its topology file? "
-                  "A new node: dunlin apply. A new cluster: dunlin init --found");
+              wait(self, with,
+                   "this disk is empty: the node waits for the layout from the root partition. "
+                   "Check that the other database nodes are up and in its topology file. For a new "
+                   "node, run dunlin apply. For a new cluster, run dunlin init --found");
             });
 }
 

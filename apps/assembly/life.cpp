@@ -35,9 +35,10 @@ result<std::unique_ptr<node>> begin_life(caf::actor_system& system, const topolo
   if (auto keys = read_sealing_keys(of))
     options.sealing_keys = std::move(*keys);
   else
-    options.warnings.push_back(sealing_keys_file(of) +
-                               " cannot be read as lines of 32 bytes in base64: this node serves "
-                               "no encrypted objects until it is started with the others' file");
+    options.warnings.push_back(
+        sealing_keys_file(of) +
+        " cannot be read as lines of 32 bytes in base64: this node serves no encrypted objects "
+        "until you copy the file from another node and restart it");
   const auto mark = founding_mark(of, name);
   auto founds = read_mark(of, name);
   if (!founds) {

@@ -42,7 +42,7 @@ public:
 private:
   std::string objection(const v1::Faults& wish) const {
     if (!(wish.cache_update_loss() >= 0 && wish.cache_update_loss() < 1))
-      return "of cache updates 0 or more can be lost, and less than 1";
+      return "the lost fraction of cache updates must be 0 or more, and less than 1";
     if (std::isnan(wish.load()) || wish.load() < 0 || wish.load() > 2)
       return "a load is a number from 0 to 2";
     if (wish.load() > 0 && !admission_)

@@ -58,8 +58,9 @@ void post_map(const node_context& of, const layout& map) {
     link_with(of, peer);
   of.map->post(std::make_shared<const layout>(map));
   if (of.nodes->is_removed(of.self.name))
-    of.board->post("removed", notices::weight::warning,
-                   "it has been removed from the cluster: end it, and take it out of the file");
+    of.board->post(
+        "removed", notices::weight::warning,
+        "it has been removed from the cluster: stop it, and delete it from the topology file");
   else
     of.board->withdraw("removed");
 }

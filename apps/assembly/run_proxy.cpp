@@ -57,8 +57,8 @@ http::rendered render_proxy_error(const http::refusal& why, const std::string&) 
 }
 
 std::string socket_trouble(const std::string& path, ec why) {
-  const auto reason = why == ec::unavailable        ? "another proxy listens there"
-                      : why == ec::already_exists   ? "something else than a socket has that name"
+  const auto reason = why == ec::unavailable      ? "another proxy listens there"
+                      : why == ec::already_exists ? "a file of that name exists and is not a socket"
                       : why == ec::invalid_argument ? "the path is too long for a socket"
                       : why == ec::disk_full        ? "its file system is full"
                                              : "its folder is not there, or may not be written";
@@ -91,7 +91,8 @@ public:
     result<sockets::tls_context> tls = sockets::tls_context{};
     if (!doors.certificate.empty()) tls = sockets::server_context(doors.certificate, doors.key);
     if (!tls)
-      return fmt::format("{} and {} are no certificate and its key", doors.certificate, doors.key);
+      return fmt::format("{} and {} are not a certificate and its key", doors.certificate,
+                         doors.key);
     const auto done = add({doors.listen->host, doors.listen->port},
                           std::make_shared<sockets::socket_port>(threads_, *tls, nullptr),
                           asking_for(doors.token, requests));

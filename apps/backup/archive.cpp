@@ -72,7 +72,7 @@ archive archive::open(shelf& on, const std::string& phrase) {
   const auto head = parsed<v1::ArchiveHead>(head_name, archive{on, {}}.get(head_name));
   if (head.format() != archive_format)
     throw std::runtime_error{fmt::format(
-        "the archive has format {}, which takes a later release of dunlin", head.format())};
+        "the archive has format {}, which needs a later release of dunlin", head.format())};
   if (head.salt().empty() != phrase.empty())
     throw std::runtime_error{phrase.empty()
                                  ? "the archive is encrypted: give --key-file"

@@ -21,7 +21,7 @@ bool is_loss(ec why) { return why == ec::damaged || why == ec::not_found; }
 std::string hindrance(ec why) {
   if (why == ec::disk_full) return "the cluster's disks are full";
   if (why == ec::unsupported) return "not all nodes run release 7: dunlin upgrade";
-  return fmt::format("the cluster does not go on ({}): see dunlin status", to_string(why));
+  return fmt::format("the cluster is not making progress ({}): see dunlin status", to_string(why));
 }
 
 std::optional<v1::PorterAnswer> persist(surroundings& in, const v1::PorterCall& what) {

@@ -152,9 +152,10 @@ std::string choose_backup(const catalog& all, const choice& wanted, std::int64_t
   if (std::ranges::count(fitting, wanted.unfinished, &catalog_entry::name) > 0)
     return wanted.unfinished;
   if (!wanted.unfinished.empty())
-    throw std::runtime_error{fmt::format(
-        "this restore began with backup {}: go on with that one, or name another exactly with --at",
-        time_of_backup(wanted.unfinished))};
+    throw std::runtime_error{
+        fmt::format("this restore began with backup {}: continue with that one, or name another "
+                    "exactly with --at",
+                    time_of_backup(wanted.unfinished))};
   // A bucket comes from the cluster's own backups if they have it. A whole cluster usually does
   // not.
   const auto is_own = [&](const auto& one) { return one.founding == wanted.own_founding; };

@@ -33,8 +33,8 @@ claim::claim(shelf& on, surroundings& in)
     }
     drop();
     throw std::runtime_error{
-        fmt::format("another backup or pruning is at work in the archive, or was {} s ago. If it "
-                    "has been killed, wait {} minutes or remove {} there",
+        fmt::format("another backup or prune used the archive {} s ago. If it was killed, wait {} "
+                    "minutes or remove {} from the archive",
                     age_ms / 1000, 1 + (dead_ms - age_ms) / rewritten_ms, name)};
   }
 }
@@ -47,10 +47,10 @@ void claim::keep_alive() {
 
 void claim::confirm() {
   if (in_.now_ms() - written_ms_ > given_up_ms)
-    throw std::runtime_error{"this process has stood still for minutes: begin again"};
+    throw std::runtime_error{"this process was suspended for minutes: run the command again"};
   if (!shelf_.get(name_))
     throw std::runtime_error{
-        "another process has taken the archive over: check the clocks, and begin again"};
+        "another process has taken the archive over: check the clocks, and run the command again"};
   write();
 }
 

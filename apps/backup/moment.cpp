@@ -20,15 +20,15 @@ constexpr int endings_max = 1000, confirmations_max = 6;
 
 [[noreturn]] void throw_lapse() {
   throw std::runtime_error{
-      "the cluster has not heard of this backup for two minutes, and keeps its moment no longer. "
-      "Begin again: what was copied is not copied twice"};
+      "the cluster released the snapshot after two minutes without contact. Run the command again; "
+      "data that were copied are not copied twice"};
 }
 
 std::string awaited(status::Status said) {
   switch (said) {
     case status::IN_USE: return "another backup is being taken";
     case status::PRECONDITION_FAILED: return "a partition is being split or merged";
-    case status::TOO_MUCH_AT_ONCE: return "the cluster tidies up after another backup";
+    case status::TOO_MUCH_AT_ONCE: return "the cluster is cleaning up after another backup";
     case status::INVALID: return "not all partitions have agreed to release 7";
     default: return "not all partitions answer";
   }
@@ -152,7 +152,7 @@ void moment::insist_on(v1::MomentCommand::Step step, std::int64_t keep_ms) {
     silences = said == status::TOO_MUCH_AT_ONCE ? 0 : silences + 1;
     if (silences > 0) in_.pause(std::chrono::seconds(2));
   }
-  throw std::runtime_error{"the backup cannot go on: not all partitions answer"};
+  throw std::runtime_error{"the backup cannot continue: not all partitions answer"};
 }
 
 void moment::rewind() {

@@ -18,8 +18,8 @@ constexpr std::size_t bucket_id_bytes = 16;
 constexpr int restorings_max = 1000;  // of one bucket out of one backup
 constexpr std::uint32_t listed_at_once = 1000;
 constexpr auto follows_home =
-    "this cluster follows the home of its regions, which alone makes buckets and users: restore "
-    "there, or before it joins";
+    "only the home region can create buckets and users: restore there, or restore this cluster "
+    "before it joins";
 
 std::optional<v1::BucketRecord> bucket_now(surroundings& in, const std::string& name) {
   v1::PartitionQuery question;
@@ -56,7 +56,7 @@ void note_restore(surroundings& in, const std::string& bucket, std::int64_t take
 std::string id_of_active_bucket(surroundings& in, const std::string& name) {
   const auto there = bucket_now(in, name);
   if (!there || there->state() != v1::BucketRecord::ACTIVE)
-    throw std::runtime_error{"the cluster has no bucket " + name + ": make it first"};
+    throw std::runtime_error{"the cluster has no bucket " + name + ": create it first"};
   return there->id();
 }
 

@@ -132,7 +132,8 @@ bool reviver::revive(v1::SavedVersion version, bool anew) const {
   const auto id = anew ? std::nullopt : std::optional{wish.record().version()};
   if (said == status::NO_SUCH_UPLOAD &&
       stored_version(*this, item.key(), id).upload_id() != item.upload_id())
-    throw std::runtime_error{restoring(item) + ": somebody has aborted its upload; begin again"};
+    throw std::runtime_error{restoring(item) +
+                             ": a client has aborted its upload; run the command again"};
   return said != status::ALREADY_EXISTS;
 }
 

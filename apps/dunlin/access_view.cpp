@@ -20,15 +20,15 @@ void compare_keys(node_view& node, const std::vector<node_view>& all) {
   for (const auto& other : all) {
     if (!other.sealing_keys || other.sealing_keys->empty()) continue;
     if (lacks(other.sealing_keys->front()))
-      return node.troubles.push_back(
-          fmt::format("it cannot read what {} encrypts: start both with one file sealing-keys "
-                      "that has the keys of both",
-                      other.name));
+      return node.troubles.push_back(fmt::format(
+          "it cannot read what {} encrypts: merge both nodes' sealing-keys files, and restart them",
+          other.name));
     if (!has_more && std::ranges::any_of(*other.sealing_keys, lacks)) has_more = &other;
   }
   if (has_more)
-    node.warnings.push_back(
-        fmt::format("its file sealing-keys lacks a key that {} has", has_more->name));
+    node.warnings.push_back(fmt::format(
+        "its file sealing-keys lacks a key that {} has; copy that file here and restart the node",
+        has_more->name));
 }
 
 /// The first one does not tell its version.
@@ -49,8 +49,8 @@ void compare_access_nodes(cluster_view& view) {
     if (node.sealing_keys) compare_keys(node, view.nodes);
     if (upgraded && release_of(node) < release_of_versions)
       node.warnings.push_back(
-          "its release serves encrypted objects as they lie on disk, and knows no policies of "
-          "groups: upgrade it before anybody uses those");
+          "its release cannot decrypt objects or apply group policies: upgrade it before anyone "
+          "uses those features");
   }
 }
 

@@ -58,7 +58,9 @@ std::optional<assembly::balance_settings_status> newest(
 int nobody(const std::vector<balance_answer>& answers) {
   for (const auto& answer : answers)
     if (answer.status)
-      return complain("no node here places connections: none has role balancer, or a leg address");
+      return complain(
+          "this cluster does not balance connections: no node has the role balancer or a leg "
+          "address");
   return complain(answers.empty() ? "the cluster has no nodes" : answers.front().error);
 }
 
@@ -86,7 +88,7 @@ int show(const admin_words& words) {
   std::cout << fmt::format("# version {}{}\n{}", settings->version,
                            settings->version == 0 ? ": as the file says" : "", settings->in_use);
   if (!settings->changes.empty())
-    std::cout << fmt::format("\n# of these, set over [balance] of the file:\n{}\n",
+    std::cout << fmt::format("\n# these settings override [balance] of the file:\n{}\n",
                              settings->changes);
   std::cout << "\n" << versions_text(to->cluster, answers);
   return done;
@@ -153,29 +155,30 @@ admin_words words_of(CLI::App& command) {
 
 void expect_version(CLI::App& command, const admin_words& words) {
   command.add_option("--expected-version", *words.expected,
-                     "refuse if the settings have another version than this, as `show` tells it");
+                     "fail unless the settings have this version, which `show` prints");
 }
 
 }  // namespace
 
 void add_admin(CLI::App& app, action& chosen) {
-  auto* admin = app.add_subcommand("admin", "Change what a running cluster works with.");
+  auto* admin = app.add_subcommand("admin", "Change settings and quotas of a running cluster.");
   admin->require_subcommand(1);
-  auto* balance = admin->add_subcommand(
-      "balance",
-      "Settings of balancing (docs/topology.md, [balance]), for all nodes, kept by the cluster.");
+  auto* balance = admin->add_subcommand("balance",
+                                        "Show or change the balancing settings of all nodes. The "
+                                        "cluster stores them (docs/topology.md, [balance]).");
   balance->require_subcommand(1);
   auto* showing = balance->add_subcommand("show", "Show the settings in use, and their version.");
   const auto to_show = words_of(*showing);
   showing->callback([&chosen, to_show] { chosen = [to_show] { return show(to_show); }; });
   auto* setting = balance->add_subcommand(
-      "set", "Set keys as in [balance], for example rebalance.trigger=1.1; shows who uses them.");
+      "set",
+      "Set keys of [balance], for example rebalance.trigger=1.1, and show which nodes use them.");
   const auto to_set = words_of(*setting);
-  setting->add_option("KEY=VALUE", *to_set.set, "what to set")->required();
+  setting->add_option("KEY=VALUE", *to_set.set, "the settings to change")->required();
   expect_version(*setting, to_set);
   setting->callback([&chosen, to_set] { chosen = [to_set] { return set(to_set); }; });
-  auto* resetting =
-      balance->add_subcommand("reset", "Forget what was set: [balance] of the file rules again.");
+  auto* resetting = balance->add_subcommand(
+      "reset", "Remove all overrides, so that [balance] of FILE applies again.");
   const auto to_reset = words_of(*resetting);
   expect_version(*resetting, to_reset);
   resetting->callback([&chosen, to_reset] {

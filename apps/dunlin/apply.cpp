@@ -36,7 +36,7 @@ int let_in(const steward_line& to, const apply_plan& plan) {
     fine = tell_all(to.of, to.token, *node) && fine;
   if (!fine) return failed;
   std::cout << fmt::format(
-      "{} let in; start what does not run yet: dunlin up {}, or dunlin node {} NAME\n",
+      "{} admitted; start the new nodes: dunlin up {}, or dunlin node {} NAME\n",
       plan.joining.size() == 1 ? "1 node is" : fmt::format("{} nodes are", plan.joining.size()),
       to.of.file, to.of.file);
   return done;
@@ -82,8 +82,8 @@ int apply(const std::string& file, const apply_words& said) {
   if (!orders || plan.differs()) std::cout << to_text(to.of, plan);
   if (!plan.refused.empty())
     return complain(
-        "nothing was applied: what was decided when the cluster was founded stays; mend the lines "
-        "with ! in " +
+        "nothing was applied, because settings from the founding of the cluster cannot change; "
+        "correct the lines marked ! in " +
         file);
   const auto brings_nodes = !plan.joining.empty() || !plan.placed.empty();
   if (brings_nodes && !said.only_show && !make_bundles(to.of)) return failed;
@@ -93,8 +93,8 @@ int apply(const std::string& file, const apply_words& said) {
     order.set_plan(said.expected);
     const auto outcome = to.give(order);
     if (outcome == done && brings_nodes && !said.only_show)
-      std::cout << fmt::format(
-          "start what does not run yet: dunlin up {0}, or dunlin node {0} NAME\n", file);
+      std::cout << fmt::format("start the new nodes: dunlin up {0}, or dunlin node {0} NAME\n",
+                               file);
     return outcome;
   }
   return said.only_show ? done : let_in(to, plan);
@@ -103,14 +103,15 @@ int apply(const std::string& file, const apply_words& said) {
 }  // namespace
 
 void add_apply(CLI::App& app, action& chosen) {
-  auto* command = app.add_subcommand(
-      "apply",
-      "Show what FILE says that the running cluster does not work with, let new nodes join, let "
-      "missing ones leave, and move data accordingly. Nothing is restarted.");
+  auto* command =
+      app.add_subcommand("apply",
+                         "Apply changes of FILE to the running cluster. New nodes join, nodes that "
+                         "FILE omits leave, and data move accordingly. No node is restarted.");
   auto file = optional_file(*command);
   auto said = std::make_shared<apply_words>();
-  command->add_flag("--plan", said->only_show, "only show it");
-  command->add_option("--expect", said->expected, "carry out the plan of this name, and no other");
+  command->add_flag("--plan", said->only_show, "show the changes without applying them");
+  command->add_option("--expect", said->expected,
+                      "fail unless the plan has this id, which --plan prints");
   command->callback(
       [&chosen, file, said] { chosen = [file, said] { return commands::apply(*file, *said); }; });
 }

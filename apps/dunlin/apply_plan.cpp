@@ -78,8 +78,9 @@ private:
       const auto says = file.extract(key);
       if (!was.empty() && !says.empty() && was.mapped() != says.mapped())
         add(plan.refused,
-            fmt::format("{} is {} in the file, but the cluster was founded with {}, which stays",
-                        key, says.mapped(), was.mapped()));
+            fmt::format(
+                "{} is {} in the file, but the cluster was founded with {}, which cannot change",
+                key, says.mapped(), was.mapped()));
     }
     for (const auto& one : differences(used, file))
       add(plan.later, one);
@@ -142,10 +143,10 @@ std::string to_text(const topology::cluster& of, const apply_plan& plan) {
     text += fmt::format("? {} does not answer: it reads the file when it starts\n", name);
   if (!plan.later.empty())
     text += fmt::format(
-        "~ is in use when nodes start again; settings of [balance] at once: dunlin "
-        "admin balance set {} KEY=VALUE\n",
+        "~ takes effect after `dunlin restart`; to change [balance] now: dunlin admin balance set "
+        "{} KEY=VALUE\n",
         of.file);
-  if (text.empty() && !plan.places) text = "the cluster works with what the file says\n";
+  if (text.empty() && !plan.places) text = "the cluster already matches the file\n";
   return text;
 }
 

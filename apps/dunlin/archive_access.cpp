@@ -74,13 +74,13 @@ std::shared_ptr<archive_arguments> archive_argument(CLI::App& command) {
                   "a folder, or https://HOST/BUCKET/PREFIX of an S3 store, whose keys are in "
                   "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
       ->required();
-  command.add_option("--key-file", given->key_file, "holds what the archive is encrypted with")
+  command.add_option("--key-file", given->key_file, "file with the key that encrypts the archive")
       ->check(CLI::ExistingPath);
   return given;
 }
 
 void jobs_option(CLI::App& command, archive_arguments& into) {
-  command.add_option("--jobs", into.jobs, "transfers at the same time")
+  command.add_option("--jobs", into.jobs, "number of parallel transfers")
       ->check(CLI::Range(std::size_t{1}, jobs_max))
       ->capture_default_str();
 }
@@ -98,15 +98,15 @@ std::string mistake_in_time(std::string& text) {
       R"((\d{4}-(0[1-9]|1[0-2])-[0-3]\d([T ][0-2]\d:[0-5]\d(:[0-5]\d(\.\d{1,3})?)?)?)Z?)"};
   std::smatch parts;
   if (!std::regex_match(text, parts, form))
-    return "give a time of UTC, as 2026-12-27, 2026-12-27T04:20 or as `dunlin backup list` shows "
-           "it";
+    return "give a time in UTC, such as 2026-12-27 or 2026-12-27T04:20, or as `dunlin backup list` "
+           "shows it";
   text = parts.str(1);
   std::ranges::replace(text, ' ', 'T');
   return {};
 }
 
 void choice_options(CLI::App& command, backup::choice& into) {
-  command.add_option("--at", into.at, "the newest backup up to this time of UTC")
+  command.add_option("--at", into.at, "use the newest backup up to this time, in UTC")
       ->transform(CLI::Validator{mistake_in_time, "TIME"});
   command.add_option("--from", into.origin, "only backups of this cluster name or founding id")
       ->check(mistake_if_empty);

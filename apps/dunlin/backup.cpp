@@ -58,14 +58,16 @@ std::string told_history(const v1::History& kept, const std::string& file) {
     return fmt::format("the cluster keeps no history: dunlin backup history {} --keep TIME", file);
   const auto since =
       std::chrono::ceil<std::chrono::seconds>(std::chrono::milliseconds(kept.since_ms()));
-  return fmt::format("the cluster keeps its history for {} s, and has it since {:%FT%T}Z",
-                     kept.keep_ms() / 1000, fmt::gmtime(since.count()));
+  return fmt::format(
+      "the cluster keeps its history for {} s; the history reaches back to {:%FT%T}Z",
+      kept.keep_ms() / 1000, fmt::gmtime(since.count()));
 }
 
 int keep_history(const std::string& file, const std::optional<std::string>& keep) {
   const auto span = topology::parse_duration(keep.value_or("0") == "0" ? "0s" : *keep);
   if (!span || *span > history_max || *span % std::chrono::seconds(1) != std::chrono::seconds(0))
-    return complain("--keep: give a time such as 0, 90s, 6h or 7d, of 90d at most"), called_wrongly;
+    return complain("--keep: give a duration of at most 90d, such as 0, 90s, 6h or 7d"),
+           called_wrongly;
   const auto cluster = load(file);
   if (!cluster) return called_wrongly;
   const auto token = load_token(*cluster, file);
@@ -90,7 +92,7 @@ int create_backup(const std::string& file, const archive_arguments& where,
   if (!wish.at.empty()) {
     const auto at_ms = beginning_of(wish.at).value_or(0);
     if (at_ms <= 0 || at_ms >= without_cluster(1)->now_ms())
-      return complain("--at: " + wish.at + " is no time of the past, in UTC"), called_wrongly;
+      return complain("--at: " + wish.at + " is not in the past; times are in UTC"), called_wrongly;
   }
   const auto cluster = load(file);
   if (!cluster) return called_wrongly;
@@ -145,11 +147,11 @@ int verify_backups(const archive_arguments& where) {
   const auto opened = open_archive(where);
   const auto found = backup::verify_archive(*without_cluster(where.jobs), opened.archive);
   if (found.damaged > 0)
-    return complain(fmt::format(
-        "{} of {} files cannot be used. Remove those that are damaged: the next backup writes "
-        "again what the cluster still has",
-        found.damaged, found.files));
-  std::cout << fmt::format("{} backups are whole: {} files, {} of objects\n", found.backups,
+    return complain(
+        fmt::format("{} of {} files cannot be used. Remove the damaged ones, and the next backup "
+                    "rewrites all that the cluster still has",
+                    found.damaged, found.files));
+  std::cout << fmt::format("{} backups are intact: {} files, {} of objects\n", found.backups,
                            found.files, amount(found.bytes));
   return done;
 }
@@ -204,20 +206,24 @@ int plan_pruning(const archive_arguments& where, std::size_t keep) {
 int prune_backups(const archive_arguments& where, std::size_t keep) {
   const auto opened = open_archive(where);
   const auto gone = backup::prune_archive(*without_cluster(where.jobs), opened.archive, keep);
-  std::cout << fmt::format("removed {} backups, and {} files that no other needs\n", gone.backups,
-                           gone.files);
+  std::cout << fmt::format("removed {} backups, and {} files that no other backup needs\n",
+                           gone.backups, gone.files);
   return done;
 }
 
 void add_backup_create(CLI::App& backup, action& chosen) {
   auto* command = backup.add_subcommand(
-      "create", "Copy the cluster as it is now; what the archive has already is not copied again.");
+      "create", "Back up the cluster. Data that the archive already has are not copied again.");
   auto file = file_argument(*command);
   auto where = archive_argument(*command);
   auto wish = std::make_shared<backup_wish>();
-  command->add_option("--at", wish->at, "as it was at this time of UTC, out of its history")
+  command
+      ->add_option("--at", wish->at,
+                   "back up the state at this past time in UTC; needs `backup history`")
       ->transform(CLI::Validator{mistake_in_time, "TIME"});
-  command->add_option("--bucket", wish->buckets, "only this one, and no users; may be repeated")
+  command
+      ->add_option("--bucket", wish->buckets,
+                   "back up only this bucket, without users; may be repeated")
       ->allow_extra_args(false);
   jobs_option(*command, *where);
   command->callback([=, &chosen] { chosen = [=] { return create_backup(*file, *where, *wish); }; });
@@ -228,7 +234,8 @@ void add_backup_history(CLI::App& backup, action& chosen) {
       "history", "Show or set how far into the past the cluster can be backed up.");
   auto file = optional_file(*command);
   auto keep = std::make_shared<std::optional<std::string>>();
-  command->add_option("--keep", *keep, "from now on for so long, as 24h; 0: not at all");
+  command->add_option("--keep", *keep,
+                      "keep changes for this long from now on, such as 24h; 0 keeps none");
   command->callback([=, &chosen] { chosen = [=] { return keep_history(*file, *keep); }; });
 }
 
@@ -251,17 +258,22 @@ void add_backup_keys(CLI::App& backup, action& chosen) {
 }
 
 void add_backup_verify(CLI::App& backup, action& chosen) {
-  auto* command = backup.add_subcommand("verify", "Read and check all that the backups need.");
+  auto* command =
+      backup.add_subcommand("verify", "Read and check every file that the backups need.");
   auto where = archive_argument(*command);
   jobs_option(*command, *where);
   command->callback([=, &chosen] { chosen = [=] { return verify_backups(*where); }; });
 }
 
 void add_backup_prune(CLI::App& backup, action& chosen) {
-  auto* command = backup.add_subcommand("prune", "Remove old backups, and what only they need.");
+  auto* command =
+      backup.add_subcommand("prune", "Remove old backups, and the files that only they need.");
   auto where = archive_argument(*command);
   auto keep = std::make_shared<int>(0);
-  command->add_option("--keep", *keep, "so many whole ones, and of each choice of buckets")
+  command
+      ->add_option(
+          "--keep", *keep,
+          "number of backups to keep, both of the whole cluster and of each set of buckets")
       ->required()
       ->check(CLI::Range(1, 1'000'000));
   auto only_plan = std::make_shared<bool>(false);
@@ -277,7 +289,7 @@ void add_backup_prune(CLI::App& backup, action& chosen) {
 }  // namespace
 
 void add_backup(CLI::App& app, action& chosen) {
-  auto* command = app.add_subcommand("backup", "Take backups, and look after their archive.");
+  auto* command = app.add_subcommand("backup", "Create, list, verify and prune backups.");
   command->require_subcommand(1);
   for (const auto add : {add_backup_create, add_backup_history, add_backup_list, add_backup_keys,
                          add_backup_verify, add_backup_prune})

@@ -42,12 +42,12 @@ int balance(const balance_wish& wish) {
 void add_balance(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
       "balance",
-      "Show how connections are placed: the load of access nodes, what each attempt may meet, "
-      "connections, accepts and refusals, moves; and the balancers.");
+      "Show how connections are balanced. The output has each access node's load, thresholds, "
+      "connections, refusals and moves, and the state of each balancer.");
   auto wish = std::make_shared<balance_wish>();
   auto file = optional_file(*command);
   command->add_flag("--json", wish->as_json, "print one JSON object");
-  command->add_flag("--watch", wish->again, "again every 2 s, in place on a terminal");
+  command->add_flag("--watch", wish->again, "refresh every 2 s");
   command->callback([&chosen, wish, file, command] {
     wish->file = *file;
     if (command->get_subcommands().empty()) chosen = [wish] { return balance(*wish); };

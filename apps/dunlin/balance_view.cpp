@@ -134,11 +134,11 @@ std::string balance_json(const topology::cluster& of, const std::vector<balance_
 }
 
 std::string balance_text(const topology::cluster& of, const std::vector<balance_answer>& answers) {
-  auto text =
-      fmt::format("cluster {}: fleet level {:.3f}{}\n\n", of.options.name, fleet_level(answers),
-                  more_needed(answers) ? "; MORE ACCESS NODES NEEDED: too many clients were "
-                                         "taken by nobody in the last five minutes"
-                                       : "");
+  auto text = fmt::format(
+      "cluster {}: fleet level {:.3f}{}\n\n", of.options.name, fleet_level(answers),
+      more_needed(answers)
+          ? "; MORE ACCESS NODES NEEDED: too many clients were refused in the last five minutes"
+          : "");
   text += access_text(answers) + "\n" + balancers_text(answers);
   for (std::size_t i = 0; i < answers.size() && i < of.nodes.size(); ++i) {
     const auto& answer = answers[i];
@@ -163,7 +163,7 @@ std::string versions_text(const topology::cluster& of, const std::vector<balance
     if (!settings) continue;
     text += fmt::format("{:<12} version {}", of.nodes[i].name, settings->version);
     if (const auto& own = answer.status->admission)
-      text += fmt::format(", level {:.3f} of a fleet at {:.3f}, may meet {}", own->own().level(),
+      text += fmt::format(", level {:.3f} of a fleet at {:.3f}, thresholds {}", own->own().level(),
                           own->fleet_level(), limits_of(*own));
     if (!settings->mistakes.empty())
       text += fmt::format("; cannot use version {}: {}", settings->known, settings->mistakes);

@@ -86,8 +86,8 @@ int set(const cache_words& words) {
   for (const auto& [key, value] : values)
     wish["set"].as_object()[key] = value;
   const auto outcome = tell(to, wish, fmt::format("set: {}", fmt::join(*words.set, " ")));
-  std::cout << fmt::format("until a node starts again: then [cache.{}] of {} rules\n", *words.type,
-                           *words.file);
+  std::cout << fmt::format("this lasts until a node restarts; then [cache.{}] of {} applies\n",
+                           *words.type, *words.file);
   return outcome;
 }
 
@@ -97,11 +97,11 @@ int drop(const cache_words& words) {
   json::object wish{{"drop", true}};
   if (*words.type != "all") {
     if (!to.all->options.caches.contains(*words.type))
-      return called_wrongly_as(fmt::format("'{}' is no type of near caches", *words.type));
+      return called_wrongly_as(fmt::format("'{}' is not a type of near cache", *words.type));
     wish["type"] = *words.type;
   }
   if (!add_service(*words.service, wish)) return called_wrongly;
-  return tell(to, wish, "dropped: the next look asks the leader");
+  return tell(to, wish, "dropped: the next read asks the leader");
 }
 
 int show(const cache_words& words) {
@@ -122,17 +122,18 @@ cache_words words_of(CLI::App& command, bool with_type) {
   command.add_option("TYPE", *words.type, "user, bucket, policy, object or cluster_map")
       ->required();
   command.add_option("--service", *words.service,
-                     "only of this service: s3, management, background; all of them otherwise");
+                     "only this service: s3, management or background (default: all)");
   return words;
 }
 
 }  // namespace
 
 void add_cache(CLI::App& app, action& chosen) {
-  auto* cache = app.add_subcommand("cache", "Show, set and drop near caches while nodes run.");
+  auto* cache =
+      app.add_subcommand("cache", "Show, change or empty the near caches of running nodes.");
   cache->require_subcommand(1);
   auto* setting = cache->add_subcommand(
-      "set", "Set parameters of a type, as in [cache.TYPE] of the file, until nodes start again.");
+      "set", "Set keys of [cache.TYPE]. The change lasts until a node restarts.");
   const auto to_set = words_of(*setting, true);
   setting
       ->add_option("KEY=VALUE", *to_set.set,
@@ -140,11 +141,11 @@ void add_cache(CLI::App& app, action& chosen) {
                    "invalidation_interval")
       ->required();
   setting->callback([&chosen, to_set] { chosen = [to_set] { return set(to_set); }; });
-  auto* dropping =
-      cache->add_subcommand("drop", "Drop what is held of a type, or of all types (TYPE all).");
+  auto* dropping = cache->add_subcommand(
+      "drop", "Empty the caches of one type, or of every type with TYPE all.");
   const auto to_drop = words_of(*dropping, true);
   dropping->callback([&chosen, to_drop] { chosen = [to_drop] { return drop(to_drop); }; });
-  auto* showing = cache->add_subcommand("show", "Show how near caches are set.");
+  auto* showing = cache->add_subcommand("show", "Show the settings of the near caches.");
   const auto to_show = words_of(*showing, false);
   showing->callback([&chosen, to_show] { chosen = [to_show] { return show(to_show); }; });
 }

@@ -63,7 +63,7 @@ std::string parameters_text(const topology::cluster& of,
       for (const auto& one : answer.status->caches)
         text += line_of(of, answer.status->name, one);
   if (text.find('*') != text.npos)
-    text += "* set while the node runs; when it starts again the file rules\n";
+    text += "* changed at run time; the file's value applies again after a restart\n";
   for (std::size_t i = 0; i < answers.size() && i < of.nodes.size(); ++i)
     if (!answers[i].status)
       text += fmt::format("{} does not answer: {}\n", of.nodes[i].name, answers[i].error);

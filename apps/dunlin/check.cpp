@@ -33,7 +33,7 @@ static int check_all(const std::string& file) {
 
 void add_check(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
-      "check", "Tell all mistakes of a topology file, each with its place and mend.");
+      "check", "Check a topology file. Each mistake is shown with its line and a correction.");
   auto file = optional_file(*command);
   command->callback([&chosen, file] { chosen = [file] { return check_all(*file); }; });
 }

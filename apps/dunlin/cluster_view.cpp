@@ -136,7 +136,7 @@ void add_doubts(std::vector<node_view>& nodes, const std::vector<node_answer>& a
 
 std::string doubt_text(const assembly::member_doubt& doubt) {
   auto text = fmt::format("{} for {} s", doubt.state, doubt.since_ms / 1000);
-  if (!doubt.accusers.empty()) text += ", by the word of " + list(doubt.accusers);
+  if (!doubt.accusers.empty()) text += ", reported by " + list(doubt.accusers);
   if (doubt.duty != "in_service") text += "; set to " + doubt.duty;
   return text;
 }
@@ -220,7 +220,8 @@ std::string certificates_text(const cluster_view& view) {
   for (const auto& node : view.nodes)
     if (!node.certificate_ends.empty() && (first.empty() || node.certificate_ends < first))
       first = node.certificate_ends;
-  return first.empty() ? first : fmt::format("the first certificate of a node ends on {}\n", first);
+  return first.empty() ? first
+                       : fmt::format("the first certificate of a node expires on {}\n", first);
 }
 
 json::array array(const std::vector<std::string>& words) {

@@ -36,13 +36,12 @@ static int coherence(const coherence_wish& wish) {
 }
 
 void add_coherence(CLI::App& app, action& chosen) {
-  auto* command = app.add_subcommand("coherence",
-                                     "Show near caches, how stale what they served was, message "
-                                     "queues and what keeps caches right.");
+  auto* command =
+      app.add_subcommand("coherence", "Show cache hits, measured staleness and message queues.");
   auto file = optional_file(*command);
   auto wish = std::make_shared<coherence_wish>();
   command->add_flag("--json", wish->as_json, "print one JSON object");
-  command->add_flag("--watch", wish->watch, "again every 2 s, in place on a terminal");
+  command->add_flag("--watch", wish->watch, "refresh every 2 s");
   command->callback([&chosen, file, wish] {
     chosen = [file, wish] {
       wish->file = *file;

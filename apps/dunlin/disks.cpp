@@ -36,7 +36,7 @@ void add_disks_of(const topology::node& node, const assembly::node_status& said,
                             amount(one.room), one.folder);
     if (one.state == "draining")
       to.under_way.push_back(
-          fmt::format("{}: {} are still to leave {}", node.name, amount(one.bytes), one.folder));
+          fmt::format("{}: {} must still move off {}", node.name, amount(one.bytes), one.folder));
   }
   for (const auto& one : said.warnings)
     if (one.starts_with("disk ")) to.troubles.push_back(node.name + ": " + one);
@@ -82,11 +82,12 @@ int show_disks(const std::string& file, bool watch) {
 }  // namespace
 
 void add_disks(CLI::App& app, action& chosen) {
-  auto* command = app.add_subcommand(
-      "disks", "Show the disks of all storage nodes. Exit code 1 if one is away or stuck.");
+  auto* command = app.add_subcommand("disks",
+                                     "Show the disks of all storage nodes. The exit code is 1 if a "
+                                     "disk is missing or cannot drain.");
   auto file = optional_file(*command);
   auto* watch = command->add_flag("--watch")->description(
-      "return when no disk drains and no copy is missing any more");
+      "wait until no disk is draining and no copy is missing");
   command->callback(
       [=, &chosen] { chosen = [=] { return show_disks(*file, watch->count() > 0); }; });
 }

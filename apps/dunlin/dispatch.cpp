@@ -17,12 +17,12 @@ namespace dunlin::commands {
 int dispatch(int argc, char** argv, node_runner run,
              std::initializer_list<void (*)(CLI::App&, action&)> more) {
   CLI::App app{
-      "Dunlin: an S3-compatible object store of actors.\n"
-      "FILE is a topology file, for example tools/topologies/laptop.toml (docs/topology.md).",
+      "Dunlin is a distributed, S3-compatible object store.\nFILE is a topology file, for example "
+      "tools/topologies/laptop.toml (docs/topology.md).",
       "dunlin"};
   app.set_version_flag("--version", fmt::format("dunlin {}", version()));
   app.require_subcommand(1);
-  app.footer("Exit codes: 0 done, 1 could not be done, 2 called wrongly or FILE has mistakes.");
+  app.footer("Exit codes: 0 success, 1 failure, 2 wrong usage or a mistake in FILE.");
   action chosen;
   add_up(app, chosen);
   add_down(app, chosen);

@@ -40,8 +40,9 @@ int down(const std::string& file) {
 }  // namespace
 
 void add_down(CLI::App& app, action& chosen) {
-  auto* command =
-      app.add_subcommand("down", "Stop what `up` started: drain, wait up to 15 s, then kill.");
+  auto* command = app.add_subcommand(
+      "down",
+      "Stop the nodes that `up` started. A node that has not drained within 15 s is killed.");
   auto file = optional_file(*command);
   command->callback([&chosen, file] { chosen = [file] { return for_each_region(*file, down); }; });
 }

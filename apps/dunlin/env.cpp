@@ -30,7 +30,7 @@ static int env(const std::string& file) {
 void add_env(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
       "env",
-      "Print the shell line that points S3 clients at the cluster: eval \"$(dunlin env FILE)\".");
+      "Print environment variables for S3 clients. Use them with eval \"$(dunlin env FILE)\".");
   auto file = optional_file(*command);
   command->callback([&chosen, file] { chosen = [file] { return env(home_file(*file)); }; });
 }

@@ -63,7 +63,8 @@ int explain_request(std::vector<std::string> words) {
   auto id = names_object ? make_request(*world, first, words.back().substr(4)) : first;
   if (id.empty())
     return complain(
-        "no S3 door gives the whole answer; is the cluster up, and the object below 256 MiB?");
+        "no S3 endpoint gave a complete answer; check that the cluster is up and the object is "
+        "below 256 MiB");
   std::ranges::transform(id, id.begin(), [](unsigned char c) { return std::toupper(c); });
   worlds::director director{*world, 0, {}};
   std::optional<bool> found;
@@ -81,8 +82,8 @@ int explain_request(std::vector<std::string> words) {
 }  // namespace
 
 void add_explain(CLI::App& app, action& chosen) {
-  auto* command = app.add_subcommand(
-      "explain", "Show the hops of one request over nodes, caches and attempts, with their times.");
+  auto* command =
+      app.add_subcommand("explain", "Trace one request through nodes, caches and attempts.");
   auto words = std::make_shared<std::vector<std::string>>();
   command->add_option("FILE", *words, std::string(explain_forms))->required();
   command->callback([&chosen, words] { chosen = [words] { return explain_request(*words); }; });

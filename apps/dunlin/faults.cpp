@@ -32,26 +32,25 @@ static int faults(const std::string& file, const std::string& node, std::optiona
     else
       outcome = complain(fmt::format("{}: {}", asked->nodes[i].name, answers[i].error));
   }
-  if (loss) std::cout << "until the node ends: then [faults] of the file rules\n";
+  if (loss) std::cout << "this lasts until the node restarts; then [faults] of the file applies\n";
   return outcome;
 }
 
 void add_faults(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
-      "faults", "Show or set what nodes lose on purpose, to see what loss does.");
+      "faults", "Make nodes lose cache updates on purpose, or show how many they lose.");
   auto file = optional_file(*command);
   auto node = node_option(*command);
   auto loss = std::make_shared<std::optional<double>>();
   command
       ->add_option("--cache-update-loss", *loss,
-                   "lose this fraction of the batches from queues and of the acknowledgements to "
-                   "them: 0 or more, less than 1")
+                   "fraction of update batches and acknowledgements to lose, from 0 to below 1")
       ->check([](const std::string& text) {
         char* end = nullptr;
         const auto value = std::strtod(text.c_str(), &end);
         return !text.empty() && *end == 0 && value >= 0 && value < 1
                    ? std::string()
-                   : fmt::format("'{}' is no fraction: give 0 or more, and less than 1", text);
+                   : fmt::format("'{}' is not a fraction: give 0 or more, and less than 1", text);
       });
   command->callback([&chosen, file, node, loss] {
     chosen = [file, node, loss] { return faults(*file, *node, *loss); };

@@ -27,16 +27,15 @@ static int init(const std::string& file, bool found) {
 }
 
 void add_init(CLI::App& app, action& chosen) {
-  auto* command =
-      app.add_subcommand("init",
-                         "Make the cluster's CA, a TLS bundle per node, the root S3 "
-                         "keys, the admin token and, for a new cluster, a sealing key, where they "
-                         "are missing. `up` does it itself.");
+  auto* command = app.add_subcommand(
+      "init",
+      "Create the cluster's keys and certificates where they are missing. These are the CA, a TLS "
+      "bundle for each node, the root S3 keys, the admin token and, for a new cluster, a sealing "
+      "key. `up` does this automatically.");
   auto file = optional_file(*command);
   auto found = std::make_shared<bool>(false);
-  command->add_flag(
-      "--found", *found,
-      "let empty disks found the cluster anew; where there is data it stays and rules");
+  command->add_flag("--found", *found,
+                    "allow nodes with empty folders to found the cluster; existing data are kept");
   command->callback(
       [&chosen, file, found] { chosen = [file, found] { return init(*file, *found); }; });
 }

@@ -144,11 +144,10 @@ std::string bind_error(const topology::endpoint& where) {
   std::string error;
   // Two sockets with SO_REUSEADDR may bind alike; only listening tells a taken port.
   if (::bind(socket, found->ai_addr, found->ai_addrlen) != 0 || ::listen(socket, 1) != 0)
-    error = errno == EADDRINUSE ? "another process listens there"
-            : errno == EADDRNOTAVAIL
-                ? "it is not an address of this machine; over many machines, run "
-                  "`dunlin node FILE NAME` on each"
-                : std::strerror(errno);
+    error = errno == EADDRINUSE      ? "another process listens there"
+            : errno == EADDRNOTAVAIL ? "it is not an address of this machine; for a cluster on "
+                                       "several machines, run `dunlin node FILE NAME` on each"
+                                     : std::strerror(errno);
   ::close(socket);
   return error;
 }

@@ -208,7 +208,7 @@ int put_object(const light_words& words) {
   const auto size = std::filesystem::file_size(words.file, wrong);
   const open_file from{wrong ? nullptr : std::fopen(words.file.c_str(), "rb"), std::fclose};
   if (wrong)
-    return complain(fmt::format("{} is no file with a size: {}", words.file, wrong.message()));
+    return complain(fmt::format("cannot read the size of {}: {}", words.file, wrong.message()));
   if (!from) throw file_trouble("read", words.file);
   const auto plan =
       net.ask_proxy_for_json({"POST", fmt::format("/v1/writes{}?size={}", path, size)});
@@ -252,19 +252,20 @@ void add_light_client(CLI::App& app, action& chosen) {
     auto* command = app.add_subcommand(name, what);
     command
         ->add_option("--proxy", words->proxies,
-                     "sockets or URLs of `dunlin proxy`, with commas between")
+                     "sockets or URLs of `dunlin proxy`, separated by commas")
         ->envname("DUNLIN_PROXY");
     command->callback([&chosen, words, run] { chosen = [words, run] { return run(*words); }; });
     return command;
   };
-  auto* get = add("get", "Read an object from its storage nodes, by way of a proxy.", get_object);
+  auto* get = add("get", "Download an object directly from storage nodes, using a metadata proxy.",
+                  get_object);
   get->add_option("OBJECT", words->name, "BUCKET/KEY")->required();
-  get->add_option("TO", words->file, "a file; stdout otherwise");
+  get->add_option("TO", words->file, "file to write (default: standard output)");
   auto* put =
-      add("put", "Write a file to storage nodes as an object, by way of a proxy.", put_object);
+      add("put", "Upload a file directly to storage nodes, using a metadata proxy.", put_object);
   put->add_option("FROM", words->file, "a file")->required();
   put->add_option("OBJECT", words->name, "BUCKET/KEY")->required();
-  add("ls", "List objects, by way of a proxy.", list_objects)
+  add("ls", "List objects, using a metadata proxy.", list_objects)
       ->add_option("WHERE", words->name, "BUCKET or BUCKET/PREFIX")
       ->required();
 }

@@ -26,10 +26,7 @@ std::shared_ptr<std::string> file_argument(CLI::App& subcommand) {
 
 std::shared_ptr<std::string> optional_file(CLI::App& subcommand) {
   auto file = std::make_shared<std::string>(own_cluster_file());
-  subcommand.add_option("FILE", *file,
-                        "topology file of the cluster; without it: the cluster that `dunlin up` "
-                        "makes on this machine, " +
-                            *file);
+  subcommand.add_option("FILE", *file, "topology file of the cluster; default: " + *file);
   return file;
 }
 
@@ -37,7 +34,7 @@ std::optional<topology::cluster> load(const std::string& file) {
   std::error_code error;
   if (file == own_cluster_file() && !std::filesystem::exists(file, error)) {
     complain(
-        "no FILE is named, and there is no own cluster of yours on this machine yet; make one: "
+        "no FILE was given, and you have no default cluster on this machine yet; create one: "
         "dunlin up --detach");
     return {};
   }
@@ -91,15 +88,15 @@ bool fits_data(const topology::cluster& of, const node_id& only) {
   for (const auto& sentence : told)
     std::cerr << of.file << ": " << sentence << "\n";
   complain(
-      "the file does not fit the data that is stored, and nothing was started. What may change: "
-      "addresses, racks, settings and new nodes; a node that holds data leaves while the cluster "
-      "runs");
+      "the file does not fit the data that is stored, and nothing was started. You may change "
+      "addresses, racks and settings, and add nodes. To remove a node that holds data, run `dunlin "
+      "node remove` while the cluster runs");
   return false;
 }
 
 std::shared_ptr<std::string> node_option(CLI::App& subcommand) {
   auto name = std::make_shared<std::string>();
-  subcommand.add_option("--node", *name, "only this node; all of them otherwise");
+  subcommand.add_option("--node", *name, "only this node (default: all)");
   return name;
 }
 

@@ -51,7 +51,7 @@ std::string members_text(const v1::Members& all) {
     std::ranges::replace_if(
         address, [](unsigned char c) { return c < ' ' || c == 0x7f; }, '?');
     if (!one.accusers().empty())
-      address += fmt::format(" (by the word of {})", fmt::join(one.accusers(), ", "));
+      address += fmt::format(" (reported by {})", fmt::join(one.accusers(), ", "));
     text += fmt::format(line, one.group(), one.id(), one.state(),
                         fmt::format("{} s", one.since_ms() / 1000), one.duty(), address);
   }
@@ -77,9 +77,8 @@ void add_member_list(CLI::App& members, action& chosen) {
   auto node = node_option(*command);
   auto group = std::make_shared<std::string>();
   auto as_json = std::make_shared<bool>(false);
-  command->get_option("--node")->description(
-      "whose daemon is asked; the first that answers otherwise");
-  command->add_option("--group", *group, "only this one")->check(plain_word());
+  command->get_option("--node")->description("ask this node (default: the first that answers)");
+  command->add_option("--group", *group, "only this group")->check(plain_word());
   command->add_flag("--json", *as_json, "print one JSON object");
   const auto show = [group, as_json](const daemons& at) {
     v1::Members all;
@@ -92,9 +91,10 @@ void add_member_list(CLI::App& members, action& chosen) {
 }
 
 void add_member_duty(CLI::App& members, action& chosen) {
-  auto* command = members.add_subcommand(
-      "set",
-      "Say what people want of a member. It is shown beside its state, and changes nothing else.");
+  auto* command =
+      members.add_subcommand("set",
+                             "Mark a member as in service, draining or in maintenance. The mark is "
+                             "shown beside its state, and has no other effect.");
   auto file = file_argument(*command);
   auto member = std::make_shared<std::string>(), duty = std::make_shared<std::string>();
   command->add_option("MEMBER", *member, "a node, or GROUP/ID")->required();
@@ -151,7 +151,8 @@ int keep_registered(const daemons& at, const registration& what) {
 }  // namespace
 
 void add_members(CLI::App& app, action& chosen) {
-  auto* members = app.add_subcommand("members", "Ask the discovery daemons (docs/discovery.md).");
+  auto* members = app.add_subcommand(
+      "members", "List nodes and registered applications. See docs/discovery.md.");
   members->require_subcommand(1);
   add_member_list(*members, chosen);
   add_member_duty(*members, chosen);
@@ -159,18 +160,25 @@ void add_members(CLI::App& app, action& chosen) {
 }
 
 void add_register(CLI::App& app, action& chosen) {
-  auto* command = app.add_subcommand(
-      "register", "Keep an instance of an application registered in a group, until this is ended.");
+  auto* command = app.add_subcommand("register",
+                                     "Register an application instance in a group. The command "
+                                     "renews the registration until you stop it.");
   auto file = file_argument(*command);
   auto what = std::make_shared<registration>();
-  command->add_option("GROUP", what->group, "the function it performs")
+  command->add_option("GROUP", what->group, "group that the instance joins")
       ->required()
       ->check(plain_word());
-  command->add_option("ID", what->id, "its name in the group")->required()->check(plain_word());
-  command->add_option("ADDRESS", what->address, "where others find it")->required();
-  command->add_option("--ttl", what->ttl, "unrenewed so long it is suspected, twice as long failed")
+  command->add_option("ID", what->id, "name of the instance in the group")
+      ->required()
+      ->check(plain_word());
+  command->add_option("ADDRESS", what->address, "address at which others reach the instance")
+      ->required();
+  command
+      ->add_option("--ttl", what->ttl,
+                   "without renewal, the instance is suspect after this time and failed after "
+                   "twice this time")
       ->capture_default_str();
-  command->add_flag("--once", what->once, "register or renew, and return");
+  command->add_flag("--once", what->once, "register or renew once, and exit");
   command->callback([=, &chosen] {
     chosen = [=] {
       return with_daemons(*file, {}, [&](const daemons& at) { return keep_registered(at, *what); });

@@ -46,7 +46,7 @@ int give_order(const steward_line& to, const order_words& said) {
   if (said.action == v1::LayoutOrder::REPLACE) {
     const auto* successor = to.of.find(said.successor);
     if (successor == nullptr) {
-      complain(fmt::format("write node '{}' into {} first", said.successor, to.of.file));
+      complain(fmt::format("add node '{}' to {} first", said.successor, to.of.file));
       return called_wrongly;
     }
     *order.add_members() = assembly::to_member(*successor);
@@ -68,8 +68,9 @@ order_command add_order(CLI::App& under, action& chosen, v1::LayoutOrder::Action
   auto words = std::make_shared<order_words>();
   words->action = what;
   auto* plan = command->add_flag("--plan", words->only_plan, "only show what would move");
-  command->add_option("--expect", words->expected, "carry out the plan of this name, and no other");
-  command->add_flag("--watch", words->watch, "return when nothing moves any more")->excludes(plan);
+  command->add_option("--expect", words->expected,
+                      "fail unless the plan has this id, which --plan prints");
+  command->add_flag("--watch", words->watch, "wait until all data have moved")->excludes(plan);
   command->callback([=, &chosen] {
     chosen = [=] {
       return with_steward(*file, [&](const steward_line& to) { return give_order(to, *words); });
@@ -98,21 +99,24 @@ void add_node_orders(CLI::App& node, action& chosen) {
       "Move a node's partitions and copies to the others. It stays in the cluster.");
   add(v1::LayoutOrder::RESUME, "resume", "Let a drained or leaving node hold data again.");
   const auto remove = add(v1::LayoutOrder::REMOVE, "remove",
-                          "Drain a node and take it out of the cluster. It need not run.");
+                          "Drain a node and remove it from the cluster. The node may be down.");
   const auto replace =
       add(v1::LayoutOrder::REPLACE, "replace", "Remove a node, and let another take its place.");
-  replace.command->add_option("NEW", replace.words->successor, "a node of FILE")->required();
+  replace.command
+      ->add_option("NEW", replace.words->successor, "name of the new node, which must be in FILE")
+      ->required();
   for (const auto& one : {remove, replace})
     one.command->add_flag("--force", one.words->force,
-                          "give up pages that only nodes that do not answer may have");
+                          "accept the loss of pages that exist only on unreachable nodes");
 }
 
 void add_partition(CLI::App& app, action& chosen) {
-  auto* partition = app.add_subcommand("partition", "Change which partition has which keys.");
+  auto* partition = app.add_subcommand("partition", "Split or merge metadata partitions.");
   partition->require_subcommand(1);
   const auto split = add_order(*partition, chosen, v1::LayoutOrder::SPLIT, "split",
-                               "Give half of its keys to a new partition.");
-  auto* id = split.command->add_option("ID", split.words->partition, "as dunlin status shows it");
+                               "Move half of a partition's keys to a new partition.");
+  auto* id = split.command->add_option("ID", split.words->partition,
+                                       "partition number, which `dunlin status` shows");
   auto* cut = split.command->add_option(
       "--at", split.words->cut, "instead of ID: the new partition begins at this BUCKET/KEY");
   cut->excludes(id)->check([](const std::string& text) {
@@ -122,19 +126,22 @@ void add_partition(CLI::App& app, action& chosen) {
   split.command->parse_complete_callback([id, cut] {
     if (id->count() + cut->count() == 0) throw CLI::RequiredError{"ID or --at"};
   });
-  const auto merge = add_order(*partition, chosen, v1::LayoutOrder::MERGE, "merge",
-                               "Give all its keys to a neighbour, and end it.");
-  merge.command->add_option("ID", merge.words->partition, "as dunlin status shows it")->required();
+  const auto merge =
+      add_order(*partition, chosen, v1::LayoutOrder::MERGE, "merge",
+                "Move all keys of a partition to its neighbour, and remove the partition.");
+  merge.command
+      ->add_option("ID", merge.words->partition, "partition number, which `dunlin status` shows")
+      ->required();
 }
 
 void add_moves(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
-      "moves", "Show what each node holds, what is on its way, and which copies are missing.");
+      "moves", "Show each node's data, the data that are moving, and missing copies.");
   auto file = optional_file(*command);
   auto* as_json = command->add_flag("--json")->description("print one JSON object");
-  auto* watch = command->add_flag("--watch")->description("return when nothing moves any more");
+  auto* watch = command->add_flag("--watch")->description("wait until all data have moved");
   auto* call_off =
-      command->add_flag("--abort")->description("what has not moved yet stays where it is");
+      command->add_flag("--abort")->description("cancel the moves that have not happened yet");
   as_json->excludes(watch)->excludes(call_off);
   const auto run = [=](const steward_line& to) {
     order_words said;

@@ -33,7 +33,7 @@ std::string missing_copies(const v1::LayoutReport& report) {
   const auto all = report.bytes_by_copies_size() - 1;
   for (int copies = 0; copies < all; ++copies)
     if (report.bytes_by_copies(copies) > 0)
-      text += fmt::format("{} with {} of {} copies in reach\n",
+      text += fmt::format("{} with {} of {} copies reachable\n",
                           amount(report.bytes_by_copies(copies)), copies, all);
   return text;
 }
@@ -57,7 +57,8 @@ std::string progress_line(const v1::LayoutReport& report) {
         report.sets_to_move(), report.partitions_to_move(), amount(report.bytes_to_move()),
         backup::time_left(std::chrono::seconds(report.seconds()))));
   if (!report.handover().empty()) parts.push_back(report.handover());
-  if (parts.empty()) return is_moving(report) ? "a node waits to be let go\n" : "nothing moves\n";
+  if (parts.empty())
+    return is_moving(report) ? "a node is about to finish draining\n" : "nothing moves\n";
   return fmt::format("{}\n", fmt::join(parts, "; "));
 }
 

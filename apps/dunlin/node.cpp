@@ -31,7 +31,7 @@ int node(const std::string& file, const node_id& name, const node_runner& run) {
   const auto may = raise_open_files(), wants = open_files_of(*cluster, *cluster->find(name));
   if (may < wants)
     complain(
-        fmt::format("node {} may open {} files and wants {}: raise the hard limit (ulimit -n, "
+        fmt::format("node {} may open {} files but needs {}: raise the hard limit (ulimit -n, "
                     "LimitNOFILE of systemd)",
                     name, may, wants));
   return run(*cluster, name);
@@ -48,7 +48,7 @@ int stop(const std::string& file, const node_id& name) {
   auto alive = running_processes(*cluster);
   if (alive.empty() || alive.front().what != "supervisor")
     return complain(
-        fmt::format("no `dunlin up` looks after node {} on this machine: stop it as it was "
+        fmt::format("no `dunlin up` supervises node {} on this machine: stop it the way it was "
                     "started, for example: systemctl stop dunlin@{}",
                     name, name));
   if (!mark_stopped(*cluster, name))
@@ -56,7 +56,7 @@ int stop(const std::string& file, const node_id& name) {
   std::erase_if(alive, [&](const auto& one) { return one.what != "node " + name; });
   if (!end_processes(std::move(alive)).empty())
     return complain(fmt::format("node {} cannot be killed", name));
-  std::cout << fmt::format("node {} is stopped, and stays so until: dunlin up {}\n", name, file);
+  std::cout << fmt::format("node {} is stopped; to start it again: dunlin up {}\n", name, file);
   return done;
 }
 
@@ -68,9 +68,9 @@ std::shared_ptr<std::string> name_argument(CLI::App& command) {
 
 /// `dunlin node stop`: an operator ends one node of many.
 void add_stop(CLI::App& node, action& chosen) {
-  auto* command = node.add_subcommand("stop",
-                                      "Drain and end a node that `dunlin up` keeps running on "
-                                      "this machine; it stays stopped until the next `up`.");
+  auto* command = node.add_subcommand(
+      "stop",
+      "Drain and stop a node that `dunlin up` supervises. It stays stopped until the next `up`.");
   auto file = file_argument(*command);
   auto name = name_argument(*command);
   command->callback(
@@ -81,8 +81,8 @@ void add_stop(CLI::App& node, action& chosen) {
 
 void add_node(CLI::App& app, action& chosen, node_runner run) {
   auto* command = app.add_subcommand("node",
-                                     "Run one node in the foreground, for clusters over many "
-                                     "machines. SIGTERM drains and ends it.");
+                                     "Run, stop, drain, remove or replace one node. Without a "
+                                     "subcommand, the node runs in the foreground until SIGTERM.");
   auto file = file_argument(*command);
   auto name = name_argument(*command);
   // Both are required all the same: CLI11 would take "stop" for a required FILE.

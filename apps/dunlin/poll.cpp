@@ -23,7 +23,8 @@ using parser = result<Status> (*)(std::string_view json);
 /// Why a node did not do what it was asked for.
 std::string reason_of(const http::answer& said) {
   if (said.status == 401)
-    return "it refuses our admin token: does this folder belong to that cluster?";
+    return "it refuses our admin token: check DUNLIN_TOKEN, and that the admin-token file belongs "
+           "to this cluster";
   boost::system::error_code error;
   const auto body = boost::json::parse(said.body, error);
   const auto* why = body.is_object() ? body.as_object().if_contains("error") : nullptr;
@@ -39,7 +40,7 @@ answer_of<Status> ask(const topology::node& node, const http::call& call, parser
   if (!answer) return {{}, std::string(to_string(answer.error()))};
   if (answer->status != 200) return {{}, reason_of(*answer), answer->status};
   auto status = parse(answer->body);
-  if (!status) return {{}, "its answer is no status: is something else listening there?"};
+  if (!status) return {{}, "its answer is not a Dunlin status: is something else listening there?"};
   if (status->name != node.name) return {{}, fmt::format("node '{}' answers there", status->name)};
   return {std::move(*status), {}};
 }
@@ -78,7 +79,8 @@ std::vector<node_answer> ask_nodes(const topology::cluster& of, const std::strin
     if (std::filesystem::exists(stopped_file(of, of.nodes[i].name), error))
       answers[i].error = "stopped by `dunlin node stop`; `dunlin up` starts it again";
     else if (read_hold(held_file(of, of.nodes[i].name)))
-      answers[i].error = "held down by `dunlin shell` or `dunlin run`, until that heals it or ends";
+      answers[i].error =
+          "held down by `dunlin shell` or `dunlin run`, until that command heals it or exits";
     else if (const auto expired = assembly::expiry_of_bundle(of, of.nodes[i].name);
              !expired.empty())
       answers[i].error += "; " + expired;
@@ -125,7 +127,7 @@ quota_answer ask_quota(const topology::cluster& of, const std::string& token,
   for (const auto& node : of.nodes) {
     last = ask<assembly::quota_status>(node, call, assembly::parse_quota_status);
     if (last.status || last.refused == 404 || last.refused == 501) break;
-    last.error = fmt::format("no node does it; {}: {}", node.name,
+    last.error = fmt::format("no node accepted the request; {}: {}", node.name,
                              last.refused == 405 ? "its release has no quotas" : last.error);
   }
   return last;
@@ -165,7 +167,7 @@ std::string ask_any(const topology::cluster& of, const http::call& call,
     if (answer->status != 200) return reason_of(*answer);
     boost::system::error_code error;
     assembly::read_object(boost::json::parse(answer->body, error), into);
-    return error ? "the answer is no JSON: is something else listening there?" : "";
+    return error ? "the answer is not JSON: is something else listening there?" : "";
   }
   return last;
 }

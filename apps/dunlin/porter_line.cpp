@@ -51,7 +51,8 @@ public:
       if (v1::PorterAnswer answer; said.status == 200 && answer.ParseFromString(said.body))
         return answer;
       if (said.status == 401 || said.status == 403)
-        throw std::runtime_error{"the cluster refuses the token: backups need that of admin-token"};
+        throw std::runtime_error{
+            "the cluster refuses the token: backups need the token in the file admin-token"};
       current_.compare_exchange_strong(at, (at + 1) % urls_.size());
     }
     return ec::unavailable;
@@ -67,7 +68,8 @@ public:
   backup::progress* meter() override { return shows_progress_ ? &progress_ : nullptr; }
   std::size_t jobs() const override { return jobs_; }
   void heed() override {
-    if (is_interrupted) throw std::runtime_error{"broken off; the same command goes on from here"};
+    if (is_interrupted)
+      throw std::runtime_error{"interrupted; run the same command again to continue"};
   }
 
 private:

@@ -40,7 +40,8 @@ std::string complete(proxy_words& words) {
     if (url->secure != options.entrance.secure) return "--endpoint mixes http and https";
   }
   if (options.access_key.empty() || options.secret.empty())
-    return "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY: its clients may do what that user may";
+    return "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; the proxy's clients get the rights of "
+           "that user";
   if (options.object_life > object_life_max) return "--object-life is 5m at most: tickets expire";
   if (listen.empty()) return doors.socket.empty() ? "give --socket, --listen, or both" : "";
   doors.listen = topology::parse_endpoint(listen);
@@ -48,7 +49,8 @@ std::string complete(proxy_words& words) {
   if (!doors.listen->loopback() && doors.certificate.empty())
     return listen + " would be open to the network without TLS: give --certificate and --key";
   if (doors.token.size() < proxy_token_bytes_min)
-    return "--listen needs DUNLIN_PROXY_TOKEN, of 16 characters or more, which its clients show";
+    return "--listen needs DUNLIN_PROXY_TOKEN, a secret of at least 16 characters that clients "
+           "must send";
   return {};
 }
 
@@ -69,33 +71,34 @@ void add_life(CLI::App& command, const std::string& name, std::chrono::milliseco
     into = *span;
   };
   command.add_option_function<std::string>(
-      name, read, fmt::format("how long {} is believed; {}", of, topology::show_duration(into)));
+      name, read,
+      fmt::format("how long the proxy caches {} (default {})", of, topology::show_duration(into)));
 }
 
 }  // namespace
 
 void add_proxy(CLI::App& app, action& chosen) {
-  auto* command = app.add_subcommand(
-      "proxy",
-      "Run a metadata proxy in the foreground, as the user whose keys are in the environment "
-      "(docs/proxy.md).");
+  auto* command = app.add_subcommand("proxy",
+                                     "Run a metadata proxy in the foreground. It acts as the user "
+                                     "whose keys are in the environment (docs/proxy.md).");
   auto words = std::make_shared<proxy_words>();
   words->options.region = "us-east-1";
-  command->add_option("--socket", words->doors.socket, "path of a UNIX socket, for this host");
-  command->add_option("--listen", words->listen, "HOST:PORT, for several hosts");
+  command->add_option("--socket", words->doors.socket,
+                      "path of a UNIX socket, for clients on this host");
+  command->add_option("--listen", words->listen, "HOST:PORT, for clients on other hosts");
   auto* shown =
       command->add_option("--certificate", words->doors.certificate, "PEM file, for --listen");
   auto* key = command->add_option("--key", words->doors.key, "PEM file")->needs(shown);
   shown->needs(key);
   command
       ->add_option("--endpoint", words->endpoint,
-                   "S3 of any region; several of one region with commas")
+                   "S3 URL of any region; separate several URLs of one region by commas")
       ->envname("AWS_ENDPOINT_URL");
-  command->add_option("--region", words->options.region, "of that endpoint")
+  command->add_option("--region", words->options.region, "region of the endpoint")
       ->envname("AWS_DEFAULT_REGION");
   add_life(*command, "--map-life", words->options.map_life, "the map of regions");
   add_life(*command, "--bucket-life", words->options.bucket_life, "a bucket's place");
-  add_life(*command, "--object-life", words->options.object_life, "an object's place");
+  add_life(*command, "--object-life", words->options.object_life, "an object's location");
   command->callback([&chosen, words] { chosen = [words] { return serve_as_proxy(*words); }; });
 }
 

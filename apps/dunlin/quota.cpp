@@ -30,7 +30,8 @@ std::string quota_text(const assembly::quota_status& status) {
                       most.has_bytes() ? amount(most.bytes()) : "none");
   text += fmt::format(line, "objects", quota.objects(),
                       most.has_objects() ? std::to_string(most.objects()) : "none");
-  if (quota.has_uncounted()) text += "not all is counted yet: `dunlin admin quota set` goes on\n";
+  if (quota.has_uncounted())
+    text += "the count is incomplete: run `dunlin admin quota set` again to finish it\n";
   return text;
 }
 
@@ -76,23 +77,24 @@ void take_limits(CLI::App& command, const std::shared_ptr<quota_words>& words) {
       throw CLI::ValidationError("--objects", "write a whole number, 0 or more");
     words->wish.limits.set_objects(count);
   };
-  command.add_option_function<std::string>("--bytes", bytes,
-                                           "of all versions and unfinished uploads, such as 20GiB");
-  command.add_option_function<std::string>("--objects", objects, "each version counts as one");
+  command.add_option_function<std::string>(
+      "--bytes", bytes, "limit on the size of all versions and unfinished uploads, such as 20GiB");
+  command.add_option_function<std::string>(
+      "--objects", objects, "limit on the number of objects; each version counts as one");
 }
 
 }  // namespace
 
 void add_quota(CLI::App& admin, action& chosen) {
   using enum assembly::quota_action;
-  auto* quota = admin.add_subcommand("quota", "How much a bucket may hold (docs/s3.md).");
+  auto* quota = admin.add_subcommand("quota", "Limit how much a bucket may hold (docs/s3.md).");
   quota->require_subcommand(1);
-  take_quota_words(*quota->add_subcommand("show", "Show its limits, and what it holds."), show,
+  take_quota_words(*quota->add_subcommand("show", "Show a bucket's limits and usage."), show,
                    chosen);
   auto* setting = quota->add_subcommand(
-      "set", "Set limits, and count what it holds; a limit that is not given stays.");
+      "set", "Set a bucket's limits and count its usage. A limit that you omit is unchanged.");
   take_limits(*setting, take_quota_words(*setting, set, chosen));
-  take_quota_words(*quota->add_subcommand("reset", "Take its limits away."), reset, chosen);
+  take_quota_words(*quota->add_subcommand("reset", "Remove a bucket's limits."), reset, chosen);
 }
 
 }  // namespace dunlin::commands

@@ -19,8 +19,7 @@ static int print_reading_token(const std::string& file) {
 
 void add_reading_token(CLI::App& admin, action& chosen) {
   auto* command = admin.add_subcommand(
-      "reading-token",
-      "Print the token that only reads: for Prometheus, or as DUNLIN_TOKEN for these commands.");
+      "reading-token", "Print the read-only token, for Prometheus or for DUNLIN_TOKEN.");
   auto file = optional_file(*command);
   command->callback([&chosen, file] { chosen = [file] { return print_reading_token(*file); }; });
 }

@@ -71,7 +71,7 @@ int carry_out_recovery(const topology::cluster& of, const std::string& token,
   if (!left.refusal().empty()) return complain(left.refusal());
   show_recovery(left);
   if (!left.partitions().empty())
-    return complain("not every partition has a leader; the same command goes on from here");
+    return complain("not every partition has a leader; run the same command again to continue");
   std::cout << "Every partition has a leader. `dunlin status` says ok when all data are copied.\n";
   return done;
 }
@@ -109,10 +109,10 @@ int recover(const std::string& file, recover_flags flags) {
 }  // namespace
 
 void add_recover(CLI::App& app, action& chosen) {
-  auto* command = app.add_subcommand(
-      "recover",
-      "Last resort: continue from the surviving replicas of partitions that have lost a majority. "
-      "It may lose acknowledged writes.");
+  auto* command =
+      app.add_subcommand("recover",
+                         "Recover partitions that have lost a majority of their replicas. This is "
+                         "a last resort, and may lose acknowledged writes.");
   auto file = file_argument(*command);
   auto flags = std::make_shared<recover_flags>();
   auto* plan = command->add_flag("--plan", flags->only_plan, "show what would be done, and stop");

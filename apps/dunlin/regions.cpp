@@ -39,7 +39,7 @@ v1::RegionOrder order_of(std::string action, std::string region = {}, std::strin
 v1::RegionReport give_order(const topology::cluster& to, const v1::RegionOrder& order) {
   v1::RegionReport report;
   const auto token = load_token(to, to.file);
-  if (!token) return report.set_refusal("nothing was asked"), report;
+  if (!token) return report.set_refusal("the request was not sent"), report;
   http::call call{"GET", "/region", *token};
   if (order.action() != "list")
     call = {"POST", "/region", *token, boost::json::serialize(assembly::to_object(order))};
@@ -57,7 +57,8 @@ v1::RegionReport join_with(const topology::cluster& guest, const std::string& to
     report = give_order(guest, order_of("list"));
     if (monotonic_now() > deadline)
       report.set_refusal(
-          "it has joined, and still exchanges names with the home: see dunlin status");
+          "the cluster has joined, and is still copying names from the home region: see dunlin "
+          "status");
   }
   if (report.refusal().empty()) std::this_thread::sleep_for(look_time);
   return report;
@@ -203,7 +204,7 @@ int up_all_regions(const std::vector<std::string>& files, bool detach, bool no_r
   if (regions.empty()) return called_wrongly;
   auto code = start_each(regions, no_restart, wait_s);
   if (code == done) code = join_all(regions);
-  if (code != done) complain("regions that have started go on running, until `dunlin down`");
+  if (code != done) complain("the regions that have started keep running until `dunlin down`");
   if (code != done || detach) return code;
   await_ending();
   int worst = done;
@@ -213,7 +214,8 @@ int up_all_regions(const std::vector<std::string>& files, bool detach, bool no_r
 }
 
 void add_region(CLI::App& app, action& chosen) {
-  auto* region = app.add_subcommand("region", "Make clusters one store (docs/regions.md).");
+  auto* region = app.add_subcommand(
+      "region", "Join clusters into one store with several regions. See docs/regions.md.");
   region->require_subcommand(1);
   const auto add = [&](const std::string& name, const std::string& what, const auto& more) {
     auto* command = region->add_subcommand(name, what);
@@ -228,15 +230,26 @@ void add_region(CLI::App& app, action& chosen) {
     command.add_option("REGION", words.region, "s3.region of the other cluster")->required();
   };
   add("list", "Show the regions as this cluster knows them.", nothing);
-  add("invite", "At the home: print a token with which one cluster can join, within a day.", named);
-  add("join", "Join the home that has made the token. Names that both have are listed first.",
+  add("invite",
+      "Print a token that lets one cluster join within a day. Run this in the home region.", named);
+  add("join",
+      "Join the home region that created the token. The command fails and lists the names that "
+      "both clusters use, if there are any.",
       [](CLI::App& command, region_words& words) {
-        command.add_option("TOKEN", words.token, "of `dunlin region invite`; -: from stdin")
+        command
+            .add_option("TOKEN", words.token,
+                        "token from `dunlin region invite`, or - to read it from standard input")
             ->required();
-        command.add_flag("--check", words.only_check, "only list those names");
+        command.add_flag("--check", words.only_check,
+                         "only check for names that both clusters use");
       });
-  add("revoke", "At the home: no region answers that one any more. Its names stay taken.", named);
-  add("leave", "Stand alone again, with the own buckets and the users as last known.", nothing);
+  add("revoke",
+      "Make all regions refuse one region. Its bucket names stay reserved. Run this in the home "
+      "region.",
+      named);
+  add("leave",
+      "Leave the other regions. The cluster keeps its own buckets and its last copy of the users.",
+      nothing);
 }
 
 }  // namespace dunlin::commands

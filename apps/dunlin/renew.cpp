@@ -53,26 +53,28 @@ public:
     const auto some = narrowed(of_, wish_.node);
     if (!some) return called_wrongly;
     if (crypto::step_of_ca(tls()) != crypto::ca_step::none)
-      return complain("the CA is being renewed; go on with that: dunlin renew ca " + wish_.file);
+      return complain("the CA is being renewed; finish that first: dunlin renew ca " + wish_.file);
     of_ = *some;
     fit_bundles(true);
     std::cout << fmt::format("made new keys and certificates for {} nodes\n", of_.nodes.size());
-    return bundles_are_taken("; they take them by themselves") ? done : failed;
+    return bundles_are_taken("; the nodes load them automatically") ? done : failed;
   }
 
   int authority() {
     static constexpr std::array told{
-        "the former CA counts no more", "a new CA is trusted beside the former",
-        "certificates are of the new CA", "the former CA is being forgotten"};
+        "the former CA is no longer trusted", "a new CA is trusted beside the former",
+        "the new CA has signed the certificates", "the nodes are dropping the former CA"};
     if (of_.gated())
-      return complain("other regions know a cluster by its CA: that of one with gates stays");
+      return complain(
+          "the CA of a cluster with gates cannot be replaced, because other regions identify the "
+          "cluster by it");
     auto step = crypto::step_of_ca(tls());
     if (step == crypto::ca_step::none) step = advance();
     for (;; step = advance()) {
       std::cout << told.at(static_cast<std::size_t>(step)) << std::endl;
       if (step == crypto::ca_step::none) return done;
       fit_bundles(false);
-      if (!bundles_are_taken(", then go on: dunlin renew ca " + wish_.file) && !wish_.force)
+      if (!bundles_are_taken(", then continue: dunlin renew ca " + wish_.file) && !wish_.force)
         return failed;
     }
   }
@@ -86,11 +88,11 @@ public:
     const auto span = std::chrono::ceil<std::chrono::seconds>(*overlap);
     expect(assembly::replace_token(of_, token_, span), assembly::token_file(of_));
     std::cout << fmt::format(
-        "made a new {}; the former token, and those made of it, count for {} s\n",
+        "made a new {}; the former token and the tokens derived from it stay valid for {} s\n",
         assembly::token_file(of_), span.count());
     const auto late = await([](const node_answer& said) { return said.status.has_value(); });
     if (late.empty()) return done;
-    return complain(fmt::format("{} do not take it yet: copy {} and {} to their machines",
+    return complain(fmt::format("{} do not accept it yet: copy {} and {} to their machines",
                                 fmt::join(late, ", "), assembly::token_file(of_),
                                 assembly::former_token_file(of_)));
   }
@@ -103,7 +105,9 @@ private:
     if (outcome) return;
     throw std::runtime_error{
         outcome.error() == ec::not_found
-            ? fmt::format("the CA's key is not in {}/ca: run this where it is", tls())
+            ? fmt::format(
+                  "the CA's key is not in {}/ca: run this command on the machine that has it",
+                  tls())
             : fmt::format("cannot renew {}: {}", path, to_string(outcome.error()))};
   }
 
@@ -141,8 +145,8 @@ private:
     });
     if (!late.empty())
       complain(
-          fmt::format("not yet taken by {}: copy {}/NODE/*.pem to the machine of each, and "
-                      "see that it runs{}",
+          fmt::format("not yet loaded by {}: copy {}/NODE/*.pem to each node's machine, and make "
+                      "sure that the node runs{}",
                       fmt::join(late, ", "), tls(), then));
     return late.empty();
   }
@@ -157,7 +161,7 @@ private:
 std::shared_ptr<renew_wish> add_renewal(CLI::App& command, action& chosen, int (renewer::*work)()) {
   auto wish = std::make_shared<renew_wish>();
   auto file = optional_file(command);
-  command.add_option("--wait", wish->wait_s, "seconds for the nodes to take what is new")
+  command.add_option("--wait", wish->wait_s, "seconds to wait for the nodes to load the new files")
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();
   command.callback([=, &chosen] {
@@ -174,7 +178,8 @@ std::shared_ptr<renew_wish> add_renewal(CLI::App& command, action& chosen, int (
 
 void days_option(CLI::App& command, renew_wish& into) {
   const auto most = std::chrono::duration_cast<std::chrono::days>(crypto::certificate_life).count();
-  command.add_option("--days", into.days, "that the nodes' certificates last; else 30 years")
+  command
+      .add_option("--days", into.days, "lifetime of the nodes' certificates (default: 30 years)")
       ->check(CLI::Range(1, static_cast<int>(most)));
 }
 
@@ -183,18 +188,22 @@ void days_option(CLI::App& command, renew_wish& into) {
 void add_renew(CLI::App& app, action& chosen) {
   auto* renew = app.add_subcommand("renew", "Replace the cluster's secrets while it runs.");
   renew->require_subcommand(1);
-  auto* command = renew->add_subcommand("certificates", "New keys and certificates for the nodes.");
+  auto* command =
+      renew->add_subcommand("certificates", "Issue new keys and certificates for the nodes.");
   auto wish = add_renewal(*command, chosen, &renewer::certificates);
   command->add_option("--node", wish->node, "only this node");
   days_option(*command, *wish);
-  command = renew->add_subcommand(
-      "ca", "A new CA and new certificates, in three steps; goes on where it has stopped.");
+  command = renew->add_subcommand("ca",
+                                  "Replace the CA and all certificates in three steps. If the "
+                                  "command stops, run it again to continue.");
   wish = add_renewal(*command, chosen, &renewer::authority);
-  command->add_flag("--force", wish->force, "shut out the nodes that do not follow");
+  command->add_flag(
+      "--force", wish->force,
+      "continue without the nodes that have not loaded the new files; they lose access");
   days_option(*command, *wish);
-  command = renew->add_subcommand("token", "A new admin token.");
+  command = renew->add_subcommand("token", "Replace the admin token.");
   wish = add_renewal(*command, chosen, &renewer::admin_token);
-  command->add_option("--overlap", wish->overlap, "how long the former one counts")
+  command->add_option("--overlap", wish->overlap, "how long the former token stays valid")
       ->capture_default_str();
   add_renew_keys(*renew, chosen);
 }

@@ -78,7 +78,7 @@ int renew_keys(const keys_wish& wish) {
     return complain(fmt::format("cannot write {}: {}", path, to_string(wrote.error())));
   std::cout << fmt::format("{} has the new key {}", path, fresh.access_key) << std::endl;
   if (wish.keep_former) {
-    std::cout << "When no client uses the former: aws iam delete-access-key --user-name root "
+    std::cout << "When no client uses the former key: aws iam delete-access-key --user-name root "
                  "--access-key-id "
               << former->access_key << "\n";
     return done;
@@ -92,13 +92,13 @@ int renew_keys(const keys_wish& wish) {
 }  // namespace
 
 void add_renew_keys(CLI::App& renew, action& chosen) {
-  auto* command = renew.add_subcommand("keys", "A new S3 key for the root user.");
+  auto* command = renew.add_subcommand("keys", "Replace the root user's S3 key.");
   auto wish = std::make_shared<keys_wish>();
   auto file = optional_file(*command);
   command->add_flag("--keep-former", wish->keep_former,
-                    "the former key counts until it is deleted");
+                    "keep the former key valid until you delete it");
   command->add_option("--endpoint", wish->endpoint,
-                      "URL of S3, where the certificate names no address of FILE");
+                      "S3 URL to use if the certificate covers no address in FILE");
   command->callback([=, &chosen] {
     wish->file = *file;
     chosen = [=] { return renew_keys(*wish); };

@@ -31,13 +31,15 @@ struct roll_wish {
 std::string supervisor_objection(const topology::cluster& of, const roll_wish& wish) {
   const auto alive = running_processes(of);
   if (alive.empty() || alive.front().what != "supervisor")
-    return "no `dunlin up` looks after the nodes on this machine: say with --with how one is "
-           "started again, as in --with 'ssh $DUNLIN_NODE systemctl restart dunlin@$DUNLIN_NODE'";
+    return "no `dunlin up` supervises the nodes on this machine: give a restart command with "
+           "--with, as in --with 'ssh $DUNLIN_NODE systemctl restart dunlin@$DUNLIN_NODE'";
   const auto pid = alive.front().process.pid;
   if (const auto words = command_line(pid); std::ranges::count(words, "--no-restart") > 0)
-    return "`dunlin up --no-restart` starts no node again";
+    return "`dunlin up --no-restart` does not restart nodes; run `dunlin up` without that flag";
   if (const auto program = program_of(pid); !wish.version.empty() && program != own_binary())
-    return fmt::format("`dunlin up` starts {}: install this release there, and run that", program);
+    return fmt::format(
+        "`dunlin up` starts {}: install this release there, and run the upgrade with that program",
+        program);
   return {};
 }
 
@@ -112,8 +114,8 @@ private:
     const auto end = monotonic_now() + std::chrono::seconds(wish_.wait_s);
     for (auto why = hindrance(); !why.empty(); why = hindrance()) {
       if (monotonic_now() > end)
-        throw std::runtime_error{
-            fmt::format("after {} s still: {}. No other node is touched", wish_.wait_s, why)};
+        throw std::runtime_error{fmt::format(
+            "gave up after {} s: {}. The remaining nodes were not restarted", wish_.wait_s, why)};
       std::this_thread::sleep_for(200ms);
     }
   }
@@ -133,8 +135,8 @@ private:
       if (!said || said->incarnation == life) return name + " has not started again";
       if (!wish_.version.empty() && said->version != wish_.version)
         throw std::runtime_error{
-            fmt::format("{} has not started as {}: install that on its machine. "
-                        "No other node is touched",
+            fmt::format("{} has not started as {}: install that version on its machine. The "
+                        "remaining nodes were not restarted",
                         name, wish_.version)};
       const auto why = not_whole();
       return why.empty() ? unreached_by_balancers(name) : why;
@@ -153,7 +155,7 @@ private:
       auto alive = running_processes(of_);
       std::erase_if(alive, [&](const auto& one) { return one.what != "node " + name; });
       if (alive.empty() || !end_processes(std::move(alive)).empty())
-        throw std::runtime_error{name + " cannot be ended from this machine: use --with"};
+        throw std::runtime_error{name + " cannot be stopped from this machine: use --with"};
       return;
     }
     ::setenv("DUNLIN_NODE", name.c_str(), 1);
@@ -195,10 +197,10 @@ int roll_all(const roll_wish& wish) {
 std::shared_ptr<roll_wish> add_rolling(CLI::App& command, action& chosen) {
   auto wish = std::make_shared<roll_wish>();
   auto file = optional_file(command);
-  command.add_option("--with", wish->command,
-                     "shell command that ends and starts the node $DUNLIN_NODE; not needed under "
-                     "`dunlin up`");
-  command.add_option("--wait", wish->wait_s, "seconds for each node to be back")
+  command.add_option(
+      "--with", wish->command,
+      "shell command that restarts the node $DUNLIN_NODE; not needed under `dunlin up`");
+  command.add_option("--wait", wish->wait_s, "seconds to wait for each node to return")
       ->check(CLI::PositiveNumber)
       ->capture_default_str();
   command.callback([=, &chosen] {
@@ -211,18 +213,18 @@ std::shared_ptr<roll_wish> add_rolling(CLI::App& command, action& chosen) {
 }  // namespace
 
 void add_restart(CLI::App& app, action& chosen) {
-  add_rolling(
-      *app.add_subcommand("restart", "Start all nodes again, one at a time, while clients go on."),
-      chosen);
+  add_rolling(*app.add_subcommand(
+                  "restart", "Restart all nodes, one at a time, while the cluster keeps serving."),
+              chosen);
 }
 
 void add_upgrade(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
-      "upgrade",
-      "Start again, one at a time, the nodes that run another version than this program.");
+      "upgrade", "Upgrade the cluster to this program's version, one node at a time.");
   const auto wish = add_rolling(*command, chosen);
   wish->version = version();
-  command->add_flag("--check", wish->only_check, "only say what would be done, and whether it can");
+  command->add_flag("--check", wish->only_check,
+                    "show the plan and any obstacle, and change nothing");
 }
 
 }  // namespace dunlin::commands

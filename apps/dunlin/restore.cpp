@@ -68,19 +68,20 @@ int restore(const restore_wish& wish, const archive_arguments& where) {
     std::cout << fmt::format("{} objects keep what clients have written since\n", all.superseded);
   if (all.left_out > 0)
     complain(
-        fmt::format("not all is restored: {} versions or uploads are left out. To add them later, "
-                    "repeat the command with --at {}",
+        fmt::format("the restore is incomplete: {} versions or uploads are left out. To add them "
+                    "later, repeat the command with --at {}",
                     all.left_out, time));
   if (all.damaged == 0) return all.left_out > 0 ? failed : done;
-  return complain(
-      fmt::format("not all is restored: {} files of the archive cannot be used", all.damaged));
+  return complain(fmt::format("the restore is incomplete: {} files of the archive cannot be used",
+                              all.damaged));
 }
 
 }  // namespace
 
 void add_restore(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
-      "restore", "Bring all of a backup into a new cluster, or a bucket or an object into any.");
+      "restore",
+      "Restore a cluster, a bucket or objects from a backup. A whole backup needs a new cluster.");
   auto wish = std::make_shared<restore_wish>();
   auto file = file_argument(*command);
   auto where = archive_argument(*command);
@@ -88,8 +89,9 @@ void add_restore(CLI::App& app, action& chosen) {
   const auto within_bucket = [&](const char* name, std::string& into, const char* help) {
     return command->add_option(name, into, help)->needs("--bucket")->check(mistake_if_empty);
   };
-  within_bucket("--key", wish->key, "only this object, written anew");
-  within_bucket("--prefix", wish->prefix, "only the objects with this prefix, written anew")
+  within_bucket("--key", wish->key, "restore only this object, as a new version");
+  within_bucket("--prefix", wish->prefix,
+                "restore only the objects with this prefix, as new versions")
       ->excludes("--key");
   within_bucket("--as", wish->as, "another name for the bucket, the object or the prefix");
   jobs_option(*command, *where);

@@ -22,11 +22,11 @@ std::vector<std::string> outages_of(const topology::cluster& of, const cluster_v
   };
   if (of.options.partition_replicas < 3)
     all.emplace_back(
-        "with fewer than 3 replicas of metadata, requests wait or fail while one is away");
+        "with fewer than 3 replicas of metadata, requests wait or fail while one restarts");
   if (std::cmp_less_equal(with("storage"), of.options.write_quorum))
-    all.emplace_back("no storage node can be spared: writes fail while one is away");
+    all.emplace_back("no storage node can be spared: writes fail while one restarts");
   if (with("access") < 2)
-    all.emplace_back("there is one access node: nobody serves while it is away");
+    all.emplace_back("there is one access node: requests fail while it restarts");
   return all;
 }
 

@@ -55,8 +55,8 @@ std::string want_of_room(const topology::cluster& of, const std::vector<node_ans
   constexpr std::uint32_t sets_tried = 3;  // of a write, before it is refused
   if (lacking < std::min(sets_tried, of.options.replica_sets)) return {};
   return fmt::format(
-      "{} refused, the disks of {} are full: add room, or delete objects, whose space comes back "
-      "some ten minutes later",
+      "{} refused, the disks of {} are full: add disks, or delete objects and wait about ten "
+      "minutes for their space",
       lacking == of.options.replica_sets ? "all new objects are" : "some new objects may be",
       fmt::join(full, ", "));
 }

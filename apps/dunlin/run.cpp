@@ -36,7 +36,7 @@ std::optional<std::string> read_scenario(const std::string& path) {
   std::ifstream in{path, std::ios::binary};
   if (!std::filesystem::is_regular_file(path, error) || !in ||
       std::filesystem::file_size(path, error) > scenario_bytes_max) {
-    complain(fmt::format("{} is no file that can be read, of 1 MiB at most", path));
+    complain(fmt::format("{} is not a readable file of at most 1 MiB", path));
     return {};
   }
   std::ostringstream text;
@@ -160,23 +160,26 @@ int run_scenario(const run_wishes& wish) {
 
 void add_run(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
-      "run",
-      "Run a scenario (docs/scenarios.md), simulated from a seed or against the live cluster.");
-  command->footer("Exit codes: 0 passed, 1 failed or undecided, 2 called wrongly.");
+      "run", "Run a scenario on a simulated or live cluster. See docs/scenarios.md.");
+  command->footer("Exit codes: 0 passed, 1 failed or undecided, 2 wrong usage.");
   auto wish = std::make_shared<run_wishes>();
   command->add_option("FILE", wish->file, "topology file of the cluster")->required();
   command->add_option("SCENARIO", wish->scenario, "Lua file")->required();
   wish->add_to(*command);
-  auto* seeds = command->add_option("--seeds", wish->seeds, "run so many seeds, until one fails")
-                    ->check(CLI::Range(1, 1'000'000'000).description(""));
-  command->add_option("--jobs", wish->jobs, "seeds at a time (default: one a processor)")
+  auto* seeds =
+      command
+          ->add_option("--seeds", wish->seeds, "number of seeds to run; stops at the first failure")
+          ->check(CLI::Range(1, 1'000'000'000).description(""));
+  command
+      ->add_option("--jobs", wish->jobs,
+                   "number of seeds to run in parallel (default: one for each processor)")
       ->check(CLI::Range(1, 1024).description(""));
   auto* log = command->add_flag("--log", wish->log, "print the simulated nodes' log lines too");
   command
       ->add_option("--cpu", wish->cpu_seconds,
                    "seconds of processor time for one run (default 300)")
       ->check(CLI::Range(1, 1'000'000).description(""));
-  command->add_flag("--live", wish->live, "against the cluster that runs")
+  command->add_flag("--live", wish->live, "run against the live cluster")
       ->excludes(seeds, log, command->get_option("--seed"));
   command->callback([&chosen, wish] { chosen = [wish] { return run_scenario(*wish); }; });
 }

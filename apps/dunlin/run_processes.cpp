@@ -82,7 +82,8 @@ runs_outcome run_in_processes(const seed_runs& wish) {
       const run_child child{wish.first + begun++, wish.count > 1 ? ::memfd_create("run", 0) : -1};
       const auto pid = ::fork();
       if (pid < 0)
-        throw std::system_error{errno, std::generic_category(), "no process for the run"};
+        throw std::system_error{errno, std::generic_category(),
+                                "cannot start a process for the run"};
       if (pid == 0) be_child(wish, child);
       children[pid] = child;
     }

@@ -48,7 +48,7 @@ public:
       fine = perform(*line) || input_.at_terminal();  // in a pipe nobody has seen the error
     }
     if (!input_.at_terminal() && !unfinished_.empty())
-      fine = !complain("the last line is not whole");
+      fine = !complain("the last line is incomplete");
     const auto hurry = interrupts() > 0;
     const auto said = stage_.close(hurry);
     say_all(said, [this](const std::string& line) { input_.say(line); });
@@ -151,8 +151,8 @@ int shell(const std::string& file, const stage_wishes& wish) {
 }  // namespace
 
 void add_shell(CLI::App& app, action& chosen) {
-  auto* command = app.add_subcommand(
-      "shell", "Ask, watch and break the actors of the live cluster, or of a simulated one.");
+  auto* command =
+      app.add_subcommand("shell", "Inspect and break a live or simulated cluster interactively.");
   auto file = optional_file(*command);
   auto wish = std::make_shared<stage_wishes>();
   wish->add_to(*command);

@@ -22,8 +22,8 @@ static int status(const std::string& file, bool as_json) {
 
 void add_status(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand("status",
-                                     "Show nodes, partitions and health. Exit code 1 if the "
-                                     "cluster is down; degraded still serves.");
+                                     "Show nodes, partitions and health. The exit code is 1 if the "
+                                     "cluster is down, and 0 if it is ok or degraded.");
   auto file = optional_file(*command);
   auto as_json = std::make_shared<bool>(false);
   command->add_flag("--json", *as_json, "print one JSON object");

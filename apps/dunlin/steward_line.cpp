@@ -40,7 +40,7 @@ int steward_line::give(const v1::LayoutOrder& order) const {
   if (!report.refusal().empty()) return complain(report.refusal());
   std::cout << moves_text(report);
   if (order.only_plan())
-    std::cout << fmt::format("nothing was done; for this plan and no other: --expect {}\n",
+    std::cout << fmt::format("nothing was done; to apply exactly this plan, add: --expect {}\n",
                              report.plan());
   else if (is_moving(report))
     std::cout << fmt::format("follow it: dunlin moves {} --watch\n", of.file);

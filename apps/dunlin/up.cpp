@@ -222,7 +222,8 @@ int up(const up_options& options) {
   if (!prepare(*cluster)) return failed;
   say_starting(cluster->nodes.size());
   const auto supervisor = ::fork();
-  if (supervisor < 0) return complain("cannot start a process: the system is out of them");
+  if (supervisor < 0)
+    return complain("cannot start a process: the system's limit on processes is reached");
   if (supervisor == 0) become_supervisor(*cluster, options);
   if (!options.detach) {
     // The supervisor hears Ctrl-C itself and drains; this process only waits for it.
@@ -239,15 +240,16 @@ int up(const up_options& options) {
 }  // namespace
 
 void add_up(CLI::App& app, action& chosen) {
-  auto* command = app.add_subcommand("up",
-                                     "Start every node of FILE on this machine, one process each, "
-                                     "and keep them running. Makes keys and "
-                                     "certificates first, where they are missing.");
+  auto* command =
+      app.add_subcommand("up",
+                         "Start all nodes on this machine and keep them running. Each node is one "
+                         "process. Missing keys and certificates are created first.");
   auto options = std::make_shared<up_options>();
   auto file = optional_file(*command);
-  command->add_flag("--detach", options->detach, "return once the cluster is ready; it runs on");
-  command->add_flag("--no-restart", options->no_restart, "leave a node that ends where it is");
-  command->add_option("--wait", options->wait_s, "seconds to wait until it is ready")
+  command->add_flag("--detach", options->detach,
+                    "return when the cluster is ready, and leave it running");
+  command->add_flag("--no-restart", options->no_restart, "do not restart a node that exits");
+  command->add_option("--wait", options->wait_s, "seconds to wait for the cluster to become ready")
       ->capture_default_str();
   command->callback([&chosen, options, file] {
     options->file = *file;

@@ -23,7 +23,7 @@ int ask_what_if(const what_if_wish& wish) {
   for (const auto& word : wish.thresholds) {
     const auto equals = word.find('=');
     if (equals == word.npos || equals == 0) {
-      complain("'" + word + "' is no threshold: write for example rebalance.trigger=1.08");
+      complain("'" + word + "' is not a threshold: write for example rebalance.trigger=1.08");
       return called_wrongly;
     }
     words[word.substr(0, equals)] = word.substr(equals + 1);
@@ -46,16 +46,16 @@ int ask_what_if(const what_if_wish& wish) {
 void add_what_if(CLI::App& balance, action& chosen) {
   auto* command = balance.add_subcommand(
       "what-if",
-      "Place the clients that access nodes recorded once more, by other thresholds: accepts, "
-      "refusals, attempts, moves and use beside those recorded. Fails if a recorded decision does "
+      "Replay recorded connections with other thresholds, and compare acceptances, refusals, "
+      "attempts, moves and load with the recording. The command fails if a recorded decision does "
       "not follow from its inputs.");
   auto wish = std::make_shared<what_if_wish>();
   command
       ->add_option("--recorded", wish->files,
-                   "balance.records of the nodes' folders (and balance.records.1)")
+                   "the files balance.records and balance.records.1 from the nodes' folders")
       ->required();
   command->add_option("--thresholds", wish->thresholds,
-                      "keys of [balance] with their values, as of dunlin admin balance set");
+                      "keys of [balance] with their values, as for `dunlin admin balance set`");
   command->add_flag("--json", wish->as_json, "print one JSON object");
   command->callback([&chosen, wish] { chosen = [wish] { return ask_what_if(*wish); }; });
 }

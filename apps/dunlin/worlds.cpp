@@ -31,13 +31,13 @@ void expect_supervisor(const topology::cluster& of, const std::vector<recorded_p
                        const node_id& node) {
   if (running.empty() || running.front().what != "supervisor")
     throw impossible(
-        fmt::format("no `dunlin up` looks after {} on this machine, so nobody would let it run "
-                    "again; cut() works anywhere",
+        fmt::format("no `dunlin up` supervises {} on this machine, so nothing would restart it; "
+                    "use cut() instead",
                     node));
   if (read_pid_file(holds_mark_file(of)) != running.front().process)
     throw impossible(
-        "the `dunlin up` that runs is of an older release, and would not let it run again; "
-        "`dunlin down` and `dunlin up` start this one");
+        "the running `dunlin up` is of an older release, and would not restart the node; run "
+        "`dunlin down` and `dunlin up`");
 }
 
 /// By signals, and with the supervisor's consent.
@@ -66,7 +66,7 @@ CLI::Validator duration_between(std::chrono::milliseconds least, std::chrono::mi
             const auto time = topology::parse_duration(text);
             return time && least <= *time && *time <= most
                        ? std::string()
-                       : fmt::format("'{}' is no time from {} to {}", text,
+                       : fmt::format("'{}' is not a duration from {} to {}", text,
                                      topology::show_duration(least), topology::show_duration(most));
           },
           "TIME"};
@@ -134,13 +134,14 @@ void forget_interrupts() { interrupts_seen = 0; }
 void stage_wishes::add_to(CLI::App& command) {
   command.add_option("--seed", seed, "simulate the cluster from this seed")
       ->check(CLI::Range(std::uint64_t{0}, std::uint64_t{1} << 62).description(""));
-  command.add_flag("--unsafe", unsafe, "allow messages that could break a promise of the cluster");
+  command.add_flag("--unsafe", unsafe, "allow messages that could damage the cluster");
   command
-      .add_option("--limit", limit, "of a scenario or a line, in the cluster's time (default 10m)")
+      .add_option("--limit", limit,
+                  "time limit for a scenario or a line, in cluster time (default 10m)")
       ->check(duration_between(1s, 24h * 30));
   command
       .add_option("--lease", lease,
-                  "live faults heal so long after this program was last heard (default 30s)")
+                  "live faults end this long after this program has died (default 30s)")
       ->check(duration_between(1s, 5min));
 }
 

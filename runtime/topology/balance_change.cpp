@@ -22,7 +22,7 @@ std::optional<toml::table> parse(const std::string& text, const std::string& pat
   try {
     return toml::parse(text, path);
   } catch (const toml::parse_error& error) {
-    mistakes.add(at(error.source()), fmt::format("this is no TOML: {}", error.description()),
+    mistakes.add(at(error.source()), fmt::format("this is not valid TOML: {}", error.description()),
                  "write for example: rebalance.trigger = 1.08");
     return {};
   }

@@ -21,7 +21,7 @@ void read_resource(const toml::node& from, condition& into, report& mistakes) {
   if (read)
     into.of = *read;
   else
-    mistakes.add(at(from.source()), fmt::format("'{}' is no resource", text ? text->get() : ""),
+    mistakes.add(at(from.source()), fmt::format("'{}' is not a resource", text ? text->get() : ""),
                  suggest(text ? text->get() : "", resources()));
 }
 
@@ -67,7 +67,7 @@ condition read_condition(const toml::node& from, report& mistakes) {
     if (key == "all") return read_parts(kind::all, value, mistakes);
     if (key == "any") return read_parts(kind::any, value, mistakes);
   }
-  mistakes.add(at(from.source()), "this is no condition", mend);
+  mistakes.add(at(from.source()), "this is not a condition", mend);
   return {};
 }
 
@@ -80,7 +80,7 @@ balance::step read_step(const toml::node& from, report& mistakes) {
   const auto* table = from.as_table();
   const auto* threshold = table ? table->get("threshold") : nullptr;
   if (!threshold || !threshold->is_number()) {
-    mistakes.add(at(from.source()), "this is no row of thresholds",
+    mistakes.add(at(from.source()), "this is not a row of thresholds",
                  "write 1.06, or {threshold = 0.6, when = {all = [\"cpu\", \"net\"]}}");
     return made;
   }

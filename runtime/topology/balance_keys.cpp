@@ -82,7 +82,8 @@ public:
   }
 
   void steps(const std::string& key, std::vector<balance::step>& into) {
-    const auto* value = reader_.take(key, toml::node_type::array, "a list of rows, one an attempt");
+    const auto* value =
+        reader_.take(key, toml::node_type::array, "a list of rows, one for each attempt");
     if (!value) return;
     into.clear();
     for (const auto& entry : *value->as_array())
@@ -131,7 +132,7 @@ void read_mode(table_reader& from, balance::settings& to) {
   else if (mode == "relative")
     to = balance::settings{};
   else
-    from.refuse("mode", fmt::format("'{}' is no mode", mode),
+    from.refuse("mode", fmt::format("'{}' is not a mode", mode),
                 suggest(mode, {"relative", "patent"}));
 }
 

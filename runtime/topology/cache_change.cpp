@@ -58,7 +58,7 @@ cache_change_outcome read_cache_change(const cluster& of, const std::string& typ
   const auto found = caches.find(type);
   const auto table = to_table(words);
   if (found == caches.end()) {
-    mistakes.add({}, fmt::format("'{}' is no type of near caches", type),
+    mistakes.add({}, fmt::format("'{}' is not a type of near cache", type),
                  suggest(type, names_of(caches)));
   } else if (words.empty()) {
     mistakes.add({}, "nothing is to be changed", "give for example staleness_max=500ms");

@@ -11,7 +11,7 @@ bool read_mode(table_reader& from, bool& validated) {
   if (!from.text("mode", mode)) return false;
   validated = mode == "validated";
   if (validated || mode == "bounded") return true;
-  return from.refuse("mode", fmt::format("'{}' is no mode", mode),
+  return from.refuse("mode", fmt::format("'{}' is not a mode", mode),
                      suggest(mode, {"bounded", "validated"}));
 }
 

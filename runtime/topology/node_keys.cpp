@@ -53,7 +53,7 @@ private:
     if (name == "ca")
       from_.refuse("name", "'ca' is taken by the certificate authority", "choose another");
     else if (!good_name(name))
-      from_.refuse("name", fmt::format("'{}' is no name", name),
+      from_.refuse("name", fmt::format("'{}' is not a valid name", name),
                    "use at most 63 lower-case letters, digits and inner dashes");
     else
       node_.places["name"] = from_.where("name");

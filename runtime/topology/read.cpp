@@ -64,7 +64,7 @@ private:
     auto& to = into_.value.options;
     if (from.text("name", to.name)) {
       if (!good_name(to.name))
-        from.refuse("name", fmt::format("'{}' is no name", to.name),
+        from.refuse("name", fmt::format("'{}' is not a valid name", to.name),
                     "use at most 63 lower-case letters, digits and inner dashes");
     } else if (!from.has("name") && !into_.torn) {
       mistakes_.add(root_has("cluster") ? root_.where("cluster") : place{1, 1},
@@ -129,7 +129,7 @@ private:
     if (!from.texts(key, to)) return;
     for (auto& name : to) {
       if (!good_domain(name))
-        from.refuse(key, fmt::format("'{}' is no domain", name),
+        from.refuse(key, fmt::format("'{}' is not a domain", name),
                     "give a name such as \"s3.example.org\"");
       std::transform(name.begin(), name.end(), name.begin(),
                      [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
@@ -140,7 +140,7 @@ private:
     auto from = section("s3");
     auto& to = into_.value.options;
     if (from.text("region", to.region) && !good_name(to.region))
-      from.refuse("region", fmt::format("'{}' is no region", to.region),
+      from.refuse("region", fmt::format("'{}' is not a region name", to.region),
                   "use lower-case letters, digits and inner dashes, for example \"us-east-1\"");
     from.flag("insecure", to.s3_insecure);
     const auto certified = from.text("certificate", to.s3_certificate);
@@ -238,13 +238,13 @@ private:
     if (std::string how; from.text("redirect", how)) {
       to.forwards_at_once = how == "proxy";
       if (how != "proxy" && how != "permanent")
-        from.refuse("redirect", fmt::format("'{}' is no way to redirect", how),
+        from.refuse("redirect", fmt::format("'{}' is not a redirect mode", how),
                     "give \"permanent\" or \"proxy\"");
     }
     from.duration("offline_max", to.offline_max, std::chrono::milliseconds{0},
                   std::chrono::hours(24 * 365));
     if (from.text("endpoint", to.endpoint) && !parse_url(to.endpoint))
-      from.refuse("endpoint", fmt::format("'{}' is no URL of S3", to.endpoint),
+      from.refuse("endpoint", fmt::format("'{}' is not an S3 URL", to.endpoint),
                   "give for example \"https://s3.eu.example.org\"");
     from.finish();
   }
@@ -308,7 +308,7 @@ std::optional<toml::table> parse(std::string text, const std::string& path, draf
       const auto mendable = leave_out(text, where.line);
       // What follows a line that was left out may be its consequence: only the first is sure.
       if (mendable || !torn_before)
-        mistakes.add(where, fmt::format("this is no TOML: {}", error.description()),
+        mistakes.add(where, fmt::format("this is not valid TOML: {}", error.description()),
                      "see docs/topology.md for the form of the file");
       if (!mendable) return {};
     }
@@ -353,9 +353,9 @@ outcome read_text(const std::string& text, const std::string& path) {
   if (text.size() > file_bytes_max) {
     mistakes.add({}, "the file is larger than 1MiB", "is it a topology file?");
   } else if (const auto readable = to_utf8(text); !readable) {
-    mistakes.add({}, "the file is UTF-16, but not whole", "save it as UTF-8");
+    mistakes.add({}, "the file is UTF-16, but truncated", "save it as UTF-8");
   } else if (regions_in(*readable)) {
-    mistakes.add({}, "the file names regions, and this is about one cluster",
+    mistakes.add({}, "the file names regions, but this command works on one cluster",
                  "name one of the files that it lists");
   } else if (const auto root = parse(*readable, path, file, mistakes)) {
     if (root->contains("regions") && !root->contains("cluster")) {

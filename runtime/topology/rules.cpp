@@ -59,7 +59,7 @@ void unique_names(const draft& file, report& mistakes) {
     if (!fresh)
       mistakes.add(
           where->second, fmt::format("duplicate node name '{}'", node.value.name),
-          fmt::format("line {} has it already: a name is one node's for ever", first->second.line));
+          fmt::format("line {} has it already; give each node its own name", first->second.line));
   }
 }
 
@@ -193,8 +193,8 @@ void seeds(const draft& file, report& mistakes) {
       return &other != &node && other.value.control.text() == node.value.seed->text();
     };
     if (std::none_of(file.nodes.begin(), file.nodes.end(), is_it))
-      mistakes.add(node.places.at("seed"), "seed is the control address of no other node",
-                   "give that of a node of this file that runs");
+      mistakes.add(node.places.at("seed"), "seed is not the control address of another node",
+                   "give the control address of a running node in this file");
     for (const auto which : node.value.roles)
       if (which != role::access && which != role::balancer)
         mistakes.add(node.places.at("seed"),

@@ -59,7 +59,7 @@ public:
     for (std::size_t i = 0; list && i < list->size(); ++i)
       if (const auto* one = (*list)[i].as_string()) all.push_back(one->get());
     if (!list || all.size() < list->size())
-      return refuse(key, "is no list of texts", "give text in quotes, or a list of such");
+      return refuse(key, "is not a list of texts", "give text in quotes, or a list of such");
     into = std::move(all);
     return true;
   }
@@ -109,7 +109,7 @@ public:
       return false;
     }
     if (!std::isfinite(*read))
-      return refuse(key, fmt::format("{} is no finite number", *read), "give for example 1.5");
+      return refuse(key, fmt::format("{} is not a finite number", *read), "give for example 1.5");
     if (!(*read >= least && *read <= most))
       return refuse(key, fmt::format("{} is out of range", *read),
                     fmt::format("give {} to {}", least, most));
@@ -124,7 +124,7 @@ public:
     if (const auto* bytes = value->as_integer(); bytes && bytes->get() >= 0)
       read = static_cast<std::uint64_t>(bytes->get());
     if (const auto* words = value->as_string()) read = parse_size(words->get());
-    if (!read) return refuse(key, "is no size", "write bytes, or for example \"16MiB\"");
+    if (!read) return refuse(key, "is not a size", "write bytes, or for example \"16MiB\"");
     if (*read < least || *read > most)
       return refuse(key, fmt::format("{} is out of range", show_size(*read)),
                     fmt::format("give {} to {}", show_size(least), show_size(most)));
@@ -139,7 +139,7 @@ public:
     const auto* words = value->as_string();
     const auto read = words ? parse_duration(words->get()) : std::nullopt;
     if (!read)
-      return refuse(key, "is no duration",
+      return refuse(key, "is not a duration",
                     "write a number and ms, s, m, h or d, for example \"250ms\"");
     if (*read < least || *read > most)
       return refuse(key, fmt::format("{} is out of range", show_duration(*read)),
@@ -153,7 +153,7 @@ public:
     if (!text(key, words)) return false;
     const auto read = parse_endpoint(words);
     if (!read)
-      return refuse(key, fmt::format("'{}' is no address", words),
+      return refuse(key, fmt::format("'{}' is not an address", words),
                     "write \"host:port\" with a port of 1 to 65535, IPv6 as \"[::1]:port\"");
     into = *read;
     return true;

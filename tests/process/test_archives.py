@@ -87,7 +87,7 @@ class Archives(test_backup.Commands):
         words = "backup", "create", self.old.file, self.archive, *key
         self.once_before("PUT", "archive/head", lambda: codes.append(dunlin(*words).returncode))
         self.does(*words)
-        self.assertIn("1 backups are whole", self.does("backup", "verify", self.archive, *key))
+        self.assertIn("1 backups are intact", self.does("backup", "verify", self.archive, *key))
         self.assertEqual(codes, [1])
 
     def test_a_lost_sealing_key_costs_only_its_objects(self):
@@ -113,7 +113,7 @@ class Archives(test_backup.Commands):
         self.store.needs_md5 = self.store.empty_first_page = True
         self.store.refusals = [(400, "RequestTimeout"), (503, "SlowDown"), (503, "SlowDown")]
         self.back_up(self.old)
-        self.assertIn("1 backups are whole", self.does("backup", "verify", self.archive))
+        self.assertIn("1 backups are intact", self.does("backup", "verify", self.archive))
 
 
 class ReleasedArchive(test_backup.Commands, Opening):

@@ -185,13 +185,13 @@ class Backups(Commands, ClusterTest):
         s3.delete_objects(Bucket="past", Delete={"Objects": [{"Key": key} for key in "abyzn"]})
         s3.delete_bucket(Bucket="past")
 
-        self.assertIn("has it since", create_at(early, code=1))
-        self.assertIn("no time of the past", create_at("2999-01-01", code=2))
+        self.assertIn("reaches back to", create_at(early, code=1))
+        self.assertIn("not in the past", create_at("2999-01-01", code=2))
         self.assertIn(f"backup {time}: 1 buckets, 4 versions", create_at(time))
         self.assertIn("of that time already", create_at(time, code=1))
         self.restore("--at", time, "--bucket", "past")
         self.assertEqual({one["Key"]: self.read("past", one["Key"]) for one in s3.list_objects_v2(Bucket="past")["Contents"]}, then)
-        self.assertIn("90d at most", self.does("backup", "history", self.file, "--keep", "1000d", code=2))
+        self.assertIn("at most 90d", self.does("backup", "history", self.file, "--keep", "1000d", code=2))
         self.assertIn("keeps no history", self.does("backup", "history", self.file, "--keep", "0"))
 
     def test_damage_is_found_named_and_mended_by_the_next_backup(self):
@@ -263,7 +263,7 @@ class Backups(Commands, ClusterTest):
         self.assertIn("no folder", self.restore(code=1))
         self.assertIn("no bucket nowhere", self.create("nowhere", code=1))
         self.assertIn("no backup of a whole cluster", self.restore(code=1))
-        self.assertIn("a time of UTC", self.restore("--at", "yesterday", code=2))
+        self.assertIn("a time in UTC", self.restore("--at", "yesterday", code=2))
         self.assertIn("it is empty", self.restore("--bucket", "", code=2))
         self.assertIn("no such name", self.restore("--bucket", "a", "--as", "No_Name", code=2))
         self.assertIn("https://HOST/BUCKET", self.does("backup", "list", "s3://bucket", code=1))

@@ -173,7 +173,7 @@ class Balance(ClusterTest):
         print(f"\n{rounds} rounds of {self.files + 1} files; connects {balancer['connects']}, failed {balancer['failed']}, "
               f"moves {balancer['moves']}, refused {balancer['moves_refused']}, replays {balancer['replays']}, resets {balancer['resets']}")
         self.assertEqual(balancer["failed"], 0)
-        self.assertEqual(dunlin("apply", self.cluster.file).stdout, "the cluster works with what the file says\n")
+        self.assertEqual(dunlin("apply", self.cluster.file).stdout, "the cluster already matches the file\n")
         self.replay_decisions()
 
     def replay_decisions(self):

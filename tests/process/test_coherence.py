@@ -24,7 +24,7 @@ class Coherence(ClusterTest):
         self.assertEqual(self.run_dunlin("faults", self.cluster.file).count("cache-update loss 0;"), 3)
         said = self.run_dunlin("faults", self.cluster.file, "--cache-update-loss", "0.5")
         self.assertEqual(said.count("cache-update loss 0.5;"), 3)
-        self.assertIn("until the node ends", said)
+        self.assertIn("until the node restarts", said)
         self.assertEqual(self.run_dunlin("status", self.cluster.file).count("lost ON PURPOSE"), 3)
         clients = [self.cluster.s3(name) for name in self.cluster.names]
         for i in range(12):
@@ -67,7 +67,7 @@ class Coherence(ClusterTest):
         for name in self.cluster.names:  # every service of every node, by name
             for service in ("s3", "management"):
                 self.assertRegex(said, rf"{name} +{service} +bucket +set: mode=validated time_to_live=20s")
-        self.assertIn("until a node starts again", said)
+        self.assertIn("until a node restarts", said)
         self.assertEqual(self.cache_of("n1", "bucket")["mode"], "validated")
         hits = self.figure("n1", "bucket", "hits_total")
         s3.head_bucket(Bucket="warm")

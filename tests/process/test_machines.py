@@ -90,9 +90,9 @@ class Tasks(unittest.TestCase):
                 site.copy(name, *glob.glob(f"data/tls/{name}/*.pem", root_dir=site.desk))
 
         for _ in ("trust", "issue", "forget"):
-            self.assertIn("not yet taken by n1, n2, n3", self.does("renew ca", "--wait", "2", code=1))
+            self.assertIn("not yet loaded by n1, n2, n3", self.does("renew ca", "--wait", "2", code=1))
             copy_bundles()
-        self.assertIn("the former CA counts no more", self.does("renew ca"))
+        self.assertIn("the former CA is no longer trusted", self.does("renew ca"))
         self.assertIn("copy", self.does("renew token", "--wait", "0", code=1))
         for name in FIRST:
             site.copy(name, "data/admin-token.former", "data/admin-token")

@@ -102,8 +102,8 @@ class Operators(ClusterTest):
 
         self.addCleanup(write, text)
         key = re.search("aws_access_key_id *= *(.*)", text).group(1)
-        for edited, complaint in ((text.replace(key, "A" * 20), "does not take the access key"),
-                                  (re.sub("(secret_access_key *= *).*", r"\1" + "s" * 40, text), "is another one"),
+        for edited, complaint in ((text.replace(key, "A" * 20), "does not accept the access key"),
+                                  (re.sub("(secret_access_key *= *).*", r"\1" + "s" * 40, text), "is wrong"),
                                   ("nonsense", "cannot be read")):
             write(edited)
             self.assertIn(complaint, warnings())

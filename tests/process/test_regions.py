@@ -132,14 +132,14 @@ class Regions(InTheWest):
         dunlin("init", other.west.file)
         stranger, friend = (os.path.join(one.west.folder, "data/tls/n1") for one in (other, world))
         self.assertRaises(OSError, ask, ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), {})
-        self.assertIn(b"no region of mine", ask(showing(stranger, stranger), {})[1])
+        self.assertIn(b"has not joined this home region", ask(showing(stranger, stranger), {})[1])
         self.assertEqual(ask(showing(stranger, stranger), {"x-dunlin-via-id": "1"})[0], 503)
         self.assertEqual(ask(showing(stranger, friend), {})[0], 403)
         self.assertIn(WEST.encode(), ask(showing(friend, friend), {})[1])
 
     def test_orders_that_cannot_be_carried_out_say_why(self):
         for words, why in ((("invite", world.west.file, "x"), "only the home"), (("invite", world.file, WEST), "already"),
-                           (("invite", world.file, "No Name"), "no region"), (("join", world.west.file, "rubbish"), "no token"),
+                           (("invite", world.file, "No Name"), "not a region"), (("join", world.west.file, "rubbish"), "not a complete token"),
                            (("revoke", world.file, "nowhere"), "no region"), (("leave", world.file), "no other home")):
             done = dunlin("region", *words)
             self.assertEqual(done.returncode, 1, words)
@@ -237,7 +237,7 @@ class Proxies(InTheWest):
         proxy = self.start("--socket", first)[0]
         self.start("--socket", second)
         self.assertIn("another proxy", self.start("--socket", first)[1])
-        self.assertIn("something else", self.start("--socket", world.file)[1])
+        self.assertIn("is not a socket", self.start("--socket", world.file)[1])
         body, got = content("loaded", MIB + 1), []
         self.s3.put_object(Bucket=self.bucket, Key="k", Body=body)
 

@@ -67,7 +67,7 @@ class Renewal(ClusterTest):
         self.does("renew certificates", "--days", "1", "--node", "n1")
         self.assertEqual(self.shown_to("stolen"), self.text("tls/n1/certificate.pem"))
         self.assertNotEqual(self.shown_to("stolen"), first)
-        self.assertRegex(self.does("status"), r"its certificate ends on 20\d\d-\d\d-\d\d: dunlin renew certificates")
+        self.assertRegex(self.does("status"), r"its certificate expires on 20\d\d-\d\d-\d\d: dunlin renew certificates")
 
         self.does("renew ca")
         self.assertIsNone(self.shown_to("stolen"))
@@ -83,7 +83,7 @@ class Renewal(ClusterTest):
 
     def test_a_node_that_is_away_holds_a_new_authority_up(self):
         self.does("node stop", "n3")
-        self.assertIn("not yet taken by n3", self.does("renew ca", "--wait", "2", code=1))
+        self.assertIn("not yet loaded by n3", self.does("renew ca", "--wait", "2", code=1))
         self.assertIn("the CA is being renewed", self.does("renew certificates", code=1))
         self.cluster.up()
         self.does("renew ca")
@@ -91,17 +91,17 @@ class Renewal(ClusterTest):
 
     def test_a_new_authority_is_forced_on_a_node_that_is_away(self):
         self.does("node stop", "n3")
-        self.assertIn("the former CA counts no more", self.does("renew ca", "--force", "--wait", "2"))
+        self.assertIn("the former CA is no longer trusted", self.does("renew ca", "--force", "--wait", "2"))
         self.cluster.up()
         self.cluster.wait_verdict("ok")
 
     def test_files_that_do_not_fit_are_passed_over_and_told(self):
         shown = self.shown_to("tls/n2")
         shutil.copy(self.path("tls/n2/key.pem"), self.path("tls/n1/key.pem"))
-        wait_for("a warning", 5, lambda: "would not start again" in self.does("status"))
+        wait_for("a warning", 5, lambda: "cannot restart" in self.does("status"))
         self.assertEqual(self.shown_to("tls/n2"), shown)
         self.does("renew certificates", "--node", "n1")
-        self.assertNotIn("would not start again", self.does("status"))
+        self.assertNotIn("cannot restart", self.does("status"))
 
     def test_the_admin_token(self):
         first, reading = self.text("admin-token"), self.does("admin reading-token")

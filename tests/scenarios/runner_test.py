@@ -180,7 +180,7 @@ class BadScripts(InFolder):
             'ask("n1/router", "GetMap", {at_least_epoch = "1"})': "wants a whole number", 'leader(9)': "no partition 9",
             'ask("n1/storage", "FreePages")': "needs --unsafe", 's3 "balancer"': "no balancer", 'drain "n1"': "none to drain",
             'partition_of "/none"': "no bucket 'none'", 'lose_cache_updates(1)': "less than 1", 'explain "00"': "no node remembers",
-            'expect(s3("n1"):get "/a/b")': "no condition", 'expect(404, 200)': "status == 200", 'pause("n1", "2s")': "until it is healed",
+            'expect(s3("n1"):get "/a/b")': "no condition", 'expect(404, 200)': "status == 200", 'pause("n1", "2s")': "too many arguments",
             'metric "cache_hits_total"': "dunlin_", 'metric("dunlin_cache_hits_total", {typ = "user"})': "no label 'typ'",
             'ask("n1/storage", "ListPages", {older_than_s = 1})': "--unsafe", 's3("n1"):put("/a/b", 1, {if_match = "*"})': "put whole",
             'unpause "n1"': "resume", 'eventually("1s", ready)': "what is to be so"}

@@ -191,6 +191,6 @@ TEST_F(AdminBalance, F1ANodeJoinsAndIsShown) {
   fresh.roles = {topology::role::storage};
   const auto refused = ask("POST", "/nodes", assembly::to_json(fresh));
   EXPECT_EQ(refused.head->status, 409);
-  EXPECT_THAT(refused.body, HasSubstr("no other roles than access and balancer"));
+  EXPECT_THAT(refused.body, HasSubstr("no roles other than access and balancer"));
   EXPECT_EQ(ask("POST", "/nodes", "{\"name\":\"x\"}").head->status, 400);
 }

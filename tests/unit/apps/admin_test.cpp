@@ -218,7 +218,7 @@ TEST_F(Admin, RefusesInstructionsThatAreNoneWithTheMistakesOfATopologyFile) {
            {"{}", "send {"},
            {R"({"type":"bucket"})", "send {"},
            {R"({"type":"bucket","drop":true,"set":{}})", "send {"},
-           {R"({"type":"buckte","drop":true})", "'buckte' is no type of near caches"},
+           {R"({"type":"buckte","drop":true})", "'buckte' is not a type of near cache"},
            {R"({"type":"buckte","set":{"values":true}})", "did you mean 'bucket'?"},
            {R"({"type":"bucket","set":{}})", "nothing is to be changed"},
            {R"({"type":"bucket","set":{"staleness_max":"1ms"}})", "give 100ms to 60s"},

@@ -107,7 +107,7 @@ TEST(ApplyPlan, SettingsWaitForARestartAndStopNobodyFromJoining) {
   const auto plan = commands::plan_of(file, answers(file, running));
   EXPECT_THAT(plan.later, ElementsAre("s3.requests_max: 256 in use, 7 in the file"));
   EXPECT_THAT(names(plan.joining), ElementsAre("a1"));
-  EXPECT_THAT(commands::to_text(file, plan), HasSubstr("when nodes start again"));
+  EXPECT_THAT(commands::to_text(file, plan), HasSubstr("after `dunlin restart`"));
 }
 
 TEST(ApplyPlan, WhatWasDecidedWhenTheClusterWasFoundedIsRefusedWithTheReason) {
@@ -123,7 +123,7 @@ TEST(ApplyPlan, WhatWasDecidedWhenTheClusterWasFoundedIsRefusedWithTheReason) {
   const auto stays = [](const std::string& key, int says, int founded) {
     return ElementsAre(
         fmt::format("{} is {} in the file, but the cluster was founded with {}, "
-                    "which stays",
+                    "which cannot change",
                     key, says, founded));
   };
   EXPECT_THAT(refused([](auto& file) { file.partitions = 5; }), stays("metadata.partitions", 5, 3));
@@ -172,5 +172,5 @@ TEST(ApplyPlan, NodesThatAreDownReadTheFileWhenTheyStart) {
 TEST(ApplyPlan, OfAFileThatIsInUseSaysSo) {
   const auto file = cluster_of({{"n1", all_roles}});
   EXPECT_EQ(commands::to_text(file, commands::plan_of(file, answers(file, file))),
-            "the cluster works with what the file says\n");
+            "the cluster already matches the file\n");
 }

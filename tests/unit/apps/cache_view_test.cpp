@@ -42,7 +42,7 @@ TEST(CacheView, ShowsParametersAndMarksWhatIsNotAsInTheFile) {
   EXPECT_THAT(text, HasSubstr("500ms*"));
   EXPECT_THAT(text, HasSubstr("validated*"));
   EXPECT_THAT(text, HasSubstr("64MiB "));
-  EXPECT_THAT(text, HasSubstr("when it starts again the file rules"));
+  EXPECT_THAT(text, HasSubstr("the file's value applies again after a restart"));
   EXPECT_THAT(commands::parameters_text(two_nodes(), {{as_in_the_file("n1"), {}}}),
               Not(HasSubstr("*")));
 }

@@ -180,7 +180,7 @@ TEST_F(FindLayout, OldDataThatHasAMapOnlyTakesAFileThatPlacesAllAsItDoes) {
   const auto right = file;
   add_node(file, "s1", {topology::role::storage});
   EXPECT_EQ(find(older_than_lives).error(), ec::refused);
-  EXPECT_THAT(errors, HasSubstr("start once with nodes, racks and their order as they were"));
+  EXPECT_THAT(errors, HasSubstr("start once with the nodes, racks and node order"));
   EXPECT_FALSE(kept());
   file = right;
   EXPECT_EQ(text(find(older_than_lives).value().value()), text(assembly::make_layout(file)));

@@ -39,7 +39,7 @@ TEST(RoomView, OneFullDiskOfThreeRefusesNobody) {
 
 TEST(RoomView, WithoutAQuorumThatHasRoomEveryObjectIsRefused) {
   EXPECT_THAT(told("#.#"), StartsWith("all new objects are refused, the disks of n1, n3 are full"));
-  EXPECT_THAT(told("###"), HasSubstr("some ten minutes later"));
+  EXPECT_THAT(told("###"), HasSubstr("about ten minutes"));
 }
 
 TEST(RoomView, InALargerClusterSomeSetsAreFullBeforeOthers) {

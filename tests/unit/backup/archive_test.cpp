@@ -113,7 +113,7 @@ TEST_F(Archive, OneAtATimeChangesItAndTheDeadAreNotWaitedFor) {
     first.keep_alive();
   }
   EXPECT_THAT([&] { prune_archive(*this, made, 1); },
-              ThrowsMessage<std::runtime_error>(HasSubstr("another backup or pruning")));
+              ThrowsMessage<std::runtime_error>(HasSubstr("another backup or prune")));
   now += 900'000;
   prune_archive(*this, made, 1);
   EXPECT_THROW(first.keep_alive(), std::runtime_error);

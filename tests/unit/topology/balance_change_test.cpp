@@ -98,27 +98,27 @@ TEST(BalanceChange, KeysMayBeNamedAsMistakesNameThem) {
 
 TEST(BalanceChange, TellsMistakesWhereTheyAre) {
   EXPECT_EQ(mistake_of("rebalance.trigger = nan"),
-            "set:1:21: balance.rebalance.trigger nan is no finite number; give for example 1.5");
+            "set:1:21: balance.rebalance.trigger nan is not a finite number; give for example 1.5");
 
   EXPECT_EQ(mistake_of("rebalance.triger = 1"),
             "set:1:11: unknown key 'balance.rebalance.triger'; did you mean 'trigger'?");
   EXPECT_EQ(
       mistake_of("load.history = 5\n"),
-      "set:1:16: balance.load.history is no duration; write a number and ms, s, m, h or d, for "
+      "set:1:16: balance.load.history is not a duration; write a number and ms, s, m, h or d, for "
       "example \"250ms\"");
   EXPECT_EQ(mistake_of("accept.against = \"literl\""),
             "set:1:18: balance.accept.against 'literl' is not known; did you mean 'literal'?");
   EXPECT_EQ(mistake_of("\naccept.ceiling = 20"),
             "set:2:18: balance.accept.ceiling is 20; give 0.01 to 10");
   EXPECT_EQ(mistake_of("accept.steps = [{threshold = 1, when = \"cpus\"}]"),
-            "set:1:40: 'cpus' is no resource; did you mean 'cpu'?");
+            "set:1:40: 'cpus' is not a resource; did you mean 'cpu'?");
   EXPECT_EQ(mistake_of("accept.steps = []"),
             "set:1:16: balance.accept.steps has 0 rows; give 1 to 64");
   EXPECT_EQ(mistake_of("mode = \"patnt\""),
-            "set:1:8: balance.mode 'patnt' is no mode; did you mean 'patent'?");
+            "set:1:8: balance.mode 'patnt' is not a mode; did you mean 'patent'?");
   EXPECT_EQ(mistake_of("choose.by_attempt = [\"best\"]").substr(0, 60),
             "set:1:22: balance.choose.by_attempt: no such choice; one of:");
-  EXPECT_NE(mistake_of("accept.ceiling = ").find("this is no TOML"), std::string::npos);
+  EXPECT_NE(mistake_of("accept.ceiling = ").find("this is not valid TOML"), std::string::npos);
   EXPECT_NE(mistake_of("rebalance.when = \"cpu\"").find("compares cpu with nothing"),
             std::string::npos);
   EXPECT_NE(mistake_of("peers.stale_after = \"15s\"").find("less than two exchanges"),

@@ -44,15 +44,15 @@ TEST(CacheChange, Q6ReadsEveryParameter) {
 
 TEST(CacheChange, TellsTheMistakesOfAFile) {
   EXPECT_EQ(mistake_of({{"mode", "bound"}}),
-            "cache.bucket.mode 'bound' is no mode; did you mean 'bounded'?");
+            "cache.bucket.mode 'bound' is not a mode; did you mean 'bounded'?");
   EXPECT_EQ(mistake_of({{"items_max", "0"}}),
             "cache.bucket.items_max 0 is out of range; give 1 to 10000000");
   EXPECT_EQ(mistake_of({{"items_max", "many"}}),
             "cache.bucket.items_max is text; give a whole number");
-  EXPECT_EQ(
-      mistake_of({{"time_to_live", "10"}}),
-      "cache.bucket.time_to_live is no duration; write a number and ms, s, m, h or d, for example "
-      "\"250ms\"");
+  EXPECT_EQ(mistake_of({{"time_to_live", "10"}}),
+            "cache.bucket.time_to_live is not a duration; write a number and ms, s, m, h or d, for "
+            "example "
+            "\"250ms\"");
   EXPECT_EQ(
       mistake_of({{"invalidation_interval", "500ms"}}),
       "cache.bucket.invalidation_interval 500ms is out of range; give 1s to 86400s, or 0s for "
@@ -65,7 +65,7 @@ TEST(CacheChange, TellsTheMistakesOfAFile) {
   EXPECT_EQ(mistake_of({{"value", "true"}}),
             "unknown key 'cache.bucket.value'; did you mean 'values'?");
   EXPECT_EQ(mistake_of({{"values", "true"}}, "bukket"),
-            "'bukket' is no type of near caches; did you mean 'bucket'?");
+            "'bukket' is not a type of near cache; did you mean 'bucket'?");
   EXPECT_EQ(
       mistake_of({{"mirror", "true"}}),
       "cache.bucket.mirror cannot be changed while a node runs; set it in the file and restart "

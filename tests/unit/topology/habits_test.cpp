@@ -57,7 +57,7 @@ TEST(Habits, Utf16ThatBreaksOffIsNamed) {
   const auto outcome = topology::read_text(text, "t.toml");
   ASSERT_EQ(outcome.mistakes.size(), 1u);
   EXPECT_EQ(outcome.mistakes[0].render(),
-            "t.toml: the file is UTF-16, but not whole; save it as UTF-8");
+            "t.toml: the file is UTF-16, but truncated; save it as UTF-8");
 }
 
 TEST(Habits, RacksThatDifferInCaseOrBlanksOnlyAreDoubtful) {
