@@ -22,6 +22,9 @@ add_test(NAME layers_self_test COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/to
 add_test(NAME docs COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/check_docs)
 add_test(NAME docs_self_test COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/check_docs --self-test)
 
+add_test(NAME reference_pages COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/reference --check)
+set_tests_properties(reference_pages PROPERTIES ENVIRONMENT "DUNLIN_BINARY=$<TARGET_FILE:dunlin>")
+
 # No mistake that is planted for the tests of the checkers is in what users run.
 if(NOT DUNLIN_PLANTED)
   add_test(NAME no_planted_bugs COMMAND /bin/bash ${PROJECT_SOURCE_DIR}/tools/check_unplanted $<TARGET_FILE:dunlin>)

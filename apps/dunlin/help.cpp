@@ -1,6 +1,7 @@
 #include "apps/dunlin/help.hpp"
 
 #include "apps/dunlin/commands.hpp"
+#include "runtime/topology/known_keys.hpp"
 #include "runtime/topology/spelling.hpp"
 
 #include <fmt/format.h>
@@ -84,6 +85,12 @@ int print_all_references(const CLI::App& app) {
   return done;
 }
 
+int print_topology_keys() {
+  for (const auto& [key, known] : topology::list_known_keys())
+    std::cout << fmt::format("{}\t{}\t{}\n", key, known.values, known.otherwise);
+  return done;
+}
+
 int refuse_command(const CLI::App& under, const std::string& word) {
   std::vector<std::string> names;
   for (const auto* child : children_of(under))
@@ -103,6 +110,7 @@ std::optional<int> offer_help(const CLI::App& app, std::vector<std::string> word
   const auto asked = !words.empty() && words.front() == "help";
   if (asked) words.erase(words.begin());
   if (asked && words == std::vector<std::string>{"--markdown"}) return print_all_references(app);
+  if (asked && words == std::vector<std::string>{"--topology-keys"}) return print_topology_keys();
   const auto* command = &app;
   for (const auto& word : words) {
     if (const auto* child = child_named(*command, word)) {

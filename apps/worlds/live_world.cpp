@@ -170,7 +170,8 @@ private:
   const topology::cluster& region_at(const topology::endpoint& door) const {
     for (const auto& region : regions())
       for (const auto& node : region.nodes)
-        if (node.s3 == door || node.balancer == door) return region;
+        for (const auto& own : {node.s3, node.balancer})
+          if (own && own->text() == door.text()) return region;
     return cluster();
   }
 

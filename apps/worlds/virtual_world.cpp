@@ -44,9 +44,9 @@ topology::cluster read_region(const std::string& text) {
 
 testkit::knobs shape_of(const std::string& text, const std::vector<std::string>& further_regions) {
   const auto home = read_region(text);
-  auto nodes = home.nodes.size();
-  for (const auto& one : further_regions)
-    nodes += read_region(one).nodes.size();
+  std::vector regions{home};
+  std::ranges::transform(further_regions, std::back_inserter(regions), read_region);
+  const auto nodes = joined(regions).nodes.size();
   constexpr auto nodes_max = std::numeric_limits<simulation::virtual_time::group>::max();
   if (nodes > nodes_max)
     throw impossible(fmt::format("at most {} nodes can be simulated", nodes_max));

@@ -6,17 +6,22 @@
 
 namespace dunlin::worlds {
 
-void world::set_regions(std::vector<topology::cluster> regions) {
-  regions_ = std::move(regions);
-  all_ = regions_.front();
-  all_.nodes.clear();
-  for (const auto& region : regions_)
+topology::cluster joined(const std::vector<topology::cluster>& regions) {
+  auto all = regions.front();
+  all.nodes.clear();
+  for (const auto& region : regions)
     for (const auto& node : region.nodes) {
-      if (all_.find(node.name) != nullptr)
+      if (all.find(node.name) != nullptr)
         throw impossible(fmt::format(
             "two regions have a node named '{}'; name the file of one region instead", node.name));
-      all_.nodes.push_back(node);
+      all.nodes.push_back(node);
     }
+  return all;
+}
+
+void world::set_regions(std::vector<topology::cluster> regions) {
+  all_ = joined(regions);
+  regions_ = std::move(regions);
 }
 
 const std::string& world::region_of(const node_id& node) const {

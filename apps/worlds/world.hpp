@@ -101,13 +101,15 @@ public:
   virtual std::vector<std::string> complaints() { return {}; }
 
 protected:
-  /// Throws `impossible` if two regions have nodes of the same name.
   void set_regions(std::vector<topology::cluster> regions);
 
 private:
   std::vector<topology::cluster> regions_;
   topology::cluster all_;
 };
+
+/// Returns the first region with the nodes of all. Throws `impossible` if two nodes share a name.
+topology::cluster joined(const std::vector<topology::cluster>& regions);
 
 /// Returns the reason in an error response of the admin API.
 std::string reason_in(int status, const std::string& body);

@@ -1,6 +1,7 @@
 /// What reading leaves for the rules: the values, and where in the file each was said.
 #pragma once
 
+#include "runtime/topology/known_keys.hpp"
 #include "runtime/topology/topology.hpp"
 
 #include <map>
@@ -24,6 +25,8 @@ public:
   std::size_t size() const { return mistakes_.size(); }
   /// In file order; those without a place come last.
   std::vector<mistake> take();
+
+  known_keys* keys = nullptr;  ///< If set, the readers list the keys that they look for.
 
 private:
   std::string file_;

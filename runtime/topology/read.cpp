@@ -372,6 +372,18 @@ outcome read_text(const std::string& text, const std::string& path) {
   return {std::move(file.value), {}};
 }
 
+known_keys list_known_keys() {
+  known_keys all;
+  report ignored{""};
+  ignored.keys = &all;
+  draft file;
+  file.value.file = "keys.toml";
+  const auto root = parse("[[node]]\nroles = ['storage']\ndisks = [{folder = 'disk'}]",
+                          file.value.file, file, ignored);
+  file_reader{*root, file, ignored}.read();
+  return all;
+}
+
 outcome read_file(const std::string& path) {
   std::error_code error;
   std::ostringstream text;

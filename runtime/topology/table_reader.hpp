@@ -40,6 +40,7 @@ public:
 
   /// Each takes one key: false if it is absent or wrong (a mistake is then noted).
   bool text(const std::string& key, std::string& into) {
+    if (auto* row = listed(key); row && !into.empty()) row->otherwise = '"' + into + '"';
     const auto* value = take(key, toml::node_type::string, "text in quotes");
     if (!value) return false;
     into = value->as_string()->get();
@@ -65,6 +66,7 @@ public:
   }
 
   bool flag(const std::string& key, bool& into) {
+    if (auto* row = listed(key)) *row = {"true or false", into ? "true" : "false"};
     const auto* value = take(key, toml::node_type::boolean, "true or false");
     if (!value) return false;
     into = value->as_boolean()->get();
@@ -73,6 +75,8 @@ public:
 
   bool number(const std::string& key, std::uint32_t& into, std::uint32_t least,
               std::uint32_t most) {
+    if (auto* row = listed(key))
+      *row = {fmt::format("{} to {}", least, most), std::to_string(into)};
     const auto* value = take(key, toml::node_type::integer, "a whole number");
     if (!value) return false;
     const auto read = value->as_integer()->get();
@@ -101,6 +105,8 @@ public:
 
   /// Whole numbers too.
   bool real(const std::string& key, double& into, double least, double most) {
+    if (auto* row = listed(key))
+      *row = {fmt::format("{} to {}", least, most), fmt::format("{}", into)};
     const auto* value = find(key);
     if (!value) return false;
     const auto read = value->value<double>();
@@ -118,6 +124,8 @@ public:
   }
 
   bool size(const std::string& key, std::uint64_t& into, std::uint64_t least, std::uint64_t most) {
+    if (auto* row = listed(key))
+      *row = {show_size(least) + " to " + show_size(most), '"' + show_size(into) + '"'};
     const auto* value = find(key);
     if (!value) return false;
     std::optional<std::uint64_t> read;
@@ -134,6 +142,8 @@ public:
 
   bool duration(const std::string& key, std::chrono::milliseconds& into,
                 std::chrono::milliseconds least, std::chrono::milliseconds most) {
+    if (auto* row = listed(key))
+      *row = {show_duration(least) + " to " + show_duration(most), '"' + show_duration(into) + '"'};
     const auto* value = find(key);
     if (!value) return false;
     const auto* words = value->as_string();
@@ -168,6 +178,7 @@ public:
 
   const toml::node* find(const std::string& key) {
     known_.push_back(key);
+    listed(key);
     return from_ ? from_->get(key) : nullptr;
   }
 
@@ -194,6 +205,10 @@ public:
   }
 
 private:
+  known_key* listed(const std::string& key) {
+    return mistakes_.keys ? &(*mistakes_.keys)[where_ + key] : nullptr;
+  }
+
   const toml::table* from_;
   std::string where_;  ///< "objects.", "" for the file itself
   report& mistakes_;

@@ -12,10 +12,10 @@ TEST(Modules, ARouteReachesTheRoleAndItsRowsOutliveAPowerCut) {
   ASSERT_EQ(cluster.call("n1", "PUT", "/work").status, 200);
   EXPECT_EQ(cluster.visit("hall"), "NO_SUCH_KEY");
   EXPECT_EQ(cluster.visit("hall", "hello"), "hello");
-  EXPECT_EQ(cluster.post("{}", "wrong").status, 401);
-  EXPECT_EQ(cluster.post("{}", assembly::reading_token("secret")).status, 403);
+  EXPECT_EQ(cluster.post("{}", "wrong").head.value().status, 401);
+  EXPECT_EQ(cluster.post("{}", assembly::reading_token("secret")).head.value().status, 403);
   for (const auto* wrong : {"", R"({"txet": "x"})", R"({"entry": "x"})"})
-    EXPECT_EQ(cluster.post(wrong).status, 400) << wrong;
+    EXPECT_EQ(cluster.post(wrong).head.value().status, 400) << wrong;
   for (const auto& name : cluster.nodes())
     cluster.crash(name);
   cluster.start_all();

@@ -1,9 +1,13 @@
 # Every scenario, simulated, from the same seeds each time; tools/scenarios runs more, or runs them live.
-file(GLOB scenarios CONFIGURE_DEPENDS *.lua)
+file(GLOB scenarios CONFIGURE_DEPENDS *.lua operations/*.lua)
 foreach(file ${scenarios})
   get_filename_component(name ${file} NAME_WE)
+  set(topology laptop)
+  if(name MATCHES "^regions_")
+    set(topology two-regions)
+  endif()
   add_test(NAME scenario.${name}
-    COMMAND dunlin run ${PROJECT_SOURCE_DIR}/tools/topologies/laptop.toml ${file} --seed 1 --seeds 2 --jobs 1)
+    COMMAND dunlin run ${PROJECT_SOURCE_DIR}/tools/topologies/${topology}.toml ${file} --seed 1 --seeds 2 --jobs 1)
 endforeach()
 
 # `dunlin run` and the simulated shell, as people use and misuse them.

@@ -183,11 +183,24 @@ class BadScripts(InFolder):
             'expect(s3("n1"):get "/a/b")': "no condition", 'expect(404, 200)': "status == 200", 'pause("n1", "2s")': "too many arguments",
             'metric "cache_hits_total"': "dunlin_", 'metric("dunlin_cache_hits_total", {typ = "user"})': "no label 'typ'",
             'ask("n1/storage", "ListPages", {older_than_s = 1})': "--unsafe", 's3("n1"):put("/a/b", 1, {if_match = "*"})': "put whole",
+            'lose_cache_updates(0.9, "n1")': "too many", 's3("n1", {user = "alice"})': "no key of 'alice'", 's3("n1", {usr = "a"})': "'user'?",
+            's3("n1"):get("/a/b", {headers = {range = "bytes=0-0"}})': "request() takes headers", 'kv("n1"):get("a", 1)': "too many",
+            's3("n1"):request("GET", "/", {header = {}})': "'headers'?", 'strike "crsh"': "'crash'?", 'merge(1)': "cannot be merged",
+            'add_node("x", {roles = {"storge"}})': "'storage'?", 'erase "n1"': "crash it first", 'set_load("n1", 0 / 0)': "from 0 to 2",
+            'set_balance {mod = 1}': "'mode'?", 'backup "/none"': "no bucket", 'partitions "mars"': "no region", 'remove_node "n1"': "add a node",
             'unpause "n1"': "resume", 'eventually("1s", ready)': "what is to be so"}
         said = self.ends(0, "expect(#faults() == 0)\n" + "".join(f"print({i}, select(2, pcall(function() {line} end)))\n"
                                                                   for i, line in enumerate(mistakes)) + "expect(#faults() == 0)")
         for i, (line, offer) in enumerate(mistakes.items()):
             self.assertRegex(said, rf"\d  {i} .*{re.escape(offer)}", line)
+
+    def test_every_verb_refuses_arguments_that_it_does_not_take(self):
+        verbs = set(re.findall(r"^(\w+)[({]", self.ends(1, "help()"), re.M)) - {"print"}
+        self.ends(0, "".join(f'expect(select(2, pcall({verb}, 1, 2, 3, 4)):find "too many arguments", "{verb}")\n' for verb in verbs))
+
+    def test_a_watch_of_a_healthy_cluster_shows_no_error(self):
+        said = self.ends(0, 'watch "*/leader"; sleep "30s"; expect(true)', "answer ReplicaStatus", on=LAPTOP)
+        self.assertNotIn("error", said)
 
     def test_a_scenario_for_three_nodes_on_a_cluster_of_one(self):
         self.ends(2, "needs {nodes = 3}", "it needs 3 nodes, and this cluster has 1")
