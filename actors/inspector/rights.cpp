@@ -16,22 +16,12 @@ namespace {
 
 using google::protobuf::FieldDescriptor;
 
-constexpr std::array<std::string_view, 16> readers{"GetAdmissionStatus",
-                                                   "GetAnnouncerStatus",
-                                                   "GetBalancerStatus",
-                                                   "GetCacheStatus",
-                                                   "GetConnectionStatus",
-                                                   "GetLeaderStatus",
-                                                   "GetMap",
-                                                   "GetMetrics",
-                                                   "GetNodeStatus",
-                                                   "GetQueueStatus",
-                                                   "GetReplicaStatus",
-                                                   "GetStorageStatus",
-                                                   "GetSubscriberStatus",
-                                                   "ListPages",
-                                                   "PartitionQuery",
-                                                   "RoutedQuery"};
+constexpr std::array<std::string_view, 17> readers{
+    "GetMembers",       "GetAdmissionStatus",  "GetAnnouncerStatus", "GetBalancerStatus",
+    "GetCacheStatus",   "GetConnectionStatus", "GetLeaderStatus",    "GetMap",
+    "GetMetrics",       "GetNodeStatus",       "GetQueueStatus",     "GetReplicaStatus",
+    "GetStorageStatus", "GetSubscriberStatus", "ListPages",          "PartitionQuery",
+    "RoutedQuery"};
 
 constexpr std::size_t logged_name_bytes_max = 200;
 

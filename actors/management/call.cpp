@@ -47,7 +47,8 @@ failure refusal_of(status::Status code, const std::string& what) {
     case status::PRECONDITION_FAILED:
       return error("ServiceUnavailable", "It was changed meanwhile, try again: " + what + ".");
     case status::AT_LIMIT:
-    case status::TOO_MANY_OPEN: return error("LimitExceeded", "There are too many: " + what + ".");
+    case status::TOO_MANY_OPEN:
+      return error("LimitExceeded", "There are too many to add " + what + ". Delete one first.");
     case status::INVALID:
       return error("InvalidInput", "The cluster does not take this: " + what + ".");
     case status::UNKNOWN_CLIENT: return unknown_outcome(what);

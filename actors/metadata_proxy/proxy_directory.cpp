@@ -46,12 +46,12 @@ std::string path_of(const std::string& bucket, const std::string& key) {
 proxy_directory::level::level(std::string called, std::chrono::milliseconds life,
                               std::size_t bytes_max, metrics& counts)
     : held{life, bytes_max},
-      hits{counts.counter("dunlin_proxy_hits_total", "Look-ups that asked nobody.",
+      hits{counts.counter("dunlin_proxy_hits_total", "Look-ups answered from the proxy's cache.",
                           {{"tier", called}})},
       misses{counts.counter("dunlin_proxy_misses_total", "Look-ups that asked an access node.",
                             {{"tier", called}})},
-      repairs{counts.counter("dunlin_proxy_repairs_total", "Entries that turned out to be old.",
-                             {{"tier", called}})} {}
+      repairs{counts.counter("dunlin_proxy_repairs_total",
+                             "Cached entries that turned out to be stale.", {{"tier", called}})} {}
 
 void proxy_directory::level::drop(const std::string& key) {
   held.drop(key);

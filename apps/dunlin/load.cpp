@@ -123,7 +123,17 @@ std::optional<std::string> load_token(const topology::cluster& of, const std::st
   return {};
 }
 
+/// A node removes its founding mark only on its own machine. A copy that is left here would make
+/// the cluster look new, and give the next node a mark too.
+static void drop_marks_of_running_nodes(const topology::cluster& of) {
+  const auto token = assembly::read_token(of);
+  if (!token) return;
+  for (const auto& one : ask_nodes(of, *token, std::chrono::seconds{2}))
+    if (one.status) std::filesystem::remove(assembly::founding_mark(of, one.status->name));
+}
+
 bool make_bundles(const topology::cluster& of) {
+  drop_marks_of_running_nodes(of);
   crypto::system_random random;
   const auto outcome = assembly::init_cluster(of, random);
   for (const auto& path : outcome.made)

@@ -91,10 +91,10 @@ void add_member_list(CLI::App& members, action& chosen) {
 }
 
 void add_member_duty(CLI::App& members, action& chosen) {
-  auto* command =
-      members.add_subcommand("set",
-                             "Mark a member as in service, draining or in maintenance. The mark is "
-                             "shown beside its state, and has no other effect.");
+  auto* command = members.add_subcommand(
+      "set",
+      "Mark a member as in service, draining or in maintenance. The mark is shown beside its "
+      "state. cluster.lost_after does not apply to a node in maintenance.");
   auto file = file_argument(*command);
   auto member = std::make_shared<std::string>(), duty = std::make_shared<std::string>();
   command->add_option("MEMBER", *member, "a node, or GROUP/ID")->required();

@@ -92,9 +92,9 @@ public:
         assembly::token_file(of_), span.count());
     const auto late = await([](const node_answer& said) { return said.status.has_value(); });
     if (late.empty()) return done;
-    return complain(fmt::format("{} do not accept it yet: copy {} and {} to their machines",
-                                fmt::join(late, ", "), assembly::token_file(of_),
-                                assembly::former_token_file(of_)));
+    return complain(fmt::format("{} do not accept it yet: copy {} and then {} to their machines",
+                                fmt::join(late, ", "), assembly::former_token_file(of_),
+                                assembly::token_file(of_)));
   }
 
 private:

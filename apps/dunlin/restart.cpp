@@ -105,7 +105,7 @@ private:
       return one.release < release_of(wish_.version);
     };
     if (plan.order.empty())
-      std::cout << fmt::format("no node runs another version than {}\n", wish_.version);
+      std::cout << fmt::format("every node already runs {}\n", wish_.version);
     else if (std::ranges::any_of(now.partitions, is_older))
       std::cout << "Once all nodes of a partition run it, there is no way back.\n";
   }

@@ -28,7 +28,8 @@ public:
         ports_(std::move(ports)),
         random_(random),
         counts_(counts),
-        requests_(counts.counter("dunlin_http_requests_total", "Requests handed to the verbs.")),
+        requests_(counts.counter("dunlin_http_requests_total",
+                                 "Requests that the HTTP listener has passed on.")),
         open_gauge_(counts.gauge("dunlin_http_connections", "Open client connections.")) {}
 
   result<void> serve(acceptor requests) {
@@ -88,7 +89,8 @@ public:
 
   void count_refused(const std::string& reason) override {
     counts_
-        .counter("dunlin_http_refused_total", "Requests and connections refused by the entry.",
+        .counter("dunlin_http_refused_total",
+                 "Requests and connections that the HTTP listener has refused.",
                  {{"reason", reason}})
         .add();
   }
@@ -96,7 +98,7 @@ public:
   void count_absurd_load() override {
     counts_
         .counter("dunlin_http_absurd_loads_total",
-                 "Values of x-dunlin-load that were no load, and ignored.")
+                 "Invalid values of x-dunlin-load, which were ignored.")
         .add();
   }
 

@@ -34,12 +34,13 @@ link_figures::link_figures(metrics& m, const node_id& peer)
       calls{m.counter("dunlin_link_calls_total", "Calls to the peer", {{"peer", peer}})},
       calls_failed{m.counter("dunlin_link_calls_failed_total", "Calls that ended in an error",
                              {{"peer", peer}})},
-      served{m.counter("dunlin_link_served_total", "Messages of the peer given to roles",
-                       {{"peer", peer}})},
-      late_replies{m.counter("dunlin_link_late_replies_total", "Answers nobody waited for",
-                             {{"peer", peer}})},
+      served{m.counter("dunlin_link_served_total",
+                       "Messages from the peer that were delivered to actors", {{"peer", peer}})},
+      late_replies{m.counter("dunlin_link_late_replies_total",
+                             "Answers that arrived after their timeout", {{"peer", peer}})},
       dropped{m.counter("dunlin_link_dropped_total",
-                        "Messages dropped: no link, full, or not greeted", {{"peer", peer}})},
+                        "Messages dropped because the link was down, full or not yet established",
+                        {{"peer", peer}})},
       frames_sent{
           m.counter("dunlin_link_frames_sent_total", "Frames to the peer", {{"peer", peer}})},
       connected{m.gauge("dunlin_link_connected", "1: connected", {{"peer", peer}})} {}

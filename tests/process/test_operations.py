@@ -7,9 +7,9 @@ import unittest
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(TESTS / "support"))
-from cluster import BINARY, Cluster, dunlin  # noqa: E402
-from world import World  # noqa: E402
+sys.path.insert(0, str(TESTS.parent))
+from tests.support.cluster import BINARY, Cluster, dunlin  # noqa: E402
+from tests.support.world import World  # noqa: E402
 
 
 class Live(unittest.TestCase):
@@ -34,6 +34,18 @@ class Live(unittest.TestCase):
         west.write_text(west.read_text().replace('name = "n', 'name = "w'))
         world.up()
         self.passes(world.file, "operations/regions_are_one_store")
+
+    def test_a_new_node_of_a_running_cluster_may_not_found_another(self):
+        cluster = Cluster(nodes=1)
+        self.addCleanup(cluster.close)
+        dunlin("init", cluster.file)
+        bundles = Path(cluster.folder, "data/tls")
+        mark = (bundles / "n1/founding").read_bytes()
+        cluster.up()
+        (bundles / "n1/founding").write_bytes(mark)  # as on a machine that has the CA and runs no node
+        cluster.add_to_file("n2", '["database", "storage"]')
+        self.assertEqual(dunlin("apply", cluster.file).returncode, 0)
+        self.assertEqual(list(bundles.glob("*/founding")), [])
 
     def test_what_a_live_cluster_and_the_reading_token_refuse(self):
         cluster = Cluster(nodes=1)

@@ -1,4 +1,4 @@
-"""A cluster over many machines, as docs/operating.md sets one up: each node has a network namespace and a folder of its own,
+"""A cluster over many machines, as docs/production.md sets one up: each node has a network namespace and a folder of its own,
 and gets files from the operator's desk only by `copy`. Clients know the cluster by one name, as from a DNS server."""
 import os
 import random

@@ -11,20 +11,23 @@ struct announcer_figures::numbers {
   gauge &waiting, &oldest;
 
   numbers(metrics& from, const metrics::labels& of)
-      : rows(from.counter("dunlin_announcer_rows_total", "Changes that were to be announced")),
+      : rows(from.counter("dunlin_announcer_rows_total",
+                          "Changes that this leader had to announce")),
         messages(from.counter("dunlin_announcer_messages_total", "Messages to queues")),
         again(from.counter("dunlin_announcer_rows_sent_again_total",
-                           "Changes that were given to a queue once more")),
+                           "Changes that were sent to a queue again")),
         failed(from.counter("dunlin_announcer_failed_total",
-                            "Messages that a queue did not answer for, or had no room for")),
+                            "Messages that a queue did not confirm, or had no room for")),
         refused(from.counter("dunlin_announcer_refused_total",
-                             "Messages that a queue could make no sense of")),
+                             "Messages that a queue rejected as invalid")),
         changes(from.counter("dunlin_announcer_queue_changes_total",
                              "Times that the next message went to another queue")),
         announced(from.counter("dunlin_announcer_announced_total",
                                "Changes that are durable at a queue")),
         waiting(from.gauge("dunlin_announcer_rows_waiting", "Changes not yet announced", of)),
-        oldest(from.gauge("dunlin_announcer_oldest_wait_ms", "Since the oldest of them", of)) {}
+        oldest(from.gauge("dunlin_announcer_oldest_wait_ms",
+                          "Age in milliseconds of the oldest change that is not yet announced",
+                          of)) {}
 };
 
 announcer_figures::announcer_figures(std::shared_ptr<metrics> registry, partition_id partition)

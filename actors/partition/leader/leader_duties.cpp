@@ -53,8 +53,8 @@ static void show_doubt(self_pointer self) {
   if (doubt_of_time(self) != group_clock::doubt::even) return withdraw(self, about);
   post(self, about, notices::weight::trouble,
        partition +
-           " takes no writes: the clocks of its nodes differ, and none is in the majority; set "
-           "them right, or start its other nodes");
+           " takes no writes: the clocks of its nodes differ, and none is in the majority; correct "
+           "the clocks, or start its other nodes");
 }
 
 static std::string span_text(std::int64_t ms) {
@@ -74,7 +74,7 @@ static void show_clocks(self_pointer self) {
   for (const auto& [node, ms] : astray)
     post(self, "clock of " + node, notices::weight::warning,
          "the clock of " + node + " is " + span_text(ms) +
-             " the time that most nodes show: set it right");
+             " the time that most nodes show: correct it");
   for (const auto& [node, replica] : state.options.peers)
     if (!astray.contains(node)) withdraw(self, "clock of " + node);
   if (!astray.contains(state.options.self)) withdraw(self, "clock of " + state.options.self);
@@ -211,7 +211,7 @@ static void show_releases(self_pointer self) {
            node + " runs release " + std::to_string(release) + ", partition " +
                std::to_string(state.options.partition) + " needs release " +
                std::to_string(state.group.agreed) +
-               ": its copy goes wrong; stop it and install the release of the other nodes");
+               ": its replica will diverge; stop it and install the release of the other nodes");
   }
 }
 

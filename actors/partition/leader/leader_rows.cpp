@@ -71,8 +71,9 @@ void judge_rows(self_pointer self) {
   post(self, about, notices::weight::trouble,
        "partition " + std::to_string(state.options.partition) + ": " + who +
            (found.is == outcome::unclear
-                ? " holds other rows than others, and no majority holds the same"
-                : " held other rows than most; they are replaced"));
+                ? " holds different rows, and no majority of the replicas agrees; see "
+                  "troubleshooting.md"
+                : " held rows that differed from the majority; they are being replaced"));
   DUNLIN_REACHED("leader.replicas_differ");
   if (found.is == outcome::leader_differs) self->send(state.options.replica, step_aside{});
   if (found.is == outcome::others_differ) state.group.restoring = true;

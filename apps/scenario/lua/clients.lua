@@ -307,7 +307,7 @@ local function kv(node)
   return client
 end
 
-D.verb("kv(NODE)", "A client of the database itself, past S3 and the caches, through a node's router. It has :put(KEY, VALUE), "
+D.verb("kv(NODE)", "A client of the database itself, which bypasses S3 and the caches, through a node's router. It has :put(KEY, VALUE), "
   .. ":get, :delete and :partition_of(KEY). An answer has .ok, .value, .error.", kv)
 
 D.methods = {}

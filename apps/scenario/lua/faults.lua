@@ -21,13 +21,13 @@ local function of_nodes(kind, help)
   end)
 end
 
-of_nodes("crash", "Ends a node, or a list of them, at once: kill -9, or, simulated, a power failure that loses what was not synced.")
+of_nodes("crash", "Kills a node, or a list of nodes. Live, this is kill -9; simulated, it is a power failure that loses what was not synced.")
 of_nodes("start", "Starts a crashed node, and waits until it answers.")
 of_nodes("pause", "Stops the node where it is, as SIGSTOP does.")
 of_nodes("resume", "Lets a paused node go on.")
 of_nodes("fill_disk", "The node finds its disk full. No real disk is filled.")
 
-D.verb("cut(NODES [, OTHERS])", "Nothing passes between these and the others, or all others; each a name or a list. Clients still get in.",
+D.verb("cut(NODES [, OTHERS])", "Cuts the network between NODES and OTHERS, or the rest of their region. Clients still reach both sides.",
   function(side, others)
     side = node_list(side)
     local inside, ends = {}, {}
@@ -45,7 +45,7 @@ D.verb("cut(NODES [, OTHERS])", "Nothing passes between these and the others, or
            "cut", ends)
   end)
 
-D.verb("slow(NODE, TIME)", "All between the node and its peers takes so much longer, each way; 0 ends it.", function(node, time)
+D.verb("slow(NODE, TIME)", "Delays all traffic between the node and its peers, in each direction; 0 ends it.", function(node, time)
   if D.seconds(time) > 30 then D.fail('a delay is 30 s at most, and a number means seconds; write "200ms"') end
   change(("slow %s by %s"):format(D.node(node), time), "slow", {node}, D.seconds(time))
 end)
@@ -84,7 +84,7 @@ D.verb("erase(NODES)", "Gives crashed nodes of a simulation empty folders.", fun
   end
 end)
 
-D.verb("lose_cache_updates(FRACTION)", "So much of what queues and caches tell each other is lost; 0 ends it.", function(fraction)
+D.verb("lose_cache_updates(FRACTION)", "Drops this fraction of the messages between queues and caches; 0 ends it.", function(fraction)
   D.check(fraction, "number", "a fraction")
   change(("lose %g of the cache updates"):format(fraction), "lose", {}, fraction)
 end)
@@ -133,4 +133,4 @@ D.verb("heal([NODES])", "Ends every fault and setting of this run, or the faults
     change(some and "heal " .. table.concat(names, ", ") or "heal", "heal", names)
   end)
 
-D.verb("faults()", "What is held now, in words.", function() return core.faults_held() end)
+D.verb("faults()", "Lists the faults that are active.", function() return core.faults_held() end)

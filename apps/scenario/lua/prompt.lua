@@ -14,14 +14,14 @@ local function wrapped(text, indent)
   return table.concat(lines, "\n")
 end
 
-D.verb("step(TIME)", "As sleep: a simulated cluster stands still while the shell waits for a line.", function(time) D.sleep(time) end)
+D.verb("step(TIME)", "Lets time pass, like sleep. A simulated cluster stands still while the shell waits for a line.", function(time) D.sleep(time) end)
 
-D.verb("save(FILE)", "In the shell: writes the session so far as a scenario.", function(file)
+D.verb("save(FILE)", "Writes the shell's session so far as a scenario.", function(file)
   local why = core.save(D.check(file, "string", "a file's name"))
   if why ~= "" then D.fail("%s", why) end
 end)
 
-D.verb("help([VERB])", "Lists the verbs, or tells of one, or of a message's fields.", function(about)
+D.verb("help([VERB])", "Lists the verbs, or describes one verb or the fields of a message.", function(about)
   local names, usages = {}, {}
   for i, verb in ipairs(D.verbs) do
     if about == verb.name or about ~= nil and about == rawget(D.globals, verb.name) then

@@ -84,7 +84,7 @@ end
 function D.end_watches() watches = {} end
 
 D.verb("watch(NAME [, WORD] [, FUNCTION])",
-  'Prints the messages that actors hear, and their births and deaths: "n1/router", "*/leader". With WORD only messages '
+  'Prints the messages that actors receive, and when they start and stop: "n1/router", "*/leader". With WORD only messages '
     .. "that have it in their name; with FUNCTION that gets each event instead. Gives a handle with .events and :stop().",
   function(address, only, hear)
     if type(only) == "function" and hear == nil then only, hear = nil, only end

@@ -190,7 +190,8 @@ struct LegEntry : testing::Test {
 
   double refused(const std::string& reason) {
     return counts
-        .counter("dunlin_http_refused_total", "Requests and connections refused by the entry.",
+        .counter("dunlin_http_refused_total",
+                 "Requests and connections that the HTTP listener has refused.",
                  {{"reason", reason}})
         .value();
   }

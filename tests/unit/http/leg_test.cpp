@@ -297,7 +297,7 @@ TEST_F(LegEntry, DeclaredLoadCountsIfItIsHonouredAndANumber) {
   EXPECT_DOUBLE_EQ(leg()->counts().declared, 1e308 + 12.5);
   EXPECT_EQ(counts
                 .counter("dunlin_http_absurd_loads_total",
-                         "Values of x-dunlin-load that were no load, and ignored.")
+                         "Invalid values of x-dunlin-load, which were ignored.")
                 .value(),
             10);
 }

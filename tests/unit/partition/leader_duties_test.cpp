@@ -312,7 +312,7 @@ TEST_F(LeaderDuties, AReplicaThatHoldsOtherRowsThanMostTakesTheLeaders) {
   agree();
   elect();
   compare_with("n2");
-  EXPECT_THAT(troubles(), ElementsAre(HasSubstr("n2 held other rows than most")));
+  EXPECT_THAT(troubles(), ElementsAre(HasSubstr("n2 held rows that differed from the majority")));
   ASSERT_TRUE(batch(rounds.size() - 1).commands(0).compare_states().with_rows());
   const auto before = rounds.size();
   ask_for_anything();
