@@ -172,7 +172,9 @@ void show_levels(self_pointer self) {
       .set(state.core->meter().level());
   metrics->gauge("dunlin_admission_fleet_level", "Mean of the access nodes' levels")
       .set(state.core->fleet_level(now(self)));
-  metrics->gauge("dunlin_admission_legs", "Connections through balancers, and their tokens")
+  metrics
+      ->gauge("dunlin_admission_legs",
+              "Connections from balancers, including accepted offers that have not connected yet")
       .set(occupancy(state).connections);
   metrics->gauge("dunlin_admission_moved_away", "Connections given to other nodes since the start")
       .set(static_cast<double>(state.figures.moved_away));

@@ -79,9 +79,9 @@ int restore(const restore_wish& wish, const archive_arguments& where) {
 }  // namespace
 
 void add_restore(CLI::App& app, action& chosen) {
-  auto* command = app.add_subcommand(
-      "restore",
-      "Restore a cluster, a bucket or objects from a backup. A whole backup needs a new cluster.");
+  auto* command = app.add_subcommand("restore",
+                                     "Restore a cluster, a bucket or objects from a backup. A "
+                                     "whole cluster can be restored only into a new one.");
   auto wish = std::make_shared<restore_wish>();
   auto file = file_argument(*command);
   auto where = archive_argument(*command);

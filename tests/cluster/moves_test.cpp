@@ -160,7 +160,7 @@ TEST(Moves, NodesThatHaveLostTheirTakersAreResumedOneByOne) {
     ASSERT_EQ(it.give(order::DRAIN, giver).refusal(), "");
   it.cluster.time().run_for(15s);
   ASSERT_TRUE(it.member("n4").lost() && it.member("n5").lost());
-  EXPECT_THAT(it.give(order::DRAIN, "n3").refusal(), HasSubstr("what n3 holds"));
+  EXPECT_THAT(it.give(order::DRAIN, "n3").refusal(), HasSubstr("the data of n3"));
   for (const auto* giver : {"n1", "n2"})
     EXPECT_EQ(it.give(order::RESUME, giver).refusal(), "");
 }
