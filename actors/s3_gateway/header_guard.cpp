@@ -37,7 +37,7 @@ bool is_condition(std::string_view name) {
 
 /// Judges a header that the operation's row does not list.
 bool can_ignore(const operation& what, std::string_view name, std::string_view value) {
-  if (what.reads() || value.empty()) return true;
+  if (what.reads() || (value.empty() && !is_condition(name))) return true;
   if (name == "content-range") return what.body != body_kind::data;
   if (name == "x-amz-trailer") return what.body != body_kind::part_list;
   if (name == "x-amz-bucket-namespace") return value == "global";

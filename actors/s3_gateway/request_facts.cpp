@@ -93,6 +93,7 @@ values of_s3(const context& c, std::string_view key) {
   if (name == "resourceaccount") return {std::string(policy::account)};
   if (name == "x-amz-content-sha256") return {c.proof.payload_hash};
   if (name == "if-none-match") return of_if_none_match(c.request());
+  if (name == "x-amz-object-ownership" && c.what->name != "CreateBucket") return {};
   if (name.starts_with("x-amz-") || name == "if-match") return header_if(c.request(), name);
   if (name == "object-lock-legal-hold")
     return header_if(c.request(), "x-amz-object-lock-legal-hold");

@@ -64,6 +64,7 @@ void write_anew(const reviver& by, v1::SavedVersion version, const std::string& 
   version.set_key(key);
   version.mutable_record()->clear_retention();
   version.mutable_record()->clear_legal_hold();
+  version.mutable_record()->clear_acl();  // its grants may have been revoked since
   by.revive(std::move(version), true);
 }
 

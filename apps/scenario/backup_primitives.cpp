@@ -31,7 +31,7 @@ public:
       return answer;
     if (said->status == 401 || said->status == 403)
       throw std::runtime_error{worlds::reason_in(said->status, said->body)};
-    std::ranges::rotate(nodes_, std::next(nodes_.begin()));
+    std::rotate(nodes_.begin(), std::next(nodes_.begin()), nodes_.end());
     return ec::unavailable;
   }
 

@@ -151,6 +151,46 @@ class Configured(WithBucket):
             self.assertEqual(self.unsigned("GET", "/", headers={"Host": f"{bucket}.web.test"}).body, b"home")
             self.assertEqual(self.unsigned("GET", "/k", headers={"Host": f"{bucket}.web.test"}).status, 403)
 
+    def test_a_restored_object_does_not_regain_a_revoked_grant(self):
+        self.s3.put_object(**self.at, Body=b"once public", ACL="public-read")
+        archive = f"{self.cluster.folder}/objects"
+        dunlin("backup", "create", self.cluster.file, archive)
+        self.s3.put_object_acl(**self.at, ACL="private")
+        self.assertEqual(dunlin("restore", self.cluster.file, archive, "--bucket", self.bucket, "--key", "k").returncode, 0)
+        self.assertEqual(self.unsigned("GET", self.path).status, 403)
+
+    def test_a_bucket_that_has_a_reserved_name_can_be_created_again(self):
+        self.assertEqual(self.client.request("PUT", "/xn--old").status, 400)
+        archive = f"{self.cluster.folder}/names"
+        for words in ("backup", "create"), ("restore", "--bucket", self.bucket, "--as", "xn--old"):
+            dunlin(*words, self.cluster.file, archive)
+        self.assertEqual(self.client.request("PUT", "/xn--old").status, 200)
+
+    def test_an_anonymous_write_cannot_remove_an_older_null_version(self):
+        self.s3.put_bucket_acl(Bucket=self.bucket, ACL="public-read-write")
+        self.s3.put_object(**self.at, Body=b"ours")
+        self.s3.put_bucket_versioning(Bucket=self.bucket, VersioningConfiguration={"Status": "Enabled"})
+        self.s3.delete_object(**self.at)
+        self.s3.put_bucket_versioning(Bucket=self.bucket, VersioningConfiguration={"Status": "Suspended"})
+        self.assertEqual(self.unsigned("DELETE", self.path).status, 403)
+        self.assertEqual(self.s3.get_object(**self.at, VersionId="null")["Body"].read(), b"ours")
+
+    def test_an_ignored_header_satisfies_no_condition(self):
+        rule = {"Effect": "Deny", "Principal": "*", "Action": "s3:PutBucketOwnershipControls", "Resource": f"arn:aws:s3:::{self.bucket}",
+                "Condition": {"StringNotEquals": {"s3:x-amz-object-ownership": "BucketOwnerEnforced"}}}
+        self.s3.put_bucket_policy(Bucket=self.bucket, Policy=json.dumps({"Statement": [rule]}))
+        for method, query, header, value, status in (("DELETE", "ownershipControls", "x-amz-object-ownership", "BucketOwnerEnforced", 403),
+                                                     ("POST", "delete", "If-Match", "", 501)):
+            self.assertEqual(self.client.request(method, f"/{self.bucket}", {query: ""}, headers={header: value}).status, status)
+
+    def test_a_copy_under_the_clients_key_gets_no_default_checksum(self):
+        self.client.request("PUT", self.path)
+        key = base64.b64encode(b"k" * 32).decode()
+        own = {"algorithm": "AES256", "key": key, "key-md5": base64.b64encode(hashlib.md5(b"k" * 32).digest()).decode()}
+        headers = {f"x-amz-server-side-encryption-customer-{name}": value for name, value in own.items()}
+        copied = self.client.request("PUT", self.path + "2", headers={**headers, "x-amz-copy-source": self.path})
+        self.assertEqual((copied.status, b"Checksum" in copied.body), (200, False))
+
     def test_a_short_day_expires_within_seconds(self):
         self.s3.put_object(Bucket=self.bucket, Key="stays", Body=b"")
         rules = [{"Status": "Enabled", "Filter": {"Prefix": prefix}, "Expiration": {"Days": days}} for prefix, days in (("k", 1), ("s", 500))]

@@ -124,7 +124,7 @@ class FirstObject(ClusterTest):
         self.assertEqual(client.get_object(Bucket="first", Key="once")["Body"].read(), b"1")
 
     def test_what_is_not_built_answers_501_and_changes_nothing(self):
-        self.assertEqual(code_of(lambda: self.s3.delete_bucket_website(Bucket="first")), (501, "NotImplemented"))
+        self.assertEqual(code_of(lambda: self.s3.delete_bucket_metrics_configuration(Bucket="first", Id="all")), (501, "NotImplemented"))
         self.s3.head_bucket(Bucket="first")
 
     def test_the_aws_command_line(self):

@@ -103,7 +103,7 @@ class Folders(unittest.TestCase):
         self.start("n2", "n3")
         wait_for("the plan", 15, lambda: "has lost its replicas on n2, n3" in dunlin("recover", self.file, "--plan").stdout)
         self.assertIn("not confirmed", dunlin("recover", self.file).stderr)
-        self.assertEqual(self.cluster.verdict(), "down")
+        self.cluster.wait_verdict("down")  # the survivor may still believe that it leads
         done = subprocess.run([BINARY, "recover", self.file], input=self.cluster.status()["cluster"] + "\n", text=True, timeout=150)
         self.assertEqual(done.returncode, 0)
         self.cluster.wait_verdict("ok")

@@ -52,7 +52,7 @@ class Upgrade(Opening):
             self.assertIn("install this release there", self.does("upgrade", file, program=BINARY, code=1))
             self.install(BINARY)
         self.assertIn("n3 is back", self.does("upgrade" if FORMER else "restart", file))
-        self.assertIn("no node runs another version", self.does("upgrade", file, "--check"))
+        self.assertIn("every node already runs", self.does("upgrade", file, "--check"))
         with open(file, "a", encoding="utf-8") as topology:
             topology.write(test_released_growth.FOURTH)
         self.does("apply", file)

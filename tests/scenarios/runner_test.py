@@ -195,7 +195,7 @@ class BadScripts(InFolder):
             self.assertRegex(said, rf"\d  {i} .*{re.escape(offer)}", line)
 
     def test_every_verb_refuses_arguments_that_it_does_not_take(self):
-        verbs = set(re.findall(r"^(\w+)[({]", self.ends(1, "help()"), re.M)) - {"print"}
+        verbs = set(re.findall(r"^(\w+)[({]", self.ends(1, "help()"), re.M)) - {"print", "expect"}
         self.ends(0, "".join(f'expect(select(2, pcall({verb}, 1, 2, 3, 4)):find "too many arguments", "{verb}")\n' for verb in verbs))
 
     def test_a_watch_of_a_healthy_cluster_shows_no_error(self):

@@ -43,6 +43,11 @@ bool ignores_public_acls(const v1::BucketRecord& bucket) {
 /// part in multipart uploads, because it could not be kept out of those of others.
 task<bool> may_write_anonymously(context& c) {
   if (c.where.key.empty() || c.where.find("uploads") || c.where.find("uploadId")) co_return false;
+  // With versioning suspended, a write also removes an older null version, whoever owns it.
+  v1::PartitionQuery query;
+  query.mutable_get_bucket_rules()->set_bucket_id(c.bucket.id());
+  const auto rules = co_await ask(c, cluster_io::to_bucket(c.bucket.id()), std::move(query));
+  if (rules.rules().versioning() == v1::BucketRules::SUSPENDED) co_return false;
   if (!c.judged) co_await pin_object(c);
   c.replaces_only_judged = true;
   co_return !c.judged->record || c.judged->record->object().acl().owner() == anonymous_owner;

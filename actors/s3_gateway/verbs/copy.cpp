@@ -87,7 +87,8 @@ task<void> copy_bytes(context& c, copy_source& source, v1::ObjectRecord copy, da
                       v1::Precondition wanted) {
   if (const auto kind = checksum_named(header_text(c.request(), "x-amz-checksum-algorithm")))
     source.digests.compute(*kind);
-  else if (source.record().has_checksum())
+  else if (source.record().has_checksum() &&
+           !(key.of_the_client() && source.record().checksum().algorithm() == default_checksum))
     source.digests.compute(source.record().checksum().algorithm());
   source.begin();
   copy = co_await store_object(c, std::move(copy), std::move(key), std::move(wanted), source);

@@ -94,7 +94,12 @@ task<bool> win_name(context& c, v1::BucketRecord bucket) {
 }  // namespace
 
 task<void> create_bucket(context& c) {
-  if (!valid_new_bucket_name(c.where.bucket)) throw error("InvalidBucketName");
+  if (!valid_bucket_name(c.where.bucket)) throw error("InvalidBucketName");
+  if (!valid_new_bucket_name(c.where.bucket)) {
+    // Some clients create their bucket before each upload, and it may be older than the rule.
+    const auto existing = co_await confirm(c, cached::bucket, c.where.bucket);
+    if (!existing.record) throw error("InvalidBucketName");
+  }
   const auto& region = c.world.options().region;
   v1::TagSet tags;
   if (c.request().content_length != 0u) {

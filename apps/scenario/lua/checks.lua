@@ -12,10 +12,11 @@ end
 
 local function is_status(value) return math.type(value) == "integer" and value >= 200 and value < 600 end
 
-D.verb("expect(CONDITION, WORDS)", "Fails the run with these words unless the condition holds, and goes on.",
-  function(holds, words)
+D.verb("expect(CONDITION, WORDS…)", "Fails the run with these words unless the condition holds, and goes on.",
+  function(holds, words, ...)
     expect_no_answer(holds)
     if is_status(holds) and is_status(words) then D.fail("expect takes a condition: write status == %d", words) end
+    for _, more in ipairs {...} do words = D.tostring(words) .. " " .. D.tostring(more) end
     local failure = not holds and D.place() .. (words ~= nil and D.tostring(words) or "an expectation does not hold") .. D.last_refusal()
     if core.expected(failure) then D.tell("FAILED %s", failure) end
     return holds

@@ -204,6 +204,7 @@ end)
 D.verb("restore(BACKUP, BUCKET)", 'Restores a backup as the new "/bucket", and returns the number of versions.', function(name, path)
   local region = regions_of_backups[name] or D.fail("this run has taken no such backup; use the result of backup()")
   if #bucket_name(path) > 63 then D.fail("the name of a bucket has at most 63 characters") end
+  if pcall(D.locate, path) then D.fail("the bucket %s exists; restore under a new name", path) end
   core.leave_out("/" .. bucket_name(path) .. "/")  -- no client has written these keys
   local versions = tonumber(D.blocking(core.restore, region, name, bucket_name(path)))
   D.tell("restore %d versions as %s", versions, path)

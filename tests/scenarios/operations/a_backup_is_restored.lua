@@ -17,6 +17,7 @@ local taken = backup "/saved"
 writer:cancel()
 store:delete "/saved/large"
 
+expect(select(2, pcall(restore, taken, "/saved")):find "exists", "a bucket in use is not refused")
 expect(restore(taken, copy) == 3, "the backup has another number of versions")
 expect(store:get(copy .. "/large").body == large, "the deleted object is not restored")
 local lead = store:get(copy .. "/first").body - store:get(copy .. "/second").body
