@@ -175,7 +175,10 @@ void bucket_policy_workload::put_acl(place& one, bool allows) {
   const auto* canned = !allows ? "private" : below(2) == 0 ? "public-read" : "authenticated-read";
   cluster_.send(through, "PUT", one.path(), writes ? "" : "acl=", "",
                 [this, &one, through](const answer& seen) {
-                  changed(one, {through, false, true, false}, seen);
+                  // A balancer may have given a request for an object to another node.
+                  const bool served_there =
+                      one.acl != acl_on::object || !cluster_.topology().balanced();
+                  changed(one, {through, false, served_there, false}, seen);
                 },
                 {{"x-amz-acl", canned}});
 }
