@@ -38,6 +38,15 @@ class Verdicts(InFolder):
     def test_a_write_alone_is_read_back_and_so_proves_something(self):
         self.ends(0, 's3("n1"):put "/work"; s3("n1"):put("/work/ä b+?", "x"); kv("n1"):put("\\0", "\\255")', "4 calls on 2 keys")
 
+    def test_disks_and_secrets_can_be_struck(self):
+        with_disks = self.write(re.sub(r'rack = "(\w+)"', r'\g<0>\ndisks = ["\1"]', Path(LAPTOP).read_text()), "disks.toml")
+        self.ends(0, """
+            s3("n1"):put "/work"
+            for _, kind in ipairs {"lose_disk", "drain_disk", "renew_ca", "renew_certificate"} do
+              eventually("30s", "a write", function() return s3("n1"):put("/work/" .. kind, kind:rep(9000)).ok end)
+              strike(kind) sleep "5s" heal()
+            end""", "lose_disk: a disk of", "drains a disk", "the CA is replaced", on=with_disks)
+
     def test_what_proves_nothing_does_not_pass(self):
         for script in ("", 'sleep "1s"', 's3("n1"):put("/no-bucket/key", "refused")'):
             self.ends(1, script, "undecided: it proved nothing")
