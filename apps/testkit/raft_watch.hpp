@@ -32,12 +32,26 @@ public:
     for (const auto& message : work.messages)
       invariants.sent(message);
     invariants.observe(node, core);
+    if (core.leads())
+      leaders_[partition].insert(node);
+    else
+      leaders_[partition].erase(node);
     for (const auto& entry : work.committed)
       invariants.applied(node, entry);
   }
 
   void crashed(const node_id& node) {
     std::erase_if(fresh_, [&](const auto& one) { return one.first == node; });
+    for (auto& [id, leaders] : leaders_)
+      leaders.erase(node);
+  }
+
+  /// A recovery gives up committed entries, but only in partitions that have no leader.
+  void forget_leaderless() {
+    std::erase_if(partitions_, [&](const auto& one) {
+      return leaders_[one.first].empty() && one.second.violations().empty();
+    });
+    std::erase_if(fresh_, [&](const auto& one) { return !partitions_.contains(one.second); });
   }
 
   /// Its disk was replaced by an empty one.
@@ -57,6 +71,7 @@ public:
 
 private:
   std::map<partition_id, raft::raft_invariants> partitions_;
+  std::map<partition_id, std::set<node_id>> leaders_;
   std::set<std::pair<node_id, partition_id>> fresh_;
   std::map<std::pair<node_id, partition_id>, raft::life_t> lives_;
 };

@@ -42,8 +42,7 @@ v1::RecoveryPlan virtual_cluster::recover(const node_id& through,
                                           const std::vector<node_id>& lost) {
   v1::RecoveryOrder order;
   order.mutable_lost()->Assign(lost.begin(), lost.end());
-  // A recovery gives up committed entries, which Raft's invariants would hold against it.
-  if (!lost.empty() && watch_->violations().empty()) *watch_ = {};
+  if (!lost.empty()) watch_->forget_leaderless();
   const auto heard = std::make_shared<std::optional<v1::RecoveryPlan>>();
   time_.system().spawn(
       [heard, order, role = machines_.at(through).node->find<recovery_actor>("recovery")](
