@@ -20,8 +20,7 @@ std::vector<node_id> root_nodes(const node_state& node) {
   // And the others: a node that was founded with another file hears of its mistake from them.
   auto all = node.of.founded ? voters_of(*node.of.founded, 0) : node.of.cluster.partition_nodes(0);
   for (const auto& one : node.of.nodes->all())
-    if (one.roles.contains(role::database) && !maps::has(all, one.name))
-      all.push_back(one.name);
+    if (one.roles.contains(role::database) && !maps::has(all, one.name)) all.push_back(one.name);
   return all;
 }
 
