@@ -117,6 +117,10 @@ std::string archive::name_of(const piece& one) const {
 
 std::string archive::name_of_rows(const std::string& bytes) const { return name_in("rows", bytes); }
 
+std::uint64_t archive::stored_size(std::uint64_t bytes) const {
+  return bytes + (is_encrypted() ? crypto::envelope_bytes : sum_bytes);
+}
+
 void archive::put(const std::string& name, const std::string& bytes) const {
   const auto stored =
       is_encrypted() ? crypto::enclose(key_, name, bytes) : bytes + sum_of(name, bytes);
@@ -147,9 +151,9 @@ v1::SavedRows archive::rows(const std::string& name) const {
 
 std::vector<std::string> archive::backups() const {
   std::vector<std::string> all;
-  shelf_->list("backups", [&](const std::string& name) {
-    if (name.ends_with('Z') && !name.starts_with("backups/."))
-      all.push_back(name.substr(backups_folder.size()));
+  shelf_->list("backups", [&](const listed_file& file) {
+    if (file.name.ends_with('Z') && !file.name.starts_with("backups/."))
+      all.push_back(file.name.substr(backups_folder.size()));
   });
   std::ranges::sort(all);
   return all;
@@ -181,18 +185,40 @@ bool is_archive_file(std::string_view name) {
   return digits_of(std::string(name)).has_value();
 }
 
-void name_set::add(const std::string& name) {
-  if (const auto digits = digits_of(name)) all_.push_back(*digits);
+void file_set::add(const std::string& name, std::optional<std::uint64_t> size) {
+  const auto digits = digits_of(name);
+  if (!digits) return;
+  const auto kept = size ? std::min<std::uint64_t>(*size, unknown_size - 1) : unknown_size;
+  all_.emplace_back(*digits, static_cast<std::uint32_t>(kept));
 }
 
-void name_set::sort() {
+void file_set::sort() {
   std::ranges::sort(all_);
   all_.erase(std::unique(all_.begin(), all_.end()), all_.end());
 }
 
-bool name_set::has(const std::string& name) const {
+bool file_set::has(const std::string& name) const {
   const auto digits = digits_of(name);
-  return digits && std::ranges::binary_search(all_, *digits);
+  return digits && std::ranges::binary_search(all_, *digits, {}, &entry::first);
+}
+
+bool file_set::has_whole(const std::string& name, std::uint64_t size) const {
+  const auto digits = digits_of(name);
+  return digits && std::ranges::any_of(std::ranges::equal_range(all_, *digits, {}, &entry::first),
+                                       [size](const entry& one) {
+                                         return one.second == size || one.second == unknown_size;
+                                       });
+}
+
+file_set files_in(const archive& of, const std::function<void()>& keep_alive) {
+  file_set all;
+  for (const auto* folder : {"pieces", "rows"})
+    of.files().list(folder, [&](const listed_file& file) {
+      keep_alive();
+      all.add(file.name, file.size);
+    });
+  all.sort();
+  return all;
 }
 
 }  // namespace dunlin::backup

@@ -7,6 +7,7 @@
 #include "messages/dunlin/v1/backup.pb.h"
 
 #include <array>
+#include <limits>
 #include <stdexcept>
 #include <vector>
 
@@ -36,6 +37,8 @@ public:
   std::string name_of(const piece& one) const;
   std::string name_of_rows(const std::string& bytes) const;
 
+  /// Returns the size on the shelf of a file with that many bytes of contents.
+  std::uint64_t stored_size(std::uint64_t bytes) const;
   void put(const std::string& name, const std::string& bytes) const;
   std::string get(const std::string& name) const;
   v1::SavedRows rows(const std::string& name) const;
@@ -58,17 +61,25 @@ private:
 /// Of a piece, of rows or of a claim, also half written: somebody else's file is never removed.
 bool is_archive_file(std::string_view name);
 
-/// Of pieces and rows, in 16 bytes each: there may be a hundred million.
-class name_set {
+/// Holds the names and sizes of pieces and rows in 20 bytes each: there may be a hundred million.
+class file_set {
 public:
   /// Names of another form are passed over.
-  void add(const std::string& name);
+  void add(const std::string& name, std::optional<std::uint64_t> size = {});
   /// Between adding and asking.
   void sort();
   bool has(const std::string& name) const;
+  /// Also compares the size, if it is known. An interrupted copy of an archive leaves short files.
+  bool has_whole(const std::string& name, std::uint64_t size) const;
 
 private:
-  std::vector<std::array<char, 16>> all_;
+  using entry = std::pair<std::array<char, 16>, std::uint32_t>;
+  static constexpr auto unknown_size = std::numeric_limits<std::uint32_t>::max();
+
+  std::vector<entry> all_;
 };
+
+/// Lists the pieces and rows that the archive has, and calls `keep_alive` meanwhile.
+file_set files_in(const archive& of, const std::function<void()>& keep_alive);
 
 }  // namespace dunlin::backup

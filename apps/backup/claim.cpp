@@ -21,8 +21,8 @@ claim::claim(shelf& on, surroundings& in)
     : shelf_{on}, in_{in}, name_{"claims/" + crypto::hex(in.random_bytes(16))} {
   write();
   std::vector<std::string> others;
-  shelf_.list("claims", [&](const std::string& name) {
-    if (name != name_ && is_archive_file(name)) others.push_back(name);
+  shelf_.list("claims", [&](const listed_file& file) {
+    if (file.name != name_ && is_archive_file(file.name)) others.push_back(file.name);
   });
   for (const auto& name : others) {
     const auto age_ms =

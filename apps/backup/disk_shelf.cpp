@@ -39,17 +39,24 @@ public:
   }
 
   void list(const std::string& folder,
-            const std::function<void(const std::string&)>& visit) override {
+            const std::function<void(const listed_file&)>& visit) override {
     const auto names = disk_->list(folder);
     if (!names && names.error() == ec::not_found) return;
     if (!names) fail("list", folder, names.error());
     for (const auto& name : *names) {
       const auto path = fmt::format("{}/{}", folder, name);
-      name.size() == 2 ? list(path, visit) : visit(path);
+      name.size() == 2 ? list(path, visit) : visit({path, readable_size(path)});
     }
   }
 
 private:
+  /// A file that cannot be opened counts as empty, so that no backup relies on it.
+  std::uint64_t readable_size(const std::string& name) const {
+    const auto file = disk_->open(name, disk::mode::read);
+    const auto size = file ? (*file)->size() : file.error();
+    return size ? *size : 0;
+  }
+
   [[noreturn]] void fail(std::string_view what, const std::string& name, ec why) const {
     throw std::runtime_error{
         fmt::format("cannot {} {}/{}: {}", what, shown_, name, to_string(why))};

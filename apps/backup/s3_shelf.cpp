@@ -25,6 +25,11 @@ bool is_transient(const web_answer& answer) {
   return answer.status == 0 || answer.status == 408 || answer.status == 429 || answer.status >= 500;
 }
 
+std::optional<std::uint64_t> listed_size(const pugi::xml_node& contents) {
+  const auto size = contents.child("Size").text();
+  return size.empty() ? std::nullopt : std::optional<std::uint64_t>{size.as_ullong()};
+}
+
 class s3_shelf final : public shelf {
 public:
   explicit s3_shelf(s3_place place) : place_{std::move(place)}, web_{{place_.ca_file}} {
@@ -62,7 +67,7 @@ public:
   }
 
   void list(const std::string& folder,
-            const std::function<void(const std::string&)>& visit) override {
+            const std::function<void(const listed_file&)>& visit) override {
     const auto below = prefix_ + folder + "/";
     const auto query = "list-type=2&prefix=" + url_encoded(below);
     auto next = query;
@@ -77,7 +82,7 @@ public:
       if (!parsed || (truncated != "true" && truncated != "false")) break;
       for (const auto& one : page.children("Contents"))
         if (const std::string key = one.child_value("Key"); key.starts_with(below)) {
-          visit(key.substr(prefix_.size()));
+          visit({key.substr(prefix_.size()), listed_size(one)});
           if (key > last) empty_pages = 0;
           last = std::max(last, key);
         }

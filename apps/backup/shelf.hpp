@@ -13,6 +13,11 @@ namespace dunlin::backup {
 
 inline constexpr std::size_t shelved_bytes_max = 256U << 20U;
 
+struct listed_file {
+  std::string name;
+  std::optional<std::uint64_t> size;  ///< A store may omit it.
+};
+
 class shelf {
 public:
   virtual ~shelf() = default;
@@ -24,7 +29,7 @@ public:
   virtual void remove(const std::string& name) = 0;
   /// All below the folder, with their whole names.
   virtual void list(const std::string& folder,
-                    const std::function<void(const std::string&)>& visit) = 0;
+                    const std::function<void(const listed_file&)>& visit) = 0;
 };
 
 /// `shown` is what people call it.

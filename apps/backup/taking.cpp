@@ -58,17 +58,6 @@ v1::SavedVersion version_in(table where, v1::RangePage::Row& row) {
   return version;
 }
 
-name_set files_in(const archive& of, claim& own) {
-  name_set all;
-  for (const auto* folder : {"pieces", "rows"})
-    of.files().list(folder, [&](const std::string& name) {
-      own.keep_alive();
-      all.add(name);
-    });
-  all.sort();
-  return all;
-}
-
 /// A backup is named by its time, and the cluster's time stands still after a clock was set back.
 std::int64_t unused_time(const archive& of, std::int64_t at_ms) {
   const auto names = of.backups();
@@ -83,7 +72,7 @@ public:
       : in_{in},
         archive_{into},
         claim_{into.files(), in},
-        known_{files_in(into, claim_)},
+        known_{files_in(into, [this] { claim_.keep_alive(); })},
         moment_{in, at_ms},
         crew_{in.jobs(), [this] { keep_alive(); }} {}
 
@@ -126,6 +115,10 @@ private:
     claim_.keep_alive();
   }
 
+  bool is_stored(const std::string& name, std::uint64_t bytes) const {
+    return known_.has_whole(name, archive_.stored_size(bytes));
+  }
+
   void store(const std::string& name, const std::string& bytes) {
     archive_.put(name, bytes);
     new_bytes_ += bytes.size();
@@ -134,7 +127,7 @@ private:
   std::string store_rows(const v1::SavedRows& rows) {
     auto bytes = rows.SerializeAsString();
     auto name = archive_.name_of_rows(bytes);
-    if (!known_.has(name) && fresh_rows_.insert(name).second)
+    if (!is_stored(name, bytes.size()) && fresh_rows_.insert(name).second)
       crew_.add([this, name, bytes = std::move(bytes)] { store(name, bytes); });
     return name;
   }
@@ -235,7 +228,7 @@ private:
   std::set<std::size_t> save_pieces(const std::vector<v1::SavedVersion>& all) {
     for (std::size_t place = 0; place < all.size(); ++place)
       for (const auto& one : pieces_of(all[place]))
-        if (auto name = archive_.name_of(one); known_.has(name))
+        if (auto name = archive_.name_of(one); is_stored(name, one.length()))
           in_.advance(0, one.length());
         else
           crew_.add([this, place, one, name = std::move(name)] {
@@ -278,7 +271,7 @@ private:
   surroundings& in_;
   const archive& archive_;
   claim claim_;
-  const name_set known_;
+  const file_set known_;
   moment moment_;
   std::set<std::string> fresh_rows_;
   std::atomic<std::uint64_t> new_bytes_ = 0;

@@ -4,6 +4,10 @@
 #include "apps/backup/claim.hpp"
 #include "apps/backup/crew.hpp"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
 #include <set>
 #include <unordered_set>
 
@@ -20,13 +24,36 @@ std::vector<std::string> rows_of(const v1::SavedCluster& saved) {
   return all;
 }
 
-std::vector<std::string> pieces_in(const archive& of, const std::string& rows) {
-  std::vector<std::string> all;
+std::vector<piece> pieces_in(const archive& of, const std::string& rows) {
+  std::vector<piece> all;
   const auto read = of.rows(rows);
   for (const auto& version : read.versions())
-    for (const auto& one : pieces_of(version))
-      all.push_back(of.name_of(one));
+    std::ranges::move(pieces_of(version), std::back_inserter(all));
   return all;
+}
+
+/// `rows` maps each file of rows to a backup that needs it. Throws if a piece is missing, because a
+/// backup that is about to be removed may then be the last complete one.
+file_set needed_files(const archive& of, const std::map<std::string, std::string>& rows,
+                      claim& own) {
+  const auto present = files_in(of, [&] { own.keep_alive(); });
+  file_set needed;
+  for (const auto& [name, backup] : rows) {
+    own.keep_alive();
+    needed.add(name);
+    for (const auto& one : pieces_in(of, name)) {
+      const auto file = of.name_of(one);
+      if (!present.has_whole(file, of.stored_size(one.length())))
+        throw damage{fmt::format(
+            "nothing was removed, because backup {} needs {}, which is missing or incomplete. Take "
+            "a new backup, which writes it again if the cluster still has the data. Otherwise "
+            "delete backups/{} from the archive",
+            time_of_backup(backup), file, backup)};
+      needed.add(file);
+    }
+  }
+  needed.sort();
+  return needed;
 }
 
 }  // namespace
@@ -57,14 +84,14 @@ verified verify_archive(surroundings& in, const archive& of) {
   std::unordered_set<std::string> seen;
   crew readers{in.jobs(), [&] { in.heed(); }};
   for (const auto& name : rows) {
-    std::vector<std::string> pieces;
+    std::vector<piece> pieces;
     check([&] {
       pieces = pieces_in(of, name);
       return 0;
     });
     for (const auto& one : pieces)
-      if (seen.insert(one).second)
-        readers.add([&, one] { check([&] { return of.get(one).size(); }); });
+      if (const auto file = of.name_of(one); seen.insert(file).second)
+        readers.add([&, file] { check([&] { return of.get(file).size(); }); });
   }
   readers.finish();
   found.backups = backups.size();
@@ -74,33 +101,26 @@ verified verify_archive(surroundings& in, const archive& of) {
 pruned prune_archive(surroundings& in, const archive& of, std::size_t keep) {
   claim own{of.files(), in};
   std::vector<std::string> old;
-  std::set<std::string> rows;
+  std::map<std::string, std::string> rows;
   for (const auto& [name, kept_as] : plan_retention(read_catalog(of), keep, in.now_ms())) {
     own.keep_alive();
     if (kept_as.empty())
       old.push_back(name);
     else
       for (auto& one : rows_of(of.backup(name)))
-        rows.insert(std::move(one));
+        rows.emplace(std::move(one), name);
   }
-  name_set needed;
-  for (const auto& name : rows) {
-    own.keep_alive();
-    needed.add(name);
-    for (const auto& one : pieces_in(of, name))
-      needed.add(one);
-  }
-  needed.sort();
+  const auto needed = needed_files(of, rows, own);
   own.confirm();
   for (const auto& name : old)
     of.remove_backup(name);
   pruned gone{old.size()};
   crew removers{in.jobs(), [&] { in.heed(); }};
   for (const auto* folder : {"rows", "pieces"})
-    of.files().list(folder, [&](const std::string& name) {
+    of.files().list(folder, [&](const listed_file& file) {
       own.keep_alive();
-      if (needed.has(name) || !is_archive_file(name)) return;
-      removers.add([&of, name] { of.files().remove(name); });
+      if (needed.has(file.name) || !is_archive_file(file.name)) return;
+      removers.add([&of, name = file.name] { of.files().remove(name); });
       ++gone.files;
     });
   removers.finish();

@@ -16,8 +16,8 @@ verified verify_archive(surroundings& in, const archive& of);
 struct pruned {
   std::uint64_t backups = 0, files = 0;
 };
-/// Keeps the backups that plan_retention() names. Removes no piece unless
-/// it is known of all backups that stay what they need.
+/// Keeps the backups that plan_retention() names. Removes nothing unless the archive has every file
+/// that those backups need.
 pruned prune_archive(surroundings& in, const archive& of, std::size_t keep);
 
 }  // namespace dunlin::backup

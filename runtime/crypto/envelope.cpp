@@ -66,6 +66,8 @@ std::string key_of_phrase(std::string_view phrase, std::string_view salt) {
   return key;
 }
 
+static_assert(envelope_bytes == nonce_bytes + tag_bytes);
+
 std::string enclose(std::string_view key, std::string_view label, std::string_view bytes) {
   const auto nonce = system_random{}.bytes(nonce_bytes);
   std::string hidden{bytes};

@@ -109,6 +109,25 @@ class Archives(test_backup.Commands):
         self.assertIn("incomplete", self.does("backup", "prune", self.archive, "--keep", "30", code=1))
         self.assertEqual(self.store.files, before)
 
+    def test_a_backup_rewrites_files_that_were_cut_short(self):
+        self.back_up(self.old)
+        for name in [name for name in self.store.files if name.startswith(("pieces/", "rows/"))]:
+            self.store.files[name] = self.store.files[name][:-1]
+        self.back_up(self.old)
+        self.assertIn("2 backups are intact", self.does("backup", "verify", self.archive))
+
+    def test_an_older_backup_is_not_pruned_for_one_that_lacks_its_data(self):
+        self.back_up(self.old)
+        older = set(self.store.files)
+        self.s3.put_object(Bucket="data", Key="a/1", Body=content(2, 50_000))
+        self.back_up(self.old)
+        piece, = (name for name in self.store.files if name.startswith("pieces/") and name not in older)
+        del self.store.files[piece]
+        self.assertIn(f"needs {piece}", self.does("backup", "prune", self.archive, "--keep", "1", code=1))
+        self.assertLess(older, set(self.store.files))
+        self.back_up(self.old)
+        self.assertIn("removed 2 backups", self.does("backup", "prune", self.archive, "--keep", "1"))
+
     def test_retention_empty_pages_and_passing_refusals_are_borne(self):
         self.store.needs_md5 = self.store.empty_first_page = True
         self.store.refusals = [(400, "RequestTimeout"), (503, "SlowDown"), (503, "SlowDown")]

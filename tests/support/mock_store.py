@@ -44,7 +44,8 @@ class Handler(BaseHTTPRequestHandler):
     do_GET = do_PUT = do_DELETE = serve
 
     def list(self, asked):
-        keys = "".join(f"<Contents><Key>{key}</Key></Contents>" for key in sorted(self.server.files) if key.startswith(asked["prefix"]))
+        keys = "".join(f"<Contents><Key>{key}</Key><Size>{len(body)}</Size></Contents>"
+                       for key, body in sorted(self.server.files.items()) if key.startswith(asked["prefix"]))
         page = "<IsTruncated>false</IsTruncated>" + keys
         if self.server.empty_first_page and asked.get("continuation-token") != "a+/=":
             page = "<IsTruncated>true</IsTruncated><NextContinuationToken>a+/=</NextContinuationToken>"

@@ -73,6 +73,19 @@ TEST_P(EitherArchive, AFileThatWasChangedCutOrPutInAnothersPlaceIsNotBelieved) {
     }
   }
 }
+
+TEST_P(EitherArchive, NothingIsPrunedWhileAKeptBackupLacksAPiece) {
+  const auto made = archive::open_or_make(*files, GetParam(), *this);
+  add(made, "all", 'a');
+  const auto piece = add(made, "all", 'b'), whole = files->get(piece).value_or("");
+  const auto is_refused = ThrowsMessage<damage>(HasSubstr(piece));
+  files->put(piece, whole.substr(1));
+  EXPECT_THAT([&] { prune_archive(*this, made, 1); }, is_refused);
+  files->remove(piece);
+  EXPECT_THAT([&] { prune_archive(*this, made, 1); }, is_refused);
+  files->put(piece, whole);
+  EXPECT_EQ(prune_archive(*this, made, 1).backups, 1);
+}
 INSTANTIATE_TEST_SUITE_P(Keys, EitherArchive, testing::Values("", "a phrase"));
 
 TEST_F(Archive, NoNewHeadIsMadeOverBackups) {
