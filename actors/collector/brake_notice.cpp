@@ -46,8 +46,9 @@ void show_brakes(const std::map<partition_id, sweep_ledger::brake>& brakes,
   }
   if (to.counts)
     to.counts
-        ->gauge("dunlin_collector_strangers",
-                "Objects and uploads that are not deleted though their partitions do not know them")
+        ->gauge(
+            "dunlin_collector_strangers",
+            "Objects and uploads whose pages are kept because their partition may have lost rows")
         .set(strangers);
   if (!to.board) return;
   if (text.empty()) return to.board->withdraw("collector.sweep");

@@ -46,7 +46,7 @@ void perform(daemon_pointer self, const discovery_core::changed& news) {
   log::write(ill ? log::level::warn : log::level::info, "discovery.member_changed",
              {{"member", one.key}, {"state", to_string(one.state)}, {"duty", to_string(one.duty)}});
   self->state.options.counts
-      ->counter("dunlin_discovery_changes_total", "Changes of members, by the state they came to.",
+      ->counter("dunlin_discovery_changes_total", "State changes of members, by new state.",
                 {{"state", std::string(to_string(one.state))}})
       .add();
   self->state.options.on_change(one);
@@ -93,7 +93,7 @@ discovery_shell::behavior_type discovery_daemon(daemon_pointer self, discovery_o
   state.started = clock_of(self);
   state.core.emplace(options.self, options.life, options.founders, options.seed, state.started);
   state.sent = &options.counts->counter("dunlin_discovery_sent_bytes_total",
-                                        "Gossip that was sent, without the frames of links.");
+                                        "Bytes of gossip sent, excluding link framing.");
   if (!options.joins_through.empty()) state.knock_at = clock_of(self);
   state.options = std::move(options);
   perform_each(self, {});

@@ -341,7 +341,7 @@ std::vector<admin_route>& admin_routes() {
            serve_quota(c.system, c.options.fixed.name, c.options.balance.router, c.exchange,
                        c.body);
        }},
-      {"POST", "/duty", admin, "Sets the `duty` of a `member`.",
+      {"POST", "/duty", admin, "Marks a member as in service, draining or in maintenance.",
        [](call c) { serve_duty(c.system, c.options.discovery, c.exchange, c.body); }},
       {"GET", "/region", reading, "Lists the regions.",
        [](call c) {

@@ -231,7 +231,7 @@ void add_backup_create(CLI::App& backup, action& chosen) {
 
 void add_backup_history(CLI::App& backup, action& chosen) {
   auto* command = backup.add_subcommand(
-      "history", "Show or set how far into the past the cluster can be backed up.");
+      "history", "Show or set how long the cluster keeps changes for point-in-time backups.");
   auto file = optional_file(*command);
   auto keep = std::make_shared<std::optional<std::string>>();
   command->add_option("--keep", *keep,
@@ -273,7 +273,7 @@ void add_backup_prune(CLI::App& backup, action& chosen) {
   command
       ->add_option(
           "--keep", *keep,
-          "number of backups to keep, both of the whole cluster and of each set of buckets")
+          "number of backups to keep; full backups and each set of buckets count separately")
       ->required()
       ->check(CLI::Range(1, 1'000'000));
   auto only_plan = std::make_shared<bool>(false);

@@ -233,8 +233,8 @@ void add_region(CLI::App& app, action& chosen) {
   add("invite",
       "Print a token that lets one cluster join within a day. Run this in the home region.", named);
   add("join",
-      "Join the home region that created the token. The command fails and lists the names that "
-      "both clusters use, if there are any.",
+      "Join the home region that created the token. If both clusters use the same names, the "
+      "command lists them and fails.",
       [](CLI::App& command, region_words& words) {
         command
             .add_option("TOKEN", words.token,

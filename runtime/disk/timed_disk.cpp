@@ -11,7 +11,7 @@ struct timings {
       : read(of(counts, "read")), write(of(counts, "write")), sync(of(counts, "sync")) {}
 
   static timing& of(metrics& counts, const char* call) {
-    return counts.timing("dunlin_disk_seconds", "What reads, writes and syncs of files took.",
+    return counts.timing("dunlin_disk_seconds", "Duration of file reads, writes and syncs.",
                          {{"call", call}});
   }
 

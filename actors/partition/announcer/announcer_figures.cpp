@@ -21,7 +21,7 @@ struct announcer_figures::numbers {
         refused(from.counter("dunlin_announcer_refused_total",
                              "Messages that a queue rejected as invalid")),
         changes(from.counter("dunlin_announcer_queue_changes_total",
-                             "Times that the next message went to another queue")),
+                             "Times that the leader switched to another queue")),
         announced(from.counter("dunlin_announcer_announced_total",
                                "Changes that are durable at a queue")),
         waiting(from.gauge("dunlin_announcer_rows_waiting", "Changes not yet announced", of)),
