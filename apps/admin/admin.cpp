@@ -68,6 +68,20 @@ cluster_facts facts_of(const v1::ReplicaStatus& root) {
   return facts;
 }
 
+std::string why_it_does_not_count(const v1::ReplicaStatus& replica) {
+  if (replica.known_commit() == 0 && replica.leader().empty())
+    return fmt::format(
+        "partition {} has a new disk here and waits for its other replicas; if it never had a "
+        "leader, run dunlin init --found and restart this node",
+        replica.partition());
+  // Every voter reports itself as a learner until a change of the voters has reached its disk.
+  if (std::ranges::any_of(replica.configuration().members(),
+                          [&](const auto& member) { return member.life() == replica.life(); }))
+    return fmt::format("partition {} is saving a change of its members", replica.partition());
+  return fmt::format("partition {} catches up on a new disk, {} of {} entries", replica.partition(),
+                     replica.applied(), replica.known_commit());
+}
+
 /// What is on its way but not there yet, and what the node itself complains of.
 std::vector<std::string> troubles_of(const v1::NodeStatus& from) {
   std::vector<std::string> all{from.troubles().begin(), from.troubles().end()};
@@ -75,13 +89,7 @@ std::vector<std::string> troubles_of(const v1::NodeStatus& from) {
     // What moves as it was told to is no trouble.
     if (!replica.learner() || replica.coming() || replica.first_hash() > replica.last_hash())
       continue;
-    all.push_back(
-        replica.known_commit() == 0 && replica.leader().empty()
-            ? fmt::format("partition {} has a new disk here and waits for its other replicas; if "
-                          "it never had a leader, run dunlin init --found and restart this node",
-                          replica.partition())
-            : fmt::format("partition {} catches up on a new disk, {} of {} entries",
-                          replica.partition(), replica.applied(), replica.known_commit()));
+    all.push_back(why_it_does_not_count(replica));
   }
   const auto& storage = from.storage();
   if (storage.lacking() > 0)

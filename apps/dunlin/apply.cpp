@@ -28,6 +28,13 @@ bool tell_all(const topology::cluster& of, const std::string& token, const topol
   return fine;
 }
 
+std::string how_to_start(const std::string& file) {
+  return fmt::format(
+      "start the new nodes: dunlin up {0} if the cluster runs on one machine; otherwise systemctl "
+      "start dunlin@NAME, or dunlin node {0} NAME, on each node's machine",
+      file);
+}
+
 /// Nodes that hold no data join at each node, so also where no steward answers.
 int let_in(const steward_line& to, const apply_plan& plan) {
   if (plan.joining.empty()) return done;
@@ -36,9 +43,9 @@ int let_in(const steward_line& to, const apply_plan& plan) {
     fine = tell_all(to.of, to.token, *node) && fine;
   if (!fine) return failed;
   std::cout << fmt::format(
-      "{} admitted; start the new nodes: dunlin up {}, or dunlin node {} NAME\n",
+      "{} admitted; {}\n",
       plan.joining.size() == 1 ? "1 node is" : fmt::format("{} nodes are", plan.joining.size()),
-      to.of.file, to.of.file);
+      how_to_start(to.of.file));
   return done;
 }
 
@@ -92,9 +99,7 @@ int apply(const std::string& file, const apply_words& said) {
     order.set_only_plan(said.only_show);
     order.set_plan(said.expected);
     const auto outcome = to.give(order);
-    if (outcome == done && brings_nodes && !said.only_show)
-      std::cout << fmt::format("start the new nodes: dunlin up {0}, or dunlin node {0} NAME\n",
-                               file);
+    if (outcome == done && brings_nodes && !said.only_show) std::cout << how_to_start(file) << "\n";
     return outcome;
   }
   return said.only_show ? done : let_in(to, plan);

@@ -122,6 +122,17 @@ TEST_F(Admin, ShowsTheStatusAsJson) {
   EXPECT_EQ(parsed.partitions[0].last_hash, "0x00000000000000ff");
 }
 
+TEST_F(Admin, BlamesANewDiskOnlyOnTheNodeThatHasOne) {
+  auto& replica = *status.mutable_replicas(0);
+  replica.set_learner(true);
+  replica.set_leader("n2");
+  replica.mutable_configuration()->add_members()->set_life(7);
+  replica.set_life(8);
+  EXPECT_TRUE(get("/status", "secret-token").body.find("a new disk") != std::string::npos);
+  replica.set_life(7);
+  EXPECT_TRUE(get("/status", "secret-token").body.find("is saving a change") != std::string::npos);
+}
+
 TEST_F(Admin, ShowsWhatCachesAndTheQueueSayAsJsonAndAsMetrics) {
   EXPECT_EQ(code("/coherence"), 401);
   auto& cache = *status.add_caches();
