@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace dunlin::backup {
@@ -41,6 +42,13 @@ std::optional<std::array<char, name_bytes>> digits_of(const std::string& name) {
   std::array<char, name_bytes> digits{};
   std::ranges::copy(*bytes, digits.begin());
   return digits;
+}
+
+constexpr auto unknown_size = std::numeric_limits<std::uint32_t>::max();
+
+/// No file of an archive is large enough to lose anything here.
+std::uint32_t short_size(std::uint64_t size) {
+  return static_cast<std::uint32_t>(std::min<std::uint64_t>(size, unknown_size - 1));
 }
 
 }  // namespace
@@ -186,10 +194,8 @@ bool is_archive_file(std::string_view name) {
 }
 
 void file_set::add(const std::string& name, std::optional<std::uint64_t> size) {
-  const auto digits = digits_of(name);
-  if (!digits) return;
-  const auto kept = size ? std::min<std::uint64_t>(*size, unknown_size - 1) : unknown_size;
-  all_.emplace_back(*digits, static_cast<std::uint32_t>(kept));
+  if (const auto digits = digits_of(name))
+    all_.emplace_back(*digits, size ? short_size(*size) : unknown_size);
 }
 
 void file_set::sort() {
@@ -204,10 +210,10 @@ bool file_set::has(const std::string& name) const {
 
 bool file_set::has_whole(const std::string& name, std::uint64_t size) const {
   const auto digits = digits_of(name);
-  return digits && std::ranges::any_of(std::ranges::equal_range(all_, *digits, {}, &entry::first),
-                                       [size](const entry& one) {
-                                         return one.second == size || one.second == unknown_size;
-                                       });
+  const auto is_listed_with = [&](std::uint32_t listed) {
+    return std::ranges::binary_search(all_, entry{*digits, listed});
+  };
+  return digits && (is_listed_with(short_size(size)) || is_listed_with(unknown_size));
 }
 
 file_set files_in(const archive& of, const std::function<void()>& keep_alive) {

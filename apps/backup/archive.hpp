@@ -7,7 +7,6 @@
 #include "messages/dunlin/v1/backup.pb.h"
 
 #include <array>
-#include <limits>
 #include <stdexcept>
 #include <vector>
 
@@ -74,8 +73,6 @@ public:
 
 private:
   using entry = std::pair<std::array<char, 16>, std::uint32_t>;
-  static constexpr auto unknown_size = std::numeric_limits<std::uint32_t>::max();
-
   std::vector<entry> all_;
 };
 
