@@ -10,7 +10,7 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
 from . import through
-from .common import chosen, ROOT, figure, guarded, install, show, stop
+from .common import chosen, ROOT, figure, guarded, install, processor_seconds, show, stop
 from .fleet import DATABASE, Fleet, wait_for
 
 DRIVER = os.path.join(ROOT, "build/release/apps/bench/dunlin-balance")
@@ -136,10 +136,10 @@ refusal = {time(600 if literal else 120)}
 class Dunlin(Fleet):
     """Three balancers and access nodes of unequal capacity, the last one added while it runs."""
 
-    def __init__(self, base, compress, literal=False):
+    def __init__(self, base, compress, literal=False, binary=None):
         nodes = [(f"d{i + 1}", [*DATABASE, "balancer"], None) for i in range(3)]
         nodes += [(name, ["access"], capacity) for name, capacity in zip(NAMES, CAPACITIES + [1])]
-        super().__init__(base, nodes, settings(compress, literal), later=NAMES[-1:])
+        super().__init__(base, nodes, settings(compress, literal), later=NAMES[-1:], binary=binary)
         self.counted = None
 
     def event(self, words):
@@ -240,15 +240,31 @@ def even(seconds, compress, seeds):
     return figures_of(ours, weighted, unweighted, f"{len(seeds)} seeds of {seconds} s, time compressed {compress} times")
 
 
-def churn(connects):
-    system = Dunlin(30000, 60)
+def churn_once(connects: int, binary: str | None = None) -> dict:
+    """Returns the driver's figures, and the CPU seconds that all nodes have used meanwhile."""
+    system = Dunlin(30000, 60, binary=binary)
     try:
+        pids = [process.pid for process in system.processes.values()]
+        began = processor_seconds(pids)
         done = subprocess.run([DRIVER, "churn", "--target", ",".join(map(str, system.ports)), "--path", system.path, *system.headers,
                                "--connects", str(connects)], capture_output=True, text=True, check=True)
-        one = json.loads(done.stdout)
+        return {**json.loads(done.stdout), "cpu_seconds": round(processor_seconds(pids) - began, 2)}
     finally:
         system.close()
-    return [figure("connects that fail, by churn", one["failed"], f"of {connects}", "0", one["failed"] == 0, json.dumps(one))]
+
+
+def churn(connects, before=None):
+    one = churn_once(connects)
+    figures = [figure("connects that fail, by churn", one["failed"], f"of {connects}", "0", one["failed"] == 0, json.dumps(one))]
+    if before:
+        # In this order, a machine that slows down steadily affects both programs alike.
+        earlier, ours = [churn_once(connects, before) for _ in range(2)], [one, churn_once(connects)]
+        if any(each["failed"] for each in earlier + ours):
+            raise RuntimeError(f"connections have failed: {earlier + ours}")
+        old, new = ([each["cpu_seconds"] for each in runs] for runs in (earlier, ours))
+        cost = sum(new) / sum(old)
+        figures.append(figure("CPU of short connections, over the earlier program", cost, "x", "<=1.1", cost <= 1.1, f"{new} s over {old} s"))
+    return figures
 
 
 def literal(base, load, seconds, compress):
@@ -270,13 +286,13 @@ def patent(seconds, compress):
     return at_once(lambda: literal(30000, 0.35, seconds, compress), lambda: literal(30250, 0.7, seconds, compress))
 
 
-def run(seconds, quick=False, only=None):
+def run(seconds, quick=False, only=None, before=None):
     install("haproxy", "wrk", "openssl", "python3-boto3")
     # A tenth of the time, of the same trace, is for seeing that everything runs: its figures are not judged.
     length, compress, seeds = (60, 300, SEEDS[:1]) if quick else (300, 60, SEEDS)
     parts = {
         "even": ([(title, unit, target) for title, _, unit, target, _ in TITLES], lambda: even(length, compress, seeds)),
-        "churn": ([("connects that fail, by churn", "", "0")], lambda: churn(5_000 if quick else 100_000)),
+        "churn": ([("connects that fail, by churn", "", "0")], lambda: churn(5_000 if quick else 100_000, before)),
         "patent": ([("patent mode: decisions that differ", "", "0")], lambda: patent(length, compress)),
         "through": ([("GET through the balancer", "x", ">=0.7")], lambda: through.run(seconds)),
     }

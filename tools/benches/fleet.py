@@ -28,7 +28,8 @@ DATABASE = ["database", "storage", "queue"]
 class Fleet:
     """`nodes`: (name, roles, capacity or None) of each; those of `later` are started by hand. `extra`: more of the topology file."""
 
-    def __init__(self, base, nodes, extra="", later=(), secure=None, object_bytes=64):
+    def __init__(self, base, nodes, extra="", later=(), secure=None, object_bytes=64, binary=None):
+        self.binary = binary or DUNLIN
         self.folder = tempfile.mkdtemp(prefix="dunlin-fleet-")
         self.file = os.path.join(self.folder, "fleet.toml")
         self.base, self.nodes, self.extra, self.secure = base, list(nodes), extra, secure
@@ -69,14 +70,14 @@ class Fleet:
             out.write("\n".join(lines) + "\n")
 
     def run(self, *words, check=True):
-        done = subprocess.run([DUNLIN, *words], capture_output=True, text=True, check=False)
+        done = subprocess.run([self.binary, *words], capture_output=True, text=True, check=False)
         if check and done.returncode:
             raise RuntimeError(f"dunlin {' '.join(words)}: {done.stderr.strip() or done.stdout.strip()}")
         return done.stdout
 
     def start(self, name):
         with open(os.path.join(self.folder, f"{name}.log"), "ab") as log:
-            self.processes[name] = subprocess.Popen([DUNLIN, "node", self.file, name], stdout=log, stderr=log)
+            self.processes[name] = subprocess.Popen([self.binary, "node", self.file, name], stdout=log, stderr=log)
 
     def wait_ready(self, name, seconds=60):
         import http.client
