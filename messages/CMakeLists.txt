@@ -36,3 +36,5 @@ dunlin_library(query_type SOURCES query_type.cpp LINK dunlin::protocol)
 dunlin_library(releases SOURCES releases.cpp LINK dunlin::protocol)
 dunlin_library(cluster_map SOURCES cluster_map.cpp subject.cpp LINK dunlin::protocol dunlin::vocabulary)
 dunlin_library(messages SOURCES error.cpp LINK dunlin::cluster_map dunlin::releases dunlin::vocabulary dunlin::protocol caf::core)
+
+add_subdirectory(files)

@@ -86,7 +86,16 @@ static bool came_with_acls(const v1::Command& command) {
   }
 }
 
+static bool came_with_files(const v1::Command& command) {
+  const auto marks_files = [](const auto& settings) {
+    return std::ranges::count(settings, v1::BucketSetting::FILES, &v1::BucketSetting::kind) > 0;
+  };
+  return marks_files(command.create_bucket().settings()) ||
+         marks_files(command.revival().bucket().settings());
+}
+
 std::uint32_t release_needed(const v1::Command& command) {
+  if (came_with_files(command)) return release_of_files;
   if (came_with_acls(command)) return release_of_acls;
   switch (command.body_case()) {
     case v1::Command::kRaiseRelease: return std::max(1u, command.raise_release().release());

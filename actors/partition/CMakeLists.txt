@@ -6,6 +6,7 @@ dunlin_library(raft LEAN
 dunlin_library(raft_invariants LEAN SOURCES raft/raft_invariants.cpp LINK dunlin::raft)
 
 add_subdirectory(machine)
+add_subdirectory(files)
 
 dunlin_library(announcer_core
   SOURCES announcer/announcer_core.cpp announcer/change_memory.cpp announcer/gathered_updates.cpp announcer/queue_selection.cpp

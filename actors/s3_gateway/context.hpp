@@ -14,6 +14,10 @@
 #include <string_view>
 #include <vector>
 
+namespace dunlin::files {
+class Map;
+}
+
 namespace dunlin::s3 {
 
 /// Buckets belong to the account, which is to say its root user. Those that the first release has
@@ -44,6 +48,8 @@ struct context {
   std::vector<http::header> cors{};   ///< for whatever is answered
   shared_world regions{};             ///< null: the cluster stands alone
   std::optional<bool> home_heard{};   ///< since the request came; none: it was not asked
+  /// Where the bytes are of the file that was resolved last.
+  std::shared_ptr<const files::Map> file_map{};
 
   bool anonymous() const { return !signed_in.record; }
   const http::request& request() const { return meant ? *meant : world.request(); }

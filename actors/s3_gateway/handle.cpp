@@ -5,6 +5,7 @@
 #include "actors/s3_gateway/body.hpp"
 #include "actors/s3_gateway/conditions.hpp"
 #include "actors/s3_gateway/ending.hpp"
+#include "actors/s3_gateway/files/file_bucket.hpp"
 #include "actors/s3_gateway/one_reading.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/sign_in.hpp"
@@ -31,6 +32,7 @@ bool may_be_another_bucket(const failure& what) {
 task<void> run_on_bucket(context& c) {
   std::optional<failure> met;
   try {
+    expect_possible_with_files(c);
     co_await c.what->verb(c);
   } catch (const failure& why) {
     if (c.bucket_sure || c.answered || !may_be_another_bucket(why)) throw;
@@ -45,6 +47,7 @@ task<void> run_on_bucket(context& c) {
   }
   DUNLIN_REACHED("gateway.run_again_on_another_bucket");
   co_await authorize(c);
+  expect_possible_with_files(c);
   co_await c.what->verb(c);
 }
 

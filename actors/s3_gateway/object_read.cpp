@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/object_read.hpp"
 
+#include "actors/s3_gateway/files/file_bucket.hpp"
 #include "actors/s3_gateway/object_write.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/version_id.hpp"
@@ -66,7 +67,12 @@ task<cache_answer> ask_cache(context& c, bool confirmed) {
 task<cache_answer> find_object(context& c, bool confirmed) {
   const auto version = version_named(c.where);
   cache_answer said;
-  if (!version) said = co_await ask_cache(c, confirmed);
+  if (holds_files(c)) {
+    said = co_await find_file(c);
+    if (!said.record) throw absence(c, v1::CommandReply::NO_SUCH_KEY, {});
+  } else if (!version) {
+    said = co_await ask_cache(c, confirmed);
+  }
   if (said.record) co_return said;
   if (version || find_setting(c.bucket, v1::BucketSetting::VERSIONS))
     said = co_await ask_leader(c, version);
@@ -180,6 +186,11 @@ buffer range_reader::decrypted(const std::string& piece) const {
 }
 
 task<buffer> range_reader::next(std::size_t size) {
+  if (holds_files(c_)) {
+    auto bytes = co_await read_file(c_, record_, left_, size);
+    left_ = {left_.offset + bytes->size(), left_.length - bytes->size()};
+    co_return bytes;
+  }
   if (open_bytes_ == 0) co_await open();
   const auto wanted = std::min<std::uint64_t>(size, open_bytes_);
   result<buffer> piece = buffer();

@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/object_write.hpp"
 
+#include "actors/s3_gateway/files/file_bucket.hpp"
 #include "messages/cache_types.hpp"
 
 #include <memory>
@@ -87,6 +88,10 @@ task<v1::CommandReply> run(context& c, std::vector<std::string> keys, v1::Comman
 std::string object_item(const context& c, const std::string& key) { return c.bucket.id() + key; }
 
 task<v1::CommandReply> execute_on_object(context& c, std::string key, v1::Command command) {
+  if (command.has_change_object() && holds_files(c)) {
+    auto changed = co_await change_file(c, command.change_object());
+    co_return changed;
+  }
   std::vector<std::string> keys(1, std::move(key));
   auto reply = co_await run(c, std::move(keys), std::move(command));
   co_return reply;

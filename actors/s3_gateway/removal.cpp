@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/removal.hpp"
 
+#include "actors/s3_gateway/files/file_bucket.hpp"
 #include "actors/s3_gateway/object_write.hpp"
 
 #include <algorithm>
@@ -51,6 +52,12 @@ task<std::optional<std::vector<v1::Removal>>> remove_all(context& c,
   for (auto most = wishes.size(); done.size() < wishes.size();) {
     auto next = some_wishes(wishes).subspan(done.size());
     next = next.first(how_many_fit(next, most));
+    if (holds_files(c)) {
+      const auto some = co_await remove_files(c, next);
+      if (some.empty()) co_return std::nullopt;
+      done.insert(done.end(), some.begin(), some.end());
+      continue;
+    }
     std::vector<std::string> keys;
     for (const auto& one : next)
       keys.push_back(one.key());

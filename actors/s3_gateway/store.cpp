@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/acl/rights.hpp"
 #include "actors/s3_gateway/conditions.hpp"
 #include "actors/s3_gateway/expiry.hpp"
+#include "actors/s3_gateway/files/file_bucket.hpp"
 #include "actors/s3_gateway/object_write.hpp"
 #include "actors/s3_gateway/planted_bugs.hpp"
 #include "actors/s3_gateway/version_id.hpp"
@@ -152,9 +153,13 @@ task<void> expect_room(context& c, std::uint64_t bytes) { return expect_quota(c,
 
 task<v1::ObjectRecord> store_object(context& c, v1::ObjectRecord record, data_key key,
                                     v1::Precondition wanted, byte_source& body) {
+  add_default_checksum(body, key);
+  if (holds_files(c)) {
+    auto file = co_await store_file(c, std::move(record), std::move(wanted), body);
+    co_return file;
+  }
   std::string no_upload;
   co_await expect_quota(c, no_upload, 0, body.least_bytes());
-  add_default_checksum(body, key);
   stored_pieces pieces(body, key, key.stored.nonce());
   auto first = co_await pieces.next();
   if (is_small(c, first)) {

@@ -16,6 +16,7 @@
 #include "apps/assembly/nodes_status.hpp"
 #include "apps/assembly/quota_status.hpp"
 #include "messages/error.hpp"
+#include "messages/files/manager.hpp"
 #include "messages/spot.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
@@ -366,6 +367,9 @@ std::vector<admin_route>& admin_routes() {
       route<v1::RecoveryOrder, v1::RecoveryPlan, recovery_actor>(
           "POST", "/recover", admin, "recovery",
           "Plans or runs the recovery from a lost majority."),
+      route<files::BucketOrder, files::BucketReport, files::manager_actor>(
+          "POST", "/v1/buckets", admin, "file manager",
+          "Creates a bucket, changes an export, or lists file buckets or NFS clients."),
       {"POST", "/inspect", reading,
        "Serves the shell, in binary Protobuf. A call that changes something needs the admin token.",
        take_inspection},

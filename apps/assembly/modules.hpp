@@ -1,11 +1,21 @@
 /// The modules of partition commands that every node runs (docs/extending.md).
 #pragma once
 
-#include "actors/partition/machine/modules.hpp"
+#include "actors/partition/files/module.hpp"
+
+#include <algorithm>
+#include <mutex>
 
 namespace dunlin::assembly {
 
 /// Objects, buckets and users are part of the machine itself, so they are not listed.
-inline std::vector<machine::module_spec> product_modules() { return {}; }
+inline std::vector<machine::module_spec> product_modules() {
+  return {files::file_commands(), files::session_commands()};
+}
+
+inline void register_modules() {
+  static std::once_flag registered;
+  std::call_once(registered, [] { std::ranges::for_each(product_modules(), machine::add_module); });
+}
 
 }  // namespace dunlin::assembly

@@ -263,8 +263,7 @@ links::link_options link_options_of(const topology::cluster& of, const node_id& 
 result<std::unique_ptr<node>> node::start(caf::actor_system& system, const topology::cluster& of,
                                           const node_id& name, node_ports ports,
                                           node_options options) {
-  static std::once_flag registered;
-  std::call_once(registered, [] { std::ranges::for_each(product_modules(), machine::add_module); });
+  register_modules();
   const auto* self = of.find(name);
   if (!self) return ec::not_found;
   auto room = make_ballast(ports.storage, options.ballast_bytes_max);

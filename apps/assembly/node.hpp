@@ -86,7 +86,8 @@ struct node_ports {
   std::string authority;  ///< by which they know this cluster
   std::shared_ptr<http::relay> forwards, calls;
   http::entry* gate = nullptr;
-  http::entry* pages = nullptr;  ///< for clients with tickets; null: none come
+  http::entry* pages = nullptr;         ///< for clients with tickets; null: none come
+  sockets::stream_port* nfs = nullptr;  ///< null: the node has no `nfs` address
 };
 
 /// Sizes and times that no topology file sets. Zero: the part's own default. Small ones let seconds

@@ -166,6 +166,13 @@ result<void> open_pages(process_ports& made, const topology::cluster& of,
   return {};
 }
 
+void open_nfs(process_ports& made, const topology::node& self) {
+  if (!self.nfs) return;
+  made.nfs_threads =
+      self.balancer ? made.line_threads : std::make_shared<sockets::io_threads>(threads_of_lines());
+  made.nfs = std::make_unique<sockets::socket_port>(made.nfs_threads, nullptr, nullptr);
+}
+
 // Where a disk is not mounted its folder is missing: made here, it would fill another disk.
 result<std::shared_ptr<disk>> mount(const std::string& path) {
   std::error_code error;
@@ -180,6 +187,7 @@ result<std::shared_ptr<disk>> mount(const std::string& path) {
 
 void process_ports::stop_gates_and_pages() {
   if (pages) pages->stop();
+  if (nfs_threads != line_threads && nfs_threads) nfs_threads->stop();
   gates.stop();
   if (gate_threads) gate_threads->stop();
 }
@@ -192,6 +200,7 @@ node_ports process_ports::ports() {
   made.faults = faults;
   made.mount = mount;
   made.pages = pages.get();
+  made.nfs = nfs.get();
   gates.lend(made);
   made.clients = clients.get();
   made.legs = legs.get();
@@ -226,6 +235,7 @@ result<process_ports> open_process_ports(const topology::cluster& of, const topo
   made.faulty_bulk = faults::make_faulty_bulk(*made.bulk, *made.faults);
   if (auto done = open_s3(made, of, self); !done) return done.error();
   if (auto done = open_balancer(made, of, self); !done) return done.error();
+  open_nfs(made, self);
   if (auto done = open_gates(made, of, self); !done) return done.error();
   if (auto done = open_pages(made, of, self); !done) return done.error();
   return made;

@@ -40,6 +40,8 @@ struct process_ports {
   std::unique_ptr<http::server> pages;  ///< null without the address
   gate_ports gates;                     ///< these two of a cluster with gates
   std::shared_ptr<sockets::io_threads> gate_threads;
+  std::shared_ptr<sockets::io_threads> nfs_threads;  ///< these two are null without the address
+  std::unique_ptr<sockets::stream_port> nfs;
 
   node_ports ports();
   /// After `s3`, whose requests these may wait for.

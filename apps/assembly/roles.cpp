@@ -1,8 +1,10 @@
 #include "apps/assembly/roles.hpp"
 
+#include "apps/assembly/node_files.hpp"
 #include "apps/assembly/node_folder.hpp"
 #include "apps/assembly/seed.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/files/manager.hpp"
 #include "messages/services.hpp"
 #include "runtime/observe/log.hpp"
 
@@ -160,13 +162,15 @@ result<void> keep_log(node_state& node) {
 }
 
 result<void> keep_database(node_state& node) {
-  node.database.leader_known = [router = node.router, envoy = node.region.envoy,
-                                steward = node.steward, self = node.of.self.name](
-                                   partition_id id, const node_id& leader, std::uint64_t term) {
-    caf::anon_send(router, leader_news{id, leader, term});
-    if (id == 0 && envoy) caf::anon_send(envoy, root_office{leader == self});
-    if (id == 0 && steward) caf::anon_send(steward, steward_office{leader == self});
-  };
+  node.database.leader_known =
+      [router = node.router, envoy = node.region.envoy, steward = node.steward,
+       janitor = node.offered.find<files::manager_actor>("file manager"),
+       self = node.of.self.name](partition_id id, const node_id& leader, std::uint64_t term) {
+        caf::anon_send(router, leader_news{id, leader, term});
+        if (id == 0 && envoy) caf::anon_send(envoy, root_office{leader == self});
+        if (id == 0 && steward) caf::anon_send(steward, steward_office{leader == self});
+        if (id == 0) caf::anon_send(janitor, files::root_leader{leader == self, term});
+      };
   auto done = start_database(node.of, node.link, node.log, node.database);
   node.keep("state keeper", node.database.keeper);
   if (done) node.keep("layout seeker", start_asking(node.of, node.router));
@@ -291,6 +295,7 @@ std::vector<role_description>& all_roles() {
        .drain = {[](node_state& node) { caf::anon_send(node.discovery, discovery_leave{}); }}},
       {.name = "envoy", .start = keep_envoy},
       {.name = "steward", .start = keep_steward, .on_map = {wake_steward}},
+      {.name = "file manager", .start = keep_file_manager},
       {.name = "page link", .start = keep_page_link},
       {.name = "log", .start = keep_log},
       {.name = "database",
@@ -315,6 +320,7 @@ std::vector<role_description>& all_roles() {
        .listen = {[](node_state& node) { return listen(node.of, node.balance); }, 1},
        .on_map = {tell_balance, 1}},
       {.name = "warden", .start = keep_warden},
+      {.name = "nfs", .start = keep_nfs_gateway, .listen = {listen_for_nfs}},
       // The manager stays last, because it watches the actors of all roles before it.
       {.name = "manager",
        .needs_layout = false,

@@ -13,6 +13,10 @@
 #include <climits>
 #include <span>
 
+namespace dunlin::rpc {
+class server;
+}
+
 namespace dunlin::assembly {
 
 /// What the roles of one node have started so far. A new role needs no field here: it offers its
@@ -37,6 +41,7 @@ struct node_state {
   access_part access;
   balance_part balance;
   node_manager_shell manager;
+  std::shared_ptr<rpc::server> nfs;
 
   /// Whether the node must first learn from others what it is to hold.
   bool asks_others() const {

@@ -1,6 +1,7 @@
 #include "apps/backup/restoring.hpp"
 
 #include "apps/backup/crew.hpp"
+#include "apps/backup/file_buckets.hpp"
 #include "apps/backup/reviver.hpp"
 #include "messages/bucket_settings.hpp"
 #include "runtime/crypto/hash.hpp"
@@ -57,6 +58,7 @@ std::string id_of_active_bucket(surroundings& in, const std::string& name) {
   const auto there = bucket_now(in, name);
   if (!there || there->state() != v1::BucketRecord::ACTIVE)
     throw std::runtime_error{"the cluster has no bucket " + name + ": create it first"};
+  expect_objects(*there);
   return there->id();
 }
 
@@ -123,6 +125,10 @@ public:
 
   void restore(const v1::SavedBucket& bucket, const std::string& as) {
     const auto there = bucket_now(in_, as);
+    // Once clients may have changed the tree, its old rows would damage it.
+    if (there && files::is_file_bucket(*there) && !files::settings_of(*there).restoring())
+      return in_.tell(as + " was restored before, and stays as it is");
+    const auto damaged_before = done_.damaged;
     const reviver by{in_, source_.from, bucket, there ? there->id() : make_bucket(bucket, as)};
     std::vector<v1::SavedVersion> of_key;
     const auto hand_out = [&] {
@@ -150,10 +156,12 @@ public:
       });
     crew_.finish();
     set_limits(bucket, as, by.bucket_id);
+    if (files::is_file_bucket(bucket.record())) open_files(as, done_.damaged > damaged_before);
     ++done_.buckets;
   }
 
   void restore_anew(const v1::SavedBucket& bucket, const object_wish& wish) {
+    expect_objects(bucket.record());
     const reviver by{in_, source_.from, bucket, id_of_active_bucket(in_, wish.bucket)};
     if (auto* meter = in_.meter())
       each_version(source_.from, bucket, wish.key,
@@ -267,6 +275,8 @@ private:
     record.set_name(as);
     record.set_region(read_map(in_).region());
     drop_setting(record, v1::BucketSetting::LIFECYCLE);
+    if (drop_setting(record, v1::BucketSetting::FILES))
+      *record.add_settings() = with_restoring(bucket.record(), true);
     *command.mutable_revival()->mutable_bucket() = record;
     revive_at_root(command, doing);
     return record.id();
@@ -295,6 +305,18 @@ private:
     order(in_, routed(to_partition(0), command), doing);
   }
 
+  void open_files(const std::string& name, bool is_damaged) {
+    if (is_damaged)
+      in_.tell(name + " lacks some files or bytes: copy what can be read, and do not write to it");
+    const auto bucket = bucket_now(in_, name);
+    if (!bucket) throw std::runtime_error{name + " was deleted during its restore"};
+    v1::Command command;
+    command.mutable_change_bucket()->set_name(name);
+    command.mutable_change_bucket()->set_id(bucket->id());
+    *command.mutable_change_bucket()->add_set() = with_restoring(*bucket, false);
+    order(in_, routed(to_partition(0), command), "opening bucket " + name);
+  }
+
   /// The oldest first. After a damaged one the others follow: the newest matters most.
   void restore_key(const reviver& by, const std::vector<v1::SavedVersion>& all, bool goes_on) {
     for (auto one = all.rbegin(); one != all.rend(); ++one)
@@ -318,7 +340,8 @@ private:
   }
 
   void restore_row(const reviver& by, const v1::SavedVersion& one) {
-    if (by.revive_row(one)) return count(one);
+    // A file bucket is closed, so only an earlier run can have written the row.
+    if (by.revive_row(one) || files::is_file_bucket(by.saved.record())) return count(one);
     pass_over(by, one, done_.superseded, "the cluster has that row already");
   }
 
@@ -336,10 +359,11 @@ private:
   }
 
   void count(const v1::SavedVersion& one) {
-    in_.advance(1, one.record().size());
+    const auto added = amount_of(one);
+    in_.advance(added.objects, added.bytes);
     const std::scoped_lock held{guard_};
-    ++done_.versions;
-    done_.bytes += one.record().size();
+    done_.versions += added.objects;
+    done_.bytes += added.bytes;
   }
 
   void unless_damaged(const std::function<void()>& work, const std::string& so = {}) try {
@@ -410,6 +434,7 @@ restored restore_bucket(surroundings& in, const restore_source& source, const st
 
 restored restore_object(surroundings& in, const restore_source& source, const object_wish& wish) {
   const auto& bucket = saved_bucket(source, wish.bucket);
+  expect_objects(bucket.record());
   auto version = saved_object(source.from, bucket, wish.key);
   if (!version)
     throw std::runtime_error{

@@ -3,6 +3,7 @@
 #include "actors/partition/machine/key_codec.hpp"
 #include "apps/backup/claim.hpp"
 #include "apps/backup/crew.hpp"
+#include "apps/backup/file_buckets.hpp"
 #include "apps/backup/moment.hpp"
 #include "runtime/crypto/hash.hpp"
 
@@ -29,7 +30,10 @@ Record record_in(const v1::RangePage::Row& row) {
 
 /// After one key in 256, whatever its neighbours are: a change makes one file of rows anew, not all
 /// behind it.
-bool ends_rows(const std::string& key) { return crypto::sha256::of(key).front() == 0; }
+bool ends_rows(const v1::SavedVersion& last, const v1::SavedVersion& next) {
+  return (last.has_row() || last.key() != next.key()) &&
+         crypto::sha256::of(last.key() + last.row().suffix()).front() == 0;
+}
 
 bool has_objects_here(const v1::BucketRecord& bucket) {
   return bucket.state() != v1::BucketRecord::ELSEWHERE &&
@@ -200,8 +204,7 @@ private:
     std::vector<v1::SavedVersion> some;
     std::size_t bytes = 0;
     const auto add = [&](v1::SavedVersion version) {
-      if (!some.empty() && (bytes >= rows_bytes_max ||
-                            (some.back().key() != version.key() && ends_rows(some.back().key())))) {
+      if (!some.empty() && (bytes >= rows_bytes_max || ends_rows(some.back(), version))) {
         save_versions(std::exchange(some, {}), bucket, into);
         bytes = 0;
       }
@@ -254,8 +257,8 @@ private:
         bucket.set_unreadable(bucket.unreadable() + 1);
         continue;
       }
-      bucket.set_versions(bucket.versions() + (version.has_upload() ? 0 : 1));
-      bucket.set_bytes(bucket.bytes() + record.size());
+      bucket.set_versions(bucket.versions() + amount_of(version).objects);
+      bucket.set_bytes(bucket.bytes() + amount_of(version).bytes);
       if (const auto by =
               record.encryption().sealed_by() + version.upload().encryption().sealed_by();
           !by.empty() && std::ranges::count(bucket.sealed_by(), by) == 0)

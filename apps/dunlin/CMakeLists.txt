@@ -7,24 +7,27 @@ configure_file(laptop_topology.hpp.in laptop_topology.hpp @ONLY)
 
 # One file a subcommand. The library is apart from main.cpp so that tests can run the same commands
 # over another run_node.
-dunlin_library(commands COLD
-  SOURCES dispatch.cpp load.cpp init.cpp check.cpp completion.cpp up.cpp down.cpp node.cpp own_cluster.cpp status.cpp cache.cpp coherence.cpp faults.cpp balance.cpp admin.cpp apply.cpp apply_plan.cpp env.cpp quota.cpp access_view.cpp
-    balance_view.cpp cache_view.cpp card.cpp cluster_view.cpp coherence_view.cpp launch.cpp log_rotation.cpp poll.cpp process.cpp restart_policy.cpp room_view.cpp supervisor.cpp watch.cpp what_if.cpp hold.cpp reading_token.cpp
-    disks.cpp members.cpp moves.cpp moves_view.cpp regions.cpp rollout.cpp steward_line.cpp cluster_troubles.cpp help.cpp
-  LINK dunlin::progress dunlin::cluster_files dunlin::layout dunlin::node_status dunlin::what_if dunlin::topology dunlin::crypto dunlin::observe dunlin::http
-    CLI11::CLI11 Boost::json fmt::fmt ALONE admin.cpp)
-# Those that can hold a whole simulated cluster.
-dunlin_library(stage_commands COLD SOURCES explain.cpp prompt.cpp run.cpp run_processes.cpp shell.cpp worlds.cpp
-  LINK dunlin::commands dunlin::scenario PkgConfig::EDIT)
-# The metadata proxy, and its client.
-dunlin_library(proxy_commands COLD SOURCES light_client.cpp light_transfers.cpp proxy.cpp
-  LINK dunlin::commands dunlin::proxy_process dunlin::crc32c CURL::libcurl)
-# What keeps a cluster for years.
-dunlin_library(upkeep_commands COLD SOURCES archive_access.cpp backup.cpp porter_line.cpp renew.cpp renew_keys.cpp restart.cpp restore.cpp recover.cpp
-  LINK dunlin::commands dunlin::backup_web dunlin::s3_gateway)
+set(with_cli11
+    admin.cpp apply.cpp archive_access.cpp backup.cpp balance.cpp bucket.cpp cache.cpp check.cpp coherence.cpp completion.cpp disks.cpp
+    dispatch.cpp down.cpp env.cpp explain.cpp faults.cpp help.cpp init.cpp light_client.cpp load.cpp members.cpp moves.cpp node.cpp
+    proxy.cpp quota.cpp reading_token.cpp recover.cpp regions.cpp renew.cpp renew_keys.cpp restart.cpp restore.cpp run.cpp shell.cpp
+    status.cpp up.cpp what_if.cpp worlds.cpp)
+set(without_cli11
+    access_view.cpp apply_plan.cpp balance_view.cpp cache_view.cpp card.cpp cluster_troubles.cpp cluster_view.cpp coherence_view.cpp
+    hold.cpp launch.cpp light_transfers.cpp log_rotation.cpp moves_view.cpp own_cluster.cpp poll.cpp porter_line.cpp process.cpp prompt.cpp
+    restart_policy.cpp rollout.cpp room_view.cpp run_processes.cpp steward_line.cpp supervisor.cpp watch.cpp)
+dunlin_library(commands COLD SOURCES ${with_cli11} ${without_cli11}
+  LINK dunlin::backup_web dunlin::cluster_files dunlin::crc32c dunlin::crypto dunlin::file_messages dunlin::http dunlin::layout
+    dunlin::node_status dunlin::observe dunlin::progress dunlin::proxy_process dunlin::s3_gateway dunlin::scenario dunlin::topology
+    dunlin::what_if Boost::json CLI11::CLI11 CURL::libcurl PkgConfig::EDIT fmt::fmt)
+# CLI11 consists of headers, so each unit that includes it compiles all of it. The unity build has only one such unit.
+set_target_properties(dunlin_commands PROPERTIES UNITY_BUILD_MODE GROUP)
+foreach(group with_cli11 without_cli11)
+  set_source_files_properties(${${group}} PROPERTIES UNITY_GROUP ${group})
+endforeach()
 if(TARGET dunlin_assembly)  # the one place that knows every role
   add_executable(dunlin main.cpp)
-  target_link_libraries(dunlin PRIVATE dunlin::stage_commands dunlin::proxy_commands dunlin::upkeep_commands dunlin::node_process)
+  target_link_libraries(dunlin PRIVATE dunlin::commands dunlin::node_process)
   if(NOT DUNLIN_SANITIZE)  # decision 0005
     target_link_libraries(dunlin PRIVATE PkgConfig::TCMALLOC)
   endif()

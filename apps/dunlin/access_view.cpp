@@ -32,7 +32,7 @@ void compare_keys(node_view& node, const std::vector<node_view>& all) {
 }
 
 /// The first one does not tell its version.
-std::uint32_t release_of(const node_view& node) {
+std::uint32_t release_run_by(const node_view& node) {
   std::uint32_t release = 0;
   std::from_chars(node.version.data(), node.version.data() + node.version.size(), release);
   return release;
@@ -47,7 +47,7 @@ void compare_access_nodes(cluster_view& view) {
   for (auto& node : view.nodes) {
     if (node.state == "down" || std::ranges::count(node.roles, "access") == 0) continue;
     if (node.sealing_keys) compare_keys(node, view.nodes);
-    if (upgraded && release_of(node) < release_of_versions)
+    if (upgraded && release_run_by(node) < release_of_versions)
       node.warnings.push_back(
           "its release cannot decrypt objects or apply group policies: upgrade it before anyone "
           "uses those features");

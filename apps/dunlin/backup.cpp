@@ -5,6 +5,7 @@
 #include "apps/dunlin/archive_access.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/room_view.hpp"
+#include "messages/files/protocol.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/policy/iso_time.hpp"
 #include "runtime/topology/values.hpp"
@@ -192,7 +193,12 @@ int list_keys(const archive_arguments& where, const listing_wish& wish) {
             in->heed();
             std::cout << key_line(bucket.record().name(), one, is_newest, wish.as_json) << "\n";
           });
-  return std::cout.flush() ? done : complain("the list could not be written");
+  auto code = done;
+  for (const auto& bucket : saved.buckets())
+    if (const auto& name = bucket.record().name();
+        files::is_file_bucket(bucket.record()) && (wish.bucket.empty() || wish.bucket == name))
+      code = complain(name + " is left out: the files of a file bucket cannot be listed");
+  return std::cout.flush() ? code : complain("the list could not be written");
 }
 
 int plan_pruning(const archive_arguments& where, std::size_t keep) {

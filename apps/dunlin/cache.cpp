@@ -33,14 +33,14 @@ int called_wrongly_as(const std::string& sentence) {
 }
 
 /// Who is asked, and with which token; none: the reason was told, `outcome` is the exit code.
-struct target {
+struct cache_target {
   std::optional<topology::cluster> all, asked;
   std::string token;
   int outcome = done;
 };
 
-target find_target(const cache_words& words) {
-  target made;
+cache_target find_target(const cache_words& words) {
+  cache_target made;
   made.outcome = called_wrongly;
   made.all = load(*words.file);
   if (made.all) made.asked = narrowed(*made.all, *words.node);
@@ -51,7 +51,7 @@ target find_target(const cache_words& words) {
   return made;
 }
 
-int tell(const target& to, const json::object& wish, const std::string& done_text) {
+int tell(const cache_target& to, const json::object& wish, const std::string& done_text) {
   const auto answers = ask_for_change(*to.asked, to.token, 6s, json::serialize(wish));
   std::cout << changes_text(*to.asked, answers, done_text);
   return all_changed(answers) ? done : failed;

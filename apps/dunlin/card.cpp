@@ -1,5 +1,6 @@
 #include "apps/dunlin/card.hpp"
 
+#include "apps/dunlin/own_cluster.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
@@ -59,6 +60,16 @@ std::string exports(const topology::cluster& of, const assembly::credentials& ke
       shell_word(of.options.region));
 }
 
+std::string mount_command(const topology::cluster& of, const std::string& bucket) {
+  for (const auto& node : of.nodes) {
+    if (!node.nfs) continue;
+    const auto address = (topology::wildcard(*node.nfs) ? node.control : *node.nfs).text();
+    return fmt::format("mount -t nfs4 -o vers=4.1,port={} {} /mnt", node.nfs->port,
+                       shell_word(address.substr(0, address.rfind(':')) + ":/" + bucket));
+  }
+  return {};
+}
+
 std::string start_up_card(const topology::cluster& of, const std::string& binary) {
   auto card = fmt::format("\n  Cluster '{}' is up: {} {}.\n\n", of.options.name, of.nodes.size(),
                           of.nodes.size() == 1 ? "node" : "nodes");
@@ -74,11 +85,14 @@ std::string start_up_card(const topology::cluster& of, const std::string& binary
       "    eval \"$({0} env{1})\"\n"
       "    aws --endpoint-url \"$AWS_ENDPOINT_URL\" s3 mb s3://first\n"
       "    echo hello | aws --endpoint-url \"$AWS_ENDPOINT_URL\" s3 cp - s3://first/hello\n"
-      "    {0} status{1}\n"
-      "\n  Stop it:\n"
-      "    {0} down{1}\n\n",
+      "    {0} status{1}\n",
       shell_word(binary), file);
-  return card;
+  if (const auto mount = mount_command(of, "home"); !mount.empty())
+    card +=
+        fmt::format("\n  Mount it:\n    {} bucket create{} home --files{}\n    sudo {}\n",
+                    shell_word(binary), file.empty() ? " " + shell_word(own_cluster_file()) : file,
+                    of.options.nfs.clients.empty() ? " --clients NETWORK" : "", mount);
+  return card + fmt::format("\n  Stop it:\n    {} down{}\n\n", shell_word(binary), file);
 }
 
 }  // namespace dunlin::commands

@@ -24,4 +24,7 @@ std::string exports(const topology::cluster& of, const assembly::credentials& ke
 /// Endpoints, where the keys are, the next command to try, how to stop.
 std::string start_up_card(const topology::cluster& of, const std::string& binary);
 
+/// Returns an empty text if no node serves NFS.
+std::string mount_command(const topology::cluster& of, const std::string& bucket);
+
 }  // namespace dunlin::commands

@@ -18,7 +18,7 @@ struct coherence_wish {
 };
 
 /// One look at all nodes, printed; whether anybody answered.
-static bool show(const topology::cluster& of, const std::string& token, bool as_json) {
+static bool show_coherence(const topology::cluster& of, const std::string& token, bool as_json) {
   const auto answers = ask_coherence(of, token, 3s);
   std::cout << (as_json ? coherence_json(of, answers) + "\n" : coherence_text(of, answers))
             << std::flush;
@@ -31,8 +31,9 @@ static int coherence(const coherence_wish& wish) {
   if (!cluster) return called_wrongly;
   const auto token = load_token(*cluster, wish.file);
   if (!token) return failed;
-  if (wish.watch) return watch(wish.as_json, [&] { show(*cluster, *token, wish.as_json); });
-  return show(*cluster, *token, wish.as_json) ? done : failed;
+  if (wish.watch)
+    return watch(wish.as_json, [&] { show_coherence(*cluster, *token, wish.as_json); });
+  return show_coherence(*cluster, *token, wish.as_json) ? done : failed;
 }
 
 void add_coherence(CLI::App& app, action& chosen) {

@@ -34,6 +34,7 @@ int dispatch(int argc, char** argv, node_runner run,
   add_faults(app, chosen);
   add_balance(app, chosen);
   add_admin(app, chosen);
+  add_bucket(app, chosen);
   add_apply(app, chosen);
   add_moves(app, chosen);
   add_disks(app, chosen);

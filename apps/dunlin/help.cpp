@@ -20,7 +20,7 @@ struct command_group {
 
 std::vector<command_group> command_groups() {
   return {{"Start", {"up", "down", "status", "env", "check", "init", "node"}},
-          {"Use", {"region", "members", "register", "proxy", "get", "put", "ls"}},
+          {"Use", {"bucket", "region", "members", "register", "proxy", "get", "put", "ls"}},
           {"Operate",
            {"apply", "moves", "disks", "partition", "backup", "restore", "restart", "upgrade",
             "renew", "admin", "cache", "coherence", "balance"}},

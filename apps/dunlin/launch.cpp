@@ -171,6 +171,7 @@ std::vector<std::string> unusable_addresses(const topology::cluster& of) {
     if (node.balancer) look(node, "balancer", *node.balancer);
     if (node.gate) look(node, "gate", *node.gate);
     if (node.pages) look(node, "pages", *node.pages);
+    if (node.nfs) look(node, "nfs", *node.nfs);
   }
   return sentences;
 }
@@ -179,6 +180,9 @@ std::uint64_t open_files_of(const topology::cluster& of, const topology::node& n
   constexpr std::uint64_t of_partition = 4, of_peer = 4, of_itself = 256;
   auto files = of_itself + of_peer * of.nodes.size();
   if (node.roles.contains(topology::role::access)) files += of.options.connections_max;
+  if (node.roles.contains(topology::role::access) &&
+      std::ranges::any_of(of.nodes, [](const auto& one) { return one.nfs.has_value(); }))
+    files += of.options.nfs.connections_max;
   for (partition_id id = 0; id <= of.options.partitions; ++id) {
     const auto holders = of.partition_nodes(id);
     files += std::count(holders.begin(), holders.end(), node.name) * of_partition;

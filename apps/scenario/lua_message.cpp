@@ -205,7 +205,7 @@ void read_table(lua_State* lua, Message& into, int depth) {
 
 std::unique_ptr<Message> new_message(const std::string& name) {
   const auto* type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(
-      "dunlin.v1." + name);
+      (name.find('.') == name.npos ? "dunlin.v1." : "dunlin.") + name);
   if (!type) return nullptr;
   return std::unique_ptr<Message>{
       google::protobuf::MessageFactory::generated_factory()->GetPrototype(type)->New()};

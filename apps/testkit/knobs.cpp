@@ -392,6 +392,16 @@ void draw_upkeep(drawer& from, knobs& to) {
                      fmt::format("free_min = {}\n", from.one_of<double>("free min", {0, 0.2})));
 }
 
+/// Each node that takes clients also takes NFS clients.
+void add_nfs(std::string& topology) {
+  for (int number = 1; number <= nodes_of(topology); ++number) {
+    const auto door = std::min(topology.find(fmt::format("s3 = \"127.0.0.1:7{}00", number)),
+                               topology.find(fmt::format("balancer = \"127.0.0.1:7{}05", number)));
+    if (door != topology.npos)
+      topology.insert(door, fmt::format("nfs = \"127.0.0.1:7{}09\"\n", number));
+  }
+}
+
 }  // namespace
 
 knobs draw_knobs(std::uint64_t seed) {
@@ -423,6 +433,7 @@ knobs draw_knobs(std::uint64_t seed) {
   drawn.backed_up = from.one_of<int>("backed up", {0, 0, 1}) == 1;
   draw_disks(from, drawn);
   draw_upkeep(from, drawn);
+  add_nfs(drawn.topology);
   drawn.told = std::move(from.told);
   return drawn;
 }

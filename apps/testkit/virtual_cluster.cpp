@@ -244,6 +244,9 @@ bool virtual_cluster::start(const node_id& name) {
   open_gates_and_pages(name);
   machine.gates.lend(ports);
   ports.pages = machine.page_entry.get();
+  machine.nfs = machine.topology.find(name)->nfs ? network_.streams().port(name) : nullptr;
+  ports.nfs = machine.nfs.get();
+  if (machine.nfs && !clients_) configure_streams();
   auto started = time_.driver().as(machine.group, [&] {
     return assembly::node::start(time_.system(), machine.topology, name, ports, options_of(name));
   });

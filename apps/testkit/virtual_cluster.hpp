@@ -362,6 +362,7 @@ private:
     std::shared_ptr<virtual_load> load;
     assembly::gate_ports gates;
     std::unique_ptr<http::stream_entry> page_entry;
+    std::shared_ptr<sockets::stream_port> nfs;
     partition_id first_partition = 0;  // as the watch of Raft counts them
     http::entry* entry() { return front ? static_cast<http::entry*>(front.get()) : &s3; }
     std::shared_ptr<random_source> random;
@@ -387,6 +388,7 @@ private:
   std::shared_ptr<const v1::ClusterMap> newest_map() const;
   void open_gates_and_pages(const node_id& name);
   void begin_streams();
+  void configure_streams();
   void open_streams(const node_id& name);
   void open_front(const node_id& name);
   virtual_clients::doors doors_for(const node_id& through, const http::request& what);

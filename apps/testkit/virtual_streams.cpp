@@ -28,7 +28,7 @@ Answer ask(virtual_time& time, const Actor& whom, Question question) {
 
 }  // namespace
 
-void virtual_cluster::begin_streams() {
+void virtual_cluster::configure_streams() {
   auto& streams = network_.streams();
   streams.set_options(shape_.stream);
   // As turns of its actors: what they spawn and log is the node's.
@@ -37,7 +37,11 @@ void virtual_cluster::begin_streams() {
     if (found == machines_.end()) return turn();
     time_.driver().as(found->second.group, turn);
   });
-  clients_ = std::make_unique<virtual_clients>(streams, seed_ * 31 + 17, shape_.clients);
+}
+
+void virtual_cluster::begin_streams() {
+  configure_streams();
+  clients_ = std::make_unique<virtual_clients>(network_.streams(), seed_ * 31 + 17, shape_.clients);
 }
 
 void virtual_cluster::open_streams(const node_id& name) {

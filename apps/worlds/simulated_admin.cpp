@@ -57,6 +57,7 @@ void post_to_simulated(testkit::virtual_cluster& cluster, const topology::cluste
   options->topology = region;
   options->balance.router = cluster.parts(node).router;
   options->steward = cluster.roles(node).find<steward_actor>("steward");
+  options->roles = cluster.roles(node);
   options->envoy = cluster.envoy(node);
   options->porter = cluster.porter(node);
   http::request head{

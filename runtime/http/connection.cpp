@@ -70,6 +70,11 @@ void connection::close() {
   host_->gone(number_);
 }
 
+void connection::release() {
+  closed_ = true;
+  host_->gone(number_);
+}
+
 /// Nothing is open: the other side shall know that it has missed nothing. A cut says the contrary.
 void connection::leave() {
   if (!closed_ && stream_->open()) stream_->shutdown_send();

@@ -97,6 +97,8 @@ protected:
   void read_on() { spawn(&connection::serve); }
   task linger();
   void close();
+  /// Ends this connection before its first request, but leaves the stream open for a new owner.
+  void release();
   bool closed() const { return closed_; }
   bool lingers() const { return lingers_; }
   /// Of the present request: its answer ends the connection, unless its body is asked for first.

@@ -69,6 +69,10 @@ asio::awaitable<bool> connection_leg::shake_hands() {
   account_.count_in(received_.view().size());
   if (!header.what.source.empty()) peer_ = header.what.source;
   secure_ = header.what.secure;
+  if (header.what.is_rpc) {
+    pass_to_rpc(header.what.source);
+    co_return false;
+  }
   if (!host_->admit(number_)) {
     host_->count_refused("connections_max");
     close();
@@ -76,6 +80,14 @@ asio::awaitable<bool> connection_leg::shake_hands() {
   }
   options_.legs->book->opened(*leg_, shared(), peer_);
   co_return true;
+}
+
+/// Exports admit clients by address, so the balancer's must never stand in for an unknown one.
+void connection_leg::pass_to_rpc(const std::string& client) {
+  const auto& serve = options_.legs->book->serve_rpc;
+  if (!serve || host_->draining()) return close();
+  release();
+  serve({stream_, client, leg_, std::string(received_.view())});
 }
 
 bool connection_leg::redeem(const proxy::header& header) {

@@ -13,6 +13,10 @@
 #include <string>
 #include <string_view>
 
+namespace dunlin::sockets {
+class stream;
+}
+
 namespace dunlin::http {
 
 /// Since the connection began. Bytes are the client's and those to the client.
@@ -46,6 +50,14 @@ public:
   virtual void throttle(double part) { static_cast<void>(part); }
 };
 
+/// The connection of an NFS client, which the RPC server takes over.
+struct rpc_stream {
+  std::shared_ptr<sockets::stream> stream;
+  std::string peer;
+  std::optional<std::uint64_t> leg{};  ///< none: the client has come without a balancer
+  std::string received{};              ///< the client's bytes that were read with the PROXY header
+};
+
 /// Who knows which legs are expected. Thread safe; called on threads of the entry.
 class leg_book {
 public:
@@ -60,6 +72,9 @@ public:
   virtual void closed(std::uint64_t connection, const leg_counts& last) = 0;
   /// May requests say how heavy they are?
   virtual bool honours_declared_load() const = 0;
+
+  /// Takes a redeemed leg that carries RPC. Set it before the entry serves.
+  std::function<void(rpc_stream)> serve_rpc;
 };
 
 }  // namespace dunlin::http

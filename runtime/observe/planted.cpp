@@ -11,7 +11,7 @@ namespace dunlin {
 
 namespace {
 
-constexpr std::array<std::string_view, 62> names = {
+constexpr std::array<std::string_view, 73> names = {
     "none",
     "old_term_commit_by_counting",
     "answer_before_fsync",
@@ -74,6 +74,17 @@ constexpr std::array<std::string_view, 62> names = {
     "former_token_refused",
     "public_acl_not_ignored",
     "acl_denied_by_a_cache",
+    "write_log_floor_ignored",
+    "truncation_not_logged",
+    "truncated_tail_kept",
+    "fold_drops_later_patches",
+    "directory_sorted_without_slash",
+    "rename_cycle_unchecked",
+    "lock_owner_without_client",
+    "former_node_not_fenced",
+    "slot_reply_forgotten",
+    "file_pages_not_named",
+    "lease_runs_without_leader",
 };
 
 bug chosen() {

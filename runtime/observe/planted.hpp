@@ -72,6 +72,17 @@ enum class bug : std::uint8_t {
   former_token_refused,
   public_acl_not_ignored,
   acl_denied_by_a_cache,
+  write_log_floor_ignored,
+  truncation_not_logged,
+  truncated_tail_kept,
+  fold_drops_later_patches,
+  directory_sorted_without_slash,
+  rename_cycle_unchecked,
+  lock_owner_without_client,
+  former_node_not_fenced,
+  slot_reply_forgotten,
+  file_pages_not_named,
+  lease_runs_without_leader,
 };
 
 #ifdef DUNLIN_PLANTED

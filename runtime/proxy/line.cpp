@@ -36,11 +36,13 @@ std::string slow_down(std::chrono::seconds retry_after, const std::string& reque
 
 }  // namespace
 
-line::line(std::shared_ptr<line_host> host, line_number number, sockets::stream_ptr client)
+line::line(std::shared_ptr<line_host> host, line_number number, sockets::stream_ptr client,
+           bool is_rpc)
     : host_(std::move(host)),
       number_(number),
       client_(std::move(client)),
-      executor_(client_->executor()) {}
+      executor_(client_->executor()),
+      tracker_(is_rpc) {}
 
 // ---- before a leg ----
 
@@ -65,7 +67,7 @@ void line::place(std::string_view heard, bool again) {
   pending_ = heard;
   tracker_.from_client(pending_);
   phase_ = phase::waiting;
-  host_->events.first_bytes(number_, {client_->peer_address(), client_->secure(), again});
+  host_->events.first_bytes(number_, {client_->peer_address(), client_->secure(), again, is_rpc()});
 }
 
 void line::start_refused() {
@@ -76,13 +78,14 @@ line::task line::answer_overload() {
   client_->expires_after(1s);
   const auto answer = slow_down(1s, {}, false);
   // A handshake for those who are turned away would cost more than to serve them.
-  if (!client_->secure()) co_await client_->write(asio::buffer(answer));
+  if (!client_->secure() && !is_rpc()) co_await client_->write(asio::buffer(answer));
   end();
 }
 
 void line::refuse(std::chrono::seconds retry_after, std::string request_id) {
   on_strand([retry_after, request_id = std::move(request_id)](line& self) {
     if (self.phase_ != phase::waiting) return;
+    if (self.is_rpc()) return self.end();
     self.phase_ = phase::ending;
     auto answer = slow_down(retry_after, request_id, self.pending_.starts_with("HEAD "));
     self.spawn([answer = std::move(answer)](line& self) { return self.answer_refusal(answer); });
@@ -160,18 +163,23 @@ void line::set_out(attachment_ptr with) {
 line::task line::let_others_in() { return asio::post(executor_, asio::use_awaitable); }
 
 line::task line::pump_up(attachment_ptr to) {
-  for (std::size_t pieces = 1; !stopping_ && co_await take_from_client(*to); ++pieces)
+  for (std::size_t pieces = 1; !stopping_ || must_finish_call(*to); ++pieces) {
+    const bool goes_on = co_await take_from_client(*to);
+    if (!goes_on) break;
     if (pieces % passed_a_turn == 0) co_await let_others_in();
+  }
   up_running_ = false;
   if (stopping_) settle();
 }
 
 /// False: there is no more for this leg.
 asio::awaitable<bool> line::take_from_client(attachment& to) {
-  const auto got = co_await client_->read_passing();
+  std::string room;
+  auto reading = stopping_ ? read_rest_of_call(room) : client_->read_passing();
+  const auto got = co_await std::move(reading);
   if (phase_ == phase::ended) co_return false;
   if (!got) {
-    if (*got.error == ec::timed_out && stopping_) co_return false;
+    if (*got.error == ec::timed_out && stopping_) co_return must_finish_call(to);
     if (client_->at_end()) {
       client_ended_ = true;
       to.leg->shutdown_send();

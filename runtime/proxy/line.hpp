@@ -10,7 +10,7 @@
 #pragma once
 
 #include "runtime/proxy/line_events.hpp"
-#include "runtime/proxy/request_tracker.hpp"
+#include "runtime/proxy/line_tracker.hpp"
 #include "runtime/sockets/stream_port.hpp"
 
 #include <atomic>
@@ -37,7 +37,8 @@ public:
   using done = std::function<void(result<void>)>;
   using stopped = std::function<void(result<std::uint64_t>)>;
 
-  line(std::shared_ptr<line_host> host, line_number number, sockets::stream_ptr client);
+  line(std::shared_ptr<line_host> host, line_number number, sockets::stream_ptr client,
+       bool is_rpc = false);
 
   /// The handshake, then the first bytes.
   void start();
@@ -48,13 +49,13 @@ public:
   /// what the client said that nobody has answered, and moves bytes from then on. After an error it
   /// can be tried again.
   void attach(sockets::endpoint leg, std::string header, done done);
-  /// In place of attach(): 503 SlowDown, and the end.
+  /// In place of attach(): 503 SlowDown, and the end. An RPC client is only closed.
   void refuse(std::chrono::seconds retry_after, std::string request_id);
 
   /// Dials a second leg and says `header` there. Nothing else changes.
   void prepare(sockets::endpoint leg, std::string header, done done);
   /// Reads no more of the client; when all that was read has been written, how many of its bytes
-  /// have gone to the leg after the header.
+  /// have gone to the leg after the header. An RPC line reads on to the end of its record.
   void stop_reading(stopped done);
   /// Stopped and prepared: waits for the end of the first leg, so that all it said has reached the
   /// client, then goes on with the second one, to which it says `unread` first.
@@ -73,6 +74,7 @@ public:
 
   line_counts counts() const { return {from_client_, to_client_}; }
   line_number number() const { return number_; }
+  bool is_rpc() const { return tracker_.is_rpc(); }
   /// Has the client said anything yet?
   bool fresh() const { return fresh_; }
   /// Does an answer wait for the client to read on?
@@ -117,6 +119,8 @@ private:
   task pump_down(attachment_ptr from);
   sockets::asio::awaitable<bool> take_from_leg(attachment& from);
   sockets::asio::awaitable<bool> take_from_client(attachment& to);
+  bool must_finish_call(const attachment& to) const;
+  sockets::asio::awaitable<sockets::stream::passing> read_rest_of_call(std::string& room);
   void settle();
   void leg_ended(attachment& which);
   void lose_leg();
@@ -136,7 +140,7 @@ private:
 
   // On the strand.
   phase phase_ = phase::opening;
-  request_tracker tracker_;
+  line_tracker tracker_;
   /// For the next leg, after its header. With a leg: what it was too late for.
   std::string pending_;
   attachment_ptr current_;

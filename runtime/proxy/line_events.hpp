@@ -18,6 +18,7 @@ struct line_client {
   std::string address;  ///< "address:port"
   bool secure = false;
   bool again = false;  ///< it had a leg, which was lost while nothing was open
+  bool is_rpc = false;
 };
 
 /// A leg that was attached has ended.

@@ -22,9 +22,20 @@ public:
     host->events = std::move(owner);
   }
 
-  void add(sockets::stream_ptr client) {
+  auto adder(bool is_rpc) {
+    return [weak = weak_from_this(), is_rpc](sockets::stream_ptr client) {
+      if (const auto self = weak.lock()) self->add(std::move(client), is_rpc);
+    };
+  }
+
+  void stop_listening() {
+    clients.stop_listening();
+    if (rpc_clients) rpc_clients->stop_listening();
+  }
+
+  void add(sockets::stream_ptr client, bool is_rpc) {
     std::shared_ptr<line> oldest;
-    auto made = std::make_shared<line>(host, ++numbers_, std::move(client));
+    auto made = std::make_shared<line>(host, ++numbers_, std::move(client), is_rpc);
     const auto fits = make_room(oldest, made);
     if (oldest) oldest->close();
     if (fits)
@@ -49,8 +60,10 @@ public:
       for (auto& [number, one] : lines) {
         const auto counts = one.of->counts();
         const auto moved = counts.from_client + counts.to_client;
-        const auto most = std::max<std::int64_t>(
-            host->limits.idle_ms, one.of->unread_by_client() ? host->limits.unread_ms.load() : 0);
+        // An idle NFS client sends nothing until it must renew its lease.
+        const auto may_wait = one.of->unread_by_client() || one.of->is_rpc();
+        const auto most = std::max<std::int64_t>(host->limits.idle_ms,
+                                                 may_wait ? host->limits.unread_ms.load() : 0);
         if (moved != one.moved || one.of->fresh()) {
           one.moved = moved;
           one.since = now;
@@ -69,6 +82,7 @@ public:
     milliseconds since{0};
   };
   sockets::stream_port& clients;
+  sockets::stream_port* rpc_clients = nullptr;
   const std::shared_ptr<line_host> host;
   mutable std::mutex guard;
   std::map<line_number, entry> lines;
@@ -125,7 +139,7 @@ line_listener::line_listener(sockets::stream_port& clients, sockets::stream_port
     : inside_(std::make_shared<inside>(clients, legs, before)) {}
 
 line_listener::~line_listener() {
-  inside_->clients.stop_listening();
+  inside_->stop_listening();
   for (const auto& each : inside_->all())
     each->close();
 }
@@ -133,14 +147,17 @@ line_listener::~line_listener() {
 void line_listener::serve(line_events owner) { inside_->serve(std::move(owner)); }
 
 result<std::uint16_t> line_listener::listen(const sockets::endpoint& where, bool wildcard) {
-  return inside_->clients.listen(where, wildcard,
-                                 [weak = inside_->weak_from_this()](sockets::stream_ptr client) {
-                                   if (const auto self = weak.lock()) self->add(std::move(client));
-                                 });
+  return inside_->clients.listen(where, wildcard, inside_->adder(false));
+}
+
+result<std::uint16_t> line_listener::listen_for_rpc(sockets::stream_port& port,
+                                                    const sockets::endpoint& where) {
+  inside_->rpc_clients = &port;
+  return port.listen(where, true, inside_->adder(true));
 }
 
 void line_listener::drain() {
-  inside_->clients.stop_listening();
+  inside_->stop_listening();
   for (const auto& each : inside_->all())
     each->close_if_idle();
 }

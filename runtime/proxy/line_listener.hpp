@@ -26,6 +26,8 @@ public:
   void serve(line_events owner);
   /// As stream_port::listen.
   result<std::uint16_t> listen(const sockets::endpoint& where, bool wildcard);
+  /// Also takes NFS clients, on a port without TLS that outlives the listener.
+  result<std::uint16_t> listen_for_rpc(sockets::stream_port& port, const sockets::endpoint& where);
   /// No new clients; with `all` the lines that are idle are closed too.
   void drain();
 

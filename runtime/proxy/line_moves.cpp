@@ -67,6 +67,16 @@ void line::stop_reading(stopped done) {
   });
 }
 
+bool line::must_finish_call(const attachment& to) const {
+  return stop_done_ && !to.ended && tracker_.rest_of_call() > 0;
+}
+
+asio::awaitable<sockets::stream::passing> line::read_rest_of_call(std::string& room) {
+  room.resize(std::min(tracker_.rest_of_call(), sockets::stream::passing_max));
+  const auto got = co_await client_->read_some(asio::buffer(room));
+  co_return sockets::stream::passing{got.error, {room.data(), got.bytes}};
+}
+
 void line::switch_over(std::string unread, done done) {
   on_strand([unread = std::move(unread), done = std::move(done)](line& self) mutable {
     if (self.phase_ == phase::ended) return done(ec::closed);

@@ -22,6 +22,9 @@ constexpr unsigned char family_none = 0x00;
 constexpr unsigned char family_tcp4 = 0x11;
 constexpr unsigned char family_tcp6 = 0x21;
 
+constexpr std::string_view rpc_protocol = "sunrpc";
+
+constexpr unsigned char tlv_alpn = 0x01;
 constexpr unsigned char tlv_crc32c = 0x03;
 constexpr unsigned char tlv_ssl = 0x20;
 constexpr unsigned char tlv_token = 0xe0;
@@ -143,6 +146,7 @@ bool sum_is_right(std::string_view whole, std::size_t at) {
 bool take_tlv(header& into, unsigned char type, std::string_view value, std::string_view whole,
               std::size_t at) {
   switch (type) {
+    case tlv_alpn: into.is_rpc = value == rpc_protocol; return true;
     case tlv_crc32c: return value.size() == 4 && sum_is_right(whole, at);
     case tlv_token:
       if (value.empty() || value.size() > token_bytes_max || !into.token.empty()) return false;
@@ -188,6 +192,7 @@ std::string encode(const header& what) {
   }
   // What clients show is not asked for, so the verification has the outcome of nothing: not zero.
   if (what.secure) append_tlv(rest, tlv_ssl, std::string_view("\x01\0\0\0\x01", ssl_bytes_min));
+  if (what.is_rpc) append_tlv(rest, tlv_alpn, rpc_protocol);
   append_tlv(rest, tlv_crc32c, std::string_view("\0\0\0\0", 4));
   std::string whole{signature};
   whole += static_cast<char>(what.local ? version_local : version_proxy);

@@ -25,6 +25,7 @@ struct header {
   std::string token;        ///< TLV 0xE0; empty: none
   std::optional<std::uint64_t> connection;  ///< TLV 0xE1
   bool secure = false;                      ///< the client's TLS ended at the sender (PP2_TYPE_SSL)
+  bool is_rpc = false;                      ///< the client speaks NFS, not HTTP (PP2_TYPE_ALPN)
   bool operator==(const header&) const = default;
 };
 

@@ -33,6 +33,7 @@ public:
     wal_section();
     objects_section();
     s3_section();
+    nfs_section();
     admin_section();
     queue_section();
     cache_sections();
@@ -156,11 +157,7 @@ private:
       if (std::ranges::count(to.s3_domains, name) > 0)
         from.refuse("website_domain", fmt::format("'{}' is also in s3.domain", name),
                     "give websites a name of their own");
-    from.texts("trusted_proxies", to.trusted_proxies);
-    for (const auto& proxy : to.trusted_proxies)
-      if (!policy::network_of(proxy))
-        from.refuse("trusted_proxies", fmt::format("'{}' is not an address or network", proxy),
-                    "write for example \"10.0.0.7\" or \"10.0.0.0/24\"");
+    networks(from, "trusted_proxies", to.trusted_proxies);
     if (auto& mode = to.object_ownership; from.text("object_ownership", mode) &&
                                           mode != "BucketOwnerEnforced" &&
                                           mode != "BucketOwnerPreferred" && mode != "ObjectWriter")
@@ -229,6 +226,24 @@ private:
   void discovery_section() {
     auto from = section("discovery");
     from.flag("join", into_.value.options.joins_by_seed);
+    from.finish();
+  }
+
+  static void networks(table_reader& from, const std::string& key, std::vector<std::string>& into) {
+    from.texts(key, into);
+    for (const auto& one : into)
+      if (!policy::network_of(one))
+        from.refuse(key, fmt::format("'{}' is not an address or network", one),
+                    "write for example \"10.0.0.7\" or \"10.0.0.0/24\"");
+  }
+
+  void nfs_section() {
+    auto from = section("nfs");
+    auto& to = into_.value.options.nfs;
+    from.duration("lease", to.lease, std::chrono::seconds(5), std::chrono::minutes(10));
+    from.number("connections_max", to.connections_max, 1, 65'536);
+    networks(from, "clients", to.clients);
+    from.flag("insecure", to.insecure);
     from.finish();
   }
 

@@ -24,8 +24,8 @@ std::vector<mistake> report::take() {
 
 namespace {
 
-constexpr const char* planes[] = {"control",  "bulk", "admin", "s3",
-                                  "balancer", "leg",  "gate",  "pages"};
+constexpr const char* planes[] = {"control", "bulk", "admin", "s3", "balancer",
+                                  "leg",     "gate", "pages", "nfs"};
 
 const endpoint* address(const draft_node& node, const std::string& plane) {
   if (!node.places.contains(plane)) return nullptr;
@@ -36,6 +36,7 @@ const endpoint* address(const draft_node& node, const std::string& plane) {
   if (plane == "leg") return &*node.value.leg;
   if (plane == "gate") return &*node.value.gate;
   if (plane == "pages") return &*node.value.pages;
+  if (plane == "nfs") return &*node.value.nfs;
   return &*node.value.s3;
 }
 
@@ -125,6 +126,10 @@ void door(const draft& file, const std::string& plane, const endpoint& where, pl
                              plane == "s3" ? "S3" : plane, where.text()),
                  "use a loopback address, give certificate and key under [s3], or say insecure = "
                  "true there");
+  if (plane == "nfs" && !options.nfs.insecure)
+    mistakes.add(here,
+                 fmt::format("NFS on {} would be open to the network without TLS", where.text()),
+                 "use a loopback address, or say insecure = true under [nfs]");
   if (plane == "admin" && !file.admin_insecure)
     mistakes.add(here,
                  fmt::format("admin on {} would be open to the network without TLS", where.text()),
@@ -175,6 +180,10 @@ void ways_for_clients(const draft& file, report& mistakes) {
     if (node.value.roles.contains(role::balancer) && !has("balancer"))
       mistakes.add(node.where, fmt::format("{} has role balancer but no 'balancer'", show(node)),
                    "add balancer = \"127.0.0.1:7115\"");
+    if (node.value.nfs && !access && !node.value.roles.contains(role::balancer))
+      mistakes.add(node.places.at("nfs"),
+                   fmt::format("{} has an nfs address but takes no clients", show(node)),
+                   R"(add "balancer" or "access" to its roles, or take nfs away)");
     if (access && balanced && !has("leg"))
       mistakes.add(
           node.where,

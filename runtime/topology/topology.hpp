@@ -57,6 +57,7 @@ struct node {
   std::optional<endpoint> seed{};    ///< control address of the node through which it joins
   std::uint32_t weight = 1;          ///< of a storage node: its share of the replica sets
   std::vector<page_folder> disks{};  ///< beside `folder`, which may be among them
+  std::optional<endpoint> nfs{};     ///< balancers and access nodes only: NFS clients
 };
 
 /// Of the near caches of one type (docs/decisions/0011).
@@ -93,6 +94,13 @@ struct region_settings {
   bool forwards_at_once = false;  ///< else who has signed for another region hears 301 first
   std::chrono::milliseconds offline_max{7 * 24 * 3600'000ll};  ///< users as last known; 0: for ever
   std::string endpoint;  ///< URL of S3 as others tell it; empty: of the first node that has one
+};
+
+struct nfs_settings {
+  std::chrono::milliseconds lease{90'000};
+  std::uint32_t connections_max = 1024;  ///< at one access node
+  std::vector<std::string> clients;      ///< the networks that may mount a new file bucket
+  bool insecure = false;                 ///< NFS may listen on addresses other than loopback
 };
 
 struct settings {
@@ -144,6 +152,7 @@ struct settings {
   std::uint64_t split_bytes = 0;  ///< a larger partition is split; 0: never
   std::uint32_t split_rate = 0;   ///< so is one with more requests a second; 0: never
   double free_min = 0;  ///< of a storage node's room: below it sets go to others; 0: never
+  nfs_settings nfs;
 };
 
 struct cluster {

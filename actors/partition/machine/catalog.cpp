@@ -96,8 +96,6 @@ void add_table(const table_spec& spec) {
   constexpr std::uint32_t first_step_of_modules = 9;
   DUNLIN_ASSERT(spec.of_module() && spec.number() < tables_max && !find_table(spec.number()));
   if (spec.place == placed::by_key) {
-    // Nothing would remove the rows of a deleted bucket.
-    DUNLIN_ASSERT(spec.keeps == keeps_bucket::yes);
     DUNLIN_ASSERT(spec.pages == pages_of::nothing || spec.pages == pages_of::row);
     all_steps().push_back({first_step_of_modules + spec.number() - table_count, spec.id});
     std::ranges::sort(all_steps(), {}, &transfer_step::number);

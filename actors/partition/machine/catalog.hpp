@@ -32,6 +32,12 @@ enum class pages_of : std::uint8_t { nothing, object, upload, row };
 /// What one row counts towards a quota.
 struct usage {
   std::uint64_t bytes = 0, objects = 0;
+
+  bool operator==(const usage&) const = default;
+  void operator+=(usage more) {
+    bytes += more.bytes;
+    objects += more.objects;
+  }
 };
 
 /// Returns the bytes that a row takes in its partition. Splits are placed by these.

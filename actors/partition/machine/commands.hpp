@@ -243,4 +243,8 @@ inline v1::Item item_of(std::string_view bucket_id, std::string_view key,
   return item;
 }
 
+/// Objects and files share these two.
+v1::ListedObject listed(const std::string& key, const v1::ObjectRecord& record);
+void change_record(const v1::ChangeObject& command, v1::ObjectRecord& record);
+
 }  // namespace dunlin::machine

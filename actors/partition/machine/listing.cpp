@@ -129,7 +129,7 @@ static status::Status check(const context& at, const v1::PartitionQuery& whole,
   return whole.goes_on() || at.next_key(bucket_id).empty() ? status::OK : status::IN_PIECES;
 }
 
-static v1::ListedObject listed(const std::string& key, const v1::ObjectRecord& record) {
+v1::ListedObject listed(const std::string& key, const v1::ObjectRecord& record) {
   v1::ListedObject item;
   item.set_key(key);
   item.set_size(record.size());

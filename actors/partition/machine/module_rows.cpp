@@ -5,6 +5,7 @@
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
 #include "messages/module_call.hpp"
+#include "runtime/observe/planted.hpp"
 
 #include <algorithm>
 
@@ -67,40 +68,77 @@ void module_reader::scan(
       });
 }
 
-status::Status module_writer::put(table where, std::string_view suffix,
-                                  const v1::ModuleRecord& record) {
-  const auto* spec = usable_table(at_, static_cast<std::uint32_t>(where));
-  if (!spec || suffix.size() > key_bytes_max || !small_enough(record)) return status::INVALID;
-  if (!record.pages().runs().empty() && !may_name_pages(*spec, suffix, record))
-    return status::INVALID;
-  const auto old = get(where, suffix);
-  const auto before = old ? old->pages() : v1::Layout();
-  const auto added = runs_not_in(record.pages(), before);
-  const auto owner = owner_of_row(spec->number(), bucket_id_, key_, suffix);
-  if (std::ranges::any_of(added.runs(),
-                          [&](const auto& run) { return page_run::overlap(before, run); }))
-    return status::INVALID;
-  if (!added.runs().empty() && (fenced(at_, owner, added) || buried(at_, owner, added)))
-    return status::FENCED;
-  const auto was = usage_in(*spec, old), is = usage_in(*spec, record);
-  if (spec->count && !part_fits(at_, bucket_id_, was, is)) return status::OVER_QUOTA;
-  const auto row = prefix_ + std::string(suffix);
+struct module_writer::checked_change {
+  const table_spec& spec;
+  const std::string& suffix;
+  const std::optional<v1::ModuleRecord>& record;
+  v1::Layout former_pages;
+  usage was, is;
+};
+
+status::Status module_writer::check(const checked_change& change) const {
+  const auto& record = change.record;
+  if (!record) return status::OK;
+  if (change.suffix.size() > key_bytes_max || !small_enough(*record)) return status::INVALID;
+  if (record->pages().runs().empty()) return status::OK;
+  if (!may_name_pages(change.spec, change.suffix, *record)) return status::INVALID;
+  const auto added = runs_not_in(record->pages(), change.former_pages);
+  for (const auto& run : added.runs())
+    if (page_run::overlap(change.former_pages, run)) return status::INVALID;
+  const auto owner = owner_of_row(change.spec.number(), bucket_id_, key_, change.suffix);
+  return fenced(at_, owner, added) || buried(at_, owner, added) ? status::FENCED : status::OK;
+}
+
+void module_writer::write(const checked_change& change) {
+  const auto row = prefix_ + change.suffix;
   at_.next_tick();
-  at_.put(where, row, record);
-  at_.bury(owner, runs_not_in(before, record.pages()));
-  if (spec->count) recount(at_, bucket_id_, where, row, was, is);
+  if (change.record)
+    at_.put(change.spec.id, row, *change.record);
+  else
+    at_.store.erase(change.spec.id, row);
+  if (!change.former_pages.runs().empty())
+    at_.bury(
+        owner_of_row(change.spec.number(), bucket_id_, key_, change.suffix),
+        runs_not_in(change.former_pages, change.record ? change.record->pages() : v1::Layout()));
+  if (change.was != change.is) recount(at_, bucket_id_, change.spec.id, row, change.was, change.is);
+}
+
+status::Status module_writer::commit(const row_changes& changes) {
+  std::vector<checked_change> all;
+  usage was, is;
+  for (const auto& [row, record] : changes) {
+    const auto* spec = usable_table(at_, static_cast<std::uint32_t>(row.first));
+    if (!spec) return status::INVALID;
+    const auto needs_old = !record || spec->count || spec->pages == pages_of::row;
+    const auto old = needs_old ? get(row.first, row.second) : std::nullopt;
+    if (!record && !old) continue;
+    all.push_back({*spec, row.second, record, old ? old->pages() : v1::Layout(),
+                   usage_in(*spec, old), usage_in(*spec, record)});
+    if (const auto code = check(all.back()); code != status::OK) return code;
+    was += all.back().was;
+    is += all.back().is;
+  }
+  if (was != is && !part_fits(at_, bucket_id_, was, is)) return status::OVER_QUOTA;
+  for (const auto& change : all)
+    write(change);
   return status::OK;
 }
 
+status::Status module_writer::put(table where, std::string_view suffix,
+                                  const v1::ModuleRecord& record) {
+  return commit({{{where, std::string(suffix)}, record}});
+}
+
 void module_writer::erase(table where, std::string_view suffix) {
-  const auto* spec = usable_table(at_, static_cast<std::uint32_t>(where));
-  const auto old = spec ? get(where, suffix) : std::nullopt;
-  if (!old) return;
-  const auto row = prefix_ + std::string(suffix);
-  at_.next_tick();
-  at_.store.erase(where, row);
-  at_.bury(owner_of_row(spec->number(), bucket_id_, key_, suffix), old->pages());
-  if (spec->count) recount(at_, bucket_id_, where, row, usage_in(*spec, old), {});
+  static_cast<void>(commit({{{where, std::string(suffix)}, std::nullopt}}));
+}
+
+void module_writer::discard(table where, std::string_view suffix, const v1::Layout& pages) {
+  std::optional<v1::ModuleRecord> record(std::in_place);
+  *record->mutable_pages() = pages;
+  const auto& spec = spec_of(where);
+  if (!get(where, suffix) && check({spec, std::string(suffix), record}) == status::OK)
+    at_.bury(owner_of_row(spec.number(), bucket_id_, key_, suffix), pages);
 }
 
 status::Status may_serve(const context& at, std::string_view bucket_id, std::string_view key) {
@@ -118,7 +156,7 @@ std::optional<v1::Layout> pages_of_row(const context& at, const v1::Item& item) 
   if (!spec || spec->pages != pages_of::row) return {};
   const auto record =
       module_reader(at, item.bucket_id(), item.key()).get(spec->id, owner.substr(1));
-  return record ? record->pages() : v1::Layout();
+  return record && !planted(bug::file_pages_not_named) ? record->pages() : v1::Layout();
 }
 
 v1::CommandReply revive_row(context& at, const v1::ModuleRow& row) {

@@ -5,7 +5,12 @@
 #include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/context.hpp"
 
+#include <map>
+
 namespace dunlin::machine {
+
+/// New values by table and suffix. A row without a value is erased.
+using row_changes = std::map<std::pair<table, std::string>, std::optional<v1::ModuleRecord>>;
 
 /// Returns the start of the rows under that key. The bucket id is empty in the root partition.
 std::string module_prefix(std::string_view bucket_id, std::string_view key);
@@ -21,6 +26,7 @@ public:
       const std::function<bool(std::string_view suffix, const v1::ModuleRecord&)>& visit) const;
   /// Returns the leader's time, which is the same on every replica.
   std::int64_t now_ms() const { return reading_.state.leader_time_ms(); }
+  std::uint64_t tick() const { return reading_.state.tick(); }
 
 protected:
   const context& reading_;
@@ -37,8 +43,18 @@ public:
   [[nodiscard]] status::Status put(table where, std::string_view suffix,
                                    const v1::ModuleRecord& record);
   void erase(table where, std::string_view suffix);
+  /// Makes all changes, or fails like put() and makes none. The quota judges their sum.
+  [[nodiscard]] status::Status commit(const row_changes& changes);
+
+  /// Turns pages that were written for a row into garbage, unless the row exists.
+  void discard(table where, std::string_view suffix, const v1::Layout& pages);
+  std::uint64_t next_tick() { return at_.next_tick(); }
 
 private:
+  struct checked_change;
+  status::Status check(const checked_change& change) const;
+  void write(const checked_change& change);
+
   context& at_;
 };
 

@@ -34,7 +34,7 @@ static status::Status check_version(const context& at, const v1::ChangeObject& c
   return status::OK;
 }
 
-static void change(const context& at, const v1::ChangeObject& command, v1::ObjectRecord& record) {
+void change_record(const v1::ChangeObject& command, v1::ObjectRecord& record) {
   if (command.has_tags()) *record.mutable_tags() = command.tags().all();
   if (command.has_retention()) *record.mutable_retention() = command.retention();
   if (record.retention().mode() == v1::Retention::NONE) record.clear_retention();
@@ -44,7 +44,6 @@ static void change(const context& at, const v1::ChangeObject& command, v1::Objec
   if (!command.has_metadata()) return;
   *record.mutable_content_headers() = command.metadata().content_headers();
   *record.mutable_user_metadata() = command.metadata().user_metadata();
-  record.set_modified_ms(at.state.leader_time_ms());
 }
 
 v1::CommandReply apply(context& at, const v1::ChangeObject& command) {
@@ -55,7 +54,8 @@ v1::CommandReply apply(context& at, const v1::ChangeObject& command) {
   auto found =
       command.has_version() ? find_version(at, name, command.version()) : find_newest(at, name);
   if (const auto code = check_version(at, command, found); code != status::OK) return reply(code);
-  change(at, command, found->record);
+  change_record(command, found->record);
+  if (command.has_metadata()) found->record.set_modified_ms(at.state.leader_time_ms());
   if (!small_enough(found->record)) return reply(status::INVALID);
   return rewrite_version(at, name, std::move(*found));
 }

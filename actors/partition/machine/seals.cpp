@@ -1,6 +1,7 @@
 #include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/module_rows.hpp"
 #include "messages/releases.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -54,6 +55,24 @@ static bool abort_uploads(context& at, const std::string& bucket_id) {
   return all;
 }
 
+/// Erases a batch of the rows that modules have left in a sealed bucket. Returns whether that was
+/// all.
+static bool erase_module_rows(context& at, const std::string& bucket_id) {
+  std::vector<std::pair<table, std::string>> rows;
+  for (const auto& spec : catalog())
+    if (spec.of_module() && spec.place == placed::by_key)
+      each_own(at, spec.id, bucket_id, [&](std::string_view row) {
+        rows.emplace_back(spec.id, row);
+        return rows.size() < part_rows_per_command;
+      });
+  for (const auto& [where, row] : rows) {
+    const auto tail = keys::read_tail(row);
+    if (!tail) throw store_error(ec::damaged, "the key of a module's row cannot be read");
+    module_writer(at, bucket_id, tail->key).erase(where, tail->rest);
+  }
+  return rows.size() < part_rows_per_command;
+}
+
 /// Sealing may take several commands: TOO_MUCH_AT_ONCE says that the bucket is sealed and open
 /// uploads are left; the caller repeats it until OK.
 v1::CommandReply seal(context& at, const std::string& bucket_id) {
@@ -61,7 +80,7 @@ v1::CommandReply seal(context& at, const std::string& bucket_id) {
   if (has_objects(at, bucket_id)) return reply(status::BUCKET_NOT_EMPTY, at.state.tick());
   if (!at.sealed(bucket_id)) at.store.put(table::seals, row, keys::number(at.next_tick()));
   if (at.state.release() >= release_of_versions) at.store.erase(table::settings, row);
-  const bool done = abort_uploads(at, bucket_id);
+  const bool done = abort_uploads(at, bucket_id) && erase_module_rows(at, bucket_id);
   return reply(done ? status::OK : status::TOO_MUCH_AT_ONCE, at.state.tick());
 }
 

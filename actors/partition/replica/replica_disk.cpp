@@ -51,7 +51,8 @@ std::uint64_t replica_turns::find_room_for_bodies() const {
 
 bool replica_turns::take_room_for_body(const v1::Command& command) try {
   const auto& meant = command.has_envelope() ? command.envelope() : command;
-  const auto bytes = meant.put_object().record().body().bytes().size();
+  const auto bytes =
+      meant.put_object().record().body().bytes().size() + meant.module().body_bytes();
   return bytes == 0 || body_room_.take(bytes, [this] { return find_room_for_bodies(); });
 } catch (const store_error& error) {
   stop("room", error.code(), error.what());

@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/acl/requests.hpp"
 #include "actors/s3_gateway/checksum.hpp"
+#include "actors/s3_gateway/files/file_bucket.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
@@ -132,8 +133,8 @@ task<v1::QueryReply> full_page(context& c, const wish& w) {
   if (w.after_version) *body.mutable_after_version() = *w.after_version;
   v1::QueryReply page;
   do {
-    auto route = to_bucket(c.bucket.id());
-    auto part = co_await ask(c, std::move(route), query);
+    auto asking = holds_files(c) ? list_files(c, body) : ask(c, to_bucket(c.bucket.id()), query);
+    auto part = co_await asking;
     expect_ok(part.status());
     const auto listed =
         static_cast<std::uint32_t>(part.objects_size() + part.common_prefixes_size());

@@ -28,12 +28,17 @@ end
 local function layout(region, fields) return send_order(region, "/layout", "LayoutOrder", fields, "LayoutReport") end
 
 --- Repeats an order while the cluster refuses it only for the moment.
-local function order(story, region, fields)
-  local deadline, report = core.now() + order_patience, layout(region, fields)
+function D.order_patiently(...)
+  local deadline, report = core.now() + order_patience, send_order(...)
   while report.for_now and core.now() < deadline do
     D.sleep(look_interval)
-    report = layout(region, fields)
+    report = send_order(...)
   end
+  return report
+end
+
+local function order(story, region, fields)
+  local report = D.order_patiently(region, "/layout", "LayoutOrder", fields, "LayoutReport")
   if report.refusal ~= "" then D.fail("cannot %s: %s", story, report.refusal) end
   D.tell("%s", story)
 end
@@ -190,6 +195,7 @@ end
 local function bucket_name(path)
   return D.check(path, "string", "a bucket"):match "^/([%l%d][%l%d.-]+[%l%d])/?$" or D.fail('write a bucket as "/name", not "%s"', path)
 end
+D.bucket_name = bucket_name
 
 local regions_of_backups = {}
 

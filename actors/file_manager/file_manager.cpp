@@ -1,0 +1,86 @@
+#include "actors/file_manager/file_manager.hpp"
+
+#include "actors/file_manager/janitor.hpp"
+#include "runtime/errands.hpp"
+
+namespace dunlin::files {
+
+namespace {
+
+using manager_shell = manager_actor::extend<caf::reacts_to<errand_turn>>;
+
+constexpr int rounds_per_lease = 6;
+constexpr std::chrono::seconds claim_timeout{20};
+
+class file_manager final : public manager_shell::base {
+public:
+  file_manager(caf::actor_config& config, manager_options options)
+      : manager_shell::base(config), options_(std::move(options)) {
+    options_.orders.claim = [this](v1::BucketRecord bucket) { return claim(std::move(bucket)); };
+  }
+
+  const char* name() const override { return "file_manager"; }
+
+  void on_exit() override {
+    work_.reset();
+    options_ = {};
+  }
+
+  behavior_type make_behavior() override {
+    return {
+        [this](const BucketOrder& order) {
+          auto promise = make_response_promise<BucketReport>();
+          work_->start(answer(order, promise));
+          work_->tidy();
+          return promise;
+        },
+        [this](const root_leader& now) {
+          const auto term = now.is_this_node ? now.term : 0;
+          if (std::exchange(led_term_, term) != term && term != 0) work_->start(clean(term));
+        },
+        [this](const errand_turn& turn) { work_->take(turn); },
+    };
+  }
+
+private:
+  cluster_io::actor_client new_client() {
+    return {this, options_.cluster, "", [this] { work_->tidy(); }};
+  }
+
+  task<bool> claim(v1::BucketRecord bucket) {
+    auto asking = answered(work_->request<envoy_answer>(
+        options_.envoy, claim_timeout, envoy_wish{envoy_wish::kind::claim, std::move(bucket)}));
+    const auto said = co_await asking;
+    co_return said.granted;
+  }
+
+  task<void> answer(BucketOrder order, caf::typed_response_promise<BucketReport> promise) {
+    auto cluster = new_client();
+    auto report = co_await carry_out(cluster, options_.orders, order);
+    promise.deliver(std::move(report));
+  }
+
+  /// Each term has a new janitor, so all leases begin again after an election.
+  task<void> clean(std::uint64_t term) {
+    const auto interval = options_.lease / rounds_per_lease;
+    for (janitor cleaner(interval, *options_.counts);;) {
+      auto pausing = work_->sleep(interval);
+      co_await pausing;
+      if (led_term_ != term) co_return;
+      auto cluster = new_client();
+      co_await cleaner.run_round(cluster);
+    }
+  }
+
+  manager_options options_;
+  std::optional<errands<manager_shell>> work_{std::in_place, this};
+  std::uint64_t led_term_ = 0;
+};
+
+}  // namespace
+
+manager_actor spawn_manager(caf::actor_system& system, manager_options options) {
+  return system.spawn<file_manager, caf::lazy_init>(std::move(options));
+}
+
+}  // namespace dunlin::files

@@ -1,0 +1,23 @@
+/// FILE MANAGER: one on each node. It carries out bucket orders, and it runs the janitor while its
+/// node leads the root partition.
+#pragma once
+
+#include "actors/file_manager/orders.hpp"
+#include "messages/envoy.hpp"
+#include "messages/files/manager.hpp"
+#include "runtime/client/actor_client.hpp"
+#include "runtime/observe/metrics.hpp"
+
+namespace dunlin::files {
+
+struct manager_options {
+  order_options orders;
+  std::chrono::milliseconds lease;
+  std::shared_ptr<const cluster_io::setup> cluster;
+  envoy_actor envoy;
+  std::shared_ptr<metrics> counts;
+};
+
+manager_actor spawn_manager(caf::actor_system& system, manager_options options);
+
+}  // namespace dunlin::files

@@ -1,0 +1,41 @@
+/// JANITOR: ends the leases of silent NFS clients, drops what they held, and finishes large
+/// deletions (F12). It counts its own rounds instead of reading a clock, so neither a wrong clock
+/// nor an outage shortens a lease.
+#pragma once
+
+#include "runtime/files/calls.hpp"
+#include "runtime/observe/metrics.hpp"
+
+#include <chrono>
+#include <map>
+
+namespace dunlin::files {
+
+class janitor {
+public:
+  using time = std::chrono::milliseconds;
+
+  /// The caller pauses for at least `interval` between two rounds.
+  janitor(time interval, metrics& counts) : interval_(interval), counts_(counts) {}
+
+  task<void> run_round(cluster_client& cluster);
+
+private:
+  struct silence {
+    std::uint64_t renewed_tick = 0;
+    time lasted{};
+  };
+  /// For how long each client of a bucket is known to be gone.
+  using absences = std::map<std::uint64_t, time>;
+
+  task<void> expire_clients(cluster_client& cluster);
+  task<void> expire(cluster_client& cluster, const Client& client);
+  task<absences> evict_holders(cluster_client& cluster, const std::string& bucket_id);
+
+  time interval_;
+  metrics& counts_;
+  std::map<std::uint64_t, silence> clients_;
+  std::map<std::string, absences> absences_;
+};
+
+}  // namespace dunlin::files

@@ -1,0 +1,23 @@
+/// BUCKET ORDERS: what `dunlin bucket` asks of a node.
+#pragma once
+
+#include "runtime/clock.hpp"
+#include "runtime/files/calls.hpp"
+
+namespace dunlin::files {
+
+struct order_options {
+  std::string region;
+  std::vector<std::string> default_clients;
+  std::shared_ptr<random_source> random;
+  std::function<bool(std::string_view)> is_bucket_name;
+  /// Names an access node that is not known to understand file buckets, or returns "".
+  std::function<node_id()> outdated_node;
+  /// Asks the home region for the name of a new bucket.
+  std::function<task<bool>(v1::BucketRecord)> claim{};
+};
+
+task<BucketReport> carry_out(cluster_client& cluster, const order_options& options,
+                             const BucketOrder& order);
+
+}  // namespace dunlin::files

@@ -1,0 +1,169 @@
+#include "actors/nfs_gateway/attributes.hpp"
+
+#include <charconv>
+
+namespace dunlin::nfs {
+
+namespace {
+
+/// A bucket without a quota has no size of its own, but `df` needs numbers.
+constexpr std::uint64_t unlimited_bytes = 1ULL << 50U, unlimited_files = 1ULL << 32U;
+
+const bitmap write_only = bitmap_of({attr::time_access_set, attr::time_modify_set});
+const bitmap settable =
+    write_only | bitmap_of({attr::size, attr::mode, attr::owner, attr::owner_group});
+const bitmap from_quota = bitmap_of({attr::files_avail, attr::files_free, attr::files_total,
+                                     attr::space_avail, attr::space_free, attr::space_total});
+
+using sink = rpc::writer&;
+using source = const attribute_source&;
+
+const bitmap& readable();
+
+template <std::uint32_t Value>
+void always(sink out, source) {
+  out.u32(Value);
+}
+
+void write_time(sink out, const Time& time) { out.u64(time.seconds()).u32(time.nanos()); }
+
+std::uint64_t total_bytes(source of) {
+  return of.quota.limits().has_bytes() ? of.quota.limits().bytes() : unlimited_bytes;
+}
+std::uint64_t total_files(source of) {
+  return of.quota.limits().has_objects() ? of.quota.limits().objects() : unlimited_files;
+}
+void write_free_bytes(sink out, source of) {
+  out.u64(total_bytes(of) - std::min(total_bytes(of), of.quota.bytes()));
+}
+void write_free_files(sink out, source of) {
+  out.u64(total_files(of) - std::min(total_files(of), of.quota.objects()));
+}
+
+void write_mount_point(sink out, source of) {
+  out.u64(of.in && of.file.number() == root_inode ? cookie_of(of.in->name) : of.file.number());
+}
+
+struct attribute {
+  std::uint32_t number;
+  void (*write)(sink, source);
+};
+
+/// The values go on the wire in the order of their numbers.
+constexpr attribute attribute_table[]{
+    {attr::supported_attrs, [](sink out, source) { write_bitmap(out, readable() | settable); }},
+    {attr::type, [](sink out, source of) { out.u32(of.file.type()); }},
+    {attr::fh_expire_type, always<0>},
+    {attr::change, [](sink out, source of) { out.u64(of.file.change()); }},
+    {attr::size, [](sink out, source of) { out.u64(of.file.size()); }},
+    {attr::link_support, always<1>},
+    {attr::symlink_support, always<1>},
+    {attr::named_attr, always<0>},
+    {attr::fsid, [](sink out, source of) { of.in ? out.fixed(of.in->id) : out.u64(0).u64(0); }},
+    {attr::unique_handles, always<1>},
+    {attr::lease_time, [](sink out, source of) { out.u32(of.server.lease.count() / 1000); }},
+    {attr::rdattr_error, always<0>},
+    {attr::aclsupport, always<0>},
+    {attr::cansettime, always<1>},
+    {attr::case_insensitive, always<0>},
+    {attr::case_preserving, always<1>},
+    {attr::chown_restricted, always<1>},
+    {attr::filehandle, [](sink out, source of) { out.opaque(handle_of(of.in, of.file.number())); }},
+    {attr::fileid, [](sink out, source of) { out.u64(of.file.number()); }},
+    {attr::files_avail, write_free_files},
+    {attr::files_free, write_free_files},
+    {attr::files_total, [](sink out, source of) { out.u64(total_files(of)); }},
+    {attr::homogeneous, always<1>},
+    {attr::maxfilesize, [](sink out, source) { out.u64(file_bytes_max); }},
+    {attr::maxlink, always<links_max>},
+    {attr::maxname, always<name_bytes_max>},
+    {attr::maxread, [](sink out, source) { out.u64(io_bytes_max); }},
+    {attr::maxwrite, [](sink out, source) { out.u64(io_bytes_max); }},
+    {attr::mode, [](sink out, source of) { out.u32(of.file.mode()); }},
+    {attr::no_trunc, always<1>},
+    {attr::numlinks, [](sink out, source of) { out.u32(of.file.links()); }},
+    {attr::owner, [](sink out, source of) { out.opaque(std::to_string(of.file.uid())); }},
+    {attr::owner_group, [](sink out, source of) { out.opaque(std::to_string(of.file.gid())); }},
+    {attr::rawdev, [](sink out, source of) { out.u64(of.file.device()); }},
+    {attr::space_avail, write_free_bytes},
+    {attr::space_free, write_free_bytes},
+    {attr::space_total, [](sink out, source of) { out.u64(total_bytes(of)); }},
+    {attr::space_used, [](sink out, source of) { out.u64(of.file.used()); }},
+    {attr::time_access, [](sink out, source of) { write_time(out, of.file.atime()); }},
+    {attr::time_delta, [](sink out, source) { out.u64(0).u32(1'000'000); }},
+    {attr::time_metadata, [](sink out, source of) { write_time(out, of.file.ctime()); }},
+    {attr::time_modify, [](sink out, source of) { write_time(out, of.file.mtime()); }},
+    {attr::mounted_on_fileid, write_mount_point},
+    {attr::suppattr_exclcreat, [](sink out, source) { write_bitmap(out, settable); }},
+};
+
+const bitmap& readable() {
+  static const auto all = [] {
+    bitmap bits;
+    for (const auto& one : attribute_table)
+      bits.set(one.number);
+    return bits;
+  }();
+  return all;
+}
+
+std::uint32_t read_owner(rpc::reader& in) {
+  const auto text = in.opaque();
+  require(!text.empty(), ERR_INVAL);
+  std::uint32_t id = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), id);
+  require(error == std::errc{} && end == text.end(), ERR_BADOWNER);
+  return id;
+}
+
+void read_new_time(rpc::reader& in, Attributes::NewTime& into) {
+  if (!in.flag()) return;
+  into.mutable_time()->set_seconds(static_cast<std::int64_t>(in.u64()));
+  into.mutable_time()->set_nanos(in.u32());
+  require(into.time().nanos() < 1'000'000'000, ERR_INVAL);
+}
+
+}  // namespace
+
+bitmap read_wanted(rpc::reader& in) {
+  const auto wanted = read_bitmap(in);
+  require((wanted & write_only).none(), ERR_INVAL);
+  return wanted;
+}
+
+bool supports_all(const bitmap& wanted) { return (wanted & ~(readable() | settable)).none(); }
+
+task<v1::Quota> quota_for(compound& c, const bitmap& wanted) {
+  const auto in = c.file().in;
+  if (!in || (wanted & from_quota).none()) co_return v1::Quota();
+  v1::PartitionQuery query;
+  query.mutable_get_bucket_rules()->set_bucket_id(in->id);
+  auto asking = answered(c.cluster.ask(cluster_io::to_bucket(in->id), query));
+  const auto reply = co_await asking;
+  co_return reply.rules().quota();
+}
+
+void write_attributes(rpc::writer& out, const bitmap& wanted, const attribute_source& from) {
+  write_bitmap(out, wanted & readable());
+  const auto start = out.u32(0).bytes.size();
+  for (const auto& one : attribute_table)
+    if (wanted[one.number]) one.write(out, from);
+  out.set_u32(start - 4, out.bytes.size() - start);
+}
+
+bitmap read_attributes(rpc::reader& in, Attributes& into) {
+  const auto given = read_bitmap(in);
+  rpc::reader values(in.opaque());
+  require(supports_all(given), ERR_ATTRNOTSUPP);
+  require((given & ~settable).none(), ERR_INVAL);
+  if (given[attr::size]) into.set_size(values.u64());
+  if (given[attr::mode]) into.set_mode(values.u32());
+  if (given[attr::owner]) into.set_uid(read_owner(values));
+  if (given[attr::owner_group]) into.set_gid(read_owner(values));
+  if (given[attr::time_access_set]) read_new_time(values, *into.mutable_atime());
+  if (given[attr::time_modify_set]) read_new_time(values, *into.mutable_mtime());
+  require(values.left() == 0, ERR_BADXDR);
+  return given;
+}
+
+}  // namespace dunlin::nfs

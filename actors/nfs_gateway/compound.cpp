@@ -1,0 +1,163 @@
+#include "actors/nfs_gateway/compound.hpp"
+
+#include "messages/cache_types.hpp"
+
+#include <algorithm>
+
+namespace dunlin::nfs {
+
+namespace {
+
+/// Returns null if the client may not use the bucket.
+volume_ptr volume_for(const compound& c, const v1::BucketRecord& bucket) {
+  auto made = std::make_shared<volume>(volume{bucket.name(), bucket.id(), settings_of(bucket)});
+  return admits(made->settings, c.request.peer) ? made : nullptr;
+}
+
+/// A client that is gone loses its state to the first one that needs it.
+task<void> handle_conflict(compound& c, const volume& in, const Reply& reply) {
+  const auto& other = reply.conflict();
+  const auto has_left = co_await is_gone(c.cluster, other.client());
+  if (has_left) {
+    co_await evict_client(c.cluster, in.id, other.client(), false);
+    throw refusal{ERR_DELAY};
+  }
+  if (reply.error() != ERR_DENIED) co_return;
+  const auto& range = other.range();
+  rpc::writer out;
+  out.u64(range.first());
+  out.u64(range.last() == UINT64_MAX ? UINT64_MAX : range.last() - range.first() + 1);
+  out.u32(range.exclusive() ? write_lock : read_lock).u64(other.client()).opaque(other.owner());
+  c.error_value = std::move(out.bytes);
+}
+
+template <class Message>
+task<Reply> call_about(compound& c, const file_ref& about, Message& message) {
+  require(about.in != nullptr, ERR_ISDIR);
+  message.set_inode(about.number);
+  *message.mutable_caller() = caller_in(c, about.in.get());
+  auto reply = co_await call(c.cluster, about.in->id, message);
+  if (reply.has_conflict()) co_await handle_conflict(c, *about.in, reply);
+  if (reply.error() == ERR_FENCED) throw unanswered{ec::stale};
+  require(reply.error() != ERR_NO_BUCKET, ERR_STALE);
+  require(reply.error() == OK || is_internal(reply.error()), reply.error());
+  co_return reply;
+}
+
+}  // namespace
+
+task<volume_ptr> find_volume(compound& c, std::string name, std::string id, Error missing) {
+  constexpr std::size_t bucket_name_bytes_max = 63;
+  require(!name.empty() && name.size() <= bucket_name_bytes_max, missing);
+  // A cache alone never causes a refusal.
+  for (auto confirmed = false;; confirmed = true) {
+    auto looking = answered(c.cluster.look_up(cached::bucket, name, confirmed));
+    const auto said = co_await looking;
+    const auto exists = said.record && is_served(said.record->bucket()) &&
+                        (id.empty() || id == said.record->bucket().id());
+    if (auto found = exists ? volume_for(c, said.record->bucket()) : nullptr) co_return found;
+    require(!confirmed, exists ? ERR_ACCESS : missing);
+  }
+}
+
+task<std::vector<volume_ptr>> list_volumes(compound& c) {
+  const auto buckets = co_await list_file_buckets(c.cluster);
+  std::vector<volume_ptr> all;
+  for (const auto& bucket : buckets)
+    if (auto one = volume_for(c, bucket)) all.push_back(std::move(one));
+  co_return all;
+}
+
+std::string handle_of(const volume* in, std::uint64_t inode) {
+  rpc::writer out;
+  out.flag(in != nullptr);
+  if (in) out.fixed(in->id).u64(inode).opaque(in->name);
+  return std::move(out.bytes);
+}
+
+Caller caller_in(const compound& c, const volume* in) {
+  auto who = c.credential;
+  who.set_client(c.session->record.id().client());
+  if (in && in->settings.trust_root()) return who;
+  if (who.uid() == 0) who.set_uid(nobody);
+  if (who.gid() == 0) who.set_gid(nobody);
+  std::ranges::replace(*who.mutable_groups(), 0U, nobody);
+  return who;
+}
+
+void require_writable(const file_ref& file) {
+  require(file.in && !file.in->settings.read_only(), ERR_ROFS);
+}
+
+task<Reply> ask(compound& c, const file_ref& about, Query& query) {
+  return call_about(c, about, query);
+}
+
+task<Reply> change(compound& c, const file_ref& about, Command& command) {
+  auto& stamp = *command.mutable_stamp();
+  stamp.set_session(c.session->record.tick());
+  stamp.set_slot(c.session->record.index() * slots_max + c.slot);
+  stamp.set_sequence(c.sequence);
+  stamp.set_operation(c.position);
+  if (c.current) c.current->known.reset();
+  if (c.saved) c.saved->known.reset();
+  for (;;) {
+    auto reply = co_await call_about(c, about, command);
+    if (reply.error() != ERR_TRIMMING) co_return reply;
+    co_await finish_chore(c.cluster, about.in->id, about.number);
+  }
+}
+
+task<void> load_inode(compound& c, file_ref& file) {
+  if (file.known) co_return;
+  if (file.in) {
+    Query query;
+    query.mutable_stat();
+    auto reply = co_await ask(c, file, query);
+    file.known = std::move(*reply.mutable_inode());
+    co_return;
+  }
+  auto& exports = file.known.emplace();
+  exports.set_number(root_inode);
+  exports.set_type(DIRECTORY);
+  exports.set_mode(0555);
+  exports.set_links(2);
+  // Nothing counts the changes to exports, so clients must not rely on an old listing.
+  exports.set_change(c.node.options.clock->now_ms());
+}
+
+void enter(compound& c, const Inode& file) {
+  c.current = file_ref{c.file().in, file.number(), file};
+}
+
+std::string read_name(compound& c) {
+  const auto name = c.in.opaque();
+  c.file();
+  require_name(name);
+  return std::string(name);
+}
+
+StateId read_state(compound& c) {
+  StateId state;
+  state.set_seqid(c.in.u32());
+  const auto tag = c.in.fixed(4);
+  state.set_number(c.in.u64());
+  const auto& file = c.file();
+  const auto is_zeros = state.number() == 0 && rpc::reader(tag).u32() == 0;
+  const auto is_ones = state.number() == UINT64_MAX && rpc::reader(tag).u32() == UINT32_MAX;
+  if ((is_zeros && state.seqid() == 0) || (is_ones && state.seqid() == UINT32_MAX)) return {};
+  if (is_zeros && state.seqid() == 1 && file.state) return *file.state;
+  require(state.number() != 0 && file.in && tag == file.in->tag(), ERR_BAD_STATEID);
+  return state;
+}
+
+void write_state(compound& c, const StateId& state) {
+  c.out.u32(state.seqid()).fixed(c.file().in->tag()).u64(state.number());
+  c.file().state = state;
+}
+
+void write_change(compound& c, const Reply::Change& change) {
+  c.out.flag(true).u64(change.before()).u64(change.after());
+}
+
+}  // namespace dunlin::nfs

@@ -1,0 +1,78 @@
+/// COMPOUND: what the operations of one request share. An operation reads its arguments from `in`,
+/// writes its result to `out`, and fails by throwing. It runs again after `unanswered`, so it must
+/// not change the current file before its last call to the cluster.
+#pragma once
+
+#include "actors/nfs_gateway/gateway.hpp"
+#include "runtime/nfs/wire.hpp"
+
+namespace dunlin::nfs {
+
+using namespace files;
+
+inline constexpr std::uint32_t nobody = 65'534;
+
+/// A file bucket that this client may use.
+struct volume {
+  std::string name, id;
+  FileSettings settings;
+
+  /// Each stateid begins with this, because some operations name a state without a file.
+  std::string tag() const { return id.substr(0, 4); }
+};
+using volume_ptr = std::shared_ptr<const volume>;
+
+struct file_ref {
+  volume_ptr in{};  ///< null: the directory that lists the exports
+  std::uint64_t number = root_inode;
+  std::optional<Inode> known{};    ///< as an earlier operation of this request has seen it
+  std::optional<StateId> state{};  ///< the current stateid
+};
+
+struct compound {
+  gateway& node;
+  cluster_client& cluster;
+  const rpc::call& request;
+  rpc::reader in{request.record};
+  rpc::writer out{};
+  Caller credential{};
+  std::uint32_t position = 0, operations = 0;
+  session_table::entry session{};
+  std::uint32_t slot = 0, sequence = 0;
+  bool wants_cached = false;
+  std::string replay{};       ///< the kept reply, which answers the whole request
+  std::string error_value{};  ///< follows the status of a failed operation
+  std::optional<file_ref> current{}, saved{};
+
+  file_ref& file() {
+    require(current.has_value(), ERR_NOFILEHANDLE);
+    return *current;
+  }
+};
+
+/// Refuses with `missing` if there is no such file bucket, or if an id is given and differs.
+task<volume_ptr> find_volume(compound& c, std::string name, std::string id, Error missing);
+task<std::vector<volume_ptr>> list_volumes(compound& c);
+
+std::string handle_of(const volume* in, std::uint64_t inode);
+/// Returns the caller after root squashing.
+Caller caller_in(const compound& c, const volume* in);
+void require_writable(const file_ref& file);
+
+/// These add the caller, and throw the reply's error unless it is an internal one.
+task<Reply> ask(compound& c, const file_ref& about, Query& query);
+/// The partition runs the command once, also if the client repeats it through another node.
+task<Reply> change(compound& c, const file_ref& about, Command& command);
+task<void> load_inode(compound& c, file_ref& file);
+
+/// Makes a file of the same bucket the current one.
+void enter(compound& c, const Inode& file);
+
+std::string read_name(compound& c);
+/// Resolves the special stateids. The anonymous ones get the number 0.
+StateId read_state(compound& c);
+/// Also makes it the current stateid.
+void write_state(compound& c, const StateId& state);
+void write_change(compound& c, const Reply::Change& change);
+
+}  // namespace dunlin::nfs

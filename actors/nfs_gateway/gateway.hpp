@@ -1,0 +1,53 @@
+/// NFS GATEWAY: NFSv4.1 from a call's record to its reply (docs/decisions/0043). It knows neither
+/// sockets nor CAF. All requests of one gateway must run on one thread at a time.
+#pragma once
+
+#include "actors/nfs_gateway/session_table.hpp"
+#include "runtime/clock.hpp"
+#include "runtime/files/calls.hpp"
+#include "runtime/observe/metrics.hpp"
+#include "runtime/rpc/service.hpp"
+
+#include <tuple>
+
+namespace dunlin::nfs {
+
+using cluster_io::cluster_client;
+using coro::task;
+
+struct gateway_options {
+  node_id node;
+  std::uint64_t incarnation = 0;
+  std::string cluster;  ///< clients must take all access nodes for one server
+  milliseconds lease{90'000};
+  std::uint64_t small_bytes = 0;  ///< the partition stores writes up to this size
+  std::shared_ptr<const wall_clock> clock;
+  std::shared_ptr<random_source> random;
+  std::shared_ptr<metrics> counts;
+};
+
+struct gateway {
+  gateway_options options;
+  std::function<milliseconds()> now;
+  std::function<coro::async<bool>(milliseconds)> sleep;
+
+  session_table sessions{};
+  /// Bucket ids by the tag that stateids carry.
+  std::map<std::string, std::string> buckets_by_tag{};
+  /// The writers that wait for each running fold, by bucket, inode and cell.
+  std::map<std::tuple<std::string, std::uint64_t, std::uint64_t>,
+           std::vector<coro::async<bool>::resume>>
+      folds{};
+  std::map<std::pair<std::uint32_t, files::Error>, counter*> operation_counts{};
+};
+
+/// Returns the reply's record. An empty one means that the connection must be closed.
+task<std::string> serve(gateway& node, cluster_client& cluster, const rpc::call& request);
+
+/// Renews the leases of the sessions that were used since their last renewal, in batches.
+task<void> renew_leases(gateway& node, cluster_client& cluster);
+
+/// Returns how many bytes the call wants to read, if it is a plain READ.
+std::size_t bytes_to_read(std::string_view record);
+
+}  // namespace dunlin::nfs

@@ -1,0 +1,58 @@
+/// The operations of NFSv4.1 (RFC 8881, section 18), under their names in the RFC.
+#pragma once
+
+#include "actors/nfs_gateway/attributes.hpp"
+
+namespace dunlin::nfs::ops {
+
+// session_ops.cpp
+task<void> exchange_id(compound& c);
+task<void> create_session(compound& c);
+task<void> sequence(compound& c);
+task<void> bind_conn_to_session(compound& c);
+task<void> backchannel_ctl(compound& c);
+task<void> set_ssv(compound& c);
+task<void> reclaim_complete(compound& c);
+task<void> destroy_session(compound& c);
+task<void> destroy_clientid(compound& c);
+
+// handle_ops.cpp
+task<void> putrootfh(compound& c);
+task<void> putfh(compound& c);
+task<void> getfh(compound& c);
+task<void> savefh(compound& c);
+task<void> restorefh(compound& c);
+task<void> lookup(compound& c);
+task<void> lookupp(compound& c);
+task<void> secinfo(compound& c);
+task<void> secinfo_no_name(compound& c);
+
+// directory_ops.cpp
+task<void> create(compound& c);
+task<void> link(compound& c);
+task<void> rename(compound& c);
+task<void> remove(compound& c);
+task<void> readdir(compound& c);
+
+// file_ops.cpp
+task<void> access(compound& c);
+task<void> getattr(compound& c);
+task<void> verify(compound& c);
+task<void> nverify(compound& c);
+task<void> setattr(compound& c);
+task<void> readlink(compound& c);
+task<void> read(compound& c);
+task<void> write(compound& c);
+task<void> commit(compound& c);
+
+// state_ops.cpp
+task<void> open(compound& c);
+task<void> open_downgrade(compound& c);
+task<void> close(compound& c);
+task<void> lock(compound& c);
+task<void> lockt(compound& c);
+task<void> locku(compound& c);
+task<void> test_stateid(compound& c);
+task<void> free_stateid(compound& c);
+
+}  // namespace dunlin::nfs::ops

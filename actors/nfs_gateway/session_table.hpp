@@ -1,0 +1,53 @@
+/// SESSION TABLE: the sessions that an access node is serving. It is only a cache: the root
+/// partition has the sessions, and each bucket has the replies that matter (F18).
+#pragma once
+
+#include "messages/files/protocol.hpp"
+
+#include <chrono>
+#include <map>
+#include <memory>
+#include <vector>
+
+namespace dunlin::nfs {
+
+using std::chrono::milliseconds;
+
+struct served_session {
+  struct slot {
+    std::optional<std::uint32_t> sequence;
+    std::string reply;  ///< empty: a repeated request runs again
+  };
+  enum class order : std::uint8_t { next, repeated, ahead, behind };
+
+  order judge(std::uint32_t slot_number, std::uint32_t sequence) const;
+
+  files::Session record;
+  std::vector<slot> slots;
+  bool was_created_here = false;
+  std::uint64_t connection = 0;  ///< the newest one that has used it
+  milliseconds renewed_at{};     ///< when the last confirmed renewal was sent
+  milliseconds used_at{};
+};
+
+class session_table {
+public:
+  using entry = std::shared_ptr<served_session>;
+
+  entry find(const files::SessionId& id) const;
+  /// Notes that the root partition has renewed the session. Known slots stay as they are.
+  entry put(const files::Session& record, milliseconds renewed_at, std::uint64_t connection);
+  void erase(const files::SessionId& id);
+  /// Keeps the reply if the slot is still at that sequence, and if the node has room.
+  void keep_reply(served_session::slot& slot, std::uint32_t sequence, std::string_view reply);
+
+  /// Forgets the sessions that were not renewed since then. Returns those that need a renewal.
+  std::vector<entry> sweep(milliseconds renewed_since);
+  std::size_t size() const { return all_.size(); }
+
+private:
+  std::map<std::pair<std::uint64_t, std::uint64_t>, entry> all_;
+  std::size_t reply_bytes_ = 0;  // never too low; sweep() makes it exact
+};
+
+}  // namespace dunlin::nfs

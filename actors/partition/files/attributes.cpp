@@ -1,0 +1,65 @@
+// Changes to one file: its owner, mode, times, size and bytes.
+#include "actors/partition/files/operations.hpp"
+
+namespace dunlin::files {
+
+/// Without the group's execute bit, the set-group-id bit grants nothing and stays.
+static void drop_privileges(Inode& file) {
+  const auto bits = (file.mode() & 0010U) != 0 ? set_uid | set_gid : set_uid;
+  if (file.type() != DIRECTORY) file.set_mode(file.mode() & ~bits);
+}
+
+static void change_owner(const Caller& who, Inode& file, const Attributes& wish) {
+  const auto uid = wish.has_uid() ? wish.uid() : file.uid();
+  const auto gid = wish.has_gid() ? wish.gid() : file.gid();
+  const auto stays_own = uid == file.uid() && (gid == file.gid() || is_in_group(who, gid));
+  require(who.uid() == 0 || (owns(who, file) && stays_own), ERR_PERM);
+  file.set_uid(uid);
+  file.set_gid(gid);
+  drop_privileges(file);
+}
+
+static Time new_time(const view& in, const Caller& who, const Inode& file,
+                     const Attributes::NewTime& wish, bool is_writing) {
+  if (!owns(who, file)) {
+    require(!wish.has_time(), ERR_PERM);
+    require(is_writing || permits(who, file, may_write), ERR_ACCESS);
+  }
+  return wish.has_time() ? wish.time() : in.now();
+}
+
+void change_attributes(transaction& tx, const Caller& who, Inode& file, const Attributes& wish) {
+  if (wish.has_size()) {
+    require(file.type() == REGULAR, ERR_INVAL);
+    resize(tx, file, wish.size());
+    if (who.uid() != 0) drop_privileges(file);
+  }
+  if (wish.has_uid() || wish.has_gid()) change_owner(who, file, wish);
+  if (wish.has_mode() && file.type() != SYMLINK) {
+    require(owns(who, file), ERR_PERM);
+    const auto may_set_gid = who.uid() == 0 || is_in_group(who, file.gid());
+    file.set_mode(wish.mode() & (may_set_gid ? 07777U : 07777U & ~set_gid));
+  }
+  if (wish.has_atime()) *file.mutable_atime() = new_time(tx, who, file, wish.atime(), false);
+  if (wish.has_mtime())
+    *file.mutable_mtime() = new_time(tx, who, file, wish.mtime(), wish.has_size());
+}
+
+void set_attributes(transaction& tx, const Command& command, Reply& reply) {
+  auto& file = *reply.mutable_inode() = tx.inode(command.inode());
+  if (command.set().has_size())
+    require_io(tx, command.caller(), command.state(), file, share_write);
+  change_attributes(tx, command.caller(), file, command.set());
+  tx.touch(file);
+}
+
+void write_file(transaction& tx, const Command& command, Reply& reply) {
+  auto& file = *reply.mutable_inode() = tx.inode(command.inode());
+  require_io(tx, command.caller(), command.state(), file, share_write);
+  if (command.data().empty()) return;
+  write_segment(tx, file, command.write_at(), command.data(0));
+  if (command.caller().uid() != 0) drop_privileges(file);
+  tx.touch(file);
+}
+
+}  // namespace dunlin::files

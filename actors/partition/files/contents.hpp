@@ -1,0 +1,27 @@
+/// FILE CONTENTS: mutable bytes on immutable segments (F4, F7). The caller stores the inode.
+#pragma once
+
+#include "actors/partition/files/rows.hpp"
+
+namespace dunlin::files {
+
+/// Is thrown when a cell must be folded before it takes another patch.
+struct crowded_cell {
+  std::uint64_t index;
+};
+
+void write_segment(transaction& tx, Inode& file, std::uint64_t offset, const NewSegment& data);
+
+/// Replaces the slices that a cell had at the read tick by one. Returns ERR_PRECONDITION
+/// unless the write log shows that the cell has received only patches since then.
+Error fold(transaction& tx, Inode& file, const Command::Fold& wish, const NewSegment& data);
+
+void resize(transaction& tx, Inode& file, std::uint64_t size);
+
+/// Erases a batch of the cells beyond the size. If some are left, it leaves a chore.
+void trim(transaction& tx, Inode& file);
+
+/// The map may end early, but it covers at least two cells of the span.
+Map map_of(const view& in, const Inode& file, const Query::Span& span);
+
+}  // namespace dunlin::files

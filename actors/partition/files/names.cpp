@@ -1,0 +1,171 @@
+// The directory operations of POSIX, with their permissions.
+#include "actors/partition/files/operations.hpp"
+#include "runtime/observe/planted.hpp"
+
+namespace dunlin::files {
+
+namespace {
+
+constexpr int depth_max = 4096;
+constexpr auto may_change = may_write | may_execute;
+
+void note_change(const view& in, const Inode& before, Reply::Change& change) {
+  change.set_before(before.change());
+  change.set_after(in.inode(before.number()).change());
+}
+
+/// NFS reports a symbolic link in the place of a directory only to LOOKUP and OPEN.
+Inode directory_to_change(const view& in, const Caller& who, std::uint64_t number,
+                          std::string_view name) try {
+  return directory_for(in, who, number, name, may_execute);
+} catch (const refusal& why) {
+  throw refusal{why.code == ERR_SYMLINK ? ERR_NOTDIR : why.code};
+}
+
+Inode directory_to_extend(const view& in, const Command& command, std::string_view name) {
+  auto directory = directory_to_change(in, command.caller(), command.inode(), name);
+  require(!find_entry(in, command.inode(), name), ERR_EXIST);
+  require(permits(command.caller(), directory, may_change), ERR_ACCESS);
+  return directory;
+}
+
+void require_removable(const view& in, const Caller& who, const Inode& directory,
+                       const Entry& entry) {
+  require(permits(who, directory, may_change), ERR_ACCESS);
+  if ((directory.mode() & sticky) != 0)
+    require(owns(who, directory) || owns(who, in.inode(entry.number())), ERR_PERM);
+}
+
+void require_outside(const view& in, std::uint64_t directory, std::uint64_t moved) {
+  for (int depth = 0; directory != root_inode; directory = in.inode(directory).parent()) {
+    require(directory != moved || planted(bug::rename_cycle_unchecked), ERR_INVAL);
+    require(++depth <= depth_max, ERR_NAMETOOLONG);
+  }
+}
+
+}  // namespace
+
+Inode directory_for(const view& in, const Caller& who, std::uint64_t number, std::string_view name,
+                    std::uint32_t wanted) {
+  auto directory = in.inode(number);
+  require_directory(directory);
+  require_name(name);
+  require(permits(who, directory, wanted), ERR_ACCESS);
+  return directory;
+}
+
+void create_file(transaction& tx, const Command& command, const Command::Create& wish,
+                 Reply& reply) {
+  const auto& who = command.caller();
+  const auto type = wish.type();
+  const auto directory = directory_to_extend(tx, command, wish.name());
+  require(who.uid() == 0 || (type != BLOCK_DEVICE && type != CHARACTER_DEVICE), ERR_PERM);
+  const auto inherited = directory.mode() & set_gid;
+  auto& file = *reply.mutable_inode() = new_inode(tx, type);
+  file.set_uid(who.uid());
+  file.set_gid(inherited != 0 ? directory.gid() : who.gid());
+  file.set_mode(type == SYMLINK ? 0777 : type == DIRECTORY ? 0700 : 0600);
+  file.set_device(wish.device());
+  file.set_verifier(command.open().verifier());
+  change_attributes(tx, who, file, wish.attributes());
+  if (type == DIRECTORY) file.set_mode(file.mode() | inherited);
+  if (type == SYMLINK) {
+    require(!wish.target().empty(), ERR_INVAL);
+    v1::SmallBody target;
+    target.set_bytes(wish.target());
+    tx.put(rows::target / file.number(), target);
+    file.set_size(wish.target().size());
+  }
+  add_entry(tx, directory.number(), wish.name(), file);
+  note_change(tx, directory, *reply.mutable_directory());
+  reply.set_created(true);
+}
+
+void link_file(transaction& tx, const Command& command, Reply& reply) {
+  auto& file = *reply.mutable_inode() = tx.inode(command.link().file());
+  const auto directory = directory_to_extend(tx, command, command.link().name());
+  require(file.type() != DIRECTORY, ERR_ISDIR);
+  require(file.links() > 0, ERR_NOENT);
+  require(file.links() < links_max, ERR_MLINK);
+  add_entry(tx, directory.number(), command.link().name(), file);
+  note_change(tx, directory, *reply.mutable_directory());
+}
+
+void remove_name(transaction& tx, const Command& command, Reply& reply) {
+  const auto directory =
+      directory_to_change(tx, command.caller(), command.inode(), command.remove());
+  const auto entry = find_entry(tx, directory.number(), command.remove());
+  require(entry.has_value(), ERR_NOENT);
+  require_removable(tx, command.caller(), directory, *entry);
+  require(!entry->directory() || is_empty(tx, entry->number()), ERR_NOTEMPTY);
+  remove_entry(tx, directory.number(), *entry);
+  note_change(tx, directory, *reply.mutable_directory());
+}
+
+void rename_file(transaction& tx, const Command& command, Reply& reply) {
+  const auto& who = command.caller();
+  const auto& wish = command.rename();
+  const auto from = directory_to_change(tx, who, command.inode(), wish.name());
+  const auto to = directory_to_change(tx, who, wish.to_directory(), wish.to_name());
+  const auto source = find_entry(tx, from.number(), wish.name());
+  const auto target = find_entry(tx, to.number(), wish.to_name());
+  require(source.has_value(), ERR_NOENT);
+  if (!target || target->number() != source->number()) {
+    require_removable(tx, who, from, *source);
+    require(permits(who, to, may_change), ERR_ACCESS);
+    if (source->directory() && from.number() != to.number()) {
+      require_outside(tx, to.number(), source->number());
+      require(permits(who, tx.inode(source->number()), may_write), ERR_ACCESS);
+    }
+    if (target) {
+      require_removable(tx, who, to, *target);
+      require(target->directory() == source->directory(), ERR_EXIST);
+      require(!target->directory() || is_empty(tx, target->number()), ERR_NOTEMPTY);
+      remove_entry(tx, to.number(), *target);
+    }
+    auto file = take_entry(tx, from.number(), *source);
+    add_entry(tx, to.number(), wish.to_name(), file);
+  }
+  note_change(tx, from, *reply.mutable_directory());
+  note_change(tx, to, *reply.mutable_to_directory());
+}
+
+void look_up(const view& in, const Query& query, Reply& reply) {
+  directory_for(in, query.caller(), query.inode(), query.look_up(), may_execute);
+  const auto entry = find_entry(in, query.inode(), query.look_up());
+  if (!entry) return reply.set_error(ERR_NOENT);  // too common for the cost of an exception
+  *reply.mutable_inode() = in.inode(entry->number());
+}
+
+void find_parent(const view& in, const Query& query, Reply& reply) {
+  const auto directory = in.inode(query.inode());
+  require_directory(directory);
+  require(permits(query.caller(), directory, may_execute), ERR_ACCESS);
+  *reply.mutable_inode() = in.inode(directory.parent());
+}
+
+void list_directory(const view& in, const Query& query, Reply& reply) {
+  const auto& directory = *reply.mutable_inode() = in.inode(query.inode());
+  require(directory.type() == DIRECTORY, ERR_NOTDIR);
+  require(permits(query.caller(), directory, may_read), ERR_ACCESS);
+  const auto wanted = std::clamp<std::size_t>(query.list().items_max(), 1, batch_rows);
+  auto all = in.scan(rows::by_cookie / directory.number(), wanted + 1,
+                     keys::number(query.list().after()) + '\0');
+  reply.set_more(all.size() > wanted);
+  if (reply.more()) all.pop_back();
+  for (const auto& one : all) {
+    auto& listed = *reply.add_entries();
+    listed.set_name(one.value.name());
+    listed.set_cookie(one.number());
+    *listed.mutable_inode() = in.inode(one.value.number());
+  }
+}
+
+void read_link(const view& in, const Query& query, Reply& reply) {
+  require(in.inode(query.inode()).type() == SYMLINK, ERR_WRONG_TYPE);
+  const auto target = in.get(rows::target / query.inode());
+  require(target.has_value(), ERR_IO);
+  reply.set_target(target->bytes());
+}
+
+}  // namespace dunlin::files

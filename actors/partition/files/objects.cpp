@@ -1,0 +1,168 @@
+// The tree as S3 sees it: a key is a path, and a key that ends with a slash is a directory.
+#include "actors/partition/files/operations.hpp"
+#include "actors/partition/machine/commands.hpp"
+
+#include <fmt/format.h>
+
+namespace dunlin::files {
+
+namespace {
+
+/// The part of a key's path that exists.
+struct walked_path {
+  walked_path(const view& in, const std::string& key)
+      : names(components_of(key)), wants_directory(key.ends_with('/')) {
+    for (const auto& name : names) {
+      auto entry = find_entry(in, directory_of(entries.size()), name);
+      if (!entry) break;
+      entries.push_back(std::move(*entry));
+    }
+    if (!is_whole() || entries.back().directory() != wants_directory) return;
+    file = in.inode(entries.back().number());
+    object = as_object(in, file);
+  }
+
+  bool is_whole() const { return !names.empty() && entries.size() == names.size(); }
+  std::uint64_t directory_of(std::size_t position) const {
+    return position == 0 ? root_inode : entries[position - 1].number();
+  }
+
+  void require_condition(const v1::Precondition& wish) const {
+    std::optional<machine::current_object> current;
+    if (object) current.emplace().record = *object;
+    const auto code = machine::check(wish, current);
+    require(code != machine::status::NO_SUCH_KEY, ERR_NOENT);
+    require(code == machine::status::OK, ERR_PRECONDITION);
+  }
+
+  std::vector<std::string> names;
+  bool wants_directory;
+  std::vector<Entry> entries;
+  Inode file;
+  std::optional<v1::ObjectRecord> object;
+};
+
+/// S3 users have no uid, so the owner and mode come from the directory or the replaced file.
+Inode inode_like(transaction& tx, const Inode& model, Type type) {
+  auto made = new_inode(tx, type);
+  made.set_uid(model.uid());
+  made.set_gid(model.gid());
+  made.set_mode(model.mode() & (type == DIRECTORY ? 03777U : type == model.type() ? 0777U : 0666U));
+  return made;
+}
+
+/// Returns the directory of the path's last name.
+Inode make_parents(transaction& tx, const walked_path& path) {
+  auto position = std::min(path.entries.size(), path.names.size() - 1);
+  auto directory = tx.inode(path.directory_of(position));
+  require(directory.type() == DIRECTORY, ERR_NOTDIR);
+  for (; position + 1 < path.names.size(); ++position) {
+    auto child = inode_like(tx, directory, DIRECTORY);
+    child.set_implied(true);
+    add_entry(tx, directory.number(), path.names[position], child);
+    directory = std::move(child);
+  }
+  return directory;
+}
+
+/// The stored tick says for which contents the ETag and the checksum hold.
+void store_record(transaction& tx, const Inode& file, v1::ObjectRecord record) {
+  record.set_tick(file.content_tick());
+  tx.put(rows::object / file.number(), record);
+}
+
+void remove_object(transaction& tx, const v1::RemoveVersions::One& wish) {
+  if (wish.version().id() != 0) return;
+  walked_path path(tx, wish.key());
+  path.require_condition(wish.precondition());
+  if (!path.object) return;
+  require_undenied(tx, path.file.number(), share_write);
+  if (path.wants_directory && !is_empty(tx, path.file.number())) {
+    path.file.set_implied(true);
+    tx.erase(rows::object / path.file.number());
+    return tx.touch(path.file);
+  }
+  for (auto position = path.entries.size(); position-- > 0;) {
+    const auto directory = tx.inode(path.directory_of(position));
+    remove_entry(tx, directory.number(), path.entries[position]);
+    if (!directory.implied() || !is_empty(tx, directory.number())) return;
+  }
+}
+
+}  // namespace
+
+std::optional<v1::ObjectRecord> as_object(const view& in, const Inode& file) {
+  // NFS allows times that no HTTP date can show.
+  constexpr std::int64_t end_of_year_9999 = 253'402'300'799;
+  if (file.implied() || (file.type() != REGULAR && file.type() != DIRECTORY)) return std::nullopt;
+  auto record = in.get(rows::object / file.number()).value_or(v1::ObjectRecord());
+  if (record.etag().empty() || record.tick() != file.content_tick()) {
+    // Clients do not take an ETag with a dash for an MD5.
+    record.set_etag(fmt::format("{:016x}{:016x}-1", file.number(), file.content_tick()));
+    record.clear_checksum();
+  }
+  record.set_tick(file.change());
+  record.set_size(file.size());
+  const auto seconds = std::clamp<std::int64_t>(file.mtime().seconds(), 0, end_of_year_9999);
+  record.set_modified_ms(seconds * 1000 + file.mtime().nanos() / 1'000'000);
+  return record;
+}
+
+void put_object(transaction& tx, const Command& command, Reply& reply) {
+  const auto& wish = command.put_object();
+  walked_path path(tx, wish.key());
+  require(!path.names.empty() && (!path.wants_directory || command.data().empty()), ERR_BADNAME);
+  require(!path.is_whole() || path.entries.back().directory() == path.wants_directory, ERR_NOTDIR);
+  path.require_condition(wish.precondition());
+  auto& file = *reply.mutable_inode() = path.file;
+  if (file.type() == DIRECTORY) {
+    file.set_implied(false);
+    tx.touch(file);
+    return store_record(tx, file, wish.record());
+  }
+  const auto directory = make_parents(tx, path);
+  if (path.is_whole()) {
+    require_undenied(tx, file.number(), share_write);
+    remove_entry(tx, directory.number(), path.entries.back());
+    tx.put(rows::inode / directory.number(), directory);  // it stays implied
+  }
+  file = inode_like(tx, path.object ? file : directory, path.wants_directory ? DIRECTORY : REGULAR);
+  for (const auto& stripe : command.data())
+    write_segment(tx, file, file.size(), stripe);
+  add_entry(tx, directory.number(), path.names.back(), file);
+  store_record(tx, file, wish.record());
+}
+
+void change_object(transaction& tx, const v1::ChangeObject& wish) {
+  walked_path path(tx, wish.key());
+  require(path.object && wish.version().id() == 0, ERR_NOENT);
+  path.require_condition(wish.precondition());
+  machine::change_record(wish, *path.object);
+  if (wish.has_metadata()) *path.file.mutable_mtime() = tx.now();
+  tx.touch(path.file);
+  store_record(tx, path.file, *path.object);
+}
+
+void remove_objects(transaction& tx, const v1::RemoveVersions& wish, Reply& reply) {
+  // remove_object() checks before it writes, so a key that fails leaves the transaction intact.
+  for (const auto& one : wish.all()) {
+    try {
+      remove_object(tx, one);
+      reply.add_removals(OK);
+    } catch (const refusal& why) {
+      reply.add_removals(why.code);
+    } catch (const conflict& why) {
+      reply.add_removals(why.code);
+    }
+    if (tx.size() >= batch_rows) return;
+  }
+}
+
+void get_object(const view& in, const Query::GetObject& wish, Reply& reply) {
+  walked_path path(in, wish.key());
+  if (!path.object) return reply.set_error(ERR_NOENT);
+  *reply.mutable_object() = std::move(*path.object);
+  *reply.mutable_map() = map_of(in, path.file, wish.span());
+}
+
+}  // namespace dunlin::files

@@ -1,0 +1,95 @@
+// Opening and closing files, with share reservations.
+#include "actors/partition/files/operations.hpp"
+
+namespace dunlin::files {
+
+namespace {
+
+/// One client may have a file open under this many owners.
+constexpr std::size_t open_owners_max = 1024;
+
+void find_or_create(transaction& tx, const Command& command, Reply& reply) {
+  const auto& wish = command.open();
+  const auto& who = command.caller();
+  const auto directory = directory_for(tx, who, command.inode(), wish.name(), may_execute);
+  const auto entry = find_entry(tx, directory.number(), wish.name());
+  if (!entry) {
+    require(wish.has_create(), ERR_NOENT);
+    Command::Create create;
+    create.set_name(wish.name());
+    create.set_type(REGULAR);
+    *create.mutable_attributes() = wish.create();
+    return create_file(tx, command, create, reply);
+  }
+  const auto& file = *reply.mutable_inode() = tx.inode(entry->number());
+  reply.set_created(!wish.verifier().empty() && wish.verifier() == file.verifier() &&
+                    owns(who, file));
+  require(!wish.guarded() || reply.created(), ERR_EXIST);
+  reply.mutable_directory()->set_before(directory.change());
+  reply.mutable_directory()->set_after(directory.change());
+}
+
+void require_open_permission(const Caller& who, const Inode& file, std::uint32_t access) {
+  // A client must read a program to run it.
+  if ((access & share_read) != 0)
+    require(permits(who, file, may_read) || permits(who, file, may_execute), ERR_ACCESS);
+  if ((access & share_write) != 0) require(permits(who, file, may_write), ERR_ACCESS);
+}
+
+State open_of_owner(transaction& tx, const Command& command, const Inode& file) {
+  const auto own = states_in(tx, rows::open, file.number(), command.caller().client());
+  // Only this error makes Linux look up a name again after its file was replaced.
+  require(file.links() > 0, ERR_STALE);
+  for (const auto& one : own)
+    if (one.owner() == command.open().owner()) return one;
+  require(own.size() < open_owners_max, ERR_NOSPC);
+  return new_state(tx, command.caller(), file.number(), command.open().owner());
+}
+
+State find_open(const view& in, const Command& command) {
+  auto state = find_state(in, command.caller(), command.state(), command.inode());
+  require(state.open() == 0, ERR_BAD_STATEID);
+  return state;
+}
+
+}  // namespace
+
+void open_file(transaction& tx, const Command& command, Reply& reply) {
+  const auto& wish = command.open();
+  if (wish.has_name())
+    find_or_create(tx, command, reply);
+  else
+    *reply.mutable_inode() = tx.inode(command.inode());
+  auto& file = *reply.mutable_inode();
+  require_regular(file);
+  const auto truncates = !reply.created() && wish.create().has_size() && wish.create().size() == 0;
+  const auto access = wish.access() | (truncates ? share_write : 0);
+  auto state = open_of_owner(tx, command, file);
+  if (!reply.created()) require_open_permission(command.caller(), file, access);
+  for (const auto& other :
+       states_in(tx, wish.deny() != 0 ? rows::open : rows::denial, file.number()))
+    if (other.number() != state.number() &&
+        ((other.deny() & access) != 0 || (other.access() & wish.deny()) != 0))
+      throw_conflict(ERR_SHARE_DENIED, other);
+  state.set_access(state.access() | wish.access());
+  state.set_deny(state.deny() | wish.deny());
+  *reply.mutable_state() = store_state(tx, state);
+  if (!truncates) return;
+  Attributes empty;
+  empty.set_size(0);
+  change_attributes(tx, command.caller(), file, empty);
+  tx.touch(file);
+}
+
+void downgrade(transaction& tx, const Command& command, Reply& reply) {
+  const auto& wish = command.downgrade();
+  auto state = find_open(tx, command);
+  require((wish.access() & ~state.access()) == 0 && (wish.deny() & ~state.deny()) == 0, ERR_INVAL);
+  state.set_access(wish.access());
+  state.set_deny(wish.deny());
+  *reply.mutable_state() = store_state(tx, state);
+}
+
+void close_file(transaction& tx, const Command& command) { drop_state(tx, find_open(tx, command)); }
+
+}  // namespace dunlin::files

@@ -1,0 +1,54 @@
+/// FILE OPERATIONS: the commands and queries of files.proto. Each fails by throwing.
+#pragma once
+
+#include "actors/partition/files/contents.hpp"
+#include "actors/partition/files/states.hpp"
+#include "actors/partition/files/tree.hpp"
+
+namespace dunlin::files {
+
+inline constexpr std::uint32_t set_uid = 04000, set_gid = 02000, sticky = 01000;
+
+// attributes.cpp
+/// Changes the inode by the rules of POSIX. The caller checks the permission for a new size.
+void change_attributes(transaction& tx, const Caller& who, Inode& file, const Attributes& wish);
+void set_attributes(transaction& tx, const Command& command, Reply& reply);
+void write_file(transaction& tx, const Command& command, Reply& reply);
+
+// names.cpp
+/// Returns a directory in which the caller has these permissions, after checking the name.
+Inode directory_for(const view& in, const Caller& who, std::uint64_t number, std::string_view name,
+                    std::uint32_t wanted);
+void create_file(transaction& tx, const Command& command, const Command::Create& wish,
+                 Reply& reply);
+void link_file(transaction& tx, const Command& command, Reply& reply);
+void remove_name(transaction& tx, const Command& command, Reply& reply);
+void rename_file(transaction& tx, const Command& command, Reply& reply);
+void look_up(const view& in, const Query& query, Reply& reply);
+void find_parent(const view& in, const Query& query, Reply& reply);
+void list_directory(const view& in, const Query& query, Reply& reply);
+void read_link(const view& in, const Query& query, Reply& reply);
+
+// opens.cpp
+void open_file(transaction& tx, const Command& command, Reply& reply);
+void downgrade(transaction& tx, const Command& command, Reply& reply);
+void close_file(transaction& tx, const Command& command);
+
+// locks.cpp
+void lock_range(transaction& tx, const Command& command, Reply& reply);
+void unlock_range(transaction& tx, const Command& command, Reply& reply);
+void free_state(transaction& tx, const Command& command);
+void test_lock(const view& in, const Query& query);
+
+// objects.cpp
+/// Returns nothing for a file that S3 does not show.
+std::optional<v1::ObjectRecord> as_object(const view& in, const Inode& file);
+void put_object(transaction& tx, const Command& command, Reply& reply);
+void change_object(transaction& tx, const v1::ChangeObject& wish);
+void remove_objects(transaction& tx, const v1::RemoveVersions& wish, Reply& reply);
+void get_object(const view& in, const Query::GetObject& wish, Reply& reply);
+
+// object_listing.cpp
+void list_objects(const view& in, const v1::ListObjects& wish, v1::QueryReply& reply);
+
+}  // namespace dunlin::files

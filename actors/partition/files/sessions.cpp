@@ -1,0 +1,198 @@
+// NFS clients and their sessions, in the root partition (F12, B12; RFC 8881, 18.35 and 18.36).
+#include "actors/partition/files/module.hpp"
+#include "actors/partition/files/rows.hpp"
+#include "runtime/crypto/hash.hpp"
+
+#include <algorithm>
+
+namespace dunlin::files {
+
+namespace {
+
+constexpr std::uint32_t clients_max = 65'536;
+constexpr int client_sessions_max = 16;
+constexpr std::size_t listed_clients_max = 128;
+
+const row<Client> client_rows{tables::clients, "c"};
+const row<ClientCount> count_row{tables::clients, "n"};
+
+row<ClientsOfOwner> owner_row(const Client& client) {
+  return {tables::clients, "o" + crypto::sha256::of(client.owner())};
+}
+
+Client find_client(const view& in, std::uint64_t id, Error otherwise = ERR_STALE_CLIENTID) {
+  auto client = in.get(client_rows / id);
+  require(client.has_value(), otherwise);
+  return std::move(*client);
+}
+
+auto find_session(Client& client, const SessionId& id) {
+  const auto found = std::ranges::find(*client.mutable_sessions(), id.number(),
+                                       [](const Session& one) { return one.id().number(); });
+  require(found != client.mutable_sessions()->end(), ERR_BADSESSION);
+  return found;
+}
+
+void store_renewed(transaction& tx, Client& client) {
+  client.set_renewed_tick(tx.next_tick());
+  tx.put(client_rows / client.id(), client);
+}
+
+/// Makes `id` the owner's confirmed or unconfirmed client, or with 0 removes that link.
+void link_owner(transaction& tx, const Client& client, std::uint64_t id) {
+  auto count = tx.get(count_row).value_or(ClientCount());
+  count.set_clients(count.clients() + (id == 0 ? -1 : 1));
+  require(count.clients() <= clients_max, ERR_NOSPC);
+  tx.put(count_row, count);
+  auto known = tx.get(owner_row(client)).value_or(ClientsOfOwner());
+  client.confirmed() ? known.set_confirmed(id) : known.set_unconfirmed(id);
+  if (known.confirmed() == 0 && known.unconfirmed() == 0) return tx.erase(owner_row(client));
+  tx.put(owner_row(client), known);
+}
+
+void drop_client(transaction& tx, std::uint64_t id) {
+  if (const auto client = tx.get(client_rows / id)) link_owner(tx, *client, 0);
+  tx.erase(client_rows / id);
+}
+
+Client exchange_id(transaction& tx, const SessionCommand::Exchange& wish) {
+  auto client = wish.client();
+  const auto known = tx.get(owner_row(client)).value_or(ClientsOfOwner());
+  const auto confirmed = tx.get(client_rows / known.confirmed());
+  const auto same_user = confirmed && confirmed->uid() == client.uid();
+  if (same_user && confirmed->verifier() == client.verifier()) return *confirmed;
+  require(!wish.update(), !confirmed ? ERR_NOENT : !same_user ? ERR_PERM : ERR_NOT_SAME);
+  if (confirmed && !same_user) {
+    require(confirmed->sessions().empty(), ERR_CLID_INUSE);
+    drop_client(tx, confirmed->id());
+  }
+  drop_client(tx, known.unconfirmed());
+  require(client.id() != 0 && !tx.get(client_rows / client.id()), ERR_DELAY);
+  link_owner(tx, client, client.id());
+  store_renewed(tx, client);
+  return client;
+}
+
+/// The record from before the client's reboot ends here, and with it the right to its locks.
+void confirm(transaction& tx, Client& client, SessionReply& reply) {
+  const auto known = tx.get(owner_row(client)).value_or(ClientsOfOwner());
+  const auto former = tx.get(client_rows / known.confirmed()).value_or(Client());
+  for (const auto& session : former.sessions())
+    *reply.add_replaced() = session.id();
+  drop_client(tx, former.id());
+  link_owner(tx, client, 0);
+  client.set_confirmed(true);
+  link_owner(tx, client, client.id());
+}
+
+Session create_session(transaction& tx, const SessionCommand::Create& wish, SessionReply& reply) {
+  auto session = wish.session();
+  auto client = find_client(tx, session.id().client());
+  if (client.confirmed() && wish.sequence() == client.sequence()) return client.last_created();
+  require(client.confirmed() || wish.uid() == client.uid(), ERR_CLID_INUSE);
+  require(wish.sequence() == client.sequence() + 1, ERR_SEQ_MISORDERED);
+  require(client.sessions_size() < client_sessions_max, ERR_NOSPC);
+  if (!client.confirmed()) confirm(tx, client, reply);
+  session.set_tick(tx.next_tick());
+  while (std::ranges::count(client.sessions(), session.index(), &Session::index) > 0)
+    session.set_index(session.index() + 1);
+  client.set_sequence(wish.sequence());
+  *client.add_sessions() = *client.mutable_last_created() = session;
+  store_renewed(tx, client);
+  return session;
+}
+
+Session adopt_session(transaction& tx, const Session& wish) {
+  auto client = find_client(tx, wish.id().client(), ERR_BADSESSION);
+  auto& session = *find_session(client, wish.id());
+  if (session.node() != wish.node() || session.incarnation() != wish.incarnation())
+    session.set_adoptions(session.adoptions() + 1);
+  session.set_node(wish.node());
+  session.set_incarnation(wish.incarnation());
+  store_renewed(tx, client);
+  return session;
+}
+
+void renew_sessions(transaction& tx, const SessionCommand::Renew& wish, SessionReply& reply) {
+  for (int position = 0; position < wish.sessions_size(); ++position)
+    try {
+      auto client = find_client(tx, wish.sessions(position).client());
+      find_session(client, wish.sessions(position));
+      store_renewed(tx, client);
+    } catch (const refusal&) {
+      reply.add_gone(position);
+    }
+}
+
+void destroy_session(transaction& tx, const SessionId& id) {
+  auto client = find_client(tx, id.client(), ERR_BADSESSION);
+  client.mutable_sessions()->erase(find_session(client, id));
+  store_renewed(tx, client);
+}
+
+void complete_reclaim(transaction& tx, std::uint64_t id) {
+  auto client = find_client(tx, id, ERR_BADSESSION);
+  require(!client.reclaimed(), ERR_COMPLETE_ALREADY);
+  client.set_reclaimed(true);
+  store_renewed(tx, client);
+}
+
+void run(transaction& tx, const SessionCommand& command, SessionReply& reply) {
+  using is = SessionCommand;
+  switch (command.body_case()) {
+    case is::kExchange: *reply.add_clients() = exchange_id(tx, command.exchange()); return;
+    case is::kCreate:
+      *reply.mutable_session() = create_session(tx, command.create(), reply);
+      return;
+    case is::kAdopt: *reply.mutable_session() = adopt_session(tx, command.adopt()); return;
+    case is::kRenew: return renew_sessions(tx, command.renew(), reply);
+    case is::kDestroySession: return destroy_session(tx, command.destroy_session());
+    case is::kReclaimComplete: return complete_reclaim(tx, command.reclaim_complete());
+    case is::kDestroyClient:
+      require(find_client(tx, command.destroy_client()).sessions().empty(), ERR_CLIENTID_BUSY);
+      return drop_client(tx, command.destroy_client());
+    case is::kExpire:
+      require(find_client(tx, command.expire().client()).renewed_tick() ==
+                  command.expire().renewed_tick(),
+              ERR_CLIENTID_BUSY);
+      return drop_client(tx, command.expire().client());
+    case is::BODY_NOT_SET: throw refusal{ERR_INVAL};
+  }
+}
+
+machine::status::Status apply_to_sessions(machine::module_writer& stored,
+                                          const SessionCommand& command, SessionReply& reply) {
+  try {
+    transaction tx(stored);
+    run(tx, command, reply);
+    tx.commit();
+  } catch (const refusal& why) {
+    reply.set_error(why.code);
+  }
+  return machine::status::OK;
+}
+
+machine::status::Status answer_from_sessions(const machine::module_reader& stored,
+                                             const SessionQuery& query, SessionReply& reply) {
+  const view in(stored);
+  const auto all = query.has_find() ? in.scan(client_rows / query.find(), 1)
+                                    : in.scan(client_rows, listed_clients_max,
+                                              keys::number(query.list_after()) + '\0');
+  for (const auto& one : all)
+    *reply.add_clients() = one.value;
+  reply.set_more(all.size() == listed_clients_max);
+  return machine::status::OK;
+}
+
+}  // namespace
+
+machine::module_spec session_commands() {
+  using namespace machine;
+  const table_spec spec{tables::clients,  "nfs_clients",     since_release{release_of_files},
+                        placed::in_root,  in_backups::no,    compared::yes,
+                        keeps_bucket::no, pages_of::nothing, not_weighed,
+                        not_in_quota};
+  return {session_protocol, {spec}, apply_to_sessions, answer_from_sessions};
+}
+
+}  // namespace dunlin::files

@@ -1,0 +1,40 @@
+/// FILE STATES: the rows of opens and locks, by client and by file (F12, F18).
+#pragma once
+
+#include "actors/partition/files/rows.hpp"
+
+namespace dunlin::files {
+
+/// Is thrown when the state of some client stands in the way.
+struct conflict {
+  Error code;
+  Reply::Conflict with;
+};
+[[noreturn]] void throw_conflict(Error code, const State& other, const Range& range = {});
+
+/// Refuses a state that is unknown, outdated or of another file. Inode 0 stands for any file.
+State find_state(const view& in, const Caller& who, const StateId& id, std::uint64_t inode);
+
+/// Returns the states of a file in one of the indexes `rows::open`, `rows::denial` and
+/// `rows::lock`. Client 0 stands for all clients.
+std::vector<State> states_in(const view& in, const row<Nothing>& index, std::uint64_t inode,
+                             std::uint64_t client = 0);
+
+/// Returns a state that is counted, but not stored yet.
+State new_state(transaction& tx, const Caller& who, std::uint64_t inode, const std::string& owner);
+/// Stores the state with its next seqid.
+StateId store_state(transaction& tx, State& state);
+/// An open takes its locks with it.
+void drop_state(transaction& tx, const State& state);
+
+/// Throws if an open denies this access to others.
+void require_undenied(const view& in, std::uint64_t inode, std::uint32_t access);
+
+/// Checks a read or write by its state, or by the file's mode if it has no state.
+void require_io(const view& in, const Caller& who, const StateId& id, const Inode& file,
+                std::uint32_t access);
+
+/// Drops a batch of what an expired client holds. Returns whether more is left.
+bool evict(transaction& tx, const Command::Evict& wish);
+
+}  // namespace dunlin::files

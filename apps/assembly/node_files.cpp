@@ -1,0 +1,76 @@
+#include "apps/assembly/node_files.hpp"
+
+#include "actors/file_manager/file_manager.hpp"
+#include "actors/nfs_gateway/nfs_gateway.hpp"
+#include "actors/s3_gateway/target.hpp"
+#include "messages/cache_types.hpp"
+#include "messages/services.hpp"
+#include "runtime/observe/log.hpp"
+#include "runtime/rpc/server.hpp"
+
+namespace dunlin::assembly {
+
+static node_id node_without_files(const links::node_links& links, const node_roster& nodes) {
+  std::set<node_id> older;
+  for (const auto& peer : links.peers())
+    if (peer.release < release_of_files && !nodes.is_removed(peer.node)) older.insert(peer.node);
+  for (const auto& one : nodes.all())
+    if (one.roles.contains(topology::role::access) && older.contains(one.name)) return one.name;
+  return {};
+}
+
+result<void> keep_file_manager(node_state& node) {
+  const auto& of = node.of;
+  const auto& set = of.cluster.options;
+  files::order_options orders{
+      set.region, set.nfs.clients, of.ports.random,
+      [](std::string_view name) {
+        return s3::valid_bucket_name(name) && s3::valid_new_bucket_name(name);
+      },
+      [links = of.links, nodes = of.nodes] { return node_without_files(*links, *nodes); }};
+  auto cluster = std::make_shared<cluster_io::setup>(*node.client_setup());
+  cluster->hops = nullptr;
+  node.keep_and_offer("file manager",
+                      files::spawn_manager(of.system, {std::move(orders), set.nfs.lease, cluster,
+                                                       node.region.envoy, of.ports.counts}));
+  return {};
+}
+
+result<void> keep_nfs_gateway(node_state& node) {
+  const auto& of = node.of;
+  if (!node.has(topology::role::access) || (!of.ports.book && !of.ports.nfs)) return {};
+  const auto& set = of.cluster.options;
+  auto cluster = std::make_shared<cluster_io::setup>(*node.client_setup());
+  cluster->hops = nullptr;
+  cluster->caches.emplace(cached::bucket, node.caches.of(services::s3, cached::bucket));
+  if (node.storage.at_hand) cluster->at_hand = std::bind_front(range_at_hand, node.storage.at_hand);
+  auto gateway = nfs::spawn_gateway(of.system,
+                                    {.node = of.self.name,
+                                     .incarnation = of.incarnation,
+                                     .cluster = "dunlin/" + set.region + "/" + set.name,
+                                     .lease = set.nfs.lease,
+                                     .small_bytes = set.small_bytes,
+                                     .clock = of.ports.clock,
+                                     .random = of.ports.random,
+                                     .counts = of.ports.counts},
+                                    cluster);
+  node.keep("nfs gateway", gateway.actor);
+  node.nfs = std::make_shared<rpc::server>(
+      rpc::server_options{set.nfs.connections_max, of.ports.counts, of.ports.book, of.ports.direct},
+      std::move(gateway.calls));
+  return {};
+}
+
+result<void> listen_for_nfs(node_state& node) {
+  const auto& of = node.of;
+  if (!of.ports.nfs) return {};
+  const sockets::endpoint where{of.self.nfs->host, of.self.nfs->port};
+  const auto done = node.balance.lines ? node.balance.lines->listen_for_rpc(*of.ports.nfs, where)
+                                       : node.nfs->listen(*of.ports.nfs, where);
+  if (done) return {};
+  log::error("node.nfs_not_listening",
+             {{"address", of.self.nfs->text()}, {"reason", to_string(done.error())}});
+  return done.error();
+}
+
+}  // namespace dunlin::assembly

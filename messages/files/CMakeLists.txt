@@ -1,0 +1,7 @@
+dunlin_protocol(files)
+dunlin_protocol(sessions)
+dunlin_protocol(exports)
+target_link_libraries(dunlin_sessions_protocol PUBLIC dunlin::files_protocol)
+add_library(dunlin_file_messages INTERFACE)
+add_library(dunlin::file_messages ALIAS dunlin_file_messages)
+target_link_libraries(dunlin_file_messages INTERFACE dunlin::sessions_protocol dunlin::exports_protocol)

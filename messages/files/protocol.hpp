@@ -1,0 +1,60 @@
+/// FILE PROTOCOL: the numbers and limits that partitions and access nodes share for file buckets.
+#pragma once
+
+#include "messages/bucket_settings.hpp"
+#include "messages/files/exports.pb.h"
+#include "messages/files/files.pb.h"
+#include "messages/files/sessions.pb.h"
+#include "messages/module_call.hpp"
+#include "messages/releases.hpp"
+
+namespace dunlin::files {
+
+inline constexpr module_protocol<Command, Query, Reply> protocol{1, release_of_files};
+inline constexpr module_protocol<SessionCommand, SessionQuery, SessionReply> session_protocol{
+    2, release_of_files};
+
+/// All rows of a file bucket are under this key, so a split never separates them.
+inline constexpr const char* tree_key = "/";
+inline constexpr std::uint32_t inode_table = 22, segment_table = 25;
+/// The ids of segments with pages have this bit. The ids of the others are ticks.
+inline constexpr std::uint64_t paged_bit = 1ULL << 63U;
+inline constexpr std::uint64_t root_inode = 1;
+
+inline constexpr std::uint64_t cell_bytes = 1U << 20U;
+inline constexpr std::uint64_t body_bytes_max = 32U << 10U;
+inline constexpr std::uint64_t file_bytes_max = 1ULL << 46U;
+inline constexpr std::uint64_t put_bytes_max = 5ULL << 30U;
+inline constexpr std::uint32_t name_bytes_max = 255, target_bytes_max = 4095, links_max = 65'000;
+inline constexpr std::uint32_t owner_bytes_max = 1024, slots_max = 64, operations_max = 64;
+
+inline constexpr std::uint32_t share_read = 1, share_write = 2;
+
+/// An operation throws this when it fails. It has then changed nothing.
+struct refusal {
+  Error code;
+};
+
+inline void require(bool condition, Error otherwise) {
+  if (!condition) throw refusal{otherwise};
+}
+
+inline bool is_internal(Error code) { return code >= ERR_FOLD_NEEDED; }
+
+inline bool is_file_bucket(const v1::BucketRecord& bucket) {
+  return find_setting(bucket, v1::BucketSetting::FILES) != nullptr;
+}
+
+/// An object bucket gets the defaults, which admit no client.
+inline FileSettings settings_of(const v1::BucketRecord& bucket) {
+  return setting_of<FileSettings>(bucket, v1::BucketSetting::FILES).value_or(FileSettings());
+}
+
+inline v1::BucketSetting as_setting(const FileSettings& settings) {
+  v1::BucketSetting made;
+  made.set_kind(v1::BucketSetting::FILES);
+  made.set_value(settings.SerializeAsString());
+  return made;
+}
+
+}  // namespace dunlin::files

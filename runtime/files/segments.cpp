@@ -1,0 +1,104 @@
+#include "runtime/files/segments.hpp"
+
+#include "runtime/disk/crc32c.hpp"
+#include "runtime/rpc/xdr.hpp"
+
+namespace dunlin::files {
+
+/// A gap before the position becomes zeros.
+static void overwrite(std::string& all, std::size_t position, std::string_view bytes) {
+  if (all.size() < position) all.resize(position);
+  all.replace(position, bytes.size(), bytes);
+}
+
+static task<void> read_piece(cluster_client& cluster, const Map::Piece& piece, std::uint64_t offset,
+                             std::uint64_t length, std::string& into, std::size_t position) {
+  if (piece.has_body()) {
+    const std::string_view body = piece.body().bytes();
+    if (offset + length > body.size() || crc32c(body) != piece.body().crc32c())
+      throw unanswered{ec::damaged};
+    co_return overwrite(into, position, body.substr(offset, length));
+  }
+  auto opening = answered(cluster.open_read(piece.pages(), offset, length));
+  co_await opening;
+  for (const auto end = position + length; position < end;) {
+    auto reading = answered(cluster.next(end - position));
+    const auto bytes = co_await reading;
+    if (!bytes || bytes->empty()) throw unanswered{ec::damaged};
+    overwrite(into, position, *bytes);
+    position += bytes->size();
+  }
+}
+
+NewSegment small_segment(std::string_view bytes) {
+  NewSegment segment;
+  segment.mutable_body()->set_bytes(std::string(bytes));
+  segment.mutable_body()->set_crc32c(crc32c(bytes));
+  return segment;
+}
+
+task<NewSegment> begin_segment(cluster_client& cluster, const std::string& bucket_id,
+                               std::uint64_t random) {
+  NewSegment segment;
+  segment.set_id(random | paged_bit);
+  auto opening = answered(cluster.open_write(
+      owner_of_row(segment_table, bucket_id, tree_key, rpc::writer().u64(segment.id()).bytes)));
+  co_await opening;
+  co_return segment;
+}
+
+task<void> finish_segment(cluster_client& cluster, NewSegment& segment) {
+  auto finishing = answered(cluster.finish_write());
+  auto pages = co_await finishing;
+  *segment.mutable_pages() = std::move(pages);
+}
+
+task<NewSegment> paged_segment(cluster_client& cluster, const std::string& bucket_id,
+                               std::uint64_t random, buffer bytes) {
+  auto segment = co_await begin_segment(cluster, bucket_id, random);
+  auto writing = answered(cluster.write(std::move(bytes)));
+  co_await writing;
+  co_await finish_segment(cluster, segment);
+  co_return segment;
+}
+
+task<void> read_mapped(cluster_client& cluster, const Map& map, std::uint64_t offset,
+                       std::uint64_t length, std::string& into) {
+  const auto start = into.size();
+  into.reserve(start + length + 4);  // with room for XDR's padding
+  for (const auto& piece : map.pieces()) {
+    const auto begin = std::max(offset, piece.offset());
+    const auto end = std::min(offset + length, piece.offset() + piece.length());
+    if (begin < end)
+      co_await read_piece(cluster, piece, piece.segment_offset() + begin - piece.offset(),
+                          end - begin, into, start + begin - offset);
+  }
+  into.resize(start + length);
+}
+
+task<Error> fold_cell(cluster_client& cluster, const std::string& bucket_id, std::uint64_t random,
+                      std::uint64_t inode, std::uint64_t cell) {
+  Query query;
+  query.set_inode(inode);
+  query.set_read_cell(cell);
+  const auto found = co_await call(cluster, bucket_id, query);
+  if (found.map().pieces_size() < 2) co_return found.error();
+  std::uint64_t begin = UINT64_MAX, end = 0;
+  for (const auto& piece : found.map().pieces()) {
+    begin = std::min(begin, piece.offset());
+    end = std::max(end, piece.offset() + piece.length());
+  }
+  const auto bytes = std::make_shared<std::string>();
+  co_await read_mapped(cluster, found.map(), begin, end - begin, *bytes);
+  auto writing = paged_segment(cluster, bucket_id, random, bytes);
+  auto segment = co_await writing;
+  Command command;
+  command.set_inode(inode);
+  command.mutable_fold()->set_offset(begin);
+  command.mutable_fold()->set_read_tick(found.map().tick());
+  *command.add_data() = std::move(segment);
+  const auto reply = co_await call(cluster, bucket_id, command);
+  co_return reply.error();
+}
+
+}  // namespace dunlin::files

@@ -1,0 +1,1 @@
+dunlin_library(nfs_client COLD SOURCES client.cpp LINK dunlin::file_messages)

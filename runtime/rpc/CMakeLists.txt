@@ -1,0 +1,1 @@
+dunlin_library(rpc LEAN SOURCES channel.cpp connection.cpp server.cpp LINK dunlin::sockets dunlin::observe)

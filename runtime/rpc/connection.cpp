@@ -1,0 +1,207 @@
+#include "runtime/rpc/connection.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+namespace dunlin::rpc {
+
+using namespace std::chrono_literals;
+namespace asio = boost::asio;
+
+namespace {
+
+constexpr std::size_t open_calls_max = 64;
+constexpr std::size_t connection_bytes_max = 8U << 20U, node_bytes_max = 32U << 20U;
+constexpr std::size_t small_bytes = 64U << 10U;
+constexpr std::size_t reads_per_turn = 16;
+constexpr auto first_call_timeout = 10s;
+/// A client renews its lease before this, because no lease is longer.
+constexpr auto silence_timeout = 10min;
+
+}  // namespace
+
+connection::connection(std::shared_ptr<connection_set> among, std::uint64_t number,
+                       http::rpc_stream from)
+    : among_(std::move(among)),
+      number_(number),
+      stream_(std::move(from.stream)),
+      peer_(std::move(from.peer)),
+      leg_(from.leg),
+      account_(leg_ ? nullptr : among_->options.traffic.get()),
+      unscanned_(std::move(from.received)) {}
+
+void connection::start() {
+  account_.open(peer_, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    return self ? self->counts() : http::leg_counts{};
+  });
+  account_.count_in(unscanned_.size());
+  if (leg_) among_->options.legs->opened(*leg_, weak_from_this(), peer_);
+  post([](connection& self) {
+    self.stream_->expires_after(self.leg_ ? silence_timeout : first_call_timeout);
+    self.spawn(&connection::read, self.is_reading_);
+  });
+}
+
+void connection::post(std::function<void(connection&)> work) {
+  asio::post(stream_->executor(), [weak = weak_from_this(), work = std::move(work)] {
+    if (const auto self = weak.lock()) work(*self);
+  });
+}
+
+void connection::spawn(task (connection::*work)(), bool& is_running) {
+  if (std::exchange(is_running, true)) return;
+  asio::co_spawn(
+      stream_->executor(), [self = shared_from_this(), work] { return (self.get()->*work)(); },
+      asio::detached);
+}
+
+/// Each connection may always have one call, so a busy one cannot starve the others.
+bool connection::has_room() const {
+  return open_calls_ == 0 || (open_calls_ < open_calls_max && held_bytes_ < connection_bytes_max &&
+                              among_->held_bytes < node_bytes_max);
+}
+
+void connection::hold(std::size_t more, std::size_t less) {
+  held_bytes_ += more - less;
+  among_->held_bytes += more - less;
+}
+
+connection::task connection::read() {
+  for (std::size_t reads = 1; !is_closed_ && has_room(); ++reads) {
+    if (!unscanned_.empty()) {
+      take(std::exchange(unscanned_, {}));
+      continue;
+    }
+    const auto got = co_await stream_->read_passing();
+    if (!got) close();
+    account_.count_in(got.bytes.size());
+    take(got.bytes);
+    if (reads % reads_per_turn == 0) co_await asio::post(stream_->executor(), asio::use_awaitable);
+  }
+  is_reading_ = false;
+}
+
+void connection::take(std::string_view bytes) {
+  while (!bytes.empty() && !is_closed_ && has_room()) {
+    const auto is_whole = scanner_.scan(bytes, &record_);
+    if (scanner_.met_oversized()) return close();
+    if (is_whole) begin_call();
+    // A length alone reserves nothing: the client must have sent a good part of the record.
+    if (record_.size() >= small_bytes) record_.reserve(record_.size() + scanner_.wanted());
+  }
+  unscanned_ = bytes;
+}
+
+void connection::begin_call() {
+  const auto reserved = record_.size() + among_->reply_bytes(record_);
+  hold(reserved, 0);
+  ++open_calls_;
+  account_.be_busy(true);
+  account_.count_request();
+  if (scanner_.records() == 1 && !handed_over_) watch_silence();
+  among_->accept({std::exchange(record_, {}), peer_, number_,
+                  [weak = weak_from_this(), reserved](std::string reply) {
+                    if (const auto alive = weak.lock())
+                      alive->post([reserved, reply = std::move(reply)](connection& self) mutable {
+                        self.end_call(reserved, std::move(reply));
+                      });
+                  }});
+}
+
+void connection::end_call(std::size_t reserved, std::string reply) {
+  if (reply.empty()) close();
+  if (is_closed_) {
+    hold(0, reserved);
+    return finish_calls(1);
+  }
+  hold(reply.size(), reserved);
+  replies_.push_back(std::move(reply));
+  spawn(&connection::write, is_writing_);
+}
+
+connection::task connection::write() {
+  while (!replies_.empty()) {
+    // Small replies leave together, and a large one is not copied.
+    std::string joined, last;
+    std::size_t count = 0;
+    for (; !replies_.empty() && joined.size() + last.size() < small_bytes; ++count) {
+      joined.append(last).append(mark_of(replies_.front()));
+      last = std::move(replies_.front());
+      replies_.pop_front();
+    }
+    const auto written = co_await stream_->write(asio::buffer(joined), asio::buffer(last));
+    if (!written) close();
+    account_.count_out(written.bytes);
+    hold(0, joined.size() + last.size() - 4 * count);
+    finish_calls(count);
+  }
+  is_writing_ = false;
+}
+
+/// A closed connection keeps its place until its calls have ended. Otherwise a client could pile
+/// up calls by connecting again.
+void connection::finish_calls(std::size_t count) {
+  open_calls_ -= count;
+  if (is_closed_ && open_calls_ == 0) among_->remove(number_);
+  if (is_closed_) return;
+  account_.be_busy(open_calls_ > 0);
+  hand_over_if_idle();
+  if (has_room()) spawn(&connection::read, is_reading_);
+}
+
+/// Closes the connection if no call begins before the timer runs out.
+void connection::watch_silence() {
+  stream_->expires_never();
+  const auto passed = [](const connection& of) { return of.counts().requests; };
+  stream_->call_after(silence_timeout, [weak = weak_from_this(), passed, before = passed(*this)] {
+    if (const auto self = weak.lock())
+      passed(*self) == before ? self->close() : self->watch_silence();
+  });
+}
+
+void connection::hand_over(std::uint64_t forwarded, std::chrono::milliseconds within,
+                           std::function<void(result<std::string>)> done) {
+  post([forwarded, within, done = std::move(done), kept = shared_from_this()](connection& self) {
+    if (self.is_closed_ || self.handed_over_) return done(ec::refused);
+    self.forwarded_ = forwarded;
+    self.handed_over_ = done;
+    self.stream_->call_after(within, [weak = self.weak_from_this()] {
+      if (const auto alive = weak.lock()) alive->end_hand_over(ec::timed_out);
+    });
+    self.hand_over_if_idle();
+  });
+}
+
+void connection::hand_over_if_idle() {
+  if (!handed_over_ || open_calls_ > 0 || !unscanned_.empty() || account_.bytes_in() < forwarded_)
+    return;
+  if (scanner_.is_inside() || account_.bytes_in() > forwarded_) return end_hand_over(ec::refused);
+  stream_->shutdown_send();  // so that the balancer knows where the last reply ends
+  end_hand_over(std::string());
+}
+
+void connection::end_hand_over(result<std::string> outcome) {
+  if (!handed_over_) return;
+  if (!is_closed_) watch_silence();
+  std::exchange(handed_over_, nullptr)(std::move(outcome));
+}
+
+void connection::close_soon() {
+  stream_->close_soon();
+  post([](connection& self) { self.close(); });
+}
+
+void connection::close() {
+  if (std::exchange(is_closed_, true)) return;
+  if (open_calls_ > 0) account_.count_drop();
+  stream_->close();
+  account_.close();
+  end_hand_over(ec::closed);
+  if (leg_) among_->options.legs->closed(*leg_, counts());
+  finish_calls(0);
+}
+
+}  // namespace dunlin::rpc

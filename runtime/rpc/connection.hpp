@@ -1,0 +1,84 @@
+/// RPC CONNECTION: reads calls while there is memory for them, and writes replies in any order.
+/// Everything but the functions of http::leg runs on the stream's strand.
+#pragma once
+
+#include "runtime/http/connection_account.hpp"
+#include "runtime/rpc/records.hpp"
+#include "runtime/rpc/server.hpp"
+
+#include <deque>
+#include <mutex>
+
+namespace dunlin::rpc {
+
+class connection;
+
+/// What the connections of one server share. Thread safe.
+class connection_set : public std::enable_shared_from_this<connection_set> {
+public:
+  connection_set(server_options given, service calls);
+
+  void add(http::rpc_stream from);
+  void remove(std::uint64_t number);
+  void accept(call request);
+  void stop();
+
+  const server_options options;
+  std::size_t (*const reply_bytes)(std::string_view);
+  std::atomic<std::size_t> held_bytes = 0;
+
+private:
+  std::mutex guard_;
+  std::function<void(call)> accept_;  // null after stop()
+  std::map<std::uint64_t, std::shared_ptr<connection>> all_;
+  std::uint64_t last_ = 0;
+  gauge& open_;
+  counter& refused_;
+};
+
+class connection final : public http::leg, public std::enable_shared_from_this<connection> {
+public:
+  connection(std::shared_ptr<connection_set> among, std::uint64_t number, http::rpc_stream from);
+
+  void start();
+  void close();
+
+  http::leg_counts counts() const override { return account_.counts(0); }
+  /// The balancer stops at the end of a record, so no bytes are given back.
+  void hand_over(std::uint64_t forwarded, std::chrono::milliseconds within,
+                 std::function<void(result<std::string>)> done) override;
+  void close_soon() override;
+
+private:
+  using task = sockets::asio::awaitable<void>;
+
+  void post(std::function<void(connection&)> work);
+  void spawn(task (connection::*work)(), bool& is_running);
+  bool has_room() const;
+  void hold(std::size_t more, std::size_t less);
+  task read();
+  void take(std::string_view bytes);
+  void begin_call();
+  void end_call(std::size_t reserved, std::string reply);
+  task write();
+  void finish_calls(std::size_t count);
+  void watch_silence();
+  void hand_over_if_idle();
+  void end_hand_over(result<std::string> outcome);
+
+  const std::shared_ptr<connection_set> among_;
+  const std::uint64_t number_;
+  const sockets::stream_ptr stream_;
+  const std::string peer_;
+  const std::optional<std::uint64_t> leg_;
+  http::connection_account account_;
+  record_scanner scanner_;
+  std::string unscanned_, record_;
+  std::deque<std::string> replies_;
+  std::size_t open_calls_ = 0, held_bytes_ = 0;  // until the replies are written
+  std::uint64_t forwarded_ = 0;
+  std::function<void(result<std::string>)> handed_over_;
+  bool is_reading_ = false, is_writing_ = false, is_closed_ = false;
+};
+
+}  // namespace dunlin::rpc

@@ -1,0 +1,35 @@
+/// RPC SERVER: the RPC connections of an access node, direct or through a balancer. Thread safe.
+#pragma once
+
+#include "runtime/http/client_traffic.hpp"
+#include "runtime/observe/metrics.hpp"
+#include "runtime/rpc/service.hpp"
+#include "runtime/sockets/stream_port.hpp"
+
+namespace dunlin::rpc {
+
+struct server_options {
+  std::size_t connections_max = 1024;
+  std::shared_ptr<metrics> counts;
+  std::shared_ptr<http::leg_book> legs{};           ///< null: no balancer sends connections
+  std::shared_ptr<http::client_traffic> traffic{};  ///< counts the direct connections
+};
+
+class connection_set;
+
+class server {
+public:
+  server(server_options options, service calls);
+  server(const server&) = delete;
+  /// Closes all connections.
+  ~server();
+
+  /// The port must outlive the server.
+  result<std::uint16_t> listen(sockets::stream_port& port, const sockets::endpoint& where);
+
+private:
+  std::shared_ptr<connection_set> open_;
+  sockets::stream_port* port_ = nullptr;
+};
+
+}  // namespace dunlin::rpc

@@ -1,0 +1,27 @@
+/// RPC SERVICE: what a server hands its calls to. It knows no sockets.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+namespace dunlin::rpc {
+
+struct call {
+  std::string record;
+  std::string peer;              ///< the client's "address:port", also behind a balancer
+  std::uint64_t connection = 0;  ///< a later connection has a greater number
+  /// Must be called once, on any thread. An empty reply closes the connection, which is the only
+  /// way to make an NFSv4 client repeat a call.
+  std::function<void(std::string reply)> respond{};
+};
+
+/// Both functions are called on the threads of connections.
+struct service {
+  std::function<void(call)> accept;
+  /// Estimates the size of a large reply, so that the server can reserve memory for it.
+  std::size_t (*reply_bytes)(std::string_view record);
+};
+
+}  // namespace dunlin::rpc
