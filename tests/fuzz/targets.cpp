@@ -9,11 +9,10 @@
 namespace dunlin::fuzz {
 
 std::span<const target> targets() {
-  static constexpr std::array all{
-      target{"chunks", fuzz_chunks}, target{"form", fuzz_form},
-      target{"http", fuzz_http},     target{"policy", fuzz_policy},
-      target{"query", fuzz_query},   target{"signature", fuzz_signature},
-      target{"xml", fuzz_xml}};
+  static constexpr std::array all{target{"chunks", fuzz_chunks},       target{"form", fuzz_form},
+                                  target{"http", fuzz_http},           target{"nfs", fuzz_nfs},
+                                  target{"policy", fuzz_policy},       target{"query", fuzz_query},
+                                  target{"signature", fuzz_signature}, target{"xml", fuzz_xml}};
   return all;
 }
 

@@ -21,6 +21,7 @@ std::span<const target> targets();
 bool fuzz_chunks(std::string_view input);
 bool fuzz_form(std::string_view input);
 bool fuzz_http(std::string_view input);
+bool fuzz_nfs(std::string_view input);
 bool fuzz_policy(std::string_view input);
 bool fuzz_query(std::string_view input);
 bool fuzz_signature(std::string_view input);

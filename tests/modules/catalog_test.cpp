@@ -6,6 +6,7 @@
 #include "apps/backup/restoring.hpp"
 #include "apps/backup/taking.hpp"
 #include "apps/backup/upkeep.hpp"
+#include "messages/files/protocol.hpp"
 #include "tests/modules/fixture.hpp"
 
 namespace dunlin::modules_test {
@@ -64,6 +65,27 @@ void expect_pages(guest_cluster& cluster, const table_spec& spec) {
   EXPECT_GT(read, 0);
 }
 
+/// Opens and writes a file. The partition takes the rows of files in any bucket.
+void add_file(guest_cluster& cluster) {
+  const auto id = cluster.id_of("work");
+  files::Command put, open;
+  put.mutable_put_object()->set_key("file");
+  put.add_data()->set_id(files::paged_bit);
+  *put.mutable_data(0)->mutable_pages() = backup::write_piece(
+      cluster.porters,
+      owner_of_row(files::segment_table, id, files::tree_key, keys::number(files::paged_bit)),
+      page_text);
+  open.set_inode(files::root_inode);
+  open.mutable_caller()->set_client(1);
+  open.mutable_open()->set_name("file");
+  for (const auto& command : {put, open})
+    cluster.run(1, files::protocol.command(id, files::tree_key, command));
+  files::SessionCommand mount;
+  mount.mutable_exchange()->mutable_client()->set_id(1);
+  mount.mutable_exchange()->mutable_client()->set_lease_ms(3'600'000);
+  cluster.run(0, files::session_protocol.command("", "", mount));
+}
+
 /// Gives every table rows, on both sides of the key "m". Returns pages that no row names.
 v1::Layout fill(guest_cluster& cluster) {
   const auto send = [&](const char* method, const std::string& path, const std::string& query = {},
@@ -92,6 +114,7 @@ v1::Layout fill(guest_cluster& cluster) {
                                                cluster.id_of("work"), key, keys::number(0)),
                                   page_text);
   }
+  add_file(cluster);
   v1::Command user, access, policy, note;
   user.mutable_create_user()->set_name("alice");
   access.mutable_create_access_key()->set_user("alice");

@@ -15,6 +15,14 @@ if(TARGET dunlin)
     process.released_growth process.upgrade PROPERTIES RESOURCE_LOCK fixed_ports COST 200)
   set_tests_properties(process.released_data PROPERTIES TIMEOUT 600)  # it starts each released cluster twice
 
+  # Linux's NFS client runs under emulation, which needs a core for each guest.
+  foreach(part Applications Failover)
+    add_test(NAME process.nfs.${part} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_nfs.py ${part} -v)
+    set_tests_properties(process.nfs.${part} PROPERTIES LABELS process TIMEOUT 900 COST 100
+      ENVIRONMENT "DUNLIN_BINARY=$<TARGET_FILE:dunlin>;PYTHONDONTWRITEBYTECODE=1")
+  endforeach()
+  set_tests_properties(process.nfs.Failover PROPERTIES RUN_SERIAL TRUE)
+
   # Another project that finds Dunlin installed; the one that fetches it is built by tools/test.
   add_test(NAME process.library COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_library.py Library.test_installed -v)
   set_tests_properties(process.library PROPERTIES LABELS process TIMEOUT 170

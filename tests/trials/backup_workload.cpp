@@ -1,5 +1,6 @@
 #include "tests/trials/backup_workload.hpp"
 
+#include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/key_codec.hpp"
 #include "apps/backup/calls.hpp"
 #include "apps/backup/moment.hpp"
@@ -23,7 +24,7 @@ using namespace std::chrono_literals;
 namespace {
 
 /// The buckets of other workloads come and go.
-constexpr std::array restored_buckets{"kept", "mix"};
+constexpr std::array restored_buckets{"kept", "mix", "files"};
 
 constexpr auto doomed_path = "/doomed/object";
 constexpr std::size_t doomed_bytes = 140'000;  // too many for a row
@@ -43,7 +44,8 @@ std::vector<std::string> as_seen(const std::vector<v1::SavedVersion>& versions) 
   std::vector<std::string> all;
   all.reserve(versions.size());
   for (const auto& one : versions)
-    all.push_back(as_seen(one.key(), one.record()));
+    all.push_back(one.has_row() ? one.row().suffix() + one.row().record().payload()
+                                : as_seen(one.key(), one.record()));
   return all;
 }
 
@@ -54,6 +56,12 @@ std::vector<std::string> as_seen(const partition_rows& rows, const std::string& 
     if (row.starts_with(keys::bucket(bucket_id)) && record.ParseFromString(value))
       all.push_back(as_seen(keys::read_tail(row)->key, record));
   }
+  for (const auto& spec : machine::catalog())
+    for (const auto& [row, value] : rows.of(spec.id))
+      if (v1::ModuleRecord record; spec.of_module() && machine::is_saved(spec.id, false) &&
+                                   row.starts_with(keys::bucket(bucket_id)) &&
+                                   record.ParseFromString(value))
+        all.push_back(std::string(keys::read_tail(row)->rest) + record.payload());
   return all;
 }
 
@@ -64,6 +72,9 @@ std::vector<v1::SavedVersion> versions_of(const backup::archive& in,
     const auto rows = in.rows(named.name());
     all.insert(all.end(), rows.versions().begin(), rows.versions().end());
   }
+  for (const auto& named : bucket.uploads())
+    std::ranges::copy_if(in.rows(named.name()).versions(), std::back_inserter(all),
+                         &v1::SavedVersion::has_row);
   return all;
 }
 
@@ -309,8 +320,8 @@ void backup_workload::compare_with_copy(const v1::SavedBucket& bucket) {
   for (std::size_t i = 0; i < is.size(); ++i) {
     const auto& record = is[i].record();
     const auto bytes = bytes_of(is[i]);
-    const auto has_md5 =
-        record.parts().empty() && !record.has_encryption() && !record.delete_marker();
+    const auto has_md5 = is[i].has_record() && record.parts().empty() && !record.has_encryption() &&
+                         !record.delete_marker();
     if (bytes != bytes_of(was[i]) ||
         (has_md5 && crypto::hex(crypto::md5::of(bytes)) != record.etag()))
       mistakes_.push_back(fmt::format("{}/{} has other bytes", name, is[i].key()));

@@ -1,6 +1,7 @@
 #include "tests/trials/page_ledger.hpp"
 
 #include "actors/partition/machine/page_run.hpp"
+#include "messages/files/protocol.hpp"
 #include "messages/page_id.hpp"
 
 #include <fmt/format.h>
@@ -22,7 +23,10 @@ void add_all(page_ledger& ledger, kv_store& state, table where) {
   state.scan(where, "", [&](std::string_view, std::string_view value) {
     Record record;
     record.ParseFromArray(value.data(), static_cast<int>(value.size()));
-    add(ledger, record.layout());
+    if constexpr (requires { record.pages(); })
+      add(ledger, record.pages());
+    else
+      add(ledger, record.layout());
     return true;
   });
 }
@@ -42,6 +46,7 @@ page_ledger read_ledger(virtual_cluster& cluster) {
     if (!state) continue;
     add_all<v1::ObjectRecord>(ledger, *state, table::objects);
     add_all<v1::PartRecord>(ledger, *state, table::parts);
+    add_all<v1::ModuleRecord>(ledger, *state, table{files::segment_table});
     state->scan(table::garbage, "",
                 [&](std::string_view, std::string_view) { return ++ledger.garbage_rows > 0; });
   }

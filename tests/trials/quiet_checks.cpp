@@ -1,5 +1,6 @@
 #include "tests/trials/quiet_checks.hpp"
 
+#include "messages/files/protocol.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/disk/crc32c.hpp"
 #include "tests/trials/state_checks.hpp"
@@ -56,7 +57,7 @@ void compare(virtual_cluster& cluster, partition_id partition, const node_id& a,
              std::vector<std::string>& wrong) {
   const auto one = cluster.state(a, partition), other = cluster.state(b, partition);
   if (!one || !other) return wrong.push_back(fmt::format("no state of partition {}", partition));
-  for (int number = 0; number < table_count; ++number) {
+  for (int number = 0; number < tables_max; ++number) {
     const auto where = static_cast<table>(number);
     if (where == table::bodies) continue;  // may be damaged until they are read: check_body()
     const auto here = rows_in(*one, where), there = rows_in(*other, where);
@@ -153,6 +154,8 @@ std::vector<std::string> check_pages(virtual_cluster& cluster, std::size_t quoru
       part.ParseFromString(value);
       check(part.layout());
     }
+    for (const auto& [key, value] : served.of(table{files::segment_table}))
+      if (v1::ModuleRecord segment; segment.ParseFromString(value)) check(segment.pages());
   }
   return wrong;
 }

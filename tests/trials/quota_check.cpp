@@ -1,5 +1,7 @@
 #include "tests/trials/quota_check.hpp"
 
+#include "messages/files/protocol.hpp"
+
 #include <fmt/format.h>
 
 namespace dunlin::testkit {
@@ -28,6 +30,13 @@ std::vector<std::string> check_quotas(const partition_rows& rows) {
     });
     each_counted<v1::PartRecord>(rows, table::parts, bucket, quota,
                                  [&](const auto& one) { bytes += one.size(); });
+    each_counted<v1::ModuleRecord>(rows, table{files::inode_table}, bucket, quota,
+                                   [&](const auto& one) {
+                                     files::Inode file;
+                                     file.ParseFromString(one.payload());
+                                     bytes += file.size();
+                                     if (file.number() != files::root_inode) ++objects;
+                                   });
     if (bytes != quota.bytes() || objects != quota.objects())
       wrong.push_back(fmt::format("a bucket has {} bytes in {} objects, its quota counts {} in {}",
                                   bytes, objects, quota.bytes(), quota.objects()));

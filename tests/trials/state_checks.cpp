@@ -5,6 +5,7 @@
 #include "actors/partition/machine/key_codec.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/files/protocol.hpp"
 #include "messages/page_id.hpp"
 
 #include <fmt/format.h>
@@ -261,6 +262,9 @@ private:
     each<v1::PartRecord>(table::parts, [&](const auto&, const v1::PartRecord& one) {
       name_pages(one.layout(), "a part");
     });
+    each<v1::ModuleRecord>(table{files::segment_table}, [&](const auto&, const auto& one) {
+      name_pages(one.pages(), "a file");
+    });
     each<v1::GarbageRecord>(table::garbage, [&](const auto&, const v1::GarbageRecord& one) {
       name_pages(one.layout(), garbage_name);
     });
@@ -439,7 +443,7 @@ const std::map<std::string, std::string>& partition_rows::of(table which) const 
 
 partition_rows rows_of(kv_store& state) {
   partition_rows rows;
-  for (int number = 0; number < table_count; ++number)
+  for (int number = 0; number < tables_max; ++number)
     state.scan(static_cast<table>(number), "", [&](std::string_view key, std::string_view value) {
       rows.tables[static_cast<table>(number)].emplace(key, value);
       return true;

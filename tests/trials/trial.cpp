@@ -14,6 +14,9 @@
 #include "tests/trials/clock_check.hpp"
 #include "tests/trials/copy_watch.hpp"
 #include "tests/trials/directed_trials.hpp"
+#include "tests/trials/files/file_checks.hpp"
+#include "tests/trials/files/file_races.hpp"
+#include "tests/trials/files/file_workload.hpp"
 #include "tests/trials/findings.hpp"
 #include "tests/trials/hang_check.hpp"
 #include "tests/trials/layout_check.hpp"
@@ -83,6 +86,7 @@ double told_at(const std::string& line) { return std::stod(line); }
 findings directed_findings(std::uint64_t seed) {
   findings found;
   run_directed_trial(seed, found);
+  run_file_races(seed, found);
   return found;
 }
 
@@ -103,6 +107,7 @@ public:
         pieces_(*cluster_),
         tickets_(*cluster_),
         lookups_(*cluster_),
+        files_(*cluster_),
         backups_(*cluster_),
         faults_(*cluster_, {.faults = all_faults()}),
         orders_(*cluster_, faults_.unlucky()),
@@ -147,7 +152,7 @@ public:
     }
     if (cluster_->shape().reshaped) {
       orders_.begin({"mix/c2", "mix/c3-2", "mix/c5-1", "mix/crowd-2", "mix/hot-1", "kept/b",
-                     "kept/br", "work/race-1", "tight/3"});
+                     "kept/br", "work/race-1", "tight/3", "files/!"});
       pieces_.begin();
       every(250ms, [this] { copies_.look(); });
     }
@@ -239,13 +244,14 @@ private:
     }
     if (cluster_->shape().reshaped) copies_.begin();
     if (cluster_->shape().keeps_history) backups_.keep_history();
+    files_.begin();
     versions_.begin();
     if (cluster_->shape().renewed) tickets_.begin();
     // A bucket with a quota is not split.
     if (cluster_->shape().reshaped)
       quotas_.begin({"work"});
     else
-      quotas_.begin({"work", "mix", "kept"});
+      quotas_.begin({"work", "mix", "kept", "files"});
     set_loads(std::nullopt);
     return true;
   }
@@ -277,10 +283,11 @@ private:
     quotas_.stop();
     tickets_.stop();
     lookups_.stop();
+    files_.stop();
     const auto finished = [this] {
       return clients_.finished() && races_.finished() && buckets_.finished() && users_.finished() &&
              policies_.finished() && versions_.finished() && quotas_.finished() &&
-             pieces_.finished() && tickets_.finished();
+             pieces_.finished() && tickets_.finished() && files_.finished();
     };
     if (!cluster_->time().run_until(finished, 120s))
       found_.add("progress", "the workloads are not through 120 s after the last fault");
@@ -329,6 +336,7 @@ private:
     versions_.read_all(collects_soon(*cluster_) ? 120s : 0s);
     found_.add_all("versions", versions_.mistakes());
     found_.add_all("pieces", pieces_.mistakes());
+    found_.add_all("files", files_.mistakes());
     tickets_.read_all();
     found_.add_all("tickets", tickets_.mistakes());
     quotas_.fill_up();
@@ -374,6 +382,8 @@ private:
       if (!at_rows) return true;
       const auto rows = served_rows(state);
       found_.add_all("state", check_rows(rows));
+      // A restored bucket is a whole tree only when its restore has ended.
+      found_.add_all("file rows", check_files(rows, under_faults_ ? files_.bucket_id() : ""));
       if (id != 0) found_.add_all("quotas", check_quotas(rows));
       return true;
     } catch (const store_error&) {
@@ -441,6 +451,7 @@ private:
   piece_workload pieces_;
   ticket_workload tickets_;
   lookup_workload lookups_;
+  file_workload files_;
   backup_workload backups_;
   chaos faults_;
   reshaper orders_;

@@ -1,0 +1,159 @@
+#include "tests/trials/files/file_races.hpp"
+
+#include "actors/file_manager/janitor.hpp"
+#include "runtime/files/segments.hpp"
+#include "tests/trials/files/file_checks.hpp"
+#include "tests/trials/files/file_model.hpp"
+
+#include <fmt/format.h>
+
+namespace dunlin::testkit {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+struct mounted_locally {
+  void expect_sound_rows() {
+    for (const auto& wrong : check_files(rows_of(store.bucket_rows)))
+      expect_of_files(false, wrong);
+  }
+
+  local_files store;
+  nfs::client client = store.new_client("racer");
+  nfs::remote_file root = at_once(client.mount("home"));
+};
+
+std::vector<std::string> listed_keys(local_files& store, const std::string& prefix,
+                                     const std::string& delimiter, std::uint32_t items) {
+  files::Query query;
+  auto& wish = *query.mutable_list_objects();
+  wish.set_prefix(prefix);
+  wish.set_delimiter(delimiter);
+  wish.set_items_max(items);
+  for (std::vector<std::string> all;;) {
+    const auto page = at_once(files::call(store, store.bucket_id, query)).listing();
+    std::vector<std::string> keys;
+    for (const auto& one : page.objects())
+      keys.push_back(one.key());
+    std::ranges::merge(keys, page.common_prefixes(), std::back_inserter(all));
+    if (!page.truncated()) return all;
+    wish.set_after(page.next_after());
+  }
+}
+
+}  // namespace
+
+void race_model_and_listings(std::uint64_t seed) {
+  mounted_locally at;
+  file_model model(at.client, at.root, seed, [](auto) -> coro::async<bool> {
+    throw std::runtime_error{"an I/O error without a fault"};
+  });
+  for (int step = 0; step < 150; ++step)
+    at_once(model.step());
+  at_once(model.check_all());
+  at.expect_sound_rows();
+  for (const std::string prefix : {"", "a", "a/", "b/a."})
+    for (const std::string delimiter : {"", "/", ".", "/a"}) {
+      std::set<std::string> expected;
+      for (const auto& [key, one] : model.paths()) {
+        const auto cut = delimiter.empty() ? key.npos : key.find(delimiter, prefix.size());
+        if (!key.empty() && key.starts_with(prefix))
+          expected.insert(cut == key.npos ? key : key.substr(0, cut + delimiter.size()));
+      }
+      expect_of_files(
+          std::ranges::equal(listed_keys(at.store, prefix, delimiter, 1 + seed % 5), expected),
+          fmt::format("S3 lists other keys below {:?} with delimiter {:?}", prefix, delimiter));
+    }
+}
+
+void race_folds(std::uint64_t seed) {
+  constexpr std::size_t span = 400;
+  mounted_locally at;
+  const auto file = at_once(at.client.open(at.root, "file"));
+  const auto inode = at_once(at.client.stat(file)).number();
+  crypto::seeded_random random(seed);
+  std::string expected(span, '\0');
+  const auto patch = [&] {
+    const auto offset = random.next() % (span - 100);
+    expected.replace(offset, 100, random.bytes(100));
+    at_once(at.client.write(file, offset, expected.substr(offset, 100)));
+  };
+  // The truncations of another cell push that of the first cell out of the write log.
+  const auto cut = [&](std::uint64_t later_cuts) {
+    expected.resize(random.next() % span);
+    at_once(at.client.truncate(file, expected.size()));
+    expected.resize(span);
+    for (auto left = later_cuts + 1; left > 0; --left)
+      at_once(at.client.truncate(file, 2 * files::cell_bytes + left));
+  };
+  cut(0);
+  for (int round = 0; round < 12; ++round) {
+    patch();
+    patch();
+    at.store.before_command = [&] { random.next() % 2 == 0 ? patch() : cut(random.next() % 40); };
+    at_once(files::fold_cell(at.store, at.store.bucket_id, random.next(), inode, 0));
+    at.store.before_command = nullptr;
+    expect_of_files(at_once(at.client.read(file, 0, span)) == expected,
+                    "a file has other bytes after a fold");
+  }
+  at.expect_sound_rows();
+}
+
+void race_former_node(std::uint64_t) {
+  mounted_locally at;
+  const auto file = at_once(at.client.open(at.root, "file"));
+  const auto repeat_through = [&](const node_id& node) {
+    at.store.node = node;
+    at.store.serve(at.store.last_call);
+  };
+  at.store.before_command = [&] { repeat_through("a2"); };
+  at_once(at.client.mkdir(at.root, "once"));
+
+  // This copy of the client has the same slots, and sends the same requests.
+  auto moved = at.client;
+  at.store.before_command = [&] {
+    at.store.node = "a3";
+    at_once(moved.write(file, 0, "old"));
+    at_once(moved.write(file, 0, "new"));
+  };
+  at_once(status_of(at.client.write(file, 0, "old")));
+  expect_of_files(at_once(moved.read(file, 0, 9)) == "new",
+                  "the late write of a former node has replaced a newer one");
+}
+
+void race_lease_and_outage(std::uint64_t seed) {
+  mounted_locally at;
+  files::janitor janitor(15s, *at.store.counts);
+  const auto pass = [&](std::uint64_t rounds, bool with_leaders) {
+    at.store.has_leaders = with_leaders;
+    for (; rounds > 0; --rounds, at.store.now += 15s)
+      at_once(janitor.run_round(at.store));
+  };
+  const auto try_lock = [&](nfs::client other) {
+    const auto file = at_once(other.open(at_once(other.mount("home")), "file"));
+    return at_once(status_of(other.lock(file, 0, 1)));
+  };
+  at_once(at.client.lock(at_once(at.client.open(at.root, "file")), 0, 1));
+  pass(1 + seed % 6, true);
+  pass(10, false);
+  pass(6, true);
+  expect_of_files(try_lock(at.store.new_client("early")) == files::ERR_DENIED,
+                  "a lock was lost within its lease");
+  pass(3, true);
+  expect_of_files(try_lock(at.store.new_client("late")) == files::OK, "a lock outlives its lease");
+}
+
+void run_file_races(std::uint64_t seed, findings& found) {
+  for (const auto race :
+       {race_model_and_listings, race_folds, race_former_node, race_lease_and_outage})
+    try {
+      race(seed);
+    } catch (const std::runtime_error& wrong) {
+      found.add("file races", wrong.what());
+    } catch (const files::refusal& why) {
+      found.add("file races", "an operation failed with " + Error_Name(why.code));
+    }
+}
+
+}  // namespace dunlin::testkit

@@ -1,0 +1,118 @@
+#include "tests/trials/files/file_workload.hpp"
+
+#include <fmt/format.h>
+
+namespace dunlin::testkit {
+
+using namespace std::chrono_literals;
+using coro::task;
+
+file_workload::file_workload(virtual_cluster& cluster)
+    : cluster_(cluster), random_(cluster.seed() * 7919 + 58), pause_([this](auto span) {
+        return coro::async<bool>{[this, span](auto done) {
+          cluster_.time().events().after(span, [done] { done(true); });
+        }};
+      }) {}
+
+void file_workload::begin() {
+  bucket_id_ = create_file_bucket(cluster_, "files");
+  for (const auto work : {&file_workload::follow_model, &file_workload::count_under_lock,
+                          &file_workload::count_under_lock}) {
+    auto& mount = mounts_.emplace_back(cluster_, fmt::format("nfs-{}", mounts_.size()), random_());
+    tasks_.emplace_back(run_client(mount, work)).start();
+  }
+}
+
+task<void> file_workload::run_client(virtual_mount& mount, role work) {
+  try {
+    const auto root = co_await mount.client.mount("files");
+    co_await (this->*work)(mount.client, root);
+    co_await status_of(mount.client.unmount());  // a repeat finds the session gone
+  } catch (const std::runtime_error& wrong) {
+    mistakes_.emplace_back(wrong.what());
+  } catch (const files::refusal& why) {
+    mistakes_.push_back("an operation failed with " + Error_Name(why.code));
+  } catch (const rpc::bad_xdr&) {
+    mistakes_.emplace_back("a reply is malformed");
+  }
+  mount.channel->disconnect();
+  ++ended_;
+}
+
+task<void> file_workload::follow_model(nfs::client& client, const nfs::remote_file& root) {
+  const auto directory = co_await client.mkdir(root, "model");
+  file_model model(client, directory, random_(), pause_);
+  for (int step = 1; !is_stopping_; ++step) {
+    co_await model.step();
+    if (step % 8 == 0) co_await get_from_model(model);
+    if (step % 16 == 4) co_await put_and_read(client, root);
+    co_await pause_(400ms);
+  }
+  co_await model.check_all();
+}
+
+task<void> file_workload::count_under_lock(nfs::client& client, const nfs::remote_file& root) {
+  auto opening = client.open(root, "counter");
+  const auto file = co_await opening;
+  while (!is_stopping_) {
+    co_await pause_(1ms * (random_() % 3000));
+    nfs::remote_file locked;
+    try {
+      locked = co_await client.lock(file, 0, 1);
+    } catch (const files::refusal& why) {
+      if (why.code != files::ERR_DENIED) throw;
+      continue;
+    }
+    expect_of_files(!std::exchange(is_locked_, true), "two clients hold the same lock");
+    auto reading = read_patiently(client, locked, 0, pause_);
+    const auto found = co_await reading;
+    expect_of_files(found == counter_, "a write under a lock is lost");
+    co_await pause_(500ms);
+    auto writing = write_patiently(client, locked, found.size(), "+", pause_);
+    co_await writing;
+    counter_ += '+';
+    is_locked_ = false;
+    co_await client.unlock(locked, 0, 1);
+  }
+  co_await client.close(file);
+}
+
+/// Gives up early, because the NFS client must not fall silent for a whole lease.
+coro::async<virtual_cluster::answer> file_workload::s3(const std::string& method,
+                                                       const std::string& key,
+                                                       const std::string& body,
+                                                       std::uint64_t from) {
+  std::vector<http::header> headers;
+  if (from > 0) headers.push_back({"Range", fmt::format("bytes={}-", from)});
+  return coro::async<virtual_cluster::answer>{[=, this](auto done) {
+    cluster_.send(cluster_.any_access_node(random_), method, "/files/" + key, "", body, done,
+                  headers);
+    cluster_.time().events().after(3s, [done] { done({}); });
+  }};
+}
+
+task<void> file_workload::get_from_model(const file_model& model) {
+  const auto all = model.paths();
+  const auto one = std::next(all.begin(), static_cast<std::ptrdiff_t>(random_() % all.size()));
+  auto getting = s3("GET", "model/" + one->first, "", one->second->start);
+  const auto got = co_await getting;
+  const auto is_served = got.status == 200 || got.status == 206;
+  expect_of_files(
+      is_served ? got.body == one->second->bytes : got.status != 404 && got.status != 416,
+      fmt::format("S3 has another {} (status {})", one->first, got.status));
+}
+
+task<void> file_workload::put_and_read(nfs::client& client, const nfs::remote_file& root) {
+  const auto name = fmt::format("put-{}", random_());
+  const auto length = random_() % 30'000;
+  const auto body = crypto::seeded_random(random_()).bytes(length);
+  auto putting = s3("PUT", name, body);
+  const auto put = co_await putting;
+  if (put.status != 200) co_return;
+  const auto file = co_await client.look_up(root, name);
+  auto reading = read_patiently(client, file, 0, pause_);
+  const auto bytes = co_await reading;
+  expect_of_files(bytes == body, "NFS reads other bytes than S3 has stored");
+}
+
+}  // namespace dunlin::testkit

@@ -1,0 +1,48 @@
+/// FILE WORKLOAD (F16): NFS clients among the faults. One runs the file model and compares both
+/// protocols. Two more add to a counter under a lock. No fault may cause an error or a repeat.
+#pragma once
+
+#include "tests/trials/files/file_model.hpp"
+#include "tests/trials/files/virtual_mount.hpp"
+
+#include <deque>
+
+namespace dunlin::testkit {
+
+class file_workload {
+public:
+  explicit file_workload(virtual_cluster& cluster);
+
+  /// Creates the bucket "files", before the faults.
+  void begin();
+  /// Each client then checks its files and unmounts.
+  void stop() { is_stopping_ = true; }
+  bool finished() const { return ended_ == tasks_.size(); }
+
+  const std::string& bucket_id() const { return bucket_id_; }
+  const std::vector<std::string>& mistakes() const { return mistakes_; }
+
+private:
+  using role = coro::task<void> (file_workload::*)(nfs::client&, const nfs::remote_file&);
+
+  coro::task<void> run_client(virtual_mount& mount, role work);
+  coro::task<void> follow_model(nfs::client& client, const nfs::remote_file& root);
+  coro::task<void> count_under_lock(nfs::client& client, const nfs::remote_file& root);
+  coro::task<void> get_from_model(const file_model& model);
+  coro::task<void> put_and_read(nfs::client& client, const nfs::remote_file& root);
+  coro::async<virtual_cluster::answer> s3(const std::string& method, const std::string& key,
+                                          const std::string& body, std::uint64_t from = 0);
+
+  virtual_cluster& cluster_;
+  std::mt19937_64 random_;
+  pause_function pause_;
+  std::string bucket_id_;
+  std::deque<virtual_mount> mounts_;
+  std::vector<coro::task<void>> tasks_;
+  std::vector<std::string> mistakes_;
+  std::size_t ended_ = 0;
+  std::string counter_;  // one byte for each turn under the lock
+  bool is_locked_ = false, is_stopping_ = false;
+};
+
+}  // namespace dunlin::testkit

@@ -1,0 +1,142 @@
+#include "tests/trials/files/local_files.hpp"
+
+#include "apps/assembly/modules.hpp"
+
+namespace dunlin::testkit {
+
+namespace {
+
+struct still_clock final : wall_clock {
+  std::int64_t now_ms() const override { return 1'800'000'000'000; }
+};
+
+template <class T>
+cluster_io::answer<T> given(result<T> value) {
+  return coro::ready(std::move(value));
+}
+
+}  // namespace
+
+local_files::local_files() {
+  assembly::register_modules();
+  v1::Command command;
+  command.mutable_raise_release()->set_release(newest_release);
+  apply(cluster_io::to_root(), command);
+  apply(cluster_io::to_bucket(bucket_id), command);
+  command.mutable_revival()->mutable_bucket()->set_name("home");
+  command.mutable_revival()->mutable_bucket()->set_id(bucket_id);
+  apply(cluster_io::to_root(), command);
+  files::FileSettings settings;
+  settings.add_clients("127.0.0.1");
+  set_export(settings);
+}
+
+void local_files::set_export(const files::FileSettings& settings) {
+  v1::Command command;
+  command.mutable_change_bucket()->set_name("home");
+  command.mutable_change_bucket()->set_id(bucket_id);
+  *command.mutable_change_bucket()->add_set() = files::as_setting(settings);
+  apply(cluster_io::to_root(), command);
+}
+
+nfs::client local_files::new_client(const std::string& name, std::uint64_t boot) {
+  return {[this](const std::string& record, const auto& done) { done(serve(last_call = record)); },
+          name, boot};
+}
+
+nfs::gateway& local_files::gateway() {
+  auto& one = gateways_[node];
+  if (one.now) return one;
+  one.options = {.node = node,
+                 .cluster = "local",
+                 .small_bytes = 4096,
+                 .clock = std::make_shared<still_clock>(),
+                 .random = random_,
+                 .counts = counts};
+  one.now = [this] { return now; };
+  one.sleep = [this](std::chrono::milliseconds span) {
+    now += span;
+    return coro::ready(true);
+  };
+  return one;
+}
+
+std::string local_files::serve(const std::string& record) {
+  return at_once(nfs::serve(gateway(), *this, {record, peer}));
+}
+
+partition_machine& local_files::machine_for(const v1::Route& to) {
+  return to.bucket_id().empty() ? root_ : bucket_;
+}
+
+v1::CommandReply local_files::apply(const v1::Route& to, const v1::Command& command) {
+  v1::CommandBatch batch;
+  batch.set_leader_time_ms(still_clock().now_ms() + now.count());
+  *batch.add_commands() = command;
+  std::vector<v1::CommandReply> replies;
+  machine_for(to).apply(++commands, 1, batch, replies);
+  return replies.at(0);
+}
+
+auto local_files::execute(v1::Route to, v1::Command command) -> answer<v1::CommandReply> {
+  if (before_command) std::exchange(before_command, nullptr)();
+  if (!has_leaders) return given<v1::CommandReply>(ec::unavailable);
+  return given<v1::CommandReply>(apply(to, command));
+}
+
+auto local_files::ask(v1::Route to, v1::PartitionQuery query) -> answer<v1::QueryReply> {
+  if (!has_leaders) return given<v1::QueryReply>(ec::unavailable);
+  return given<v1::QueryReply>(machine_for(to).answer(query));
+}
+
+auto local_files::look_up(std::string_view, std::string key, bool) -> answer<cache_answer> {
+  v1::PartitionQuery query;
+  query.mutable_get_bucket()->set_name(key);
+  const auto found = root_.answer(query);
+  if (found.buckets().empty()) return given<cache_answer>(cache_answer{});
+  const auto record = std::make_shared<v1::CachedRecord>();
+  *record->mutable_bucket() = found.buckets(0);
+  return given<cache_answer>(cache_answer{.record = record});
+}
+
+auto local_files::begin_write(std::string_view, std::string) -> answer<std::uint64_t> {
+  return given<std::uint64_t>(ec::unsupported);
+}
+
+auto local_files::end_write(std::string_view, cache_written) -> answer<void> {
+  return given<void>(ec::unsupported);
+}
+
+auto local_files::open_write(v1::Item) -> answer<void> {
+  written_.clear();
+  return given<void>({});
+}
+
+auto local_files::write(buffer bytes) -> answer<void> {
+  written_ += *bytes;
+  return given<void>({});
+}
+
+auto local_files::finish_write() -> answer<v1::Layout> {
+  v1::Layout layout;
+  auto& run = *layout.add_runs();
+  run.set_first_page(random_->bytes(16));
+  run.set_page_bytes(files::cell_bytes);
+  run.set_length(written_.size());
+  pages_[run.first_page()] = std::move(written_);
+  return given<v1::Layout>(layout);
+}
+
+auto local_files::open_read(v1::Layout layout, std::uint64_t offset, std::uint64_t length)
+    -> answer<void> {
+  unread_ = std::string_view(pages_.at(layout.runs(0).first_page())).substr(offset, length);
+  return given<void>({});
+}
+
+auto local_files::next(std::size_t size) -> answer<buffer> {
+  const auto bytes = std::make_shared<const std::string>(unread_.substr(0, size));
+  unread_.remove_prefix(bytes->size());
+  return given<buffer>(bytes);
+}
+
+}  // namespace dunlin::testkit

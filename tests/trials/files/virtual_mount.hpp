@@ -1,0 +1,33 @@
+/// VIRTUAL MOUNT: an NFS client of a virtual cluster, over simulated streams.
+#pragma once
+
+#include "apps/testkit/virtual_cluster.hpp"
+#include "runtime/nfs/client.hpp"
+#include "runtime/rpc/channel.hpp"
+
+namespace dunlin::testkit {
+
+/// Waits in virtual time. No answer is a refusal.
+files::BucketReport order_bucket(virtual_cluster& cluster, const node_id& through,
+                                 const files::BucketOrder& order);
+/// Creates a file bucket that is open to all simulated clients, and returns its id.
+std::string create_file_bucket(virtual_cluster& cluster, const std::string& name);
+
+/// Runs the cluster until the task has ended. Throws if that takes a minute.
+template <class T>
+T await_in(virtual_cluster& cluster, coro::task<T> work) {
+  work.start();
+  if (!cluster.time().run_until([&] { return work.done(); }, std::chrono::minutes(1)))
+    throw std::runtime_error{"an NFS call has no answer after a minute"};
+  return work.take();
+}
+
+struct virtual_mount {
+  /// The client tries the `nfs` addresses of the cluster in turn, beginning with this one.
+  virtual_mount(virtual_cluster& cluster, const std::string& name, std::size_t first_address = 0);
+
+  std::shared_ptr<rpc::channel> channel;
+  nfs::client client;
+};
+
+}  // namespace dunlin::testkit
