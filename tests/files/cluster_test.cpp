@@ -47,12 +47,10 @@ TEST_F(Files, F18_ANodeDiesBetweenTheCommitAndTheReply) {
     ASSERT_TRUE(cluster.time().run_until(
         [&] { return cluster.state(leader, 1)->get(entry.where, row).has_value(); }, 5s));
     ASSERT_FALSE(work.done());
-    cluster.crash(victim);
-    // A healed network would still deliver the reply that the node has sent.
-    for (const auto* peer : {"b1", "client"})
-      cluster.network().streams().break_streams(victim, peer);
+    // The cut stays, because a healed network would deliver a reply that the node has sent.
+    cluster.crash(victim, true);
+    ASSERT_TRUE(cluster.time().run_until([&] { return work.done(); }, 80s));
     cluster.network().heal_all();
-    ASSERT_TRUE(cluster.time().run_until([&] { return work.done(); }, 15s));
     EXPECT_EQ(work.take(), files::OK) << name;
     EXPECT_NE(responsible_node(cluster), victim);
     cluster.start(victim);
