@@ -4,6 +4,8 @@
 #include "runtime/ask.hpp"
 #include "runtime/simulation/sim_stream.hpp"
 
+#include <caf/event_based_actor.hpp>
+
 namespace dunlin::testkit {
 
 using namespace std::chrono_literals;
