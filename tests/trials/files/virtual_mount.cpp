@@ -15,7 +15,8 @@ static std::shared_ptr<rpc::channel> open_channel(virtual_cluster& cluster, cons
   std::vector<sockets::endpoint> all;
   for (const auto& node : cluster.topology().nodes)
     if (node.nfs) all.push_back({node.nfs->host, node.nfs->port});
-  std::ranges::rotate(all, all.begin() + static_cast<std::ptrdiff_t>(first % all.size()));
+  std::rotate(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(first % all.size()),
+              all.end());
   auto& streams = cluster.network().streams();
   const auto executor = streams.executor(name);
   return std::make_shared<rpc::channel>(streams.port(name), executor, all, [&streams, executor] {
