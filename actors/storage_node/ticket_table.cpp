@@ -13,12 +13,18 @@ void ticket_table::drop_late(time now) {
 
 bool ticket_table::make_room(time now) {
   if (tickets_.size() < limits_.tickets_max) return true;
-  const auto next = deadlines_.begin();
-  const auto found = tickets_.find(next->second);
-  if (found->second.since + limits_.droppable_after > now) return false;
-  tickets_.erase(found);
-  deadlines_.erase(next);
-  return true;
+  constexpr int candidates_max = 64;
+  auto next = deadlines_.begin();
+  for (int seen = 0; seen < candidates_max && next != deadlines_.end(); ++seen, ++next) {
+    const auto& old = tickets_.at(next->second);
+    // A writer does not know its length, so most have finished with pages left on their ticket.
+    const auto was_used = old.grant.kind == transfer_kind::write && old.spent_below > 0;
+    if (!was_used && old.since + limits_.droppable_after > now) continue;
+    tickets_.erase(next->second);
+    deadlines_.erase(next);
+    return true;
+  }
+  return false;
 }
 
 result<void> ticket_table::add(const std::string& secret, transfer_grant grant, time now,

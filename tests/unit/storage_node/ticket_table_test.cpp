@@ -66,6 +66,16 @@ TEST(TicketTable, AFullTableDropsWhatAWriterLeftBehindLongAgo) {
   EXPECT_TRUE(tickets.spend("b", transfer_kind::write, id(0), 30s));
 }
 
+TEST(TicketTable, FinishedWritersDoNotFillTheTable) {
+  ticket_table tickets({2, 4, 30s});
+  ASSERT_TRUE(tickets.add("unused", grant(transfer_kind::write, 0, 256), 0s, 600s));
+  for (const auto* name : {"a", "b", "c"}) {
+    ASSERT_TRUE(tickets.add(name, grant(transfer_kind::write, 0, 256), 1s, 600s));
+    ASSERT_TRUE(tickets.spend(name, transfer_kind::write, id(0), 1s));
+  }
+  EXPECT_TRUE(tickets.spend("unused", transfer_kind::write, id(0), 1s));
+}
+
 TEST(TicketTable, IsBounded) {
   ticket_table tickets({2, 4});
   ASSERT_TRUE(tickets.add("a", grant(transfer_kind::write, 0, 1'000'000), 0s, 60s));
