@@ -47,16 +47,43 @@ std::optional<pages_at_hand::place> pages_at_hand::find(const std::string& page)
   return at;
 }
 
+static buffer read_verified(file& data, const pages_at_hand::place& at, const std::string& page,
+                            std::uint64_t offset, std::uint64_t length) {
+  const auto header = read_header(data, at.where, at.salt, page, patience::at_hand);
+  if (!header) return nullptr;
+  auto bytes = read_blocks(data, at.where, *header, offset, length, patience::at_hand);
+  return bytes ? std::move(*bytes) : nullptr;
+}
+
+buffer pages_at_hand::read_sectors(file& data, const place& at, const std::string& page,
+                                   std::uint64_t offset, std::uint64_t length) {
+  const auto is_known = sums_.knows(page, offset);
+  const auto unit = is_known ? sector_sums::sector_bytes : block_bytes;
+  const auto from = offset / unit * unit;
+  const auto end =
+      std::min<std::uint64_t>((offset + length + unit - 1) / unit * unit, at.where.length);
+  if (is_known) {
+    const auto bytes =
+        data.pread_at_hand(at.where.offset + at.where.header_bytes + from, end - from);
+    if (!bytes || !sums_.match(page, from, *bytes)) return nullptr;
+    return std::make_shared<const std::string>(*bytes, offset - from, length);
+  }
+  const auto block = read_verified(data, at, page, from, end - from);
+  if (!block) return nullptr;
+  sums_.note(page, from, *block);
+  return std::make_shared<const std::string>(*block, offset - from, length);
+}
+
 buffer pages_at_hand::read(const std::string& page, std::uint64_t offset, std::uint64_t length) {
   const auto at = find(page);
   if (!at || length == 0 || offset > at->where.length || length > at->where.length - offset)
     return nullptr;
   const auto data = at->extent.lock();
   if (!data) return nullptr;
-  const auto header = read_header(*data, at->where, at->salt, page, patience::at_hand);
-  if (!header) return nullptr;
-  auto bytes = read_blocks(*data, at->where, *header, offset, length, patience::at_hand);
-  return bytes ? std::move(*bytes) : nullptr;
+  if (at->where.length >= block_bytes && length <= block_bytes / 4 &&
+      offset % block_bytes + length <= block_bytes)
+    return read_sectors(*data, *at, page, offset, length);
+  return read_verified(*data, *at, page, offset, length);
 }
 
 }  // namespace dunlin::extents

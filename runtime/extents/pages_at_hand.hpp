@@ -6,6 +6,7 @@
 #include "messages/page_id.hpp"
 #include "runtime/disk/disk.hpp"
 #include "runtime/extents/index_rows.hpp"
+#include "runtime/extents/sector_sums.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
@@ -42,10 +43,13 @@ private:
   static std::optional<key> key_of(const std::string& page);
   std::optional<place> find(const std::string& page);
   void keep(const key& id, place at);
+  buffer read_sectors(file& data, const place& at, const std::string& page, std::uint64_t offset,
+                      std::uint64_t length);
 
   const std::size_t generation_max_;
   std::mutex guard_;
   generation young_, old_;  // a full young one replaces the old; what is used moves to the young
+  sector_sums sums_;
 };
 
 }  // namespace dunlin::extents

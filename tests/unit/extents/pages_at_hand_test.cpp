@@ -84,6 +84,16 @@ TEST_F(PagesAtHand, DamageIsLeftToTheOrdinaryReadAndItsRepairIsSeen) {
   EXPECT_EQ(at_hand(1, 0, 9), "the bytes");
 }
 
+TEST_F(PagesAtHand, ARepeatedShortReadChecksOnlyItsSectors) {
+  const auto bytes = random.bytes(100'000);
+  write(1, bytes);
+  for (const auto offset : {70'000U, 73'720U, 99'990U})
+    EXPECT_EQ(at_hand(1, offset, 10), bytes.substr(offset, 10));
+  ++extent().now.at(extent().now.find(bytes) + 74'000);
+  EXPECT_EQ(at_hand(1, 70'000, 10), bytes.substr(70'000, 10));
+  EXPECT_EQ(at_hand(1, 73'720, 10), "nothing");
+}
+
 TEST_F(PagesAtHand, OfAnEarlierLifeOnceItHasBeenRead) {
   write(1, "12345");
   open();
