@@ -1,3 +1,4 @@
+#include "actors/partition/machine/catalog.hpp"
 #include "apps/assembly/folder_guard.hpp"
 #include "apps/assembly/node_inspection.hpp"
 #include "apps/assembly/node_parts.hpp"
@@ -24,6 +25,9 @@ sqlite_options store_options(const node_context& of) {
   sqlite_options options;
   const auto share = cache_bytes_of_node / (of.cluster.options.partitions + 1);
   options.cache_bytes = std::clamp<std::uint64_t>(share, 1u << 20, 8u << 20);
+  // Rows that can name pages hold short contents themselves.
+  for (const auto& spec : machine::catalog())
+    options.long_values[spec.number()] = spec.pages == machine::pages_of::row;
   if (const auto pages = of.options.tuning.state_log_pages; pages > 0) {
     options.log_pages_wanted = pages;
     options.log_pages_a_checkpoint = std::max(pages / 4, 1u);

@@ -96,9 +96,12 @@ struct sqlite_store::parts {
 namespace {
 
 /// With a rowid: without, SQLite reads every long value that it passes in its search for a key.
-const std::string table_of_bodies = "CREATE TABLE IF NOT EXISTS t" +
-                                    std::to_string(static_cast<int>(table::bodies)) +
-                                    "(key BLOB PRIMARY KEY, value BLOB NOT NULL)";
+std::string table_of_long_rows(std::int64_t number) {
+  return "CREATE TABLE IF NOT EXISTS t" + std::to_string(number) +
+         "(key BLOB PRIMARY KEY, value BLOB NOT NULL)";
+}
+
+const std::string table_of_bodies = table_of_long_rows(static_cast<int>(table::bodies));
 
 std::string table_of_rows(std::int64_t number) {
   return "CREATE TABLE t" + std::to_string(number) +
@@ -285,8 +288,10 @@ std::optional<std::string> sqlite_store::get(table where, std::string_view key) 
 void sqlite_store::put(table where, std::string_view key, std::string_view value) {
   state_->begin();
   if (!state_->has(where)) {
-    state_->connection.run(table_of_rows(static_cast<int>(where)));
-    state_->created.at(static_cast<std::size_t>(where)) = true;
+    const auto number = static_cast<int>(where);
+    state_->connection.run(state_->options.long_values[number] ? table_of_long_rows(number)
+                                                               : table_of_rows(number));
+    state_->created.at(number) = true;
   }
   parts::loan statement(*state_, query::put, where, key);
   statement.bind(2, value);

@@ -11,6 +11,7 @@
 #include "runtime/disk/disk.hpp"
 #include "runtime/storage/kv_store.hpp"
 
+#include <bitset>
 #include <memory>
 #include <string>
 
@@ -31,6 +32,8 @@ struct sqlite_options {
   /// A copy keeps the log from starting over. While there is one, the log may have so many pages
   /// more, or as many as the database where that is more; then the copy ends with ec::overloaded.
   std::uint32_t log_pages_of_copy = 16000;
+  /// The tables of modules whose values may span several pages. It matters when one is created.
+  std::bitset<tables_max> long_values{};
 };
 
 /// In the header of every database of ours ("DUNL").

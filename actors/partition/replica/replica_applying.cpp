@@ -16,6 +16,14 @@ static constexpr std::size_t long_apply_bytes = 8u << 10;
 // meanwhile waits: about two milliseconds.
 static constexpr std::size_t commit_bytes_max = 64u << 10;
 
+// The contents of files fill consecutive pages, which cost little.
+static std::size_t commit_weight(const raft::entry& e, const v1::CommandBatch& batch) {
+  std::size_t contents = 0;
+  for (const auto& command : batch.commands())
+    contents += command.envelope().module().body_bytes();
+  return raft::bytes_of(e) - std::min(contents, raft::bytes_of(e)) / 8 * 7;
+}
+
 void replica_turns::apply_all(const raft::ready& work) {
   std::size_t bytes = 0;
   for (const auto& e : work.committed)
@@ -44,7 +52,7 @@ void replica_turns::apply(const raft::entry& e) {
   }
   bytes_since_checkpoint_ += raft::bytes_of(e);
   answer_applied(e, std::move(replies));
-  uncommitted_bytes_ += raft::bytes_of(e);
+  uncommitted_bytes_ += commit_weight(e, batch);
   if (++uncommitted_entries_ >= options_.commit_entries_max ||
       uncommitted_bytes_ >= commit_bytes_max) {
     commit();
