@@ -93,16 +93,9 @@ void rest_checks::check_nodes() {
 
 /// That every object is whole in the end is asked all the same.
 void rest_checks::check_error_lines() {
-  // Overwritten files leave much garbage. If it waits for longer than a sweep interval, which the
-  // defaults rule out, two sweeps count it and the sweeper stops until it has been collected.
-  const auto& tuning = cluster_.shape().tuning;
-  const bool garbage_outlasts_a_sweep =
-      tuning.sweep_interval < tuning.garbage_grace + tuning.collect_interval;
   for (const auto& line : cluster_.error_lines()) {
     const auto has = [&](const char* text) { return line.find(text) != std::string::npos; };
     if (harm_.may_lack_good_copies && has("partition.body_lost")) continue;
-    if (garbage_outlasts_a_sweep && has("collector.sweep_stopped") && has(R"("went_back":false)"))
-      continue;
     found_.add("error lines", line);
   }
 }

@@ -133,6 +133,8 @@ void take_garbage(context& at, const v1::GarbageRecord& record);
 
 /// Whether a page of the layout is garbage of this item, or of one of its older versions.
 bool buried(const context& at, const v1::Item& item, const v1::Layout& layout);
+/// Returns the item's pages that wait for the garbage collector. Each counts as one byte.
+v1::Layout queued_garbage(const context& at, const v1::Item& item);
 
 /// Whether a page of the layout was fenced for this item.
 bool fenced(const context& at, const v1::Item& item, const v1::Layout& layout);

@@ -3,6 +3,7 @@
 #include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/versions.hpp"
+#include "messages/page_id.hpp"
 #include "messages/releases.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
@@ -96,6 +97,21 @@ bool buried(const context& at, const v1::Item& item, const v1::Layout& layout) {
   return std::any_of(layout.runs().begin(), layout.runs().end(), [&](const v1::PageRun& run) {
     return in_garbage(at, item_row(item), run) || of_noncurrent_version(at, item, run);
   });
+}
+
+v1::Layout queued_garbage(const context& at, const v1::Item& item) {
+  const auto of_item = item_row(item);
+  v1::Layout all;
+  each(at.store, table::garbage_items, of_item, [&](std::string_view row, std::string_view first) {
+    row.remove_prefix(of_item.size());  // the replica set and the last page follow
+    auto& run = *all.add_runs();
+    run.set_replica_set(static_cast<std::uint32_t>(keys::read_number(row.substr(0, 8)) >> 32U));
+    run.set_first_page(std::string(first));
+    run.set_page_bytes(1);
+    run.set_length(page_distance(run.first_page(), std::string(row.substr(4))).value_or(0) + 1);
+    return all.runs_size() < static_cast<int>(items_max);
+  });
+  return all;
 }
 
 void take_fence(context& at, const std::string& row, v1::FenceRecord record) {

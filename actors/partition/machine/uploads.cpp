@@ -154,7 +154,10 @@ static bool exists(const context& at, const v1::ListParts& query, v1::QueryReply
 status::Status answer(const context& at, const v1::ListParts& query, v1::QueryReply& reply) {
   if (const auto code = owns_upload(at, query); code != status::OK) return code;
   // A sweeper asks about the row of a module as about an upload with one part.
-  if (auto pages = pages_of_row(at, item_of(query.bucket_id(), query.key(), query.upload_id()))) {
+  const auto item = item_of(query.bucket_id(), query.key(), query.upload_id());
+  if (auto pages = pages_of_row(at, item)) {
+    // Overwritten files leave so much garbage that it would look like lost metadata.
+    *reply.mutable_noncurrent_pages() = queued_garbage(at, item);
     auto& part = *reply.add_parts();
     part.set_number(1);
     *part.mutable_layout() = std::move(*pages);
