@@ -13,8 +13,10 @@
 ///                root partition
 ///   cluster_map  "cluster_map": partition map, replica sets and settings are one record with one
 ///                tick (root partition). One type, since nobody needs one without the others
+///   file         bucket id, then a query of the file module. Its changes are not announced, so
+///                only a revalidation renews an entry (docs/decisions/0042)
 ///
-/// The tick of an item is that of its last announced change.
+/// The tick of an item is that of its last announced change, or for a file that of its read.
 #pragma once
 
 #include "messages/vocabulary.hpp"
@@ -28,10 +30,13 @@ inline constexpr std::string_view bucket = "bucket";
 inline constexpr std::string_view user = "user";
 inline constexpr std::string_view policy = "policy";
 inline constexpr std::string_view cluster_map = "cluster_map";
+inline constexpr std::string_view file = "file";
 inline constexpr std::string_view cluster_map_key = "cluster_map";
 
 /// Not a cached type: the outbox row that stands for rows that were dropped.
 inline constexpr std::string_view dropped_rows = "partition";
+
+constexpr bool is_announced(std::string_view type) { return type != file; }
 
 /// False: no item of the type is ever in that partition, so nothing needs to be proved of it there.
 constexpr bool lives_in(std::string_view type, partition_id partition) {

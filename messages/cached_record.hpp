@@ -19,9 +19,12 @@ struct cache_answer {
   std::uint64_t tick = 0;  ///< of the record; of an absent one: of the look that saw so
   cached_record record;    ///< null: there is no such item
   partition_id partition = 0;
-  bool from_cache = false;          ///< no leader was asked for it
-  bool confirmed = false;           ///< as its leader said after the question came
-  std::chrono::milliseconds age{};  ///< since it was surely the newest (X2)
+  bool from_cache = false;              ///< no leader was asked for it
+  bool confirmed = false;               ///< as its leader said after the question came
+  std::chrono::milliseconds age{};      ///< since it was surely the newest (X2)
+  std::chrono::milliseconds age_max{};  ///< that the cache allows; 0 in validated mode
+  /// Takes the place of `record` for a type that caches the replies of a module.
+  std::shared_ptr<const google::protobuf::Message> reply{};
 };
 
 /// What became of a write.

@@ -36,6 +36,7 @@ public:
         },
         [this](const root_leader& now) {
           const auto term = now.is_this_node ? now.term : 0;
+          if (term == 0) show_closed({});
           if (std::exchange(led_term_, term) != term && term != 0) work_->start(clean(term));
         },
         [this](const errand_turn& turn) { work_->take(turn); },
@@ -69,7 +70,17 @@ private:
       if (led_term_ != term) co_return;
       auto cluster = new_client();
       co_await cleaner.run_round(cluster);
+      if (led_term_ == term) show_closed(cleaner.closed_buckets());
     }
+  }
+
+  void show_closed(const std::vector<std::string>& buckets) const {
+    constexpr auto about = "closed file buckets";
+    if (buckets.empty()) return options_.board->withdraw(about);
+    options_.board->post(about, notices::weight::trouble,
+                         "the file bucket " + buckets.front() +
+                             " is closed until its restore has finished; if none is running, "
+                             "repeat it or delete the bucket");
   }
 
   manager_options options_;

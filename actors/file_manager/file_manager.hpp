@@ -7,6 +7,7 @@
 #include "messages/files/manager.hpp"
 #include "runtime/client/actor_client.hpp"
 #include "runtime/observe/metrics.hpp"
+#include "runtime/observe/notices.hpp"
 
 namespace dunlin::files {
 
@@ -16,6 +17,7 @@ struct manager_options {
   std::shared_ptr<const cluster_io::setup> cluster;
   envoy_actor envoy;
   std::shared_ptr<metrics> counts;
+  std::shared_ptr<notices> board;
 };
 
 manager_actor spawn_manager(caf::actor_system& system, manager_options options);

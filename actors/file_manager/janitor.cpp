@@ -88,8 +88,12 @@ task<void> janitor::run_round(cluster_client& cluster) {
     co_return;
   }
   std::map<std::string, absences> seen;
+  closed_.clear();
   for (const auto& bucket : buckets) {
-    if (settings_of(bucket).restoring()) continue;
+    if (settings_of(bucket).restoring()) {
+      closed_.push_back(bucket.name());
+      continue;
+    }
     try {
       auto absent = co_await evict_holders(cluster, bucket.id());
       seen[bucket.id()] = std::move(absent);

@@ -19,6 +19,8 @@ public:
   janitor(time interval, metrics& counts) : interval_(interval), counts_(counts) {}
 
   task<void> run_round(cluster_client& cluster);
+  /// Names the buckets whose restore was unfinished in the last round.
+  const std::vector<std::string>& closed_buckets() const { return closed_; }
 
 private:
   struct silence {
@@ -36,6 +38,7 @@ private:
   metrics& counts_;
   std::map<std::uint64_t, silence> clients_;
   std::map<std::string, absences> absences_;
+  std::vector<std::string> closed_;
 };
 
 }  // namespace dunlin::files

@@ -1,6 +1,7 @@
 #include "actors/near_cache/cached_type.hpp"
 
 #include "messages/cache_types.hpp"
+#include "messages/files/protocol.hpp"
 #include "messages/small_body.hpp"
 
 #include <algorithm>
@@ -113,6 +114,29 @@ core::answer read_object(const v1::QueryReply& reply) {
   return found(reply, reply.object().tick(), std::move(record));
 }
 
+// ---- file, by bucket id and query ----
+
+v1::RoutedQuery ask_file(const std::string& key, std::uint64_t known) {
+  const auto bucket_id = key.substr(0, bucket_id_bytes);
+  files::Query wish;
+  wish.ParseFromString(key.substr(bucket_id.size()));
+  wish.set_known_tick(known);
+  v1::RoutedQuery query;
+  *query.mutable_query() = files::protocol.query(bucket_id, files::tree_key, wish);
+  query.mutable_route()->set_bucket_id(bucket_id);
+  return query;
+}
+
+core::answer read_file(const v1::QueryReply& reply) {
+  const auto said = std::make_shared<files::Reply>();
+  if (reply.status() != v1::CommandReply::OK || !said->ParseFromString(reply.payload()))
+    return ec::unavailable;
+  if (said->error() != files::OK) return absent(reply);
+  if (said->unchanged()) return core::unchanged{reply.partition(), reply.tick()};
+  const std::shared_ptr<const google::protobuf::Message> value = said;
+  return core::found{reply.partition(), reply.tick(), reply.tick(), {value, said->SpaceUsedLong()}};
+}
+
 // ---- cluster map: one item ----
 
 v1::RoutedQuery ask_cluster_map(const std::string&, std::uint64_t) {
@@ -140,6 +164,7 @@ constexpr auto types = std::to_array<cached_type>({
      [](const v1::CachedRecord& record) {
        return record.has_object() && !lacks_its_body(record.object());
      }},
+    {cached::file, ask_file, read_file, nullptr},
     {cached::cluster_map, ask_cluster_map, read_cluster_map,
      [](const v1::CachedRecord& record) { return record.has_cluster_map(); }},
 });

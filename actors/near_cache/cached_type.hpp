@@ -17,7 +17,7 @@ struct cached_type {
   /// The linearizable read that tells what the item is; `known`: of near_cache_core::ask.
   v1::RoutedQuery (*ask)(const std::string& key, std::uint64_t known);
   near_cache_core::answer (*read)(const v1::QueryReply& reply);
-  /// A record of another type is none of this one's.
+  /// A record of another type is none of this one's. Null: the values are a module's replies.
   bool (*holds)(const v1::CachedRecord& record);
 };
 

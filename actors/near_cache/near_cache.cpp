@@ -57,17 +57,20 @@ void perform(self_pointer self, const core::serve& what) {
   if (!reader) return;
   cache_answer answer{what.item.tick,  nullptr,        what.partition,
                       what.from_cache, what.confirmed, what.age};
-  if (what.item.value) answer.record = to_record(*what.item.value);
   const auto& state = self->state;
+  if (const auto& value = what.item.value; value && state.options.type->holds)
+    answer.record = to_record(*value);
+  else if (value)
+    answer.reply = std::static_pointer_cast<const google::protobuf::Message>(value->data);
+  if (const auto& set = state.core->parameters(); set.mode == cache_mode::bounded)
+    answer.age_max = set.staleness_max;
   if (what.from_cache) {
     self->state.ages.note(what.age);
     sample(self, *reader, what);
   }
-  if (state.options.watch) {
-    const auto& set = state.core->parameters();
-    const auto bound = set.mode == cache_mode::validated ? core::time{0} : set.staleness_max;
-    state.options.watch(cache_served{reader->key, answer, now(self) - reader->asked, bound});
-  }
+  if (state.options.watch)
+    state.options.watch(
+        cache_served{reader->key, answer, now(self) - reader->asked, answer.age_max});
   reader->promise.deliver(std::move(answer));
 }
 

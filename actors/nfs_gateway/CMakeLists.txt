@@ -1,6 +1,6 @@
 # The protocol, free of CAF.
 dunlin_library(nfs_core
-  SOURCES attributes.cpp compound.cpp directory_ops.cpp dispatch.cpp file_ops.cpp handle_ops.cpp session_ops.cpp session_table.cpp state_ops.cpp
-  LINK dunlin::file_client dunlin::observe)
-set_target_properties(dunlin_nfs_core PROPERTIES UNITY_BUILD_BATCH_SIZE 9)
+  SOURCES attributes.cpp cached_reads.cpp compound.cpp consolidator.cpp directory_ops.cpp dispatch.cpp file_ops.cpp handle_ops.cpp reporter.cpp session_ops.cpp session_table.cpp state_ops.cpp
+  LINK dunlin::file_client dunlin::observe fmt::fmt)
+set_target_properties(dunlin_nfs_core PROPERTIES UNITY_BUILD_BATCH_SIZE 12)
 dunlin_library(nfs_gateway SOURCES nfs_gateway.cpp LINK dunlin::nfs_core dunlin::client)

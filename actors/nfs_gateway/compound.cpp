@@ -8,10 +8,26 @@ namespace dunlin::nfs {
 
 namespace {
 
+constexpr int trims_awaited_max = 4;
+constexpr std::size_t recent_volumes_max = 1024;
+/// A change reaches the near cache in about this time.
+constexpr milliseconds volume_reuse{10};
+
 /// Returns null if the client may not use the bucket.
 volume_ptr volume_for(const compound& c, const v1::BucketRecord& bucket) {
   auto made = std::make_shared<volume>(volume{bucket.name(), bucket.id(), settings_of(bucket)});
   return admits(made->settings, c.request.peer) ? made : nullptr;
+}
+
+volume_ptr reuse_volume(compound& c, const std::string& name, const std::string& id) {
+  const auto found = c.node.volumes.find(name);
+  if (found == c.node.volumes.end()) return nullptr;
+  auto& recent = found->second;
+  if (c.node.now() >= recent.until || id != recent.is->id) return nullptr;
+  if (recent.admitted_peer != c.request.peer && !admits(recent.is->settings, c.request.peer))
+    return nullptr;
+  recent.admitted_peer = c.request.peer;
+  return recent.is;
 }
 
 /// A client that is gone loses its state to the first one that needs it.
@@ -32,11 +48,14 @@ task<void> handle_conflict(compound& c, const volume& in, const Reply& reply) {
 }
 
 template <class Message>
-task<Reply> call_about(compound& c, const file_ref& about, Message& message) {
+task<Reply> call_about(compound& c, batcher<Message>& through, const file_ref& about,
+                       Message& message) {
   require(about.in != nullptr, ERR_ISDIR);
   message.set_inode(about.number);
   *message.mutable_caller() = caller_in(c, about.in.get());
-  auto reply = co_await call(c.cluster, about.in->id, message);
+  c.batching.yield = c.node.yield && c.node.open_requests > 1 ? &c.node.yield : nullptr;
+  auto reply = co_await through.call(c.batching, about.in->id, message);
+  c.session->informed_at = c.node.now();
   if (reply.has_conflict()) co_await handle_conflict(c, *about.in, reply);
   if (reply.error() == ERR_FENCED) throw unanswered{ec::stale};
   require(reply.error() != ERR_NO_BUCKET, ERR_STALE);
@@ -49,13 +68,20 @@ task<Reply> call_about(compound& c, const file_ref& about, Message& message) {
 task<volume_ptr> find_volume(compound& c, std::string name, std::string id, Error missing) {
   constexpr std::size_t bucket_name_bytes_max = 63;
   require(!name.empty() && name.size() <= bucket_name_bytes_max, missing);
+  if (auto recent = reuse_volume(c, name, id)) co_return recent;
+  const auto asked_at = c.node.now();
   // A cache alone never causes a refusal.
   for (auto confirmed = false;; confirmed = true) {
     auto looking = answered(c.cluster.look_up(cached::bucket, name, confirmed));
     const auto said = co_await looking;
     const auto exists = said.record && is_served(said.record->bucket()) &&
                         (id.empty() || id == said.record->bucket().id());
-    if (auto found = exists ? volume_for(c, said.record->bucket()) : nullptr) co_return found;
+    if (auto found = exists ? volume_for(c, said.record->bucket()) : nullptr) {
+      if (c.node.volumes.size() == recent_volumes_max) c.node.volumes.clear();
+      c.node.volumes[name] = {found, asked_at + std::min(volume_reuse, said.age_max - said.age),
+                              c.request.peer};
+      co_return found;
+    }
     require(!confirmed, exists ? ERR_ACCESS : missing);
   }
 }
@@ -90,7 +116,7 @@ void require_writable(const file_ref& file) {
 }
 
 task<Reply> ask(compound& c, const file_ref& about, Query& query) {
-  return call_about(c, about, query);
+  return call_about(c, c.node.queries, about, query);
 }
 
 task<Reply> change(compound& c, const file_ref& about, Command& command) {
@@ -101,29 +127,12 @@ task<Reply> change(compound& c, const file_ref& about, Command& command) {
   stamp.set_operation(c.position);
   if (c.current) c.current->known.reset();
   if (c.saved) c.saved->known.reset();
-  for (;;) {
-    auto reply = co_await call_about(c, about, command);
+  for (int attempt = 0; attempt < trims_awaited_max; ++attempt) {
+    auto reply = co_await call_about(c, c.node.commands, about, command);
     if (reply.error() != ERR_TRIMMING) co_return reply;
     co_await finish_chore(c.cluster, about.in->id, about.number);
   }
-}
-
-task<void> load_inode(compound& c, file_ref& file) {
-  if (file.known) co_return;
-  if (file.in) {
-    Query query;
-    query.mutable_stat();
-    auto reply = co_await ask(c, file, query);
-    file.known = std::move(*reply.mutable_inode());
-    co_return;
-  }
-  auto& exports = file.known.emplace();
-  exports.set_number(root_inode);
-  exports.set_type(DIRECTORY);
-  exports.set_mode(0555);
-  exports.set_links(2);
-  // Nothing counts the changes to exports, so clients must not rely on an old listing.
-  exports.set_change(c.node.options.clock->now_ms());
+  throw unanswered{ec::overloaded};
 }
 
 void enter(compound& c, const Inode& file) {

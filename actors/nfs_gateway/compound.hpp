@@ -12,16 +12,6 @@ using namespace files;
 
 inline constexpr std::uint32_t nobody = 65'534;
 
-/// A file bucket that this client may use.
-struct volume {
-  std::string name, id;
-  FileSettings settings;
-
-  /// Each stateid begins with this, because some operations name a state without a file.
-  std::string tag() const { return id.substr(0, 4); }
-};
-using volume_ptr = std::shared_ptr<const volume>;
-
 struct file_ref {
   volume_ptr in{};  ///< null: the directory that lists the exports
   std::uint64_t number = root_inode;
@@ -35,6 +25,9 @@ struct compound {
   const rpc::call& request;
   rpc::reader in{request.record};
   rpc::writer out{};
+  buffer tail{};  ///< follows `out`; only the last operation may set it
+  batch_member batching{cluster};
+  request_summary summary{};
   Caller credential{};
   std::uint32_t position = 0, operations = 0;
   session_table::entry session{};
@@ -63,7 +56,6 @@ void require_writable(const file_ref& file);
 task<Reply> ask(compound& c, const file_ref& about, Query& query);
 /// The partition runs the command once, also if the client repeats it through another node.
 task<Reply> change(compound& c, const file_ref& about, Command& command);
-task<void> load_inode(compound& c, file_ref& file);
 
 /// Makes a file of the same bucket the current one.
 void enter(compound& c, const Inode& file);

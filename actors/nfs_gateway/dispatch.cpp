@@ -14,6 +14,7 @@ constexpr milliseconds operation_patience = 20s, retry_pause_min = 10ms, retry_p
 /// Pages that are missing or damaged in so many attempts are reported as an I/O error.
 constexpr int unreadable_attempts_max = 4;
 constexpr std::uint32_t auth_bytes_max = 400, groups_max = 16, tag_bytes_max = 1024;
+constexpr std::size_t usual_reply_bytes = 400;
 
 enum accept_status : std::uint32_t {
   executed,
@@ -100,9 +101,9 @@ Error judge_position(const compound& c, const operation& what) {
 Error judge_reply_size(const compound& c) {
   if (!c.session) return OK;
   const auto& limits = c.session->record.channel();
-  if (c.out.bytes.size() > limits.reply_bytes()) return ERR_REP_TOO_BIG;
-  return c.wants_cached && c.out.bytes.size() > limits.cached_bytes() ? ERR_REP_TOO_BIG_TO_CACHE
-                                                                      : OK;
+  const auto bytes = c.out.bytes.size() + (c.tail ? c.tail->size() : 0);
+  if (bytes > limits.reply_bytes()) return ERR_REP_TOO_BIG;
+  return c.wants_cached && bytes > limits.cached_bytes() ? ERR_REP_TOO_BIG_TO_CACHE : OK;
 }
 
 /// Throws `unanswered` when the cluster has been silent for too long.
@@ -126,6 +127,8 @@ task<Error> run_patiently(compound& c, const operation& what) {
       if (unreadable == unreadable_attempts_max) co_return ERR_IO;
       if (c.node.now() > deadline) throw;
     }
+    // A cached map may have named pages that are gone.
+    if (c.session) c.session->informed_at = c.node.now();
     c.in = arguments;
     c.out.bytes.resize(written);
     auto pausing = c.node.sleep(pause);
@@ -140,10 +143,13 @@ task<Error> run_operation(compound& c) {
   const auto& what = operation_with(code);
   const auto start = c.out.u32(is_legal ? code : op::illegal).bytes.size();
   c.out.u32(OK);
+  if (code != op::sequence && code != op::putfh) c.summary.operations.append(" ").append(what.name);
   if (is_legal) outcome = judge_position(c, what);
   if (outcome == OK) outcome = co_await run_patiently(c, what);
   count(c.node, what, outcome);
   if (outcome == OK) co_return OK;
+  c.summary.status = outcome;
+  c.tail = nullptr;
   c.out.bytes.resize(start);
   c.out.u32(outcome).fixed(c.error_value);
   if (code == op::setattr) write_bitmap(c.out, {});
@@ -162,7 +168,7 @@ task<void> run_compound(compound& c) {
   c.out.set_u32(results - 4, c.position);
   if (!c.replay.empty())
     c.out.bytes.replace(start, std::string::npos, c.replay);
-  else if (c.session && c.out.bytes.size() <= c.session->record.channel().cached_bytes())
+  else if (c.session && !c.tail && c.out.bytes.size() <= c.session->record.channel().cached_bytes())
     c.node.sessions.keep_reply(c.session->slots[c.slot], c.sequence,
                                std::string_view(c.out.bytes).substr(start));
 }
@@ -191,6 +197,7 @@ bool answer_rpc_header(compound& c) {
   constexpr std::uint32_t reply = 1, accepted = 0, denied = 1;
   constexpr std::uint32_t rpc_mismatch = 0, auth_error = 1, bad_credential = 1;
   const auto xid = c.in.u32();
+  c.summary.xid = c.batching.request = c.batching.sent_by = xid;
   c.in.u32(0);
   const auto its_rpc = c.in.u32(), its_program = c.in.u32(), its_version = c.in.u32();
   const auto procedure = c.in.u32();
@@ -217,8 +224,10 @@ bool answer_rpc_header(compound& c) {
 
 }  // namespace
 
-task<std::string> serve(gateway& node, cluster_client& cluster, const rpc::call& request) {
+task<served> serve(gateway& node, cluster_client& cluster, const rpc::call& request) {
   compound c{node, cluster, request};
+  c.out.bytes.reserve(usual_reply_bytes);
+  ++node.open_requests;
   try {
     if (answer_rpc_header(c)) co_await run_compound(c);
   } catch (const rpc::bad_xdr&) {
@@ -229,8 +238,16 @@ task<std::string> serve(gateway& node, cluster_client& cluster, const rpc::call&
                   "NFS requests whose connection was closed because the cluster did not answer.")
         .add();
     c.out.bytes.clear();
+    c.summary.status.reset();
   }
-  co_return std::move(c.out.bytes);
+  --node.open_requests;
+  c.summary.sent_by = c.batching.sent_by;
+  if (c.current && c.current->in) {
+    c.summary.bucket = c.current->in->name;
+    c.summary.inode = c.current->number;
+  }
+  served done{{std::move(c.out.bytes), std::move(c.tail)}, std::move(c.summary)};
+  co_return done;
 }
 
 std::size_t bytes_to_read(std::string_view record) try {

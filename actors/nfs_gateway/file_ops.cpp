@@ -1,5 +1,6 @@
 // The operations on the attributes and bytes of one file.
 #include "actors/nfs_gateway/operations.hpp"
+#include "runtime/files/folding.hpp"
 #include "runtime/files/segments.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -9,6 +10,7 @@ namespace {
 
 /// Every write is stable before its reply, so no client ever has to write again.
 constexpr std::uint64_t write_verifier = 1;
+constexpr std::uint64_t shared_read_bytes_min = 64U << 10U;
 constexpr int folds_per_write_max = 64;
 
 task<void> write_current_attributes(compound& c, const bitmap& wanted, rpc::writer& out) {
@@ -137,11 +139,16 @@ task<void> ops::read(compound& c) {
   *query.mutable_state() = read_state(c);
   query.mutable_read()->set_offset(c.in.u64());
   query.mutable_read()->set_length(std::min(c.in.u32(), io_bytes_max));
-  const auto reply = co_await ask(c, c.file(), query);
-  const auto& map = reply.map();
-  const auto length = map.end() - map.begin();
-  c.out.flag(map.end() == reply.inode().size()).u32(length);
-  co_await read_mapped(c.cluster, map, map.begin(), length, c.out.bytes);
+  const auto reply = co_await map_for_reading(c, query);
+  const auto& map = reply->map();
+  const auto begin = std::min(query.read().offset(), map.end());
+  const auto length = std::min(query.read().length(), map.end() - begin);
+  c.out.flag(begin + length == reply->inode().size()).u32(length);
+  if (length >= shared_read_bytes_min && length % 4 == 0 && c.position + 1 == c.operations) {
+    c.tail = co_await read_shared(c.cluster, map, begin, length);
+    co_return;
+  }
+  co_await read_mapped(c.cluster, map, begin, length, c.out.bytes);
   c.out.bytes.append(-length & 3U, '\0');
 }
 
@@ -153,6 +160,8 @@ task<void> ops::write(compound& c) {
   const auto bytes = c.in.opaque().substr(0, io_bytes_max);
   require_writable(c.file());
   co_await store_bytes(c, command, bytes);
+  c.node.fragments.note_write(c.node.now(), c.file().in, c.file().number, command.write_at(),
+                              bytes.size());
   c.out.u32(bytes.size()).u32(file_sync).u64(write_verifier);
 }
 

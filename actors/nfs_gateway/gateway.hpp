@@ -2,9 +2,11 @@
 /// sockets nor CAF. All requests of one gateway must run on one thread at a time.
 #pragma once
 
+#include "actors/nfs_gateway/consolidator.hpp"
+#include "actors/nfs_gateway/reporter.hpp"
 #include "actors/nfs_gateway/session_table.hpp"
 #include "runtime/clock.hpp"
-#include "runtime/files/calls.hpp"
+#include "runtime/files/batcher.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/rpc/service.hpp"
 
@@ -24,14 +26,31 @@ struct gateway_options {
   std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<random_source> random;
   std::shared_ptr<metrics> counts;
+  std::shared_ptr<notices> board{};
+};
+
+struct recent_volume {
+  volume_ptr is;
+  milliseconds until{};
+  std::string admitted_peer;
 };
 
 struct gateway {
   gateway_options options;
   std::function<milliseconds()> now;
   std::function<coro::async<bool>(milliseconds)> sleep;
+  /// Lets the requests run that have arrived meanwhile. Without it nothing is batched.
+  std::function<coro::async<bool>()> yield{};
 
   session_table sessions{};
+  std::size_t open_requests = 0;
+  files::batcher<files::Command> commands{};
+  files::batcher<files::Query> queries{};
+  consolidator fragments{};
+  /// The near cache has vouched for these a moment ago. They are indexed by name.
+  std::map<std::string, recent_volume> volumes{};
+  /// Until then, the gateway assumes that the file cache is in validated mode.
+  milliseconds validates_until{};
   /// Bucket ids by the tag that stateids carry.
   std::map<std::string, std::string> buckets_by_tag{};
   /// The writers that wait for each running fold, by bucket, inode and cell.
@@ -41,11 +60,18 @@ struct gateway {
   std::map<std::pair<std::uint32_t, files::Error>, counter*> operation_counts{};
 };
 
-/// Returns the reply's record. An empty one means that the connection must be closed.
-task<std::string> serve(gateway& node, cluster_client& cluster, const rpc::call& request);
+struct served {
+  rpc::reply reply;  ///< an empty one means that the connection must be closed
+  request_summary summary;
+};
+
+task<served> serve(gateway& node, cluster_client& cluster, const rpc::call& request);
 
 /// Renews the leases of the sessions that were used since their last renewal, in batches.
 task<void> renew_leases(gateway& node, cluster_client& cluster);
+
+/// Rewrites a run from `gateway::fragments`, slowly.
+task<void> consolidate_run(gateway& node, cluster_client& cluster, consolidator::run run);
 
 /// Returns how many bytes the call wants to read, if it is a plain READ.
 std::size_t bytes_to_read(std::string_view record);

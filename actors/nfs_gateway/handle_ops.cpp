@@ -62,13 +62,13 @@ task<void> ops::restorefh(compound& c) {
 }
 
 task<void> ops::lookup(compound& c) {
-  Query query;
-  query.set_look_up(read_name(c));
+  const auto name = read_name(c);
   if (c.file().in) {
-    const auto reply = co_await ask(c, c.file(), query);
-    co_return enter(c, reply.inode());
+    auto finding = find_name(c, name);
+    const auto reply = co_await finding;
+    co_return enter(c, reply->inode());
   }
-  auto finding = find_volume(c, query.look_up(), "", ERR_NOENT);
+  auto finding = find_volume(c, name, "", ERR_NOENT);
   const auto in = co_await finding;
   c.current = file_ref{in};
 }

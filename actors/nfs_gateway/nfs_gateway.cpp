@@ -1,6 +1,7 @@
 #include "actors/nfs_gateway/nfs_gateway.hpp"
 
 #include "runtime/errands.hpp"
+#include "runtime/nfs/wire.hpp"
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::rpc::call)
 
@@ -11,6 +12,7 @@ namespace {
 using gateway_shell = caf::typed_actor<caf::reacts_to<rpc::call>, caf::reacts_to<errand_turn>>;
 
 constexpr int renewals_per_lease = 9;
+constexpr std::chrono::seconds chore_interval{2};
 
 class gateway_actor final : public gateway_shell::base {
 public:
@@ -19,7 +21,8 @@ public:
       : gateway_shell::base(config),
         cluster_(std::move(cluster)),
         node_{std::move(options), [this] { return work_->now(); },
-              [this](milliseconds span) { return work_->sleep(span); }} {}
+              [this](milliseconds span) { return work_->sleep(span); },
+              [this] { return after_waiting_mail(); }} {}
 
   const char* name() const override { return "nfs_gateway"; }
 
@@ -39,15 +42,50 @@ public:
   }
 
 private:
-  cluster_io::actor_client new_client() {
-    return {this, cluster_, "", [this] { work_->tidy(); }};
+  cluster_io::actor_client new_client(std::string trace_id = {}) {
+    return {this, cluster_, std::move(trace_id), [this] { work_->tidy(); }};
+  }
+
+  coro::async<bool> after_waiting_mail() {
+    return coro::async<bool>{
+        [this](auto done) { send(this, errand_turn{[done] { done(true); }}); }};
   }
 
   task<void> answer(rpc::call request) {
-    auto cluster = new_client();
-    auto reply = co_await serve(node_, cluster, request);
-    request.respond(std::move(reply));
+    const auto began = hop_time(this);
+    auto cluster =
+        new_client(request.record.size() < 4 ? "" : request_id(rpc::reader(request.record).u32()));
+    auto done = co_await serve(node_, cluster, request);
+    request.respond(std::move(done.reply));
+    reporter_.finished(done.summary, request.peer, began, hop_time(this));
     if (node_.sessions.size() > 0 && !std::exchange(is_renewing_, true)) work_->start(renew());
+    if (!node_.fragments.empty() && !std::exchange(is_consolidating_, true))
+      work_->start(consolidate());
+    if (reporter_.has_trouble() && !std::exchange(is_troubled_, true))
+      work_->start(outlast_trouble());
+  }
+
+  task<void> consolidate() {
+    while (!node_.fragments.empty()) {
+      if (auto run = node_.fragments.take(node_.now())) {
+        auto cluster = new_client();
+        auto rewriting = consolidate_run(node_, cluster, std::move(*run));
+        co_await rewriting;
+      } else {
+        auto pausing = work_->sleep(chore_interval);
+        co_await pausing;
+      }
+    }
+    is_consolidating_ = false;
+  }
+
+  task<void> outlast_trouble() {
+    while (reporter_.has_trouble()) {
+      auto pausing = work_->sleep(chore_interval);
+      co_await pausing;
+      reporter_.withdraw_old_trouble(hop_time(this));
+    }
+    is_troubled_ = false;
   }
 
   /// A node without sessions sets no timer.
@@ -63,8 +101,9 @@ private:
 
   std::shared_ptr<const cluster_io::setup> cluster_;
   gateway node_;
+  reporter reporter_{cluster_->hops, node_.options.board, node_.options.counts};
   std::optional<errands<gateway_shell>> work_{std::in_place, this};
-  bool is_renewing_ = false;
+  bool is_renewing_ = false, is_consolidating_ = false, is_troubled_ = false;
 };
 
 }  // namespace

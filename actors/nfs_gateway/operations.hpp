@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/nfs_gateway/attributes.hpp"
+#include "actors/nfs_gateway/cached_reads.hpp"
 
 namespace dunlin::nfs::ops {
 

@@ -204,6 +204,7 @@ task<void> ops::reclaim_complete(compound& c) {
   SessionCommand command;
   command.set_reclaim_complete(c.session->record.id().client());
   co_await change_sessions(c, command);
+  c.session->has_reclaimed = true;
 }
 
 task<void> ops::destroy_session(compound& c) {

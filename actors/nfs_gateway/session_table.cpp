@@ -26,6 +26,9 @@ session_table::entry session_table::put(const files::Session& record, millisecon
   session->slots.resize(record.channel().slots());
   session->renewed_at = std::max(session->renewed_at, renewed_at);
   session->connection = std::max(session->connection, connection);
+  // The client may have used another node.
+  session->informed_at = std::max(session->informed_at, renewed_at);
+  session->read_opens.clear();
   return session;
 }
 

@@ -25,9 +25,17 @@ struct served_session {
   files::Session record;
   std::vector<slot> slots;
   bool was_created_here = false;
+  bool has_reclaimed = false;    ///< false: the root partition knows
   std::uint64_t connection = 0;  ///< the newest one that has used it
   milliseconds renewed_at{};     ///< when the last confirmed renewal was sent
   milliseconds used_at{};
+
+  /// When the client may last have learned of a change. Cached metadata must be younger.
+  milliseconds informed_at{};
+  /// The highest change attribute that the cache has given to the client, by bucket id.
+  std::map<std::string, std::uint64_t> seen_changes;
+  /// Opens for reading that the partition need not check again, by bucket id and inode.
+  std::map<std::pair<std::string, std::uint64_t>, files::StateId> read_opens;
 };
 
 class session_table {

@@ -52,6 +52,16 @@ Range read_range(rpc::reader& in, std::uint32_t type) {
   return range;
 }
 
+/// A new client must send RECLAIM_COMPLETE before it opens a file (RFC 8881, 18.51.3).
+task<void> require_reclaimed(compound& c) {
+  if (c.session->has_reclaimed) co_return;
+  SessionQuery query;
+  query.set_find(c.session->record.id().client());
+  const auto found = co_await call(c.cluster, query);
+  require(!found.clients().empty() && found.clients(0).reclaimed(), ERR_GRACE);
+  c.session->has_reclaimed = true;
+}
+
 task<void> change_state(compound& c, Command& command) {
   const auto reply = co_await change(c, c.file(), command);
   write_state(c, reply.state());
@@ -113,8 +123,11 @@ task<void> ops::open(compound& c) {
   require(claim == claim_name || !wish.has_create(), ERR_INVAL);
   if (claim == claim_name) wish.set_name(read_name(c));
   if (wish.has_create() || (wish.access() & share_write) != 0) require_writable(c.file());
+  co_await require_reclaimed(c);
+  wish.set_checks_own(true);
   const auto reply = co_await change(c, c.file(), command);
   enter(c, reply.inode());
+  note_open(c, reply.state(), wish.access());
   write_state(c, reply.state());
   write_change(c, reply.directory());
   c.out.u32(posix_locks | preserves_unlinked);
@@ -127,6 +140,7 @@ task<void> ops::open_downgrade(compound& c) {
   Command command;
   *command.mutable_state() = read_state(c);
   read_shares(c.in, *command.mutable_downgrade());
+  forget_open(c);
   co_await change_state(c, command);
 }
 
@@ -135,6 +149,7 @@ task<void> ops::close(compound& c) {
   command.mutable_close();
   c.in.u32();
   *command.mutable_state() = read_state(c);
+  forget_open(c);
   co_await change(c, c.file(), command);
   c.file().state.reset();
   c.out.u32(UINT32_MAX).u32(0).u64(0);  // the stateid that is never valid

@@ -21,6 +21,8 @@ std::map<std::uint64_t, type_names> services_of(const topology::cluster& of,
   if (node.roles.contains(role::access)) {
     wanted[services::s3] = {cached::user, cached::bucket, cached::policy, cached::object,
                             cached::cluster_map};
+    if (std::ranges::any_of(of.nodes, [](const auto& one) { return one.nfs.has_value(); }))
+      wanted[services::s3].insert(cached::file);
     wanted[services::management] = {cached::user, cached::bucket, cached::policy};
   }
   // Balancers follow the settings that the map carries (B13).
@@ -42,7 +44,8 @@ std::map<std::uint64_t, type_names> services_of(const topology::cluster& of,
 /// Where nobody tells of changes each look is one at the leader; a user may be as old as the bound.
 topology::cache_settings settings_of(const topology::cluster& of, const std::string& type) {
   auto settings = of.options.caches.at(type);
-  if (of.nodes_with(role::queue).empty() && type != cached::user) settings.validated = true;
+  if (of.nodes_with(role::queue).empty() && type != cached::user && cached::is_announced(type))
+    settings.validated = true;
   return settings;
 }
 
@@ -98,6 +101,7 @@ cache_subscriber_shell start_subscriber(const node_context& of, const cache_part
   std::set<caf::actor_id> short_turns;
   for (const auto& [service, caches] : made.services)
     for (const auto& [type, cache] : caches) {
+      if (!cached::is_announced(type)) continue;
       options.caches.emplace(type, cache);
       short_turns.insert(cache.id());
     }
@@ -210,7 +214,7 @@ near_caches start_caches(const node_context& of, const partition_router_actor& r
     options.service = service;
     options.parameters = parameters_of(settings_of(of.cluster, type));
     options.router = router;
-    options.sampler = sampler;
+    if (cached::is_announced(type)) options.sampler = sampler;
     // So that one that is much asked does not take all of the node's samples.
     options.samples_a_second = (of.cluster.options.cache_samples_a_second + 3) / 4;
     // Those who measure want each change once.
@@ -251,7 +255,8 @@ announcing_options announcing_of(const node_context& of) {
       std::max(of.cluster.options.queue.window / 4, std::chrono::milliseconds(1));
   for (const auto& node : of.cluster.nodes)
     for (const auto& [service, types] : services_of(of.cluster, node))
-      options.types.insert(types.begin(), types.end());
+      std::ranges::copy_if(types, std::inserter(options.types, options.types.end()),
+                           cached::is_announced);
   for (const auto& type : options.types)
     if (of.cluster.options.caches.at(type).values) options.carried.insert(type);
   return options;

@@ -30,9 +30,10 @@ result<void> keep_file_manager(node_state& node) {
       [links = of.links, nodes = of.nodes] { return node_without_files(*links, *nodes); }};
   auto cluster = std::make_shared<cluster_io::setup>(*node.client_setup());
   cluster->hops = nullptr;
-  node.keep_and_offer("file manager",
-                      files::spawn_manager(of.system, {std::move(orders), set.nfs.lease, cluster,
-                                                       node.region.envoy, of.ports.counts}));
+  node.keep_and_offer(
+      "file manager",
+      files::spawn_manager(of.system, {std::move(orders), set.nfs.lease, cluster, node.region.envoy,
+                                       of.ports.counts, of.board}));
   return {};
 }
 
@@ -41,8 +42,8 @@ result<void> keep_nfs_gateway(node_state& node) {
   if (!node.has(topology::role::access) || (!of.ports.book && !of.ports.nfs)) return {};
   const auto& set = of.cluster.options;
   auto cluster = std::make_shared<cluster_io::setup>(*node.client_setup());
-  cluster->hops = nullptr;
-  cluster->caches.emplace(cached::bucket, node.caches.of(services::s3, cached::bucket));
+  for (const auto type : {cached::bucket, cached::file})
+    cluster->caches.emplace(type, node.caches.of(services::s3, type));
   if (node.storage.at_hand) cluster->at_hand = std::bind_front(range_at_hand, node.storage.at_hand);
   auto gateway = nfs::spawn_gateway(of.system,
                                     {.node = of.self.name,
@@ -52,12 +53,14 @@ result<void> keep_nfs_gateway(node_state& node) {
                                      .small_bytes = set.small_bytes,
                                      .clock = of.ports.clock,
                                      .random = of.ports.random,
-                                     .counts = of.ports.counts},
+                                     .counts = of.ports.counts,
+                                     .board = of.board},
                                     cluster);
   node.keep("nfs gateway", gateway.actor);
-  node.nfs = std::make_shared<rpc::server>(
-      rpc::server_options{set.nfs.connections_max, of.ports.counts, of.ports.book, of.ports.direct},
-      std::move(gateway.calls));
+  node.nfs =
+      std::make_shared<rpc::server>(rpc::server_options{set.nfs.connections_max, of.ports.counts,
+                                                        of.ports.book, of.ports.direct, of.board},
+                                    std::move(gateway.calls));
   return {};
 }
 

@@ -23,11 +23,28 @@ inline saved_amount amount_of(const v1::SavedVersion& saved) {
   return {1, file.size()};
 }
 
-/// Returns the setting that closes a file bucket during its restore, or opens it afterwards.
-inline v1::BucketSetting with_restoring(const v1::BucketRecord& bucket, bool is_restoring) {
+/// Returns the setting that closes a file bucket during its restore.
+inline v1::BucketSetting closed_for_restore(const v1::BucketRecord& bucket) {
   auto settings = files::settings_of(bucket);
-  settings.set_restoring(is_restoring);
+  settings.set_restoring(true);
   return files::as_setting(settings);
+}
+
+/// Returns the command that opens it afterwards. An incomplete tree is exported read-only.
+inline v1::Command opening_of(const v1::BucketRecord& bucket, bool is_damaged) {
+  auto settings = files::settings_of(bucket);
+  settings.clear_restoring();
+  settings.set_read_only(settings.read_only() || is_damaged);
+  v1::Command command;
+  command.mutable_change_bucket()->set_name(bucket.name());
+  command.mutable_change_bucket()->set_id(bucket.id());
+  *command.mutable_change_bucket()->add_set() = files::as_setting(settings);
+  return command;
+}
+
+/// Clients may have changed such a tree, so its saved rows would damage it.
+inline bool is_open_tree(const std::optional<v1::BucketRecord>& bucket) {
+  return bucket && files::is_file_bucket(*bucket) && !files::settings_of(*bucket).restoring();
 }
 
 inline void expect_objects(const v1::BucketRecord& bucket) {

@@ -125,9 +125,7 @@ public:
 
   void restore(const v1::SavedBucket& bucket, const std::string& as) {
     const auto there = bucket_now(in_, as);
-    // Once clients may have changed the tree, its old rows would damage it.
-    if (there && files::is_file_bucket(*there) && !files::settings_of(*there).restoring())
-      return in_.tell(as + " was restored before, and stays as it is");
+    if (is_open_tree(there)) return in_.tell(as + " was restored before, and stays as it is");
     const auto damaged_before = done_.damaged;
     const reviver by{in_, source_.from, bucket, there ? there->id() : make_bucket(bucket, as)};
     std::vector<v1::SavedVersion> of_key;
@@ -276,7 +274,7 @@ private:
     record.set_region(read_map(in_).region());
     drop_setting(record, v1::BucketSetting::LIFECYCLE);
     if (drop_setting(record, v1::BucketSetting::FILES))
-      *record.add_settings() = with_restoring(bucket.record(), true);
+      *record.add_settings() = closed_for_restore(bucket.record());
     *command.mutable_revival()->mutable_bucket() = record;
     revive_at_root(command, doing);
     return record.id();
@@ -307,14 +305,11 @@ private:
 
   void open_files(const std::string& name, bool is_damaged) {
     if (is_damaged)
-      in_.tell(name + " lacks some files or bytes: copy what can be read, and do not write to it");
+      in_.tell(name +
+               " lacks some files or bytes, so its export is read-only: copy what can be read");
     const auto bucket = bucket_now(in_, name);
     if (!bucket) throw std::runtime_error{name + " was deleted during its restore"};
-    v1::Command command;
-    command.mutable_change_bucket()->set_name(name);
-    command.mutable_change_bucket()->set_id(bucket->id());
-    *command.mutable_change_bucket()->add_set() = with_restoring(*bucket, false);
-    order(in_, routed(to_partition(0), command), "opening bucket " + name);
+    order(in_, routed(to_partition(0), opening_of(*bucket, is_damaged)), "opening bucket " + name);
   }
 
   /// The oldest first. After a damaged one the others follow: the newest matters most.
@@ -426,6 +421,10 @@ restored restore_bucket(surroundings& in, const restore_source& source, const st
                         const std::string& as) {
   restorer work{in, source};
   work.expect_room(saved_bucket(source, bucket), as);
+  if (is_open_tree(bucket_now(in, as)) && unfinished_restore(in, as).empty())
+    throw std::runtime_error{
+        as +
+        " was restored before, and may have changed since: restore under another name with --as"};
   note_restore(in, as, source.saved.taken_ms());
   work.restore(saved_bucket(source, bucket), as);
   note_restore(in, as, 0);

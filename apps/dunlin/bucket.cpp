@@ -125,9 +125,7 @@ void take_export_words(CLI::App& command, bucket_words& words) {
         command.add_flag("--read-only", words.read_only, "refuse changes through NFS"),
         command.add_flag("--no-root-squash", words.trust_root,
                          "let a client's root user act as root"),
-        command
-            .add_option("--stripes", words.stripes,
-                        "stripe sizes of S3 uploads in MiB, such as 1,4,16,64")
+        command.add_option("--stripes", words.stripes, "stripe sizes in MiB, such as 1,4,16,64")
             ->delimiter(',')
             ->allow_extra_args(false)})
     if (files) option->needs(files);

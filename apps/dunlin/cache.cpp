@@ -119,7 +119,7 @@ cache_words words_of(CLI::App& command, bool with_type) {
   words.file = file_argument(command);
   words.node = node_option(command);
   if (!with_type) return words;
-  command.add_option("TYPE", *words.type, "user, bucket, policy, object or cluster_map")
+  command.add_option("TYPE", *words.type, "user, bucket, policy, object, file or cluster_map")
       ->required();
   command.add_option("--service", *words.service,
                      "only this service: s3, management or background (default: all)");

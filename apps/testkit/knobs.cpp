@@ -434,6 +434,8 @@ knobs draw_knobs(std::uint64_t seed) {
   draw_disks(from, drawn);
   draw_upkeep(from, drawn);
   add_nfs(drawn.topology);
+  drawn.topology.insert(drawn.topology.find("[objects]"),
+                        draw_cache(from, "file", {"validated", "bounded"}, 250ms));
   drawn.told = std::move(from.told);
   return drawn;
 }

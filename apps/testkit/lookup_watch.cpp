@@ -66,7 +66,7 @@ void lookup_watch::learn(time now, const item& which, const knowledge& what) {
 void lookup_watch::judge(time now, const cache& where, const cache_served& what) {
   ++answers_;
   hits_ += what.answer.from_cache;
-  const auto said = of(what.answer.tick, what.answer.record != nullptr);
+  const auto said = of(what.answer.tick, what.answer.record || what.answer.reply);
   const auto tell = [&](const std::string& wrong) {
     mistakes_.push_back(fmt::format(
         "the {} cache of {} (service {}, life {}) said at {} ms {} tick {} of {}, asked {} ms "

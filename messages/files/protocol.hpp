@@ -22,6 +22,7 @@ inline constexpr std::uint64_t paged_bit = 1ULL << 63U;
 inline constexpr std::uint64_t root_inode = 1;
 
 inline constexpr std::uint64_t cell_bytes = 1U << 20U;
+inline constexpr std::uint64_t folded_cells_max = 64;
 inline constexpr std::uint64_t body_bytes_max = 32U << 10U;
 inline constexpr std::uint64_t file_bytes_max = 1ULL << 46U;
 inline constexpr std::uint64_t put_bytes_max = 5ULL << 30U;

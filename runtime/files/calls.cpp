@@ -4,6 +4,9 @@ namespace dunlin::files {
 
 namespace {
 
+/// The caller decides whether longer work goes on at once.
+constexpr int repeats_max = 512;
+
 template <class Inner, class Outer>
 task<Inner> unwrapped(cluster_io::answer<Outer> call) {
   const auto outer = co_await call;
@@ -17,18 +20,25 @@ task<Inner> unwrapped(cluster_io::answer<Outer> call) {
 }
 
 task<void> repeat_until_done(cluster_client& cluster, std::string bucket_id, Command command) {
-  for (auto more = true; more;) {
+  for (int sent = 0; sent < repeats_max; ++sent) {
     const auto reply = co_await call(cluster, bucket_id, command);
-    more = reply.more();
+    if (!reply.more()) co_return;
   }
+  throw unanswered{ec::overloaded};
 }
 
 }  // namespace
 
+std::size_t body_bytes_in(const Command& command) {
+  auto bytes = command.data().empty() ? 0 : command.data(0).body().bytes().size();
+  for (const auto& one : command.batch().all())
+    bytes += body_bytes_in(one);
+  return bytes;
+}
+
 task<Reply> call(cluster_client& cluster, const std::string& bucket_id, const Command& command) {
   auto outer = protocol.command(bucket_id, tree_key, command);
-  if (!command.data().empty())
-    outer.mutable_module()->set_body_bytes(command.data(0).body().bytes().size());
+  outer.mutable_module()->set_body_bytes(body_bytes_in(command));
   return unwrapped<Reply>(cluster.execute(cluster_io::to_bucket(bucket_id), std::move(outer)));
 }
 

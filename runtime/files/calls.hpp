@@ -21,6 +21,9 @@ task<T> answered(cluster_io::answer<T> call) {
   if constexpr (!std::is_void_v<T>) co_return std::move(*done);
 }
 
+/// Returns the size of the contents that the partition would have to store.
+std::size_t body_bytes_in(const Command& command);
+
 /// A refusal is returned in the reply. A deleted bucket gives ERR_NO_BUCKET.
 task<Reply> call(cluster_client& cluster, const std::string& bucket_id, const Command& command);
 task<Reply> call(cluster_client& cluster, const std::string& bucket_id, const Query& query);
@@ -30,7 +33,7 @@ task<SessionReply> call(cluster_client& cluster, const SessionQuery& query);
 /// Returns whether the client has expired, rebooted or unmounted. Its id then never returns.
 task<bool> is_gone(cluster_client& cluster, std::uint64_t client);
 
-/// These two send as many commands as the work takes.
+/// These two send several commands, and throw `unanswered` if work is left after many.
 task<void> evict_client(cluster_client& cluster, const std::string& bucket_id, std::uint64_t client,
                         bool with_slots);
 task<void> finish_chore(cluster_client& cluster, const std::string& bucket_id, std::uint64_t inode);

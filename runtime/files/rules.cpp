@@ -67,6 +67,16 @@ std::uint64_t stripe_bytes(const FileSettings& bucket, int index) {
   return cell_bytes * bucket.stripe_mib(std::min(index, bucket.stripe_mib_size() - 1));
 }
 
+std::uint64_t stripe_end(const FileSettings& bucket, std::uint64_t cell) {
+  std::uint64_t end = 0, cells = 1;
+  for (int index = 0; index < std::max(bucket.stripe_mib_size(), 4); ++index) {
+    cells = stripe_bytes(bucket, index) / cell_bytes;
+    end += cells;
+    if (cell < end) return end;
+  }
+  return cell + cells - (cell - end) % cells;
+}
+
 bool admits(const FileSettings& bucket, std::string_view peer) {
   auto address = peer.substr(0, peer.rfind(':'));
   if (address.starts_with('[')) address = address.substr(1, address.size() - 2);

@@ -29,6 +29,9 @@ std::vector<std::string> components_of(std::string_view key);
 /// Returns the size of the stripe with this index (F6).
 std::uint64_t stripe_bytes(const FileSettings& bucket, int index);
 
+/// Returns the first cell after the stripe that contains this cell.
+std::uint64_t stripe_end(const FileSettings& bucket, std::uint64_t cell);
+
 /// Returns whether a client at "address:port" may mount the bucket.
 bool admits(const FileSettings& bucket, std::string_view peer);
 

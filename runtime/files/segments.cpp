@@ -11,6 +11,13 @@ static void overwrite(std::string& all, std::size_t position, std::string_view b
   all.replace(position, bytes.size(), bytes);
 }
 
+static task<buffer> next_bytes_of(cluster_client& cluster, std::size_t bytes_max) {
+  auto reading = answered(cluster.next(bytes_max));
+  auto bytes = co_await reading;
+  if (!bytes || bytes->empty()) throw unanswered{ec::damaged};
+  co_return bytes;
+}
+
 static task<void> read_piece(cluster_client& cluster, const Map::Piece& piece, std::uint64_t offset,
                              std::uint64_t length, std::string& into, std::size_t position) {
   if (piece.has_body()) {
@@ -22,9 +29,7 @@ static task<void> read_piece(cluster_client& cluster, const Map::Piece& piece, s
   auto opening = answered(cluster.open_read(piece.pages(), offset, length));
   co_await opening;
   for (const auto end = position + length; position < end;) {
-    auto reading = answered(cluster.next(end - position));
-    const auto bytes = co_await reading;
-    if (!bytes || bytes->empty()) throw unanswered{ec::damaged};
+    const auto bytes = co_await next_bytes_of(cluster, end - position);
     overwrite(into, position, *bytes);
     position += bytes->size();
   }
@@ -76,29 +81,23 @@ task<void> read_mapped(cluster_client& cluster, const Map& map, std::uint64_t of
   into.resize(start + length);
 }
 
-task<Error> fold_cell(cluster_client& cluster, const std::string& bucket_id, std::uint64_t random,
-                      std::uint64_t inode, std::uint64_t cell) {
-  Query query;
-  query.set_inode(inode);
-  query.set_read_cell(cell);
-  const auto found = co_await call(cluster, bucket_id, query);
-  if (found.map().pieces_size() < 2) co_return found.error();
-  std::uint64_t begin = UINT64_MAX, end = 0;
-  for (const auto& piece : found.map().pieces()) {
-    begin = std::min(begin, piece.offset());
-    end = std::max(end, piece.offset() + piece.length());
+task<buffer> read_shared(cluster_client& cluster, const Map& map, std::uint64_t offset,
+                         std::uint64_t length) {
+  const auto& top = map.pieces().empty() ? Map::Piece::default_instance() : *map.pieces().rbegin();
+  const auto joined = std::make_shared<std::string>();
+  if (!top.has_body() && top.offset() <= offset && offset + length <= top.offset() + top.length()) {
+    auto opening = answered(
+        cluster.open_read(top.pages(), top.segment_offset() + offset - top.offset(), length));
+    co_await opening;
+    while (joined->size() < length) {
+      auto bytes = co_await next_bytes_of(cluster, length - joined->size());
+      if (bytes->size() == length) co_return bytes;
+      *joined += *bytes;
+    }
+  } else {
+    co_await read_mapped(cluster, map, offset, length, *joined);
   }
-  const auto bytes = std::make_shared<std::string>();
-  co_await read_mapped(cluster, found.map(), begin, end - begin, *bytes);
-  auto writing = paged_segment(cluster, bucket_id, random, bytes);
-  auto segment = co_await writing;
-  Command command;
-  command.set_inode(inode);
-  command.mutable_fold()->set_offset(begin);
-  command.mutable_fold()->set_read_tick(found.map().tick());
-  *command.add_data() = std::move(segment);
-  const auto reply = co_await call(cluster, bucket_id, command);
-  co_return reply.error();
+  co_return joined;
 }
 
 }  // namespace dunlin::files

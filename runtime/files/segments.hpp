@@ -20,8 +20,8 @@ task<NewSegment> paged_segment(cluster_client& cluster, const std::string& bucke
 task<void> read_mapped(cluster_client& cluster, const Map& map, std::uint64_t offset,
                        std::uint64_t length, std::string& into);
 
-/// Rewrites a cell's slices as one, unless a truncation, a run or another fold comes first (F7).
-task<Error> fold_cell(cluster_client& cluster, const std::string& bucket_id, std::uint64_t random,
-                      std::uint64_t inode, std::uint64_t cell);
+/// Returns a range that is not empty. It is not copied if it lies within one page.
+task<buffer> read_shared(cluster_client& cluster, const Map& map, std::uint64_t offset,
+                         std::uint64_t length);
 
 }  // namespace dunlin::files

@@ -1,5 +1,7 @@
 #include "runtime/nfs/client.hpp"
 
+#include "runtime/disk/crc32c.hpp"
+
 #include <algorithm>
 
 namespace dunlin::nfs {
@@ -55,6 +57,13 @@ request on(const remote_file& file) {
   return made;
 }
 
+// Clients begin at different transaction ids, because `explain` finds calls by them.
+client::client(transport send, std::string name, std::uint64_t boot)
+    : send_(std::move(send)),
+      name_(std::move(name)),
+      boot_(boot),
+      xid_(crc32c(name_ + std::to_string(boot))) {}
+
 coro::async<std::string> client::exchange(const request& first, const request& rest) {
   rpc::writer out;
   out.u32(++xid_).u32(0).u32(rpc_version).u32(program).u32(version).u32(compound_procedure);
@@ -75,6 +84,7 @@ task<response> client::call_without_session(request what) {
 
 task<response> client::call(request what) {
   const auto number = std::ranges::find(slots_, false, &slot::is_busy) - slots_.begin();
+  files::require(number < files::slots_max, files::ERR_BADSLOT);
   auto& used = slots_.at(number);
   used.is_busy = true;
   request first;

@@ -56,8 +56,7 @@ public:
   using transport = std::function<void(std::string record, std::function<void(std::string)> done)>;
 
   /// A client with a known name and another `boot` is that client after a reboot.
-  client(transport send, std::string name, std::uint64_t boot = 1)
-      : send_(std::move(send)), name_(std::move(name)), boot_(boot) {}
+  client(transport send, std::string name, std::uint64_t boot = 1);
 
   /// Creates a session, and returns the bucket's root directory.
   task<remote_file> mount(std::string bucket);
@@ -92,6 +91,8 @@ public:
   task<response> call(request what);
   task<response> call_without_session(request what);
 
+  std::uint32_t last_xid() const { return xid_; }
+
   std::uint32_t uid = 1000, gid = 1000;
 
 private:
@@ -106,7 +107,7 @@ private:
   transport send_;
   std::string name_, session_;
   std::uint64_t boot_, id_ = 0;
-  std::uint32_t xid_ = 0;
+  std::uint32_t xid_;
   std::array<slot, files::slots_max> slots_{};
 };
 

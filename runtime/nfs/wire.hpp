@@ -3,6 +3,8 @@
 
 #include "runtime/rpc/xdr.hpp"
 
+#include <fmt/format.h>
+
 #include <bitset>
 
 namespace dunlin::nfs {
@@ -70,5 +72,8 @@ inline void write_bitmap(rpc::writer& out, bitmap all) {
   for (; all.any(); all >>= 32)
     out.u32((all & bitmap(UINT32_MAX)).to_ulong());
 }
+
+/// Returns the name under which `dunlin explain` knows the call with this transaction id.
+inline std::string request_id(std::uint32_t xid) { return fmt::format("{:016X}", xid); }
 
 }  // namespace dunlin::nfs

@@ -39,6 +39,11 @@ void channel::disconnect() {
   });
 }
 
+void channel::abandon() {
+  asio::post(executor_, [self = shared_from_this()] { self->open_.clear(); });
+  disconnect();
+}
+
 void channel::spawn(task (channel::*work)(), bool& is_running) {
   if (std::exchange(is_running, true)) return;
   asio::co_spawn(
@@ -54,7 +59,9 @@ channel::task channel::run() {
   while (!open_.empty()) {
     const auto& address = addresses_[connects_++ % addresses_.size()];
     const auto dialled = co_await port_->dial(executor_, address, dial_timeout);
-    if (dialled) {
+    if (dialled && open_.empty()) {
+      (*dialled)->close();
+    } else if (dialled) {
       stream_ = *dialled;
       for (const auto& [xid, one] : open_)
         unsent_.push_back(one.record);
@@ -86,7 +93,7 @@ channel::task channel::write() {
   while (!unsent_.empty()) {
     const auto stream = stream_;
     const auto record = unsent_.front();
-    const auto mark = mark_of(*record);
+    const auto mark = mark_of(record->size());
     unsent_.pop_front();
     const auto written = co_await stream->write(asio::buffer(mark), asio::buffer(*record));
     if (!written) stream->close();

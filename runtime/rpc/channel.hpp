@@ -23,6 +23,8 @@ public:
   void send(std::string record, on_reply done);
   /// The channel connects again if calls are open, or when the next one comes.
   void disconnect();
+  /// Disconnects, and never answers the open calls.
+  void abandon();
 
   std::uint64_t connects() const { return connects_; }
 

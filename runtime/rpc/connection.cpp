@@ -13,7 +13,7 @@ namespace asio = boost::asio;
 namespace {
 
 constexpr std::size_t open_calls_max = 64;
-constexpr std::size_t connection_bytes_max = 8U << 20U, node_bytes_max = 32U << 20U;
+constexpr std::size_t connection_bytes_max = 8U << 20U, node_bytes_max = 24U << 20U;
 constexpr std::size_t small_bytes = 64U << 10U;
 constexpr std::size_t reads_per_turn = 16;
 constexpr auto first_call_timeout = 10s;
@@ -102,35 +102,39 @@ void connection::begin_call() {
   account_.be_busy(true);
   account_.count_request();
   if (scanner_.records() == 1 && !handed_over_) watch_silence();
-  among_->accept({std::exchange(record_, {}), peer_, number_,
-                  [weak = weak_from_this(), reserved](std::string reply) {
-                    if (const auto alive = weak.lock())
-                      alive->post([reserved, reply = std::move(reply)](connection& self) mutable {
-                        self.end_call(reserved, std::move(reply));
-                      });
-                  }});
+  among_->accept(
+      {std::exchange(record_, {}), peer_, number_, [weak = weak_from_this(), reserved](reply said) {
+         if (const auto alive = weak.lock())
+           alive->post([reserved, said = std::move(said)](connection& self) mutable {
+             self.end_call(reserved, std::move(said));
+           });
+       }});
 }
 
-void connection::end_call(std::size_t reserved, std::string reply) {
-  if (reply.empty()) close();
+void connection::end_call(std::size_t reserved, reply said) {
+  if (said.head.empty()) close();
   if (is_closed_) {
     hold(0, reserved);
     return finish_calls(1);
   }
-  hold(reply.size(), reserved);
-  replies_.push_back(std::move(reply));
+  hold(said.size(), reserved);
+  replies_.push_back(std::move(said));
   spawn(&connection::write, is_writing_);
 }
 
 connection::task connection::write() {
   while (!replies_.empty()) {
     // Small replies leave together, and a large one is not copied.
-    std::string joined, last;
+    std::string joined;
+    reply kept;
+    std::string_view last;
     std::size_t count = 0;
     for (; !replies_.empty() && joined.size() + last.size() < small_bytes; ++count) {
-      joined.append(last).append(mark_of(replies_.front()));
-      last = std::move(replies_.front());
+      joined.append(last).append(mark_of(replies_.front().size()));
+      kept = std::move(replies_.front());
       replies_.pop_front();
+      if (kept.tail) joined += kept.head;
+      last = kept.tail ? *kept.tail : kept.head;
     }
     const auto written = co_await stream_->write(asio::buffer(joined), asio::buffer(last));
     if (!written) close();

@@ -59,7 +59,7 @@ private:
   task read();
   void take(std::string_view bytes);
   void begin_call();
-  void end_call(std::size_t reserved, std::string reply);
+  void end_call(std::size_t reserved, reply said);
   task write();
   void finish_calls(std::size_t count);
   void watch_silence();
@@ -74,7 +74,7 @@ private:
   http::connection_account account_;
   record_scanner scanner_;
   std::string unscanned_, record_;
-  std::deque<std::string> replies_;
+  std::deque<reply> replies_;
   std::size_t open_calls_ = 0, held_bytes_ = 0;  // until the replies are written
   std::uint64_t forwarded_ = 0;
   std::function<void(result<std::string>)> handed_over_;

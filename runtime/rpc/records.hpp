@@ -11,8 +11,8 @@ inline constexpr std::size_t record_bytes_max = (1U << 20U) + (16U << 10U);
 inline constexpr std::uint32_t last_fragment = 1U << 31U;
 
 /// Returns the four bytes that precede a record of one fragment.
-inline std::string mark_of(std::string_view record) {
-  return writer().u32(last_fragment | record.size()).bytes;
+inline std::string mark_of(std::size_t record_bytes) {
+  return writer().u32(last_fragment | record_bytes).bytes;
 }
 
 class record_scanner {

@@ -4,6 +4,8 @@
 
 namespace dunlin::rpc {
 
+static constexpr auto limit_notice = "nfs connections";
+
 connection_set::connection_set(server_options given, service calls)
     : options(std::move(given)),
       reply_bytes(calls.reply_bytes),
@@ -18,6 +20,10 @@ void connection_set::add(http::rpc_stream from) {
   const auto fits = accept_ && all_.size() < options.connections_max;
   if (fits) all_.emplace(last_, made);
   open_.set(static_cast<double>(all_.size()));
+  if (accept_ && !fits && options.board)
+    options.board->post(
+        limit_notice, notices::weight::trouble,
+        "the node refuses NFS connections: raise nfs.connections_max, or add an access node");
   lock.unlock();
   if (fits) return made->start();
   refused_.add();
@@ -26,7 +32,9 @@ void connection_set::add(http::rpc_stream from) {
 
 void connection_set::remove(std::uint64_t number) {
   const auto lock = std::scoped_lock{guard_};
-  if (all_.erase(number) > 0) open_.set(static_cast<double>(all_.size()));
+  if (all_.erase(number) == 0) return;
+  open_.set(static_cast<double>(all_.size()));
+  if (options.board) options.board->withdraw(limit_notice);
 }
 
 void connection_set::accept(call request) {

@@ -3,6 +3,7 @@
 
 #include "runtime/http/client_traffic.hpp"
 #include "runtime/observe/metrics.hpp"
+#include "runtime/observe/notices.hpp"
 #include "runtime/rpc/service.hpp"
 #include "runtime/sockets/stream_port.hpp"
 
@@ -13,6 +14,7 @@ struct server_options {
   std::shared_ptr<metrics> counts;
   std::shared_ptr<http::leg_book> legs{};           ///< null: no balancer sends connections
   std::shared_ptr<http::client_traffic> traffic{};  ///< counts the direct connections
+  std::shared_ptr<notices> board{};
 };
 
 class connection_set;

@@ -3,10 +3,19 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 
 namespace dunlin::rpc {
+
+/// The record of a reply. The contents of a file can follow its head without being copied.
+struct reply {
+  std::string head;
+  std::shared_ptr<const std::string> tail{};
+
+  std::size_t size() const { return head.size() + (tail ? tail->size() : 0); }
+};
 
 struct call {
   std::string record;
@@ -14,7 +23,7 @@ struct call {
   std::uint64_t connection = 0;  ///< a later connection has a greater number
   /// Must be called once, on any thread. An empty reply closes the connection, which is the only
   /// way to make an NFSv4 client repeat a call.
-  std::function<void(std::string reply)> respond{};
+  std::function<void(reply)> respond{};
 };
 
 /// Both functions are called on the threads of connections.

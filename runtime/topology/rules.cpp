@@ -281,10 +281,10 @@ void proofs(const draft& file, report& mistakes) {
 /// All objects are more than any node holds.
 void mirrors(const draft& file, report& mistakes) {
   const auto& caches = file.value.options.caches;
-  const auto object = caches.find(cached::object);
-  if (object == caches.end() || !object->second.mirror) return;
-  mistakes.add(of(file, "cache.object.mirror"), "objects are too many to be mirrored",
-               "leave mirror out of [cache.object], and set items_max and bytes_max");
+  for (const auto& [type, cache] : caches)
+    if (cache.mirror && (type == cached::object || type == cached::file))
+      mistakes.add(of(file, "cache." + type + ".mirror"), type + "s are too many to be mirrored",
+                   "leave mirror out of [cache." + type + "], and set items_max and bytes_max");
 }
 
 }  // namespace

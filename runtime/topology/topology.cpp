@@ -22,12 +22,13 @@ std::string_view to_string(role which) {
 
 cache_table default_caches() {
   cache_table all;
-  for (const auto type :
-       {cached::user, cached::bucket, cached::policy, cached::object, cached::cluster_map})
+  for (const auto type : {cached::user, cached::bucket, cached::policy, cached::object,
+                          cached::file, cached::cluster_map})
     all[std::string(type)];
   // No secrets on the disks of queues.
   all.find(cached::user)->second.values = false;
   all.find(cached::object)->second.validated = true;  // decision 16
+  all.find(cached::file)->second.validated = true;
   auto& map = all.find(cached::cluster_map)->second;
   map.mirror = true;
   map.staleness_max = std::chrono::seconds(60);  // an old map does no harm, none would

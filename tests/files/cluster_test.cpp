@@ -1,5 +1,6 @@
 // NFS clients while nodes die, connections move, and buckets are split, saved and restored.
 #include "actors/partition/files/rows.hpp"
+#include "apps/backup/moment.hpp"
 #include "apps/backup/restoring.hpp"
 #include "tests/cluster/world_fixture.hpp"
 #include "tests/files/cluster_fixture.hpp"
@@ -164,16 +165,39 @@ TEST_F(Files, ARestoreOpensTheTreeOnlyWhenItIsWholeAndNeverRunsTwice) {
   EXPECT_EQ(cluster.call("a1", "GET", "/copy/a/large").status, 503);
   virtual_mount other(cluster, "other");
   EXPECT_EQ(run(status_of(other.client.mount("copy"))), files::ERR_ACCESS);
+  cluster.time().run_for(16s);
+  EXPECT_THAT(cluster.status(cluster.leader_of(0)).troubles(),
+              testing::Contains(testing::HasSubstr("copy is closed")));
   restore();
   EXPECT_TRUE(cluster.call("a1", "GET", "/copy/a/large").body == bytes);
 
   const auto copy = run(other.client.mount("copy"));
   run(other.client.rename(copy, "a", copy, "c"));
-  restore();
+  EXPECT_THROW(restore(), std::runtime_error);
   EXPECT_THAT(run(other.client.list(copy)).names, testing::UnorderedElementsAre("b", "c"));
   cluster.time().run_for(20s);
   EXPECT_EQ(rows().of(files::tables::inodes).size(), 25u + 24u)
       << "the copy keeps an unlinked file";
+  EXPECT_THAT(cluster.status(cluster.leader_of(0)).troubles(), testing::IsEmpty());
+}
+
+TEST_F(Files, HistoryBringsBackTheTreeOfAPastTime) {
+  virtual_surroundings porters(cluster);
+  backup::moment(porters).keep_history(1h);
+  const auto bytes = crypto::seeded_random(1).bytes(50'000);
+  const auto file = run(client.open(run(client.mkdir(root, "old")), "file"));
+  run(client.write(file, 0, bytes));
+  cluster.time().run_for(10s);
+  const auto then_ms = cluster.wall_ms();
+  cluster.time().run_for(10s);
+  run(client.truncate(file, 0));
+  run(client.rename(root, "old", root, "new"));
+  const auto shelf = backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(1), "archive");
+  const auto archive = backup::archive::open_or_make(*shelf, {}, porters);
+  const auto saved = backup::take_backup(porters, archive, {"home"}, then_ms).saved;
+  backup::restore_bucket(porters, {archive, saved, {}}, "home", "past");
+  EXPECT_TRUE(cluster.call("a1", "GET", "/past/old/file").body == bytes);
+  EXPECT_EQ(cluster.call("a1", "GET", "/past/new/file").status, 404);
 }
 
 TEST_F(Files, AFileBucketWaitsForTheUpgradeOfEveryAccessNode) {

@@ -1,6 +1,8 @@
 // Names, bytes, permissions and locks, as an NFS client sees them.
+#include "actors/collector/collector_plan.hpp"
 #include "actors/file_manager/janitor.hpp"
 #include "actors/partition/files/rows.hpp"
+#include "messages/page_id.hpp"
 #include "tests/cluster/topologies.hpp"
 #include "tests/files/local_fixture.hpp"
 #include "tests/trials/files/file_races.hpp"
@@ -34,6 +36,57 @@ TEST_F(Nfs, F7_PatchesAreFoldedAndReplacedPagesBecomeGarbage) {
   EXPECT_EQ(at_once(one.read(file, 0, 4096)), expected);
   EXPECT_LE(rows_in(tables::segments), 33u);
   EXPECT_EQ(rows_in(table::garbage), 5u);
+}
+
+TEST_F(Nfs, TheSweeperIsToldOfPagesThatWaitForTheCollector) {
+  at_once(one.write(file, 0, std::string(5000, 'x')));
+  at_once(one.truncate(file, 0));
+  const auto garbage = machine::context::parse<v1::GarbageRecord>(
+      rows_of(store.bucket_rows).of(table::garbage).begin()->second);
+  const auto& run = garbage.layout().runs(0);
+  const auto orphan = page_at(run.first_page(), 1);
+  collector::held_item held{garbage.item(), run.replica_set(), {run.first_page(), orphan}};
+  const auto question = collector::ask_about(held, 0);
+  collector::keep_named(
+      held, at_once(answered(store.ask(question.route(), question.query()))).noncurrent_pages());
+  EXPECT_THAT(held.pages, testing::ElementsAre(orphan));
+}
+
+TEST_F(Nfs, F6_IdleFilesAreConsolidatedIntoStripesAndKeepTheirHoles) {
+  const auto stripes_after = [&](std::chrono::seconds idle) {
+    store.now += idle;
+    while (const auto run = store.gateway().fragments.take(store.now))
+      at_once(nfs::consolidate_run(store.gateway(), store, *run));
+    std::multiset<std::uint64_t> mib;
+    const auto stored = rows_of(store.bucket_rows);
+    for (const auto& [key, value] : stored.of(tables::segments))
+      mib.insert(machine::pages_in_quota(value).bytes / cell_bytes);
+    return mib;
+  };
+  const auto bytes = crypto::seeded_random(1).bytes(7 * cell_bytes);
+  const auto write_in_steps = [&](std::size_t step) {
+    for (std::size_t at = 0; at < bytes.size(); at += step)
+      at_once(one.write(file, at, bytes.substr(at, step)));
+  };
+  write_in_steps(cell_bytes / 16);
+  const auto before = at_once(one.stat(file)).SerializeAsString();
+  EXPECT_EQ(stripes_after(29s).size(), 7u * 16);
+  EXPECT_THAT(stripes_after(1s), testing::ElementsAre(1, 2, 4));
+  EXPECT_EQ(at_once(one.stat(file)).SerializeAsString(), before);
+  for (std::size_t at = 1; at < bytes.size(); at += cell_bytes)
+    EXPECT_TRUE(at_once(one.read(file, at, cell_bytes)) == bytes.substr(at, cell_bytes));
+
+  write_in_steps(cell_bytes);
+  EXPECT_EQ(stripes_after(30s).size(), 7u);
+  FileSettings settings;
+  settings.add_clients("127.0.0.1");
+  settings.add_stripe_mib(3);
+  store.set_export(settings);
+  write_in_steps(cell_bytes);
+  for (const auto gap : {0, 9})
+    at_once(one.write(file, bytes.size() + gap, "x"));
+  EXPECT_THAT(stripes_after(30s), testing::ElementsAre(0, 0, 1, 3, 3));
+  EXPECT_EQ(stripe_end(settings, 100), 102u);
 }
 
 // nfs-ganesha #589
@@ -166,6 +219,8 @@ TEST_F(Nfs, F12_AnExpiredClientLeavesNoRows) {
 TEST_F(Nfs, AnOpenMayDenyOthers) {
   auto other = mounted("other");
   EXPECT_EQ(outcome(other.open(root, "file", {.deny = share_write})), ERR_SHARE_DENIED);
+  EXPECT_EQ(outcome(one.open(root, "file", {.deny = share_write})), ERR_SHARE_DENIED);
+  at_once(one.close(file));
   at_once(one.open(root, "file", {.deny = share_write}));
   EXPECT_EQ(outcome(other.open(root, "file")), ERR_SHARE_DENIED);
   EXPECT_EQ(outcome(other.write({file.handle}, 0, "x")), ERR_LOCKED);

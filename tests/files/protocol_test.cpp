@@ -58,6 +58,19 @@ TEST_F(Nfs, F12_RenewalsShareOneCommand) {
   EXPECT_EQ(store.commands, before + 10);
 }
 
+TEST_F(Nfs, AnOpenNeedsReclaimCompleteThroughAnyNode) {
+  // This client's RECLAIM_COMPLETE turns into a bare SEQUENCE.
+  nfs::client hasty(
+      [&](const std::string& call, const auto& done) {
+        const auto reclaims = call.ends_with(rpc::writer().u32(op::reclaim_complete).u32(0).bytes);
+        done(store.serve(reclaims ? with_word(call, 12, 1) : call));
+      },
+      "hasty");
+  EXPECT_EQ(outcome(hasty.open(at_once(hasty.mount("home")), "file")), ERR_GRACE);
+  store.node = "a2";
+  EXPECT_EQ(outcome(one.open(root, "file")), OK);
+}
+
 TEST_F(Nfs, AClientHasAtMostSixteenSessions) {
   for (int i = 1; i < 16; ++i)
     mounted("one");
@@ -154,7 +167,7 @@ TEST_F(Nfs, TheServerKnowsTheSizeOfAReadBeforeItRuns) {
 }
 
 TEST(RpcRecords, FragmentsAreJoinedAndBounded) {
-  const auto stream = rpc::writer().opaque("abcd").opaque("").bytes + rpc::mark_of("ef") + "ef";
+  const auto stream = rpc::writer().opaque("abcd").opaque("").bytes + rpc::mark_of(2) + "ef";
   rpc::record_scanner scanner;
   std::string record;
   for (std::size_t i = 0; i < stream.size(); ++i) {

@@ -52,11 +52,13 @@ def rate(port: int, *load: object) -> float:
 
 
 def rates(seconds: int) -> list[dict]:
-    """A client does not know the leader, so Dunlin's rate is the mean of its three nodes."""
+    """A client does not know the leader, so Dunlin's rate is the mean of its three nodes. The two servers take turns."""
     figures = []
-    with dunlin(), ganesha():
+    with ganesha():
         for load, size, in_flight, target in LOADS:
-            peer, *ours = (rate(port, load, size, in_flight, seconds) for port in (GANESHA_PORT, *PORTS))
+            with dunlin():  # a new cluster has no files of earlier loads to consolidate
+                turns = [rate(port, load, size, in_flight, seconds) for node in PORTS for port in (GANESHA_PORT, node)]
+            peer, ours = statistics.mean(turns[::2]), turns[1::2]
             ratio = statistics.mean(ours) / peer
             name = load + (f" {size >> 10} KiB" if size > 1 else "")
             figures.append(figure(f"{name}, {in_flight} in flight, over Ganesha", ratio, "x", f">={target}", ratio >= target,

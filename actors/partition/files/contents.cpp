@@ -25,9 +25,11 @@ std::uint64_t length_of(const NewSegment& data) {
 }
 
 std::uint64_t covered_bytes(const Cell& cell) {
-  std::multimap<std::uint32_t, std::uint32_t> spans;
+  std::vector<std::pair<std::uint32_t, std::uint32_t>> spans;
+  spans.reserve(cell.slices_size());
   for (const auto& one : cell.slices())
-    spans.emplace(one.offset(), end_of(one));
+    spans.emplace_back(one.offset(), end_of(one));
+  std::ranges::sort(spans);
   std::uint32_t sum = 0, reached = 0;
   for (const auto& [begin, end] : spans) {
     if (end > reached) sum += end - std::max(begin, reached);
@@ -120,18 +122,31 @@ void log_write(transaction& tx, const Inode& file, std::uint64_t first, std::uin
   tx.put(rows::write_log / file.number(), log);
 }
 
+bool has_write_since(const WriteLog& log, std::uint64_t tick, std::uint64_t first,
+                     std::uint64_t last) {
+  return std::ranges::any_of(log.writes(), [&](const WriteLog::Write& one) {
+    return one.tick() > tick && one.first_cell() <= last && first <= one.last_cell();
+  });
+}
+
 /// A log that was too short to tell grows.
-bool has_only_patches_since(transaction& tx, const Inode& file, std::uint64_t index,
-                            std::uint64_t tick) {
+bool has_only_patches_since(transaction& tx, const Inode& file, std::uint64_t tick,
+                            std::uint64_t first, std::uint64_t last) {
   auto log = tx.get(rows::write_log / file.number()).value_or(WriteLog());
   if (log.floor() > tick && !planted(bug::write_log_floor_ignored)) {
     log.set_doublings(std::min(log.doublings() + 1, log_doublings_max));
     tx.put(rows::write_log / file.number(), log);
     return false;
   }
-  return std::ranges::none_of(log.writes(), [&](const WriteLog::Write& one) {
-    return one.tick() > tick && one.first_cell() <= index && index <= one.last_cell();
-  });
+  return !has_write_since(log, tick, first, last);
+}
+
+/// Makes the slice cover one cell's part of a segment that spans these bytes of the file.
+void place_slice(slice& one, std::uint64_t index, std::uint64_t offset, std::uint64_t end) {
+  const auto begin = std::max(offset, index * cell_bytes);
+  one.set_offset(static_cast<std::uint32_t>(begin % cell_bytes));
+  one.set_length(static_cast<std::uint32_t>(std::min(end, (index + 1) * cell_bytes) - begin));
+  one.set_segment_offset(begin - offset);
 }
 
 void set_size(transaction& tx, Inode& file, std::uint64_t size) {
@@ -175,10 +190,7 @@ void write_segment(transaction& tx, Inode& file, std::uint64_t offset, const New
   added.set_segment(add_segment(tx, data, last - first + 1));
   added.set_tick(file.content_tick());
   for (auto index = first; index <= last; ++index) {
-    const auto begin = std::max(offset, index * cell_bytes);
-    added.set_offset(static_cast<std::uint32_t>(begin % cell_bytes));
-    added.set_length(static_cast<std::uint32_t>(std::min(end, (index + 1) * cell_bytes) - begin));
-    added.set_segment_offset(begin - offset);
+    place_slice(added, index, offset, end);
     cell_editor edit(tx, file, index);
     edit.drop_if([&](const slice& one) {
       return added.offset() <= one.offset() && end_of(one) <= end_of(added);
@@ -191,23 +203,33 @@ void write_segment(transaction& tx, Inode& file, std::uint64_t offset, const New
 }
 
 Error fold(transaction& tx, Inode& file, const Command::Fold& wish, const NewSegment& data) {
-  const auto index = wish.offset() / cell_bytes, within = wish.offset() % cell_bytes;
-  require(length_of(data) > 0 && length_of(data) <= cell_bytes - within, ERR_INVAL);
-  if (!has_only_patches_since(tx, file, index, wish.read_tick())) return ERR_PRECONDITION;
-  cell_editor edit(tx, file, index);
-  edit.drop_if([&](const slice& one) {
-    return one.tick() <= wish.read_tick() || planted(bug::fold_drops_later_patches);
-  });
-  auto& all = *edit.cell.mutable_slices();
-  auto& base = *all.Add();
-  base.set_offset(static_cast<std::uint32_t>(within));
-  base.set_length(static_cast<std::uint32_t>(length_of(data)));
-  base.set_segment(add_segment(tx, data, 1));
+  const auto end = wish.offset() + length_of(data);
+  const auto first = wish.offset() / cell_bytes, last = (end - 1) / cell_bytes;
+  require(end > wish.offset() && last - first < folded_cells_max, ERR_INVAL);
+  if (!has_only_patches_since(tx, file, wish.read_tick(), first, last)) return ERR_PRECONDITION;
+  slice base;
+  base.set_segment(add_segment(tx, data, last - first + 1));
   base.set_tick(wish.read_tick());
-  std::rotate(all.begin(), all.end() - 1, all.end());
-  edit.store();
-  log_write(tx, file, index, index);
+  for (auto index = first; index <= last; ++index) {
+    place_slice(base, index, wish.offset(), end);
+    cell_editor edit(tx, file, index);
+    edit.drop_if([&](const slice& one) {
+      return one.tick() <= wish.read_tick() || planted(bug::fold_drops_later_patches);
+    });
+    auto& all = *edit.cell.mutable_slices();
+    *all.Add() = base;
+    std::rotate(all.begin(), all.end() - 1, all.end());
+    edit.store();
+  }
+  log_write(tx, file, first, last);
   return OK;
+}
+
+bool is_unchanged(const view& in, const Inode& file, std::uint64_t cell, std::uint64_t since) {
+  if (since == 0 || file.change() > since) return false;
+  // A fold replaces segments without changing the file.
+  const auto log = in.get(rows::write_log / file.number()).value_or(WriteLog());
+  return log.floor() <= since && !has_write_since(log, since, cell, cell);
 }
 
 void resize(transaction& tx, Inode& file, std::uint64_t size) {

@@ -12,9 +12,13 @@ struct crowded_cell {
 
 void write_segment(transaction& tx, Inode& file, std::uint64_t offset, const NewSegment& data);
 
-/// Replaces the slices that a cell had at the read tick by one. Returns ERR_PRECONDITION
-/// unless the write log shows that the cell has received only patches since then.
+/// Replaces the slices that some cells had at the read tick by one segment. Returns
+/// ERR_PRECONDITION unless the write log shows that the cells have received only patches since
+/// then.
 Error fold(transaction& tx, Inode& file, const Command::Fold& wish, const NewSegment& data);
+
+/// Returns whether the inode and the map of the cell are as they were at that tick.
+bool is_unchanged(const view& in, const Inode& file, std::uint64_t cell, std::uint64_t since);
 
 void resize(transaction& tx, Inode& file, std::uint64_t size);
 

@@ -40,6 +40,7 @@ void run(transaction& tx, const Command& command, Reply& reply) {
     case Command::kPutObject: return put_object(tx, command, reply);
     case Command::kChangeObject: return change_object(tx, command.change_object());
     case Command::kRemoveObjects: return remove_objects(tx, command.remove_objects(), reply);
+    case Command::kBatch:
     case Command::BODY_NOT_SET: throw refusal{ERR_INVAL};
   }
 }
@@ -49,6 +50,8 @@ void read_file(const view& in, const Query& query, Reply& reply) {
   auto span = query.read();
   if (query.has_read()) {
     require_io(in, query.caller(), query.state(), file, share_read);
+  } else if (is_unchanged(in, file, query.read_cell(), query.known_tick())) {
+    return reply.set_unchanged(true);
   } else {
     span.set_offset(query.read_cell() * cell_bytes);
     span.set_length(cell_bytes);
@@ -84,6 +87,7 @@ void run(const view& in, const Query& query, Reply& reply) {
     case Query::kGetObject: return get_object(in, query.get_object(), reply);
     case Query::kListObjects:
       return list_objects(in, query.list_objects(), *reply.mutable_listing());
+    case Query::kBatch:
     case Query::BODY_NOT_SET: throw refusal{ERR_INVAL};
   }
 }
@@ -150,19 +154,33 @@ void run_once(machine::module_writer& stored, const Command& command, Reply& rep
   guarded(reply, [&] { tx.commit(); });
 }
 
-status::Status apply_to_files(machine::module_writer& stored, const Command& command,
-                              Reply& reply) {
+void apply_one(machine::module_writer& stored, const Command& command, Reply& reply) {
   (command.has_stamp() ? run_once : run_and_commit)(stored, command, reply);
   // After these two errors, the writer sends the same pages again.
-  if (reply.error() == ERR_FOLD_NEEDED || reply.error() == ERR_TRIMMING) return status::OK;
+  if (reply.error() == ERR_FOLD_NEEDED || reply.error() == ERR_TRIMMING) return;
   for (const auto& data : command.data())
     if (data.has_pages()) stored.discard(tables::segments, keys::number(data.id()), data.pages());
+}
+
+status::Status apply_to_files(machine::module_writer& stored, const Command& command,
+                              Reply& reply) {
+  if (!command.has_batch()) apply_one(stored, command, reply);
+  for (const auto& one : command.batch().all())
+    apply_one(stored, one, *reply.add_batch());
   return status::OK;
 }
 
 status::Status answer_from_files(const machine::module_reader& stored, const Query& query,
                                  Reply& reply) {
-  guarded(reply, [&] { run(view(stored), query, reply); });
+  const view in(stored);
+  if (!query.has_batch()) guarded(reply, [&] { run(in, query, reply); });
+  std::size_t bytes = 0;
+  for (const auto& one : query.batch().all()) {
+    auto& said = *reply.add_batch();
+    guarded(said, [&] { run(in, one, said); });
+    bytes += said.ByteSizeLong();
+    if (bytes > machine::reply_bytes_max / 2) break;
+  }
   return status::OK;
 }
 

@@ -68,7 +68,7 @@ void open_file(transaction& tx, const Command& command, Reply& reply) {
   if (!reply.created()) require_open_permission(command.caller(), file, access);
   for (const auto& other :
        states_in(tx, wish.deny() != 0 ? rows::open : rows::denial, file.number()))
-    if (other.number() != state.number() &&
+    if ((wish.checks_own() || other.number() != state.number()) &&
         ((other.deny() & access) != 0 || (other.access() & wish.deny()) != 0))
       throw_conflict(ERR_SHARE_DENIED, other);
   state.set_access(state.access() | wish.access());

@@ -180,9 +180,9 @@ task<buffer> read_file(context& c, const v1::ObjectRecord& record, byte_range ra
     if (!is_same) throw unreadable{ec::stale};
   }
   const auto length = std::min({range.length, bytes_max, c.file_map->end() - range.offset});
-  const auto bytes = std::make_shared<std::string>();
+  buffer bytes;
   try {
-    co_await files::read_mapped(c.world, *c.file_map, range.offset, length, *bytes);
+    bytes = co_await files::read_shared(c.world, *c.file_map, range.offset, length);
   } catch (const files::unanswered& silence) {
     throw unreadable{silence.why};
   }

@@ -1,7 +1,7 @@
 #include "tests/trials/files/file_races.hpp"
 
 #include "actors/file_manager/janitor.hpp"
-#include "runtime/files/segments.hpp"
+#include "runtime/files/folding.hpp"
 #include "tests/trials/files/file_checks.hpp"
 #include "tests/trials/files/file_model.hpp"
 
@@ -100,6 +100,33 @@ void race_folds(std::uint64_t seed) {
   at.expect_sound_rows();
 }
 
+void race_consolidations(std::uint64_t seed) {
+  constexpr std::size_t span = 400, start = files::cell_bytes - span / 2;
+  mounted_locally at;
+  const auto file = at_once(at.client.open(at.root, "file"));
+  const auto inode = at_once(at.client.stat(file)).number();
+  crypto::seeded_random random(seed);
+  for (int round = 0; round < 8; ++round) {
+    auto expected = random.bytes(span);
+    at_once(at.client.write(file, start, expected));
+    const auto offset = random.next() % span;
+    const auto truncates = round % 2 == 0;
+    at.store.before_command = [&] {
+      if (!truncates)
+        return at_once(at.client.write(file, start + offset, {&++expected[offset], 1}));
+      expected.replace(offset, span, span - offset, '\0');
+      at_once(at.client.truncate(file, start + offset));
+      at_once(at.client.truncate(file, start + span));
+    };
+    const auto done =
+        at_once(files::consolidate(at.store, at.store.bucket_id, random.next(), inode, 0, 2));
+    expect_of_files(done.bytes == (truncates ? 0 : span) &&
+                        at_once(at.client.read(file, start, span)) == expected,
+                    "a consolidation has the wrong outcome");
+  }
+  at.expect_sound_rows();
+}
+
 void race_former_node(std::uint64_t) {
   mounted_locally at;
   const auto file = at_once(at.client.open(at.root, "file"));
@@ -145,8 +172,8 @@ void race_lease_and_outage(std::uint64_t seed) {
 }
 
 void run_file_races(std::uint64_t seed, findings& found) {
-  for (const auto race :
-       {race_model_and_listings, race_folds, race_former_node, race_lease_and_outage})
+  for (const auto race : {race_model_and_listings, race_folds, race_consolidations,
+                          race_former_node, race_lease_and_outage})
     try {
       race(seed);
     } catch (const std::runtime_error& wrong) {

@@ -12,6 +12,8 @@ namespace dunlin::testkit {
 void race_model_and_listings(std::uint64_t seed);
 /// Writes and truncations come between the read of a fold and its commit.
 void race_folds(std::uint64_t seed);
+/// The same for a consolidation of two cells.
+void race_consolidations(std::uint64_t seed);
 /// An access node stalls before a commit, while its client goes on through another node.
 void race_former_node(std::uint64_t seed);
 /// The root partition has no leader for longer than a lease.

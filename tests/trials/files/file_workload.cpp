@@ -17,7 +17,7 @@ file_workload::file_workload(virtual_cluster& cluster)
 void file_workload::begin() {
   bucket_id_ = create_file_bucket(cluster_, "files");
   for (const auto work : {&file_workload::follow_model, &file_workload::count_under_lock,
-                          &file_workload::count_under_lock}) {
+                          &file_workload::count_under_lock, &file_workload::read_through_cache}) {
     auto& mount = mounts_.emplace_back(cluster_, fmt::format("nfs-{}", mounts_.size()), random_());
     tasks_.emplace_back(run_client(mount, work)).start();
   }
@@ -75,6 +75,42 @@ task<void> file_workload::count_under_lock(nfs::client& client, const nfs::remot
     co_await client.unlock(locked, 0, 1);
   }
   co_await client.close(file);
+}
+
+/// The concurrent writes share batches. The node consolidates them while the client reads.
+task<void> file_workload::read_through_cache(nfs::client& client, const nfs::remote_file& root) {
+  constexpr std::size_t pieces = 24, piece_bytes = 300;
+  constexpr std::uint64_t start = 2 * files::cell_bytes - pieces / 2 * piece_bytes;
+  const auto bytes = crypto::seeded_random(random_()).bytes(pieces * piece_bytes);
+  const nfs::open_options to_read{.access = files::share_read};
+  co_await pause_(1ms * (random_() % 20'000));
+  auto creating = client.open(root, "scattered");
+  const auto file = co_await creating;
+  std::vector<task<void>> writes;
+  for (std::size_t at = 0; at < bytes.size(); at += piece_bytes)
+    writes
+        .emplace_back(
+            write_patiently(client, file, start + at, bytes.substr(at, piece_bytes), pause_))
+        .start();
+  while (!std::ranges::all_of(writes, &task<void>::done))
+    co_await pause_(100ms);
+  std::ranges::for_each(writes, &task<void>::take);
+  auto reopening = client.open(file, "", to_read);
+  co_await reopening;
+  while (!is_stopping_) {
+    co_await pause_(1ms * (random_() % 4000));
+    const auto skipped = random_() % 2 * bytes.size() / 2;
+    auto reading = read_patiently(client, file, start + skipped, pause_);
+    const auto found = co_await reading;
+    expect_of_files(found == bytes.substr(skipped), "scattered writes have other bytes");
+
+    const auto counted = counter_.size();
+    auto opening = client.open(root, "counter", to_read);
+    const auto counter = co_await opening;
+    auto counting = read_patiently(client, counter, 0, pause_);
+    const auto seen = co_await counting;
+    expect_of_files(seen.size() >= counted, "an open does not see an earlier write");
+  }
 }
 
 /// Gives up early, because the NFS client must not fall silent for a whole lease.

@@ -28,6 +28,7 @@ private:
   coro::task<void> run_client(virtual_mount& mount, role work);
   coro::task<void> follow_model(nfs::client& client, const nfs::remote_file& root);
   coro::task<void> count_under_lock(nfs::client& client, const nfs::remote_file& root);
+  coro::task<void> read_through_cache(nfs::client& client, const nfs::remote_file& root);
   coro::task<void> get_from_model(const file_model& model);
   coro::task<void> put_and_read(nfs::client& client, const nfs::remote_file& root);
   coro::async<virtual_cluster::answer> s3(const std::string& method, const std::string& key,

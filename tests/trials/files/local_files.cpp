@@ -1,6 +1,7 @@
 #include "tests/trials/files/local_files.hpp"
 
 #include "apps/assembly/modules.hpp"
+#include "messages/cache_types.hpp"
 
 namespace dunlin::testkit {
 
@@ -62,7 +63,8 @@ nfs::gateway& local_files::gateway() {
 }
 
 std::string local_files::serve(const std::string& record) {
-  return at_once(nfs::serve(gateway(), *this, {record, peer}));
+  const auto said = at_once(nfs::serve(gateway(), *this, {record, peer})).reply;
+  return said.tail ? said.head + *said.tail : said.head;
 }
 
 partition_machine& local_files::machine_for(const v1::Route& to) {
@@ -89,7 +91,8 @@ auto local_files::ask(v1::Route to, v1::PartitionQuery query) -> answer<v1::Quer
   return given<v1::QueryReply>(machine_for(to).answer(query));
 }
 
-auto local_files::look_up(std::string_view, std::string key, bool) -> answer<cache_answer> {
+auto local_files::look_up(std::string_view type, std::string key, bool) -> answer<cache_answer> {
+  if (type != cached::bucket) return given<cache_answer>(ec::unavailable);
   v1::PartitionQuery query;
   query.mutable_get_bucket()->set_name(key);
   const auto found = root_.answer(query);

@@ -148,7 +148,7 @@ INSTANTIATE_TEST_SUITE_P(
                     "t.toml:7:1: unknown key 'cache.user.ttl'"},
         one_mistake{"CacheNoTable", "[cluster]", "cache = 7\n[cluster]",
                     "cache is a whole number; give [cache.bucket], [cache.cluster_map], "
-                    "[cache.object], [cache.policy], [cache.user]"},
+                    "[cache.file], [cache.object], [cache.policy], [cache.user]"},
         one_mistake{"CacheSharedNoFlag", "[objects]", "[cache]\nshared = 1\n[objects]",
                     "t.toml:7:10: cache.shared is a whole number; give true or false"},
         one_mistake{"CacheSharedMisspelt", "[objects]", "[cache]\nshard = true\n[objects]",

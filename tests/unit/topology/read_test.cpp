@@ -229,10 +229,10 @@ TEST(Topology, Q6EveryTypeHasParametersOfItsOwnAndDefaults) {
   std::vector<std::string> types;
   for (const auto& [type, cache] : to.caches)
     types.push_back(type);
-  EXPECT_THAT(types, ElementsAre("bucket", "cluster_map", "object", "policy", "user"));
+  EXPECT_THAT(types, ElementsAre("bucket", "cluster_map", "file", "object", "policy", "user"));
   EXPECT_FALSE(to.caches_shared);
   for (const auto& [type, cache] : to.caches) {
-    EXPECT_EQ(cache.validated, type == "object") << type;
+    EXPECT_EQ(cache.validated, type == "object" || type == "file") << type;
     EXPECT_EQ(cache.values, type != "user") << type;
     EXPECT_EQ(cache.mirror, type == "cluster_map") << type;
     EXPECT_EQ(cache.invalidation_interval, 0s) << type;

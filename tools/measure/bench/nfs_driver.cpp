@@ -16,6 +16,7 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include <fmt/format.h>
+#include <malloc.h>
 #include <unistd.h>
 
 namespace dunlin {
@@ -98,6 +99,10 @@ private:
     const auto file = co_await opening;
     for (std::uint64_t offset = 0; offset < bytes; offset += mib)
       co_await client.write(file, offset, block_);
+    // The reads that count are warm on every server, whether or not it keeps written pages.
+    for (std::uint64_t offset = 0; load_ == "read" && offset < bytes;
+         offset += std::max(bytes_, mib / 16))
+      co_await read(client, file, offset, bytes_);
     files_.push_back(file);
   }
 
@@ -186,6 +191,9 @@ private:
 }  // namespace dunlin
 
 int main(int argc, char** argv) try {
+  // Otherwise the client's own page faults limit the rate of large reads.
+  ::mallopt(M_MMAP_THRESHOLD, 16 << 20);
+  ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
   dunlin::driver({argv + 1, argv + argc}).run();
 } catch (const std::logic_error&) {
   dunlin::fail("usage: dunlin-nfs PORT EXPORT LOAD BYTES IN_FLIGHT SECONDS");

@@ -1,0 +1,61 @@
+#include "actors/nfs_gateway/reporter.hpp"
+
+#include "runtime/nfs/wire.hpp"
+#include "runtime/observe/log.hpp"
+
+namespace dunlin::nfs {
+
+static constexpr std::chrono::seconds slow_request{1}, log_interval{1};
+static constexpr auto failure_notice = "nfs requests";
+
+static std::string describe(const request_summary& request) {
+  auto text = "NFS" + request.operations;
+  if (!request.bucket.empty())
+    text.append(" in /")
+        .append(request.bucket)
+        .append(", inode ")
+        .append(std::to_string(request.inode));
+  text.append(": ").append(request.status ? Error_Name(*request.status) : "no answer");
+  if (request.sent_by != request.xid)
+    text.append(", in the batch of ").append(request_id(request.sent_by));
+  return text;
+}
+
+void reporter::finished(const request_summary& request, const std::string& peer, time began,
+                        time now) {
+  if (!durations_)
+    durations_ = &counts_->timing("dunlin_nfs_request_seconds", "How long NFS requests took.");
+  durations_->observe(now - began);
+  const auto id = request_id(request.xid);
+  if (hops_)
+    hops_->add({.key = request_key(id),
+                .is = hop::kind::request,
+                .what = "NFS",
+                .peer = peer,
+                .detail = describe(request),
+                .began = began,
+                .ended = now});
+  const auto has_failed = !request.status || request.status == files::ERR_IO;
+  if (has_failed) {
+    failed_at_ = now;
+    board_->post(failure_notice, notices::weight::trouble,
+                 "a request has failed (" + describe(request) + "); run dunlin explain " + id);
+  }
+  if ((!has_failed && now - began < slow_request) ||
+      (logged_at_ && now - *logged_at_ < log_interval))
+    return;
+  logged_at_ = now;
+  log::warn(has_failed ? "nfs.request_failed" : "nfs.request_slow",
+            {{"trace", id},
+             {"client", peer},
+             {"request", describe(request)},
+             {"ms", (now - began) / std::chrono::milliseconds(1)}});
+}
+
+void reporter::withdraw_old_trouble(time now) {
+  if (!failed_at_ || now - *failed_at_ < trouble_time) return;
+  failed_at_.reset();
+  board_->withdraw(failure_notice);
+}
+
+}  // namespace dunlin::nfs

@@ -1,0 +1,46 @@
+/// REPORTER: shows finished NFS requests to `explain`, and slow or failed ones to the log and to
+/// `dunlin status`.
+#pragma once
+
+#include "messages/files/files.pb.h"
+#include "runtime/observe/hop_log.hpp"
+#include "runtime/observe/metrics.hpp"
+#include "runtime/observe/notices.hpp"
+
+#include <memory>
+#include <optional>
+
+namespace dunlin::nfs {
+
+struct request_summary {
+  std::uint32_t xid = 0;
+  std::uint32_t sent_by = 0;  ///< the request whose batch has carried this one's call
+  std::string operations, bucket;
+  std::uint64_t inode = 0;
+  std::optional<files::Error> status = files::OK;  ///< nothing: the cluster did not answer
+};
+
+class reporter {
+public:
+  using time = std::chrono::nanoseconds;
+  /// A failure stays in the node's status for this long.
+  static constexpr std::chrono::seconds trouble_time{30};
+
+  /// `hops` may be null.
+  reporter(std::shared_ptr<hop_log> hops, std::shared_ptr<notices> board,
+           std::shared_ptr<metrics> counts)
+      : hops_(std::move(hops)), board_(std::move(board)), counts_(std::move(counts)) {}
+
+  void finished(const request_summary& request, const std::string& peer, time began, time now);
+  void withdraw_old_trouble(time now);
+  bool has_trouble() const { return failed_at_.has_value(); }
+
+private:
+  std::shared_ptr<hop_log> hops_;
+  std::shared_ptr<notices> board_;
+  std::shared_ptr<metrics> counts_;
+  timing* durations_ = nullptr;
+  std::optional<time> failed_at_, logged_at_;
+};
+
+}  // namespace dunlin::nfs

@@ -1,0 +1,19 @@
+/// VOLUME: a file bucket as the NFS gateway sees it.
+#pragma once
+
+#include "messages/files/protocol.hpp"
+
+#include <memory>
+
+namespace dunlin::nfs {
+
+struct volume {
+  std::string name, id;
+  files::FileSettings settings;
+
+  /// Each stateid begins with this, because some operations name a state without a file.
+  std::string tag() const { return id.substr(0, 4); }
+};
+using volume_ptr = std::shared_ptr<const volume>;
+
+}  // namespace dunlin::nfs

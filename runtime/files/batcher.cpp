@@ -1,0 +1,76 @@
+#include "runtime/files/batcher.hpp"
+
+#include "runtime/observe/reached.hpp"
+
+namespace dunlin::files {
+
+/// The replies of this many usual commands fit into what a partition keeps for a retry.
+static constexpr std::size_t batch_members_max = 24;
+static constexpr std::size_t batch_body_bytes_max = 64U << 10U;
+
+static std::size_t body_bytes_in(const Query&) { return 0; }
+
+template <class Message>
+struct batcher<Message>::batch {
+  std::uint32_t sent_by = 0;
+  std::vector<const Message*> members;
+  std::size_t body_bytes = 0;
+  std::vector<coro::async<bool>::resume> waiting;
+  Reply reply;
+  std::optional<unanswered> silence;
+
+  task<void> send(cluster_client& cluster, const std::string& bucket_id) {
+    DUNLIN_REACHED("files.calls_batched");
+    Message all;
+    for (const auto* one : members)
+      *all.mutable_batch()->add_all() = *one;
+    try {
+      reply = co_await files::call(cluster, bucket_id, all);
+    } catch (const unanswered& why) {
+      silence = why;
+    }
+    for (const auto& resume : waiting)
+      resume(true);
+  }
+};
+
+template <class Message>
+task<Reply> batcher<Message>::call(batch_member& by, const std::string& bucket_id,
+                                   const Message& message) {
+  const auto bytes = body_bytes_in(message);
+  const key kind{bucket_id, bytes > 0};
+  auto& open = open_[kind];
+  if (!open || open->members.size() == batch_members_max ||
+      open->body_bytes + bytes > batch_body_bytes_max) {
+    open = std::make_shared<batch>();
+    open->sent_by = by.request;
+  }
+  const auto ours = open;
+  const auto position = static_cast<int>(ours->members.size());
+  ours->members.push_back(&message);
+  ours->body_bytes += bytes;
+  by.sent_by = ours->sent_by;
+  if (position > 0) {
+    coro::async<bool> answer([&](auto done) { ours->waiting.push_back(std::move(done)); });
+    co_await answer;
+  } else {
+    for (std::size_t before = 0; by.yield && before < ours->members.size();) {
+      before = ours->members.size();
+      auto pausing = (*by.yield)();
+      co_await pausing;
+    }
+    if (const auto found = open_.find(kind); found != open_.end() && found->second == ours)
+      open_.erase(found);
+    if (ours->members.size() > 1) co_await ours->send(by.cluster, bucket_id);
+  }
+  if (ours->silence) throw *ours->silence;
+  if (position < ours->reply.batch_size())
+    co_return std::move(*ours->reply.mutable_batch(position));
+  auto alone = co_await files::call(by.cluster, bucket_id, message);
+  co_return alone;
+}
+
+template class batcher<Command>;
+template class batcher<Query>;
+
+}  // namespace dunlin::files

@@ -1,0 +1,33 @@
+/// BATCHER: sends the concurrent commands or queries of one bucket as one. A batch takes no further
+/// members once it is sent, so a query still sees all changes that ended before it began.
+#pragma once
+
+#include "runtime/files/calls.hpp"
+
+#include <map>
+
+namespace dunlin::files {
+
+struct batch_member {
+  cluster_client& cluster;
+  /// Lets other work run, which may join the batch. Null: there is no other work.
+  const std::function<coro::async<bool>()>* yield = nullptr;
+  std::uint32_t request = 0;
+  std::uint32_t sent_by = request;  ///< the request that carried this one's last call
+};
+
+template <class Message>
+class batcher {
+public:
+  /// Behaves like files::call(). The first member of a batch sends it.
+  task<Reply> call(batch_member& by, const std::string& bucket_id, const Message& message);
+
+private:
+  struct batch;
+  /// A partition may refuse contents, which must not affect other commands.
+  using key = std::pair<std::string, bool>;
+
+  std::map<key, std::shared_ptr<batch>> open_;
+};
+
+}  // namespace dunlin::files
