@@ -47,6 +47,9 @@ std::string make_request(worlds::world& world, const std::string& method, const 
 }
 
 int explain_request(std::vector<std::string> words) {
+  // Packet traces show the transaction id of an NFS call like this.
+  if (auto& xid = words.back(); xid.size() == 10 && xid.starts_with("0x"))
+    xid.replace(0, 2, 8, '0');
   const auto names_object = words.size() >= 2 && words.back().starts_with("s3://");
   const std::size_t own_words = names_object ? 2 : 1;
   const auto& first = words[words.size() - own_words];

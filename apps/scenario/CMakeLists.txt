@@ -10,6 +10,6 @@ dunlin_library(scenario_vocabulary LEAN SOURCES ${CMAKE_CURRENT_BINARY_DIR}/voca
 
 dunlin_library(scenario_history LEAN SOURCES history.cpp LINK dunlin::linearizable fmt::fmt)
 dunlin_library(scenario COLD SOURCES actor_primitives.cpp client_primitives.cpp fault_primitives.cpp lua_message.cpp primitives.cpp sandbox.cpp stage.cpp
-    backup_primitives.cpp operation_primitives.cpp
-  LINK dunlin::backup dunlin::scenario_vocabulary dunlin::scenario_history dunlin::worlds PkgConfig::LUA)
-set_target_properties(dunlin_scenario PROPERTIES UNITY_BUILD_BATCH_SIZE 9)
+    backup_primitives.cpp file_primitives.cpp operation_primitives.cpp
+  LINK dunlin::backup dunlin::nfs_client dunlin::scenario_vocabulary dunlin::scenario_history dunlin::worlds PkgConfig::LUA)
+set_target_properties(dunlin_scenario PROPERTIES UNITY_BUILD_BATCH_SIZE 10)

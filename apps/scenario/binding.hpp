@@ -123,6 +123,7 @@ inline void add_primitives(lua_State* lua, backstage& of, const luaL_Reg* some) 
 const luaL_Reg* actor_primitives();
 const luaL_Reg* client_primitives();
 const luaL_Reg* fault_primitives();
+const luaL_Reg* file_primitives();
 const luaL_Reg* backup_primitives();
 const luaL_Reg* operation_primitives();
 

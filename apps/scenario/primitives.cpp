@@ -99,8 +99,9 @@ void backstage::enter(const std::function<void(lua_State*)>& work) {
 
 void push_primitives(lua_State* lua, backstage& of) {
   lua_newtable(lua);
-  for (const auto* some : {+of_the_stage, actor_primitives(), client_primitives(),
-                           fault_primitives(), backup_primitives(), operation_primitives()})
+  for (const auto* some :
+       {+of_the_stage, actor_primitives(), client_primitives(), fault_primitives(),
+        file_primitives(), backup_primitives(), operation_primitives()})
     add_primitives(lua, of, some);
   const auto set = [lua](const char* name, const auto& value) {
     push(lua, value);

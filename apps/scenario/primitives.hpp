@@ -13,6 +13,8 @@
 
 namespace dunlin::scenario {
 
+class nfs_mount;
+
 struct backstage {
   backstage(worlds::world& on, stage_options given)
       : world{on},
@@ -30,6 +32,7 @@ struct backstage {
   std::unique_ptr<backup::shelf> archive;  ///< Holds the scenario's backups in memory.
   /// Closed by the vocabulary, not by Lua's collector, whose times differ from run to run.
   std::map<std::int64_t, std::shared_ptr<worlds::s3_session>> sessions;
+  std::map<std::int64_t, std::shared_ptr<nfs_mount>> mounts;
   std::size_t expectations = 0;
   std::vector<std::string> failures;  ///< the first ones
   std::size_t failures_in_all = 0;

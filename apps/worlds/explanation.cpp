@@ -41,9 +41,10 @@ public:
   std::string text() {
     const auto& whole = top_.hop;
     if (whole.what().empty() && error_of(whole) == ec::refused) return refusal();
-    text_ = fmt::format("{}   {}   {:.1f} ms   {}\n", whole.detail(),
-                        whole.first() > 0 ? std::to_string(whole.first()) : "no answer",
-                        milliseconds(whole.took_us()), hops_.id);
+    auto title = whole.detail();
+    if (whole.what() != "NFS")  // whose detail includes the status
+      title += whole.first() > 0 ? fmt::format("   {}", whole.first()) : "   no answer";
+    text_ = fmt::format("{}   {:.1f} ms   {}\n", title, milliseconds(whole.took_us()), hops_.id);
     text_ += fmt::format("{:<46}{:>9}{:>9}\n", "", "at ms", "took ms");
     add_connection();
     line(0, fmt::format("{} request {}", top_.node, whole.what()), &whole, whole.took_us(),

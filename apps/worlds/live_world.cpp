@@ -1,12 +1,16 @@
 #include "apps/worlds/live_world.hpp"
 
+#include "apps/worlds/rpc_sender.hpp"
 #include "apps/worlds/transfers.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/monotonic.hpp"
 #include "runtime/observe/version.hpp"
+#include "runtime/sockets/socket_port.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <boost/json.hpp>
 
 #include <deque>
@@ -43,6 +47,13 @@ v1::Inspected to_inspected(const node_id& node, const transfers::answer& said) {
   return answer;
 }
 
+rpc::channel::task pause_before_reconnect() {
+  namespace asio = boost::asio;
+  const auto executor = co_await asio::this_coro::executor;
+  asio::steady_timer timer(executor, reconnect_pause);
+  co_await timer.async_wait(asio::use_awaitable);
+}
+
 class real_world final : public world {
 public:
   explicit real_world(live_options options) : options_{std::move(options)} {
@@ -53,6 +64,10 @@ public:
       tokens_[region.options.region] = token;
     }
     set_regions(std::move(all));
+  }
+
+  ~real_world() override {
+    if (rpc_thread_) rpc_thread_->stop();
   }
 
   bool simulated() const override { return false; }
@@ -78,6 +93,15 @@ public:
     if (!options_.root)
       throw impossible("S3 needs the root user's keys, FOLDER/credentials, and the admin token");
     return std::make_shared<session>(*this, std::move(doors));
+  }
+
+  rpc_sender connect_rpc(const std::vector<topology::endpoint>& addresses) override {
+    if (!options_.root) throw impossible("an NFS client needs the admin token");
+    if (!rpc_thread_) rpc_thread_ = std::make_shared<sockets::io_threads>(1);
+    const auto port = std::make_shared<sockets::socket_port>(rpc_thread_, nullptr, nullptr);
+    return sender_over(std::make_shared<rpc::channel>(port, rpc_thread_->executor_for_one(),
+                                                      dialable(addresses), pause_before_reconnect),
+                       [this](auto what) { transfers_.post(std::move(what)); });
   }
 
   void inspect(const node_id& node, const v1::Inspect& wish, std::chrono::milliseconds timeout,
@@ -181,6 +205,7 @@ private:
   std::multimap<time, std::function<void()>> timers_;
   transfers transfers_;
   std::map<node_id, admin_line> admin_lines_;
+  std::shared_ptr<sockets::io_threads> rpc_thread_;
 };
 
 }  // namespace

@@ -118,6 +118,8 @@ CURLM* begin_curl() {
 struct transfers::inside {
   CURLM* multi = begin_curl();
   std::map<CURL*, std::unique_ptr<transfer>> open;
+  std::mutex guard;
+  std::vector<std::function<void()>> posted;
 };
 
 transfers::transfers() : inside_{std::make_unique<inside>()} {
@@ -153,6 +155,17 @@ void transfers::work(std::chrono::milliseconds at_most, int input) {
     curl_multi_remove_handle(inside_->multi, ended.key());
     ended.mapped()->end(how);
   }
+  std::unique_lock held{inside_->guard};
+  const auto posted = std::exchange(inside_->posted, {});
+  held.unlock();
+  for (const auto& what : posted)
+    what();
+}
+
+void transfers::post(std::function<void()> what) {
+  const std::scoped_lock held{inside_->guard};
+  inside_->posted.push_back(std::move(what));
+  curl_multi_wakeup(inside_->multi);
 }
 
 }  // namespace dunlin::worlds

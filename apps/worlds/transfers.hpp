@@ -46,6 +46,8 @@ public:
   /// Waits until one has ended, `input` (a file descriptor, or -1) can be read, or `at_most` is
   /// over; calls those that are done.
   void work(std::chrono::milliseconds at_most, int input);
+  /// Makes work() call this soon. Any thread may do that.
+  void post(std::function<void()> what);
 
 private:
   struct inside;

@@ -1,6 +1,7 @@
 #include "apps/worlds/virtual_world.hpp"
 
 #include "apps/testkit/virtual_cluster.hpp"
+#include "apps/worlds/rpc_sender.hpp"
 #include "apps/worlds/simulated_admin.hpp"
 #include "apps/worlds/simulated_faults.hpp"
 #include "runtime/faults/faulty_ports.hpp"
@@ -103,6 +104,17 @@ public:
 
   std::shared_ptr<s3_session> connect(std::vector<topology::endpoint> doors) override {
     return std::make_shared<session>(*this, client_of(doors));
+  }
+
+  rpc_sender connect_rpc(const std::vector<topology::endpoint>& addresses) override {
+    auto& streams = cluster_.network().streams();
+    const auto name = fmt::format("session {}", ++sessions_);
+    streams.set_address(name, "127.0.0.1");
+    const auto executor = streams.executor(name);
+    const auto pause = [&streams, executor] { return streams.sleep(executor, reconnect_pause); };
+    return sender_over(
+        std::make_shared<rpc::channel>(streams.port(name), executor, dialable(addresses), pause),
+        [this](auto what) { after({}, std::move(what)); });
   }
 
   void forward(const node_id& node, http::request head, std::string body, std::int64_t wall_ms,

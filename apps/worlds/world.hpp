@@ -58,6 +58,10 @@ public:
   virtual std::uint64_t connects() const = 0;
 };
 
+/// Sends an RPC record like a hard mount: it reconnects and repeats until the reply comes. The
+/// connection ends with the last copy of the function.
+using rpc_sender = std::function<void(std::string record, std::function<void(std::string)> done)>;
+
 class simulated_faults;
 
 class world {
@@ -80,6 +84,7 @@ public:
   virtual void run_until(const std::function<bool()>& done, int input = -1) = 0;
 
   virtual std::shared_ptr<s3_session> connect(std::vector<topology::endpoint> doors) = 0;
+  virtual rpc_sender connect_rpc(const std::vector<topology::endpoint>& addresses) = 0;
   /// A node that cannot be reached is a `failure` with ec::unavailable or ec::timed_out.
   virtual void inspect(const node_id& node, const v1::Inspect& wish,
                        std::chrono::milliseconds timeout,

@@ -16,7 +16,7 @@ if(TARGET dunlin)
   set_tests_properties(process.released_data PROPERTIES TIMEOUT 600)  # it starts each released cluster twice
 
   # Linux's NFS client runs under emulation, which needs a core for each guest.
-  foreach(part Applications Failover)
+  foreach(part Applications Failover Operations)
     add_test(NAME process.nfs.${part} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_nfs.py ${part} -v)
     set_tests_properties(process.nfs.${part} PROPERTIES LABELS process TIMEOUT 900 COST 100
       ENVIRONMENT "DUNLIN_BINARY=$<TARGET_FILE:dunlin>;PYTHONDONTWRITEBYTECODE=1")

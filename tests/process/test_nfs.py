@@ -54,6 +54,30 @@ class Mounted(unittest.TestCase):
         return self.s3.get_object(Bucket="home", Key=key)["Body"].read()
 
 
+class Operations(unittest.TestCase):
+    def test_the_shell_explain_and_status_know_nfs(self):
+        cluster = Cluster(nodes=1, partitions=1, extra='[nfs]\nclients = ["127.0.0.1"]\nconnections_max = 2')
+        self.addCleanup(cluster.close)
+        port, = free_ports(1)
+        file = pathlib.Path(cluster.file)
+        file.write_text(file.read_text().replace('name = "n1"\n', f'name = "n1"\nnfs = "127.0.0.1:{port}"\n'))
+        cluster.up()
+        script = file.with_name("make.lua")
+        script.write_text('file_bucket "/home"; local made = files("n1", "/home"):mkdir "a"; expect(made.ok, "refused"); print("id=" .. made.request_id)')
+        ran = dunlin("run", cluster.file, str(script), "--live")
+        self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
+        xid = "0x" + ran.stdout.split("id=")[1][8:16].lower()
+        explained = dunlin("explain", cluster.file, xid)
+        self.assertIn("NFS CREATE GETFH in /home", explained.stdout, ran.stdout + explained.stderr)
+
+        lines = [self.enterContext(socket.create_connection(("127.0.0.1", port))) for _ in range(3)]
+        cluster.wait_verdict("degraded")
+        self.assertIn("nfs.connections_max", dunlin("status", cluster.file).stdout)
+        for line in lines:
+            line.close()
+        cluster.wait_verdict("ok")
+
+
 class Applications(Mounted):
     def test_git_tar_and_fio_write_what_s3_reads(self):
         source = self.share / "source"

@@ -131,7 +131,7 @@ D.verb("metric(NAME [, {node = NODE, LABEL = VALUE, …}])", "The sum of a metri
 
 D.verb("explain(ANSWER)", "The hops of a request as a tree, from its answer or its id.", function(answer)
   local id = type(answer) == "table" and answer.request_id or answer
-  if type(id) ~= "string" then D.fail("explain wants a request's id, or an S3 answer; where no answer came there is no id") end
+  if type(id) ~= "string" then D.fail("explain wants a request's id, or an S3 or NFS answer; where no answer came there is no id") end
   D.sleep "100ms"  -- the request's actor ends after its answer has left, and its change reaches the caches later still
   local found, text = D.await(core.explain, id)
   text = text:gsub("\n$", "")

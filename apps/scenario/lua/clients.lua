@@ -26,6 +26,7 @@ local function add_methods(class, name, usages)
     return class[key] or D.fail("%s has no '%s'; %s", name, D.tostring(key), (core.suggest(D.tostring(key), D.keys(class))))
   end}
 end
+D.add_methods = add_methods
 
 local last_calls = setmetatable({}, {__mode = "k"})  -- by task
 

@@ -1,5 +1,5 @@
 -- FILES: file buckets and their NFS clients.
-local _, D = ...
+local core, D = ...
 
 local function order(region, fields)
   return D.order_patiently(D.region(region), "/v1/buckets", "files.BucketOrder", fields, "files.BucketReport")
@@ -21,3 +21,172 @@ D.verb("nfs_clients([REGION])", "Lists the NFS clients, each with the nodes that
   until report.next == ""
   return all
 end)
+
+-- ---- answers ----
+
+local io_bytes_max, to_the_end = 1 << 20, "18446744073709551615"
+local mounts_max, path_bytes_max = 10000, 4096
+
+local function words_of(answer)
+  if answer.body then return ("%d bytes: %q"):format(#answer.body, answer.body:sub(1, 60)) end
+  if answer.names then return table.concat(answer.names, "\n") end
+  if answer.type then return ("%s, %d bytes, mode %o, inode %d"):format(answer.type, answer.size, answer.mode, answer.inode) end
+  return answer.status
+end
+local answer_meta = {__name = "answer", __tostring = words_of, __concat = function(a, b) return tostring(a) .. tostring(b) end}
+
+--- Returns the values of the reply. A refusal ends the method, which returns it as its answer.
+local function call(mount, answer, ...)
+  local status, values, id = D.await(core.call_nfs, mount.number, {...})
+  answer.status, answer.request_id, answer.ok = status:gsub("^ERR_", ""), id, status == "OK"
+  if not answer.ok then error(answer) end
+  return values
+end
+
+local states = setmetatable({}, {__mode = "k"})  -- of mounts and open files
+
+--- Each method gets its object's state and an answer to fill in, followed by its own arguments.
+local function class(name, methods, usages)
+  local wrapped = {}
+  for key, method in D.pairs(methods) do
+    D.methods[key] = true
+    wrapped[key] = function(object, ...)
+      local state = states[object] or D.fail("call the verbs of %s with a colon, as in x:%s(…)", name, key)
+      local answer = setmetatable({ok = true, status = "OK"}, answer_meta)
+      local fine, raised = pcall(method, state, answer, ...)
+      if not fine and raised ~= answer then error(raised, 0) end
+      return answer
+    end
+  end
+  local meta = D.add_methods(wrapped, name, usages)
+  return function(state)
+    local object = setmetatable({}, meta)
+    states[object] = state
+    return object
+  end
+end
+
+local function count(value, what)
+  local whole = math.tointeger(D.check(value, "number", what))
+  return whole and whole >= 0 and whole or D.fail("%s must be a whole number from 0", what)
+end
+
+-- ---- open files ----
+
+local File = {}
+
+function File.write(file, answer, bytes, offset)
+  offset = count(offset or 0, "an offset")
+  for from = 0, #D.check(bytes, "string", "the bytes") - 1, io_bytes_max do
+    call(file.mount, answer, "write", file.open, offset + from, bytes:sub(from + 1, from + io_bytes_max))
+  end
+end
+
+function File.read(file, answer, offset, length)
+  offset, length = count(offset or 0, "an offset"), count(length or math.maxinteger, "a length")
+  local parts = {}
+  repeat
+    local part = call(file.mount, answer, "read", file.open, offset, math.min(length, io_bytes_max))[1]
+    parts[#parts + 1], offset, length = part, offset + #part, length - #part
+  until #part < io_bytes_max or length == 0
+  answer.body = table.concat(parts)
+end
+
+local function range(offset, length) return count(offset or 0, "an offset"), length and count(length, "a length") or to_the_end end
+
+function File.lock(file, answer, ...) file.locks = call(file.mount, answer, "lock", file.open, range(...))[1] end
+function File.unlock(file, answer, ...) call(file.mount, answer, "unlock", file.locks or D.fail("the file has no lock"), range(...)) end
+function File.truncate(file, answer, size) call(file.mount, answer, "truncate", file.open, count(size, "a size")) end
+function File.close(file, answer) call(file.mount, answer, "close", file.open) end
+
+local new_file = class("an open file", File, {"write(BYTES [, OFFSET])", "read([OFFSET [, LENGTH]])", "lock([OFFSET [, LENGTH]])",
+                                              "unlock([OFFSET [, LENGTH]])", "truncate(SIZE)", "close()"})
+
+-- ---- mounts ----
+
+local Mount, last_mount = {}, 0
+
+local function checked(path)
+  return #D.check(path, "string", "a path") <= path_bytes_max and path or D.fail("a path has at most %d bytes", path_bytes_max)
+end
+
+local function find(mount, answer, path)
+  local at = mount.root
+  for name in checked(path):gmatch "[^/]+" do at = call(mount, answer, "look_up", at, name)[1] end
+  return at
+end
+
+--- Returns the directory and the last name.
+local function place(mount, answer, path)
+  local directory, name = checked(path):match "^(.-)([^/]*)/*$"
+  return find(mount, answer, directory), name
+end
+
+function Mount.open(mount, answer, path, mode)
+  if mode and mode ~= "r" and mode ~= "w" and mode ~= "x" then D.fail('a mode is "r", "w" or "x"') end
+  answer.file = new_file {mount = mount, open = call(mount, answer, "open " .. (mode or "r"), place(mount, answer, path))[1]}
+end
+
+function Mount.stat(mount, answer, path)
+  local values = call(mount, answer, "stat", find(mount, answer, path))
+  answer.type = values[1]:lower()
+  for i, name in ipairs {"size", "mode", "links", "uid", "inode", "change"} do answer[name] = tonumber(values[i + 1]) end
+end
+
+function Mount.list(mount, answer, path)
+  local directory, names, cookie = find(mount, answer, path or ""), {}, "0"
+  repeat
+    local page = call(mount, answer, "list", directory, cookie)
+    cookie = table.remove(page)
+    table.move(page, 1, #page, #names + 1, names)
+  until cookie == "0"
+  D.sort(names)
+  answer.names = names
+end
+
+function Mount.rename(mount, answer, from, to)
+  local directory, name = place(mount, answer, from)
+  call(mount, answer, "rename", directory, name, place(mount, answer, to))
+end
+
+function Mount.link(mount, answer, from, to) call(mount, answer, "link", find(mount, answer, from), place(mount, answer, to)) end
+function Mount.mkdir(mount, answer, path) call(mount, answer, "mkdir", place(mount, answer, path)) end
+function Mount.remove(mount, answer, path) call(mount, answer, "remove", place(mount, answer, path)) end
+function Mount.crash(mount) core.drop_nfs(mount.number) end
+
+function Mount.move_to(mount, _, node)
+  core.connect_nfs(mount.number, D.check(node, "string", "a node"), mount.boots, mount.uid)
+  mount.node = node
+end
+
+function Mount.reboot(mount, answer)
+  Mount.crash(mount)
+  mount.boots = mount.boots + 1
+  Mount.move_to(mount, answer, mount.node)
+  mount.root = call(mount, answer, "mount", mount.bucket)[1]
+end
+
+function Mount.unmount(mount, answer)
+  call(mount, answer, "unmount")
+  Mount.crash(mount)
+end
+
+local new_mount = class("an NFS client", Mount, {"open(PATH [, MODE])", "stat(PATH)", "list([PATH])", "rename(FROM, TO)", "link(FROM, TO)",
+                                                 "mkdir(PATH)", "remove(PATH)", "move_to(NODE)", "crash()", "reboot()", "unmount()"})
+
+D.verb("files(NODE, BUCKET [, {uid = N}])", 'Mounts a file bucket over NFS through a node or any "balancer". The client has :mkdir, :remove, :stat '
+  .. 'and :list(PATH), :rename and :link(FROM, TO), :move_to(NODE), :crash(), :reboot() and :unmount(). :open(PATH [, "r", "w" or "x"]).file has '
+  .. ":write(BYTES [, OFFSET]), :read, :lock and :unlock([OFFSET [, LENGTH]]), :truncate(SIZE) and :close(). An answer has .ok and .status.",
+  function(node, path, options)
+    if last_mount == mounts_max then D.fail("a run mounts at most %d times", mounts_max) end
+    last_mount = last_mount + 1
+    local client = new_mount {number = last_mount, node = node, bucket = D.bucket_name(path), boots = 0,
+                              uid = count(D.options(options, {uid = "number"}).uid or 1000, "a uid")}
+    local answer = client:reboot()
+    if not answer.ok then
+      client:crash()
+      D.fail("cannot mount %s: %s; it must be a file bucket that is exported to this machine", path, answer.status)
+    end
+    core.leave_out("/" .. D.bucket_name(path) .. "/")  -- the history of S3 calls does not contain NFS writes
+    return client
+  end)

@@ -145,7 +145,7 @@ local first_arguments = {
   ask = addresses, watch = addresses, actors = addresses, help = verb_names, strike = core.fault_kinds,
   nodes = function() return {"access", "balancer", "database", "queue", "storage"} end,
   s3 = function() return {"balancer", table.unpack(core.nodes_with())} end,
-  set_cache = function() return {"bucket", "cluster_map", "object", "policy", "user"} end,
+  set_cache = function() return {"bucket", "cluster_map", "file", "object", "policy", "user"} end,
 }
 
 --- `before` is the line up to the word that is being typed.

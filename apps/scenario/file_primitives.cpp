@@ -1,0 +1,197 @@
+// Primitives of lua/files.lua: NFS clients.
+#include "apps/scenario/binding.hpp"
+#include "runtime/nfs/client.hpp"
+
+#include <list>
+
+namespace dunlin::scenario {
+
+using texts = std::vector<std::string>;
+
+class nfs_mount : public std::enable_shared_from_this<nfs_mount> {
+public:
+  using on_answer =
+      std::function<void(const std::string& status, const texts&, const std::string& id)>;
+
+  nfs_mount(worlds::world& world, const std::string& name, std::uint64_t boot)
+      : client([this](auto record, auto done) { send(std::move(record), std::move(done)); }, name,
+               boot),
+        world_(world) {}
+
+  /// Open calls are repeated on the new connection.
+  void connect(const std::vector<topology::endpoint>& addresses) {
+    sender_ = world_.connect_rpc(addresses);
+    for (auto& [record, done] : std::exchange(open_, {}))
+      send(record, std::move(done));
+  }
+
+  /// Answers once. A call that takes too long goes on, and may still have its effect.
+  void start(coro::task<texts> work, on_answer done) {
+    running_.remove_if([](const auto& one) { return one.done(); });
+    const on_answer once = [&world = world_, left = std::make_shared<on_answer>(std::move(done))](
+                               const auto&... said) {
+      if (*left) world.after({}, std::bind_front(std::exchange(*left, nullptr), said...));
+    };
+    const auto id = nfs::request_id(client.last_xid() + 1);
+    world_.after(worlds::s3_session::answer_timeout, [once, id] { once("no answer", {}, id); });
+    running_.emplace_back(report(std::move(work), once, id)).start();
+  }
+
+  void renew_regularly();
+
+  nfs::client client;
+
+private:
+  void send(std::string record, std::function<void(std::string)> done) {
+    open_[record] = std::move(done);
+    sender_(record, [weak = weak_from_this(), record](std::string reply) {
+      if (const auto self = weak.lock())
+        if (const auto call = self->open_.extract(record)) call.mapped()(std::move(reply));
+    });
+  }
+
+  static coro::task<void> report(coro::task<texts> work, on_answer done, std::string id) {
+    texts values;
+    auto status = files::OK;
+    try {
+      values = co_await work;
+    } catch (const files::refusal& why) {
+      status = why.code;
+    } catch (const rpc::bad_xdr&) {
+      status = files::ERR_BADXDR;
+    }
+    done(Error_Name(status), values, id);
+  }
+
+  worlds::world& world_;
+  worlds::rpc_sender sender_;
+  std::map<std::string, std::function<void(std::string)>> open_;  // by record
+  std::list<coro::task<void>> running_;
+};
+
+namespace {
+
+// Lua keeps a file as one string: its stateid, and then its handle.
+constexpr std::size_t stateid_bytes = 16;
+
+texts texts_of(const nfs::remote_file& file) { return {file.state + file.handle}; }
+texts texts_of(std::string bytes) { return {std::move(bytes)}; }
+
+texts texts_of(nfs::directory_page page) {
+  page.names.push_back(std::to_string(page.cookie));
+  return std::move(page.names);
+}
+
+texts texts_of(const files::Inode& file) {
+  using std::to_string;
+  return {Type_Name(file.type()),  to_string(file.size()), to_string(file.mode()),
+          to_string(file.links()), to_string(file.uid()),  to_string(file.number()),
+          to_string(file.change())};
+}
+
+template <class T>
+coro::task<texts> as_texts(coro::task<T> work) {
+  if constexpr (std::is_void_v<T>) {
+    co_await work;
+    co_return texts();
+  } else {
+    auto value = co_await work;
+    co_return texts_of(std::move(value));
+  }
+}
+
+/// The first word names the function of the client, and the others are its arguments.
+coro::task<texts> call_named(nfs::client& client, const texts& words) {
+  const auto file = [&](std::size_t at) {
+    return nfs::remote_file{words.at(at).substr(stateid_bytes),
+                            words.at(at).substr(0, stateid_bytes)};
+  };
+  const auto number = [&](std::size_t at) { return std::stoull(words.at(at)); };
+  const auto& verb = words.at(0);
+  if (verb == "mount") return as_texts(client.mount(words.at(1)));
+  if (verb == "unmount") return as_texts(client.unmount());
+  if (verb == "look_up") return as_texts(client.look_up(file(1), words.at(2)));
+  if (verb == "stat") return as_texts(client.stat(file(1)));
+  if (verb == "list") return as_texts(client.list(file(1), number(2)));
+  if (verb == "mkdir") return as_texts(client.mkdir(file(1), words.at(2)));
+  if (verb == "link") return as_texts(client.link(file(1), file(2), words.at(3)));
+  if (verb == "rename") return as_texts(client.rename(file(1), words.at(2), file(3), words.at(4)));
+  if (verb == "remove") return as_texts(client.remove(file(1), words.at(2)));
+  if (verb == "open r")
+    return as_texts(client.open(file(1), words.at(2), {std::nullopt, files::share_read}));
+  if (verb == "open w") return as_texts(client.open(file(1), words.at(2)));
+  if (verb == "open x") return as_texts(client.open(file(1), words.at(2), {nfs::guarded}));
+  if (verb == "close") return as_texts(client.close(file(1)));
+  if (verb == "read") return as_texts(client.read(file(1), number(2), number(3)));
+  if (verb == "write") return as_texts(client.write(file(1), number(2), words.at(3)));
+  if (verb == "truncate") return as_texts(client.truncate(file(1), number(2)));
+  if (verb == "lock") return as_texts(client.lock(file(1), number(2), number(3)));
+  if (verb == "unlock") return as_texts(client.unlock(file(1), number(2), number(3)));
+  throw std::logic_error("an NFS client cannot " + verb);
+}
+
+std::vector<topology::endpoint> nfs_addresses(const backstage& of, const std::string& name) {
+  const auto is_any = name == "balancer" && !of.world.cluster().find(name);
+  if (!is_any) of.director.expect_node(name);
+  std::vector<topology::endpoint> all;
+  for (const auto& node : (is_any ? of.world.regions().front() : of.world.cluster()).nodes)
+    if (node.nfs && (is_any ? node.balancer.has_value() : node.name == name))
+      all.push_back(*node.nfs);
+  if (all.empty())
+    throw worlds::impossible(is_any ? "no balancer has an nfs address"
+                                    : name + " has no nfs address");
+  return all;
+}
+
+/// Takes a number, a node, a boot count and a user id. A known number keeps its session.
+int connect_nfs(lua_State* lua, backstage& of) {
+  const auto number = luaL_checkinteger(lua, 1);
+  const auto addresses = nfs_addresses(of, text_at(lua, 2));
+  if (const auto known = of.mounts.find(number); known != of.mounts.end()) {
+    known->second->connect(addresses);
+    return 0;
+  }
+  const auto made = std::make_shared<nfs_mount>(
+      of.world, fmt::format("shell {:x}/{}", of.options.holder, number), luaL_checkinteger(lua, 3));
+  made->client.uid = made->client.gid = luaL_checkinteger(lua, 4);
+  made->connect(addresses);
+  made->renew_regularly();
+  of.mounts[number] = made;
+  return 0;
+}
+
+int drop_nfs(lua_State* lua, backstage& of) {
+  of.mounts.erase(luaL_checkinteger(lua, 1));
+  return 0;
+}
+
+int call_nfs(lua_State* lua, backstage& of) {
+  const auto found = of.mounts.find(luaL_checkinteger(lua, 1));
+  if (found == of.mounts.end())
+    throw worlds::impossible("this NFS client has crashed or unmounted");
+  auto work = call_named(found->second->client, texts_at(lua, 2));
+  found->second->start(std::move(work), callback(lua, of));
+  return 0;
+}
+
+constexpr luaL_Reg of_files[] = {
+    {"call_nfs", bound<call_nfs>},
+    {"connect_nfs", bound<connect_nfs>},
+    {"drop_nfs", bound<drop_nfs>},
+    {nullptr, nullptr},
+};
+
+}  // namespace
+
+void nfs_mount::renew_regularly() {
+  world_.after(world_.cluster().options.nfs.lease / 3, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    if (self->open_.empty()) self->start(as_texts(self->client.renew()), nullptr);
+    self->renew_regularly();
+  });
+}
+
+const luaL_Reg* file_primitives() { return of_files; }
+
+}  // namespace dunlin::scenario
