@@ -57,7 +57,10 @@ task<Reply> call_about(compound& c, batcher<Message>& through, const file_ref& a
   auto reply = co_await through.call(c.batching, about.in->id, message);
   c.session->informed_at = c.node.now();
   if (reply.has_conflict()) co_await handle_conflict(c, *about.in, reply);
-  if (reply.error() == ERR_FENCED) throw unanswered{ec::stale};
+  if (reply.error() == ERR_FENCED) {
+    c.staged.Clear();
+    throw unanswered{ec::stale};
+  }
   require(reply.error() != ERR_NO_BUCKET, ERR_STALE);
   require(reply.error() == OK || is_internal(reply.error()), reply.error());
   co_return reply;
@@ -129,6 +132,7 @@ task<Reply> change(compound& c, const file_ref& about, Command& command) {
   if (c.saved) c.saved->known.reset();
   for (int attempt = 0; attempt < trims_awaited_max; ++attempt) {
     auto reply = co_await call_about(c, c.node.commands, about, command);
+    c.session->committed_at[about.in->id] = c.node.now();
     if (reply.error() != ERR_TRIMMING) co_return reply;
     co_await finish_chore(c.cluster, about.in->id, about.number);
   }

@@ -25,7 +25,8 @@ struct compound {
   const rpc::call& request;
   rpc::reader in{request.record};
   rpc::writer out{};
-  buffer tail{};  ///< follows `out`; only the last operation may set it
+  buffer tail{};        ///< follows `out`; only the last operation may set it
+  NewSegment staged{};  ///< the id and the pages of a WRITE, kept for its next attempt
   batch_member batching{cluster};
   request_summary summary{};
   Caller credential{};

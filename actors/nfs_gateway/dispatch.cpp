@@ -121,6 +121,7 @@ task<Error> run_patiently(compound& c, const operation& what) {
     } catch (const rpc::bad_xdr&) {
       co_return ERR_BADXDR;
     } catch (const unanswered& silence) {
+      if (c.session) c.session->committed_at.clear();
       // Any other operation waits for room, because an earlier attempt may have succeeded.
       if (silence.why == ec::disk_full && what.code == op::write) co_return ERR_NOSPC;
       if (silence.why == ec::damaged || silence.why == ec::not_found) ++unreadable;

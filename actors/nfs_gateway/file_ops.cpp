@@ -11,6 +11,7 @@ namespace {
 /// Every write is stable before its reply, so no client ever has to write again.
 constexpr std::uint64_t write_verifier = 1;
 constexpr std::uint64_t shared_read_bytes_min = 64U << 10U;
+constexpr milliseconds commit_trusted{1000};
 constexpr int folds_per_write_max = 64;
 
 task<void> write_current_attributes(compound& c, const bitmap& wanted, rpc::writer& out) {
@@ -70,8 +71,21 @@ task<void> commit_write(compound& c, Command& command) {
   throw unanswered{ec::overloaded};
 }
 
+/// Clients repeat their writes for as long as an outage lasts, and each would leave orphan pages.
+/// A write without bytes shows whether the partition takes commands.
+task<void> require_commits(compound& c, Command empty_write) {
+  const auto& in = *c.file().in;
+  const auto& known = c.session->committed_at;
+  if (known.contains(in.id) && c.node.now() - known.at(in.id) < commit_trusted) co_return;
+  empty_write.clear_stamp();
+  empty_write.set_inode(c.file().number);
+  *empty_write.mutable_caller() = caller_in(c, &in);
+  co_await call(c.cluster, in.id, empty_write);
+}
+
 task<void> store_bytes(compound& c, Command& command, std::string_view bytes) {
-  if (bytes.size() <= std::min(c.node.options.small_bytes, body_bytes_max)) {
+  if (!c.staged.has_pages() &&
+      bytes.size() <= std::min(c.node.options.small_bytes, body_bytes_max)) {
     if (!bytes.empty()) *command.add_data() = small_segment(bytes);
     try {
       co_await commit_write(c, command);
@@ -81,12 +95,17 @@ task<void> store_bytes(compound& c, Command& command, std::string_view bytes) {
       if (silence.why != ec::unsupported || bytes.empty()) throw;
     }
   }
-  auto writing = paged_segment(c.cluster, c.file().in->id, c.node.options.random->next(),
-                               std::make_shared<const std::string>(bytes));
-  auto segment = co_await writing;
   command.clear_data();
-  *command.add_data() = std::move(segment);
+  if (!c.staged.has_pages()) {
+    if (c.staged.id() == 0) c.staged.set_id(c.node.options.random->next());
+    co_await require_commits(c, command);
+    auto writing = paged_segment(c.cluster, c.file().in->id, c.staged.id(),
+                                 std::make_shared<const std::string>(bytes));
+    c.staged = co_await writing;
+  }
+  *command.add_data() = c.staged;
   co_await commit_write(c, command);
+  c.staged.Clear();
 }
 
 }  // namespace

@@ -30,6 +30,8 @@ struct served_session {
   milliseconds renewed_at{};     ///< when the last confirmed renewal was sent
   milliseconds used_at{};
 
+  /// When each bucket last answered a command, by id. Any unanswered call empties this.
+  std::map<std::string, milliseconds> committed_at;
   /// When the client may last have learned of a change. Cached metadata must be younger.
   milliseconds informed_at{};
   /// The highest change attribute that the cache has given to the client, by bucket id.

@@ -207,6 +207,9 @@ storage_node_service::behavior_type storage_node(self_pointer self, storage_node
       [self](const v1::OpenTransfer& wish) { return open_transfer(self, wish); },
       [self](const v1::FreePages& wish) {
         const auto& parts = self->state.parts;
+        // A writer that has given up may still have pages on the bulk link.
+        for (const auto& range : wish.ranges())
+          self->state.tickets.revoke(range.first_page());
         self->send(parts.repair, pages_freed{wish});
         return hand_on<v1::FreePagesReply>(self, parts.writer, wish);
       },

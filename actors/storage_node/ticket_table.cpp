@@ -4,11 +4,21 @@
 
 namespace dunlin {
 
+void ticket_table::drop(std::string secret) {
+  const auto gone = tickets_.extract(secret);
+  deadlines_.erase({gone.mapped().deadline, secret});
+  writes_.erase({gone.mapped().grant.first_page, std::move(secret)});
+}
+
 void ticket_table::drop_late(time now) {
-  while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
-    tickets_.erase(deadlines_.begin()->second);
-    deadlines_.erase(deadlines_.begin());
-  }
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now)
+    drop(deadlines_.begin()->second);
+}
+
+void ticket_table::revoke(const std::string& first_page) {
+  for (auto one = writes_.lower_bound({first_page, ""});
+       one != writes_.end() && one->first == first_page;)
+    drop(one++->second);
 }
 
 bool ticket_table::make_room(time now) {
@@ -20,8 +30,7 @@ bool ticket_table::make_room(time now) {
     // A writer does not know its length, so most have finished with pages left on their ticket.
     const auto was_used = old.grant.kind == transfer_kind::write && old.spent_below > 0;
     if (!was_used && old.since + limits_.droppable_after > now) continue;
-    tickets_.erase(next->second);
-    deadlines_.erase(next);
+    drop(next->second);
     return true;
   }
   return false;
@@ -32,8 +41,9 @@ result<void> ticket_table::add(const std::string& secret, transfer_grant grant, 
   drop_late(now);
   if (!make_room(now)) return ec::overloaded;
   const auto deadline = now + lifetime;
-  if (!tickets_.emplace(secret, ticket{std::move(grant), now, deadline, 0, {}}).second)
-    return ec::already_exists;
+  if (tickets_.contains(secret)) return ec::already_exists;
+  if (grant.kind == transfer_kind::write) writes_.emplace(grant.first_page, secret);
+  tickets_.emplace(secret, ticket{std::move(grant), now, deadline, 0, {}});
   deadlines_.emplace(deadline, secret);
   return {};
 }
@@ -58,15 +68,7 @@ result<transfer_grant> ticket_table::spend(const std::string& secret, transfer_k
   if (!take(found, *index)) return ec::refused;
   auto grant = found.grant;
   // Most tickets are for one small object: they need not wait for their deadline.
-  if (found.spent_below == found.grant.pages) {
-    const auto [from, to] = deadlines_.equal_range(found.deadline);
-    for (auto entry = from; entry != to; ++entry)
-      if (entry->second == secret) {
-        deadlines_.erase(entry);
-        break;
-      }
-    tickets_.erase(at);
-  }
+  if (found.spent_below == found.grant.pages) drop(secret);
   return grant;
 }
 

@@ -46,6 +46,9 @@ public:
   result<transfer_grant> spend(const std::string& secret, transfer_kind kind,
                                const std::string& page, time now);
 
+  /// Drops the tickets for writing that begin with this page.
+  void revoke(const std::string& first_page);
+
   std::size_t size() const { return tickets_.size(); }
 
 private:
@@ -57,12 +60,14 @@ private:
     std::set<std::uint64_t> spent;  // beyond that
   };
   bool take(ticket& of, std::uint64_t index) const;
+  void drop(std::string secret);
   void drop_late(time now);
   bool make_room(time now);
 
   limits limits_;
   std::map<std::string, ticket> tickets_;
-  std::multimap<time, std::string> deadlines_;
+  std::set<std::pair<time, std::string>> deadlines_;
+  std::set<std::pair<std::string, std::string>> writes_;  // first page and secret
 };
 
 }  // namespace dunlin

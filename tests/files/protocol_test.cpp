@@ -84,6 +84,17 @@ TEST_F(Nfs, ASilentClusterClosesTheConnection) {
   EXPECT_EQ(store.serve(store.last_call), "");
 }
 
+TEST_F(Nfs, AWriteThatIsRepeatedThroughAnOutageStoresItsPagesOnce) {
+  const std::string bytes(5000, 'x');
+  store.has_leaders = false;
+  EXPECT_THROW(at_once(one.write(file, 0, bytes)), rpc::bad_xdr);  // the reply is empty
+  EXPECT_EQ(store.serve(store.last_call), "");
+  EXPECT_EQ(store.written_segments(), 1u);
+  store.has_leaders = true;
+  EXPECT_EQ(status_in(store.serve(store.last_call)), OK);
+  EXPECT_EQ(at_once(one.read(file, 0, 9000)), bytes);
+}
+
 TEST_F(Nfs, ExportsDecideWhoReadsAndWrites) {
   one.uid = 0;
   EXPECT_EQ(at_once(one.stat(at_once(one.mkdir(root, "squashed")))).uid(), 65'534u);

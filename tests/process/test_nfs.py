@@ -63,7 +63,8 @@ class Operations(unittest.TestCase):
         file.write_text(file.read_text().replace('name = "n1"\n', f'name = "n1"\nnfs = "127.0.0.1:{port}"\n'))
         cluster.up()
         script = file.with_name("make.lua")
-        script.write_text('file_bucket "/home"; local made = files("n1", "/home"):mkdir "a"; expect(made.ok, "refused"); print("id=" .. made.request_id)')
+        script.write_text('file_bucket "/home"; local made = files("n1", "/home"):mkdir "a"; '
+                          'expect(made.ok, "refused"); print("id=" .. made.request_id)')
         ran = dunlin("run", cluster.file, str(script), "--live")
         self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
         xid = "0x" + ran.stdout.split("id=")[1][8:16].lower()

@@ -53,6 +53,8 @@ public:
   answer<void> open_read(v1::Layout layout, std::uint64_t offset, std::uint64_t length) override;
   answer<buffer> next(std::size_t size) override;
 
+  std::size_t written_segments() const { return pages_.size(); }
+
   const std::string bucket_id = "0123456789abcdef";
   memory_store root_rows, bucket_rows;
   std::shared_ptr<metrics> counts = std::make_shared<metrics>();

@@ -72,6 +72,17 @@ TEST_F(StorageNode, WritesNothingWithoutATicketForIt) {
   EXPECT_FALSE(ticket(v1::OpenTransfer::READ, 1, 0));
 }
 
+TEST_F(StorageNode, RefusesAPageThatArrivesAfterItsWriterHasGivenUp) {
+  const auto given_up = *ticket(v1::OpenTransfer::WRITE, 1, 1);
+  const auto other = *ticket(v1::OpenTransfer::WRITE, 2, 1);
+  v1::FreePages discard;
+  discard.add_ranges()->set_first_page(id(1));
+  discard.mutable_ranges(0)->set_pages(1);
+  ASSERT_TRUE(ask<v1::FreePagesReply>(cluster.world, cluster.at("a").gate, discard));
+  EXPECT_FALSE(transfer("b", exchange(given_up, v1::OpenTransfer::WRITE, 1, "x")));
+  EXPECT_TRUE(transfer("b", exchange(other, v1::OpenTransfer::WRITE, 2, "x")));
+}
+
 TEST_F(StorageNode, ForgetsATicketAfterItsLifetime) {
   const auto late = *ticket(v1::OpenTransfer::WRITE, 1, 1);
   cluster.world.advance(61s, 1s);
