@@ -60,7 +60,8 @@ task<void> file_workload::count_under_lock(nfs::client& client, const nfs::remot
     try {
       locked = co_await client.lock(file, 0, 1);
     } catch (const files::refusal& why) {
-      if (why.code != files::ERR_DENIED) throw;
+      // The server asks for a retry if the holder has unmounted since the conflict.
+      if (why.code != files::ERR_DENIED && why.code != files::ERR_DELAY) throw;
       continue;
     }
     expect_of_files(!std::exchange(is_locked_, true), "two clients hold the same lock");
