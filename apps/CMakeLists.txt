@@ -1,5 +1,5 @@
 dunlin_headers(dunlin_node_headers HEADERS [["apps/assembly/node.hpp"]])
 
-foreach(folder assembly admin process backup testkit worlds scenario embedded balance_model dunlin check)
+foreach(folder assembly cluster_view admin console process backup testkit worlds scenario embedded balance_model dunlin check)
   add_subdirectory(${folder})
 endforeach()

@@ -27,15 +27,16 @@ void reporter::finished(const request_summary& request, const std::string& peer,
     durations_ = &counts_->timing("dunlin_nfs_request_seconds", "How long NFS requests took.");
   durations_->observe(now - began);
   const auto id = request_id(request.xid);
+  const auto has_failed = !request.status || request.status == files::ERR_IO;
   if (hops_)
     hops_->add({.key = request_key(id),
                 .is = hop::kind::request,
+                .error = has_failed ? ec::unavailable : ec{},
                 .what = "NFS",
                 .peer = peer,
                 .detail = describe(request),
                 .began = began,
                 .ended = now});
-  const auto has_failed = !request.status || request.status == files::ERR_IO;
   if (has_failed) {
     failed_at_ = now;
     board_->post(failure_notice, notices::weight::trouble,

@@ -7,6 +7,7 @@
 #include "apps/admin/admin_inspect.hpp"
 #include "apps/admin/admin_layout.hpp"
 #include "apps/admin/admin_quota.hpp"
+#include "apps/admin/admin_views.hpp"
 #include "apps/admin/admin_world.hpp"
 #include "apps/admin/bundle_status.hpp"
 #include "apps/admin/routes.hpp"
@@ -370,6 +371,20 @@ std::vector<admin_route>& admin_routes() {
       route<files::BucketOrder, files::BucketReport, files::manager_actor>(
           "POST", "/v1/buckets", admin, "file manager",
           "Creates a bucket, changes an export, or lists file buckets or NFS clients."),
+      route<files::BucketOrder, files::BucketReport, files::manager_actor>(
+          "GET", "/v1/buckets", reading, "file manager", "Lists the file buckets."),
+      {"GET", "/nfs-clients/", reading,
+       "Lists NFS clients as a `BucketReport`. Append its `next` for another page.",
+       show_nfs_clients},
+      {"GET", "/actors/", reading,
+       "Lists the named actors, or returns the state of `NAME` as text.", show_actors},
+      {"GET", "/requests/", reading,
+       "Lists the last 100 requests, the last `slow` or `failed` ones, or the steps of `ID`.",
+       show_requests},
+      {"GET", "/traffic", reading,
+       "Returns how many S3 and NFS requests the node has served and failed.", show_traffic},
+      {"GET", "/log", admin, "Returns the last 128 KiB of the log.", show_log,
+       route_style::self_served},
       {"POST", "/inspect", reading,
        "Serves the shell, in binary Protobuf. A call that changes something needs the admin token.",
        take_inspection},

@@ -31,7 +31,8 @@ std::vector<std::string> sealing_key_names(const topology::cluster& of) {
 
 result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, process_ports& ports,
                                                   const topology::cluster& of,
-                                                  const topology::node& self, node& running) {
+                                                  const topology::node& self, node& running,
+                                                  http::acceptor* plane) {
   auto token = read_token(of);
   if (!token || token->empty()) {
     log::error("node.admin_token_not_read", {{"file", token_file(of)}});
@@ -69,7 +70,9 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   admin.envoy = running.find<envoy_actor>("envoy");
   admin.nodes = [&running] { return running.nodes(); };
   admin.join = [&running](const topology::node& joined) { return running.add_node(joined); };
-  auto done = (*server)->serve(admin_plane(system, *ports.counts, std::move(admin)));
+  const auto routes = admin_plane(system, *ports.counts, std::move(admin));
+  if (plane) *plane = routes;
+  auto done = (*server)->serve(routes);
   if (!done) {
     log::error("node.admin_not_listening",
                {{"address", self.admin.text()}, {"reason", to_string(done.error())}});

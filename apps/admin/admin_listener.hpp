@@ -6,8 +6,10 @@
 namespace dunlin::assembly {
 
 /// Serves the admin plane (admin.hpp). To be stopped before the node is. What is wrong is logged.
+/// `plane` receives the routes, for calls from within the process.
 result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, process_ports& ports,
                                                   const topology::cluster& of,
-                                                  const topology::node& self, node& running);
+                                                  const topology::node& self, node& running,
+                                                  http::acceptor* plane = nullptr);
 
 }  // namespace dunlin::assembly

@@ -139,6 +139,7 @@ result<topology::node> parse_node(std::string_view text) {
   words.address("gate", made.gate);
   words.address("pages", made.pages);
   words.address("nfs", made.nfs);
+  words.address("console", made.console);
   if (made.roles.contains(topology::role::access)) words.number("capacity", made.capacity);
   if (words.keys.contains("rack")) made.rack = words.keys["rack"];
   if (words.keys.contains("peer_group")) made.peer_group = words.keys["peer_group"];

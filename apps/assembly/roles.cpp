@@ -61,6 +61,8 @@ result<void> start_near_caches(node_state& node) {
 }
 
 result<void> start_manager(node_state& node) {
+  node.offer("links", std::weak_ptr(node.of.links));
+  node.offer("hops", node.of.hops);
   node_manager_options options;
   options.self = node.of.self.name;
   options.incarnation = node.of.incarnation;
@@ -229,6 +231,7 @@ result<void> keep_access(node_state& node) {
 result<void> listen_for_s3(node_state& node) {
   const auto& of = node.of;
   const auto requests = acceptor_of(node.access.entry, node.access.gate);
+  node.offer("s3 entry", http::acceptor(requests));
   if (auto done = listen(of, node.region, requests); !done) return done;
   if (!of.ports.s3) return {};
   auto done = of.ports.s3->serve(requests);

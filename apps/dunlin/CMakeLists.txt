@@ -8,18 +8,18 @@ configure_file(laptop_topology.hpp.in laptop_topology.hpp @ONLY)
 # One file a subcommand. The library is apart from main.cpp so that tests can run the same commands
 # over another run_node.
 set(with_cli11
-    admin.cpp apply.cpp archive_access.cpp backup.cpp balance.cpp bucket.cpp cache.cpp check.cpp coherence.cpp completion.cpp disks.cpp
+    admin.cpp apply.cpp archive_access.cpp backup.cpp balance.cpp bucket.cpp cache.cpp check.cpp coherence.cpp completion.cpp console.cpp disks.cpp
     dispatch.cpp down.cpp env.cpp explain.cpp faults.cpp help.cpp init.cpp light_client.cpp load.cpp members.cpp moves.cpp node.cpp
     proxy.cpp quota.cpp reading_token.cpp recover.cpp regions.cpp renew.cpp renew_keys.cpp restart.cpp restore.cpp run.cpp shell.cpp
     status.cpp up.cpp what_if.cpp worlds.cpp)
 set(without_cli11
-    access_view.cpp apply_plan.cpp balance_view.cpp cache_view.cpp card.cpp cluster_troubles.cpp cluster_view.cpp coherence_view.cpp
+    apply_plan.cpp balance_view.cpp cache_view.cpp card.cpp coherence_view.cpp
     hold.cpp launch.cpp light_transfers.cpp log_rotation.cpp moves_view.cpp own_cluster.cpp poll.cpp porter_line.cpp process.cpp prompt.cpp
-    restart_policy.cpp rollout.cpp room_view.cpp run_processes.cpp steward_line.cpp supervisor.cpp watch.cpp)
+    restart_policy.cpp rollout.cpp run_processes.cpp steward_line.cpp supervisor.cpp watch.cpp)
 dunlin_library(commands COLD SOURCES ${with_cli11} ${without_cli11}
   LINK dunlin::backup_web dunlin::cluster_files dunlin::crc32c dunlin::crypto dunlin::file_messages dunlin::http dunlin::layout
     dunlin::node_status dunlin::observe dunlin::progress dunlin::proxy_process dunlin::s3_gateway dunlin::scenario dunlin::topology
-    dunlin::what_if Boost::json CLI11::CLI11 CURL::libcurl PkgConfig::EDIT fmt::fmt)
+    dunlin::cluster_view dunlin::console_tickets dunlin::what_if Boost::json CLI11::CLI11 CURL::libcurl PkgConfig::EDIT fmt::fmt)
 # CLI11 consists of headers, so each unit that includes it compiles all of it. The unity build has only one such unit.
 set_target_properties(dunlin_commands PROPERTIES UNITY_BUILD_MODE GROUP)
 foreach(group with_cli11 without_cli11)

@@ -1,6 +1,8 @@
 #include "apps/dunlin/card.hpp"
 
+#include "apps/console/tickets.hpp"
 #include "apps/dunlin/own_cluster.hpp"
+#include "runtime/crypto/random.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
@@ -9,27 +11,6 @@
 #include <cctype>
 
 namespace dunlin::commands {
-
-static std::string url(const topology::cluster& in, const std::optional<topology::endpoint>& at) {
-  if (!at) return {};
-  auto where = *at;
-  if (topology::wildcard(where)) where.host = "127.0.0.1";
-  return in.s3_scheme() + "://" + where.text();
-}
-
-std::string s3_url(const topology::cluster& in, const topology::node& of) { return url(in, of.s3); }
-
-std::string balancer_url(const topology::cluster& in, const topology::node& of) {
-  return url(in, of.balancer);
-}
-
-std::string first_s3_url(const topology::cluster& of) {
-  for (const auto& node : of.nodes)
-    if (node.balancer) return balancer_url(of, node);
-  for (const auto& node : of.nodes)
-    if (node.s3) return s3_url(of, node);
-  return {};
-}
 
 /// "S3 http://…  direct http://…": a balancer's clients first.
 static std::string endpoints(const topology::cluster& of, const topology::node& node) {
@@ -70,6 +51,13 @@ std::string mount_command(const topology::cluster& of, const std::string& bucket
   return {};
 }
 
+std::string console_link(const topology::cluster& of, const topology::node& at,
+                         const std::string& admin_token, bool may_change) {
+  const auto end_ms = crypto::system_wall_clock().now_ms() + console::code_life_ms;
+  return console_url(of, at) +
+         "/#code=" + console::seal({may_change, end_ms}, admin_token, at.name);
+}
+
 std::string start_up_card(const topology::cluster& of, const std::string& binary) {
   auto card = fmt::format("\n  Cluster '{}' is up: {} {}.\n\n", of.options.name, of.nodes.size(),
                           of.nodes.size() == 1 ? "node" : "nodes");
@@ -87,6 +75,13 @@ std::string start_up_card(const topology::cluster& of, const std::string& binary
       "    echo hello | aws --endpoint-url \"$AWS_ENDPOINT_URL\" s3 cp - s3://first/hello\n"
       "    {0} status{1}\n",
       shell_word(binary), file);
+  const auto web =
+      std::ranges::find_if(of.nodes, [](const auto& one) { return one.console.has_value(); });
+  if (const auto token = assembly::read_token(of); token && web != of.nodes.end())
+    card += fmt::format(
+        "\n  Open the console (this link works once, for five minutes):\n    {}\n    {} console{}  "
+        "  # prints a new one\n",
+        console_link(of, *web, *token, true), shell_word(binary), file);
   if (const auto mount = mount_command(of, "home"); !mount.empty())
     card +=
         fmt::format("\n  Mount it:\n    {} bucket create{} home --files{}\n    sudo {}\n",

@@ -1,7 +1,7 @@
 // dunlin disks: the disks of the storage nodes, and what is on its way to and from them.
+#include "apps/cluster_view/room_view.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/poll.hpp"
-#include "apps/dunlin/room_view.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

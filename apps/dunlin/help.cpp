@@ -19,13 +19,14 @@ struct command_group {
 };
 
 std::vector<command_group> command_groups() {
-  return {{"Start", {"up", "down", "status", "env", "check", "init", "node"}},
-          {"Use", {"bucket", "region", "members", "register", "proxy", "get", "put", "ls"}},
-          {"Operate",
-           {"apply", "moves", "disks", "partition", "backup", "restore", "restart", "upgrade",
-            "renew", "admin", "cache", "coherence", "balance"}},
-          {"Troubleshoot", {"explain", "recover"}},
-          {"Develop", {"shell", "run", "faults"}}};
+  return {
+      {"Start", {"up", "down", "status", "env", "check", "init", "node"}},
+      {"Use", {"console", "bucket", "region", "members", "register", "proxy", "get", "put", "ls"}},
+      {"Operate",
+       {"apply", "moves", "disks", "partition", "backup", "restore", "restart", "upgrade", "renew",
+        "admin", "cache", "coherence", "balance"}},
+      {"Troubleshoot", {"explain", "recover"}},
+      {"Develop", {"shell", "run", "faults"}}};
 }
 
 std::vector<const CLI::App*> children_of(const CLI::App& command) {

@@ -172,6 +172,7 @@ std::vector<std::string> unusable_addresses(const topology::cluster& of) {
     if (node.gate) look(node, "gate", *node.gate);
     if (node.pages) look(node, "pages", *node.pages);
     if (node.nfs) look(node, "nfs", *node.nfs);
+    if (node.console) look(node, "console", *node.console);
   }
   return sentences;
 }

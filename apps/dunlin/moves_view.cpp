@@ -1,7 +1,7 @@
 #include "apps/dunlin/moves_view.hpp"
 
 #include "apps/backup/progress.hpp"
-#include "apps/dunlin/room_view.hpp"
+#include "apps/cluster_view/room_view.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

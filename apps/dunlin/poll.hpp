@@ -8,6 +8,7 @@
 #include "apps/assembly/node_status.hpp"
 #include "apps/assembly/nodes_status.hpp"
 #include "apps/assembly/quota_status.hpp"
+#include "apps/cluster_view/node_answer.hpp"
 #include "runtime/http/client.hpp"
 #include "runtime/topology/topology.hpp"
 
@@ -20,13 +21,6 @@
 
 namespace dunlin::commands {
 
-template <class Status>
-struct answer_of {
-  std::optional<Status> status;
-  std::string error;  ///< why there is none
-  int refused = 0;    ///< its HTTP status, if the node has answered so
-};
-using node_answer = answer_of<assembly::node_status>;
 using coherence_answer = answer_of<assembly::coherence_status>;
 using cache_change_answer = answer_of<assembly::cache_change_status>;
 using fault_answer = answer_of<assembly::fault_status>;

@@ -1,7 +1,7 @@
 // dunlin admin quota: how much a bucket may hold.
+#include "apps/cluster_view/room_view.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/poll.hpp"
-#include "apps/dunlin/room_view.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>

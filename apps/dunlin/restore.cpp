@@ -1,9 +1,9 @@
 #include "actors/s3_gateway/target.hpp"
 #include "apps/backup/calls.hpp"
 #include "apps/backup/restoring.hpp"
+#include "apps/cluster_view/room_view.hpp"
 #include "apps/dunlin/archive_access.hpp"
 #include "apps/dunlin/load.hpp"
-#include "apps/dunlin/room_view.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>

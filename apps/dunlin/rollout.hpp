@@ -1,7 +1,8 @@
 /// ROLLOUT: in which order nodes are started again, and what speaks against it (U6). Pure.
 #pragma once
 
-#include "apps/dunlin/cluster_view.hpp"
+#include "apps/cluster_view/cluster_view.hpp"
+#include "apps/dunlin/poll.hpp"
 
 #include <string>
 #include <vector>

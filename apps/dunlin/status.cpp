@@ -1,5 +1,6 @@
-#include "apps/dunlin/cluster_view.hpp"
+#include "apps/cluster_view/cluster_view.hpp"
 #include "apps/dunlin/load.hpp"
+#include "apps/dunlin/poll.hpp"
 #include "apps/dunlin/regions.hpp"
 
 #include <CLI/CLI.hpp>

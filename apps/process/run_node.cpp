@@ -5,6 +5,7 @@
 #include "apps/assembly/node.hpp"
 #include "apps/assembly/process_ports.hpp"
 #include "apps/assembly/spare_memory.hpp"
+#include "apps/console/console.hpp"
 #include "runtime/monotonic.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/version.hpp"
@@ -118,8 +119,11 @@ int run(stop_signals& signals, spare_memory& memory, const topology::cluster& of
   // Roles that were started already would keep the actor system, and so the process, alive.
   auto running = begin_life(system, of, self.name, ports->ports(), std::move(options));
   if (!running) std::_Exit(1);
-  auto admin = start_admin(system, *ports, of, self, **running);
+  http::acceptor routes;
+  auto admin = start_admin(system, *ports, of, self, **running, &routes);
   if (!admin) std::_Exit(1);
+  const auto web = console::start(system, *ports, of, self, **running, routes);
+  if (!web) std::_Exit(1);
   log::info("node.started", {{"version", version()},
                              {"incarnation", (*running)->incarnation()},
                              {"control", self.control.text()},
@@ -132,6 +136,7 @@ int run(stop_signals& signals, spare_memory& memory, const topology::cluster& of
     std::_Exit(1);
   }
   drain(**running, *ports);
+  if (*web) (*web)->stop();
   (*admin)->stop();
   (*running)->stop();
   ports->faults->stop();

@@ -9,8 +9,6 @@
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <boost/json.hpp>
 
 #include <deque>
@@ -45,13 +43,6 @@ v1::Inspected to_inspected(const node_id& node, const transfers::answer& said) {
   if (!answer.ParseFromString(said.body) || answer.node() != node)
     return failed(ec::closed, "is not who answers at its admin address");
   return answer;
-}
-
-rpc::channel::task pause_before_reconnect() {
-  namespace asio = boost::asio;
-  const auto executor = co_await asio::this_coro::executor;
-  asio::steady_timer timer(executor, reconnect_pause);
-  co_await timer.async_wait(asio::use_awaitable);
 }
 
 class real_world final : public world {
@@ -99,9 +90,10 @@ public:
     if (!options_.root) throw impossible("an NFS client needs the admin token");
     if (!rpc_thread_) rpc_thread_ = std::make_shared<sockets::io_threads>(1);
     const auto port = std::make_shared<sockets::socket_port>(rpc_thread_, nullptr, nullptr);
-    return sender_over(std::make_shared<rpc::channel>(port, rpc_thread_->executor_for_one(),
-                                                      dialable(addresses), pause_before_reconnect),
-                       [this](auto what) { transfers_.post(std::move(what)); });
+    return sender_over(
+        std::make_shared<rpc::channel>(port, rpc_thread_->executor_for_one(), dialable(addresses),
+                                       [] { return rpc::channel::real_pause(reconnect_pause); }),
+        [this](auto what) { transfers_.post(std::move(what)); });
   }
 
   void inspect(const node_id& node, const v1::Inspect& wish, std::chrono::milliseconds timeout,

@@ -1,5 +1,6 @@
 #include "apps/worlds/simulated_admin.hpp"
 
+#include "apps/admin/local_exchange.hpp"
 #include "apps/admin/routes.hpp"
 #include "apps/assembly/proto_json.hpp"
 
@@ -8,32 +9,6 @@
 namespace dunlin::worlds {
 
 namespace {
-
-/// The admin API answers each request in one piece.
-class posted final : public http::exchange {
-public:
-  posted(http::request head, std::string body, std::function<void(s3_answer)> done)
-      : head_{std::move(head)}, body_{std::move(body)}, done_{std::move(done)} {}
-
-  const http::request& request() const override { return head_; }
-  void read(std::size_t size, std::function<void(result<std::string>)> done) override {
-    auto piece = body_.substr(offset_, size);
-    offset_ += piece.size();
-    done(std::move(piece));
-  }
-  void respond(http::response head, buffer body, std::function<void(result<void>)> done) override {
-    done_({head.status, std::move(head.headers), *body});
-    done({});
-  }
-  void write(buffer, std::function<void(result<void>)> done) override { done(ec::unsupported); }
-  void cut() override { done_({}); }
-
-private:
-  http::request head_;
-  std::string body_;
-  std::size_t offset_ = 0;
-  std::function<void(s3_answer)> done_;
-};
 
 /// The cluster must take this order itself, because it suspends the check of Raft's invariants.
 s3_answer recover_through(testkit::virtual_cluster& cluster, const node_id& node,
@@ -64,7 +39,11 @@ void post_to_simulated(testkit::virtual_cluster& cluster, const topology::cluste
       "POST", path, {{"Authorization", "Bearer " + cluster.tokens(node).front()}}, body.size()};
   static metrics unused;
   assembly::dispatch(cluster.time().system(), unused, options,
-                     std::make_shared<posted>(std::move(head), std::move(body), std::move(done)));
+                     std::make_shared<assembly::local_exchange>(
+                         std::move(head), std::move(body),
+                         [done = std::move(done)](int status, const std::string& text) {
+                           done({status, {}, text});
+                         }));
 }
 
 }  // namespace dunlin::worlds

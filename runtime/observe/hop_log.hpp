@@ -16,6 +16,8 @@ namespace dunlin {
 /// What hops are found by.
 using hop_key = std::uint64_t;
 hop_key request_key(std::string_view request_id);
+/// Returns the id of 16 hex digits that has this key.
+std::string request_id_of(hop_key key);
 /// Connections are placed before a request has a name.
 hop_key client_key(std::string_view address);
 /// Changes travel to caches together with others, after their request is answered.
@@ -56,6 +58,9 @@ public:
   /// Oldest first; the newest `found_max` of them. With `tick`: only those whose range has it.
   std::vector<hop> find(hop_key key, std::uint64_t tick = 0) const;
   static constexpr std::size_t found_max = 1000;
+
+  /// Returns the newest requests for which `is_wanted` holds, the newest first.
+  std::vector<hop> requests(bool (*is_wanted)(const hop&), std::size_t count_max) const;
 
   /// When the oldest one ended; `otherwise` if there is none.
   std::chrono::nanoseconds oldest(std::chrono::nanoseconds otherwise) const;

@@ -1,11 +1,14 @@
 #include "runtime/observe/log.hpp"
 
+#include "runtime/observe/log_tail.hpp"
+
 #include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
 #include <atomic>
 #include <chrono>
 #include <ctime>
+#include <deque>
 #include <mutex>
 
 namespace dunlin::log {
@@ -16,6 +19,8 @@ std::atomic<level> lowest_level{level::info};
 std::mutex guard;  // of what follows
 std::string node_name;
 std::function<void(level, const std::string&)> other_sink;
+std::deque<std::string> last_lines;
+std::size_t last_bytes = 0;
 
 spdlog::logger& stderr_logger() {
   static auto logger = [] {
@@ -84,6 +89,14 @@ void write(level severity, std::string_view event, fields values) {
   line += '}';
   if (other_sink) return other_sink(severity, line);
   stderr_logger().log(spdlog::level::info, line);
+  last_bytes += last_lines.emplace_back(std::move(line)).size();
+  for (; last_bytes > tail_bytes_max; last_lines.pop_front())
+    last_bytes -= last_lines.front().size();
+}
+
+std::vector<std::string> tail() {
+  const auto lock = std::scoped_lock{guard};
+  return {last_lines.begin(), last_lines.end()};
 }
 
 void set_level(level lowest) { lowest_level = lowest; }

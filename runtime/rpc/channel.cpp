@@ -5,6 +5,8 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
 
 #include <utility>
 
@@ -21,6 +23,12 @@ channel::channel(std::shared_ptr<sockets::stream_port> port, asio::any_io_execut
       executor_(std::move(executor)),
       addresses_(std::move(addresses)),
       pause_(std::move(pause)) {}
+
+channel::task channel::real_pause(std::chrono::milliseconds span) {
+  const auto executor = co_await asio::this_coro::executor;
+  asio::steady_timer timer(executor, span);
+  co_await timer.async_wait(asio::use_awaitable);
+}
 
 void channel::send(std::string record, on_reply done) {
   asio::post(executor_, [this, kept = shared_from_this(), done = std::move(done),

@@ -19,6 +19,9 @@ public:
   channel(std::shared_ptr<sockets::stream_port> port, sockets::asio::any_io_executor executor,
           std::vector<sockets::endpoint> addresses, std::function<task()> pause);
 
+  /// Waits by the real clock, outside a simulation.
+  static task real_pause(std::chrono::milliseconds span);
+
   /// Any thread may call these. `done` runs on the executor.
   void send(std::string record, on_reply done);
   /// The channel connects again if calls are open, or when the next one comes.

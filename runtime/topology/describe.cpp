@@ -95,6 +95,9 @@ words described(const settings& what) {
   if (what.signature_v2) into["s3.signature_v2"] = show(true);
   if (what.lifecycle_day != settings{}.lifecycle_day)
     into["s3.lifecycle_day"] = show_duration(what.lifecycle_day);
+  if (what.console.operators) into["console.operators"] = "true";
+  if (!what.console.hosts.empty())
+    into["console.hosts"] = fmt::format("{}", fmt::join(what.console.hosts, ", "));
   if (what.nfs.lease != nfs_settings{}.lease) into["nfs.lease"] = show_duration(what.nfs.lease);
   if (what.nfs.connections_max != nfs_settings{}.connections_max)
     into["nfs.connections_max"] = fmt::format("{}", what.nfs.connections_max);
@@ -124,6 +127,7 @@ words described(const node& what) {
   if (what.leg) into["leg"] = what.leg->text();
   if (what.gate) into["gate"] = what.gate->text();
   if (what.pages) into["pages"] = what.pages->text();
+  if (what.console) into["console"] = what.console->text();
   if (what.nfs) into["nfs"] = what.nfs->text();
   if (what.weight != 1) into["weight"] = fmt::format("{}", what.weight);
   if (what.roles.contains(role::access)) {

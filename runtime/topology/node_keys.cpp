@@ -32,6 +32,7 @@ public:
     read_address("gate", node_.value.gate);
     read_address("pages", node_.value.pages);
     read_address("nfs", node_.value.nfs);
+    read_address("console", node_.value.console);
     read_address("seed", node_.value.seed);
     if (from_.real("capacity", node_.value.capacity, 0.01, 1000))
       node_.places["capacity"] = from_.where("capacity");

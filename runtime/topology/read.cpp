@@ -34,6 +34,7 @@ public:
     objects_section();
     s3_section();
     nfs_section();
+    console_section();
     admin_section();
     queue_section();
     cache_sections();
@@ -244,6 +245,19 @@ private:
     from.number("connections_max", to.connections_max, 1, 65'536);
     networks(from, "clients", to.clients);
     from.flag("insecure", to.insecure);
+    from.finish();
+  }
+
+  void console_section() {
+    auto from = section("console");
+    auto& to = into_.value.options.console;
+    from.texts("hosts", to.hosts);
+    for (const auto& host : to.hosts)
+      if (host.empty() ||
+          host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-") != host.npos)
+        from.refuse("hosts", fmt::format("'{}' is not a host name", host),
+                    "write it in lower case, without a scheme or a port");
+    from.flag("operators", to.operators);
     from.finish();
   }
 

@@ -24,8 +24,8 @@ std::vector<mistake> report::take() {
 
 namespace {
 
-constexpr const char* planes[] = {"control", "bulk", "admin", "s3", "balancer",
-                                  "leg",     "gate", "pages", "nfs"};
+constexpr const char* planes[] = {"control", "bulk", "admin", "s3",  "balancer",
+                                  "leg",     "gate", "pages", "nfs", "console"};
 
 const endpoint* address(const draft_node& node, const std::string& plane) {
   if (!node.places.contains(plane)) return nullptr;
@@ -37,6 +37,7 @@ const endpoint* address(const draft_node& node, const std::string& plane) {
   if (plane == "gate") return &*node.value.gate;
   if (plane == "pages") return &*node.value.pages;
   if (plane == "nfs") return &*node.value.nfs;
+  if (plane == "console") return &*node.value.console;
   return &*node.value.s3;
 }
 
@@ -130,6 +131,11 @@ void door(const draft& file, const std::string& plane, const endpoint& where, pl
     mistakes.add(here,
                  fmt::format("NFS on {} would be open to the network without TLS", where.text()),
                  "use a loopback address, or say insecure = true under [nfs]");
+  if (plane == "console" && options.s3_certificate.empty())
+    mistakes.add(
+        here,
+        fmt::format("the console on {} would be open to the network without TLS", where.text()),
+        "use a loopback address, or give certificate and key under [s3]");
   if (plane == "admin" && !file.admin_insecure)
     mistakes.add(here,
                  fmt::format("admin on {} would be open to the network without TLS", where.text()),
@@ -158,6 +164,7 @@ void keys_of_roles(const draft& file, report& mistakes) {
     for (const auto& [key, shown, needs] :
          {bound{"s3", "an s3 address", role::access}, bound{"leg", "a leg address", role::access},
           bound{"gate", "a gate address", role::access},
+          bound{"console", "a console address", role::access},
           bound{"pages", "a pages address", role::storage},
           bound{"weight", "a weight", role::storage}, bound{"capacity", "a capacity", role::access},
           bound{"peer_group", "a peer_group", role::access},

@@ -52,12 +52,13 @@ struct node {
   std::string rack = "default";
   std::uint64_t network_per_second = 1u << 30;  ///< bytes to and from clients
   std::string folder;  ///< absolute after reading; relative ones start at the file's folder
-  std::optional<endpoint> gate{};    ///< access nodes only: where other regions come in
-  std::optional<endpoint> pages{};   ///< storage nodes only: clients with tickets
-  std::optional<endpoint> seed{};    ///< control address of the node through which it joins
-  std::uint32_t weight = 1;          ///< of a storage node: its share of the replica sets
-  std::vector<page_folder> disks{};  ///< beside `folder`, which may be among them
-  std::optional<endpoint> nfs{};     ///< balancers and access nodes only: NFS clients
+  std::optional<endpoint> gate{};     ///< access nodes only: where other regions come in
+  std::optional<endpoint> pages{};    ///< storage nodes only: clients with tickets
+  std::optional<endpoint> seed{};     ///< control address of the node through which it joins
+  std::uint32_t weight = 1;           ///< of a storage node: its share of the replica sets
+  std::vector<page_folder> disks{};   ///< beside `folder`, which may be among them
+  std::optional<endpoint> nfs{};      ///< balancers and access nodes only: NFS clients
+  std::optional<endpoint> console{};  ///< access nodes only: browsers
 };
 
 /// Of the near caches of one type (docs/decisions/0011).
@@ -94,6 +95,11 @@ struct region_settings {
   bool forwards_at_once = false;  ///< else who has signed for another region hears 301 first
   std::chrono::milliseconds offline_max{7 * 24 * 3600'000ll};  ///< users as last known; 0: for ever
   std::string endpoint;  ///< URL of S3 as others tell it; empty: of the first node that has one
+};
+
+struct console_settings {
+  std::vector<std::string> hosts;  ///< further names under which browsers reach it
+  bool operators = false;          ///< operators may sign in from other machines
 };
 
 struct nfs_settings {
@@ -153,6 +159,7 @@ struct settings {
   std::uint32_t split_rate = 0;   ///< so is one with more requests a second; 0: never
   double free_min = 0;  ///< of a storage node's room: below it sets go to others; 0: never
   nfs_settings nfs;
+  console_settings console;
 };
 
 struct cluster {

@@ -1,4 +1,4 @@
-#include "apps/dunlin/cluster_view.hpp"
+#include "apps/cluster_view/cluster_view.hpp"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-#include "apps/dunlin/room_view.hpp"
+#include "apps/cluster_view/room_view.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

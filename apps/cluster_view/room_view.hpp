@@ -3,7 +3,7 @@
 /// still.
 #pragma once
 
-#include "apps/dunlin/poll.hpp"
+#include "apps/cluster_view/node_answer.hpp"
 
 #include <cstdint>
 #include <optional>

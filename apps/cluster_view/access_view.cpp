@@ -1,4 +1,4 @@
-#include "apps/dunlin/access_view.hpp"
+#include "apps/cluster_view/access_view.hpp"
 
 #include "messages/releases.hpp"
 

@@ -1,8 +1,8 @@
-#include "apps/dunlin/cluster_view.hpp"
+#include "apps/cluster_view/cluster_view.hpp"
 
-#include "apps/dunlin/access_view.hpp"
-#include "apps/dunlin/card.hpp"
-#include "apps/dunlin/cluster_troubles.hpp"
+#include "apps/cluster_view/access_view.hpp"
+#include "apps/cluster_view/cluster_troubles.hpp"
+#include "apps/cluster_view/urls.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,7 +1,7 @@
 /// CLUSTER TROUBLES: what no single node can see, but the answers of all nodes show. Pure.
 #pragma once
 
-#include "apps/dunlin/cluster_view.hpp"
+#include "apps/cluster_view/cluster_view.hpp"
 
 namespace dunlin::commands {
 

@@ -1,4 +1,4 @@
-#include "apps/dunlin/cluster_troubles.hpp"
+#include "apps/cluster_view/cluster_troubles.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

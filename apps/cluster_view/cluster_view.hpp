@@ -1,8 +1,8 @@
 /// CLUSTER VIEW: the nodes' answers merged into one picture with a verdict. Pure.
 #pragma once
 
-#include "apps/dunlin/poll.hpp"
-#include "apps/dunlin/room_view.hpp"
+#include "apps/cluster_view/node_answer.hpp"
+#include "apps/cluster_view/room_view.hpp"
 
 #include <cstdint>
 #include <optional>

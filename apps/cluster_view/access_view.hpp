@@ -2,7 +2,7 @@
 /// know that by itself. Pure.
 #pragma once
 
-#include "apps/dunlin/cluster_view.hpp"
+#include "apps/cluster_view/cluster_view.hpp"
 
 namespace dunlin::commands {
 

@@ -1,0 +1,178 @@
+#include "apps/console/console.hpp"
+
+#include "apps/admin/admin.hpp"
+#include "apps/admin/admin_http.hpp"
+#include "apps/cluster_view/urls.hpp"
+#include "apps/console/assets.hpp"
+#include "apps/console/overview.hpp"
+#include "apps/console/pass.hpp"
+#include "apps/console/sign_in.hpp"
+#include "runtime/links/links.hpp"
+#include "runtime/observe/log.hpp"
+#include "runtime/policy/network.hpp"
+#include "runtime/topology/values.hpp"
+
+#include <boost/algorithm/string/predicate.hpp>
+#include <boost/json.hpp>
+
+namespace dunlin::console {
+
+namespace {
+
+using assembly::refuse;
+using assembly::respond_json;
+
+constexpr auto content_policy =
+    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' "
+    "blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for "
+    "'script'; trusted-types 'none'";
+constexpr std::size_t connections_max = 256;
+
+void send_asset(const http::exchange_ptr& to, const asset& file) {
+  http::response head{200,
+                      {{"Content-Type", std::string(file.type)},
+                       {"Content-Security-Policy", content_policy},
+                       {"Cross-Origin-Opener-Policy", "same-origin"},
+                       {"Referrer-Policy", "no-referrer"},
+                       {"X-Content-Type-Options", "nosniff"},
+                       {"Cache-Control", "no-cache"}},
+                      file.bytes.size()};
+  to->respond(std::move(head), std::make_shared<const std::string>(file.bytes),
+              [to](result<void>) {});
+}
+
+struct site {
+  const topology::cluster& of;
+  const topology::node& self;
+  assembly::node& running;
+  http::acceptor s3;
+  reporter nodes;
+  std::shared_ptr<sign_in> entrance;
+
+  bool takes_operators() const {
+    return of.options.console.operators ||
+           (self.console->loopback() && of.options.console.hosts.empty());
+  }
+
+  /// A foreign site can point its own name at this address, but it cannot use a numeric one.
+  bool is_own_host(const std::string& host) const {
+    const auto name =
+        host.starts_with('[') ? host.substr(1, host.find(']') - 1) : host.substr(0, host.find(':'));
+    const auto is_it = [&](const std::string& known) { return boost::iequals(name, known); };
+    return is_it("localhost") || is_it(self.console->host) || policy::network_of(name) ||
+           std::ranges::any_of(of.options.console.hosts, is_it);
+  }
+
+  /// Downloads go there. This node is known to be up, so its own address is the best guess.
+  std::string public_s3() const {
+    if (const auto& given = of.options.among_regions.endpoint; !given.empty()) return given;
+    auto own = self.balancer ? self.balancer : self.s3;
+    if (!own) return commands::first_s3_url(of);
+    if (topology::wildcard(*own)) own->host = self.control.host;
+    return of.s3_scheme() + "://" + own->text();
+  }
+
+  void serve(const http::exchange_ptr& exchange) const {
+    const auto& request = exchange->request();
+    const auto *host = request.find("Host"), *origin = request.find("Origin");
+    if (!host || !is_own_host(*host))
+      return refuse(exchange, 421, "add this host name to console.hosts in the topology file");
+    if (origin && *origin != "http://" + *host && *origin != "https://" + *host)
+      return refuse(exchange, 403, "other sites may not call the console");
+    const auto path = request.target.substr(0, request.target.find('?'));
+    if (path.starts_with("/api/")) return serve_operator(exchange, path.substr(4));
+    if (request.method == "POST" && path == "/pass") return pass(exchange, s3);
+    if (request.method != "GET") return refuse(exchange, 405, "this path takes only GET");
+    if (path == "/site")
+      return respond_json(
+          exchange, boost::json::serialize(boost::json::object{{"cluster", of.options.name},
+                                                               {"node", self.name},
+                                                               {"region", of.options.region},
+                                                               {"s3", public_s3()},
+                                                               {"gates", of.gated()},
+                                                               {"operators", takes_operators()}}));
+    for (const auto& file : assets())
+      if (file.path == path) return send_asset(exchange, file);
+    refuse(exchange, 404, "no such path");
+  }
+
+  void serve_operator(const http::exchange_ptr& exchange, const std::string& path) const {
+    const auto& request = exchange->request();
+    if (!takes_operators())
+      return refuse(exchange, 403, "Operators cannot sign in here. Set console.operators = true.");
+    if (request.method == "POST" && path == "/session") return entrance->serve(exchange);
+    const auto given = entrance->ticket_of(request);
+    if (!given) return refuse(exchange, 401, "The session has ended. Sign in again.");
+    if (path.starts_with("/node/")) return call_node(exchange, path.substr(6), *given);
+    if (request.method == "GET" && path == "/cluster") return show_cluster(exchange);
+    if (request.method != "GET" || !path.starts_with("/all/") || !is_gathered(path.substr(4)))
+      return refuse(exchange, 404, "no such path");
+    nodes.gather(path.substr(4),
+                 [exchange](const auto& report) { respond_json(exchange, report_json(report)); });
+  }
+
+  void show_cluster(const http::exchange_ptr& exchange) const {
+    auto now = of;
+    now.nodes = running.nodes();
+    nodes.gather("/status", [exchange, now = std::move(now)](const auto& report) {
+      respond_json(exchange, overview_json(now, report));
+    });
+  }
+
+  void call_node(const http::exchange_ptr& exchange, const std::string& node_and_path,
+                 const ticket& given) const {
+    const auto node = node_and_path.substr(0, node_and_path.find('/'));
+    AdminCall wish;
+    wish.set_method(exchange->request().method);
+    wish.set_path(node_and_path.substr(node.size()));
+    wish.set_may_change(given.may_change);
+    wish.set_peer(exchange->request().peer);
+    assembly::read_body(exchange, [=, call = nodes.call](const std::string& body) mutable {
+      wish.set_body(body);
+      call(node, wish, [exchange](const AdminAnswer& answer) {
+        assembly::respond(exchange, answer.status(), "application/json", answer.body());
+      });
+    });
+  }
+};
+
+result<std::unique_ptr<http::server>> listen(assembly::process_ports& ports, const site& pages) {
+  const auto& set = pages.of.options;
+  http::server_options options;
+  options.listen = assembly::to_socket(*pages.self.console);
+  options.wildcard = true;  // the topology's rules have decided
+  options.connections_max = connections_max;
+  options.render_error = assembly::render_admin_error;
+  if (!set.s3_certificate.empty())
+    options.tls = http::server_options::tls_files{set.s3_certificate, set.s3_key};
+  auto server = http::make_server(options, *ports.random, *ports.counts);
+  const auto done =
+      server ? (*server)->serve(std::bind_front(&site::serve, pages)) : server.error();
+  if (done) return server;
+  log::error("node.console_not_listening",
+             {{"address", pages.self.console->text()}, {"reason", to_string(done.error())}});
+  return done.error();
+}
+
+}  // namespace
+
+result<std::unique_ptr<http::server>> start(caf::actor_system& system,
+                                            assembly::process_ports& ports,
+                                            const topology::cluster& of, const topology::node& self,
+                                            assembly::node& running,
+                                            const http::acceptor& admin_routes) {
+  const auto token = assembly::read_token(of);
+  if (!token) return token.error();
+  const auto tokens = assembly::watch_tokens(of, *token);
+  const auto links = running.find<std::weak_ptr<links::node_links>>("links").lock();
+  links->serve(relay_role, 0, spawn_relay(system, admin_routes, tokens));
+  if (!self.console) return std::unique_ptr<http::server>();
+  const auto relay_at = [links](const node_id& node) {
+    return links->at<relay_actor>(node, relay_role);
+  };
+  return listen(ports, {of, self, running, running.find<http::acceptor>("s3 entry"),
+                        spawn_reporter(system, running, relay_at),
+                        std::make_shared<sign_in>(of, self.name, tokens, *ports.clock)});
+}
+
+}  // namespace dunlin::console

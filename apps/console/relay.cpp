@@ -1,0 +1,75 @@
+#include "apps/console/relay.hpp"
+
+#include "apps/admin/local_exchange.hpp"
+#include "apps/assembly/cluster_files.hpp"
+#include "runtime/errands.hpp"
+
+#include <boost/json.hpp>
+
+namespace dunlin::console {
+
+namespace {
+
+using relay_shell = relay_actor::extend<caf::reacts_to<errand_turn>>;
+
+/// The links also carry Raft's heartbeats.
+constexpr std::size_t answer_bytes_max = 512U << 10U;
+
+/// Backups, recovery, faults and raw messages stay with the command line.
+bool is_offered(const AdminCall& call) {
+  static const std::set<std::string> changes{"/balance", "/cache", "/layout", "/quota",
+                                             "/v1/buckets"};
+  static const std::set<std::string> views{"/actors", "/balance",     "/coherence", "/layout",
+                                           "/log",    "/nfs-clients", "/region",    "/requests",
+                                           "/status", "/traffic",     "/v1"};
+  if (call.method() == "POST") return changes.contains(call.path());
+  return call.method() == "GET" && views.contains(call.path().substr(0, call.path().find('/', 1)));
+}
+
+AdminAnswer bounded_answer(int status, const std::string& body) {
+  if (status == 0 || body.size() > answer_bytes_max)
+    return failed_answer(502, "the answer is too long for the console; use the command line");
+  AdminAnswer answer;
+  answer.set_status(status);
+  answer.set_body(body);
+  return answer;
+}
+
+relay_shell::behavior_type relay(relay_shell::pointer self, const http::acceptor& routes,
+                                 const assembly::token_source& tokens) {
+  return {
+      [=](const AdminCall& call) -> caf::result<AdminAnswer> {
+        if (!is_offered(call)) return failed_answer(404, "the console does not offer this call");
+        const auto token =
+            call.may_change() ? tokens().front() : assembly::reading_token(tokens().front());
+        http::request head{call.method(),
+                           call.path(),
+                           {{"Authorization", "Bearer " + token}},
+                           call.body().size(),
+                           call.peer()};
+        auto promise = self->make_response_promise<AdminAnswer>();
+        const auto done = [me = relay_shell(self), promise](int status, const std::string& body) {
+          caf::anon_send(
+              me, errand_turn{[kept = promise, answer = bounded_answer(status, body)]() mutable {
+                kept.deliver(answer);
+              }});
+        };
+        routes(std::make_shared<assembly::local_exchange>(std::move(head), call.body(), done));
+        return promise;
+      },
+      [](const errand_turn& turn) { turn.go_on(); },
+  };
+}
+
+}  // namespace
+
+AdminAnswer failed_answer(int status, const std::string& why) {
+  return bounded_answer(status, boost::json::serialize(boost::json::object{{"error", why}}));
+}
+
+relay_actor spawn_relay(caf::actor_system& system, http::acceptor routes,
+                        assembly::token_source tokens) {
+  return system.spawn(relay, std::move(routes), std::move(tokens));
+}
+
+}  // namespace dunlin::console

@@ -1,0 +1,41 @@
+// The calls of operators.
+import {replaceSession, session, site, type Session} from "./session";
+
+export interface Report<T> {node: string, age_ms: number, error: string, body: T | null}
+export interface NodeView {
+  name: string, state: string, version: string, roles: string[], warnings: string[], troubles: string[],
+  used_bytes?: number, free_bytes?: number, certificate_ends?: string,
+}
+export interface PartitionView {id: number, range: string, leader: string | null, term: number, replicas: string[]}
+interface NodeStatus {
+  uptime_s: number,
+  peers: {node: string, connected: boolean}[],
+  partitions: {id: number, applied: number, commit: number}[],
+  disks: {folder: string, class: string, state: string, bytes: number, room: number}[],
+}
+export interface Cluster {
+  view: {nodes: NodeView[], partitions: PartitionView[], backup_age_s: number | null, health: {verdict: string, reason: string}},
+  racks: Record<string, string>,
+  reports: Report<NodeStatus>[],
+}
+
+async function request<T>(path: string, token: string | undefined, timeoutMs: number, body?: object): Promise<T> {
+  const answer = await fetch(`api${path}`, {
+    method: body ? "POST" : "GET", headers: {Authorization: `Bearer ${token}`}, body: JSON.stringify(body), cache: "no-store",
+    signal: AbortSignal.timeout(timeoutMs),
+  }).catch(() => { throw new Error(`The console's node ${site.node} does not answer.`); });
+  if (answer.status === 401 && token === session.ticket) replaceSession({});
+  const said = await answer.json();
+  if (!answer.ok || said.refusal) throw new Error(said.error ?? said.refusal);
+  return said;
+}
+
+export const operatorSession = (secret: string): Promise<Session> => request("/session", secret, 5000, {});
+export const getCluster = (): Promise<Cluster> => request("/cluster", session.ticket, 3000);
+export const getAll = <T>(path: string): Promise<Report<T>[]> => request(`/all${path}`, session.ticket, 3000);
+export const get = <T>(path: string, node = site.node): Promise<T> => request(`/node/${encodeURIComponent(node)}${path}`, session.ticket, 8000);
+export const post = <T>(path: string, body: object, node = site.node): Promise<T> =>
+  request(`/node/${encodeURIComponent(node)}${path}`, session.ticket, 60_000, body);
+
+/** Returns the answers that are current. */
+export const current = <T>(all: Report<T>[]): (T & {node: string})[] => all.flatMap(({node, error, body}) => body && !error ? [{...body, node}] : []);

@@ -1,0 +1,92 @@
+// S3, IAM and STS calls with the user's own signature.
+import {session, site, type Signer} from "./session";
+import {escape, hex, queryText, sha256, Signature, type Fields} from "./signing";
+
+export class Refusal extends Error {
+  constructor(readonly status: number, readonly code: string, message: string) { super(message ? `${code}: ${message}` : code); }
+}
+
+interface Options {
+  query?: Fields, headers?: Fields, body?: Blob | string, service?: string, signer?: Signer,
+  /** The answer is the contents of an object, which are never parsed. */
+  binary?: boolean,
+  progress?: (bytes: number) => void,
+  signal?: AbortSignal,
+}
+export interface Answer {headers: Fields, xml: Document | null, text: string, bytes: ArrayBuffer}
+
+const hashedBytesMax = 1 << 30;
+const host = new URL(site.s3).host;
+
+export const all = (root: ParentNode | null, selector: string): Element[] => [...root?.querySelectorAll(selector) ?? []];
+export const text = (root: ParentNode | null, selector: string): string => root?.querySelector(selector)?.textContent ?? "";
+export const element = (name: string, value: string | number): string => `<${name}>${String(value).replace(/[<>&]/g, one => `&#${one.charCodeAt(0)};`)}</${name}>`;
+export const pathOf = (bucket: string, key?: string): string => `/${escape(bucket)}${key ? `/${key.split("/").map(escape).join("/")}` : ""}`;
+/** Decodes a key in a listing that has `encoding-type=url`. */
+export const decoded = (key: string): string => decodeURIComponent(key.replaceAll("+", " "));
+
+function signatureFor(service = "s3", signer = session.signer): Signature {
+  if (!signer) throw new Error("Sign in with an access key.");
+  return new Signature(signer, service);
+}
+
+// Only XMLHttpRequest reports the progress of an upload, and parses XML under Trusted Types.
+function pass(method: string, target: string, headers: Fields, options: Options): Promise<XMLHttpRequest> {
+  return new Promise((resolve, reject) => {
+    options.signal?.throwIfAborted();
+    const request = new XMLHttpRequest(), abort = (): void => request.abort();
+    request.open("POST", "pass");
+    request.setRequestHeader("Pass-Method", method);
+    request.setRequestHeader("Pass-Target", target);
+    for (const [name, value] of Object.entries(headers)) request.setRequestHeader(`Pass-Header-${name}`, value);
+    if (options.binary) request.responseType = "arraybuffer"; else request.overrideMimeType("text/xml; charset=utf-8");
+    request.upload.onprogress = sent => options.progress?.(sent.loaded);
+    request.onloadend = () => {
+      options.signal?.removeEventListener("abort", abort);
+      if (request.status) resolve(request); else reject(new Refusal(503, "NoAnswer", `The node ${site.node} does not answer.`));
+    };
+    options.signal?.addEventListener("abort", abort);
+    request.send(options.body ?? "");
+  });
+}
+
+function answerOf(request: XMLHttpRequest): Answer {
+  const status = Number(request.getResponseHeader("Pass-Status") ?? request.status), isText = request.responseType === "";
+  const xml = isText && request.responseText.startsWith("<") ? request.responseXML : null;
+  if (status >= 300 || xml?.documentElement.nodeName === "Error")
+    throw new Refusal(status, text(xml, "Code") || `The request failed with status ${status}.`, text(xml, "Message"));
+  const headers = Object.fromEntries([...request.getAllResponseHeaders().matchAll(/^pass-header-(.+?): (.*)$/gm)].map(one => one.slice(1)));
+  return {headers, xml, text: isText ? request.responseText : "", bytes: isText ? new ArrayBuffer(0) : request.response};
+}
+
+export async function call(method: string, path: string, options: Options = {}): Promise<Answer> {
+  const {query = {}, body = ""} = options, signature = signatureFor(options.service, options.signer);
+  const payload = body instanceof Blob && body.size > hashedBytesMax ? "UNSIGNED-PAYLOAD" : hex(await sha256(body));
+  const headers = {...options.headers, host, "x-amz-date": signature.time, "x-amz-content-sha256": payload};
+  const authorization = `AWS4-HMAC-SHA256 Credential=${signature.credential}, SignedHeaders=${Object.keys(headers).sort().join(";")}, ` +
+    `Signature=${await signature.of(method, path, query, headers, payload)}`;
+  return answerOf(await pass(method, [path, queryText(query)].filter(Boolean).join("?"), {...headers, authorization}, options));
+}
+
+/** Replaces a subresource such as `policy` or `tagging`. An empty body deletes it. */
+export async function configure(path: string, name: string, body: string): Promise<void> {
+  const query = {[name]: ""}, checksum = btoa(String.fromCharCode(...new Uint8Array(await sha256(body))));
+  await (body.trim() ? call("PUT", path, {query, body, headers: {"x-amz-checksum-sha256": checksum}}) : call("DELETE", path, {query}));
+}
+
+export async function iam(Action: string, values: Fields = {}, options: Options = {}): Promise<Document | null> {
+  const body = queryText({Action, Version: "2010-05-08", ...values}), headers = {"content-type": "application/x-www-form-urlencoded"};
+  return (await call("POST", "/", {service: "iam", body, headers, ...options})).xml;
+}
+
+/** Returns a link to the S3 address. It downloads the object, and never displays it. */
+export async function presign(bucket: string, key: string, seconds: number, more: Fields = {}): Promise<string> {
+  const signature = signatureFor();
+  // A browser would resolve the dots if the slashes around them were not escaped.
+  const path = /(^|\/)\.\.?(\/|$)/.test(key) ? `/${escape(bucket)}/${escape(key)}` : pathOf(bucket, key);
+  const query = {
+    ...more, "response-content-disposition": "attachment", "X-Amz-Algorithm": "AWS4-HMAC-SHA256", "X-Amz-Credential": signature.credential,
+    "X-Amz-Date": signature.time, "X-Amz-Expires": String(seconds), "X-Amz-SignedHeaders": "host",
+  };
+  return `${new URL(site.s3).origin}${path}?${queryText(query)}&X-Amz-Signature=${await signature.of("GET", pathOf(bucket, key), query, {host}, "UNSIGNED-PAYLOAD")}`;
+}

@@ -1,0 +1,71 @@
+import type {VNode} from "preact";
+import {useEffect} from "preact/hooks";
+import {all, call, configure, element, pathOf, presign, text} from "../aws";
+import {bytes, reason, when} from "../format";
+import {useLoaded} from "../hooks";
+import {Action} from "../parts/action";
+import {Card, Lines, Show, Table, Text} from "../parts/widgets";
+import type {Fields} from "../signing";
+
+interface Named {bucket: string, name: string}
+
+const textBytesMax = 64 << 10, imageBytesMax = 16 << 20;
+/** A blob has the console's origin, so it never gets a type that can run scripts. */
+const imageTypes = ["image/png", "image/jpeg", "image/gif", "image/webp"];
+const lifetimes: Record<string, number> = {"1 hour": 3600, "1 day": 86_400, "7 days": 604_800};
+
+export const Download = ({bucket, name, query}: Named & {query?: Fields}): VNode =>
+  <button onClick={() => presign(bucket, name, 300, query).then(url => open(url, "_blank", "noopener"), failure => alert(reason(failure)))}>Download</button>;
+
+export const DeleteObject = ({bucket, name}: Named): VNode =>
+  <Action label="Delete" danger title={`Delete ${name}?`} run={() => call("DELETE", pathOf(bucket, name))}>
+    <p>You can undo this only if the bucket keeps versions.</p>
+  </Action>;
+
+function Preview({path, size, type}: {path: string, size: number, type: string}): VNode {
+  const image = size <= imageBytesMax && imageTypes.find(one => one === type);
+  const preview = useLoaded(async () => {
+    const got = await call("GET", path, {binary: true, headers: {range: `bytes=0-${(image ? imageBytesMax : textBytesMax) - 1}`}});
+    return image ? URL.createObjectURL(new Blob([got.bytes], {type: image})) : new TextDecoder().decode(got.bytes);
+  });
+  useEffect(() => () => { if (image && preview.data) URL.revokeObjectURL(preview.data); }, [preview.data]);
+  return <Card title={image || size <= textBytesMax ? "Preview" : `The first ${bytes(textBytesMax)}`}><Show of={preview}>{shown =>
+    image ? <img src={shown} alt="The object"/> : shown.includes("\0") ? <p class="empty">This object is not text.</p> : <Lines of={shown}/>}</Show></Card>;
+}
+
+function Tags({path}: {path: string}): VNode {
+  const read = async (): Promise<Fields[]> =>
+    all((await call("GET", path, {query: {tagging: ""}})).xml, "Tag").map(one => ({key: text(one, "Key"), value: text(one, "Value")}));
+  const replace = async (key: string, by: Fields[]): Promise<void> => {
+    const tags = [...(await read()).filter(one => one.key !== key), ...by].map(one => `<Tag>${element("Key", one.key)}${element("Value", one.value)}</Tag>`);
+    await configure(path, "tagging", `<Tagging><TagSet>${tags.join("")}</TagSet></Tagging>`);
+  };
+  return <Card title="Tags" actions={<Action label="Set tag" fields={{key: {label: "Key"}, value: {label: "Value", optional: true}}} run={tag => replace(tag.key, [tag])}/>}>
+    <Show of={useLoaded(read)}>{tags => <Table rows={tags} id={one => one.key} columns={{
+      "Key": one => <Text of={one.key}/>,
+      "Value": one => <Text of={one.value}/>,
+      "": one => <Action label="Remove" danger title={`Remove the tag ${one.key}?`} run={() => replace(one.key, [])}/>,
+    }}/>}</Show>
+  </Card>;
+}
+
+export function ObjectDetails({bucket, name}: Named): VNode {
+  const path = pathOf(bucket, name);
+  return <Show of={useLoaded(() => call("HEAD", path))}>{({headers}) => {
+    const size = Number(headers["content-length"]), type = headers["content-type"] ?? "";
+    const rows = [["Size", bytes(size)], ["Modified", when(headers["last-modified"])], ["Type", type], ["ETag", headers.etag],
+      ...Object.entries(headers).filter(([header]) => /^x-amz-(meta|object-lock|server-side|version)/.test(header))];
+    return <>
+      <div class="columns">
+        <Card title="Properties" actions={<>
+          <Download bucket={bucket} name={name}/>
+          <Action label="Share" fields={{time: {label: "Valid for", choices: Object.keys(lifetimes)}}} run={({time}) => presign(bucket, name, lifetimes[time])}>
+            <p>Anyone with the link can download this object, for as long as your access key may.</p>
+          </Action>
+        </>}><Table rows={rows} columns={{Name: one => one[0], Value: one => <Text of={one[1]}/>}}/></Card>
+        <Tags path={path}/>
+      </div>
+      {size > 0 && <Preview key={headers.etag + type} path={path} size={size} type={type}/>}
+    </>;
+  }}</Show>;
+}

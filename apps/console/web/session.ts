@@ -1,0 +1,15 @@
+// Who is signed in. The session belongs to this tab, and there are no cookies.
+
+/** `days` has the first signing key of Signature Version 4 for each date. The secret itself is not kept. */
+export interface Signer {accessKey: string, days: Record<string, string>}
+export interface Session {ticket?: string, mayChange?: boolean, signer?: Signer | null}
+interface Site {cluster: string, node: string, region: string, s3: string, operators: boolean, gates: boolean}
+
+export const site: Site = await (await fetch("site")).json();
+export const session: Session = JSON.parse(sessionStorage.getItem("session") ?? "{}");
+
+/** The reload drops all that the former session has loaded. */
+export function replaceSession(next: Session): void {
+  sessionStorage.setItem("session", JSON.stringify(next));
+  location.reload();
+}

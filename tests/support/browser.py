@@ -1,0 +1,78 @@
+"""Headless Chromium for the tests of the console. It resolves no host names."""
+import os
+import shutil
+
+from selenium import webdriver
+from selenium.common.exceptions import StaleElementReferenceException
+from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.by import By
+
+from tests.support.cluster import wait_for
+
+
+class Browser:
+    def __init__(self, downloads):
+        options = webdriver.ChromeOptions()
+        options.binary_location = shutil.which("chromium")
+        for flag in ["headless", "disable-gpu", "disable-quic", "no-first-run", "disable-background-networking", "disable-component-update",
+                     "disable-sync", "disable-dev-shm-usage", "no-proxy-server", "host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                     *(["no-sandbox"] if os.geteuid() == 0 else [])]:
+            options.add_argument("--" + flag)
+        options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
+        options.add_experimental_option("prefs", {"download.default_directory": str(downloads)})
+        self.driver = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        self.run = self.driver.execute_script
+
+    def look_like(self, width, scheme):
+        self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {"width": width, "height": 860, "deviceScaleFactor": 1, "mobile": False})
+        self.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": scheme}]})
+
+    def text(self):
+        return self.run("return document.body ? document.body.innerText : ''")
+
+    def find(self, selector):
+        return self.driver.find_elements(By.CSS_SELECTOR, selector)
+
+    def until(self, what, look, seconds=30):
+        try:
+            return wait_for(what, seconds, look, every=0.05)
+        except AssertionError as late:
+            raise AssertionError(f"{late}; the page says:\n{self.text()[:2000]}") from None
+
+    def see(self, words, seconds=30):
+        self.until(repr(words), lambda: words in self.text(), seconds)
+
+    def go(self, place):
+        self.driver.execute_async_script("location.hash = arguments[0]; setTimeout(arguments[1], 50)", place)
+        self.until(f"{place} loads", lambda: not self.find("[aria-busy]"))
+
+    def click(self, label, within=""):
+        """`within` is the XPath of a part of the page."""
+        def attempt():
+            found = self.driver.find_elements(By.XPATH, f'{within}//*[self::a or self::button][.="{label}" and not(@disabled)]')
+            try:
+                return found and not found[0].click()
+            except StaleElementReferenceException:
+                return False
+        self.until(f"a click on {label}", attempt)
+
+    def fill(self, **values):
+        for name, value in values.items():
+            field, = self.until(f"the field {name}", lambda: self.find(f'[name="{name}"]'))
+            self.run("arguments[0].value = arguments[1]; arguments[0].dispatchEvent(new Event('input'))", field, value)
+
+    def act(self, label, within="", **values):
+        """Runs an action through its dialog. Returns its result or refusal, or an empty text."""
+        self.click(label, within)
+        self.fill(**values)
+        self.click(label, "//dialog")
+        outcome = "dialog > div > pre, dialog [role=alert]"
+        self.until(f"{label} ends", lambda: not self.find("dialog") or self.find(outcome))
+        text = "".join(one.text for one in self.find(outcome))
+        self.run("document.querySelector('dialog')?.close()")
+        self.until("the dialog closes", lambda: not self.find("dialog"))
+        return text
+
+    def errors(self):
+        """Returns script errors and violations of the content security policy. A refused request is neither."""
+        return [one["message"] for one in self.driver.get_log("browser") if one["level"] == "SEVERE" and one["source"] != "network"]
