@@ -3,16 +3,14 @@
 #include "apps/admin/admin.hpp"
 #include "apps/admin/admin_http.hpp"
 #include "apps/cluster_view/urls.hpp"
-#include "apps/console/assets.hpp"
+#include "apps/console/browser.hpp"
 #include "apps/console/overview.hpp"
 #include "apps/console/pass.hpp"
 #include "apps/console/sign_in.hpp"
 #include "runtime/links/links.hpp"
 #include "runtime/observe/log.hpp"
-#include "runtime/policy/network.hpp"
 #include "runtime/topology/values.hpp"
 
-#include <boost/algorithm/string/predicate.hpp>
 #include <boost/json.hpp>
 
 namespace dunlin::console {
@@ -22,24 +20,7 @@ namespace {
 using assembly::refuse;
 using assembly::respond_json;
 
-constexpr auto content_policy =
-    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' "
-    "blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for "
-    "'script'; trusted-types 'none'";
 constexpr std::size_t connections_max = 256;
-
-void send_asset(const http::exchange_ptr& to, const asset& file) {
-  http::response head{200,
-                      {{"Content-Type", std::string(file.type)},
-                       {"Content-Security-Policy", content_policy},
-                       {"Cross-Origin-Opener-Policy", "same-origin"},
-                       {"Referrer-Policy", "no-referrer"},
-                       {"X-Content-Type-Options", "nosniff"},
-                       {"Cache-Control", "no-cache"}},
-                      file.bytes.size()};
-  to->respond(std::move(head), std::make_shared<const std::string>(file.bytes),
-              [to](result<void>) {});
-}
 
 struct site {
   const topology::cluster& of;
@@ -54,15 +35,6 @@ struct site {
            (self.console->loopback() && of.options.console.hosts.empty());
   }
 
-  /// A foreign site can point its own name at this address, but it cannot use a numeric one.
-  bool is_own_host(const std::string& host) const {
-    const auto name =
-        host.starts_with('[') ? host.substr(1, host.find(']') - 1) : host.substr(0, host.find(':'));
-    const auto is_it = [&](const std::string& known) { return boost::iequals(name, known); };
-    return is_it("localhost") || is_it(self.console->host) || policy::network_of(name) ||
-           std::ranges::any_of(of.options.console.hosts, is_it);
-  }
-
   /// Downloads go there. This node is known to be up, so its own address is the best guess.
   std::string public_s3() const {
     if (const auto& given = of.options.among_regions.endpoint; !given.empty()) return given;
@@ -74,11 +46,9 @@ struct site {
 
   void serve(const http::exchange_ptr& exchange) const {
     const auto& request = exchange->request();
-    const auto *host = request.find("Host"), *origin = request.find("Origin");
-    if (!host || !is_own_host(*host))
-      return refuse(exchange, 421, "add this host name to console.hosts in the topology file");
-    if (origin && *origin != "http://" + *host && *origin != "https://" + *host)
-      return refuse(exchange, 403, "other sites may not call the console");
+    auto names = of.options.console.hosts;
+    names.push_back(self.console->host);
+    if (!admit_browser(exchange, names)) return;
     const auto path = request.target.substr(0, request.target.find('?'));
     if (path.starts_with("/api/")) return serve_operator(exchange, path.substr(4));
     if (request.method == "POST" && path == "/pass") return pass(exchange, s3);
@@ -91,9 +61,7 @@ struct site {
                                                                {"s3", public_s3()},
                                                                {"gates", of.gated()},
                                                                {"operators", takes_operators()}}));
-    for (const auto& file : assets())
-      if (file.path == path) return send_asset(exchange, file);
-    refuse(exchange, 404, "no such path");
+    serve_asset(exchange, path);
   }
 
   void serve_operator(const http::exchange_ptr& exchange, const std::string& path) const {

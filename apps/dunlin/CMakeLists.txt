@@ -19,7 +19,7 @@ set(without_cli11
 dunlin_library(commands COLD SOURCES ${with_cli11} ${without_cli11}
   LINK dunlin::backup_web dunlin::cluster_files dunlin::crc32c dunlin::crypto dunlin::file_messages dunlin::http dunlin::layout
     dunlin::node_status dunlin::observe dunlin::progress dunlin::proxy_process dunlin::s3_gateway dunlin::scenario dunlin::topology
-    dunlin::cluster_view dunlin::console_tickets dunlin::what_if Boost::json CLI11::CLI11 CURL::libcurl PkgConfig::EDIT fmt::fmt)
+    dunlin::cluster_view dunlin::console dunlin::what_if Boost::json CLI11::CLI11 CURL::libcurl PkgConfig::EDIT fmt::fmt)
 # CLI11 consists of headers, so each unit that includes it compiles all of it. The unity build has only one such unit.
 set_target_properties(dunlin_commands PROPERTIES UNITY_BUILD_MODE GROUP)
 foreach(group with_cli11 without_cli11)

@@ -1,7 +1,9 @@
-// dunlin console: prints a link that signs the operator in.
+// dunlin console: prints a link that signs the operator in, or opens the lab.
+#include "apps/console/lab.hpp"
 #include "apps/dunlin/card.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/worlds.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -31,14 +33,34 @@ static int print_console_link(const std::string& file, const std::string& node, 
   return complain("no node with a console answers: " + answers.front().error);
 }
 
+static int open_lab(const std::string& file, std::uint64_t seed) {
+  const auto regions = load_world(file);
+  if (regions.empty()) return called_wrongly;
+  count_interrupts();
+  const auto world = simulated_world_of(regions, seed);
+  auto options = stage_wishes{seed}.options(seed);
+  options.say = [](const std::string& link) {
+    std::cout << link << "\nThe lab runs until you press Ctrl-C." << std::endl;
+  };
+  const auto why = console::run_lab(*world, options);
+  return why.empty() ? done : complain(why);
+}
+
 void add_console(CLI::App& app, action& chosen) {
   auto* command =
       app.add_subcommand("console", "Print a link that signs you in to the web console.");
   const auto file = optional_file(*command), node = node_option(*command);
   const auto only_reads = std::make_shared<bool>(false);
   command->add_flag("--reading", *only_reads, "the session may not change anything");
-  command->callback(
-      [=, &chosen] { chosen = [=] { return print_console_link(*file, *node, *only_reads); }; });
+  const auto seed = std::make_shared<std::optional<std::uint64_t>>();
+  command->add_option("--seed", *seed, "open the lab: a simulation of the cluster from this seed")
+      ->excludes("--reading")
+      ->excludes("--node");
+  command->callback([=, &chosen] {
+    chosen = [=] {
+      return *seed ? open_lab(*file, **seed) : print_console_link(*file, *node, *only_reads);
+    };
+  });
 }
 
 }  // namespace dunlin::commands

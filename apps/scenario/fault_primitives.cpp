@@ -88,9 +88,20 @@ int change(lua_State* lua, backstage& of) {
 
 int faults_held(lua_State* lua, backstage& of) { return give(lua, of.director.plan().described()); }
 
+int look_at_nodes(lua_State* lua, backstage& of) {
+  v1::Inspect wish;
+  wish.mutable_ask()->set_name("manager");
+  of.director.ask_all(wish, [&of, done = callback(lua, of)](const worlds::director::answers& all) {
+    if (of.options.seen) of.options.seen(all, of.director.plan());
+    done();
+  });
+  return 0;
+}
+
 constexpr luaL_Reg of_faults[] = {
     {"change", bound<change>},
     {"faults_held", bound<faults_held>},
+    {"look", bound<look_at_nodes>},
     {nullptr, nullptr},
 };
 

@@ -27,6 +27,8 @@ struct stage_options {
   std::function<bool()> interrupted = [] { return false; };
   /// The verb `save`; answers why not. Null: it is a scenario, not a session.
   std::function<std::string(const std::string& file)> save{};
+  /// Gets the statuses that the verb `look` has collected. It may be null.
+  std::function<void(const std::map<node_id, v1::Inspected>&, const worlds::fault_plan&)> seen{};
 };
 
 struct ending {

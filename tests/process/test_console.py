@@ -5,6 +5,7 @@ import os
 import pathlib
 import re
 import signal
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -14,7 +15,7 @@ from selenium.webdriver import ActionChains, Keys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.support.browser import Browser  # noqa: E402
-from tests.support.cluster import Cluster, content, dunlin, free_ports, sha, wait_for  # noqa: E402
+from tests.support.cluster import BINARY, Cluster, content, dunlin, free_ports, sha, wait_for  # noqa: E402
 
 OPERATOR_PAGES = {"overview": "Nodes and leaders", "nodes": "certificate until", "partitions": "0x0000000000000000", "caches": "cluster_map",
                   "balance": "All settings in use", "files": "Sessions", "regions": "not connected", "requests": "Refresh",
@@ -33,7 +34,26 @@ def place(**values):
     return "buckets?" + urllib.parse.urlencode(values)
 
 
-class Served(unittest.TestCase):
+class InBrowser(unittest.TestCase):
+    def setUp(self):
+        page.look_like(1280, "light")
+
+    def tearDown(self):
+        page.driver.get("about:blank")
+        self.assertEqual(page.errors(), [])
+
+    def check_looks(self, name):
+        backgrounds = set()
+        for width, scheme in (400, "light"), (400, "dark"), (1280, "dark"), (1280, "light"):
+            page.look_like(width, scheme)
+            self.assertLessEqual(page.run("return document.documentElement.scrollWidth"), width, name)
+            backgrounds.add(page.run("return getComputedStyle(document.body).backgroundColor"))
+            if folder := os.environ.get("DUNLIN_SCREENSHOTS"):
+                page.driver.save_screenshot(f"{folder}/{type(self).__name__}-{name.split('?')[0]}-{width}-{scheme}.png")
+        self.assertEqual(len(backgrounds), 2)
+
+
+class Served(InBrowser):
     nodes, extra = 3, ""
 
     @classmethod
@@ -45,13 +65,6 @@ class Served(unittest.TestCase):
         file.write_text(file.read_text().replace('name = "n1"\n', f'name = "n1"\nconsole = "127.0.0.1:{cls.port}"\n'))
         cls.card = cls.cluster.up("--no-restart")
         cls.s3 = cls.cluster.s3("n1")
-
-    def setUp(self):
-        page.look_like(1280, "light")
-
-    def tearDown(self):
-        page.driver.get("about:blank")
-        self.assertEqual(page.errors(), [])
 
     def link(self, *options):
         return dunlin("console", self.cluster.file, *options).stdout.strip()
@@ -66,16 +79,6 @@ class Served(unittest.TestCase):
         self.addCleanup(line.close)
         line.request(method, path, "{}" if method == "POST" else None, {"Authorization": f"Bearer {token}", **headers})
         return line.getresponse()
-
-    def check_looks(self, name):
-        backgrounds = set()
-        for width, scheme in (400, "light"), (400, "dark"), (1280, "dark"), (1280, "light"):
-            page.look_like(width, scheme)
-            self.assertLessEqual(page.run("return document.documentElement.scrollWidth"), width, name)
-            backgrounds.add(page.run("return getComputedStyle(document.body).backgroundColor"))
-            if folder := os.environ.get("DUNLIN_SCREENSHOTS"):
-                page.driver.save_screenshot(f"{folder}/{type(self).__name__}-{name.split('?')[0]}-{width}-{scheme}.png")
-        self.assertEqual(len(backgrounds), 2)
 
     def stored(self, bucket, key):
         return self.s3.get_object(Bucket=bucket, Key=key)["Body"].read()
@@ -312,6 +315,53 @@ class Exposed(Served):
         file = scratch / "open.toml"
         file.write_text(pathlib.Path(self.cluster.file).read_text().replace('console = "127.0.0.1', 'console = "10.0.0.1'))
         self.assertIn("without TLS", dunlin("check", str(file)).stderr)
+
+
+class Lab(InBrowser):
+    def open_lab(self, **shape):
+        cluster = Cluster(**shape)
+        self.addCleanup(cluster.close)
+        lab = self.enterContext(subprocess.Popen([BINARY, "console", cluster.file, "--seed", "7"], stdout=subprocess.PIPE, text=True))
+        self.addCleanup(lab.terminate)
+        page.driver.get(lab.stdout.readline())
+        page.see("The cluster is healthy")
+        return cluster.file
+
+    def select(self, *numbers):
+        for number in numbers:
+            page.run("document.querySelectorAll('.node')[arguments[0] - 1].click()", number)
+
+    def test_clicks_become_a_scenario_that_replays(self):
+        file = self.open_lab()
+        self.assertEqual(page.run("return fetch('api/lab', {method: 'POST', body: '\"heal()\"'}).then(answer => answer.status)"), 401)
+        self.select(1)
+        page.click("Crash")
+        page.click("+10 s")
+        page.see("The cluster is degraded")
+        self.select(2, 3)
+        page.click("Cut their link")
+        page.click("+10 s")
+        page.see("No link to n3")
+        page.see("The cluster is down")
+        self.check_looks("lab")
+        for line, words in ("crsh 'n1'", "did you mean"), ("print('at' .. 'time', now())", "attime"):
+            page.fill(line=line)
+            page.click("Run")
+            page.see(words)
+        page.click("Save as a scenario")
+        wait_for("the scenario", 20, (scratch / "lab.lua").exists)
+        ran = dunlin("run", file, str(scratch / "lab.lua"), "--seed", "7")
+        self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
+        self.assertIn(re.search(r"attime \S+", page.text())[0], ran.stdout)
+
+    def test_fifty_nodes_fit_on_one_screen(self):
+        roles = {f"n{number}": '["database", "storage", "access"]' if number <= 5 else '["storage"]' for number in range(1, 51)}
+        self.open_lab(nodes=50, roles=roles)
+        self.select(17)
+        page.click("Crash")
+        page.see("49 of 50")
+        self.check_looks("fifty")
+        self.assertLess(page.find(".racks")[0].rect["height"], 860)
 
 
 if __name__ == "__main__":

@@ -19,11 +19,11 @@ export interface Cluster {
   reports: Report<NodeStatus>[],
 }
 
-async function request<T>(path: string, token: string | undefined, timeoutMs: number, body?: object): Promise<T> {
+async function request<T>(path: string, token: string | undefined, timeoutMs: number, body?: object | string): Promise<T> {
   const answer = await fetch(`api${path}`, {
-    method: body ? "POST" : "GET", headers: {Authorization: `Bearer ${token}`}, body: JSON.stringify(body), cache: "no-store",
+    method: body === undefined ? "GET" : "POST", headers: {Authorization: `Bearer ${token}`}, body: JSON.stringify(body), cache: "no-store",
     signal: AbortSignal.timeout(timeoutMs),
-  }).catch(() => { throw new Error(`The console's node ${site.node} does not answer.`); });
+  }).catch(() => { throw new Error(site.seed ? "The lab does not answer." : `The console's node ${site.node} does not answer.`); });
   if (answer.status === 401 && token === session.ticket) replaceSession({});
   const said = await answer.json();
   if (!answer.ok || said.refusal) throw new Error(said.error ?? said.refusal);
@@ -31,6 +31,7 @@ async function request<T>(path: string, token: string | undefined, timeoutMs: nu
 }
 
 export const operatorSession = (secret: string): Promise<Session> => request("/session", secret, 5000, {});
+export const askLab = <T>(line: string): Promise<T> => request("/lab", session.ticket, 600_000, line);
 export const getCluster = (): Promise<Cluster> => request("/cluster", session.ticket, 3000);
 export const getAll = <T>(path: string): Promise<Report<T>[]> => request(`/all${path}`, session.ticket, 3000);
 export const get = <T>(path: string, node = site.node): Promise<T> => request(`/node/${encodeURIComponent(node)}${path}`, session.ticket, 8000);

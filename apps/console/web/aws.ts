@@ -16,7 +16,6 @@ interface Options {
 export interface Answer {headers: Fields, xml: Document | null, text: string, bytes: ArrayBuffer}
 
 const hashedBytesMax = 1 << 30;
-const host = new URL(site.s3).host;
 
 export const all = (root: ParentNode | null, selector: string): Element[] => [...root?.querySelectorAll(selector) ?? []];
 export const text = (root: ParentNode | null, selector: string): string => root?.querySelector(selector)?.textContent ?? "";
@@ -62,7 +61,7 @@ function answerOf(request: XMLHttpRequest): Answer {
 export async function call(method: string, path: string, options: Options = {}): Promise<Answer> {
   const {query = {}, body = ""} = options, signature = signatureFor(options.service, options.signer);
   const payload = body instanceof Blob && body.size > hashedBytesMax ? "UNSIGNED-PAYLOAD" : hex(await sha256(body));
-  const headers = {...options.headers, host, "x-amz-date": signature.time, "x-amz-content-sha256": payload};
+  const headers = {...options.headers, "host": new URL(site.s3).host, "x-amz-date": signature.time, "x-amz-content-sha256": payload};
   const authorization = `AWS4-HMAC-SHA256 Credential=${signature.credential}, SignedHeaders=${Object.keys(headers).sort().join(";")}, ` +
     `Signature=${await signature.of(method, path, query, headers, payload)}`;
   return answerOf(await pass(method, [path, queryText(query)].filter(Boolean).join("?"), {...headers, authorization}, options));
@@ -81,12 +80,12 @@ export async function iam(Action: string, values: Fields = {}, options: Options 
 
 /** Returns a link to the S3 address. It downloads the object, and never displays it. */
 export async function presign(bucket: string, key: string, seconds: number, more: Fields = {}): Promise<string> {
-  const signature = signatureFor();
+  const signature = signatureFor(), {host, origin} = new URL(site.s3);
   // A browser would resolve the dots if the slashes around them were not escaped.
   const path = /(^|\/)\.\.?(\/|$)/.test(key) ? `/${escape(bucket)}/${escape(key)}` : pathOf(bucket, key);
   const query = {
     ...more, "response-content-disposition": "attachment", "X-Amz-Algorithm": "AWS4-HMAC-SHA256", "X-Amz-Credential": signature.credential,
     "X-Amz-Date": signature.time, "X-Amz-Expires": String(seconds), "X-Amz-SignedHeaders": "host",
   };
-  return `${new URL(site.s3).origin}${path}?${queryText(query)}&X-Amz-Signature=${await signature.of("GET", pathOf(bucket, key), query, {host}, "UNSIGNED-PAYLOAD")}`;
+  return `${origin}${path}?${queryText(query)}&X-Amz-Signature=${await signature.of("GET", pathOf(bucket, key), query, {host}, "UNSIGNED-PAYLOAD")}`;
 }

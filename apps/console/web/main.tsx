@@ -8,6 +8,7 @@ import {Balance} from "./pages/balance";
 import {Buckets} from "./pages/buckets";
 import {Caches} from "./pages/caches";
 import {Files} from "./pages/files";
+import {Lab} from "./pages/lab";
 import {Log} from "./pages/log";
 import {Nodes} from "./pages/nodes";
 import {Overview} from "./pages/overview";
@@ -22,7 +23,7 @@ import {replaceSession, session, site} from "./session";
 type Entry = [path: string, label: string, page: (place: Place) => VNode];
 
 const only = (condition: unknown, ...entries: Entry[]): Entry[] => condition ? entries : [];
-const sections = Object.entries({
+const sections = Object.entries(site.seed ? {Simulation: only(session.ticket, ["lab", "Lab", Lab])} : {
   Cluster: only(session.ticket, ["overview", "Overview", Overview], ["nodes", "Nodes", Nodes], ["partitions", "Partitions", Partitions],
     ["caches", "Caches", Caches], ["balance", "Balancing", Balance], ["files", "File service", Files], ["regions", "Regions", Regions]),
   Inspect: only(session.ticket, ["requests", "Requests", Requests], ["actors", "Actors", Actors], ...only(session.mayChange, ["log", "Log", Log])),

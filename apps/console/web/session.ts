@@ -3,7 +3,8 @@
 /** `days` has the first signing key of Signature Version 4 for each date. The secret itself is not kept. */
 export interface Signer {accessKey: string, days: Record<string, string>}
 export interface Session {ticket?: string, mayChange?: boolean, signer?: Signer | null}
-interface Site {cluster: string, node: string, region: string, s3: string, operators: boolean, gates: boolean}
+/** The lab has only `cluster`, `region` and `seed`. */
+interface Site {cluster: string, node: string, region: string, s3: string, operators: boolean, gates: boolean, seed?: string}
 
 export const site: Site = await (await fetch("site")).json();
 export const session: Session = JSON.parse(sessionStorage.getItem("session") ?? "{}");

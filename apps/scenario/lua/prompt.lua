@@ -16,6 +16,9 @@ end
 
 D.verb("step(TIME)", "Lets time pass, like sleep. A simulated cluster stands still while the shell waits for a line.", function(time) D.sleep(time) end)
 
+D.verb("look()", "Asks every node for its status, as the lab does after each line. A saved session repeats it, because it takes time.",
+  function() D.await(core.look) end)
+
 D.verb("save(FILE)", "Writes the shell's session so far as a scenario.", function(file)
   local why = core.save(D.check(file, "string", "a file's name"))
   if why ~= "" then D.fail("%s", why) end

@@ -19,9 +19,9 @@ export function SignIn({problem}: {problem: string}): VNode {
   return <main class="stack entrance">
     <Brand/>
     {problem && <Notice tone="bad">{problem}</Notice>}
-    <Card title="Use your buckets">
+    {site.seed ? <p>Open the link that <code>dunlin console</code> has printed.</p> : <Card title="Use your buckets">
       <Form label="Sign in" fields={{access: {label: "Access key"}, secret: {label: "Secret key", secret: true}}} run={withKeys}/>
-    </Card>
+    </Card>}
     {site.operators && <Card title="Operate the cluster">
       <Form label="Sign in as operator" fields={{token: {label: "Admin token or reading token", secret: true}}}
         run={async ({token}) => replaceSession(await operatorSession(token.trim()))}>
