@@ -1,4 +1,5 @@
 """U5 and Q16: the web console in Chromium, against real nodes. DUNLIN_SCREENSHOTS names a folder for pictures of all pages."""
+import hmac
 import http.client
 import json
 import os
@@ -8,6 +9,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 import urllib.parse
 
@@ -137,6 +139,16 @@ class Operators(Served):
         page.go("partitions")
         self.assertEqual([one.text for one in page.find("button")], ["Sign out"])
         self.assertIsNone(json.loads(page.run("return sessionStorage.session"))["signer"])
+
+    def test_tickets_expire_and_links_work_on_one_node(self):
+        token = pathlib.Path(self.cluster.folder, "data/admin-token").read_bytes().strip()
+
+        def sealed(seconds, node=""):
+            claim = f"a{int((time.time() + seconds) * 1000)}"
+            return f"{claim}-{hmac.digest(token, f'console/{node}/{claim}'.encode(), 'sha256').hex()}"
+        self.assertEqual([self.ask("GET", "/api/cluster", sealed(left)).status for left in (300, -1)], [200, 401])
+        links = sealed(300, "n1"), sealed(300, "n2"), sealed(-1, "n1")
+        self.assertEqual([self.ask("POST", "/api/session", one).status for one in links], [200, 401, 401])
 
     def test_every_route_checks_its_ticket(self):
         token = pathlib.Path(self.cluster.folder, "data/admin-token").read_text().strip()
@@ -315,6 +327,35 @@ class Exposed(Served):
         file = scratch / "open.toml"
         file.write_text(pathlib.Path(self.cluster.file).read_text().replace('console = "127.0.0.1', 'console = "10.0.0.1'))
         self.assertIn("without TLS", dunlin("check", str(file)).stderr)
+
+
+class Encrypted(Served):
+    nodes = 1
+
+    @classmethod
+    def setUpClass(cls):
+        certificate, key = scratch / "certificate.pem", scratch / "key.pem"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=console",
+                        "-addext", "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", key], check=True, capture_output=True)
+        cls.extra = f'[s3]\ncertificate = "{certificate}"\nkey = "{key}"'
+        super().setUpClass()
+
+    def test_an_upload_counts_as_secure_transport(self):
+        page.driver.execute_cdp_cmd("Security.setIgnoreCertificateErrors", {"ignore": True})
+        self.sign_in()
+        self.assertRegex(page.driver.current_url, "^https:")
+        page.go("buckets")
+        self.assertEqual(page.act("Create bucket", bucket="secure"), "")
+        page.go(place(bucket="secure", show="Settings"))
+        rule = {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::secure/*",
+                "Condition": {"Bool": {"aws:SecureTransport": "false"}}}
+        self.assertEqual(page.act("Set policy", body=json.dumps({"Version": "2012-10-17", "Statement": [rule]})), "")
+        page.go(place(bucket="secure"))
+        page.find("[type=file]")[0].send_keys(str(scratch / "certificate.pem"))
+        page.see("Uploaded 1 of 1")
+        page.go(place(bucket="secure", object="certificate.pem"))
+        page.see("BEGIN CERTIFICATE")
+        self.assertIn("https://127.0.0.1", page.act("Share", time="1 day"))
 
 
 class Lab(InBrowser):
