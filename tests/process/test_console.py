@@ -18,6 +18,7 @@ from selenium.webdriver import ActionChains, Keys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.support.browser import Browser  # noqa: E402
 from tests.support.cluster import BINARY, Cluster, content, dunlin, free_ports, sha, wait_for  # noqa: E402
+from tests.support.world import WEST, World, make_in_west  # noqa: E402
 
 OPERATOR_PAGES = {"overview": "Nodes and leaders", "nodes": "certificate until", "partitions": "0x0000000000000000", "caches": "cluster_map",
                   "balance": "All settings in use", "files": "Sessions", "regions": "not connected", "requests": "Refresh",
@@ -34,6 +35,12 @@ def setUpModule():
 
 def place(**values):
     return "buckets?" + urllib.parse.urlencode(values)
+
+
+def add_addresses(cluster, **ports):
+    file = pathlib.Path(cluster.file)
+    lines = "".join(f'{key} = "127.0.0.1:{port}"\n' for key, port in ports.items())
+    file.write_text(file.read_text().replace('name = "n1"\n', 'name = "n1"\n' + lines))
 
 
 class InBrowser(unittest.TestCase):
@@ -62,9 +69,8 @@ class Served(InBrowser):
     def setUpClass(cls):
         cls.cluster = Cluster(nodes=cls.nodes, extra=cls.extra, roles='["database", "storage", "access", "queue", "balancer"]')
         cls.addClassCleanup(cls.cluster.close)
-        cls.port, = free_ports(1)
-        file = pathlib.Path(cls.cluster.file)
-        file.write_text(file.read_text().replace('name = "n1"\n', f'name = "n1"\nconsole = "127.0.0.1:{cls.port}"\n'))
+        cls.port, nfs = free_ports(2)
+        add_addresses(cls.cluster, console=cls.port, nfs=nfs)
         cls.card = cls.cluster.up("--no-restart")
         cls.s3 = cls.cluster.s3("n1")
 
@@ -356,6 +362,52 @@ class Encrypted(Served):
         page.go(place(bucket="secure", object="certificate.pem"))
         page.see("BEGIN CERTIFICATE")
         self.assertIn("https://127.0.0.1", page.act("Share", time="1 day"))
+
+
+class Clients(Served):
+    nodes, extra = 1, '[nfs]\nclients = ["127.0.0.1"]'
+
+    def test_connections_and_file_sessions_are_listed(self):
+        self.sign_in()
+        line = http.client.HTTPConnection("127.0.0.1", self.cluster.ports["n1"]["balancer"], timeout=30)
+        self.addCleanup(line.close)
+        line.request("GET", "/")
+        page.go("balance")
+        page.see(f"127.0.0.1:{line.sock.getsockname()[1]}")
+        self.check_looks("balance")
+        (scratch / "mount.lua").write_text('file_bucket "/home"; expect(files("n1", "/home"):mkdir("a").ok, "refused")')
+        ran = dunlin("run", self.cluster.file, str(scratch / "mount.lua"), "--live")
+        self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
+        page.go("files")
+        page.until("the session", lambda: re.search(r"Served by.*127\.0\.0\.1.*n1", page.text(), re.S))
+        self.check_looks("files")
+
+
+class Regions(Served):
+    @classmethod
+    def setUpClass(cls):
+        world = World(nodes=1)
+        cls.addClassCleanup(world.close)
+        cls.cluster = world.east
+        add_addresses(world.east, console=free_ports(1)[0])
+        world.up()
+        cls.s3 = world.east.s3("n1")
+
+    def test_a_bucket_of_another_region_is_usable(self):
+        make_in_west(self.s3, "far")
+        self.sign_in()
+        page.go("regions")
+        page.see(WEST)
+        self.check_looks("regions")
+        page.go("buckets")
+        page.click("far")
+        page.see("Nothing is here")
+        (scratch / "letter").write_text("across the gate")
+        page.find("[type=file]")[0].send_keys(str(scratch / "letter"))
+        page.see("Uploaded 1 of 1")
+        self.assertEqual(self.stored("far", "letter"), b"across the gate")
+        page.go(place(bucket="far", object="letter"))
+        page.see("across the gate")
 
 
 class Lab(InBrowser):

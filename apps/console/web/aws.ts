@@ -16,6 +16,8 @@ interface Options {
 export interface Answer {headers: Fields, xml: Document | null, text: string, bytes: ArrayBuffer}
 
 const hashedBytesMax = 1 << 30;
+/** The regions of the buckets that have redirected a request. */
+const regions = new Map<string, string>();
 
 export const all = (root: ParentNode | null, selector: string): Element[] => [...root?.querySelectorAll(selector) ?? []];
 export const text = (root: ParentNode | null, selector: string): string => root?.querySelector(selector)?.textContent ?? "";
@@ -24,9 +26,9 @@ export const pathOf = (bucket: string, key?: string): string => `/${escape(bucke
 /** Decodes a key in a listing that has `encoding-type=url`. */
 export const decoded = (key: string): string => decodeURIComponent(key.replaceAll("+", " "));
 
-function signatureFor(service = "s3", signer = session.signer): Signature {
+function signatureFor(service = "s3", signer = session.signer, region = site.region): Signature {
   if (!signer) throw new Error("Sign in with an access key.");
-  return new Signature(signer, service);
+  return new Signature(signer, service, region);
 }
 
 // Only XMLHttpRequest reports the progress of an upload, and parses XML under Trusted Types.
@@ -58,13 +60,22 @@ function answerOf(request: XMLHttpRequest): Answer {
   return {headers, xml, text: isText ? request.responseText : "", bytes: isText ? new ArrayBuffer(0) : request.response};
 }
 
-export async function call(method: string, path: string, options: Options = {}): Promise<Answer> {
-  const {query = {}, body = ""} = options, signature = signatureFor(options.service, options.signer);
+async function send(method: string, path: string, options: Options, region?: string): Promise<XMLHttpRequest> {
+  const {query = {}, body = ""} = options, signature = signatureFor(options.service, options.signer, region);
   const payload = body instanceof Blob && body.size > hashedBytesMax ? "UNSIGNED-PAYLOAD" : hex(await sha256(body));
   const headers = {...options.headers, "host": new URL(site.s3).host, "x-amz-date": signature.time, "x-amz-content-sha256": payload};
   const authorization = `AWS4-HMAC-SHA256 Credential=${signature.credential}, SignedHeaders=${Object.keys(headers).sort().join(";")}, ` +
     `Signature=${await signature.of(method, path, query, headers, payload)}`;
-  return answerOf(await pass(method, [path, queryText(query)].filter(Boolean).join("?"), {...headers, authorization}, options));
+  return pass(method, [path, queryText(query)].filter(Boolean).join("?"), {...headers, authorization}, options);
+}
+
+/** The node forwards a request to another region once it is signed for that region. */
+export async function call(method: string, path: string, options: Options = {}): Promise<Answer> {
+  const bucket = path.split("/")[1], first = await send(method, path, options, regions.get(bucket));
+  const region = first.getResponseHeader("Pass-Header-X-Amz-Bucket-Region");
+  if (first.getResponseHeader("Pass-Status") !== "301" || !region) return answerOf(first);
+  regions.set(bucket, region);
+  return answerOf(await send(method, path, options, region));
 }
 
 /** Replaces a subresource such as `policy` or `tagging`. An empty body deletes it. */
