@@ -38,8 +38,10 @@ public:
          {"Pass-Status", std::to_string(head.status)},
          {header_prefix + "content-length", std::to_string(head.content_length)}},
         is_empty ? 0 : head.content_length};
+    // A response from another region also has its length among its headers.
     for (auto& [name, value] : head.headers)
-      wrapped.headers.push_back({header_prefix + name, std::move(value)});
+      if (boost::algorithm::to_lower_copy(name) != "content-length")
+        wrapped.headers.push_back({header_prefix + name, std::move(value)});
     outer_->respond(std::move(wrapped), is_empty ? nullptr : std::move(body), std::move(done));
   }
 
