@@ -1,5 +1,6 @@
 #include "actors/file_manager/orders.hpp"
 
+#include "runtime/crypto/hash.hpp"
 #include "runtime/policy/network.hpp"
 
 #include <fmt/format.h>
@@ -79,16 +80,20 @@ task<void> create_bucket(cluster_client& cluster, const order_options& options,
   add_bucket(report, reply.bucket());
 }
 
-task<void> change_export(cluster_client& cluster, const order_options& options,
-                         const BucketOrder& order, BucketReport& report) {
-  auto settings = wanted_settings(options, order);
+task<v1::BucketRecord> ordered_bucket(cluster_client& cluster, const BucketOrder& order) {
   v1::PartitionQuery query;
   query.mutable_get_bucket()->set_name(order.bucket());
   auto asking = answered(cluster.ask(cluster_io::to_root(), query));
   const auto found = co_await asking;
   demand(!found.buckets().empty() && is_served(found.buckets(0)),
          fmt::format("this cluster has no file bucket {:?}", order.bucket()));
-  const auto& bucket = found.buckets(0);
+  co_return found.buckets(0);
+}
+
+task<void> change_export(cluster_client& cluster, const order_options& options,
+                         const BucketOrder& order, BucketReport& report) {
+  auto settings = wanted_settings(options, order);
+  const auto bucket = co_await ordered_bucket(cluster, order);
   const auto before = settings_of(bucket);
   settings.set_restoring(before.restoring());
   if (settings.stripe_mib().empty()) *settings.mutable_stripe_mib() = before.stripe_mib();
@@ -123,6 +128,28 @@ task<void> list_sessions(cluster_client& cluster, std::string_view after, Bucket
   }
 }
 
+task<void> report_locks(cluster_client& cluster, const BucketOrder& order, BucketReport& report) {
+  const auto from = crypto::from_hex(order.after());
+  demand(static_cast<bool>(from), "`after` is not the `next` of an earlier page");
+  const auto bucket = co_await ordered_bucket(cluster, order);
+  Query query;
+  query.set_locks_from(*from);
+  const auto page = co_await call(cluster, bucket.id(), query);
+  demand(!page.error(),
+         "the bucket's partition did not list its locks: " + Error_Name(page.error()));
+  report.set_next(crypto::hex(page.next_locks()));
+  for (const auto& locks : page.locks()) {
+    for (const auto& range : locks.ranges()) {
+      auto& shown = *report.add_locks();
+      shown.set_inode(std::to_string(locks.inode()));
+      shown.set_client(fmt::format("{:016x}", locks.client()));
+      shown.set_first(std::to_string(range.first()));
+      shown.set_last(range.last() == UINT64_MAX ? "end" : std::to_string(range.last()));
+      shown.set_exclusive(range.exclusive());
+    }
+  }
+}
+
 task<void> list_buckets(cluster_client& cluster, BucketReport& report) {
   const auto all = co_await list_file_buckets(cluster);
   for (const auto& bucket : all)
@@ -136,6 +163,7 @@ task<void> run_order(cluster_client& cluster, const order_options& options,
     case BucketOrder::CREATE: return create_bucket(cluster, options, order, report);
     case BucketOrder::EXPORT: return change_export(cluster, options, order, report);
     case BucketOrder::SESSIONS: return list_sessions(cluster, order.after(), report);
+    case BucketOrder::LOCKS: return report_locks(cluster, order, report);
     default: throw refused_order{"this node does not know that action"};
   }
 }

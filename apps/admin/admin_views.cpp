@@ -23,6 +23,12 @@ std::string rest_of_path(const admin_call& call) {
   return slash == std::string::npos ? "" : call.path.substr(slash + 1);
 }
 
+void ask_file_manager(const admin_call& call, const files::BucketOrder& order) {
+  relay_order<files::BucketReport>(call.system,
+                                   call.options.roles.find<files::manager_actor>("file manager"),
+                                   call.exchange, order);
+}
+
 /// Protobuf's text format keeps large numbers exact, and escapes bytes.
 std::string state_in(const v1::Inspected& answer) {
   namespace pb = google::protobuf;
@@ -135,9 +141,17 @@ void show_nfs_clients(const admin_call& call) {
   files::BucketOrder order;
   order.set_action(files::BucketOrder::SESSIONS);
   order.set_after(rest_of_path(call));
-  relay_order<files::BucketReport>(call.system,
-                                   call.options.roles.find<files::manager_actor>("file manager"),
-                                   call.exchange, order);
+  ask_file_manager(call, order);
+}
+
+void show_nfs_locks(const admin_call& call) {
+  const auto rest = rest_of_path(call);
+  const auto slash = rest.find('/');
+  files::BucketOrder order;
+  order.set_action(files::BucketOrder::LOCKS);
+  order.set_bucket(rest.substr(0, slash));
+  if (slash != std::string::npos) order.set_after(rest.substr(slash + 1));
+  ask_file_manager(call, order);
 }
 
 }  // namespace dunlin::assembly

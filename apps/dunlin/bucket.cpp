@@ -82,8 +82,15 @@ void show_bucket_report(const topology::cluster& of, const bucket_words& words,
     std::cout << fmt::format("{} {} from {}, served by [{}], adoptions: {}\n", one.id(),
                              one.owner(), one.address(), fmt::join(one.nodes(), ", "),
                              one.adoptions());
-  if (report.buckets().empty() && report.clients().empty())
-    std::cout << (words.action == BucketOrder::LIST ? "no file buckets\n" : "no NFS clients\n");
+  for (const auto& one : report.locks())
+    std::cout << fmt::format("inode {}, bytes {} to {}: {} lock of client {}\n", one.inode(),
+                             one.first(), one.last(), one.exclusive() ? "write" : "read",
+                             one.client());
+  if (words.action == BucketOrder::LIST && report.buckets().empty())
+    std::cout << "no file buckets\n";
+  if (words.action == BucketOrder::SESSIONS && report.clients().empty())
+    std::cout << "no NFS clients\n";
+  if (words.action == BucketOrder::LOCKS && report.locks().empty()) std::cout << "no locks\n";
 }
 
 int run_bucket(const bucket_words& words) {
@@ -143,6 +150,8 @@ void add_bucket(CLI::App& app, action& chosen) {
     words->file = file_argument(command);
     if (what == BucketOrder::CREATE || what == BucketOrder::EXPORT)
       take_export_words(command, *words);
+    if (what == BucketOrder::LOCKS)
+      command.add_option("BUCKET", words->bucket, "its name")->required();
     command.add_flag("--json", words->as_json, "print one JSON object");
     command.callback([&chosen, words] { chosen = [words] { return run_bucket(*words); }; });
   };
@@ -150,6 +159,7 @@ void add_bucket(CLI::App& app, action& chosen) {
   add("export", BucketOrder::EXPORT, "Replace the rules for a file bucket's NFS clients.");
   add("list", BucketOrder::LIST, "List the file buckets and their exports.");
   add("sessions", BucketOrder::SESSIONS, "List the NFS clients and the nodes that serve them.");
+  add("locks", BucketOrder::LOCKS, "List the byte-range locks in a file bucket.");
 }
 
 }  // namespace dunlin::commands

@@ -160,7 +160,7 @@ class Operators(Served):
         token = pathlib.Path(self.cluster.folder, "data/admin-token").read_text().strip()
         tokens = token, dunlin("admin", "reading-token", self.cluster.file).stdout.strip()
         admin, reader = (json.load(self.ask("POST", "/api/session", one))["ticket"] for one in tokens)
-        views = "status coherence balance layout actors requests traffic v1/buckets nfs-clients".split()
+        views = "status coherence balance layout actors requests traffic v1/buckets nfs-clients nfs-locks/home".split()
         routes = [("GET", path, 200, 200) for path in ["cluster", "all/traffic", *(f"node/n2/{one}" for one in views)]]
         routes += [("POST", f"node/n2/{one}", 403, 400) for one in ("layout", "cache", "balance", "quota")]
         routes += [("POST", f"node/n2/{one}", 404, 404) for one in ("backup", "inspect", "recover", "faults", "nodes", "region")]
@@ -367,7 +367,7 @@ class Encrypted(Served):
 class Clients(Served):
     nodes, extra = 1, '[nfs]\nclients = ["127.0.0.1"]'
 
-    def test_connections_and_file_sessions_are_listed(self):
+    def test_connections_file_sessions_and_locks_are_listed(self):
         self.sign_in()
         line = http.client.HTTPConnection("127.0.0.1", self.cluster.ports["n1"]["balancer"], timeout=30)
         self.addCleanup(line.close)
@@ -375,12 +375,30 @@ class Clients(Served):
         page.go("balance")
         page.see(f"127.0.0.1:{line.sock.getsockname()[1]}")
         self.check_looks("balance")
-        (scratch / "mount.lua").write_text('file_bucket "/home"; expect(files("n1", "/home"):mkdir("a").ok, "refused")')
+        (scratch / "mount.lua").write_text("""
+            file_bucket "/home"
+            local client = files("n1", "/home")
+            for number = 1, 120 do
+              local file = client:open("f" .. number, "w").file
+              expect(file:lock(number).ok, "refused")
+              if number == 1 then file:unlock() end
+              if number == 2 then file:unlock(10, 990) end
+            end
+            print("inode=" .. client:stat("f2").inode)""")
         ran = dunlin("run", self.cluster.file, str(scratch / "mount.lua"), "--live")
         self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
         page.go("files")
         page.until("the session", lambda: re.search(r"Served by.*127\.0\.0\.1.*n1", page.text(), re.S))
         self.check_looks("files")
+        inode, client = re.search(r"inode=(\d+)", ran.stdout)[1], page.find("td code")[0].text
+        page.click("Show locks")
+        page.see(f"{inode}\t2 to 9\twrite\t{client}")
+        self.check_looks("locks")
+        page.click("Next page")
+        page.see("120 to end")
+        listed = dunlin("bucket", "locks", self.cluster.file, "home").stdout
+        self.assertEqual(re.findall("bytes (.*):", listed), ["2 to 9", *(f"{first} to end" for first in (1000, *range(3, 121)))])
+        self.assertIn("no file bucket", dunlin("bucket", "locks", self.cluster.file, "other").stderr)
 
 
 class Regions(Served):

@@ -10,6 +10,8 @@ namespace {
 
 constexpr int owner_ranges_max = 2048;
 constexpr std::size_t file_lock_owners_max = 4096;
+/// A page of a listing ends once it has this many owners and ranges together.
+constexpr std::size_t lock_page_items = 200;
 
 void require_free(const std::vector<State>& held, std::uint64_t client, const std::string& owner,
                   const Range& wanted) {
@@ -86,6 +88,16 @@ void test_lock(const view& in, const Query& query) {
   require_regular(in.inode(query.inode()));
   require_free(states_in(in, rows::lock, query.inode()), query.caller().client(),
                query.test_lock().owner(), query.test_lock().range());
+}
+
+void list_locks(const view& in, const std::string& from, Reply& reply) {
+  std::size_t items = 0;
+  for (const auto& one : in.scan(rows::lock, lock_page_items + 1, from)) {
+    if (items >= lock_page_items) return reply.set_next_locks(one.rest);
+    auto locks = in.get(rows::state / one.number(1) / one.number(2)).value_or(State());
+    items += 1 + locks.ranges_size();
+    *reply.add_locks() = std::move(locks);
+  }
 }
 
 }  // namespace dunlin::files

@@ -80,6 +80,7 @@ void run(const view& in, const Query& query, Reply& reply) {
     case Query::kRead:
     case Query::kReadCell: return read_file(in, query, reply);
     case Query::kTestLock: return test_lock(in, query);
+    case Query::kLocksFrom: return list_locks(in, query.locks_from(), reply);
     case Query::kTestState: find_state(in, query.caller(), query.state(), 0); return;
     case Query::kHoldersAfter: return list_numbers(in, rows::holder, query.holders_after(), reply);
     case Query::kChoresAfter:

@@ -39,6 +39,7 @@ void lock_range(transaction& tx, const Command& command, Reply& reply);
 void unlock_range(transaction& tx, const Command& command, Reply& reply);
 void free_state(transaction& tx, const Command& command);
 void test_lock(const view& in, const Query& query);
+void list_locks(const view& in, const std::string& from, Reply& reply);
 
 // objects.cpp
 /// Returns nothing for a file that S3 does not show.
