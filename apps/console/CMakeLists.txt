@@ -2,7 +2,9 @@ dunlin_library(console_tickets LEAN COLD SOURCES tickets.cpp LINK dunlin::crypto
 
 # npm fetches the libraries of the lock file into the build folder, and the pages become one source file.
 set(web ${CMAKE_CURRENT_SOURCE_DIR}/web)
-file(GLOB web_files CONFIGURE_DEPENDS web/*.* web/pages/* web/parts/*)
+file(GLOB web_files web/*.* web/pages/* web/parts/*)
+# A new file changes its folder. A glob with CONFIGURE_DEPENDS would break `ninja -n` in projects that fetch Dunlin.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${web} ${web}/pages ${web}/parts)
 add_custom_command(OUTPUT installed DEPENDS ${web}/package.json ${web}/package-lock.json VERBATIM
   COMMAND ${CMAKE_COMMAND} -E copy ${web}/package.json ${web}/package-lock.json .
   COMMAND npm ci --omit=dev --ignore-scripts --no-audit --no-fund --no-update-notifier --prefer-offline --loglevel=error
