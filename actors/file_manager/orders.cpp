@@ -179,12 +179,14 @@ task<BucketReport> carry_out(cluster_client& cluster, const order_options& optio
     report.set_refusal(refused.why);
     report.set_for_now(refused.for_now);
   } catch (const unanswered& silence) {
+    const auto changes =
+        order.action() == BucketOrder::CREATE || order.action() == BucketOrder::EXPORT;
     report.set_for_now(silence.why == ec::unsupported);
     report.set_refusal(
         report.for_now()
             ? fmt::format("file buckets need release {} on all database nodes", release_of_files)
-            : fmt::format("the cluster did not answer ({}), and a change may still take effect",
-                          to_string(silence.why)));
+            : fmt::format("the cluster did not answer ({}){}", to_string(silence.why),
+                          changes ? ", and a change may still take effect" : ""));
   }
   co_return report;
 }
