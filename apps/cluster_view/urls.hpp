@@ -1,18 +1,17 @@
-/// Where clients find the nodes.
+/// These functions return the URLs at which clients reach the nodes.
 #pragma once
 
 #include "runtime/topology/topology.hpp"
 
 namespace dunlin::commands {
 
-/// "http://127.0.0.1:7110": where a client on this machine finds a node's S3; empty without the
-/// role.
+/// Returns a URL such as "http://127.0.0.1:7110", or an empty text if the node has no S3 address.
 std::string s3_url(const topology::cluster& in, const topology::node& of);
 
-/// Likewise, where a balancer's clients find it.
+/// Returns the same for the node's balancer.
 std::string balancer_url(const topology::cluster& in, const topology::node& of);
 
-/// Of the first balancer, or else of the first node that speaks S3.
+/// Returns the URL of the first balancer, or else of the first node that serves S3.
 std::string first_s3_url(const topology::cluster& of);
 
 std::string console_url(const topology::cluster& in, const topology::node& of);
