@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 # The first number is the release that partitions speak of (decision 0019, newest_release).
-project(dunlin VERSION 12.0.0 DESCRIPTION "S3-compatible object store in which every moving part is an actor" LANGUAGES CXX)
+project(dunlin VERSION 13.0.0 DESCRIPTION "S3-compatible object store in which every moving part is an actor" LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/cmake)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -23,6 +23,8 @@ find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(prometheus-cpp REQUIRED)
 find_package(PkgConfig REQUIRED)
+pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET cjose)
+pkg_check_modules(GSSAPI REQUIRED IMPORTED_TARGET krb5-gssapi)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 pkg_check_modules(LUA REQUIRED IMPORTED_TARGET lua5.4-c++)  # its errors are exceptions: destructors run
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)

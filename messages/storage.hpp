@@ -89,6 +89,7 @@ struct open_read {
   std::uint64_t offset = 0;
   std::uint64_t length = 0;
   std::string trace_id;
+  v1::ReadHint hint{};  ///< without a stream, the layout is the whole object
 };
 
 /// COORDINATOR: one an access node; resolves replica sets, places new objects, spawns writers and

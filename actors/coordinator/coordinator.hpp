@@ -139,6 +139,7 @@ struct object_reader_state {
   shared_context context;
   std::optional<read_core> core;
   performer<read_core::effect> effects;
+  v1::ReadHint hint;
   std::string trace_id;
   std::optional<caf::typed_response_promise<object_bytes>> waiting;
   std::chrono::nanoseconds heard{};

@@ -1,6 +1,7 @@
 #include "actors/coordinator/coordinator.hpp"
 
 #include "actors/coordinator/page_hop.hpp"
+#include "messages/bucket_hash.hpp"
 #include "messages/error.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/ask.hpp"
@@ -39,6 +40,9 @@ static void exchange(self_pointer self, const core::fetch& wish, const v1::Ticke
   message.transfer.head.set_page(page_of(self, wish.what));
   message.transfer.head.set_offset(wish.what.offset);
   message.transfer.head.set_length(wish.what.length);
+  auto& hint = *message.transfer.head.mutable_hint() = self->state.hint;
+  hint.set_position(hint.position() + wish.what.planned);
+  hint.set_insists(wish.insists);
   const auto answer = answer_of(self, wish, began);
   ask(
       self, self->state.context->parts.link, timeout + std::chrono::seconds(1), std::move(message),
@@ -98,6 +102,16 @@ static void perform(self_pointer self, const core::repair& wish) {
       [](const v1::RepairPagesReply&) {}, [](const caf::error&) {});
 }
 
+static v1::ReadHint hint_for(const open_read& wish) {
+  auto hint = wish.hint;
+  if (hint.stream() != 0 || wish.layout.runs().empty()) return hint;
+  hint.set_stream(bucket_hash(wish.layout.runs(0).first_page()));
+  hint.set_position(wish.offset);
+  for (const auto& run : wish.layout.runs())
+    hint.set_size(hint.size() + run.length());
+  return hint;
+}
+
 object_reader_service::behavior_type object_reader(self_pointer self, shared_context context,
                                                    std::vector<resolved_run> runs, open_read wish) {
   self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); });
@@ -110,6 +124,7 @@ object_reader_service::behavior_type object_reader(self_pointer self, shared_con
   };
   state.core.emplace(context->options.reading, read_plan(std::move(runs), wish.offset, wish.length),
                      std::move(order));
+  state.hint = hint_for(wish);
   state.context = std::move(context);
   state.trace_id = std::move(wish.trace_id);
   state.heard = self->clock().now().time_since_epoch();

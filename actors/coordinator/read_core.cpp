@@ -20,6 +20,8 @@ std::optional<segment> read_plan::next() {
   part.page = at_ / run.page_bytes;
   part.offset = at_ % run.page_bytes;
   part.length = std::min({run.page_bytes - part.offset, run.length - at_, left_});
+  part.planned = planned_;
+  planned_ += part.length;
   at_ += part.length;
   left_ -= part.length;
   return part;
@@ -87,7 +89,9 @@ ec read_core::verdict(const fetching& of) const {
 
 void read_core::fail_over(effects& out, fetching& of, ec why) {
   DUNLIN_REACHED("coordinator.second_replica_read");
-  const auto& node = of.candidates[of.tried];
+  const auto node = of.candidates[of.tried];
+  // A node that has only refused may be the last one that has the page.
+  if (why == ec::overloaded && of.tried == 0) of.candidates.push_back(node);
   if (why == ec::not_found || why == ec::damaged) {
     of.lacking.push_back(node);
     of.damaged = of.damaged || why == ec::damaged;
@@ -96,7 +100,7 @@ void read_core::fail_over(effects& out, fetching& of, ec why) {
     ++failures_[node];  // the rest of the object asks it last
   }
   if (++of.tried < of.candidates.size())
-    out.push_back(fetch{of.sequence, of.what, of.candidates[of.tried]});
+    out.push_back(fetch{of.sequence, of.what, of.candidates[of.tried], true});
   else
     broken_ = verdict(of);
   if (broken_) DUNLIN_REACHED("coordinator.no_replica_has_page");

@@ -31,6 +31,7 @@ struct segment {
   std::uint64_t page = 0;    ///< index in the run
   std::uint64_t offset = 0;  ///< inside the page
   std::uint64_t length = 0;
+  std::uint64_t planned = 0;  ///< the bytes of the range that precede it
 };
 
 /// Walks the pages of [offset, offset + length) of an object.
@@ -44,7 +45,7 @@ private:
   std::vector<resolved_run> runs_;
   std::size_t run_ = 0;
   std::uint64_t at_ = 0;  // inside the run
-  std::uint64_t left_ = 0;
+  std::uint64_t left_ = 0, planned_ = 0;
 };
 
 class read_core {
@@ -59,6 +60,7 @@ public:
     std::uint64_t sequence = 0;
     segment what;
     node_id node;
+    bool insists = false;  ///< a congested node must not refuse it
   };
   struct deliver {
     buffer bytes;  ///< empty: the end

@@ -146,6 +146,11 @@ std::vector<action> all_actions() {
        about::session,
        assume_role,
        {"RoleArn", "RoleSessionName", "DurationSeconds", "ExternalId", "Policy", "PolicyArns"}},
+      {"AssumeRoleWithWebIdentity",
+       about::session,
+       assume_role_with_web_identity,
+       {"RoleArn", "RoleSessionName", "WebIdentityToken", "DurationSeconds", "Policy",
+        "PolicyArns"}},
 
       // ---- what nobody can have ----
       {"ListSSHPublicKeys", about::own_user,

@@ -93,5 +93,7 @@ task<void> list_tags(call& at);
 task<void> get_caller_identity(call& at);
 task<void> get_session_token(call& at);
 task<void> assume_role(call& at);
+/// The only action that needs no signature.
+task<void> assume_role_with_web_identity(call& at);
 
 }  // namespace dunlin::iam

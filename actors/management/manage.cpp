@@ -141,9 +141,13 @@ task<void> serve(s3::context& c) {
   co_await s3::find_regions(c);
   const auto body = co_await read_request(at);
   const auto& at_service = service_of(at);
-  c.proof = s3::read_iam_claim(c.request(), c.where, s3::regions_taken(c), c.world.now_ms(), body,
-                               at_service.name);
-  co_await s3::prove(c);
+  if (const auto* known = find_action(at); known && known->run == assume_role_with_web_identity) {
+    s3::expect_fresh_users(c);
+  } else {
+    c.proof = s3::read_iam_claim(c.request(), c.where, s3::regions_taken(c), c.world.now_ms(), body,
+                                 at_service.name);
+    co_await s3::prove(c);
+  }
   // Sessions are stored nowhere, so any region makes them, also one that is cut off.
   if (&at_service == &of_iam && s3::has_a_home(c)) throw s3::elsewhere(c.regions->world().home());
   const auto& chosen = action_of(at, at_service);
@@ -181,7 +185,8 @@ bool is_management_request(const http::request& request) {
   // A bucket that the Host names is listed at the same path.
   if (request.target.starts_with("/?") && (request.method == "GET" || request.method == "POST")) {
     const auto signature = s3::header_text(request, "authorization");
-    return signature.find("/iam/aws4_request") != signature.npos ||
+    return request.target.find("Action=AssumeRoleWithWebIdentity") != std::string::npos ||
+           signature.find("/iam/aws4_request") != signature.npos ||
            signature.find("/sts/aws4_request") != signature.npos;
   }
   if (request.method != "POST" || request.target != "/") return false;

@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/session.hpp"
 #include "actors/s3_gateway/times.hpp"
+#include "runtime/oidc/verifier.hpp"
 #include "runtime/policy/read_document.hpp"
 
 #include <utility>
@@ -64,6 +65,62 @@ task<void> limit_session(call& at, v1::Session& session) {
   }
 }
 
+s3::permission role_wish(call& at, std::string_view action) {
+  s3::permission wanted{action, text(at, "RoleArn", 2048)};
+  const auto name = checked_name(at, "RoleSessionName", user_name_bytes_max);
+  if (!policy::split_arn(wanted.resource) || name.size() < 2)
+    throw error("ValidationError",
+                "Give the ARN of a role, and a RoleSessionName of 2 letters or more.");
+  wanted.facts.push_back({"sts:rolesessionname", name});
+  return wanted;
+}
+
+/// Also gives the wish the role's true ARN. A role that exists has an access key.
+task<v1::QueryReply> find_role(call& at, s3::permission& wanted) {
+  co_await s3::ask_home(at.c);  // else the role is as last known
+  v1::PartitionQuery query;
+  query.mutable_get_user()->set_name(policy::holder_of_arn(policy::holder::role, wanted.resource));
+  auto found = co_await ask_root(at, std::move(query));
+  if (!found.access_keys().empty())
+    wanted.resource = policy::user_arn(found.user().name(), found.user().particulars().path());
+  co_return found;
+}
+
+task<void> grant_role(call& at, const v1::QueryReply& found) {
+  const auto& role = found.user();
+  v1::Session session;
+  session.set_name(*at.find("RoleSessionName"));
+  const bool chained = policy::kind_of(at.c.user) == policy::holder::role;
+  const auto most = chained ? hour_seconds : role.particulars().session_seconds_max();
+  const auto seconds =
+      number(at, "DurationSeconds", session_seconds_min, most).value_or(hour_seconds);
+  co_await limit_session(at, session);
+  write_credentials(at, session, found.access_keys(0), seconds);
+  at.xml.open("AssumedRoleUser");
+  at.xml.text("AssumedRoleId", s3::unique_id(role) + ":" + session.name());
+  at.xml.text("Arn", policy::session_arn(role.name(), session.name()));
+  at.xml.close();
+}
+
+task<oidc::verdict> verified_identity(call& at) {
+  using oidc::verdict;
+  constexpr int polls_max = 160;
+  auto token = text(at, "WebIdentityToken", 20'000);
+  token.erase(token.find_last_not_of(" \r\n") + 1);  // clients send a token file as it is
+  const auto& providers = at.c.world.options().web_identities;
+  if (!providers) throw error("InvalidIdentityToken", "The topology file has no [[oidc]] table.");
+  auto said = providers->check(token, at.c.world.now_ms());
+  for (int polls = 0; said.is == verdict::pending && polls < polls_max; ++polls) {
+    auto pausing = at.c.world.pause(std::chrono::milliseconds(50));
+    co_await pausing;
+    said = providers->check(token, at.c.world.now_ms());
+  }
+  if (said.is == verdict::invalid) throw error("InvalidIdentityToken", said.reason);
+  if (said.is == verdict::expired) throw error("ExpiredTokenException", said.reason);
+  if (said.is != verdict::valid) throw error("IDPCommunicationError", said.reason);
+  co_return said;
+}
+
 }  // namespace
 
 task<void> get_caller_identity(call& at) {
@@ -83,34 +140,33 @@ task<void> get_session_token(call& at) {
 }
 
 task<void> assume_role(call& at) {
-  const auto arn = text(at, "RoleArn", 2048);
-  v1::Session session;
-  session.set_name(checked_name(at, "RoleSessionName", user_name_bytes_max));
-  if (!policy::split_arn(arn) || session.name().size() < 2)
-    throw error("ValidationError",
-                "Give the ARN of a role, and a RoleSessionName of 2 letters or more.");
-  s3::permission wanted{"sts:AssumeRole", arn};
-  wanted.facts.push_back({"sts:rolesessionname", session.name()});
+  auto wanted = role_wish(at, "sts:AssumeRole");
   if (const auto* id = at.find("ExternalId")) wanted.facts.push_back({"sts:externalid", *id});
-  co_await s3::ask_home(at.c);  // else the role is as last known
-  v1::PartitionQuery query;
-  query.mutable_get_user()->set_name(policy::holder_of_arn(policy::holder::role, arn));
-  const auto found = co_await ask_root(at, std::move(query));
+  const auto found = co_await find_role(at, wanted);
   // Nobody learns which roles there are.
   if (found.access_keys().empty()) throw s3::denied(at.c, wanted);
-  const auto& role = found.user();
-  wanted.resource = policy::user_arn(role.name(), role.particulars().path());
-  co_await expect_trusted(at, role, std::move(wanted));
-  const bool chained = policy::kind_of(at.c.user) == policy::holder::role;
-  const auto most = chained ? hour_seconds : role.particulars().session_seconds_max();
-  const auto seconds =
-      number(at, "DurationSeconds", session_seconds_min, most).value_or(hour_seconds);
-  co_await limit_session(at, session);
-  write_credentials(at, session, found.access_keys(0), seconds);
-  at.xml.open("AssumedRoleUser");
-  at.xml.text("AssumedRoleId", s3::unique_id(role) + ":" + session.name());
-  at.xml.text("Arn", policy::session_arn(role.name(), session.name()));
-  at.xml.close();
+  co_await expect_trusted(at, found.user(), std::move(wanted));
+  co_await grant_role(at, found);
+}
+
+task<void> assume_role_with_web_identity(call& at) {
+  auto wanted = role_wish(at, "sts:AssumeRoleWithWebIdentity");
+  const auto identity = co_await verified_identity(at);
+  // Condition keys have no case, so a claim "SUB" could otherwise pose as the subject.
+  for (const auto& [claim, value] : identity.claims)
+    if (const auto key = s3::lower(claim); key == claim || !identity.claims.contains(key))
+      wanted.facts.push_back({s3::lower(identity.provider) + ":" + key, value});
+  const auto found = co_await find_role(at, wanted);
+  const auto trust = policy::read_trust_document(found.user().particulars().trust());
+  const policy::question asked(policy::asker{.name = "", .provider = identity.provider},
+                               wanted.action, wanted.resource, s3::facts_of(at.c, wanted.facts));
+  if (found.access_keys().empty() || !trust.read ||
+      policy::judge(*trust.read, asked) != policy::verdict::allowed)
+    throw error("AccessDenied", "The role does not exist, or does not trust this identity.");
+  co_await grant_role(at, found);
+  at.xml.text("SubjectFromWebIdentityToken", identity.subject);
+  at.xml.text("Provider", identity.claims.find("iss")->second);
+  at.xml.text("Audience", identity.audience);
 }
 
 }  // namespace dunlin::iam

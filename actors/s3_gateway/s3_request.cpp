@@ -33,6 +33,8 @@ client_setup setup_of(const s3_gateway_options& options, const s3_gateway_parts&
                          parts.beside,
                          parts.hops,
                          parts.at_hand};
+  made.random = parts.random;
+  made.map = parts.map;
   if (parts.numbers)
     made.on_query = [numbers = parts.numbers](std::string_view type) {
       numbers
@@ -63,7 +65,6 @@ public:
   s3::confirm_limit& confirmations() override { return *parts_->confirmations; }
   policy::document_shelf& documents() override { return *parts_->documents; }
   std::int64_t now_ms() const override { return parts_->clock->now_ms(); }
-  std::string random_bytes(std::size_t size) override { return parts_->random->bytes(size); }
   void cut() override { exchange_->cut(); }
 
   s3::async<result<std::string>> read_body(std::size_t size) override {

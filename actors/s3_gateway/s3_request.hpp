@@ -10,6 +10,7 @@
 #include "messages/storage.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/http/exchange.hpp"
+#include "runtime/map_board.hpp"
 #include "runtime/observe/hop_log.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/policy/network.hpp"
@@ -70,6 +71,7 @@ struct s3_gateway_parts {
   std::shared_ptr<const world_board> world{};
   envoy_actor envoy{};
   std::shared_ptr<http::relay> forwards{};
+  std::shared_ptr<const map_board> map{};
 };
 
 /// How access_node starts and refuses requests, without knowing this folder. The first turn follows

@@ -23,6 +23,10 @@
 #include <string_view>
 #include <vector>
 
+namespace dunlin::oidc {
+class verifier;
+}
+
 namespace dunlin::s3 {
 
 /// Of clients that go straight to storage nodes.
@@ -49,6 +53,7 @@ struct options {
   v1::BucketAcls::Ownership ownership = v1::BucketAcls::BucketOwnerEnforced;  ///< for new buckets
   bool signature_v2 = false;  ///< whether version 2 is accepted in the Authorization header
   std::chrono::milliseconds lifecycle_day = std::chrono::days(1);
+  std::shared_ptr<oidc::verifier> web_identities{};  ///< null: the topology names no provider
 };
 
 class services : public virtual cluster_io::cluster_client {
@@ -58,7 +63,6 @@ public:
   virtual confirm_limit& confirmations() = 0;       ///< of the node
   virtual policy::document_shelf& documents() = 0;  ///< of the node
   virtual std::int64_t now_ms() const = 0;
-  virtual std::string random_bytes(std::size_t size) = 0;
 
   /// The HTTP exchange (runtime/http/exchange.hpp).
   virtual async<result<std::string>> read_body(std::size_t size) = 0;

@@ -7,6 +7,8 @@
 #include "runtime/observe/log.hpp"
 
 #include <algorithm>
+#include <deque>
+#include <map>
 
 namespace dunlin {
 
@@ -14,6 +16,21 @@ using self_pointer = storage_node_service::stateful_pointer<storage_node_state>;
 using answer_promise = caf::typed_response_promise<page_answer>;
 
 static constexpr std::size_t secret_bytes = 16;
+
+struct waiting_reads {
+  struct read {
+    read_page wish;
+    std::uint32_t replica_set;
+    answer_promise promise;
+    std::chrono::nanoseconds deadline;
+  };
+
+  read_queue order;
+  /// Each reader is listed twice, so that its next read is already in its mailbox.
+  std::deque<std::size_t> free_readers{};
+  std::map<std::uint64_t, read> by_id{};
+  std::uint64_t last_id = 0;
+};
 
 static std::chrono::nanoseconds now(self_pointer self) {
   return self->clock().now().time_since_epoch();
@@ -109,24 +126,70 @@ static void read_failed(self_pointer self, const damaged_page& page, const caf::
   self->send(self->state.parts.repair, page);
 }
 
-static caf::result<page_answer> answer_read(self_pointer self, const page_transfer& transfer,
-                                            const transfer_grant& grant) {
-  auto promise = self->make_response_promise<page_answer>();
-  auto fail = fail_transfer(self, promise);
-  ++self->state.transfers;
-  if (const auto store = self->state.parts.store.get()) store->note_use(transfer.head.page());
-  const damaged_page page{transfer.head.page(), grant.replica_set};
+static void count_congestion(self_pointer self, const char* action) {
+  if (const auto& counts = self->state.options.counts)
+    counts
+        ->counter("dunlin_storage_congested_reads_total",
+                  "Reads of a congested object or file that were preferred or refused.",
+                  {{"action", action}})
+        .add();
+}
+
+static void start_reads(self_pointer self);
+
+static void start_read(self_pointer self, waiting_reads::read one) {
+  auto fail = fail_transfer(self, one.promise);
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(one.deadline - now(self));
+  if (left.count() <= 0) return fail(make_error(ec::timed_out, "the disk is slow"));
+  auto& idle = self->state.reads->free_readers;
+  const auto reader = idle.front();
+  idle.pop_front();
+  const auto go_on = [self, reader] {
+    self->state.reads->free_readers.push_back(reader);
+    start_reads(self);
+  };
+  const damaged_page page{one.wish.page, one.replica_set};
   ask(
-      self, next_reader(self->state), self->state.options.disk_timeout,
-      read_page{page.page, transfer.head.offset(), transfer.head.length()},
-      [self, promise](const extents::page_range& range) mutable {
+      self, self->state.parts.readers[reader], left, std::move(one.wish),
+      [self, go_on, promise = one.promise](const extents::page_range& range) mutable {
+        go_on();
         --self->state.transfers;
         promise.deliver(to_answer(range));
       },
-      [self, page, fail](const caf::error& error) mutable {
+      [self, go_on, page, fail](const caf::error& error) mutable {
         read_failed(self, page, error);
         fail(error);
+        go_on();
       });
+}
+
+static void start_reads(self_pointer self) {
+  auto& reads = *self->state.reads;
+  while (!reads.free_readers.empty()) {
+    const auto next = reads.order.take(now(self));
+    if (!next) return;
+    if (next->overtakes) count_congestion(self, "preferred");
+    start_read(self, std::move(reads.by_id.extract(next->id).mapped()));
+  }
+}
+
+static caf::result<page_answer> answer_read(self_pointer self, const v1::PageTransfer& head,
+                                            const transfer_grant& grant) {
+  auto& reads = *self->state.reads;
+  const auto& hint = head.hint();
+  if (!reads.order.add({++reads.last_id, head.length(), now(self), hint.stream(), hint.position(),
+                        hint.size(), hint.threshold(), hint.insists()})) {
+    count_congestion(self, "refused");
+    return make_error(ec::overloaded, "reads of this object");
+  }
+  auto promise = self->make_response_promise<page_answer>();
+  ++self->state.transfers;
+  if (const auto store = self->state.parts.store.get()) store->note_use(head.page());
+  reads.by_id[reads.last_id] = {{head.page(), head.offset(), head.length()},
+                                grant.replica_set,
+                                promise,
+                                now(self) + self->state.options.disk_timeout};
+  start_reads(self);
   return promise;
 }
 
@@ -139,7 +202,7 @@ static caf::result<page_answer> transfer_page(self_pointer self, const page_tran
                                          writes ? transfer_kind::write : transfer_kind::read,
                                          transfer.head.page(), now(self));
   if (!grant) return make_error(grant.error(), "ticket");
-  return writes ? write_page(self, transfer, *grant) : answer_read(self, transfer, *grant);
+  return writes ? write_page(self, transfer, *grant) : answer_read(self, transfer.head, *grant);
 }
 
 // ---- questions ----
@@ -202,6 +265,10 @@ storage_node_service::behavior_type storage_node(self_pointer self, storage_node
                                                  storage_node_parts parts) {
   self->state.tickets = ticket_table(options.tickets);
   self->state.options = options;
+  self->state.reads =
+      std::make_shared<waiting_reads>(waiting_reads{read_queue(options.congestion)});
+  for (std::size_t i = 0; i < 2 * parts.readers.size(); ++i)
+    self->state.reads->free_readers.push_back(i % parts.readers.size());
   self->state.parts = std::move(parts);
   return {
       [self](const v1::OpenTransfer& wish) { return open_transfer(self, wish); },

@@ -5,9 +5,11 @@
 #pragma once
 
 #include "actors/storage_node/extent_actors.hpp"
+#include "actors/storage_node/read_queue.hpp"
 #include "actors/storage_node/repair.hpp"
 #include "actors/storage_node/scrubber.hpp"
 #include "actors/storage_node/ticket_table.hpp"
+#include "runtime/observe/metrics.hpp"
 
 #include <caf/actor_system.hpp>
 
@@ -29,6 +31,8 @@ struct storage_node_options {
   ticket_table::limits tickets;
   /// Whether the set is no longer this node's: it takes no pages of it then. Null: none ever is.
   std::function<bool(std::uint32_t replica_set)> has_left;
+  read_queue::settings congestion{};
+  std::shared_ptr<metrics> counts{};
 };
 
 struct storage_node_parts {
@@ -46,6 +50,7 @@ struct storage_node_state {
   ticket_table tickets;
   std::uint32_t transfers = 0;
   std::size_t turn = 0;
+  std::shared_ptr<struct waiting_reads> reads;
 };
 
 storage_node_service::behavior_type storage_node(

@@ -11,6 +11,7 @@
 #include "apps/assembly/node_regions.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/services.hpp"
+#include "runtime/oidc/verifier.hpp"
 #include "runtime/topology/values.hpp"
 
 namespace dunlin::assembly {
@@ -42,6 +43,8 @@ s3_gateway_options gateway_options(const node_context& of) {
   options.protocol.ownership = s3::ownership_named(file.object_ownership).value();
   options.protocol.signature_v2 = file.signature_v2;
   options.protocol.lifecycle_day = file.lifecycle_day;
+  if (!file.oidc.empty())
+    options.protocol.web_identities = std::make_shared<oidc::verifier>(file.oidc, of.board);
   for (const auto& proxy : file.trusted_proxies)
     options.trusted_proxies.push_back(policy::network_of(proxy).value());
   // Partitions agree on a release among their voters, but every access node must be able to read.
@@ -108,6 +111,7 @@ access_part start_access(const node_context& of, const partition_router_actor& r
   parts.random = of.ports.random;
   parts.numbers = of.ports.counts;
   parts.hops = of.hops;
+  parts.map = of.map;
   if (storage.at_hand) parts.at_hand = std::bind_front(range_at_hand, storage.at_hand);
   auto managing = parts;
   parts.handle = s3::handle;

@@ -47,6 +47,9 @@ storage_service_options options_of(const node_context& of) {
   options.node.has_left = [map = of.map, self = of.self.name](std::uint32_t set) {
     return map->has_left(set, self);
   };
+  options.node.congestion = {read_queue::method_named(objects.congestion.method),
+                             objects.congestion.threshold, objects.congestion.wait_max};
+  options.node.counts = of.ports.counts;
   options.repair.self = of.self.name;
   options.repair.board = of.board;
   options.repair.storage_at = of.storage_at();

@@ -340,8 +340,13 @@ std::span<const role_description> role_descriptions() { return all_roles(); }
 void add_role(const role_description& one) { all_roles().insert(all_roles().end() - 1, one); }
 
 std::shared_ptr<const cluster_io::setup> node_state::client_setup() const {
-  return std::make_shared<const cluster_io::setup>(cluster_io::setup{
-      .node = of.self.name, .router = router, .coordinator = access.coordinator, .hops = of.hops});
+  return std::make_shared<const cluster_io::setup>(
+      cluster_io::setup{.node = of.self.name,
+                        .router = router,
+                        .coordinator = access.coordinator,
+                        .hops = of.hops,
+                        .random = of.ports.random,
+                        .map = of.map});
 }
 
 }  // namespace dunlin::assembly

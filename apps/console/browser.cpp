@@ -9,14 +9,15 @@
 namespace dunlin::console {
 
 static constexpr auto content_policy =
-    "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' "
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' "
     "blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for "
-    "'script'; trusted-types 'none'";
+    "'script'; trusted-types 'none'; connect-src 'self'";
 
-static void send_asset(const http::exchange_ptr& to, const asset& file) {
+static void send_asset(const http::exchange_ptr& to, const asset& file,
+                       const std::string& origins) {
   http::response head{200,
                       {{"Content-Type", std::string(file.type)},
-                       {"Content-Security-Policy", content_policy},
+                       {"Content-Security-Policy", content_policy + origins},
                        {"Cross-Origin-Opener-Policy", "same-origin"},
                        {"Referrer-Policy", "no-referrer"},
                        {"X-Content-Type-Options", "nosniff"},
@@ -45,9 +46,10 @@ bool admit_browser(const http::exchange_ptr& exchange, const std::vector<std::st
   return false;
 }
 
-void serve_asset(const http::exchange_ptr& exchange, const std::string& path) {
+void serve_asset(const http::exchange_ptr& exchange, const std::string& path,
+                 const std::string& origins) {
   for (const auto& file : assets())
-    if (file.path == path) return send_asset(exchange, file);
+    if (file.path == path) return send_asset(exchange, file, origins);
   assembly::refuse(exchange, 404, "no such path");
 }
 

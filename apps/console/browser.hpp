@@ -9,7 +9,9 @@ namespace dunlin::console {
 /// localhost need not be among the `names`.
 bool admit_browser(const http::exchange_ptr& exchange, const std::vector<std::string>& names);
 
-/// Answers with a file of the pages under the content security policy, or with 404.
-void serve_asset(const http::exchange_ptr& exchange, const std::string& path);
+/// Answers with a file of the pages under the content security policy, or with 404. The pages may
+/// also call the `origins`, each of which begins with a space.
+void serve_asset(const http::exchange_ptr& exchange, const std::string& path,
+                 const std::string& origins = "");
 
 }  // namespace dunlin::console

@@ -44,6 +44,23 @@ struct site {
     return of.s3_scheme() + "://" + own->text();
   }
 
+  boost::json::array providers() const {
+    boost::json::array all;
+    for (const auto& one : of.options.oidc)
+      if (!one.console_client.empty())
+        all.push_back(
+            {{"issuer", one.issuer}, {"client", one.console_client}, {"role", one.console_role}});
+    return all;
+  }
+
+  std::string provider_origins() const {
+    std::string all;
+    for (const auto& one : of.options.oidc)
+      if (!one.console_client.empty())
+        all += " " + one.issuer.substr(0, one.issuer.find('/', sizeof("http://")));
+    return all;
+  }
+
   void serve(const http::exchange_ptr& exchange) const {
     const auto& request = exchange->request();
     auto names = of.options.console.hosts;
@@ -60,8 +77,9 @@ struct site {
                                                                {"region", of.options.region},
                                                                {"s3", public_s3()},
                                                                {"gates", of.gated()},
+                                                               {"providers", providers()},
                                                                {"operators", takes_operators()}}));
-    serve_asset(exchange, path);
+    serve_asset(exchange, path, provider_origins());
   }
 
   void serve_operator(const http::exchange_ptr& exchange, const std::string& path) const {

@@ -99,7 +99,7 @@ answer<void> actor_client::open_read(v1::Layout layout, std::uint64_t offset,
   if (take_at_hand(layout, offset, length)) return coro::ready(result<void>());
   return call<void, object_reader_actor>(
       with_->coordinator, with_->object_timeout,
-      dunlin::open_read{std::move(layout), offset, length, trace_id_},
+      dunlin::open_read{std::move(layout), offset, length, trace_id_, read_hint},
       [this](const object_reader_actor& reader) {
         replace(reader_, reader);
         return result<void>();
@@ -112,6 +112,28 @@ answer<buffer> actor_client::next(std::size_t size) {
   patience_.moved(size);
   return call<buffer, object_bytes>(reader_, with_->object_timeout, next_bytes{size},
                                     [](const object_bytes& piece) { return piece.bytes; }, {});
+}
+
+// The timeout of a request that was never sent wakes an actor of any type.
+coro::async<bool> actor_client::pause(std::chrono::milliseconds span) {
+  return coro::async<bool>{[this, span](auto done) {
+    const auto request = actor_->new_request_id(caf::message_priority::normal);
+    actor_->request_response_timeout(caf::duration(span), request);
+    const auto wake = [done, turned = turned_](const caf::error&) {
+      done(true);
+      turned();
+    };
+    actor_->add_multiplexed_response_handler(request.response_id(), caf::behavior(wake));
+  }};
+}
+
+std::vector<std::string> actor_client::cuts_of(const std::string& bucket_id) const {
+  std::vector<std::string> keys;
+  if (const auto map = with_->map ? with_->map->get() : nullptr)
+    for (const auto& one : map->partitions())
+      if (one.from().size() > bucket_id.size() && one.from().starts_with(bucket_id))
+        keys.push_back(one.from().substr(bucket_id.size()));
+  return keys;
 }
 
 near_cache_actor actor_client::cache(std::string_view type) const {

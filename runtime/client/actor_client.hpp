@@ -7,6 +7,8 @@
 #include "messages/storage.hpp"
 #include "runtime/client/cluster.hpp"
 #include "runtime/client/patience.hpp"
+#include "runtime/clock.hpp"
+#include "runtime/map_board.hpp"
 #include "runtime/observe/hop_log.hpp"
 
 #include <caf/fwd.hpp>
@@ -31,6 +33,8 @@ struct setup {
   std::chrono::milliseconds metadata_timeout{15'000};
   std::chrono::milliseconds cache_timeout{5'000};    ///< for what a near cache answers by itself
   std::chrono::milliseconds object_timeout{30'000};  ///< for one write or read of pages
+  std::shared_ptr<random_source> random{};
+  std::shared_ptr<const map_board> map{};
 };
 
 class actor_client : public virtual cluster_client {
@@ -55,6 +59,9 @@ public:
   answer<v1::Layout> finish_write() override;
   answer<void> open_read(v1::Layout layout, std::uint64_t offset, std::uint64_t length) override;
   answer<buffer> next(std::size_t size) override;
+  std::string random_bytes(std::size_t size) override { return with_->random->bytes(size); }
+  coro::async<bool> pause(std::chrono::milliseconds span) override;
+  std::vector<std::string> cuts_of(const std::string& bucket_id) const override;
 
 protected:
   /// A call without a name is not recorded.

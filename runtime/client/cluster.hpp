@@ -7,6 +7,8 @@
 #include "messages/vocabulary.hpp"
 #include "runtime/task.hpp"
 
+#include <chrono>
+
 namespace dunlin::cluster_io {
 
 template <class T>
@@ -34,6 +36,14 @@ public:
   /// These read one range, which an empty buffer ends. A second open_read() abandons the first.
   virtual answer<void> open_read(v1::Layout layout, std::uint64_t offset, std::uint64_t length) = 0;
   virtual answer<buffer> next(std::size_t size) = 0;
+
+  virtual std::string random_bytes(std::size_t size) = 0;
+  virtual coro::async<bool> pause(std::chrono::milliseconds) { return coro::ready(true); }
+  /// Returns the keys at which further partitions begin within the bucket. They may be outdated.
+  virtual std::vector<std::string> cuts_of(const std::string& /*bucket_id*/) const { return {}; }
+
+  /// Describes the next open_read() if its layout is a part of a file.
+  v1::ReadHint read_hint;
 };
 
 inline v1::Route to_root() {

@@ -56,6 +56,7 @@ struct rpc_stream {
   std::string peer;
   std::optional<std::uint64_t> leg{};  ///< none: the client has come without a balancer
   std::string received{};              ///< the client's bytes that were read with the PROXY header
+  bool secure = false;                 ///< the client speaks TLS to its balancer
 };
 
 /// Who knows which legs are expected. Thread safe; called on threads of the entry.

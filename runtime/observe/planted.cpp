@@ -85,6 +85,14 @@ constexpr std::array<std::string_view, 73> names = {
     "slot_reply_forgotten",
     "file_pages_not_named",
     "lease_runs_without_leader",
+    "abort_not_stored",
+    "decision_forgotten_early",
+    "finish_without_intent",
+    "time_not_carried",
+    "reader_passes_intent",
+    "ancestors_not_locked",
+    "leaf_interval_unchecked",
+    "lent_pages_freed",
 };
 
 bug chosen() {

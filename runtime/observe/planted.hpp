@@ -83,6 +83,14 @@ enum class bug : std::uint8_t {
   slot_reply_forgotten,
   file_pages_not_named,
   lease_runs_without_leader,
+  abort_not_stored,
+  decision_forgotten_early,
+  finish_without_intent,
+  time_not_carried,
+  reader_passes_intent,
+  ancestors_not_locked,
+  leaf_interval_unchecked,
+  lent_pages_freed,
 };
 
 #ifdef DUNLIN_PLANTED

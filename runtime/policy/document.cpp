@@ -18,6 +18,9 @@ question::question(asker who, std::string_view action, std::string resource, fac
 arn_parts question::resource() const { return *split_arn(resource_); }
 
 static bool is_named(const statement& in, const asker& who) {
+  // A role that trusts "*" trusts the users of the cluster, not everybody who has a token.
+  if (!who.provider.empty())
+    return (in.everybody && !in.allows) || std::ranges::count(in.providers, who.provider) > 0;
   if (in.everybody || (in.whole_account && who.root)) return true;
   // The heir to a name gets no favour, and escapes no denial.
   if (who.name.empty() || (who.newer && (in.allows || in.other_principals))) return false;

@@ -20,6 +20,7 @@ struct asker {
   bool root = false;
   /// Was made after the policy of the bucket or role: who is named there was another.
   bool newer = false;
+  std::string provider{};  ///< of a web identity: its issuer without the scheme
 };
 
 /// Somebody wants to do something.
@@ -60,8 +61,9 @@ struct statement {
   /// Policies of buckets and roles: whom it is about. Those of users are about that user.
   bool everybody = true;
   bool whole_account = false;
-  std::vector<std::string> users;  ///< stored names; of a session, "/" and its name follow
-  bool other_principals = false;   ///< NotPrincipal
+  std::vector<std::string> users;      ///< stored names; of a session, "/" and its name follow
+  bool other_principals = false;       ///< NotPrincipal
+  std::vector<std::string> providers;  ///< Federated, as in asker::provider
 
   verdict judge(const question& asked) const;
   /// Of its conditions and variables.

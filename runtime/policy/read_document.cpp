@@ -319,11 +319,20 @@ private:
     if (out_.everybody) return;
     if (!given.is_object() || given.get_object().empty())
       wrong("{} must be \"*\" or {{\"AWS\": \"{}\"}}.", what, user_arn("NAME"));
-    // Services and federations are valid, and nobody here.
+    // Services, and federations other than by OpenID Connect, are valid but match nobody.
     check_members(given.get_object(), {"AWS", "CanonicalUser", "Service", "Federated"}, what);
     for (const auto& member : given.get_object())
       for (const auto who : texts_of(member.value(), what))
-        if (member.key() == "AWS" || member.key() == "CanonicalUser") add_principal(who, what);
+        if (member.key() == "AWS" || member.key() == "CanonicalUser")
+          add_principal(who, what);
+        else if (member.key() == "Federated" && of_.kind == subject::role)
+          add_provider(who);
+  }
+
+  void add_provider(std::string_view who) {
+    const auto prefix = fmt::format("arn:aws:iam::{}:oidc-provider/", account);
+    if (who.starts_with(prefix)) who.remove_prefix(prefix.size());
+    out_.providers.emplace_back(who.substr(0, who.find_last_not_of('/') + 1));
   }
 
   void add_principal(std::string_view who, std::string_view what) {

@@ -105,6 +105,8 @@ bool covers_service(const statement& in, const std::string& service) {
 /// Whether the statement covers requests that never have the key. A Deny would then apply to all
 /// of them or to none, and neither is what its author meant.
 bool is_blind_to(const statement& in, std::string_view key) {
+  for (const auto& provider : in.providers)
+    if (key.starts_with(in_lower_case(provider) + ":")) return false;
   if (covers_service(in, "s3")) return !has_value(key) || is_among(key, keys_of_tags);
   return !has_value(key) && (covers_service(in, "iam") || covers_service(in, "sts"));
 }

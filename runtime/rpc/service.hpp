@@ -24,6 +24,7 @@ struct call {
   /// Must be called once, on any thread. An empty reply closes the connection, which is the only
   /// way to make an NFSv4 client repeat a call.
   std::function<void(reply)> respond{};
+  bool secure = false;  ///< the client speaks TLS
 };
 
 /// Both functions are called on the threads of connections.

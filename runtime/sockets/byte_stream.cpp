@@ -30,8 +30,9 @@ constexpr std::size_t long_step_bytes = 128u << 10;
 
 }  // namespace
 
-byte_stream::byte_stream(tcp::socket socket, tls_context tls)
+byte_stream::byte_stream(tcp::socket socket, tls_context tls, tls_prelude prelude)
     : context_(std::move(tls)),
+      prelude_(prelude),
       socket_(std::move(socket)),
       executor_(socket_.get_executor()),
       deadline_(executor_) {}
@@ -64,7 +65,21 @@ asio::awaitable<byte_stream::outcome> byte_stream::connect(endpoint to) {
   co_return done(error, 0);
 }
 
+asio::awaitable<byte_stream::outcome> byte_stream::peek(asio::mutable_buffer into) {
+  boost::system::error_code ignored;
+  socket_.set_option(tcp::socket::receive_low_watermark(static_cast<int>(into.size())), ignored);
+  co_await socket_.async_wait(tcp::socket::wait_read, outcome_of);
+  socket_.set_option(tcp::socket::receive_low_watermark(1), ignored);
+  auto [error, bytes] = co_await socket_.async_receive(into, tcp::socket::message_peek, outcome_of);
+  co_return done(error, bytes);
+}
+
 asio::awaitable<byte_stream::outcome> byte_stream::handshake(bool as_server) {
+  if (context_ && prelude_) {
+    auto offered = std::exchange(context_, nullptr);
+    const auto is_wanted = co_await prelude_(*this);
+    if (is_wanted) context_ = std::move(offered);
+  }
   if (!context_) co_return outcome{};
   session_.emplace(context_, as_server);
   input_ = unfilled(record_bytes);

@@ -21,13 +21,15 @@ namespace dunlin::sockets {
 
 class byte_stream final : public stream, public std::enable_shared_from_this<byte_stream> {
 public:
-  byte_stream(tcp::socket socket, tls_context tls);
+  byte_stream(tcp::socket socket, tls_context tls, tls_prelude prelude = nullptr);
 
   asio::awaitable<outcome> connect(endpoint to);
   asio::awaitable<outcome> handshake(bool as_server) override;
 
   asio::awaitable<outcome> read_some(asio::mutable_buffer into) override;
   asio::awaitable<outcome> read(asio::mutable_buffer into);
+  /// Only for a prelude. Waits until the buffer is full, and leaves the bytes unread.
+  asio::awaitable<outcome> peek(asio::mutable_buffer into);
   asio::awaitable<outcome> write(asio::const_buffer first, asio::const_buffer second = {}) override;
 
   asio::awaitable<passing> read_passing() override;
@@ -77,7 +79,8 @@ private:
   std::optional<outcome> receive(asio::mutable_buffer into);
   std::size_t send_some(std::string_view bytes);
 
-  const tls_context context_;
+  tls_context context_;
+  tls_prelude prelude_;
   tcp::socket socket_;
   tcp::socket::executor_type executor_;
   asio::steady_timer deadline_;

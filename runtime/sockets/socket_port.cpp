@@ -7,8 +7,11 @@
 namespace dunlin::sockets {
 
 socket_port::socket_port(std::shared_ptr<io_threads> threads, tls_context server,
-                         tls_context client)
-    : threads_(std::move(threads)), server_(std::move(server)), client_(std::move(client)) {}
+                         tls_context client, tls_prelude prelude)
+    : threads_(std::move(threads)),
+      server_(std::move(server)),
+      client_(std::move(client)),
+      prelude_(prelude) {}
 
 socket_port::~socket_port() { stop_listening(); }
 
@@ -17,9 +20,9 @@ result<std::uint16_t> socket_port::listen(const endpoint& where, bool wildcard,
   auto bound = bind_listener(threads_->context(), where, wildcard);
   if (!bound) return bound.error();
   // The listener lives on those threads, so it holds what it needs of the port, not the port.
-  auto accepted = [threads = std::weak_ptr(threads_), tls = server_,
+  auto accepted = [threads = std::weak_ptr(threads_), tls = server_, prelude = prelude_,
                    handler = std::move(handler)](tcp::socket socket) {
-    auto made = std::make_shared<byte_stream>(std::move(socket), tls);
+    auto made = std::make_shared<byte_stream>(std::move(socket), tls, prelude);
     if (auto alive = threads.lock()) alive->track(made);
     handler(std::move(made));
   };

@@ -15,7 +15,8 @@ namespace dunlin::sockets {
 class socket_port final : public stream_port {
 public:
   /// `server` for connections that come, `client` for those that are dialled; null: plain.
-  socket_port(std::shared_ptr<io_threads> threads, tls_context server, tls_context client);
+  socket_port(std::shared_ptr<io_threads> threads, tls_context server, tls_context client,
+              tls_prelude prelude = nullptr);
   ~socket_port() override;
 
   result<std::uint16_t> listen(const endpoint& where, bool wildcard,
@@ -28,6 +29,7 @@ private:
   const std::shared_ptr<io_threads> threads_;
   const tls_context server_;
   const tls_context client_;
+  const tls_prelude prelude_;
   std::mutex guard_;
   std::vector<std::shared_ptr<listener>> listeners_;
 };

@@ -90,4 +90,8 @@ protected:
 
 using stream_ptr = std::shared_ptr<stream>;
 
+class byte_stream;
+/// Speaks in plain text before a server's handshake, and returns whether the client wants TLS.
+using tls_prelude = asio::awaitable<bool> (*)(byte_stream&);
+
 }  // namespace dunlin::sockets

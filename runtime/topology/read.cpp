@@ -3,6 +3,7 @@
 #include "runtime/topology/balance_keys.hpp"
 #include "runtime/topology/cache_keys.hpp"
 #include "runtime/topology/encoding.hpp"
+#include "runtime/topology/identity_keys.hpp"
 #include "runtime/topology/node_keys.hpp"
 #include "runtime/topology/table_reader.hpp"
 
@@ -34,7 +35,9 @@ public:
     objects_section();
     s3_section();
     nfs_section();
+    congestion_section();
     console_section();
+    into_.value.options.oidc = read_providers(root_, folder_of_file().string(), mistakes_);
     admin_section();
     queue_section();
     cache_sections();
@@ -245,6 +248,20 @@ private:
     from.number("connections_max", to.connections_max, 1, 65'536);
     networks(from, "clients", to.clients);
     from.flag("insecure", to.insecure);
+    read_nfs_security(from, folder_of_file().string(), to);
+    from.finish();
+  }
+
+  void congestion_section() {
+    static const std::set<std::string> methods{"auto", "delay", "tokens", "refusal", "off"};
+    auto from = section("congestion");
+    auto& to = into_.value.options.congestion;
+    if (from.text("method", to.method) && !methods.contains(to.method))
+      from.refuse("method", fmt::format("'{}' is unknown", to.method),
+                  "give auto, delay, tokens, refusal or off");
+    from.number("threshold", to.threshold, 2, 128);
+    from.duration("wait_max", to.wait_max, std::chrono::milliseconds(10),
+                  std::chrono::milliseconds(1500));
     from.finish();
   }
 
@@ -407,7 +424,7 @@ known_keys list_known_keys() {
   ignored.keys = &all;
   draft file;
   file.value.file = "keys.toml";
-  const auto root = parse("[[node]]\nroles = ['storage']\ndisks = [{folder = 'disk'}]",
+  const auto root = parse("[[oidc]]\n[[node]]\nroles = ['storage']\ndisks = [{folder = 'disk'}]",
                           file.value.file, file, ignored);
   file_reader{*root, file, ignored}.read();
   return all;

@@ -102,11 +102,32 @@ struct console_settings {
   bool operators = false;          ///< operators may sign in from other machines
 };
 
+/// An OpenID Connect provider whose tokens can be exchanged for a role (docs/users.md).
+struct oidc_provider {
+  std::string issuer;
+  std::vector<std::string> audiences;
+  std::string ca_file{};         ///< absolute; empty: the machine's CAs
+  std::string jwks_file{};       ///< absolute; empty: the keys come from the issuer
+  std::string console_client{};  ///< empty: the console does not offer this provider
+  std::string console_role{};
+};
+
+/// How a storage node orders the reads that wait for its disks (F9).
+struct congestion_settings {
+  std::string method = "auto";
+  std::uint32_t threshold = 8;  ///< waiting reads of one object or file
+  std::chrono::milliseconds wait_max{1000};
+};
+
 struct nfs_settings {
   std::chrono::milliseconds lease{90'000};
   std::uint32_t connections_max = 1024;  ///< at one access node
   std::vector<std::string> clients;      ///< the networks that may mount a new file bucket
   bool insecure = false;                 ///< NFS may listen on addresses other than loopback
+  std::string certificate, key;          ///< PEM files; absolute; empty: no RPC over TLS
+  std::string keytab;                    ///< absolute; empty: no Kerberos
+  /// The user id, the group id and any further groups of each Kerberos principal.
+  std::map<std::string, std::vector<std::uint32_t>> principals;
 };
 
 struct settings {
@@ -160,6 +181,8 @@ struct settings {
   double free_min = 0;  ///< of a storage node's room: below it sets go to others; 0: never
   nfs_settings nfs;
   console_settings console;
+  std::vector<oidc_provider> oidc;
+  congestion_settings congestion;
 };
 
 struct cluster {

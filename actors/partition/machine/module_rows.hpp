@@ -11,6 +11,7 @@ namespace dunlin::machine {
 
 /// New values by table and suffix. A row without a value is erased.
 using row_changes = std::map<std::pair<table, std::string>, std::optional<v1::ModuleRecord>>;
+using keyed_changes = std::vector<std::pair<std::string, const row_changes*>>;
 
 /// Returns the start of the rows under that key. The bucket id is empty in the root partition.
 std::string module_prefix(std::string_view bucket_id, std::string_view key);
@@ -27,6 +28,13 @@ public:
   /// Returns the leader's time, which is the same on every replica.
   std::int64_t now_ms() const { return reading_.state.leader_time_ms(); }
   std::uint64_t tick() const { return reading_.state.tick(); }
+  /// Returns a reader for another key of the bucket, which this partition must own.
+  module_reader beside(std::string key) const { return {reading_, bucket_id_, std::move(key)}; }
+  bool owns(std::string_view key) const { return reading_.owns(bucket_id_, key) == status::OK; }
+  /// Returns the least key from `from` on that has rows in the table, whoever owns it.
+  std::optional<std::string> first_key(table where, std::string_view from) const;
+  const std::string& key() const { return key_; }
+  const std::string& bucket_id() const { return bucket_id_; }
 
 protected:
   const context& reading_;
@@ -45,6 +53,13 @@ public:
   void erase(table where, std::string_view suffix);
   /// Makes all changes, or fails like put() and makes none. The quota judges their sum.
   [[nodiscard]] status::Status commit(const row_changes& changes);
+  /// The same for several keys of the bucket, all of which this partition owns.
+  [[nodiscard]] status::Status commit(const keyed_changes& changes, bool obeys_quota);
+  module_writer beside(std::string key) { return {at_, bucket_id_, std::move(key)}; }
+  /// Orders all later changes after an event in another partition, by tick and by time.
+  void follow(std::uint64_t tick, std::int64_t time_ms);
+  /// For a module that also works on the rows of objects.
+  context& partition() { return at_; }
 
   /// Turns pages that were written for a row into garbage, unless the row exists.
   void discard(table where, std::string_view suffix, const v1::Layout& pages);

@@ -63,7 +63,7 @@ function answerOf(request: XMLHttpRequest): Answer {
 async function send(method: string, path: string, options: Options, region?: string): Promise<XMLHttpRequest> {
   const {query = {}, body = ""} = options, signature = signatureFor(options.service, options.signer, region);
   const payload = body instanceof Blob && body.size > hashedBytesMax ? "UNSIGNED-PAYLOAD" : hex(await sha256(body));
-  const headers = {...options.headers, "host": new URL(site.s3).host, "x-amz-date": signature.time, "x-amz-content-sha256": payload};
+  const headers = {...options.headers, ...signature.token("x-amz-security-token"), "host": new URL(site.s3).host, "x-amz-date": signature.time, "x-amz-content-sha256": payload};
   const authorization = `AWS4-HMAC-SHA256 Credential=${signature.credential}, SignedHeaders=${Object.keys(headers).sort().join(";")}, ` +
     `Signature=${await signature.of(method, path, query, headers, payload)}`;
   return pass(method, [path, queryText(query)].filter(Boolean).join("?"), {...headers, authorization}, options);
@@ -89,6 +89,12 @@ export async function iam(Action: string, values: Fields = {}, options: Options 
   return (await call("POST", "/", {service: "iam", body, headers, ...options})).xml;
 }
 
+/** The token replaces the signature. */
+export async function assumeRole(role: string, RoleSessionName: string, WebIdentityToken: string): Promise<Document | null> {
+  const body = queryText({Action: "AssumeRoleWithWebIdentity", RoleArn: `arn:aws:iam::000000000000:role/${role}`, RoleSessionName, WebIdentityToken});
+  return answerOf(await pass("POST", "/", {"host": new URL(site.s3).host, "content-type": "application/x-www-form-urlencoded"}, {body})).xml;
+}
+
 /** Returns a link to the S3 address. It downloads the object, and never displays it. */
 export async function presign(bucket: string, key: string, seconds: number, more: Fields = {}): Promise<string> {
   const signature = signatureFor(), {host, origin} = new URL(site.s3);
@@ -96,7 +102,7 @@ export async function presign(bucket: string, key: string, seconds: number, more
   const path = /(^|\/)\.\.?(\/|$)/.test(key) ? `/${escape(bucket)}/${escape(key)}` : pathOf(bucket, key);
   const query = {
     ...more, "response-content-disposition": "attachment", "X-Amz-Algorithm": "AWS4-HMAC-SHA256", "X-Amz-Credential": signature.credential,
-    "X-Amz-Date": signature.time, "X-Amz-Expires": String(seconds), "X-Amz-SignedHeaders": "host",
+    "X-Amz-Date": signature.time, "X-Amz-Expires": String(seconds), "X-Amz-SignedHeaders": "host", ...signature.token("X-Amz-Security-Token"),
   };
   return `${origin}${path}?${queryText(query)}&X-Amz-Signature=${await signature.of("GET", pathOf(bucket, key), query, {host}, "UNSIGNED-PAYLOAD")}`;
 }

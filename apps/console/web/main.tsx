@@ -3,6 +3,7 @@ import {render, type VNode} from "preact";
 import {operatorSession} from "./api";
 import {link, reason} from "./format";
 import type {Place} from "./hooks";
+import {returnFromProvider} from "./oidc";
 import {Actors} from "./pages/actors";
 import {Balance} from "./pages/balance";
 import {Buckets} from "./pages/buckets";
@@ -46,12 +47,12 @@ function Frame(): VNode {
 }
 
 async function show(): Promise<void> {
-  const code = /^#code=([\w-]+)/.exec(location.hash)?.[1];
+  const code = /^#code=([\w-]+)/.exec(location.hash)?.[1], query = new URLSearchParams(location.search);
   let problem = "";
-  if (code) {
+  if (code || query.has("state")) {
     history.replaceState(null, "", location.pathname);
     try {
-      return replaceSession(await operatorSession(code));
+      return replaceSession(code ? await operatorSession(code) : {signer: await returnFromProvider(query)});
     } catch (failure) {
       problem = reason(failure);
     }

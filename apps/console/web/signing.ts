@@ -35,10 +35,12 @@ export class Signature {
 
   get credential(): string { return [this.signer.accessKey, ...this.scope].join("/"); }
 
+  token(name: string): Fields { return this.signer.token ? {[name]: this.signer.token} : {}; }
+
   async of(method: string, path: string, query: Fields, headers: Fields, payload: string): Promise<string> {
     const [day, ...rest] = this.scope, names = Object.keys(headers).sort();
     const digits = this.signer.days[day]?.match(/../g);
-    if (!digits) throw new Error("The session has ended. Sign out, and sign in again.");
+    if (!digits || Date.now() > (this.signer.ends ?? Infinity)) throw new Error("The session has ended. Sign out, and sign in again.");
     const canonical = [method, path, queryText(query), ...names.map(name => `${name}:${headers[name]}`), "", names.join(";"), payload];
     const text = ["AWS4-HMAC-SHA256", this.time, this.scope.join("/"), hex(await sha256(canonical.join("\n")))].join("\n");
     let key = Uint8Array.from(digits, pair => parseInt(pair, 16)).buffer;

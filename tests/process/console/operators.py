@@ -11,6 +11,9 @@ import time
 from tests.process.console.fixtures import Served, page, scratch
 from tests.support.cluster import content, dunlin
 
+USER_PAGES = {"buckets": ("buckets", "kept"), "folder": ("buckets?bucket=kept", "note"), "object": ("buckets?bucket=kept&object=note", "still here"),
+              "versions": ("buckets?bucket=kept&show=Versions", "note"), "settings": ("buckets?bucket=kept&show=Settings", "Versioning"),
+              "users": ("users", "root")}
 OPERATOR_PAGES = {"overview": "Nodes and leaders", "nodes": "certificate until", "partitions": "0x0000000000000000", "caches": "cluster_map",
                   "balance": "All settings in use", "files": "Sessions", "regions": "not connected", "requests": "Refresh",
                   "actors?name=partition/0": "term:", "log": "node.started"}
@@ -109,11 +112,17 @@ class Operators(Served):
 class Degraded(Served):
     def test_U5_a_paused_node_and_a_dead_majority(self):
         pids = {name: self.cluster.pid(name) for name in self.cluster.names}
+        self.s3.create_bucket(Bucket="kept")
+        self.s3.put_object(Bucket="kept", Key="note", Body=b"still here")
         self.sign_in()
         os.kill(pids["n3"], signal.SIGSTOP)
         try:
             page.see("The cluster is degraded")
             page.see("Last heard")
+            for name, (where, words) in USER_PAGES.items():
+                page.go(where)
+                page.see(words)
+                self.check_looks(name)
             os.kill(pids["n2"], signal.SIGKILL)
             self.sign_in()
             page.see("The cluster is down")
@@ -121,6 +130,9 @@ class Degraded(Served):
                 page.go(name)
                 page.see(words)
                 self.check_looks(name)
+            page.go("buckets")
+            self.assertTrue(page.find("[role=alert]"))
+            self.check_looks("buckets-down")
         finally:
             os.kill(pids["n3"], signal.SIGKILL)
         page.go("overview")

@@ -1,10 +1,11 @@
 """Q16: these tests drive the pages for buckets and access."""
 import json
 import re
-import subprocess
+import socket
 
 from selenium.webdriver import ActionChains, Keys
 from tests.process.console.fixtures import Served, add_addresses, page, place, scratch
+from tests.support.certificate import self_signed
 from tests.support.cluster import content, dunlin, free_ports, sha, wait_for
 from tests.support.world import WEST, World, make_in_west
 
@@ -87,16 +88,31 @@ class Users(Served):
         page.go(place(bucket="hostile", object="picture"))
         page.until("the picture", lambda: page.run("return document.querySelector('main img')?.naturalWidth") == 1280)
 
-    def test_a_folder_loads_one_page_of_keys(self):
-        self.s3.create_bucket(Bucket="many")
-        for number in range(230):
-            self.s3.put_object(Bucket="many", Key=f"{number:03}", Body=b"")
+    def fill(self, bucket, keys):
+        """Unsigned requests on plain sockets are many times as fast as an SDK."""
+        self.s3.create_bucket(Bucket=bucket)
+        self.s3.delete_public_access_block(Bucket=bucket)
+        rule = {"Effect": "Allow", "Principal": "*", "Action": "s3:PutObject", "Resource": f"arn:aws:s3:::{bucket}/*"}
+        self.s3.put_bucket_policy(Bucket=bucket, Policy=json.dumps({"Statement": [rule]}))
+        address = "127.0.0.1", int(self.cluster.url("n1").rsplit(":", 1)[1])
+        lines = [self.enterContext(socket.create_connection(address, 60)) for _ in range(125)]
+        for first in range(0, keys, len(lines)):
+            for number, line in enumerate(lines, first):
+                line.sendall(f"PUT /{bucket}/{number:05} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 1\r\n\r\nx".encode())
+            for line in lines:
+                self.assertIn(b"HTTP/1.1 200", line.recv(4096))
+
+    def test_a_folder_of_100000_keys_loads_one_page(self):
+        self.fill("many", 100_000)
         self.sign_in()
+        page.run("performance.clearResourceTimings()")
         page.go(place(bucket="many"))
         self.assertEqual(len(page.find("tbody tr")), 200)
+        sizes = page.run("return performance.getEntriesByName(location.origin + '/pass').map(one => one.decodedBodySize)")
+        self.assertTrue(0 < sum(sizes) < 100_000, sizes)
         page.click("Next page")
-        page.until("the rest", lambda: len(page.find("tbody tr")) == 30)
-        page.find("[type=search]")[0].send_keys("11", Keys.ENTER)
+        page.see("00399")
+        page.find("[type=search]")[0].send_keys("9999", Keys.ENTER)
         page.until("the search", lambda: len(page.find("tbody tr")) == 10)
 
     def test_Q16_a_new_user_signs_in_by_keyboard_and_has_only_its_rights(self):
@@ -134,9 +150,7 @@ class Encrypted(Served):
 
     @classmethod
     def setUpClass(cls):
-        certificate, key = scratch / "certificate.pem", scratch / "key.pem"
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=console",
-                        "-addext", "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", key], check=True, capture_output=True)
+        certificate, key = self_signed(scratch)
         cls.extra = f'[s3]\ncertificate = "{certificate}"\nkey = "{key}"'
         super().setUpClass()
 

@@ -52,6 +52,7 @@ public:
   answer<v1::Layout> finish_write() override;
   answer<void> open_read(v1::Layout layout, std::uint64_t offset, std::uint64_t length) override;
   answer<buffer> next(std::size_t size) override;
+  std::string random_bytes(std::size_t size) override { return random_->bytes(size); }
 
   std::size_t written_segments() const { return pages_.size(); }
 

@@ -5,6 +5,7 @@ import {bytes, reason, when} from "../format";
 import {useLoaded} from "../hooks";
 import {Action} from "../parts/action";
 import {Card, Lines, Show, Table, Text} from "../parts/widgets";
+import {session} from "../session";
 import type {Fields} from "../signing";
 
 interface Named {bucket: string, name: string}
@@ -60,6 +61,7 @@ export function ObjectDetails({bucket, name}: Named): VNode {
         <Card title="Properties" actions={<>
           <Download bucket={bucket} name={name}/>
           <Action label="Share" fields={{time: {label: "Valid for", choices: Object.keys(lifetimes)}}} run={({time}) => presign(bucket, name, lifetimes[time])}>
+            {session.signer?.ends && <p>The link ends with your session at {new Date(session.signer.ends).toLocaleTimeString()}, if that is earlier.</p>}
             <p>Anyone with the link can download this object, for as long as your access key may.</p>
           </Action>
         </>}><Table rows={rows} columns={{Name: one => one[0], Value: one => <Text of={one[1]}/>}}/></Card>

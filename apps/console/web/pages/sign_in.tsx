@@ -1,6 +1,7 @@
 import type {VNode} from "preact";
 import {operatorSession} from "../api";
 import {iam} from "../aws";
+import {leaveForProvider} from "../oidc";
 import {Form} from "../parts/action";
 import {Card, Notice} from "../parts/widgets";
 import {replaceSession, site} from "../session";
@@ -19,6 +20,9 @@ export function SignIn({problem}: {problem: string}): VNode {
   return <main class="stack entrance">
     <Brand/>
     {problem && <Notice tone="bad">{problem}</Notice>}
+    {site.providers?.map(one => <Card title={`Use your account at ${new URL(one.issuer).hostname}`}>
+      <Form label="Continue" fields={{role: {label: "Role", value: one.role}}} run={({role}) => leaveForProvider({...one, role: role.trim()})}/>
+    </Card>)}
     {site.seed ? <p>Open the link that <code>dunlin console</code> has printed.</p> : <Card title="Use your buckets">
       <Form label="Sign in" fields={{access: {label: "Access key"}, secret: {label: "Secret key", secret: true}}} run={withKeys}/>
     </Card>}

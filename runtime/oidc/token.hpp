@@ -1,0 +1,31 @@
+/// TOKEN: a signed JSON Web Token. The library cjose parses it and checks its signature.
+#pragma once
+
+#include <boost/json/array.hpp>
+#include <boost/json/object.hpp>
+
+#include <string>
+#include <vector>
+
+namespace dunlin::oidc {
+
+/// Returns a member that is a string, or else "".
+std::string text_in(const boost::json::value& object, std::string_view name);
+
+class token {
+public:
+  explicit token(std::string compact);
+
+  /// It is empty unless the token is well formed and names RS256 or ES256. Nothing in it is proved.
+  const boost::json::object& claims() const { return claims_; }
+  /// Returns the values of a claim that is a string, a truth value or a list of strings.
+  std::vector<std::string> texts(std::string_view claim) const;
+  /// `keys` is the list in a JWK Set.
+  bool is_signed_by(const boost::json::array& keys) const;
+
+private:
+  std::string compact_, algorithm_, key_id_;
+  boost::json::object claims_;
+};
+
+}  // namespace dunlin::oidc

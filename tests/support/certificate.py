@@ -1,0 +1,10 @@
+"""Certificates for servers on loopback."""
+import subprocess
+
+
+def self_signed(folder):
+    """Returns the paths of a new certificate and of its key."""
+    certificate, key = f"{folder}/certificate.pem", f"{folder}/key.pem"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=loopback",
+                    "-addext", "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", key], check=True, capture_output=True)
+    return certificate, key

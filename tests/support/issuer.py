@@ -1,0 +1,85 @@
+"""An OpenID Connect provider on loopback. It signs with PyJWT, and signs everybody in as `person`."""
+import base64
+import hashlib
+import http.server
+import json
+import secrets
+import threading
+import time
+import urllib.parse
+
+import jwt
+from cryptography.hazmat.primitives.asymmetric import ec, rsa
+
+
+def unpadded(raw):
+    return base64.urlsafe_b64encode(raw).rstrip(b"=").decode()
+
+
+class Routes(http.server.BaseHTTPRequestHandler):
+    def log_message(self, *_):
+        pass
+
+    def answer(self, status, body, **headers):
+        self.send_response(status)
+        for name, value in {"Content-Type": "application/json", "Access-Control-Allow-Origin": "*", **headers}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(json.dumps(body).encode())
+
+    def do_GET(self):
+        issuer, (path, _, query) = self.server, self.path.partition("?")
+        issuer.requests += 1
+        if path == "/Realm/.well-known/openid-configuration":
+            return self.answer(200, {"issuer": issuer.url, "jwks_uri": issuer.url + "/keys",
+                                     "authorization_endpoint": issuer.url + "/login", "token_endpoint": issuer.url + "/token"})
+        if path != "/Realm/login":
+            return self.answer(200 if path == "/Realm/keys" else 404, issuer.key_set())
+        wish, code = dict(urllib.parse.parse_qsl(query)), secrets.token_hex()
+        issuer.codes[code] = wish
+        self.answer(302, {}, Location=f"{wish['redirect_uri']}?code={code}&state={wish['state']}")
+
+    def do_POST(self):
+        form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
+        wish = self.server.codes.pop(form["code"])
+        if unpadded(hashlib.sha256(form["code_verifier"].encode()).digest()) != wish["code_challenge"]:
+            return self.answer(400, {"error": "invalid_grant"})
+        token = self.server.token(**{"aud": wish["client_id"], "nonce": wish["nonce"], **self.server.person})
+        self.answer(200, {"access_token": "unused", "token_type": "Bearer", "id_token": token})
+
+
+class Issuer(http.server.ThreadingHTTPServer):
+    def __init__(self, tls=None):
+        super().__init__(("127.0.0.1", 0), Routes)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        self.name = f"127.0.0.1:{self.server_port}/Realm"
+        self.url = ("https://" if tls else "http://") + self.name
+        self.codes, self.person, self.requests = {}, {}, 0
+        self.rotate()
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+
+    def close(self):
+        self.shutdown()
+        self.server_close()
+
+    def rotate(self):
+        self.keys = {"RS256": rsa.generate_private_key(65537, 2048), "ES256": ec.generate_private_key(ec.SECP256R1())}
+
+    def key_set(self):
+        point = self.keys["ES256"].public_key().public_numbers()
+        return {"keys": [
+            {"kid": "RS256", **json.loads(jwt.algorithms.RSAAlgorithm.to_jwk(self.keys["RS256"].public_key()))},
+            {"kid": "ES256", "kty": "EC", "crv": "P-256", "x": unpadded(point.x.to_bytes(32, "big")), "y": unpadded(point.y.to_bytes(32, "big"))}]}
+
+    def token(self, algorithm="RS256", key=None, **claims):
+        """A claim with the value None is left out."""
+        claims = {"iss": self.url, "sub": "alice", "aud": "dunlin", "iat": int(time.time()), "exp": int(time.time()) + 600, **claims}
+        present = {name: value for name, value in claims.items() if value is not None}
+        return jwt.encode(present, key or self.keys.get(algorithm), algorithm, {"kid": algorithm})
+
+    def trust(self, effect="Allow", test="StringEquals", **claims):
+        """Returns a statement for a role's trust policy."""
+        return {"Effect": effect, "Action": "sts:AssumeRoleWithWebIdentity",
+                "Principal": {"Federated": f"arn:aws:iam::000000000000:oidc-provider/{self.name}"},
+                "Condition": {test: {f"{self.name}:{claim}": value for claim, value in claims.items()}}}
