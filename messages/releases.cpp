@@ -95,6 +95,9 @@ static bool came_with_files(const v1::Command& command) {
 }
 
 std::uint32_t release_needed(const v1::Command& command) {
+  if (command.set_bucket_rules().rules().has_conversion() ||
+      command.piece().rules().has_conversion())
+    return release_of_spread_files;
   if (came_with_files(command)) return release_of_files;
   if (came_with_acls(command)) return release_of_acls;
   switch (command.body_case()) {

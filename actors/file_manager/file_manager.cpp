@@ -64,23 +64,60 @@ private:
   /// Each term has a new janitor, so all leases begin again after an election.
   task<void> clean(std::uint64_t term) {
     const auto interval = options_.lease / rounds_per_lease;
-    for (janitor cleaner(interval, *options_.counts);;) {
+    const auto cleaner = std::make_shared<janitor>(interval, *options_.counts);
+    for (work_->start(watch_chains(term, cleaner));;) {
       auto pausing = work_->sleep(interval);
       co_await pausing;
       if (led_term_ != term) co_return;
       auto cluster = new_client();
-      co_await cleaner.run_round(cluster);
-      if (led_term_ == term) show_closed(cleaner.closed_buckets());
+      co_await cleaner->run_round(cluster);
+      if (led_term_ == term) show_closed(cleaner->buckets());
+      for (const auto& bucket : cleaner->buckets())
+        co_await tune_if_due(cluster, bucket);
     }
   }
 
-  void show_closed(const std::vector<std::string>& buckets) const {
+  task<void> watch_chains(std::uint64_t term, std::shared_ptr<janitor> cleaner) {
+    for (;;) {
+      auto pausing = work_->sleep(chain_watch::interval);
+      co_await pausing;
+      if (led_term_ != term) co_return;
+      auto cluster = new_client();
+      const auto map = options_.cluster->map->get();
+      const auto has_cuts = map && std::ranges::any_of(map->partitions(), [](const auto& one) {
+                              return !one.from().empty();
+                            });
+      co_await cleaner->chains.run_round(cluster, has_cuts);
+    }
+  }
+
+  /// This also lets a bucket of release 12 spread, once the cluster is upgraded.
+  task<void> tune_if_due(cluster_client& cluster, const v1::BucketRecord& bucket) const {
+    const auto settings = settings_of(bucket);
+    if (settings.restoring() || (!settings.auto_tune() && settings.leaf_entries() != 0)) co_return;
+    BucketOrder order;
+    order.set_action(BucketOrder::TUNE);
+    order.set_bucket(bucket.name());
+    order.set_apply(settings.auto_tune());
+    co_await carry_out(cluster, options_.orders, order);
+  }
+
+  void show_closed(const std::vector<v1::BucketRecord>& buckets) const {
     constexpr auto about = "closed file buckets";
-    if (buckets.empty()) return options_.board->withdraw(about);
-    options_.board->post(about, notices::weight::trouble,
-                         "the file bucket " + buckets.front() +
-                             " is closed until its restore has finished; if none is running, "
-                             "repeat it or delete the bucket");
+    for (const auto& one : buckets) {
+      if (settings_of(one).restoring())
+        return options_.board->post(
+            about, notices::weight::trouble,
+            "the file bucket " + one.name() +
+                " is closed until its restore has finished; if none is running, "
+                "repeat it or delete the bucket");
+      if (settings_of(one).conversion() != FileSettings::DONE)
+        return options_.board->post(about, notices::weight::trouble,
+                                    "the bucket " + one.name() +
+                                        " refuses writes until its conversion has finished; if "
+                                        "none is running, repeat `dunlin bucket convert`");
+    }
+    options_.board->withdraw(about);
   }
 
   manager_options options_;

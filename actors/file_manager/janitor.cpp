@@ -2,21 +2,59 @@
 
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/planted.hpp"
+#include "runtime/rpc/xdr.hpp"
+#include "runtime/side_by_side.hpp"
 
 namespace dunlin::files {
 
 /// The slots of a client outlive it, because they refuse its requests that are still on their way.
 static constexpr std::chrono::minutes slot_afterlife{2};
 
-static task<void> finish_chores(cluster_client& cluster, const std::string& bucket_id) {
-  Reply page;
-  do {
-    Query query;
-    query.set_chores_after(page.next_after());
-    page = co_await call(cluster, bucket_id, query);
-    for (const auto inode : page.numbers())
-      co_await finish_chore(cluster, bucket_id, inode);
-  } while (page.more());
+static task<void> finish_chores(cluster_client& cluster, const v1::BucketRecord& bucket) {
+  for (survey_pages pages{cluster, bucket.id(), Survey::CHORES}; pages.has_more;) {
+    const auto page = co_await pages.next();
+    for (const auto& one : page.found())
+      co_await finish_chore(cluster, bucket.id(), rpc::reader(one.rest()).u64());
+  }
+  for (survey_pages pages{cluster, bucket.id(), Survey::SPLITS}; pages.has_more;) {
+    const auto page = co_await pages.next();
+    for (const auto& one : page.found()) {
+      Command command;
+      *command.mutable_reshape() = payload_of<Chore>(one);
+      command.set_inode(command.reshape().inode());
+      tune(cluster, settings_of(bucket), command);
+      co_await call(cluster, bucket.id(), command);
+    }
+  }
+}
+
+/// The debts of one file, which all have the same lender.
+struct repayment {
+  task<void> run(cluster_client& cluster, const std::string& bucket_id) const {
+    const auto reply = co_await call(cluster, bucket_id, returning.loans(0).key(), returning);
+    if (reply.error() == OK) co_await call(cluster, bucket_id, forgetting);
+  }
+
+  LoanCommand returning;
+  Command forgetting;
+};
+
+static task<void> return_loans(cluster_client& cluster, const std::string& bucket_id) {
+  for (survey_pages pages{cluster, bucket_id, Survey::DEBTS}; pages.has_more;) {
+    const auto page = co_await pages.next();
+    std::vector<repayment> all;
+    for (const auto& one : page.found()) {
+      const auto inode = rpc::reader(one.rest()).u64();
+      if (all.empty() || all.back().forgetting.inode() != inode)
+        all.emplace_back().forgetting.set_inode(inode);
+      all.back().returning.set_step(LoanCommand::RETURN);
+      *all.back().returning.add_loans() = payload_of<Loan>(one);
+      all.back().forgetting.mutable_forget_debts()->add_all(one.rest());
+    }
+    auto repaying = coro::side_by_side(
+        all.size(), [&](std::size_t index) { return all[index].run(cluster, bucket_id); });
+    co_await repaying;
+  }
 }
 
 task<void> janitor::expire(cluster_client& cluster, const Client& client) {
@@ -55,32 +93,32 @@ task<janitor::absences> janitor::evict_holders(cluster_client& cluster,
                                                const std::string& bucket_id) {
   const auto& before = absences_[bucket_id];
   absences now;
-  Reply page;
-  do {
-    Query query;
-    query.set_holders_after(page.next_after());
-    page = co_await call(cluster, bucket_id, query);
-    for (const auto client : page.numbers()) {
+  for (survey_pages pages{cluster, bucket_id, Survey::HOLDERS}; pages.has_more;) {
+    const auto page = co_await pages.next();
+    for (const auto& one : page.found()) {
+      const auto client = rpc::reader(one.rest()).u64();
       if (before.contains(client)) {
-        now[client] = before.at(client) + interval_;
-        if (now[client] >= slot_afterlife) co_await evict_client(cluster, bucket_id, client, true);
+        now[client] = before.at(client) >= slot_afterlife ? time{} : before.at(client) + interval_;
+        if (now[client] >= slot_afterlife)
+          co_await evict_client(cluster, bucket_id, one.shard(), client, true);
       } else if (!clients_.contains(client)) {
         // The client may have mounted since this round began.
-        const auto has_left = co_await is_gone(cluster, client);
+        auto has_left = now.contains(client);
+        if (!has_left) has_left = co_await is_gone(cluster, client);
         if (!has_left) continue;
-        co_await evict_client(cluster, bucket_id, client, false);
+        if (payload_of<Holder>(one).states() > 0)
+          co_await evict_client(cluster, bucket_id, one.shard(), client, false);
         now[client] = {};
       }
     }
-  } while (page.more());
+  }
   co_return now;
 }
 
 task<void> janitor::run_round(cluster_client& cluster) {
-  std::vector<v1::BucketRecord> buckets;
   try {
     co_await expire_clients(cluster);
-    buckets = co_await list_file_buckets(cluster);
+    buckets_ = co_await list_file_buckets(cluster);
   } catch (const unanswered&) {
     // No client could renew meanwhile, so all leases begin again.
     for (auto& [id, one] : clients_)
@@ -88,16 +126,14 @@ task<void> janitor::run_round(cluster_client& cluster) {
     co_return;
   }
   std::map<std::string, absences> seen;
-  closed_.clear();
-  for (const auto& bucket : buckets) {
-    if (settings_of(bucket).restoring()) {
-      closed_.push_back(bucket.name());
-      continue;
-    }
+  for (const auto& bucket : buckets_) {
+    if (settings_of(bucket).restoring()) continue;
     try {
       auto absent = co_await evict_holders(cluster, bucket.id());
       seen[bucket.id()] = std::move(absent);
-      co_await finish_chores(cluster, bucket.id());
+      co_await chains.forget_decisions(cluster, bucket.id());
+      co_await finish_chores(cluster, bucket);
+      co_await return_loans(cluster, bucket.id());
     } catch (const unanswered&) {
       // The next round tries this bucket again.
     }

@@ -1,10 +1,9 @@
-/// JANITOR: ends the leases of silent NFS clients, drops what they held, and finishes large
-/// deletions (F12). It counts its own rounds instead of reading a clock, so neither a wrong clock
-/// nor an outage shortens a lease.
+/// JANITOR: ends the leases of silent NFS clients, drops what they held, and finishes the work
+/// that access nodes have left (F12). It counts its own rounds instead of reading a clock, so
+/// neither a wrong clock nor an outage shortens a lease.
 #pragma once
 
-#include "runtime/files/calls.hpp"
-#include "runtime/observe/metrics.hpp"
+#include "actors/file_manager/chain_watch.hpp"
 
 #include <chrono>
 #include <map>
@@ -16,11 +15,13 @@ public:
   using time = std::chrono::milliseconds;
 
   /// The caller pauses for at least `interval` between two rounds.
-  janitor(time interval, metrics& counts) : interval_(interval), counts_(counts) {}
+  janitor(time interval, metrics& counts) : chains(counts), interval_(interval), counts_(counts) {}
 
   task<void> run_round(cluster_client& cluster);
-  /// Names the buckets whose restore was unfinished in the last round.
-  const std::vector<std::string>& closed_buckets() const { return closed_; }
+  /// Returns the file buckets of the last round.
+  const std::vector<v1::BucketRecord>& buckets() const { return buckets_; }
+
+  chain_watch chains;  ///< has shorter rounds of its own
 
 private:
   struct silence {
@@ -38,7 +39,7 @@ private:
   metrics& counts_;
   std::map<std::uint64_t, silence> clients_;
   std::map<std::string, absences> absences_;
-  std::vector<std::string> closed_;
+  std::vector<v1::BucketRecord> buckets_;
 };
 
 }  // namespace dunlin::files

@@ -1,11 +1,9 @@
-#include "actors/file_manager/orders.hpp"
+#include "actors/file_manager/order_steps.hpp"
 
 #include "runtime/crypto/hash.hpp"
 #include "runtime/policy/network.hpp"
 
 #include <fmt/format.h>
-
-#include <charconv>
 
 namespace dunlin::files {
 
@@ -14,33 +12,20 @@ namespace {
 constexpr int networks_max = 256, stripe_sizes_max = 16;
 constexpr std::uint32_t stripe_mib_max = 1024;
 
-struct refused_order {
-  std::string why;
-  bool for_now = false;
-};
-
-void demand(bool condition, std::string why, bool for_now = false) {
-  if (!condition) throw refused_order{std::move(why), for_now};
+void copy_export(const FileSettings& from, FileSettings& to) {
+  *to.mutable_clients() = from.clients();
+  *to.mutable_security() = from.security();
+  to.set_needs_tls(from.needs_tls());
+  to.set_read_only(from.read_only());
+  to.set_trust_root(from.trust_root());
+  if (!from.stripe_mib().empty()) *to.mutable_stripe_mib() = from.stripe_mib();
 }
 
-FileSettings wanted_settings(const order_options& options, const BucketOrder& order) {
-  auto settings = order.files();
-  settings.clear_restoring();
-  if (order.default_clients())
-    settings.mutable_clients()->Add(options.default_clients.begin(), options.default_clients.end());
-  demand(settings.clients_size() <= networks_max, "an export names at most 256 networks");
-  for (const auto& one : settings.clients())
-    demand(policy::network_of(one).has_value(),
-           fmt::format("{:?} is not an address or a network such as 10.0.0.0/24", one));
-  for (const auto mib : settings.stripe_mib())
-    demand(mib > 0 && mib <= stripe_mib_max && settings.stripe_mib_size() <= stripe_sizes_max,
-           "give at most 16 stripe sizes, each from 1 to 1024 MiB");
-  return settings;
-}
-
-void add_bucket(BucketReport& report, const v1::BucketRecord& bucket) {
+void add_bucket(const cluster_client& cluster, BucketReport& report,
+                const v1::BucketRecord& bucket) {
   auto& shown = *report.add_buckets();
   shown.set_name(bucket.name());
+  shown.set_partitions(1 + piece_with(cluster, bucket.id(), shard_count - 1));
   if (is_file_bucket(bucket)) *shown.mutable_files() = settings_of(bucket);
 }
 
@@ -63,11 +48,7 @@ task<void> create_bucket(cluster_client& cluster, const order_options& options,
   if (order.has_files()) {
     *wish.add_settings() = as_setting(wanted_settings(options, order));
     // An older node would take the bucket for an empty object bucket.
-    const auto outdated = options.outdated_node();
-    demand(outdated.empty(),
-           fmt::format("{} is not known to run release {}: start, upgrade or remove it", outdated,
-                       release_of_files),
-           true);
+    co_await require_release(cluster, options, wish.id());
   }
   const auto reply = co_await change_root(cluster, command);
   if (!reply.has_bucket()) throw unanswered{ec::unknown_outcome};
@@ -77,7 +58,7 @@ task<void> create_bucket(cluster_client& cluster, const order_options& options,
     is_ours = co_await claiming;
   }
   demand(is_ours, "the bucket " + order.bucket() + " exists already");
-  add_bucket(report, reply.bucket());
+  add_bucket(cluster, report, reply.bucket());
 }
 
 task<v1::BucketRecord> ordered_bucket(cluster_client& cluster, const BucketOrder& order) {
@@ -85,75 +66,45 @@ task<v1::BucketRecord> ordered_bucket(cluster_client& cluster, const BucketOrder
   query.mutable_get_bucket()->set_name(order.bucket());
   auto asking = answered(cluster.ask(cluster_io::to_root(), query));
   const auto found = co_await asking;
-  demand(!found.buckets().empty() && is_served(found.buckets(0)),
-         fmt::format("this cluster has no file bucket {:?}", order.bucket()));
+  const auto converts = order.action() == BucketOrder::CONVERT;
+  demand(
+      !found.buckets().empty() && (converts ? found.buckets(0).state() == v1::BucketRecord::ACTIVE
+                                            : is_served(found.buckets(0))),
+      fmt::format("this cluster has no {}bucket {:?}", converts ? "" : "file ", order.bucket()));
   co_return found.buckets(0);
 }
 
 task<void> change_export(cluster_client& cluster, const order_options& options,
+                         const BucketOrder& order, v1::BucketRecord& bucket) {
+  const auto wanted = wanted_settings(options, order);
+  // An older node would ignore these demands.
+  if (!wanted.security().empty() || wanted.needs_tls())
+    co_await require_release(cluster, options, bucket.id());
+  auto settings = settings_of(bucket);
+  copy_export(wanted, settings);
+  co_await store_settings(cluster, bucket, &settings);
+}
+
+task<void> run_on_bucket(cluster_client& cluster, const order_options& options,
                          const BucketOrder& order, BucketReport& report) {
-  auto settings = wanted_settings(options, order);
-  const auto bucket = co_await ordered_bucket(cluster, order);
-  const auto before = settings_of(bucket);
-  settings.set_restoring(before.restoring());
-  if (settings.stripe_mib().empty()) *settings.mutable_stripe_mib() = before.stripe_mib();
-  v1::Command command;
-  auto& wish = *command.mutable_change_bucket();
-  wish.set_name(bucket.name());
-  wish.set_id(bucket.id());
-  wish.set_if_tick(bucket.tick());
-  *wish.add_set() = as_setting(settings);
-  const auto reply = co_await change_root(cluster, command);
-  demand(reply.status() == v1::CommandReply::OK, "the bucket has changed meanwhile", true);
-  add_bucket(report, reply.bucket());
-}
-
-task<void> list_sessions(cluster_client& cluster, std::string_view after, BucketReport& report) {
-  std::uint64_t last = 0;
-  demand(std::from_chars(after.begin(), after.end(), last, 16).ptr == after.end(),
-         "`after` is not a client id");
-  SessionQuery query;
-  query.set_list_after(last);
-  const auto page = co_await call(cluster, query);
-  for (const auto& client : page.clients()) {
-    auto& shown = *report.add_clients();
-    shown.set_id(fmt::format("{:016x}", client.id()));
-    shown.set_owner(fmt::format("{:?}", client.owner()));
-    shown.set_address(client.address());
-    for (const auto& session : client.sessions()) {
-      shown.add_nodes(session.node());
-      shown.set_adoptions(shown.adoptions() + session.adoptions());
-    }
-    if (page.more()) report.set_next(shown.id());
+  auto bucket = co_await ordered_bucket(cluster, order);
+  if (order.action() == BucketOrder::EXPORT) {
+    co_await change_export(cluster, options, order, bucket);
+  } else if (order.action() == BucketOrder::TUNE) {
+    co_await tune_bucket(cluster, options, bucket, order, report);
+  } else if (order.action() == BucketOrder::CONVERT) {
+    co_await convert_bucket(cluster, options, bucket, order, report);
+  } else {
+    co_await report_rows(cluster, bucket.id(), order, report);
+    co_return;
   }
-}
-
-task<void> report_locks(cluster_client& cluster, const BucketOrder& order, BucketReport& report) {
-  const auto from = crypto::from_hex(order.after());
-  demand(static_cast<bool>(from), "`after` is not the `next` of an earlier page");
-  const auto bucket = co_await ordered_bucket(cluster, order);
-  Query query;
-  query.set_locks_from(*from);
-  const auto page = co_await call(cluster, bucket.id(), query);
-  demand(!page.error(),
-         "the bucket's partition did not list its locks: " + Error_Name(page.error()));
-  report.set_next(crypto::hex(page.next_locks()));
-  for (const auto& locks : page.locks()) {
-    for (const auto& range : locks.ranges()) {
-      auto& shown = *report.add_locks();
-      shown.set_inode(std::to_string(locks.inode()));
-      shown.set_client(fmt::format("{:016x}", locks.client()));
-      shown.set_first(std::to_string(range.first()));
-      shown.set_last(range.last() == UINT64_MAX ? "end" : std::to_string(range.last()));
-      shown.set_exclusive(range.exclusive());
-    }
-  }
+  if (report.next().empty()) add_bucket(cluster, report, bucket);
 }
 
 task<void> list_buckets(cluster_client& cluster, BucketReport& report) {
   const auto all = co_await list_file_buckets(cluster);
   for (const auto& bucket : all)
-    add_bucket(report, bucket);
+    add_bucket(cluster, report, bucket);
 }
 
 task<void> run_order(cluster_client& cluster, const order_options& options,
@@ -161,14 +112,76 @@ task<void> run_order(cluster_client& cluster, const order_options& options,
   switch (order.action()) {
     case BucketOrder::LIST: return list_buckets(cluster, report);
     case BucketOrder::CREATE: return create_bucket(cluster, options, order, report);
-    case BucketOrder::EXPORT: return change_export(cluster, options, order, report);
     case BucketOrder::SESSIONS: return list_sessions(cluster, order.after(), report);
-    case BucketOrder::LOCKS: return report_locks(cluster, order, report);
+    case BucketOrder::EXPORT:
+    case BucketOrder::LOCKS:
+    case BucketOrder::TRANSACTIONS:
+    case BucketOrder::GRAPHS:
+    case BucketOrder::TUNE:
+    case BucketOrder::CONVERT: return run_on_bucket(cluster, options, order, report);
     default: throw refused_order{"this node does not know that action"};
   }
 }
 
 }  // namespace
+
+FileSettings wanted_settings(const order_options& options, const BucketOrder& order) {
+  FileSettings settings;
+  settings.set_leaf_entries(usual_leaf_entries);
+  copy_export(order.files(), settings);
+  for (const auto& one : settings.security()) {
+    demand(std::ranges::count(security_names, one) > 0 &&
+               std::ranges::count(settings.security(), one) == 1,
+           "name each of sys, krb5, krb5i and krb5p at most once, and nothing else");
+    demand(one == "sys" || options.has_keytab, "Kerberos needs nfs.keytab in the topology file");
+  }
+  demand(!settings.needs_tls() || options.has_certificate,
+         "TLS needs nfs.certificate in the topology file");
+  if (order.default_clients())
+    settings.mutable_clients()->Add(options.default_clients.begin(), options.default_clients.end());
+  demand(settings.clients_size() <= networks_max, "an export names at most 256 networks");
+  for (const auto& one : settings.clients())
+    demand(policy::network_of(one).has_value(),
+           fmt::format("{:?} is not an address or a network such as 10.0.0.0/24", one));
+  for (const auto mib : settings.stripe_mib())
+    demand(mib > 0 && mib <= stripe_mib_max && settings.stripe_mib_size() <= stripe_sizes_max,
+           "give at most 16 stripe sizes, each from 1 to 1024 MiB");
+  return settings;
+}
+
+task<void> require_release(cluster_client& cluster, const order_options& options,
+                           const std::string& bucket_id) {
+  const auto outdated = options.outdated_node();
+  demand(outdated.empty(),
+         fmt::format("{} is not known to run release {}: start, upgrade or remove it", outdated,
+                     release_of_spread_files),
+         true);
+  Command without_effect;
+  without_effect.mutable_step();
+  co_await send(cluster, bucket_id, 0, without_effect);
+}
+
+task<void> store_settings(cluster_client& cluster, v1::BucketRecord& bucket,
+                          const FileSettings* settings) {
+  v1::Command command;
+  auto& wish = *command.mutable_change_bucket();
+  wish.set_name(bucket.name());
+  wish.set_id(bucket.id());
+  wish.set_if_tick(bucket.tick());
+  if (settings)
+    *wish.add_set() = as_setting(*settings);
+  else
+    wish.add_unset(v1::BucketSetting::FILES);
+  const auto reply = co_await change_root(cluster, command);
+  demand(reply.status() == v1::CommandReply::OK, "the bucket has changed meanwhile", true);
+  bucket = reply.bucket();
+}
+
+std::string cursor_of(const BucketOrder& order) {
+  const auto cursor = crypto::from_hex(order.after());
+  demand(static_cast<bool>(cursor), "`after` is not the `next` of an earlier page");
+  return *cursor;
+}
 
 task<BucketReport> carry_out(cluster_client& cluster, const order_options& options,
                              const BucketOrder& order) {
@@ -179,14 +192,15 @@ task<BucketReport> carry_out(cluster_client& cluster, const order_options& optio
     report.set_refusal(refused.why);
     report.set_for_now(refused.for_now);
   } catch (const unanswered& silence) {
-    const auto changes =
-        order.action() == BucketOrder::CREATE || order.action() == BucketOrder::EXPORT;
+    const auto changes = order.action() == BucketOrder::CREATE ||
+                         order.action() == BucketOrder::EXPORT ||
+                         (order.action() >= BucketOrder::TUNE && !order.only_plan());
     report.set_for_now(silence.why == ec::unsupported);
     report.set_refusal(
-        report.for_now()
-            ? fmt::format("file buckets need release {} on all database nodes", release_of_files)
-            : fmt::format("the cluster did not answer ({}){}", to_string(silence.why),
-                          changes ? ", and a change may still take effect" : ""));
+        report.for_now() ? fmt::format("file buckets need release {} on all database nodes",
+                                       release_of_spread_files)
+                         : fmt::format("the cluster did not answer ({}){}", to_string(silence.why),
+                                       changes ? ", and a change may still take effect" : ""));
   }
   co_return report;
 }

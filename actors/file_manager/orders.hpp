@@ -11,8 +11,9 @@ struct order_options {
   std::vector<std::string> default_clients;
   std::shared_ptr<random_source> random;
   std::function<bool(std::string_view)> is_bucket_name;
-  /// Names an access node that is not known to understand file buckets, or returns "".
+  /// Names an access node that is not known to understand spread file buckets, or returns "".
   std::function<node_id()> outdated_node;
+  bool has_keytab = false, has_certificate = false;
   /// Asks the home region for the name of a new bucket.
   std::function<task<bool>(v1::BucketRecord)> claim{};
 };

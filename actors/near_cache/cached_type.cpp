@@ -103,6 +103,7 @@ core::answer read_object(const v1::QueryReply& reply) {
     // Nothing is there, but the bucket's name may mean another one by now: that is not "no such
     // key".
     case v1::CommandReply::SEALED: return ec::not_found;
+    case v1::CommandReply::FENCED:  // the bucket holds files now
     case v1::CommandReply::WRONG_PARTITION: return ec::unavailable;
     case v1::CommandReply::OK: break;
     default: return ec::bad_message;
@@ -122,7 +123,8 @@ v1::RoutedQuery ask_file(const std::string& key, std::uint64_t known) {
   wish.ParseFromString(key.substr(bucket_id.size()));
   wish.set_known_tick(known);
   v1::RoutedQuery query;
-  *query.mutable_query() = files::protocol.query(bucket_id, files::tree_key, wish);
+  *query.mutable_query() =
+      files::protocol.query(bucket_id, files::shard_key(files::shard_of(wish.inode())), wish);
   query.mutable_route()->set_bucket_id(bucket_id);
   return query;
 }

@@ -20,6 +20,12 @@ using source = const attribute_source&;
 
 const bitmap& readable();
 
+bitmap readable_in(std::uint32_t minor) {
+  return bitmap(readable())
+      .set(attr::suppattr_exclcreat, minor >= 1)
+      .set(attr::xattr_support, minor >= 2);
+}
+
 template <std::uint32_t Value>
 void always(sink out, source) {
   out.u32(Value);
@@ -51,7 +57,8 @@ struct attribute {
 
 /// The values go on the wire in the order of their numbers.
 constexpr attribute attribute_table[]{
-    {attr::supported_attrs, [](sink out, source) { write_bitmap(out, readable() | settable); }},
+    {attr::supported_attrs,
+     [](sink out, source of) { write_bitmap(out, readable_in(of.minor) | settable); }},
     {attr::type, [](sink out, source of) { out.u32(of.file.type()); }},
     {attr::fh_expire_type, always<0>},
     {attr::change, [](sink out, source of) { out.u64(of.file.change()); }},
@@ -95,6 +102,7 @@ constexpr attribute attribute_table[]{
     {attr::time_modify, [](sink out, source of) { write_time(out, of.file.mtime()); }},
     {attr::mounted_on_fileid, write_mount_point},
     {attr::suppattr_exclcreat, [](sink out, source) { write_bitmap(out, settable); }},
+    {attr::xattr_support, [](sink out, source of) { out.flag(of.in != nullptr); }},
 };
 
 const bitmap& readable() {
@@ -144,10 +152,11 @@ task<v1::Quota> quota_for(compound& c, const bitmap& wanted) {
 }
 
 void write_attributes(rpc::writer& out, const bitmap& wanted, const attribute_source& from) {
-  write_bitmap(out, wanted & readable());
+  const auto given = wanted & readable_in(from.minor);
+  write_bitmap(out, given);
   const auto start = out.u32(0).bytes.size();
   for (const auto& one : attribute_table)
-    if (wanted[one.number]) one.write(out, from);
+    if (given[one.number]) one.write(out, from);
   out.set_u32(start - 4, out.bytes.size() - start);
 }
 

@@ -10,6 +10,7 @@ struct attribute_source {
   const volume* in;
   const Inode& file;
   const v1::Quota& quota;
+  std::uint32_t minor;
 };
 
 /// Reads the attributes that a client asks for. Refuses those that can only be set.

@@ -26,7 +26,8 @@ task<shared_reply> ask_cache(compound& c, const volume& in, const Query& item) {
     if (!said || !said->reply) co_return nullptr;
     if (!confirmed && !said->confirmed && asked_at - said->age <= session.informed_at) continue;
     auto reply = std::static_pointer_cast<const Reply>(said->reply);
-    if (auto& seen = session.seen_changes[in.id]; reply->inode().change() > seen) {
+    if (auto& seen = session.seen_changes[{in.id, shard_of(reply->inode().number())}];
+        reply->inode().change() > seen) {
       seen = reply->inode().change();
       session.informed_at = c.node.now();
     }
@@ -47,7 +48,7 @@ task<shared_reply> ask_either(compound& c, const file_ref& about, Query* item, Q
 
 bool is_known_read_open(compound& c, const StateId& state) {
   const auto& known = c.session->read_opens;
-  if (!c.file().in || known.empty()) return false;
+  if (!c.file().in || known.empty() || c.credential.proven()) return false;
   const auto found = known.find({c.file().in->id, c.file().number});
   return found != known.end() && found->second.number() == state.number() &&
          (state.seqid() == 0 || state.seqid() == found->second.seqid());

@@ -1,6 +1,7 @@
 #include "actors/nfs_gateway/compound.hpp"
 
 #include "messages/cache_types.hpp"
+#include "runtime/files/chain.hpp"
 
 #include <algorithm>
 
@@ -35,7 +36,7 @@ task<void> handle_conflict(compound& c, const volume& in, const Reply& reply) {
   const auto& other = reply.conflict();
   const auto has_left = co_await is_gone(c.cluster, other.client());
   if (has_left) {
-    co_await evict_client(c.cluster, in.id, other.client(), false);
+    co_await evict_client(c.cluster, in.id, other.shard(), other.client(), false);
     throw refusal{ERR_DELAY};
   }
   if (reply.error() != ERR_DENIED) co_return;
@@ -47,14 +48,34 @@ task<void> handle_conflict(compound& c, const volume& in, const Reply& reply) {
   c.error_value = std::move(out.bytes);
 }
 
+class batched_line final : public bucket_line {
+public:
+  batched_line(compound& c, const volume& in) : bucket_line(c.cluster, in.id), c_(c) {}
+
+  task<Reply> send(std::uint32_t shard, const Command& command) override {
+    return c_.node.commands.send(c_.batching, bucket_id, shard, command);
+  }
+  task<Reply> send(std::uint32_t shard, const Query& query) override {
+    return c_.node.queries.send(c_.batching, bucket_id, shard, query);
+  }
+
+private:
+  compound& c_;
+};
+
 template <class Message>
-task<Reply> call_about(compound& c, batcher<Message>& through, const file_ref& about,
-                       Message& message) {
+task<Reply> call_about(compound& c, const file_ref& about, Message& message) {
   require(about.in != nullptr, ERR_ISDIR);
+  if (c.minor == 0) co_await attach_client(c);
   message.set_inode(about.number);
   *message.mutable_caller() = caller_in(c, about.in.get());
   c.batching.yield = c.node.yield && c.node.open_requests > 1 ? &c.node.yield : nullptr;
-  auto reply = co_await through.call(c.batching, about.in->id, message);
+  batched_line line(c, *about.in);
+  auto reply = co_await coordinate(line, message);
+  if (reply.has_decision())
+    c.node.options.counts
+        ->counter("dunlin_nfs_transactions_total", "NFS operations that needed several partitions.")
+        .add();
   c.session->informed_at = c.node.now();
   if (reply.has_conflict()) co_await handle_conflict(c, *about.in, reply);
   if (reply.error() == ERR_FENCED) {
@@ -106,7 +127,7 @@ std::string handle_of(const volume* in, std::uint64_t inode) {
 
 Caller caller_in(const compound& c, const volume* in) {
   auto who = c.credential;
-  who.set_client(c.session->record.id().client());
+  who.set_client(c.client);
   if (in && in->settings.trust_root()) return who;
   if (who.uid() == 0) who.set_uid(nobody);
   if (who.gid() == 0) who.set_gid(nobody);
@@ -119,19 +140,16 @@ void require_writable(const file_ref& file) {
 }
 
 task<Reply> ask(compound& c, const file_ref& about, Query& query) {
-  return call_about(c, c.node.queries, about, query);
+  return call_about(c, about, query);
 }
 
 task<Reply> change(compound& c, const file_ref& about, Command& command) {
-  auto& stamp = *command.mutable_stamp();
-  stamp.set_session(c.session->record.tick());
-  stamp.set_slot(c.session->record.index() * slots_max + c.slot);
-  stamp.set_sequence(c.sequence);
-  stamp.set_operation(c.position);
+  (*command.mutable_stamp() = c.stamp).set_operation(c.position);
+  if (about.in) tune(c.cluster, about.in->settings, command);
   if (c.current) c.current->known.reset();
   if (c.saved) c.saved->known.reset();
   for (int attempt = 0; attempt < trims_awaited_max; ++attempt) {
-    auto reply = co_await call_about(c, c.node.commands, about, command);
+    auto reply = co_await call_about(c, about, command);
     c.session->committed_at[about.in->id] = c.node.now();
     if (reply.error() != ERR_TRIMMING) co_return reply;
     co_await finish_chore(c.cluster, about.in->id, about.number);
@@ -150,27 +168,30 @@ std::string read_name(compound& c) {
   return std::string(name);
 }
 
-StateId read_state(compound& c) {
+StateId read_state(compound& c, const file_ref* instead_of_current) {
   StateId state;
   state.set_seqid(c.in.u32());
   const auto tag = c.in.fixed(4);
   state.set_number(c.in.u64());
-  const auto& file = c.file();
+  const auto& file = instead_of_current ? *instead_of_current : c.file();
   const auto is_zeros = state.number() == 0 && rpc::reader(tag).u32() == 0;
   const auto is_ones = state.number() == UINT64_MAX && rpc::reader(tag).u32() == UINT32_MAX;
   if ((is_zeros && state.seqid() == 0) || (is_ones && state.seqid() == UINT32_MAX)) return {};
   if (is_zeros && state.seqid() == 1 && file.state) return *file.state;
-  require(state.number() != 0 && file.in && tag == file.in->tag(), ERR_BAD_STATEID);
+  require(state.number() != 0 && file.in && (c.minor == 0 || tag == file.in->tag()),
+          ERR_BAD_STATEID);
+  if (c.minor == 0) c.client = rpc::reader(tag).u32();
   return state;
 }
 
 void write_state(compound& c, const StateId& state) {
-  c.out.u32(state.seqid()).fixed(c.file().in->tag()).u64(state.number());
+  c.out.u32(state.seqid());
+  (c.minor == 0 ? c.out.u32(c.client) : c.out.fixed(c.file().in->tag())).u64(state.number());
   c.file().state = state;
 }
 
 void write_change(compound& c, const Reply::Change& change) {
-  c.out.flag(true).u64(change.before()).u64(change.after());
+  c.out.flag(!change.inexact()).u64(change.before()).u64(change.after());
 }
 
 }  // namespace dunlin::nfs

@@ -11,6 +11,8 @@ namespace dunlin::nfs {
 using namespace files;
 
 inline constexpr std::uint32_t nobody = 65'534;
+/// A client repeats COPY for the rest.
+inline constexpr std::uint64_t copied_bytes_max = 4 * cell_bytes;
 
 struct file_ref {
   volume_ptr in{};  ///< null: the directory that lists the exports
@@ -32,7 +34,11 @@ struct compound {
   Caller credential{};
   std::uint32_t position = 0, operations = 0;
   session_table::entry session{};
-  std::uint32_t slot = 0, sequence = 0;
+  std::uint32_t minor = minor_version;
+  std::uint32_t security = 0;  ///< a position in security_names
+  std::uint64_t client = 0;    ///< in NFSv4.0, as the last owner or stateid has named it
+  std::uint32_t slot = 0;
+  Stamp stamp{};
   bool wants_cached = false;
   std::string replay{};       ///< the kept reply, which answers the whole request
   std::string error_value{};  ///< follows the status of a failed operation
@@ -53,6 +59,9 @@ std::string handle_of(const volume* in, std::uint64_t inode);
 Caller caller_in(const compound& c, const volume* in);
 void require_writable(const file_ref& file);
 
+/// Makes the session that of `compound::client`, and renews its lease. minor_zero.cpp defines it.
+task<void> attach_client(compound& c);
+
 /// These add the caller, and throw the reply's error unless it is an internal one.
 task<Reply> ask(compound& c, const file_ref& about, Query& query);
 /// The partition runs the command once, also if the client repeats it through another node.
@@ -63,7 +72,7 @@ void enter(compound& c, const Inode& file);
 
 std::string read_name(compound& c);
 /// Resolves the special stateids. The anonymous ones get the number 0.
-StateId read_state(compound& c);
+StateId read_state(compound& c, const file_ref* instead_of_current = nullptr);
 /// Also makes it the current stateid.
 void write_state(compound& c, const StateId& state);
 void write_change(compound& c, const Reply::Change& change);

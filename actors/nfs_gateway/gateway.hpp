@@ -1,4 +1,4 @@
-/// NFS GATEWAY: NFSv4.1 from a call's record to its reply (docs/decisions/0043). It knows neither
+/// NFS GATEWAY: NFSv4 from a call's record to its reply (docs/decisions/0043). It knows neither
 /// sockets nor CAF. All requests of one gateway must run on one thread at a time.
 #pragma once
 
@@ -27,7 +27,11 @@ struct gateway_options {
   std::shared_ptr<random_source> random;
   std::shared_ptr<metrics> counts;
   std::shared_ptr<notices> board{};
+  std::string keytab{};  ///< empty: no Kerberos
+  std::map<std::string, std::vector<std::uint32_t>> principals{};
 };
+
+struct gss_context;
 
 struct recent_volume {
   volume_ptr is;
@@ -58,6 +62,11 @@ struct gateway {
            std::vector<coro::async<bool>::resume>>
       folds{};
   std::map<std::pair<std::uint32_t, files::Error>, counter*> operation_counts{};
+  /// The Kerberos contexts that this node has loaded, by handle.
+  std::map<std::string, std::shared_ptr<gss_context>> contexts{};
+  milliseconds kerberos_quiet_until{};
+  /// What the optimizer has not been told yet, by bucket id.
+  std::map<std::string, files::Usage> usage{};
 };
 
 struct served {
@@ -69,6 +78,9 @@ task<served> serve(gateway& node, cluster_client& cluster, const rpc::call& requ
 
 /// Renews the leases of the sessions that were used since their last renewal, in batches.
 task<void> renew_leases(gateway& node, cluster_client& cluster);
+
+/// Adds `gateway::usage` to the sums in the buckets.
+task<void> report_usage(gateway& node, cluster_client& cluster);
 
 /// Rewrites a run from `gateway::fragments`, slowly.
 task<void> consolidate_run(gateway& node, cluster_client& cluster, consolidator::run run);

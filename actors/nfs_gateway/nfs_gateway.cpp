@@ -95,15 +95,23 @@ private:
       co_await pausing;
       auto cluster = new_client();
       co_await renew_leases(node_, cluster);
+      if (!node_.usage.empty() && !std::exchange(is_reporting_, true)) work_->start(report());
     }
     is_renewing_ = false;
+  }
+
+  /// It runs by itself, because a bucket that does not answer must not delay the leases.
+  task<void> report() {
+    auto cluster = new_client();
+    co_await report_usage(node_, cluster);
+    is_reporting_ = false;
   }
 
   std::shared_ptr<const cluster_io::setup> cluster_;
   gateway node_;
   reporter reporter_{cluster_->hops, node_.options.board, node_.options.counts};
   std::optional<errands<gateway_shell>> work_{std::in_place, this};
-  bool is_renewing_ = false, is_consolidating_ = false, is_troubled_ = false;
+  bool is_renewing_ = false, is_consolidating_ = false, is_troubled_ = false, is_reporting_ = false;
 };
 
 }  // namespace

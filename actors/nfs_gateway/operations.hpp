@@ -1,10 +1,41 @@
-/// The operations of NFSv4.1 (RFC 8881, section 18), under their names in the RFC.
+/// The operations of NFSv4, under their names in the RFCs, and what they share.
 #pragma once
 
 #include "actors/nfs_gateway/attributes.hpp"
 #include "actors/nfs_gateway/cached_reads.hpp"
 
+namespace dunlin::nfs {
+
+// dispatch.cpp
+task<void> run_compound(compound& c);
+
+// session_ops.cpp
+Session served_here(const compound& c, const SessionId& id);
+/// Adopts the session, unless this node has renewed it lately.
+task<session_table::entry> renewed_session(compound& c, const SessionId& id);
+/// Completes an Exchange that has the client's id, owner and verifier, and sends it.
+task<SessionReply> register_client(compound& c, SessionCommand& command);
+
+// minor_zero.cpp
+void begin_without_session(compound& c);
+void note_lock_owner(compound& c, const std::string& owner);
+
+}  // namespace dunlin::nfs
+
 namespace dunlin::nfs::ops {
+
+// minor_zero.cpp
+task<void> setclientid(compound& c);
+task<void> setclientid_confirm(compound& c);
+task<void> renew(compound& c);
+task<void> open_confirm(compound& c);
+task<void> release_lockowner(compound& c);
+
+// xattr_ops.cpp
+task<void> getxattr(compound& c);
+task<void> setxattr(compound& c);
+task<void> listxattrs(compound& c);
+task<void> removexattr(compound& c);
 
 // session_ops.cpp
 task<void> exchange_id(compound& c);
@@ -42,7 +73,12 @@ task<void> verify(compound& c);
 task<void> nverify(compound& c);
 task<void> setattr(compound& c);
 task<void> readlink(compound& c);
+
+// content_ops.cpp
 task<void> read(compound& c);
+task<void> seek(compound& c);
+task<void> copy(compound& c);
+task<void> deallocate(compound& c);
 task<void> write(compound& c);
 task<void> commit(compound& c);
 

@@ -40,7 +40,6 @@ void write_channel(rpc::writer& out, const Channel& granted) {
 
 /// The server makes no callbacks, so it needs neither their program nor their credentials.
 void skip_callback_parameters(rpc::reader& in) {
-  constexpr std::uint32_t rpcsec_gss = 6;
   in.u32();
   for (auto left = in.u32(); left > 0; --left) {
     const auto flavor = in.u32();
@@ -55,14 +54,6 @@ void skip_callback_parameters(rpc::reader& in) {
       in.fixed(std::size_t{4} * in.u32());
     }
   }
-}
-
-Session served_here(const compound& c, const SessionId& id) {
-  Session session;
-  *session.mutable_id() = id;
-  session.set_node(c.node.options.node);
-  session.set_incarnation(c.node.options.incarnation);
-  return session;
 }
 
 task<SessionReply> change_sessions(compound& c, const SessionCommand& command) {
@@ -89,15 +80,44 @@ task<session_table::entry> adopt(compound& c, const SessionId& id, milliseconds 
 
 }  // namespace
 
+Session served_here(const compound& c, const SessionId& id) {
+  Session session;
+  *session.mutable_id() = id;
+  session.set_node(c.node.options.node);
+  session.set_incarnation(c.node.options.incarnation);
+  return session;
+}
+
+task<session_table::entry> renewed_session(compound& c, const SessionId& id) {
+  const auto now = c.node.now();
+  auto session = c.node.sessions.find(id);
+  // The partition keeps a lease a third longer than promised, so a newer renewal is not urgent.
+  if (!session || session->connection < c.request.connection ||
+      now - session->renewed_at > c.node.options.lease / 3)
+    session = co_await adopt(c, id, now);
+  co_return session;
+}
+
+task<SessionReply> register_client(compound& c, SessionCommand& command) {
+  const auto exports = co_await list_volumes(c);
+  require(!exports.empty(), ERR_ACCESS);
+  auto& wish = *command.mutable_exchange()->mutable_client();
+  wish.set_uid(c.credential.uid());
+  wish.set_address(c.request.peer);
+  wish.set_lease_ms(c.node.options.lease.count());
+  auto reply = co_await call(c.cluster, command);
+  co_return reply;
+}
+
 task<void> ops::exchange_id(compound& c) {
-  constexpr std::uint32_t known_flags = 0x4007'0103, update = 1U << 30U;
+  constexpr std::uint32_t known_flags = 0x4007'0107, update = 1U << 30U;
   constexpr std::uint32_t without_pnfs = 1U << 16U, confirmed = 1U << 31U;
   SessionCommand command;
   auto& wish = *command.mutable_exchange()->mutable_client();
   wish.set_verifier(std::string(c.in.fixed(8)));
   wish.set_owner(c.in.text(owner_bytes_max));
   const auto flags = c.in.u32(), protection = c.in.u32(2);
-  // Both kinds of state protection need RPCSEC_GSS.
+  // Linux tries again without state protection.
   require(protection == 0, protection == 1 ? ERR_INVAL : ERR_ENCR_ALG_UNSUPP);
   if (c.in.flag()) {  // the domain, name and date of the implementation
     c.in.opaque();
@@ -105,15 +125,11 @@ task<void> ops::exchange_id(compound& c) {
     c.in.fixed(12);
   }
   require((flags & ~known_flags) == 0 && !wish.owner().empty(), ERR_INVAL);
-  const auto exports = co_await list_volumes(c);
-  require(!exports.empty(), ERR_ACCESS);
   const auto& server = c.node.options;
   wish.set_id(server.random->next());
-  wish.set_uid(c.credential.uid());
-  wish.set_address(c.request.peer);
-  wish.set_lease_ms(server.lease.count());
   command.mutable_exchange()->set_update((flags & update) != 0);
-  const auto reply = co_await change_sessions(c, command);
+  const auto reply = co_await register_client(c, command);
+  require(reply.error() == OK, reply.error());
   const auto& known = reply.clients(0);
   c.out.u64(known.id()).u32(known.sequence() + 1);
   c.out.u32(without_pnfs | (known.confirmed() ? confirmed : 0)).u32(protection);
@@ -151,34 +167,37 @@ task<void> ops::create_session(compound& c) {
 task<void> ops::sequence(compound& c) {
   using order = served_session::order;
   const auto id = read_session_id(c.in);
-  c.sequence = c.in.u32();
+  const auto number = c.in.u32();
   c.slot = c.in.u32();
   c.in.u32();  // the highest slot in use
   c.wants_cached = c.in.flag();
   const auto now = c.node.now();
-  auto session = c.node.sessions.find(id);
-  // The partition keeps a lease a third longer than promised, so a newer renewal is not urgent.
-  if (!session || session->connection < c.request.connection ||
-      now - session->renewed_at > c.node.options.lease / 3)
-    session = co_await adopt(c, id, now);
+  auto session = co_await renewed_session(c, id);
   require(c.slot < session->slots.size(), ERR_BADSLOT);
   require(c.request.record.size() <= session->record.channel().request_bytes(), ERR_REQ_TOO_BIG);
   require(c.operations <= session->record.channel().operations(), ERR_TOO_MANY_OPS);
   // A gap is in order if another node may have served the requests in between.
-  if (session->judge(c.slot, c.sequence) == order::ahead && session->record.adoptions() == 0) {
+  if (session->judge(c.slot, number) == order::ahead && session->record.adoptions() == 0) {
     session = co_await adopt(c, id, now);
     require(session->record.adoptions() > 0, ERR_SEQ_MISORDERED);
   }
-  const auto is = session->judge(c.slot, c.sequence);
+  const auto is = session->judge(c.slot, number);
   require(is != order::behind, ERR_SEQ_MISORDERED);
   auto& slot = session->slots[c.slot];
+  const std::pair sender(c.credential.uid(), c.security);
+  require(is != order::repeated || slot.user_and_security == sender, ERR_SEQ_FALSE_RETRY);
   if (is != order::repeated) slot.reply.clear();
-  slot.sequence = c.sequence;
+  slot.user_and_security = sender;
+  slot.sequence = number;
   session->used_at = now;
   c.replay = slot.reply;
   c.session = session;
+  c.client = id.client();
+  c.stamp.set_session(session->record.tick());
+  c.stamp.set_slot(session->record.index() * slots_max + c.slot);
+  c.stamp.set_sequence(number);
   const auto highest = session->slots.size() - 1;
-  write_session_id(c.out, id).u32(c.sequence).u32(c.slot).u32(highest).u32(highest).u32(0);
+  write_session_id(c.out, id).u32(number).u32(c.slot).u32(highest).u32(highest).u32(0);
 }
 
 task<void> ops::bind_conn_to_session(compound& c) {

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 namespace dunlin::nfs {
@@ -17,6 +18,7 @@ struct served_session {
   struct slot {
     std::optional<std::uint32_t> sequence;
     std::string reply;  ///< empty: a repeated request runs again
+    std::pair<std::uint32_t, std::uint32_t> user_and_security;  ///< only these get the reply
   };
   enum class order : std::uint8_t { next, repeated, ahead, behind };
 
@@ -34,10 +36,12 @@ struct served_session {
   std::map<std::string, milliseconds> committed_at;
   /// When the client may last have learned of a change. Cached metadata must be younger.
   milliseconds informed_at{};
-  /// The highest change attribute that the cache has given to the client, by bucket id.
-  std::map<std::string, std::uint64_t> seen_changes;
+  /// The highest change attribute that the cache has given to the client, by bucket and shard.
+  std::map<std::pair<std::string, std::uint32_t>, std::uint64_t> seen_changes;
   /// Opens for reading that the partition need not check again, by bucket id and inode.
   std::map<std::pair<std::string, std::uint64_t>, files::StateId> read_opens;
+  /// For NFSv4.0: the lock owners, each with a bucket id and an inode.
+  std::set<std::tuple<std::string, std::string, std::uint64_t>> locked_files;
 };
 
 class session_table {

@@ -12,7 +12,7 @@ constexpr std::size_t known_tags_max = 4096;
 /// Returns the client's wish for a delegation.
 template <class Wish>
 std::uint32_t read_shares(rpc::reader& in, Wish& into) {
-  in.u32();  // sessions have replaced the owner's sequence number
+  in.u32();  // the request's stamp replaces the owner's sequence number
   const auto access = in.u32();
   into.set_access(access & ~delegation_wishes);
   into.set_deny(in.u32());
@@ -20,9 +20,10 @@ std::uint32_t read_shares(rpc::reader& in, Wish& into) {
   return access & 0xFF00U;
 }
 
-std::string read_state_owner(rpc::reader& in) {
-  in.u64();  // the session names the client
-  return in.text(owner_bytes_max);
+std::string read_state_owner(compound& c) {
+  const auto client = c.in.u64();
+  if (c.minor == 0) c.client = client;
+  return c.in.text(owner_bytes_max);
 }
 
 bitmap read_creation(rpc::reader& in, Command::Open& wish) {
@@ -54,7 +55,7 @@ Range read_range(rpc::reader& in, std::uint32_t type) {
 
 /// A new client must send RECLAIM_COMPLETE before it opens a file (RFC 8881, 18.51.3).
 task<void> require_reclaimed(compound& c) {
-  if (c.session->has_reclaimed) co_return;
+  if (c.minor == 0 || c.session->has_reclaimed) co_return;
   SessionQuery query;
   query.set_find(c.session->record.id().client());
   const auto found = co_await call(c.cluster, query);
@@ -69,7 +70,8 @@ task<void> change_state(compound& c, Command& command) {
 
 /// Tests or frees a state in one bucket.
 task<Error> try_state(compound& c, std::string bucket_id, const StateId& state, bool frees) {
-  const file_ref bucket{std::make_shared<volume>(volume{"", std::move(bucket_id), {}})};
+  const file_ref bucket{std::make_shared<volume>(volume{"", std::move(bucket_id), {}}),
+                        state.number()};
   Command command;
   Query query;
   *command.mutable_state() = *query.mutable_state() = state;
@@ -115,7 +117,7 @@ task<void> ops::open(compound& c) {
   Command command;
   auto& wish = *command.mutable_open();
   const auto delegation = read_shares(c.in, wish);
-  wish.set_owner(read_state_owner(c.in));
+  wish.set_owner(read_state_owner(c));
   const auto given = c.in.flag() ? read_creation(c.in, wish) : bitmap();
   const auto claim = c.in.u32(last_claim);
   require(claim != claim_previous, ERR_NO_GRACE);
@@ -126,11 +128,16 @@ task<void> ops::open(compound& c) {
   co_await require_reclaimed(c);
   wish.set_checks_own(true);
   const auto reply = co_await change(c, c.file(), command);
+  if (reply.created()) {
+    auto& used = c.node.usage[c.file().in->id];
+    used.set_creations(used.creations() + 1);
+    used.set_chained_creations(used.chained_creations() + (reply.has_decision() ? 1 : 0));
+  }
   enter(c, reply.inode());
   note_open(c, reply.state(), wish.access());
   write_state(c, reply.state());
   write_change(c, reply.directory());
-  c.out.u32(posix_locks | preserves_unlinked);
+  c.out.u32(posix_locks | (c.minor > 0 ? preserves_unlinked : 0));
   const auto truncation = bitmap().set(attr::size, wish.create().size() == 0);
   write_bitmap(c.out, reply.created() ? given : given & truncation);
   write_no_delegation(c.out, delegation);
@@ -164,15 +171,16 @@ task<void> ops::lock(compound& c) {
   if (has_new_owner) c.in.u32();
   *command.mutable_state() = read_state(c);
   c.in.u32();
-  if (has_new_owner) command.mutable_lock()->set_owner(read_state_owner(c.in));
+  if (has_new_owner) command.mutable_lock()->set_owner(read_state_owner(c));
   require(!reclaims, ERR_NO_GRACE);
   co_await change_state(c, command);
+  if (c.minor == 0 && has_new_owner) note_lock_owner(c, command.lock().owner());
 }
 
 task<void> ops::lockt(compound& c) {
   Query query;
   *query.mutable_test_lock()->mutable_range() = read_range(c.in, c.in.u32());
-  query.mutable_test_lock()->set_owner(read_state_owner(c.in));
+  query.mutable_test_lock()->set_owner(read_state_owner(c));
   co_await ask(c, c.file(), query);
 }
 

@@ -144,11 +144,17 @@ void show_nfs_clients(const admin_call& call) {
   ask_file_manager(call, order);
 }
 
-void show_nfs_locks(const admin_call& call) {
+void show_bucket_view(const admin_call& call) {
   const auto rest = rest_of_path(call);
   const auto slash = rest.find('/');
   files::BucketOrder order;
-  order.set_action(files::BucketOrder::LOCKS);
+  static const std::map<std::string, files::BucketOrder::Action> views{
+      {"/nfs-locks", files::BucketOrder::LOCKS},
+      {"/file-transactions", files::BucketOrder::TRANSACTIONS},
+      {"/file-graphs", files::BucketOrder::GRAPHS},
+      {"/file-proposals", files::BucketOrder::TUNE}};
+  order.set_action(views.at(call.path.substr(0, call.path.find('/', 1))));
+  order.set_only_plan(true);
   order.set_bucket(rest.substr(0, slash));
   if (slash != std::string::npos) order.set_after(rest.substr(slash + 1));
   ask_file_manager(call, order);

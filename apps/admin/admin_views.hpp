@@ -10,6 +10,6 @@ void show_requests(const admin_call& call);
 void show_traffic(const admin_call& call);
 void show_log(const admin_call& call);
 void show_nfs_clients(const admin_call& call);
-void show_nfs_locks(const admin_call& call);
+void show_bucket_view(const admin_call& call);
 
 }  // namespace dunlin::assembly

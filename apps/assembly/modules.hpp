@@ -10,7 +10,7 @@ namespace dunlin::assembly {
 
 /// Objects, buckets and users are part of the machine itself, so they are not listed.
 inline std::vector<machine::module_spec> product_modules() {
-  return {files::file_commands(), files::session_commands()};
+  return {files::file_commands(), files::session_commands(), files::loan_commands()};
 }
 
 inline void register_modules() {

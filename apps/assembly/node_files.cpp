@@ -5,6 +5,7 @@
 #include "actors/s3_gateway/target.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/services.hpp"
+#include "runtime/kerberos/context.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/rpc/server.hpp"
 
@@ -13,7 +14,8 @@ namespace dunlin::assembly {
 static node_id node_without_files(const links::node_links& links, const node_roster& nodes) {
   std::set<node_id> older;
   for (const auto& peer : links.peers())
-    if (peer.release < release_of_files && !nodes.is_removed(peer.node)) older.insert(peer.node);
+    if (peer.release < release_of_spread_files && !nodes.is_removed(peer.node))
+      older.insert(peer.node);
   for (const auto& one : nodes.all())
     if (one.roles.contains(topology::role::access) && older.contains(one.name)) return one.name;
   return {};
@@ -23,11 +25,15 @@ result<void> keep_file_manager(node_state& node) {
   const auto& of = node.of;
   const auto& set = of.cluster.options;
   files::order_options orders{
-      set.region, set.nfs.clients, of.ports.random,
+      set.region,
+      set.nfs.clients,
+      of.ports.random,
       [](std::string_view name) {
         return s3::valid_bucket_name(name) && s3::valid_new_bucket_name(name);
       },
-      [links = of.links, nodes = of.nodes] { return node_without_files(*links, *nodes); }};
+      [links = of.links, nodes = of.nodes] { return node_without_files(*links, *nodes); },
+      !set.nfs.keytab.empty(),
+      !set.nfs.certificate.empty()};
   auto cluster = std::make_shared<cluster_io::setup>(*node.client_setup());
   cluster->hops = nullptr;
   node.keep_and_offer(
@@ -45,6 +51,12 @@ result<void> keep_nfs_gateway(node_state& node) {
   for (const auto type : {cached::bucket, cached::file})
     cluster->caches.emplace(type, node.caches.of(services::s3, type));
   if (node.storage.at_hand) cluster->at_hand = std::bind_front(range_at_hand, node.storage.at_hand);
+  try {
+    if (!set.nfs.keytab.empty() && of.options.own_threads) kerberos::check_keytab(set.nfs.keytab);
+  } catch (const kerberos::failure& why) {
+    log::error("node.keytab_not_read", {{"reason", why.reason}});
+    return ec::invalid_argument;
+  }
   auto gateway = nfs::spawn_gateway(of.system,
                                     {.node = of.self.name,
                                      .incarnation = of.incarnation,
@@ -54,7 +66,9 @@ result<void> keep_nfs_gateway(node_state& node) {
                                      .clock = of.ports.clock,
                                      .random = of.ports.random,
                                      .counts = of.ports.counts,
-                                     .board = of.board},
+                                     .board = of.board,
+                                     .keytab = set.nfs.keytab,
+                                     .principals = set.nfs.principals},
                                     cluster);
   node.keep("nfs gateway", gateway.actor);
   node.nfs =

@@ -8,6 +8,7 @@
 #include "runtime/disk/timed_disk.hpp"
 #include "runtime/faults/faulty_ports.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/rpc/start_tls.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -166,11 +167,17 @@ result<void> open_pages(process_ports& made, const topology::cluster& of,
   return {};
 }
 
-void open_nfs(process_ports& made, const topology::node& self) {
-  if (!self.nfs) return;
+result<void> open_nfs(process_ports& made, const topology::nfs_settings& set,
+                      const topology::node& self) {
+  if (!self.nfs) return {};
+  const auto tls =
+      set.certificate.empty() ? sockets::tls_context() : rpc::server_tls(set.certificate, set.key);
+  if (!tls) return failed("node.nfs_certificate_not_read", set.certificate, tls.error());
   made.nfs_threads =
       self.balancer ? made.line_threads : std::make_shared<sockets::io_threads>(threads_of_lines());
-  made.nfs = std::make_unique<sockets::socket_port>(made.nfs_threads, nullptr, nullptr);
+  made.nfs = std::make_unique<sockets::socket_port>(made.nfs_threads, *tls, nullptr,
+                                                    rpc::answer_tls_probe);
+  return {};
 }
 
 // Where a disk is not mounted its folder is missing: made here, it would fill another disk.
@@ -235,7 +242,7 @@ result<process_ports> open_process_ports(const topology::cluster& of, const topo
   made.faulty_bulk = faults::make_faulty_bulk(*made.bulk, *made.faults);
   if (auto done = open_s3(made, of, self); !done) return done.error();
   if (auto done = open_balancer(made, of, self); !done) return done.error();
-  open_nfs(made, self);
+  if (auto done = open_nfs(made, of.options.nfs, self); !done) return done.error();
   if (auto done = open_gates(made, of, self); !done) return done.error();
   if (auto done = open_pages(made, of, self); !done) return done.error();
   return made;

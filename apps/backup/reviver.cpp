@@ -91,6 +91,7 @@ bool reviver::revive_row(const v1::SavedVersion& version) const {
   command.mutable_revival()->set_above_tick(saved.tick());
   auto& row = *command.mutable_revival()->mutable_row() = version.row();
   const auto item = owner_of_row(row.table(), bucket_id, version.key(), row.suffix());
+  row.mutable_record()->clear_lender();
   naming(&row, item);
   for (const auto& part : version.parts())
     *row.mutable_record()->mutable_pages() = written_again(*this, item, part.layout());

@@ -19,9 +19,10 @@ constexpr std::size_t answer_bytes_max = 512U << 10U;
 bool is_offered(const AdminCall& call) {
   static const std::set<std::string> changes{"/balance", "/cache", "/layout", "/quota",
                                              "/v1/buckets"};
-  static const std::set<std::string> views{"/actors",   "/balance",     "/coherence", "/layout",
-                                           "/log",      "/nfs-clients", "/nfs-locks", "/region",
-                                           "/requests", "/status",      "/traffic",   "/v1"};
+  static const std::set<std::string> views{
+      "/actors",      "/balance",   "/coherence",   "/layout",         "/log",
+      "/nfs-clients", "/nfs-locks", "/region",      "/requests",       "/status",
+      "/traffic",     "/v1",        "/file-graphs", "/file-proposals", "/file-transactions"};
   if (call.method() == "POST") return changes.contains(call.path());
   return call.method() == "GET" && views.contains(call.path().substr(0, call.path().find('/', 1)));
 }

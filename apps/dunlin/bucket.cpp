@@ -1,9 +1,11 @@
 // dunlin bucket: file buckets, their exports and their clients.
 #include "apps/assembly/proto_json.hpp"
-#include "apps/dunlin/card.hpp"
+#include "apps/dunlin/bucket_view.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/poll.hpp"
-#include "messages/files/exports.pb.h"
+#include "apps/dunlin/steward_line.hpp"
+#include "messages/files/shards.hpp"
+#include "runtime/monotonic.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -25,8 +27,10 @@ constexpr std::chrono::milliseconds bucket_retry_pause{250};
 struct bucket_words {
   std::shared_ptr<std::string> file;
   BucketOrder::Action action{};
-  std::string bucket;
-  std::vector<std::string> clients;
+  std::string bucket, transaction, automatic;
+  std::vector<std::string> clients, security;
+  std::uint32_t partitions = 1, patches = 0, leaf_entries = 0, threshold = 0;
+  bool tls = false, only_plan = false, apply = false;
   std::vector<std::uint32_t> stripes;
   bool files = false, closed = false, read_only = false, trust_root = false, as_json = false;
 
@@ -34,7 +38,17 @@ struct bucket_words {
     BucketOrder made;
     made.set_action(action);
     made.set_bucket(bucket);
+    made.set_transaction(transaction);
+    made.set_only_plan(only_plan);
+    made.set_apply(apply);
+    if (!automatic.empty())
+      made.set_automatic(automatic == "on" ? BucketOrder::ON : BucketOrder::OFF);
     if (!files) return made;
+    made.mutable_files()->set_patches(patches);
+    made.mutable_files()->set_leaf_entries(leaf_entries);
+    made.mutable_files()->set_congestion_threshold(threshold);
+    made.mutable_files()->mutable_security()->Add(security.begin(), security.end());
+    made.mutable_files()->set_needs_tls(tls);
     made.set_default_clients(clients.empty() && !closed);
     made.mutable_files()->mutable_clients()->Add(clients.begin(), clients.end());
     made.mutable_files()->mutable_stripe_mib()->Add(stripes.begin(), stripes.end());
@@ -60,37 +74,44 @@ BucketReport give_bucket_order(const topology::cluster& of, const std::string& t
   }
 }
 
-std::string export_text(const BucketReport::Bucket& bucket) {
-  const auto& set = bucket.files();
-  if (!bucket.has_files()) return "object bucket";
-  if (set.restoring()) return "closed until its restore is finished";
-  if (set.clients().empty()) return "closed to NFS; open it with `dunlin bucket export`";
-  return fmt::format("{} for {}, root {}", set.read_only() ? "read-only" : "read-write",
-                     fmt::join(set.clients(), ", "), set.trust_root() ? "trusted" : "squashed");
+/// Repeats the order until it has no further page or step.
+BucketReport give_whole_order(const steward_line& to, BucketOrder order) {
+  const auto converts = order.action() == BucketOrder::CONVERT && !order.only_plan();
+  BucketReport all;
+  auto shown_at = monotonic_now();
+  do {
+    auto page = give_bucket_order(to.of, to.token, order);
+    page.set_objects(all.objects() + (converts && order.after() != "LINKING" ? 0 : page.objects()));
+    page.set_lost_checksums(all.lost_checksums() + page.lost_checksums());
+    all.MergeFrom(page);
+    all.clear_next();
+    order.set_after(page.next());
+    if (converts && monotonic_now() - shown_at > std::chrono::seconds(10)) {
+      std::cerr << fmt::format("objects converted so far: {}\n", all.objects());
+      shown_at = monotonic_now();
+    }
+  } while (all.refusal().empty() && !order.after().empty());
+  return all;
 }
 
-void show_bucket_report(const topology::cluster& of, const bucket_words& words,
-                        const BucketReport& report) {
-  for (const auto& one : report.buckets()) {
-    std::cout << fmt::format("{}: {}\n", one.name(), export_text(one));
-    if (!words.files || one.files().clients().empty()) continue;
-    const auto mount = mount_command(of, one.name());
-    std::cout << (mount.empty() ? "no node has an `nfs` address yet (docs/files.md)" : mount)
-              << "\n";
+/// Cuts the shards into equal ranges. Returns why that has failed, or nothing.
+std::string spread_bucket(const steward_line& steward, const bucket_words& words) {
+  constexpr std::chrono::minutes split_patience{5};
+  v1::LayoutOrder order;
+  order.set_action(v1::LayoutOrder::SPLIT);
+  order.set_bucket(words.bucket);
+  // The highest cut comes first, so that the rows of other buckets move only once.
+  for (auto cut = words.partitions - 1; cut > 0; --cut) {
+    order.set_key(files::shard_key(cut * files::shard_count / words.partitions));
+    const auto deadline = monotonic_now() + split_patience;
+    auto report = steward.ask(order);
+    for (; report.refusal().empty() && !report.handover().empty(); report = steward.ask({})) {
+      if (monotonic_now() > deadline) return "a split is still running; see `dunlin moves`";
+      std::this_thread::sleep_for(bucket_retry_pause);
+    }
+    if (!report.refusal().empty()) return report.refusal();
   }
-  for (const auto& one : report.clients())
-    std::cout << fmt::format("{} {} from {}, served by [{}], adoptions: {}\n", one.id(),
-                             one.owner(), one.address(), fmt::join(one.nodes(), ", "),
-                             one.adoptions());
-  for (const auto& one : report.locks())
-    std::cout << fmt::format("inode {}, bytes {} to {}: {} lock of client {}\n", one.inode(),
-                             one.first(), one.last(), one.exclusive() ? "write" : "read",
-                             one.client());
-  if (words.action == BucketOrder::LIST && report.buckets().empty())
-    std::cout << "no file buckets\n";
-  if (words.action == BucketOrder::SESSIONS && report.clients().empty())
-    std::cout << "no NFS clients\n";
-  if (words.action == BucketOrder::LOCKS && report.locks().empty()) std::cout << "no locks\n";
+  return {};
 }
 
 int run_bucket(const bucket_words& words) {
@@ -98,32 +119,54 @@ int run_bucket(const bucket_words& words) {
   if (!cluster) return called_wrongly;
   const auto token = load_token(*cluster, *words.file);
   if (!token) return failed;
+  const steward_line line{*cluster, *token};
   auto order = words.order();
-  BucketReport all;
-  do {
-    all.MergeFrom(give_bucket_order(*cluster, *token, order));
-    if (!all.refusal().empty()) return complain(all.refusal());
-    order.set_after(all.next());
-    all.clear_next();
-  } while (!order.after().empty());
+  // A conversion stops all writes, so it begins only if its plan has found nothing.
+  order.set_only_plan(words.action == BucketOrder::CONVERT);
+  auto all = give_whole_order(line, order);
+  if (order.only_plan() && !words.only_plan && all.refusal().empty() && all.obstacles().empty()) {
+    if (all.objects() > 0 && !words.as_json) show_bucket_report(*cluster, order, all);
+    order.set_only_plan(false);
+    all = give_whole_order(line, order);
+  }
+  if (!all.refusal().empty()) return complain(all.refusal());
+  if (const auto why = spread_bucket(line, words); !why.empty())
+    return complain("the bucket exists, but in fewer partitions: " + why);
+  if (words.partitions > 1) all.mutable_buckets(0)->set_partitions(words.partitions);
   if (words.as_json)
     std::cout << boost::json::serialize(assembly::to_object(all)) << "\n";
   else
-    show_bucket_report(*cluster, words, all);
-  return done;
+    show_bucket_report(*cluster, order, all);
+  if (!all.obstacles().empty()) return complain("the bucket cannot be converted, and is unchanged");
+  return !words.transaction.empty() && all.transactions(0).state() == "unknown" ? failed : done;
+}
+
+void take_tuning_words(CLI::App& command, bucket_words& words) {
+  words.files = true;
+  command.add_flag("--apply", words.apply, "follow the proposals now");
+  command.add_option("--auto", words.automatic, "follow future proposals without asking")
+      ->check(CLI::IsMember({"on", "off"}));
+  command.add_option("--patches", words.patches, "small writes in 1 MiB before they are merged")
+      ->check(CLI::Range(2, 128));
+  command
+      .add_option("--leaf-entries", words.leaf_entries,
+                  "entries above which a directory's leaf splits")
+      ->check(CLI::Range(2, 1'000'000'000));
+  command.add_option("--congestion-threshold", words.threshold, "replaces congestion.threshold")
+      ->check(CLI::Range(2, 128));
 }
 
 void take_export_words(CLI::App& command, bucket_words& words) {
   const auto creates = words.action == BucketOrder::CREATE;
   words.files = !creates;
-  command.add_option("BUCKET", words.bucket, "its name")->required();
+  const auto has_default = words.action != BucketOrder::EXPORT;
   auto* files =
       creates ? command.add_flag("--files", words.files, "create a file bucket") : nullptr;
   auto& who = *command.add_option_group("Clients");
-  who.require_option(creates ? 0 : 1, 1);
+  who.require_option(has_default ? 0 : 1, 1);
   const auto* const about_clients =
-      creates ? "networks that may mount it, such as 10.0.0.0/24,::1 (default: nfs.clients)"
-              : "networks that may mount it, such as 10.0.0.0/24,::1";
+      has_default ? "networks that may mount it, such as 10.0.0.0/24,::1 (default: nfs.clients)"
+                  : "networks that may mount it, such as 10.0.0.0/24,::1";
   for (auto* option :
        {who.add_option("--clients", words.clients, about_clients)
             ->delimiter(',')
@@ -132,10 +175,20 @@ void take_export_words(CLI::App& command, bucket_words& words) {
         command.add_flag("--read-only", words.read_only, "refuse changes through NFS"),
         command.add_flag("--no-root-squash", words.trust_root,
                          "let a client's root user act as root"),
+        command
+            .add_option("--security", words.security,
+                        "allowed flavors among sys,krb5,krb5i,krb5p (default: all)")
+            ->delimiter(',')
+            ->allow_extra_args(false),
+        command.add_flag("--tls", words.tls, "admit only clients that use TLS"),
         command.add_option("--stripes", words.stripes, "stripe sizes in MiB, such as 1,4,16,64")
             ->delimiter(',')
             ->allow_extra_args(false)})
     if (files) option->needs(files);
+  if (creates)
+    command.add_option("--partitions", words.partitions, "spread it over this many partitions")
+        ->check(CLI::Range(1U, files::shard_count))
+        ->needs(files);
 }
 
 }  // namespace
@@ -148,10 +201,15 @@ void add_bucket(CLI::App& app, action& chosen) {
     const auto words = std::make_shared<bucket_words>();
     words->action = what;
     words->file = file_argument(command);
-    if (what == BucketOrder::CREATE || what == BucketOrder::EXPORT)
-      take_export_words(command, *words);
-    if (what == BucketOrder::LOCKS)
+    if (what != BucketOrder::LIST && what != BucketOrder::SESSIONS)
       command.add_option("BUCKET", words->bucket, "its name")->required();
+    if (what == BucketOrder::CREATE || what == BucketOrder::EXPORT || what == BucketOrder::CONVERT)
+      take_export_words(command, *words);
+    if (what == BucketOrder::TUNE) take_tuning_words(command, *words);
+    if (what == BucketOrder::TRANSACTIONS)
+      command.add_option("ID", words->transaction, "from an error or the log");
+    if (what == BucketOrder::CONVERT)
+      command.add_flag("--plan", words->only_plan, "only list what prevents it");
     command.add_flag("--json", words->as_json, "print one JSON object");
     command.callback([&chosen, words] { chosen = [words] { return run_bucket(*words); }; });
   };
@@ -160,6 +218,13 @@ void add_bucket(CLI::App& app, action& chosen) {
   add("list", BucketOrder::LIST, "List the file buckets and their exports.");
   add("sessions", BucketOrder::SESSIONS, "List the NFS clients and the nodes that serve them.");
   add("locks", BucketOrder::LOCKS, "List the byte-range locks in a file bucket.");
+  add("transactions", BucketOrder::TRANSACTIONS,
+      "List a file bucket's open and recovered transactions, or look one up.");
+  add("graphs", BucketOrder::GRAPHS, "List the directories of a file bucket that have split.");
+  add("tune", BucketOrder::TUNE,
+      "Show a file bucket's settings and the optimizer's proposals, or change them.");
+  add("convert", BucketOrder::CONVERT,
+      "Turn an object bucket into a file bucket for good, or resume that.");
 }
 
 }  // namespace dunlin::commands

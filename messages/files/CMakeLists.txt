@@ -1,6 +1,8 @@
+dunlin_protocol(chains)
 dunlin_protocol(files)
 dunlin_protocol(sessions)
 dunlin_protocol(exports)
+target_link_libraries(dunlin_files_protocol PUBLIC dunlin::chains_protocol)
 target_link_libraries(dunlin_sessions_protocol PUBLIC dunlin::files_protocol)
 add_library(dunlin_file_messages INTERFACE)
 add_library(dunlin::file_messages ALIAS dunlin_file_messages)

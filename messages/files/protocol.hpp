@@ -5,6 +5,7 @@
 #include "messages/files/exports.pb.h"
 #include "messages/files/files.pb.h"
 #include "messages/files/sessions.pb.h"
+#include "messages/files/shards.hpp"
 #include "messages/module_call.hpp"
 #include "messages/releases.hpp"
 
@@ -14,8 +15,19 @@ inline constexpr module_protocol<Command, Query, Reply> protocol{1, release_of_f
 inline constexpr module_protocol<SessionCommand, SessionQuery, SessionReply> session_protocol{
     2, release_of_files};
 
-/// All rows of a file bucket are under this key, so a split never separates them.
-inline constexpr const char* tree_key = "/";
+inline constexpr module_protocol<LoanCommand, Nothing, Reply> loan_protocol{
+    3, release_of_spread_files};
+
+inline std::uint32_t release_of(const Command& command) {
+  const auto is_new = command.has_tuning() || command.has_chain() || command.caller().proven() ||
+                      command.stamp().host() != 0 || command.body_case() > Command::kBatch;
+  auto release = is_new ? release_of_spread_files : release_of_files;
+  for (const auto& one : command.batch().all())
+    release = std::max(release, release_of(one));
+  return release;
+}
+
+inline constexpr std::uint32_t usual_leaf_entries = 4096, usual_patches = 32, patches_max = 128;
 inline constexpr std::uint32_t inode_table = 22, segment_table = 25;
 /// The ids of segments with pages have this bit. The ids of the others are ticks.
 inline constexpr std::uint64_t paged_bit = 1ULL << 63U;
@@ -41,6 +53,22 @@ inline void require(bool condition, Error otherwise) {
 }
 
 inline bool is_internal(Error code) { return code >= ERR_FOLD_NEEDED; }
+inline bool must_repeat(const Reply& reply) {
+  return reply.error() == ERR_ELSEWHERE || reply.error() == ERR_BUSY;
+}
+
+inline Loan loan_of(const v1::Item& lender, const v1::Layout& one_run, std::uint64_t segment) {
+  Loan made;
+  made.set_key(lender.key());
+  made.set_upload_id(lender.upload_id());
+  *made.mutable_run() = one_run.runs(0);
+  made.set_segment(segment);
+  return made;
+}
+
+inline bool needs_locks(const Member& member) {
+  return !member.writes().empty() || !std::ranges::all_of(member.reads(), &Read::unlocked);
+}
 
 inline bool is_file_bucket(const v1::BucketRecord& bucket) {
   return find_setting(bucket, v1::BucketSetting::FILES) != nullptr;

@@ -6,7 +6,7 @@ namespace dunlin::files {
 
 /// The replies of this many usual commands fit into what a partition keeps for a retry.
 static constexpr std::size_t batch_members_max = 24;
-static constexpr std::size_t batch_body_bytes_max = 64U << 10U;
+static constexpr std::size_t batch_bytes_max = 68U << 10U;
 
 static std::size_t body_bytes_in(const Query&) { return 0; }
 
@@ -14,18 +14,18 @@ template <class Message>
 struct batcher<Message>::batch {
   std::uint32_t sent_by = 0;
   std::vector<const Message*> members;
-  std::size_t body_bytes = 0;
+  std::size_t bytes = 0;
   std::vector<coro::async<bool>::resume> waiting;
   Reply reply;
   std::optional<unanswered> silence;
 
-  task<void> send(cluster_client& cluster, const std::string& bucket_id) {
+  task<void> send(cluster_client& cluster, const std::string& bucket_id, std::uint32_t shard) {
     DUNLIN_REACHED("files.calls_batched");
     Message all;
     for (const auto* one : members)
       *all.mutable_batch()->add_all() = *one;
     try {
-      reply = co_await files::call(cluster, bucket_id, all);
+      reply = co_await files::send(cluster, bucket_id, shard, all);
     } catch (const unanswered& why) {
       silence = why;
     }
@@ -35,20 +35,19 @@ struct batcher<Message>::batch {
 };
 
 template <class Message>
-task<Reply> batcher<Message>::call(batch_member& by, const std::string& bucket_id,
-                                   const Message& message) {
-  const auto bytes = body_bytes_in(message);
-  const key kind{bucket_id, bytes > 0};
+task<Reply> batcher<Message>::send(batch_member& by, const std::string& bucket_id,
+                                   std::uint32_t shard, const Message& message) {
+  const auto bytes = message.ByteSizeLong();
+  const key kind{bucket_id, piece_with(by.cluster, bucket_id, shard), body_bytes_in(message) > 0};
   auto& open = open_[kind];
-  if (!open || open->members.size() == batch_members_max ||
-      open->body_bytes + bytes > batch_body_bytes_max) {
+  if (!open || open->members.size() == batch_members_max || open->bytes + bytes > batch_bytes_max) {
     open = std::make_shared<batch>();
     open->sent_by = by.request;
   }
   const auto ours = open;
   const auto position = static_cast<int>(ours->members.size());
   ours->members.push_back(&message);
-  ours->body_bytes += bytes;
+  ours->bytes += bytes;
   by.sent_by = ours->sent_by;
   if (position > 0) {
     coro::async<bool> answer([&](auto done) { ours->waiting.push_back(std::move(done)); });
@@ -61,12 +60,15 @@ task<Reply> batcher<Message>::call(batch_member& by, const std::string& bucket_i
     }
     if (const auto found = open_.find(kind); found != open_.end() && found->second == ours)
       open_.erase(found);
-    if (ours->members.size() > 1) co_await ours->send(by.cluster, bucket_id);
+    if (ours->members.size() > 1) co_await ours->send(by.cluster, bucket_id, shard);
   }
   if (ours->silence) throw *ours->silence;
-  if (position < ours->reply.batch_size())
-    co_return std::move(*ours->reply.mutable_batch(position));
-  auto alone = co_await files::call(by.cluster, bucket_id, message);
+  if (position < ours->reply.batch_size()) {
+    auto& own = *ours->reply.mutable_batch(position);
+    // An outdated map may have put it into the batch of another partition.
+    if (own.error() != ERR_ELSEWHERE || own.shard() != shard) co_return std::move(own);
+  }
+  auto alone = co_await files::send(by.cluster, bucket_id, shard, message);
   co_return alone;
 }
 

@@ -1,5 +1,6 @@
-/// BATCHER: sends the concurrent commands or queries of one bucket as one. A batch takes no further
-/// members once it is sent, so a query still sees all changes that ended before it began.
+/// BATCHER: sends the concurrent commands or queries for one partition of a bucket as one. A batch
+/// takes no further members once it is sent, so a query still sees all changes that ended before it
+/// began.
 #pragma once
 
 #include "runtime/files/calls.hpp"
@@ -19,13 +20,14 @@ struct batch_member {
 template <class Message>
 class batcher {
 public:
-  /// Behaves like files::call(). The first member of a batch sends it.
-  task<Reply> call(batch_member& by, const std::string& bucket_id, const Message& message);
+  /// Behaves like files::send(). The first member of a batch sends it.
+  task<Reply> send(batch_member& by, const std::string& bucket_id, std::uint32_t shard,
+                   const Message& message);
 
 private:
   struct batch;
   /// A partition may refuse contents, which must not affect other commands.
-  using key = std::pair<std::string, bool>;
+  using key = std::tuple<std::string, std::uint32_t, bool>;
 
   std::map<key, std::shared_ptr<batch>> open_;
 };

@@ -1,4 +1,6 @@
 #include "runtime/files/calls.hpp"
+#include "runtime/files/chain.hpp"
+#include "runtime/rpc/xdr.hpp"
 
 namespace dunlin::files {
 
@@ -19,6 +21,14 @@ task<Inner> unwrapped(cluster_io::answer<Outer> call) {
   co_return reply;
 }
 
+template <class Message>
+task<Reply> call_unbatched(cluster_client& cluster, const std::string& bucket_id,
+                           const Message& message) {
+  bucket_line line(cluster, bucket_id);
+  auto reply = co_await coordinate(line, message);
+  co_return reply;
+}
+
 task<void> repeat_until_done(cluster_client& cluster, std::string bucket_id, Command command) {
   for (int sent = 0; sent < repeats_max; ++sent) {
     const auto reply = co_await call(cluster, bucket_id, command);
@@ -30,26 +40,91 @@ task<void> repeat_until_done(cluster_client& cluster, std::string bucket_id, Com
 }  // namespace
 
 std::size_t body_bytes_in(const Command& command) {
-  auto bytes = command.data().empty() ? 0 : command.data(0).body().bytes().size();
+  std::size_t bytes = 0;
+  for (const auto& one : command.data())
+    bytes += one.body().bytes().size();
   for (const auto& one : command.batch().all())
     bytes += body_bytes_in(one);
   return bytes;
 }
 
-task<Reply> call(cluster_client& cluster, const std::string& bucket_id, const Command& command) {
-  auto outer = protocol.command(bucket_id, tree_key, command);
+std::uint64_t random_number(cluster_client& cluster) {
+  return rpc::reader(cluster.random_bytes(8)).u64();
+}
+
+std::uint32_t piece_with(const cluster_client& cluster, const std::string& bucket_id,
+                         std::uint32_t shard) {
+  return std::ranges::count_if(cluster.cuts_of(bucket_id), [&](const std::string& cut) {
+    return shard_key(0) < cut && cut <= shard_key(shard);
+  });
+}
+
+void tune(cluster_client& cluster, const FileSettings& settings, Command& command) {
+  if (settings.leaf_entries() == 0) return;
+  auto& tuning = *command.mutable_tuning();
+  tuning.set_leaf_entries(settings.leaf_entries());
+  tuning.set_patches(settings.patches());
+  if (command.has_create() || command.has_put_object() || command.has_reshape())
+    tuning.set_shard(random_number(cluster) % shard_count);
+}
+
+task<Reply> send(cluster_client& cluster, const std::string& bucket_id, std::uint32_t shard,
+                 const Command& command) {
+  auto outer = protocol.command(bucket_id, shard_key(shard), command);
   outer.mutable_module()->set_body_bytes(body_bytes_in(command));
+  outer.mutable_module()->set_release(release_of(command));
   return unwrapped<Reply>(cluster.execute(cluster_io::to_bucket(bucket_id), std::move(outer)));
 }
 
+task<Reply> send(cluster_client& cluster, const std::string& bucket_id, std::uint32_t shard,
+                 const Query& query) {
+  return unwrapped<Reply>(cluster.ask(cluster_io::to_bucket(bucket_id),
+                                      protocol.query(bucket_id, shard_key(shard), query)));
+}
+
+task<Reply> call(cluster_client& cluster, const std::string& bucket_id, const Command& command) {
+  return call_unbatched(cluster, bucket_id, command);
+}
+
 task<Reply> call(cluster_client& cluster, const std::string& bucket_id, const Query& query) {
-  return unwrapped<Reply>(
-      cluster.ask(cluster_io::to_bucket(bucket_id), protocol.query(bucket_id, tree_key, query)));
+  return call_unbatched(cluster, bucket_id, query);
+}
+
+task<Reply> call(cluster_client& cluster, const std::string& bucket_id, const std::string& key,
+                 const LoanCommand& command) {
+  return unwrapped<Reply>(cluster.execute(cluster_io::to_bucket(bucket_id),
+                                          loan_protocol.command(bucket_id, key, command)));
+}
+
+task<Reply> survey_pages::next() {
+  Query query;
+  query.mutable_survey()->set_kind(kind);
+  if (!cursor.empty()) {
+    query.set_inode(first_number(static_cast<unsigned char>(cursor.front())));
+    query.mutable_survey()->set_from(cursor.substr(1));
+  }
+  auto page = co_await call(cluster, bucket_id, query);
+  if (page.error() != OK) throw unanswered{ec::not_found};
+  cursor = page.cursor();
+  has_more = !cursor.empty();
+  co_return page;
+}
+
+task<std::optional<Decision>> find_outcome(cluster_client& cluster, const std::string& bucket_id,
+                                           const std::string& id) {
+  Query query;
+  query.set_inode(first_number(deciding_shard(id)));
+  query.set_decision(id);
+  const auto reply = co_await call(cluster, bucket_id, query);
+  if (!reply.has_decision()) co_return std::nullopt;
+  co_return reply.decision();
 }
 
 task<SessionReply> call(cluster_client& cluster, const SessionCommand& command) {
-  return unwrapped<SessionReply>(
-      cluster.execute(cluster_io::to_root(), session_protocol.command("", "", command)));
+  auto outer = session_protocol.command("", "", command);
+  if (command.body_case() > SessionCommand::kExpire)
+    outer.mutable_module()->set_release(release_of_spread_files);
+  return unwrapped<SessionReply>(cluster.execute(cluster_io::to_root(), std::move(outer)));
 }
 
 task<SessionReply> call(cluster_client& cluster, const SessionQuery& query) {
@@ -64,9 +139,10 @@ task<bool> is_gone(cluster_client& cluster, std::uint64_t client) {
   co_return found.clients().empty();
 }
 
-task<void> evict_client(cluster_client& cluster, const std::string& bucket_id, std::uint64_t client,
-                        bool with_slots) {
+task<void> evict_client(cluster_client& cluster, const std::string& bucket_id, std::uint32_t shard,
+                        std::uint64_t client, bool with_slots) {
   Command command;
+  command.set_inode(first_number(shard));
   command.mutable_evict()->set_client(client);
   command.mutable_evict()->set_with_slots(with_slots);
   return repeat_until_done(cluster, bucket_id, command);

@@ -37,7 +37,8 @@ task<mapped_cell> look_at_cell(cluster_client& cluster, const std::string& bucke
 
 task<Command> begin_fold(cluster_client& cluster, const std::string& bucket_id,
                          std::uint64_t random, const mapped_cell& first) {
-  auto segment = co_await begin_segment(cluster, bucket_id, random);
+  auto segment =
+      co_await begin_segment(cluster, bucket_id, shard_of(first.reply.inode().number()), random);
   Command command;
   command.set_inode(first.reply.inode().number());
   command.mutable_fold()->set_offset(first.begin);

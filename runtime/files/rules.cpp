@@ -81,7 +81,7 @@ bool admits(const FileSettings& bucket, std::string_view peer) {
   auto address = peer.substr(0, peer.rfind(':'));
   if (address.starts_with('[')) address = address.substr(1, address.size() - 2);
   const auto host = policy::network_of(address);
-  return host && !bucket.restoring() &&
+  return host && !bucket.restoring() && bucket.conversion() == FileSettings::DONE &&
          std::ranges::any_of(bucket.clients(), [&](const std::string& text) {
            const auto network = policy::network_of(text);
            return network && network->has(*host);

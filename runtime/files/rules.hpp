@@ -9,6 +9,9 @@ namespace dunlin::files {
 
 inline constexpr std::uint32_t may_read = 4, may_write = 2, may_execute = 1;
 
+/// The position of a Kerberos flavor is its service number in RPCSEC_GSS.
+inline constexpr std::string_view security_names[]{"sys", "krb5", "krb5i", "krb5p"};
+
 bool is_in_group(const Caller& who, std::uint32_t gid);
 /// The root user counts as the owner of every file.
 bool owns(const Caller& who, const Inode& file);

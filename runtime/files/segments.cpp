@@ -11,6 +11,12 @@ static void overwrite(std::string& all, std::size_t position, std::string_view b
   all.replace(position, bytes.size(), bytes);
 }
 
+static void describe_read(cluster_client& cluster, const Map& map, std::uint64_t offset) {
+  cluster.read_hint.set_stream(map.stream());
+  cluster.read_hint.set_position(offset);
+  cluster.read_hint.set_size(map.size());
+}
+
 static task<buffer> next_bytes_of(cluster_client& cluster, std::size_t bytes_max) {
   auto reading = answered(cluster.next(bytes_max));
   auto bytes = co_await reading;
@@ -43,11 +49,11 @@ NewSegment small_segment(std::string_view bytes) {
 }
 
 task<NewSegment> begin_segment(cluster_client& cluster, const std::string& bucket_id,
-                               std::uint64_t random) {
+                               std::uint32_t shard, std::uint64_t random) {
   NewSegment segment;
   segment.set_id(random | paged_bit);
-  auto opening = answered(cluster.open_write(
-      owner_of_row(segment_table, bucket_id, tree_key, rpc::writer().u64(segment.id()).bytes)));
+  auto opening = answered(cluster.open_write(owner_of_row(
+      segment_table, bucket_id, shard_key(shard), rpc::writer().u64(segment.id()).bytes)));
   co_await opening;
   co_return segment;
 }
@@ -59,8 +65,8 @@ task<void> finish_segment(cluster_client& cluster, NewSegment& segment) {
 }
 
 task<NewSegment> paged_segment(cluster_client& cluster, const std::string& bucket_id,
-                               std::uint64_t random, buffer bytes) {
-  auto segment = co_await begin_segment(cluster, bucket_id, random);
+                               std::uint32_t shard, std::uint64_t random, buffer bytes) {
+  auto segment = co_await begin_segment(cluster, bucket_id, shard, random);
   auto writing = answered(cluster.write(std::move(bytes)));
   co_await writing;
   co_await finish_segment(cluster, segment);
@@ -74,6 +80,7 @@ task<void> read_mapped(cluster_client& cluster, const Map& map, std::uint64_t of
   for (const auto& piece : map.pieces()) {
     const auto begin = std::max(offset, piece.offset());
     const auto end = std::min(offset + length, piece.offset() + piece.length());
+    describe_read(cluster, map, begin);
     if (begin < end)
       co_await read_piece(cluster, piece, piece.segment_offset() + begin - piece.offset(),
                           end - begin, into, start + begin - offset);
@@ -86,6 +93,7 @@ task<buffer> read_shared(cluster_client& cluster, const Map& map, std::uint64_t 
   const auto& top = map.pieces().empty() ? Map::Piece::default_instance() : *map.pieces().rbegin();
   const auto joined = std::make_shared<std::string>();
   if (!top.has_body() && top.offset() <= offset && offset + length <= top.offset() + top.length()) {
+    describe_read(cluster, map, offset);
     auto opening = answered(
         cluster.open_read(top.pages(), top.segment_offset() + offset - top.offset(), length));
     co_await opening;

@@ -10,11 +10,11 @@ NewSegment small_segment(std::string_view bytes);
 
 /// Between these two, the caller writes the bytes with cluster_client::write().
 task<NewSegment> begin_segment(cluster_client& cluster, const std::string& bucket_id,
-                               std::uint64_t random);
+                               std::uint32_t shard, std::uint64_t random);
 task<void> finish_segment(cluster_client& cluster, NewSegment& segment);
 
 task<NewSegment> paged_segment(cluster_client& cluster, const std::string& bucket_id,
-                               std::uint64_t random, buffer bytes);
+                               std::uint32_t shard, std::uint64_t random, buffer bytes);
 
 /// Appends a range that lies within the map.
 task<void> read_mapped(cluster_client& cluster, const Map& map, std::uint64_t offset,

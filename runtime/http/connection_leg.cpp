@@ -70,7 +70,7 @@ asio::awaitable<bool> connection_leg::shake_hands() {
   if (!header.what.source.empty()) peer_ = header.what.source;
   secure_ = header.what.secure;
   if (header.what.is_rpc) {
-    pass_to_rpc(header.what.source);
+    pass_to_rpc(header.what.source, header.what.secure);
     co_return false;
   }
   if (!host_->admit(number_)) {
@@ -83,11 +83,11 @@ asio::awaitable<bool> connection_leg::shake_hands() {
 }
 
 /// Exports admit clients by address, so the balancer's must never stand in for an unknown one.
-void connection_leg::pass_to_rpc(const std::string& client) {
+void connection_leg::pass_to_rpc(const std::string& client, bool is_secure) {
   const auto& serve = options_.legs->book->serve_rpc;
   if (!serve || host_->draining()) return close();
   release();
-  serve({stream_, client, leg_, std::string(received_.view())});
+  serve({stream_, client, leg_, std::string(received_.view()), is_secure});
 }
 
 bool connection_leg::redeem(const proxy::header& header) {

@@ -42,7 +42,7 @@ private:
   boost::asio::awaitable<bool> give_back() override;
 
   std::shared_ptr<connection_leg> shared() { return {shared_from_this(), this}; }
-  void pass_to_rpc(const std::string& client);
+  void pass_to_rpc(const std::string& client, bool is_secure);
   bool redeem(const proxy::header& header);
   void add_declared_load(const request& of);
   void begin_hand_over(std::uint64_t forwarded, std::chrono::milliseconds within,

@@ -69,7 +69,7 @@ coro::async<std::string> client::exchange(const request& first, const request& r
   out.u32(++xid_).u32(0).u32(rpc_version).u32(program).u32(version).u32(compound_procedure);
   out.u32(auth_sys).opaque(rpc::writer().u32(0).opaque(name_).u32(uid).u32(gid).u32(0).bytes);
   out.u32(auth_none).opaque("");
-  out.opaque("").u32(minor_version).u32(first.operations + rest.operations);
+  out.opaque("").u32(minor).u32(first.operations + rest.operations);
   out.fixed(first.out.bytes).fixed(rest.out.bytes);
   return coro::async<std::string>{[this, record = std::move(out.bytes)](auto done) mutable {
     send_(std::move(record), std::move(done));

@@ -94,6 +94,7 @@ public:
   std::uint32_t last_xid() const { return xid_; }
 
   std::uint32_t uid = 1000, gid = 1000;
+  std::uint32_t minor = minor_version;  ///< with 0, only call_without_session() works
 
 private:
   task<void> run(request what);

@@ -1,4 +1,4 @@
-/// NFS WIRE: the numbers of NFSv4.1 (RFC 8881) that the server and the client share.
+/// NFS WIRE: the numbers of NFSv4 (RFCs 7530, 8881 and 7862) that the server and the client share.
 #pragma once
 
 #include "runtime/rpc/xdr.hpp"
@@ -11,7 +11,7 @@ namespace dunlin::nfs {
 
 inline constexpr std::uint32_t rpc_version = 2, program = 100'003, version = 4, minor_version = 1;
 inline constexpr std::uint32_t compound_procedure = 1;
-inline constexpr std::uint32_t auth_none = 0, auth_sys = 1;
+inline constexpr std::uint32_t auth_none = 0, auth_sys = 1, rpcsec_gss = 6, auth_bytes_max = 400;
 inline constexpr std::uint32_t io_bytes_max = 1U << 20U, handle_bytes_max = 128;
 inline constexpr std::uint32_t file_sync = 2;
 
@@ -25,6 +25,8 @@ enum : std::uint32_t {
   backchannel_ctl = 40, bind_conn_to_session = 41, exchange_id = 42, create_session = 43,
   destroy_session = 44, free_stateid = 45, secinfo_no_name = 52, sequence = 53, set_ssv = 54,
   test_stateid = 55, destroy_clientid = 57, reclaim_complete = 58, illegal = 10'044,
+  open_confirm = 20, renew = 30, setclientid = 35, setclientid_confirm = 36, release_lockowner = 39,
+  copy = 60, deallocate = 62, seek = 69, getxattr = 72, setxattr = 73, listxattrs = 74, removexattr = 75,
 };
 }
 
@@ -38,7 +40,7 @@ enum : std::uint32_t {
   maxwrite = 31, mode = 33, no_trunc = 34, numlinks = 35, owner = 36, owner_group = 37, rawdev = 41,
   space_avail = 42, space_free = 43, space_total = 44, space_used = 45, time_access = 47,
   time_access_set = 48, time_delta = 51, time_metadata = 52, time_modify = 53, time_modify_set = 54,
-  mounted_on_fileid = 55, suppattr_exclcreat = 75,
+  mounted_on_fileid = 55, suppattr_exclcreat = 75, xattr_support = 82,
 };
 }
 // clang-format on

@@ -30,7 +30,8 @@ connection::connection(std::shared_ptr<connection_set> among, std::uint64_t numb
       peer_(std::move(from.peer)),
       leg_(from.leg),
       account_(leg_ ? nullptr : among_->options.traffic.get()),
-      unscanned_(std::move(from.received)) {}
+      unscanned_(std::move(from.received)),
+      is_secure_(from.secure) {}
 
 void connection::start() {
   account_.open(peer_, [weak = weak_from_this()] {
@@ -70,6 +71,11 @@ void connection::hold(std::size_t more, std::size_t less) {
 }
 
 connection::task connection::read() {
+  if (std::exchange(needs_handshake_, false)) {
+    const auto shaken = co_await stream_->handshake(true);
+    is_secure_ = stream_->secure();
+    if (!shaken) close();
+  }
   for (std::size_t reads = 1; !is_closed_ && has_room(); ++reads) {
     if (!unscanned_.empty()) {
       take(std::exchange(unscanned_, {}));
@@ -102,13 +108,14 @@ void connection::begin_call() {
   account_.be_busy(true);
   account_.count_request();
   if (scanner_.records() == 1 && !handed_over_) watch_silence();
-  among_->accept(
-      {std::exchange(record_, {}), peer_, number_, [weak = weak_from_this(), reserved](reply said) {
-         if (const auto alive = weak.lock())
-           alive->post([reserved, said = std::move(said)](connection& self) mutable {
-             self.end_call(reserved, std::move(said));
-           });
-       }});
+  among_->accept({std::exchange(record_, {}), peer_, number_,
+                  [weak = weak_from_this(), reserved](reply said) {
+                    if (const auto alive = weak.lock())
+                      alive->post([reserved, said = std::move(said)](connection& self) mutable {
+                        self.end_call(reserved, std::move(said));
+                      });
+                  },
+                  is_secure_});
 }
 
 void connection::end_call(std::size_t reserved, reply said) {

@@ -79,6 +79,7 @@ private:
   std::uint64_t forwarded_ = 0;
   std::function<void(result<std::string>)> handed_over_;
   bool is_reading_ = false, is_writing_ = false, is_closed_ = false;
+  bool is_secure_, needs_handshake_ = !leg_;
 };
 
 }  // namespace dunlin::rpc

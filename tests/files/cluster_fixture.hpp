@@ -50,7 +50,15 @@ protected:
   T run(coro::task<T> work) {
     return await_in(cluster, std::move(work));
   }
-  partition_rows rows() { return served_rows(*cluster.state(cluster.leader_of(1), 1)); }
+  partition_rows rows() { return bucket_rows(cluster); }
+  void split_at(std::uint32_t shard, const std::string& bucket = "home") {
+    v1::LayoutOrder split;
+    split.set_action(v1::LayoutOrder::SPLIT);
+    split.set_bucket(bucket);
+    split.set_key(files::shard_key(shard));
+    ASSERT_EQ(cluster.order("a1", split).refusal(), "");
+    cluster.time().run_for(20s);
+  }
   virtual_cluster::answer s3(const std::string& method, const std::string& key,
                              const std::string& body = {}, std::vector<http::header> headers = {}) {
     return cluster.call("a1", method, "/home/" + key, "", body, std::move(headers));

@@ -40,7 +40,7 @@ TEST_F(Files, F18_ANodeDiesBetweenTheCommitAndTheReply) {
     const auto victim = responsible_node(cluster);
     const auto leader = cluster.leader_of(1);
     const auto entry = files::rows::by_cookie / files::root_inode / files::cookie_of(name);
-    const auto row = machine::module_prefix(bucket_id, files::tree_key) + entry.suffix;
+    const auto row = machine::module_prefix(bucket_id, files::shard_key(0)) + entry.suffix;
     cluster.network().cut(victim, "b1");
     cluster.network().cut(victim, "client");
     auto work = status_of(std::move(call));
@@ -132,7 +132,8 @@ TEST_F(Files, AMountAndItsLocksFollowASplit) {
   split.set_key("!");
   ASSERT_EQ(cluster.order("a1", split).refusal(), "");
   cluster.time().run_for(30s);
-  EXPECT_TRUE(rows().of(files::tables::inodes).empty());
+  EXPECT_TRUE(
+      served_rows(*cluster.state(cluster.leader_of(1), 1)).of(files::tables::inodes).empty());
   run(client.write(locked, 6, " and after"));
   EXPECT_EQ(s3("GET", "file").body, "before and after");
 }
@@ -201,12 +202,12 @@ TEST_F(Files, HistoryBringsBackTheTreeOfAPastTime) {
 }
 
 TEST_F(Files, AFileBucketWaitsForTheUpgradeOfEveryAccessNode) {
-  cluster.set_release("a2", release_of_files - 1);
+  cluster.set_release("a2", release_of_spread_files - 1);
   cluster.crash("a2");
   cluster.start("a2");
   cluster.time().run_for(5s);
   EXPECT_THAT(order_bucket(cluster, "a1", order_for(files::BucketOrder::CREATE, "next")).refusal(),
-              testing::HasSubstr("a2 is not known to run release 12"));
+              testing::HasSubstr("a2 is not known to run release 13"));
 }
 
 TEST(FilesInRegions, AFileBucketClaimsItsNameAndIsServedThroughEveryRegion) {

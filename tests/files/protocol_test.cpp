@@ -40,7 +40,7 @@ TEST_F(Nfs, SequencesAndSlotsAreChecked) {
   EXPECT_EQ(status_in(store.serve(with_word(store.last_call, 3, slots_max))), ERR_BADSLOT);
   EXPECT_EQ(status_in(store.serve(with_word(store.last_call, 5, 7))), ERR_BADSESSION);
   EXPECT_EQ(status_in(store.serve(with_word(store.last_call, 10, UINT32_MAX))), ERR_TOO_MANY_OPS);
-  EXPECT_EQ(status_in(store.serve(with_word(store.last_call, 11, 0))), ERR_MINOR_VERS_MISMATCH);
+  EXPECT_EQ(status_in(store.serve(with_word(store.last_call, 11, 3))), ERR_MINOR_VERS_MISMATCH);
   EXPECT_EQ(outcome(one.call_without_session(nfs::on(root))), ERR_OP_NOT_IN_SESSION);
   at_once(one.unmount());
   EXPECT_EQ(outcome(one.renew()), ERR_BADSESSION);

@@ -99,7 +99,7 @@ TEST_F(Files, WhatATreeCannotHoldIsRefused) {
   s3("PUT", "b/c", "x");
   for (const auto* key : {"a/file", "b", "c//d", "c/../d", "c/"})
     EXPECT_EQ(s3("PUT", key, "x").status, 400) << key;
-  EXPECT_EQ(cluster.call("a1", "POST", "/home/parts", "uploads=").status, 501);
+  EXPECT_EQ(cluster.call("a1", "POST", "/home/a//b", "uploads=").status, 400);
   EXPECT_EQ(cluster.call("a1", "PUT", "/home", "versioning=", "<VersioningConfiguration/>").status,
             501);
   EXPECT_THAT(keys_in(cluster), ElementsAre("a", "b/c"));

@@ -68,18 +68,29 @@ void expect_pages(guest_cluster& cluster, const table_spec& spec) {
 /// Opens and writes a file. The partition takes the rows of files in any bucket.
 void add_file(guest_cluster& cluster) {
   const auto id = cluster.id_of("work");
-  files::Command put, open;
+  files::Command put, open, prepare, abort;
+  prepare.mutable_step()->mutable_prepare()->set_id("open");
+  prepare.mutable_step()->mutable_prepare()->add_members();
+  abort.mutable_step()->set_take_over("aborted");
   put.mutable_put_object()->set_key("file");
   put.add_data()->set_id(files::paged_bit);
   *put.mutable_data(0)->mutable_pages() = backup::write_piece(
       cluster.porters,
-      owner_of_row(files::segment_table, id, files::tree_key, keys::number(files::paged_bit)),
+      owner_of_row(files::segment_table, id, files::shard_key(0), keys::number(files::paged_bit)),
       page_text);
   open.set_inode(files::root_inode);
   open.mutable_caller()->set_client(1);
   open.mutable_open()->set_name("file");
-  for (const auto& command : {put, open})
-    cluster.run(1, files::protocol.command(id, files::tree_key, command));
+  for (const auto& command : {put, open, prepare, abort})
+    cluster.run(1, files::protocol.command(id, files::shard_key(0), command));
+  files::LoanCommand lend;
+  for (const auto& [row, value] : rows_in(cluster, 1, table::parts)) {
+    lend.clear_loans();
+    auto& loan = *lend.add_loans();
+    loan.set_upload_id(std::string(keys::read_tail(row)->rest.substr(0, keys::id_bytes)));
+    *loan.mutable_run() = machine::context::parse<v1::PartRecord>(value).layout().runs(0);
+    cluster.run(1, files::loan_protocol.command(id, keys::read_tail(row)->key, lend));
+  }
   files::SessionCommand mount;
   mount.mutable_exchange()->mutable_client()->set_id(1);
   mount.mutable_exchange()->mutable_client()->set_lease_ms(3'600'000);

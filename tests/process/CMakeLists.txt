@@ -14,10 +14,13 @@ if(TARGET dunlin)
   set_tests_properties(process.archives process.backup process.first_object process.folders process.released_data
     process.released_growth process.upgrade PROPERTIES RESOURCE_LOCK fixed_ports COST 200)
   set_tests_properties(process.released_data PROPERTIES TIMEOUT 600)  # it starts each released cluster twice
+  set_tests_properties(process.console PROPERTIES TIMEOUT 700)  # it stores 100,000 keys
 
   # Linux's NFS client runs under emulation, which needs a core for each guest.
-  foreach(part Applications Failover Operations)
-    add_test(NAME process.nfs.${part} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_nfs.py ${part} -v)
+  foreach(test nfs:Applications nfs:Failover nfs:Operations nfs_clients:Identity nfs_clients:Spreading nfs_clients:Versions)
+    string(REPLACE ":" ";" test ${test})
+    list(POP_FRONT test file part)
+    add_test(NAME process.nfs.${part} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_${file}.py ${part} -v)
     set_tests_properties(process.nfs.${part} PROPERTIES LABELS process TIMEOUT 900 COST 100
       ENVIRONMENT "DUNLIN_BINARY=$<TARGET_FILE:dunlin>;PYTHONDONTWRITEBYTECODE=1")
   endforeach()

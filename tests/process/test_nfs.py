@@ -19,16 +19,22 @@ ROLES = {"n1": '["balancer"]', "n2": '["access"]', "n3": '["access"]', **dict.fr
 
 
 class Mounted(unittest.TestCase):
+    partitions = 1
+
+    def settings(self):
+        return ""
+
     def setUp(self):
-        self.cluster = Cluster(nodes=6, partitions=1, roles=ROLES)
-        self.addCleanup(self.cluster.close)
-        self.port, = free_ports(1)
-        file = pathlib.Path(self.cluster.file)
-        file.write_text(file.read_text().replace('name = "n1"\n', f'name = "n1"\nnfs = "127.0.0.1:{self.port}"\n'))
-        self.card = self.cluster.up("--no-restart")
         self.share = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.share.chmod(0o777)
-        self.bucket("create", "home", "--files", "--clients", "127.0.0.1", "--no-root-squash")
+        self.cluster = Cluster(nodes=6, partitions=1, roles=ROLES, extra=self.settings())
+        self.addCleanup(self.cluster.close)
+        self.port, self.direct_port = free_ports(2)
+        file = pathlib.Path(self.cluster.file)
+        for name, port in ("n1", self.port), ("n2", self.direct_port):
+            file.write_text(file.read_text().replace(f'name = "{name}"\n', f'name = "{name}"\nnfs = "127.0.0.1:{port}"\n'))
+        self.card = self.cluster.up("--no-restart")
+        self.bucket("create", "home", "--files", "--clients", "127.0.0.1", "--no-root-squash", "--partitions", str(self.partitions))
         self.s3 = self.cluster.s3("n2")
 
     def bucket(self, verb, *words, code=0):
@@ -36,10 +42,10 @@ class Mounted(unittest.TestCase):
         self.assertEqual(done.returncode, code, done.stderr)
         return done.stdout + done.stderr
 
-    def boot(self, script, *before):
+    def boot(self, script, *before, options="vers=4.1", rig=()):
         """The script is copied, because the guest's user may not be able to enter the checkout."""
         (self.share / script).write_bytes((GUEST / script).read_bytes())
-        guest = subprocess.Popen([ROOT / "tools/nfs/linux_nfs_client.sh", "-s", self.share, "-t", "600", str(self.port), "/home", "vers=4.1",
+        guest = subprocess.Popen([ROOT / "tools/nfs/linux_nfs_client.sh", "-s", self.share, "-t", "600", *rig, str(self.port), "/home", options,
                                   *before, f"/share/{script}"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         self.addCleanup(guest.communicate)
         self.addCleanup(guest.terminate)
@@ -49,6 +55,19 @@ class Mounted(unittest.TestCase):
         text = guest.stdout.read()
         self.assertEqual(guest.wait(), 0, text + self.cluster.logs(10))
         return text
+
+    def leader(self):
+        for name in "n4", "n5", "n6":
+            if any(one["id"] == 1 and one["role"] == "leader" for one in self.cluster.ask_admin(name)["partitions"]):
+                return name
+
+    def serving_node(self):
+        return next(one["nodes"][0] for one in json.loads(self.bucket("sessions", "--json"))["clients"] if "NFSv4.1" in one["owner"])
+
+    def await_sign(self, guest, name):
+        wait_for(name, 300, lambda: (self.share / name).exists() or guest.poll() is not None)
+        if guest.poll() is not None:
+            self.fail(self.output(guest))
 
     def get(self, key):
         return self.s3.get_object(Bucket="home", Key=key)["Body"].read()
@@ -148,16 +167,11 @@ class Failover(Mounted):
         before = counts()
         wait_for("both guests commit", 200, lambda: sum(count >= before.get(name, 0) + 2 for name, count in counts().items()) == 2)
 
-    def leader(self):
-        for name in "n4", "n5", "n6":
-            if any(one["id"] == 1 and one["role"] == "leader" for one in self.cluster.ask_admin(name)["partitions"]):
-                return name
-
     # nfs-ganesha #758 and #898
     def test_two_clients_share_a_database_while_nodes_die(self):
         guests = [self.boot("database.py", *AS_USER, "python3", "-S") for _ in range(2)]
         self.await_progress(guests)
-        for choose in (lambda: json.loads(self.bucket("sessions", "--json"))["clients"][0]["nodes"][0],
+        for choose in (self.serving_node,
                        self.leader,
                        lambda: min({"n4", "n5", "n6"} - {self.leader()})):
             victim = wait_for("a victim", 10, choose)

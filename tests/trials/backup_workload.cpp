@@ -2,14 +2,17 @@
 
 #include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/key_codec.hpp"
+#include "actors/partition/machine/module_rows.hpp"
 #include "apps/backup/calls.hpp"
 #include "apps/backup/moment.hpp"
 #include "apps/backup/restoring.hpp"
 #include "messages/cluster_map.hpp"
+#include "messages/files/protocol.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/observe/reached.hpp"
 #include "runtime/simulation/sim_disk.hpp"
+#include "tests/trials/files/file_checks.hpp"
 
 #include <caf/event_based_actor.hpp>
 
@@ -76,6 +79,29 @@ std::vector<v1::SavedVersion> versions_of(const backup::archive& in,
     std::ranges::copy_if(in.rows(named.name()).versions(), std::back_inserter(all),
                          &v1::SavedVersion::has_row);
   return all;
+}
+
+partition_rows module_rows_of(const std::vector<v1::SavedVersion>& versions,
+                              const std::string& bucket_id) {
+  partition_rows all;
+  for (const auto& one : versions)
+    if (one.has_row())
+      all.tables[static_cast<table>(one.row().table())]
+                [machine::module_prefix(bucket_id, one.key()) + one.row().suffix()] =
+          one.row().record().SerializeAsString();
+  return all;
+}
+
+/// The janitor goes on in a restored tree. This keeps the segments that both still have.
+void keep_common_segments(std::vector<v1::SavedVersion>& these,
+                          const std::vector<v1::SavedVersion>& others) {
+  const auto name_of = [](const v1::SavedVersion& one) {
+    return std::tuple(one.row().table(), one.key(), one.row().suffix());
+  };
+  std::erase_if(these, [&](const v1::SavedVersion& one) {
+    return one.row().table() != files::segment_table ||
+           std::ranges::count(others, name_of(one), name_of) == 0;
+  });
 }
 
 v1::PartitionState state_in(const partition_rows& rows) {
@@ -292,6 +318,9 @@ void backup_workload::finish() {
 void backup_workload::compare_with_moment(const backup::archive& in, const v1::SavedBucket& bucket,
                                           const std::map<partition_id, partition_rows>& peeked) {
   const auto& id = bucket.record().id();
+  if (bucket.record().name() == "files")
+    for (const auto& wrong : check_files(module_rows_of(versions_of(in, bucket), id)))
+      mistakes_.push_back("in the backup of files, " + wrong);
   for (const auto& [partition, rows] : peeked) {
     const auto state = state_in(rows);
     if (partition == 0 || !maps::touches(state.moment().range(), id)) continue;
@@ -308,7 +337,14 @@ void backup_workload::compare_with_copy(const v1::SavedBucket& bucket) {
   const auto name = bucket.record().name() + "-again";
   allow(600s);
   const auto copy = backup::take_backup(*this, archive_, {name});
-  const auto was = versions_of(archive_, bucket), is = versions_of(archive_, copy.saved.buckets(0));
+  auto was = versions_of(archive_, bucket), is = versions_of(archive_, copy.saved.buckets(0));
+  if (const auto& id = bucket.record().id(); files::is_file_bucket(bucket.record())) {
+    const auto wrong = first_difference(describe_files(module_rows_of(is, id), id),
+                                        describe_files(module_rows_of(was, id), id));
+    if (!wrong.empty()) mistakes_.push_back(fmt::format("{} has {}", name, wrong));
+    keep_common_segments(was, is);
+    keep_common_segments(is, was);
+  }
   if (auto wrong = first_difference(as_seen(is), as_seen(was)); !wrong.empty())
     return mistakes_.push_back(fmt::format("{} has {}", name, wrong));
   const auto bytes_of = [&](const v1::SavedVersion& version) {

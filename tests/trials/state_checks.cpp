@@ -3,6 +3,7 @@
 #include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/former_rows.hpp"
 #include "actors/partition/machine/key_codec.hpp"
+#include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/files/protocol.hpp"
@@ -263,7 +264,12 @@ private:
       name_pages(one.layout(), "a part");
     });
     each<v1::ModuleRecord>(table{files::segment_table}, [&](const auto&, const auto& one) {
-      name_pages(one.pages(), "a file");
+      if (!one.has_lender()) name_pages(one.pages(), "a file");
+    });
+    each<v1::ModuleRecord>(machine::loan_table, [&](const auto&, const auto& one) {
+      v1::Layout lent;
+      lent.add_runs()->ParseFromString(one.payload());
+      each_page(lent, [&](const std::string& page) { named_.emplace(page, "a loan"); });
     });
     each<v1::GarbageRecord>(table::garbage, [&](const auto&, const v1::GarbageRecord& one) {
       name_pages(one.layout(), garbage_name);

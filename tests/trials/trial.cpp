@@ -284,6 +284,7 @@ private:
     tickets_.stop();
     lookups_.stop();
     files_.stop();
+    files_.expect_no_old_intents();
     const auto finished = [this] {
       return clients_.finished() && races_.finished() && buckets_.finished() && users_.finished() &&
              policies_.finished() && versions_.finished() && quotas_.finished() &&
@@ -400,6 +401,7 @@ private:
     rest.check_copies();
     await_moves();
     look_at_states(true);
+    found_.add_all("file rows", check_files(bucket_rows(*cluster_)));
     rest.check_nodes();
     if (what_.seconds >= full_seconds &&
         (faults_.counts().size() < 3 || cluster_->requests() < operations_min))

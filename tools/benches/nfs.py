@@ -5,8 +5,9 @@ import subprocess
 import tempfile
 import time
 from pathlib import Path
-from typing import Iterator
+from typing import Callable, Iterator
 
+from . import trees
 from .common import DUNLIN, ROOT, Cluster, chosen, conditions, figure, guarded, install, processor_seconds, show, take_peak_mib
 
 DRIVER = f"{ROOT}/build/release/apps/bench/dunlin-nfs"
@@ -19,8 +20,7 @@ LOADS = [("getattr", 1, 16, 1.3), ("read", 4096, 16, 1.0), ("read", 1 << 20, 4, 
 
 
 @contextlib.contextmanager
-def dunlin() -> Iterator[list[int]]:
-    """Yields the process ids of the nodes."""
+def dunlin() -> Iterator[Cluster]:
     cluster = Cluster(BASE_PORT, roles='["database", "storage", "access", "queue"]')
     file = Path(cluster.file)
     for node, port in enumerate(PORTS, 1):
@@ -28,7 +28,12 @@ def dunlin() -> Iterator[list[int]]:
     with cluster:
         subprocess.run([DUNLIN, "bucket", "create", cluster.file, "export", "--files", "--clients", "127.0.0.1"], check=True,
                        stdout=subprocess.DEVNULL)
-        yield [node["pid"] for node in cluster.status()["nodes"]]
+        yield cluster
+
+
+def in_cluster(measure: Callable[..., list[dict]], *arguments: object) -> list[dict]:
+    with dunlin() as cluster:
+        return measure(cluster, *arguments)
 
 
 @contextlib.contextmanager
@@ -68,7 +73,8 @@ def rates(seconds: int) -> list[dict]:
 
 
 def memory(mib: int) -> list[dict]:
-    with dunlin() as pids:
+    with dunlin() as cluster:
+        pids = [node["pid"] for node in cluster.status()["nodes"]]
         speed = rate(PORTS[0], "stream", mib << 20, 16, 0)
         peak = take_peak_mib(pids)
     return [figure("memory of a node while 16 clients stream", peak, "MiB", "<=300", peak <= 300, f"files of {mib} MiB, {speed:.0f} MiB/s")]
@@ -79,7 +85,8 @@ def idle(seconds: int) -> list[dict]:
         before = processor_seconds(pids)
         time.sleep(seconds)
         return (processor_seconds(pids) - before) / seconds
-    with dunlin() as pids:
+    with dunlin() as cluster:
+        pids = [node["pid"] for node in cluster.status()["nodes"]]
         without = cores()
         with subprocess.Popen(command(PORTS[0], "idle", 0, 1000, 35 + seconds), stdout=subprocess.PIPE) as clients:
             assert clients.stdout and clients.stdout.readline()
@@ -92,5 +99,7 @@ def idle(seconds: int) -> list[dict]:
 
 
 def run(seconds: int, quick: bool = False, only: str | None = None) -> list[dict]:
-    parts = {"rates": lambda: rates(seconds), "memory": lambda: memory(64 if quick else 1024), "idle": lambda: idle(15 if quick else 60)}
+    parts = {"rates": lambda: rates(seconds), "memory": lambda: memory(64 if quick else 1024), "idle": lambda: idle(15 if quick else 60),
+             "directories": lambda: in_cluster(trees.directories, PORTS, 20_000 if quick else 1_000_000, seconds),
+             "keys": lambda: in_cluster(trees.deep_keys, seconds), "congestion": trees.congestion}
     return [one for name in chosen(only, parts) for one in guarded([(name, "", None)], parts[name])]

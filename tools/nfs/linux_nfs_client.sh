@@ -3,12 +3,14 @@
 # emulation), mounts EXPORT of the server at 127.0.0.1:PORT on /mnt, and runs COMMAND there as root,
 # with this machine's own programs. Output and exit status are COMMAND's; it has no input.
 #
-# usage: linux_nfs_client.sh [-s FOLDER] [-n NAME] [-t SECONDS] [-v] PORT EXPORT OPTIONS COMMAND...
+# usage: linux_nfs_client.sh [-s FOLDER] [-n NAME] [-t SECONDS] [-k PORT] [-v] PORT EXPORT OPTIONS COMMAND...
 #   linux_nfs_client.sh 2049 /export vers=4.1 sh -c 'echo hello >a && ls -l'
 #   -s  FOLDER is writable at /share: for results, and for signs between guests and the test
 #   -n  the guest's host name, by which a server knows the client. Default: a new one. The same name
 #       again is that client after a reboot; two at once take each other's lease.
 #   -t  the guest's power is cut after so long (default 300), as by SIGTERM to this script
+#   -k  the guest runs rpc.gssd with krb5.conf and client.keytab of FOLDER. It reaches the KDC at this
+#       loopback port as 10.0.2.101:88, and knows the server as server.test.
 #   -v  the kernel's log and the times go to stderr
 # OPTIONS go to the kernel as they are: without vers= it takes 4.0.
 # status: 124 the time was over, 125 the rig failed, 126 the mount failed, else COMMAND's
@@ -19,24 +21,24 @@
 # Times measured in the guest tell of the emulation, not of the server.
 #
 # tools/setup installs the programs that it needs.
-# The first run downloads the kernel and busybox-static, and keeps what it needs of them in
+# The first run downloads the kernel, busybox-static and rpc.gssd, and keeps what it needs of them in
 # $NFS_RIG (default build/nfs-rig); nothing is installed, and root is not needed.
 # NFS_KERNEL=linux-image-amd64 takes Debian's older kernel; the cloud kernels lack 9p.
 set -euo pipefail
 
 fail() { echo "linux_nfs_client.sh: $*" >&2; exit 125; }
 
-share='' name=guest-$$-$RANDOM seconds=300 verbose=''
-while getopts +s:n:t:v option; do
+share='' name=guest-$$-$RANDOM seconds=300 verbose='' kdc=''
+while getopts +s:n:t:k:v option; do
   case $option in
-    s) share=$OPTARG ;; n) name=$OPTARG ;; t) seconds=$OPTARG ;; v) verbose=1 ;; *) exit 125 ;;
+    s) share=$OPTARG ;; n) name=$OPTARG ;; t) seconds=$OPTARG ;; k) kdc=$OPTARG ;; v) verbose=1 ;; *) exit 125 ;;
   esac
 done
 shift $((OPTIND - 1))
-[ $# -ge 4 ] || fail "usage: [-s FOLDER] [-n NAME] [-t SECONDS] [-v] PORT EXPORT OPTIONS COMMAND..."
+[ $# -ge 4 ] || fail "usage: [-s FOLDER] [-n NAME] [-t SECONDS] [-k PORT] [-v] PORT EXPORT OPTIONS COMMAND..."
 port=$1 export=$2 options=$3
 shift 3
-[[ $port =~ ^[0-9]+$ && $seconds =~ ^[0-9]+$ ]] || fail "PORT and SECONDS are numbers"
+[[ $port =~ ^[0-9]+$ && $seconds =~ ^[0-9]+$ && $kdc =~ ^[0-9]*$ ]] || fail "PORT and SECONDS are numbers"
 [ -z "$share" ] || [ -d "$share" ] || fail "$share is no folder"
 for program in qemu-system-x86_64 socat; do
   command -v $program >/dev/null || fail "$program is missing"
@@ -48,19 +50,20 @@ kernel=${NFS_KERNEL:-linux-image-6.12-amd64}
 rig=$(realpath -m "${NFS_RIG:-$(dirname "$0")/../../build/nfs-rig}")/$kernel
 
 prepare() {
-  local PATH=$PATH:/usr/sbin:/sbin version module
+  local PATH=$PATH:/usr/sbin:/sbin version module package
   rm -rf "$rig/new" && mkdir -p "$rig/new/first"/{bin,modules,host,changes,root} && cd "$rig/new"
-  apt-get -qq download busybox-static \
+  apt-get -qq download busybox-static nfs-common libevent-core-2.1-7 libnfsidmap1 libtirpc3 \
     "$(apt-cache depends "$kernel" | awk '/Depends: linux-image/ { print $2; exit }')"
   dpkg-deb -x busybox-static*.deb all
+  for package in nfs-common*.deb lib*.deb; do dpkg-deb -x "$package" "$rig/gssd"; done
   dpkg-deb --fsys-tarfile linux-image*.deb | tar -x -C all --wildcards './boot/vmlinuz*' \
-    '*/modules.builtin*' '*/modules.order' '*/kernel/'{fs,net,drivers/virtio}/'*' \
+    '*/modules.builtin*' '*/modules.order' '*/kernel/'{crypto,fs,net,drivers/virtio}/'*' \
     '*/kernel/drivers/net/'{virtio_net,net_failover}'.ko*'
   version=$(basename all/lib/modules/*)
   depmod -b all "$version"
   cp all/bin/busybox first/bin/
   modprobe -d all -S "$version" --ignore-install --show-depends -a \
-    virtio_pci virtio_net 9pnet_virtio 9p overlay nfsv4 |
+    virtio_pci virtio_net 9pnet_virtio 9p overlay nfsv4 cts cbc rpcsec_gss_krb5 |
     awk '$1 == "insmod" && !seen[$2]++ { printf "%d %s\n", 100 + ++n, $2 }' |
     while read -r number module; do xz -dcf "$module" >"first/modules/$number.ko"; done
   # Setting up their tracing would be a third of the start. The signatures go with it.
@@ -90,7 +93,8 @@ END
 
 mkdir -p "$rig"
 exec 9>"$rig/lock" && flock 9
-if [ ! -s "$rig/vmlinux" ]; then
+if [ ! -s "$rig/vmlinux" ] || [ ! -d "$rig/gssd" ]; then
+  rm -f "$rig/vmlinux"
   prepare >"$rig/prepare.log" 2>&1 &
   wait $! || fail "no kernel: $(tail -n 3 "$rig/prepare.log")"
 fi
@@ -114,7 +118,14 @@ hostname $(quoted "$name")
 ip link set lo up && ip link set eth0 up && ip addr add 10.0.2.15/24 dev eth0
 mkdir -p /root/mnt /root/dev/shm && ln -s /proc/self/fd /root/dev/fd
 ln -s fd/0 /root/dev/stdin && ln -s fd/1 /root/dev/stdout && ln -s fd/2 /root/dev/stderr
-if mount -t nfs4 -o $(quoted "addr=10.0.2.100,clientaddr=0.0.0.0,$options" "10.0.2.100:$export") \\
+mkdir -p /etc && printf '10.0.2.100 server.test\\n10.0.2.15 %s\\n' $(quoted "$name") >/etc/hosts
+if [ -n "$kdc" ]; then
+  cp /etc/hosts /root/share/krb5.conf /root/etc/
+  mkdir /root/run/pipes && mount -t rpc_pipefs none /root/run/pipes
+  env $(quoted "LD_LIBRARY_PATH=$rig/gssd/usr/lib/x86_64-linux-gnu:$rig/gssd/lib/x86_64-linux-gnu") \\
+    /bin/chroot /root $(quoted "$rig/gssd/usr/sbin/rpc.gssd") -p /run/pipes -k /share/client.keytab 2>>\$job/err
+fi
+if mount -t nfs4 -o $(quoted "addr=10.0.2.100,clientaddr=0.0.0.0,$options" "server.test:$export") \\
   /root/mnt 2>>\$job/err; then
   : >\$job/mounted
   env -i HOME=/root LANG=C.UTF-8 $(quoted "HOST_PWD=$PWD") \\
@@ -136,7 +147,7 @@ timeout --foreground "$seconds" qemu-system-x86_64 -nodefaults -no-user-config -
   -kernel "$rig/vmlinux" -initrd "$rig/initrd" -serial "file:$job/console" \
   -append "console=ttyS0 loglevel=6 panic=-1 $quick" \
   -virtfs "$(folder host / ,readonly=on)" -virtfs "$(folder job "$job")" -virtfs "$(folder share "$share")" \
-  -netdev "user,id=net,restrict=on,ipv6=off,guestfwd=tcp:10.0.2.100:2049-cmd:socat -b 262144 -lf /dev/null - TCP4:127.0.0.1:$port,,nodelay" \
+  -netdev "user,id=net,restrict=on,ipv6=off,guestfwd=tcp:10.0.2.100:2049-cmd:socat -b 262144 -lf /dev/null - TCP4:127.0.0.1:$port,,nodelay${kdc:+,guestfwd=tcp:10.0.2.101:88-cmd:socat -lf /dev/null - TCP4:127.0.0.1:$kdc}" \
   -device virtio-net-pci,netdev=net,romfile= </dev/null >"$job/qemu" 2>&1 &
 guest=$!
 tail -c +1 -s 0.1 -f --pid=$guest "$job/out" &

@@ -62,4 +62,12 @@ void write_file(transaction& tx, const Command& command, Reply& reply) {
   tx.touch(file);
 }
 
+void deallocate(transaction& tx, const Command& command, Reply& reply) {
+  auto& file = *reply.mutable_inode() = tx.inode(command.inode());
+  require_io(tx, command.caller(), command.state(), file, share_write);
+  if (!punch_hole(tx, file, command.deallocate())) reply.set_error(ERR_UNFINISHED);
+  if (command.caller().uid() != 0) drop_privileges(file);
+  tx.touch(file);
+}
+
 }  // namespace dunlin::files

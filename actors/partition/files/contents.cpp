@@ -8,8 +8,7 @@ namespace dunlin::files {
 
 namespace {
 
-constexpr int patches_max = 32;
-constexpr std::uint64_t cell_body_bytes_max = 128U << 10U, cell_stored_bytes_max = 3 * cell_bytes;
+constexpr std::uint64_t body_bytes_per_patch = 4096, cell_stored_bytes_max = 3 * cell_bytes;
 constexpr int log_writes_min = 16;
 constexpr std::uint32_t log_doublings_max = 4;
 
@@ -24,48 +23,63 @@ std::uint64_t length_of(const NewSegment& data) {
   return length;
 }
 
-std::uint64_t covered_bytes(const Cell& cell) {
+auto sorted_spans(const Cell& cell) {
   std::vector<std::pair<std::uint32_t, std::uint32_t>> spans;
   spans.reserve(cell.slices_size());
   for (const auto& one : cell.slices())
     spans.emplace_back(one.offset(), end_of(one));
   std::ranges::sort(spans);
+  return spans;
+}
+
+std::uint64_t covered_bytes(const Cell& cell) {
   std::uint32_t sum = 0, reached = 0;
-  for (const auto& [begin, end] : spans) {
+  for (const auto& [begin, end] : sorted_spans(cell)) {
     if (end > reached) sum += end - std::max(begin, reached);
     reached = std::max(reached, end);
   }
   return sum;
 }
 
-bool is_crowded(const Cell& cell) {
+bool is_crowded(const Cell& cell, const Tuning& tuning) {
+  const auto patches = tuning.patches() != 0 ? tuning.patches() : usual_patches;
   std::uint64_t stored = 0, bodies = 0;
   for (const auto& one : cell.slices()) {
     stored += one.length();
     if ((one.segment() & paged_bit) == 0) bodies += one.length();
   }
-  return cell.slices_size() > 1 + patches_max || bodies > cell_body_bytes_max ||
+  return std::cmp_greater(cell.slices_size(), 1 + patches) ||
+         bodies > std::max(patches, usual_patches) * body_bytes_per_patch ||
          stored > cell_stored_bytes_max;
 }
 
-std::uint64_t add_segment(transaction& tx, const NewSegment& data, std::uint64_t slices) {
+std::uint64_t add_segment(transaction& tx, const Inode& file, const NewSegment& data,
+                          std::uint64_t slices) {
   require(data.has_body() != data.has_pages(), ERR_INVAL);
   const auto id = data.has_body() ? tx.next_tick() : data.id();
+  const auto at = rows::segment.beside(file.number()) / id;
   // A random id that is taken already makes the writer draw another one.
-  require(data.has_body() || ((id & paged_bit) != 0 && !tx.get(rows::segment / id)), ERR_FENCED);
+  require(data.has_body() || ((id & paged_bit) != 0 && !tx.get(at)), ERR_FENCED);
   Segment segment;
   segment.set_slices(static_cast<std::uint32_t>(slices));
   if (data.has_body()) *segment.mutable_body() = data.body();
-  tx.put(rows::segment / id, segment, data.pages());
+  v1::ModuleRecord record;
+  if (!data.pages().runs().empty()) *record.mutable_pages() = data.pages();
+  if (data.has_lender()) *record.mutable_lender() = data.lender();
+  tx.put(at, segment, record);
   return id;
 }
 
-void release_segment(transaction& tx, std::uint64_t id) {
-  v1::Layout pages;
-  auto segment = tx.get(rows::segment / id, &pages);
-  if (!segment || segment->slices() <= 1) return tx.erase(rows::segment / id);
-  segment->set_slices(segment->slices() - 1);
-  tx.put(rows::segment / id, *segment, pages);
+/// The janitor gives borrowed pages back to their lender.
+void count_slices(transaction& tx, const Inode& file, std::uint64_t id, int step) {
+  const auto at = rows::segment.beside(file.number()) / id;
+  v1::ModuleRecord record;
+  auto segment = tx.get(at, &record);
+  if (segment) segment->set_slices(segment->slices() + step);
+  if (segment && segment->slices() > 0) return tx.put(at, *segment, record);
+  tx.erase(at);
+  if (record.has_lender())
+    tx.put(rows::debt / file.number() / id, loan_of(record.lender(), record.pages(), id));
 }
 
 /// Changes one cell, and keeps the counts of the inode and the segments right.
@@ -81,7 +95,7 @@ public:
   void drop_if(const std::function<bool(const slice&)>& is_dead) {
     auto& all = *cell.mutable_slices();
     for (const auto& one : all)
-      if (is_dead(one)) release_segment(tx_, one.segment());
+      if (is_dead(one)) count_slices(tx_, file_, one.segment(), -1);
     all.erase(std::remove_if(all.begin(), all.end(), is_dead), all.end());
   }
 
@@ -106,6 +120,27 @@ void cut_cell(transaction& tx, Inode& file, std::uint64_t index, std::uint32_t l
   for (auto& one : *edit.cell.mutable_slices())
     if (!planted(bug::truncated_tail_kept))
       one.set_length(std::min(one.length(), length - one.offset()));
+  edit.store();
+}
+
+void punch_cell(transaction& tx, Inode& file, std::uint64_t index, const slice& hole) {
+  cell_editor edit(tx, file, index);
+  const auto before = std::exchange(edit.cell, {});
+  for (const auto& one : before.slices()) {
+    const auto kept = edit.cell.slices_size();
+    if (one.offset() < hole.offset())
+      (*edit.cell.add_slices() = one)
+          .set_length(std::min(one.length(), hole.offset() - one.offset()));
+    if (end_of(one) > end_of(hole)) {
+      auto& tail = *edit.cell.add_slices() = one;
+      tail.set_offset(std::max(one.offset(), end_of(hole)));
+      tail.set_length(end_of(one) - tail.offset());
+      tail.set_segment_offset(one.segment_offset() + tail.offset() - one.offset());
+    }
+    if (const auto step = edit.cell.slices_size() - kept - 1; step != 0)
+      count_slices(tx, file, one.segment(), step);
+  }
+  if (is_crowded(edit.cell, tx.tuning())) throw crowded_cell{index};
   edit.store();
 }
 
@@ -158,7 +193,8 @@ void set_size(transaction& tx, Inode& file, std::uint64_t size) {
 }
 
 /// Returns the bytes that it adds to the map.
-std::size_t map_cell(const view& in, const Cell& cell, std::uint64_t start, Map& map) {
+std::size_t map_cell(const view& in, const Inode& file, const Cell& cell, std::uint64_t start,
+                     Map& map) {
   const auto begin = std::max(start, map.begin()), end = std::min(start + cell_bytes, map.end());
   auto lowest = cell.slices().begin();
   for (auto one = lowest; one != cell.slices().end(); ++one)
@@ -170,7 +206,9 @@ std::size_t map_cell(const view& in, const Cell& cell, std::uint64_t start, Map&
     piece.set_offset(start + one->offset());
     piece.set_length(one->length());
     piece.set_segment_offset(one->segment_offset());
-    auto segment = in.get(rows::segment / one->segment(), piece.mutable_pages());
+    v1::ModuleRecord record;
+    auto segment = in.get(rows::segment.beside(file.number()) / one->segment(), &record);
+    piece.mutable_pages()->Swap(record.mutable_pages());
     require(segment.has_value(), ERR_IO);  // a damaged backup was restored without it
     if (segment->has_body()) piece.mutable_body()->Swap(segment->mutable_body());
     bytes += piece.ByteSizeLong();
@@ -187,7 +225,7 @@ void write_segment(transaction& tx, Inode& file, std::uint64_t offset, const New
   const auto end = offset + length, first = offset / cell_bytes, last = (end - 1) / cell_bytes;
   set_size(tx, file, std::max(file.size(), end));
   slice added;
-  added.set_segment(add_segment(tx, data, last - first + 1));
+  added.set_segment(add_segment(tx, file, data, last - first + 1));
   added.set_tick(file.content_tick());
   for (auto index = first; index <= last; ++index) {
     place_slice(added, index, offset, end);
@@ -196,7 +234,7 @@ void write_segment(transaction& tx, Inode& file, std::uint64_t offset, const New
       return added.offset() <= one.offset() && end_of(one) <= end_of(added);
     });
     *edit.cell.add_slices() = added;
-    if (is_crowded(edit.cell)) throw crowded_cell{index};
+    if (is_crowded(edit.cell, tx.tuning())) throw crowded_cell{index};
     edit.store();
   }
   if (length >= cell_bytes) log_write(tx, file, first, last);
@@ -208,7 +246,7 @@ Error fold(transaction& tx, Inode& file, const Command::Fold& wish, const NewSeg
   require(end > wish.offset() && last - first < folded_cells_max, ERR_INVAL);
   if (!has_only_patches_since(tx, file, wish.read_tick(), first, last)) return ERR_PRECONDITION;
   slice base;
-  base.set_segment(add_segment(tx, data, last - first + 1));
+  base.set_segment(add_segment(tx, file, data, last - first + 1));
   base.set_tick(wish.read_tick());
   for (auto index = first; index <= last; ++index) {
     place_slice(base, index, wish.offset(), end);
@@ -241,6 +279,42 @@ void resize(transaction& tx, Inode& file, std::uint64_t size) {
   trim(tx, file);
 }
 
+bool punch_hole(transaction& tx, Inode& file, const Range& bytes) {
+  if (bytes.first() >= file.size() || bytes.last() < bytes.first()) return true;
+  const auto end = std::min(bytes.last(), file.size() - 1) + 1;
+  const auto first = bytes.first() / cell_bytes, last = (end - 1) / cell_bytes;
+  set_size(tx, file, file.size());
+  log_write(tx, file, first, last);
+  const auto cells = std::min(last - first + 1, batch_rows + 1);
+  for (const auto& one : tx.scan(rows::cell / file.number(), cells, keys::number(first))) {
+    if (one.number() > last) break;
+    if (tx.size() >= batch_rows) return false;
+    slice hole;
+    place_slice(hole, one.number(), bytes.first(), end);
+    punch_cell(tx, file, one.number(), hole);
+  }
+  return true;
+}
+
+void seek(const view& in, const Inode& file, const Query::Seek& wish, Reply& reply) {
+  require(wish.offset() < file.size(), ERR_NXIO);
+  if (file.used() == file.size() && !file.trimming())
+    return reply.set_offset(wish.hole() ? file.size() : wish.offset());
+  const auto cells = in.scan(rows::cell / file.number(), wish.hole() ? batch_rows / 8 : 2,
+                             keys::number(wish.offset() / cell_bytes));
+  reply.set_offset(wish.offset());
+  for (const auto& one : cells)
+    for (const auto& [begin, end] : sorted_spans(one.value)) {
+      const auto start = one.number() * cell_bytes;
+      if (start + end <= reply.offset() || start >= file.size()) continue;
+      if (!wish.hole()) return reply.set_offset(std::max(start + begin, wish.offset()));
+      if (start + begin > reply.offset()) return;
+      reply.set_offset(start + end);
+    }
+  require(wish.hole(), ERR_NXIO);
+  reply.set_more(reply.offset() > wish.offset() && reply.offset() < file.size());
+}
+
 void trim(transaction& tx, Inode& file) {
   const auto first = (file.size() + cell_bytes - 1) / cell_bytes;
   const auto cells = tx.scan(rows::cell / file.number(), batch_rows + 1, keys::number(first));
@@ -248,12 +322,14 @@ void trim(transaction& tx, Inode& file) {
   for (; next != cells.end() && tx.size() < batch_rows; ++next)
     cut_cell(tx, file, next->number(), 0);
   file.set_trimming(next != cells.end());
-  if (file.trimming()) tx.put(rows::chore / file.number(), {});
+  if (file.trimming()) tx.put(rows::chore_of(file.number()), {});
 }
 
 Map map_of(const view& in, const Inode& file, const Query::Span& span) {
   Map map;
   map.set_tick(in.last_tick());
+  map.set_stream(file.number() ^ file.content_tick() << 24U);
+  map.set_size(file.size());
   map.set_begin(span.at_end() ? file.size() - std::min(span.length(), file.size())
                               : std::min(span.offset(), file.size()));
   map.set_end(map.begin() +
@@ -267,7 +343,7 @@ Map map_of(const view& in, const Inode& file, const Query::Span& span) {
     if (bytes > machine::reply_bytes_max && one.number() > first + 1)
       map.set_end(std::min(map.end(), start));
     if (start >= map.end()) break;
-    bytes += map_cell(in, one.value, start, map);
+    bytes += map_cell(in, file, one.value, start, map);
   }
   return map;
 }

@@ -22,6 +22,11 @@ bool is_unchanged(const view& in, const Inode& file, std::uint64_t cell, std::ui
 
 void resize(transaction& tx, Inode& file, std::uint64_t size);
 
+/// Makes a batch of the bytes a hole. Returns whether none is left.
+bool punch_hole(transaction& tx, Inode& file, const Range& bytes);
+/// Finds the next hole or data. With Reply.more, the search must go on from Reply.offset.
+void seek(const view& in, const Inode& file, const Query::Seek& wish, Reply& reply);
+
 /// Erases a batch of the cells beyond the size. If some are left, it leaves a chore.
 void trim(transaction& tx, Inode& file);
 

@@ -10,8 +10,6 @@ namespace {
 
 constexpr int owner_ranges_max = 2048;
 constexpr std::size_t file_lock_owners_max = 4096;
-/// A page of a listing ends once it has this many owners and ranges together.
-constexpr std::size_t lock_page_items = 200;
 
 void require_free(const std::vector<State>& held, std::uint64_t client, const std::string& owner,
                   const Range& wanted) {
@@ -64,7 +62,7 @@ void lock_range(transaction& tx, const Command& command, Reply& reply) {
   require(command.lock().has_owner() == (locks.open() == 0), ERR_BAD_STATEID);
   const auto held = states_in(tx, rows::lock, command.inode());
   if (locks.open() == 0) locks = locks_of_owner(tx, command, locks, held);
-  const auto open = tx.get(rows::state / locks.client() / locks.open()).value_or(State());
+  const auto open = tx.get(rows::state_of(locks.client(), locks.open())).value_or(State());
   require((open.access() & (range.exclusive() ? share_write : share_read)) != 0, ERR_OPENMODE);
   require_free(held, locks.client(), locks.owner(), range);
   set_range(locks, range, true);
@@ -90,13 +88,11 @@ void test_lock(const view& in, const Query& query) {
                query.test_lock().owner(), query.test_lock().range());
 }
 
-void list_locks(const view& in, const std::string& from, Reply& reply) {
-  std::size_t items = 0;
-  for (const auto& one : in.scan(rows::lock, lock_page_items + 1, from)) {
-    if (items >= lock_page_items) return reply.set_next_locks(one.rest);
-    auto locks = in.get(rows::state / one.number(1) / one.number(2)).value_or(State());
-    items += 1 + locks.ranges_size();
-    *reply.add_locks() = std::move(locks);
+void release_owner(transaction& tx, const Command& command) {
+  for (const auto& locks : states_in(tx, rows::lock, command.inode(), command.caller().client())) {
+    if (locks.owner() != command.release_owner()) continue;
+    require(locks.ranges().empty(), ERR_LOCKS_HELD);
+    drop_state(tx, locks);
   }
 }
 

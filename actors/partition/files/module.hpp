@@ -8,5 +8,6 @@ namespace dunlin::files {
 
 machine::module_spec file_commands();
 machine::module_spec session_commands();
+machine::module_spec loan_commands();
 
 }  // namespace dunlin::files

@@ -9,11 +9,6 @@ namespace {
 constexpr int depth_max = 4096;
 constexpr auto may_change = may_write | may_execute;
 
-void note_change(const view& in, const Inode& before, Reply::Change& change) {
-  change.set_before(before.change());
-  change.set_after(in.inode(before.number()).change());
-}
-
 /// NFS reports a symbolic link in the place of a directory only to LOOKUP and OPEN.
 Inode directory_to_change(const view& in, const Caller& who, std::uint64_t number,
                           std::string_view name) try {
@@ -33,17 +28,25 @@ void require_removable(const view& in, const Caller& who, const Inode& directory
                        const Entry& entry) {
   require(permits(who, directory, may_change), ERR_ACCESS);
   if ((directory.mode() & sticky) != 0)
-    require(owns(who, directory) || owns(who, in.inode(entry.number())), ERR_PERM);
+    require(owns(who, directory) || owns(who, in.named_inode(entry.number())), ERR_PERM);
 }
 
+/// The locks on the ancestors keep a concurrent move from closing a cycle.
 void require_outside(const view& in, std::uint64_t directory, std::uint64_t moved) {
-  for (int depth = 0; directory != root_inode; directory = in.inode(directory).parent()) {
+  const unlocked_reads unlocked(in, planted(bug::ancestors_not_locked));
+  for (int depth = 0; directory != root_inode; directory = in.named_inode(directory).parent()) {
     require(directory != moved || planted(bug::rename_cycle_unchecked), ERR_INVAL);
     require(++depth <= depth_max, ERR_NAMETOOLONG);
   }
 }
 
 }  // namespace
+
+void note_change(const view& in, const Inode& before, Reply::Change& change) {
+  change.set_before(before.change());
+  change.set_after(in.inode(before.number()).change());
+  change.set_inexact(!in.source().here().has(shard_of(before.number())));
+}
 
 Inode directory_for(const view& in, const Caller& who, std::uint64_t number, std::string_view name,
                     std::uint32_t wanted) {
@@ -61,7 +64,9 @@ void create_file(transaction& tx, const Command& command, const Command::Create&
   const auto directory = directory_to_extend(tx, command, wish.name());
   require(who.uid() == 0 || (type != BLOCK_DEVICE && type != CHARACTER_DEVICE), ERR_PERM);
   const auto inherited = directory.mode() & set_gid;
-  auto& file = *reply.mutable_inode() = new_inode(tx, type);
+  const auto shard =
+      type == DIRECTORY ? tx.tuning().shard() : shard_of_entry(tx, directory.number(), wish.name());
+  auto& file = *reply.mutable_inode() = new_inode(tx, type, shard);
   file.set_uid(who.uid());
   file.set_gid(inherited != 0 ? directory.gid() : who.gid());
   file.set_mode(type == SYMLINK ? 0777 : type == DIRECTORY ? 0700 : 0600);
@@ -115,7 +120,7 @@ void rename_file(transaction& tx, const Command& command, Reply& reply) {
     require(permits(who, to, may_change), ERR_ACCESS);
     if (source->directory() && from.number() != to.number()) {
       require_outside(tx, to.number(), source->number());
-      require(permits(who, tx.inode(source->number()), may_write), ERR_ACCESS);
+      require(permits(who, tx.named_inode(source->number()), may_write), ERR_ACCESS);
     }
     if (target) {
       require_removable(tx, who, to, *target);
@@ -134,14 +139,14 @@ void look_up(const view& in, const Query& query, Reply& reply) {
   directory_for(in, query.caller(), query.inode(), query.look_up(), may_execute);
   const auto entry = find_entry(in, query.inode(), query.look_up());
   if (!entry) return reply.set_error(ERR_NOENT);  // too common for the cost of an exception
-  *reply.mutable_inode() = in.inode(entry->number());
+  *reply.mutable_inode() = in.named_inode(entry->number());
 }
 
 void find_parent(const view& in, const Query& query, Reply& reply) {
   const auto directory = in.inode(query.inode());
   require_directory(directory);
   require(permits(query.caller(), directory, may_execute), ERR_ACCESS);
-  *reply.mutable_inode() = in.inode(directory.parent());
+  *reply.mutable_inode() = in.named_inode(directory.parent());
 }
 
 void list_directory(const view& in, const Query& query, Reply& reply) {
@@ -149,16 +154,29 @@ void list_directory(const view& in, const Query& query, Reply& reply) {
   require(directory.type() == DIRECTORY, ERR_NOTDIR);
   require(permits(query.caller(), directory, may_read), ERR_ACCESS);
   const auto wanted = std::clamp<std::size_t>(query.list().items_max(), 1, batch_rows);
-  auto all = in.scan(rows::by_cookie / directory.number(), wanted + 1,
-                     keys::number(query.list().after()) + '\0');
-  reply.set_more(all.size() > wanted);
-  if (reply.more()) all.pop_back();
-  for (const auto& one : all) {
-    auto& listed = *reply.add_entries();
-    listed.set_name(one.value.name());
-    listed.set_cookie(one.number());
-    *listed.mutable_inode() = in.inode(one.value.number());
+  gathering inodes;
+  for (auto hash = std::min(query.list().after(), last_hash) + 1;
+       hash <= last_hash && !reply.more();) {
+    const auto leaf = leaf_at(in, directory.number(), hash);
+    for (const auto& one : in.scan(rows::by_cookie / leaf.id, wanted + 1 - reply.entries_size(),
+                                   keys::number(hash))) {
+      reply.set_more(std::cmp_equal(reply.entries_size(), wanted));
+      if (reply.more()) break;
+      auto& listed = *reply.add_entries();
+      listed.set_name(one.value.name());
+      listed.set_cookie(one.number());
+      inodes.attempt([&] {
+        // A file may have been removed since its entry was read in another partition.
+        if (auto file = in.get(rows::inode / one.value.number())) *listed.mutable_inode() = *file;
+      });
+    }
+    hash = leaf.last + 1;
   }
+  inodes.finish();
+  auto& all = *reply.mutable_entries();
+  all.erase(std::remove_if(all.begin(), all.end(), std::not_fn(&Reply::Listed::has_inode)),
+            all.end());
+  in.require_consistent(!all.empty() || !reply.more());
 }
 
 void read_link(const view& in, const Query& query, Reply& reply) {

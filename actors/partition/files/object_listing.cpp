@@ -8,7 +8,9 @@ namespace dunlin::files {
 
 namespace {
 
-constexpr std::size_t visited_entries_max = 5000, entries_per_scan = 32;
+constexpr std::size_t visited_entries_max = 5000, skipped_entries_max = 32;
+/// The rows that a page has used travel from partition to partition.
+constexpr std::size_t carried_bytes_max = 256U << 10U;
 
 bool is_utf8(std::string_view text) {
   namespace utf = boost::locale::utf;
@@ -26,39 +28,63 @@ public:
         from_(std::max(wish.prefix(), std::max(wish.after(), wish.resume_after()) + '\0')),
         left_(std::min(wish.items_max(), machine::items_max)) {}
 
-  void walk(std::uint64_t directory, const std::string& path) {
-    for (std::string next; !ended_ && from_.starts_with(path);) {
-      const auto rest = from_.substr(path.size());
-      next = std::max(next, rest.substr(0, std::min(rest.find('/'), rest.size()) + 1));
-      const auto some = in_.scan(rows::by_name / directory, entries_per_scan, next);
-      for (const auto& one : some)
-        if (!ended_) visit(one.value, path + one.value.name() + (one.value.directory() ? "/" : ""));
-      if (some.size() < entries_per_scan) return;
-      next = some.back().rest + '\0';
-    }
+  void list_page() {
+    rows_.attempt([this] { walk(root_inode, ""); });
+    rows_.finish();
   }
 
 private:
+  void walk(std::uint64_t directory, const std::string& path) {
+    std::optional<name_cursor> entries;
+    for (std::size_t skipped = 0; !ended_ && from_.starts_with(path);) {
+      if (!entries || skipped == skipped_entries_max) {
+        const auto rest = from_.substr(path.size());
+        entries.emplace(in_, directory, rest.substr(0, std::min(rest.find('/'), rest.size()) + 1));
+      }
+      const auto entry = next_of(*entries);
+      if (!entry) return;
+      const auto key = path + entry->name() + (entry->directory() ? "/" : "");
+      skipped = key < from_ ? skipped + 1 : 0;
+      visit(*entry, key);
+    }
+  }
+
+  /// A new page is cheaper than a trip to another partition for each further batch.
+  std::optional<Entry> next_of(name_cursor& entries) try {
+    return entries.next();
+  } catch (const elsewhere&) {
+    if (visited_ == 0) throw;
+    end_early();
+    return std::nullopt;
+  }
+
   void visit(const Entry& entry, const std::string& key) {
     const auto is_key = key.size() <= machine::key_bytes_max && is_utf8(entry.name());
     if (key >= from_) {
       ended_ = !key.starts_with(wish_.prefix());
       if (ended_) return;
       from_ = key + '\0';
-      if (is_key) list(entry, key);
-      if (!ended_ && ++visited_ >= visited_entries_max) {
-        end_page();
-        if (left_ > 0) reply_.set_resume_after(key);
-      }
+      if (visited_ == 0) first_bytes_ = std::min(in_.source().noted_bytes(), 2 * carried_bytes_max);
+      if (is_key && !rows_.attempt([&] { list(entry, key); })) take_room(key);
+      last_visited_ = key;
+      if (!ended_ && (++visited_ >= visited_entries_max ||
+                      in_.source().noted_bytes() > first_bytes_ + carried_bytes_max))
+        end_early();
     }
-    if (is_key && entry.directory()) walk(entry.number(), key);
+    if (is_key && entry.directory() && !rows_.attempt([&] { walk(entry.number(), key); }))
+      take_room(key);
   }
 
   void list(const Entry& entry, const std::string& key) {
-    const auto object = as_object(in_, in_.inode(entry.number()));
-    if (!object && !entry.directory()) return;
     const auto& delimiter = wish_.delimiter();
     const auto cut = delimiter.empty() ? key.npos : key.find(delimiter, wish_.prefix().size());
+    const auto is_prefix = entry.directory() && cut != key.npos;
+    const auto file = is_prefix ? Inode() : in_.get(rows::inode / entry.number());
+    // The file was replaced or removed after its entry was read, so the next page begins with it.
+    in_.require_consistent(file || visited_ > 0);
+    if (!file) return end_early();
+    const auto object = as_object(in_, *file);
+    if (!object && !entry.directory()) return;
     if (cut == key.npos) {
       if (object && take_room(key)) *reply_.add_objects() = machine::listed(key, *object);
       return;
@@ -79,6 +105,11 @@ private:
     return true;
   }
 
+  void end_early() {
+    end_page();
+    if (left_ > 0) reply_.set_resume_after(last_visited_);
+  }
+
   void end_page() {
     ended_ = true;
     reply_.set_truncated(true);
@@ -89,14 +120,16 @@ private:
   v1::QueryReply& reply_;
   std::string from_;  // the least key that may still be listed
   std::uint32_t left_;
-  std::size_t visited_ = 0, bytes_ = 0;
+  std::size_t visited_ = 0, bytes_ = 0, first_bytes_ = 0;
+  std::string last_visited_;
+  gathering rows_;
   bool ended_ = false;
 };
 
 }  // namespace
 
 void list_objects(const view& in, const v1::ListObjects& wish, v1::QueryReply& reply) {
-  tree_lister(in, wish, reply).walk(root_inode, "");
+  tree_lister(in, wish, reply).list_page();
 }
 
 }  // namespace dunlin::files

@@ -8,17 +8,24 @@ namespace dunlin::files {
 
 namespace {
 
-/// The part of a key's path that exists.
+/// A transaction across partitions removes at most this many names for one key.
+constexpr std::size_t chained_removals_max = 32;
+
+/// The part of a key's path that exists. Only its end is locked, so a change may follow a directory
+/// that is being renamed, as it does in POSIX.
 struct walked_path {
   walked_path(const view& in, const std::string& key)
       : names(components_of(key)), wants_directory(key.ends_with('/')) {
     for (const auto& name : names) {
+      const unlocked_reads unlocked(in, entries.size() + 1 < names.size());
       auto entry = find_entry(in, directory_of(entries.size()), name);
       if (!entry) break;
       entries.push_back(std::move(*entry));
     }
+    if (entries.size() + 1 < names.size())
+      in.require_consistent(!find_entry(in, directory_of(entries.size()), names[entries.size()]));
     if (!is_whole() || entries.back().directory() != wants_directory) return;
-    file = in.inode(entries.back().number());
+    file = in.named_inode(entries.back().number());
     object = as_object(in, file);
   }
 
@@ -43,8 +50,8 @@ struct walked_path {
 };
 
 /// S3 users have no uid, so the owner and mode come from the directory or the replaced file.
-Inode inode_like(transaction& tx, const Inode& model, Type type) {
-  auto made = new_inode(tx, type);
+Inode like(const Inode& model, Inode made) {
+  const auto type = made.type();
   made.set_uid(model.uid());
   made.set_gid(model.gid());
   made.set_mode(model.mode() & (type == DIRECTORY ? 03777U : type == model.type() ? 0777U : 0666U));
@@ -54,15 +61,32 @@ Inode inode_like(transaction& tx, const Inode& model, Type type) {
 /// Returns the directory of the path's last name.
 Inode make_parents(transaction& tx, const walked_path& path) {
   auto position = std::min(path.entries.size(), path.names.size() - 1);
-  auto directory = tx.inode(path.directory_of(position));
+  auto directory = tx.named_inode(path.directory_of(position));
   require(directory.type() == DIRECTORY, ERR_NOTDIR);
   for (; position + 1 < path.names.size(); ++position) {
-    auto child = inode_like(tx, directory, DIRECTORY);
+    auto child = like(directory, new_inode(tx, DIRECTORY, tx.tuning().shard()));
     child.set_implied(true);
     add_entry(tx, directory.number(), path.names[position], child);
     directory = std::move(child);
   }
   return directory;
+}
+
+Inode inode_to_put(transaction& tx, const Command& command, const walked_path& path,
+                   const Inode& directory) {
+  if (command.draft() != 0) {
+    auto file = tx.inode(command.draft());
+    require(file.draft() && !path.wants_directory, ERR_STALE);
+    file.clear_draft();
+    tx.erase(rows::chore_of(file.number()));
+    return file;
+  }
+  // Pages name their shard before the file exists.
+  const auto is_chosen =
+      path.wants_directory || std::ranges::any_of(command.data(), &NewSegment::has_pages);
+  return new_inode(
+      tx, path.wants_directory ? DIRECTORY : REGULAR,
+      is_chosen ? tx.tuning().shard() : shard_of_entry(tx, directory.number(), path.names.back()));
 }
 
 /// The stored tick says for which contents the ETag and the checksum hold.
@@ -83,9 +107,12 @@ void remove_object(transaction& tx, const v1::RemoveVersions::One& wish) {
     return tx.touch(path.file);
   }
   for (auto position = path.entries.size(); position-- > 0;) {
-    const auto directory = tx.inode(path.directory_of(position));
-    remove_entry(tx, directory.number(), path.entries[position]);
-    if (!directory.implied() || !is_empty(tx, directory.number())) return;
+    const auto directory = tx.named_inode(path.directory_of(position));
+    const auto entry = find_entry(tx, directory.number(), path.names[position]);
+    tx.require_consistent(entry && entry->number() == path.entries[position].number());
+    remove_entry(tx, directory.number(), *entry);
+    if (!directory.implied() || tx.inode(directory.number()).implied()) return;
+    if (tx.source().is_mixed() && path.entries.size() - position == chained_removals_max) return;
   }
 }
 
@@ -123,12 +150,16 @@ void put_object(transaction& tx, const Command& command, Reply& reply) {
   const auto directory = make_parents(tx, path);
   if (path.is_whole()) {
     require_undenied(tx, file.number(), share_write);
-    remove_entry(tx, directory.number(), path.entries.back());
-    tx.put(rows::inode / directory.number(), directory);  // it stays implied
+    remove_entry(tx, directory.number(), path.entries.back(), true);
   }
-  file = inode_like(tx, path.object ? file : directory, path.wants_directory ? DIRECTORY : REGULAR);
+  file = like(path.object ? file : directory, inode_to_put(tx, command, path, directory));
   for (const auto& stripe : command.data())
     write_segment(tx, file, file.size(), stripe);
+  if (command.converts()) {
+    tx.obeys_quota = false;
+    file.mutable_mtime()->set_seconds(wish.record().modified_ms() / 1000);
+    file.mutable_mtime()->set_nanos(wish.record().modified_ms() % 1000 * 1'000'000);
+  }
   add_entry(tx, directory.number(), path.names.back(), file);
   store_record(tx, file, wish.record());
 }
@@ -143,9 +174,9 @@ void change_object(transaction& tx, const v1::ChangeObject& wish) {
   store_record(tx, path.file, *path.object);
 }
 
-void remove_objects(transaction& tx, const v1::RemoveVersions& wish, Reply& reply) {
+void remove_objects(transaction& tx, const Command& command, Reply& reply) {
   // remove_object() checks before it writes, so a key that fails leaves the transaction intact.
-  for (const auto& one : wish.all()) {
+  for (const auto& one : command.remove_objects().all()) {
     try {
       remove_object(tx, one);
       reply.add_removals(OK);
@@ -154,8 +185,33 @@ void remove_objects(transaction& tx, const v1::RemoveVersions& wish, Reply& repl
     } catch (const conflict& why) {
       reply.add_removals(why.code);
     }
-    if (tx.size() >= batch_rows) return;
+    if (tx.size() >= batch_rows || command.seed() != 0) return;
   }
+}
+
+void change_draft(transaction& tx, const Command& command, Reply& reply) {
+  const auto shard = shard_of(command.inode());
+  const auto is_new = command.inode() == first_number(shard);
+  auto& file = *reply.mutable_inode() =
+      is_new ? new_inode(tx, REGULAR, shard) : tx.inode(command.inode());
+  require(is_new || file.draft(), ERR_STALE);
+  file.set_draft(command.has_extend_draft());
+  // The quota has counted the lender's bytes already.
+  tx.obeys_quota = command.data().empty();
+  for (const auto& one : command.data()) {
+    require(one.has_lender() && one.pages().runs_size() == 1, ERR_INVAL);
+    write_segment(tx, file, file.size(), one);
+  }
+  tx.touch(file);
+  tx.put(rows::chore_of(file.number()), {});
+  if (!file.draft()) tidy(tx, file.number());
+}
+
+void find_shard_for_key(const view& in, const std::string& key, Reply& reply) {
+  const walked_path path(in, key);
+  if (!path.names.empty() && path.entries.size() + 1 >= path.names.size())
+    reply.set_shard(
+        shard_of_entry(in, path.directory_of(path.names.size() - 1), path.names.back()));
 }
 
 void get_object(const view& in, const Query::GetObject& wish, Reply& reply) {

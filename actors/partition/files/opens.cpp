@@ -21,12 +21,11 @@ void find_or_create(transaction& tx, const Command& command, Reply& reply) {
     *create.mutable_attributes() = wish.create();
     return create_file(tx, command, create, reply);
   }
-  const auto& file = *reply.mutable_inode() = tx.inode(entry->number());
+  const auto& file = *reply.mutable_inode() = tx.named_inode(entry->number());
   reply.set_created(!wish.verifier().empty() && wish.verifier() == file.verifier() &&
                     owns(who, file));
   require(!wish.guarded() || reply.created(), ERR_EXIST);
-  reply.mutable_directory()->set_before(directory.change());
-  reply.mutable_directory()->set_after(directory.change());
+  note_change(tx, directory, *reply.mutable_directory());
 }
 
 void require_open_permission(const Caller& who, const Inode& file, std::uint32_t access) {

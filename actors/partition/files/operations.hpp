@@ -9,13 +9,26 @@ namespace dunlin::files {
 
 inline constexpr std::uint32_t set_uid = 04000, set_gid = 02000, sticky = 01000;
 
+// module.cpp
+void run_command(transaction& tx, const Command& command, Reply& reply);
+void run_query(const view& in, const Query& query, Reply& reply);
+
 // attributes.cpp
 /// Changes the inode by the rules of POSIX. The caller checks the permission for a new size.
 void change_attributes(transaction& tx, const Caller& who, Inode& file, const Attributes& wish);
 void set_attributes(transaction& tx, const Command& command, Reply& reply);
 void write_file(transaction& tx, const Command& command, Reply& reply);
+void deallocate(transaction& tx, const Command& command, Reply& reply);
+
+// xattrs.cpp
+void set_xattr(transaction& tx, const Command& command, Reply& reply);
+void get_xattrs(const view& in, const Query& query, Reply& reply);
+
+// survey.cpp
+void survey(const view& in, const Query& query, Reply& reply);
 
 // names.cpp
+void note_change(const view& in, const Inode& before, Reply::Change& change);
 /// Returns a directory in which the caller has these permissions, after checking the name.
 Inode directory_for(const view& in, const Caller& who, std::uint64_t number, std::string_view name,
                     std::uint32_t wanted);
@@ -39,14 +52,16 @@ void lock_range(transaction& tx, const Command& command, Reply& reply);
 void unlock_range(transaction& tx, const Command& command, Reply& reply);
 void free_state(transaction& tx, const Command& command);
 void test_lock(const view& in, const Query& query);
-void list_locks(const view& in, const std::string& from, Reply& reply);
+void release_owner(transaction& tx, const Command& command);
 
 // objects.cpp
 /// Returns nothing for a file that S3 does not show.
 std::optional<v1::ObjectRecord> as_object(const view& in, const Inode& file);
 void put_object(transaction& tx, const Command& command, Reply& reply);
 void change_object(transaction& tx, const v1::ChangeObject& wish);
-void remove_objects(transaction& tx, const v1::RemoveVersions& wish, Reply& reply);
+void remove_objects(transaction& tx, const Command& command, Reply& reply);
+void change_draft(transaction& tx, const Command& command, Reply& reply);
+void find_shard_for_key(const view& in, const std::string& key, Reply& reply);
 void get_object(const view& in, const Query::GetObject& wish, Reply& reply);
 
 // object_listing.cpp

@@ -2,25 +2,31 @@
 
 namespace dunlin::files {
 
-std::optional<v1::ModuleRecord> view::find(table where, const std::string& suffix) const {
-  const auto changed = changes_.find({where, suffix});
-  return changed != changes_.end() ? changed->second : stored_.get(where, suffix);
+std::optional<v1::ModuleRecord> view::find(const address& at) const {
+  if (const auto own = changes_.find(at.shard); own != changes_.end())
+    if (const auto changed = own->second.find({at.where, at.suffix}); changed != own->second.end())
+      return changed->second;
+  return source_.get(at);
 }
 
-std::map<std::string, std::string> view::payloads(table where, const std::string& prefix,
-                                                  const std::string& from,
+std::map<std::string, std::string> view::payloads(const address& prefix, const std::string& from,
                                                   std::size_t rows_max) const {
   std::map<std::string, std::string> all;
-  stored_.scan(where, prefix + from, [&](std::string_view suffix, const v1::ModuleRecord& record) {
-    if (!suffix.starts_with(prefix)) return false;
-    if (!changes_.contains({where, std::string(suffix)})) all.emplace(suffix, record.payload());
-    return all.size() < rows_max;
-  });
-  for (auto one = changes_.lower_bound({where, prefix + from}); one != changes_.end(); ++one) {
-    const auto& [in, suffix] = one->first;
-    if (in != where || !suffix.starts_with(prefix)) break;
-    if (one->second) all.emplace(suffix, one->second->payload());
-  }
+  std::set<std::string> erased;
+  if (const auto own = changes_.find(prefix.shard); own != changes_.end())
+    for (auto one = own->second.lower_bound({prefix.where, prefix.suffix + from});
+         one != own->second.end(); ++one) {
+      const auto& [in, suffix] = one->first;
+      if (in != prefix.where || !suffix.starts_with(prefix.suffix)) break;
+      if (one->second)
+        all.emplace(suffix.substr(prefix.suffix.size()), one->second->payload());
+      else
+        erased.insert(suffix.substr(prefix.suffix.size()));
+    }
+  auto read = source_.scan(prefix, from, std::max(rows_max, rows_max + erased.size()));
+  for (auto& one : *read.mutable_rows())
+    if (!erased.contains(one.suffix()))
+      all.emplace(std::move(*one.mutable_suffix()), std::move(*one.mutable_payload()));
   while (all.size() > rows_max)
     all.erase(std::prev(all.end()));
   return all;
@@ -37,11 +43,44 @@ Inode view::inode(std::uint64_t number) const {
   return root;
 }
 
+Inode view::named_inode(std::uint64_t number) const {
+  if (number == root_inode) return inode(number);
+  auto found = get(rows::inode / number);
+  require_consistent(found.has_value());
+  return std::move(*found);
+}
+
+void view::require_consistent(bool condition) const {
+  if (condition) return;
+  // After a merge, a transaction may still be half finished within one partition.
+  if (source_.is_mixed() || source_.here().next_with_rows(tables::intents, 0) < shard_count)
+    throw busy{};
+  throw refusal{ERR_STALE};
+}
+
 Time view::now() const {
   Time time;
-  time.set_seconds(stored_.now_ms() / 1000);
-  time.set_nanos(static_cast<std::uint32_t>(stored_.now_ms() % 1000) * 1'000'000);
+  time.set_seconds(now_ms() / 1000);
+  time.set_nanos(static_cast<std::uint32_t>(now_ms() % 1000) * 1'000'000);
   return time;
+}
+
+bool gathering::attempt(const std::function<void()>& work) try {
+  work();
+  return true;
+} catch (const elsewhere& missed) {
+  if (!first_) first_ = missed;
+  return false;
+}
+
+void transaction::write(const address& at, std::optional<v1::ModuleRecord> record) {
+  source().claim(at);
+  if (at.where == tables::inodes) only_counted_.erase(keys::read_number(at.suffix));
+  write_unchecked(at, std::move(record));
+}
+
+void transaction::write_unchecked(const address& at, std::optional<v1::ModuleRecord> record) {
+  changes_[at.shard][{at.where, at.suffix}] = std::move(record);
 }
 
 void transaction::touch(Inode& file) {
@@ -50,12 +89,68 @@ void transaction::touch(Inode& file) {
   put(rows::inode / file.number(), file);
 }
 
+void transaction::count(Inode directory, int links) {
+  directory.set_links(directory.links() + links);
+  directory.set_change(next_tick());
+  *directory.mutable_ctime() = *directory.mutable_mtime() = now();
+  const auto at = rows::inode / directory.number();
+  const auto [place, is_new] = changes_[at.shard].try_emplace({at.where, at.suffix});
+  if (is_new || only_counted_.contains(directory.number()))
+    only_counted_[directory.number()] += links;
+  place->second.emplace().set_payload(directory.SerializeAsString());
+}
+
+std::uint64_t transaction::new_number(std::uint32_t shard) {
+  // No tick gets this far, so counted and drawn numbers never meet.
+  constexpr auto drawn_bit = 1ULL << (shard_shift - 1);
+  shard %= shard_count;
+  if (command_.seed() == 0) return first_number(shard) | next_tick();
+  const auto draw = (command_.seed() + 2 * ++drawn_numbers_) % (drawn_bit - 1);
+  return first_number(shard) | drawn_bit | draw;
+}
+
+std::size_t transaction::size() const {
+  std::size_t sum = 0;
+  for (const auto& [shard, own] : changes_)
+    sum += own.size();
+  return sum;
+}
+
+void transaction::hand_out(Member& to) {
+  for (const auto& [at, record] : changes_[to.shard()]) {
+    const auto number = at.first == tables::inodes ? keys::read_number(at.second) : 0;
+    if (only_counted_.contains(number)) {
+      auto& counted = *to.add_counts();
+      counted.set_directory(number);
+      counted.set_links(only_counted_.at(number));
+      continue;
+    }
+    auto& written = *to.add_writes();
+    written.set_table(static_cast<std::uint32_t>(at.first));
+    written.set_suffix(at.second);
+    if (record) written.set_payload(record->payload());
+  }
+  changes_.erase(to.shard());
+}
+
 void transaction::commit() {
   using machine::status;
-  const auto code = writer_.commit(changes_);
+  if (!writer_) return;
+  machine::keyed_changes all;
+  for (const auto& [shard, own] : changes_) {
+    if (!source().here().has(shard)) throw elsewhere{shard};
+    all.emplace_back(source().here().rows(shard).key(), &own);
+  }
+  const auto code = writer_->commit(all, obeys_quota);
   require(code != status::OVER_QUOTA, ERR_DQUOT);
   require(code != status::FENCED, ERR_FENCED);
   require(code == status::OK, ERR_INVAL);
+}
+
+void transaction::discard() {
+  changes_.clear();
+  only_counted_.clear();
+  chores.clear();
 }
 
 }  // namespace dunlin::files

@@ -1,42 +1,68 @@
 /// FILE ROWS: the tables of a file bucket, and transactions on them (docs/formats.md).
 #pragma once
 
-#include "actors/partition/machine/module_rows.hpp"
-#include "runtime/files/rules.hpp"
+#include "actors/partition/files/row_source.hpp"
+
+#include <boost/core/noncopyable.hpp>
 
 namespace dunlin::files {
 
-namespace tables {
-inline constexpr table inodes{inode_table}, entries{23}, maps{24}, segments{segment_table},
-    holds{26}, clients{27};
-}
-
-/// The address of a row that holds a `Value`. Without its last parts it is a prefix for scans.
+/// The address of a row that holds a `Value`. Without its last parts it is a prefix for scans. The
+/// row lies in the shard of its first number, unless beside() has chosen one.
 template <class Value>
-struct row {
-  table where;
-  std::string suffix;
+struct row : address {
+  row(table where, std::string kind, bool is_content = false)
+      : address{where, std::move(kind), is_content} {}
 
-  row operator/(std::uint64_t number) const { return {where, suffix + keys::number(number)}; }
-  row operator/(std::string_view name) const { return {where, suffix + std::string(name)}; }
+  row beside(std::uint64_t number) const {
+    auto placed = *this;
+    placed.shard = shard_of(number);
+    return placed;
+  }
+  friend row operator/(row at, std::string_view name) {
+    at.suffix += name;
+    return at;
+  }
+  friend row operator/(row at, std::uint64_t number) {
+    if (at.shard == shard_count) at.shard = shard_of(number);
+    return std::move(at) / keys::number(number);
+  }
 };
 
 namespace rows {
-inline const row<Inode> inode{tables::inodes, ""};             // inode
-inline const row<Entry> by_cookie{tables::entries, "c"};       // directory, cookie
-inline const row<Entry> by_name{tables::entries, "n"};         // directory, name as S3 sorts it
-inline const row<Cell> cell{tables::maps, "c"};                // inode, index
-inline const row<v1::SmallBody> target{tables::maps, "l"};     // inode
-inline const row<v1::ObjectRecord> object{tables::maps, "o"};  // inode
-inline const row<WriteLog> write_log{tables::maps, "w"};       // inode
-inline const row<Nothing> chore{tables::maps, "x"};            // inode
-inline const row<Segment> segment{tables::segments, ""};       // id
-inline const row<Holder> holder{tables::holds, "c"};           // client
-inline const row<Nothing> denial{tables::holds, "d"};          // inode, client, state
-inline const row<Nothing> lock{tables::holds, "l"};            // inode, client, state
-inline const row<Nothing> open{tables::holds, "o"};            // inode, client, state
-inline const row<Slot> slot{tables::holds, "r"};               // client, slot
-inline const row<State> state{tables::holds, "s"};             // client, state
+inline const row<Inode> inode{tables::inodes, ""};        // inode
+inline const row<Entry> by_cookie{tables::entries, "c"};  // leaf, cookie
+inline const row<Entry> by_name{tables::entries, "n"};    // leaf, name as S3 sorts it
+inline const row<Xattrs> xattrs{tables::maps, "a"};       // inode
+inline const row<Cell> cell{tables::maps, "c", true};     // inode, index
+inline const row<Leaf> leaf{tables::maps, "e"};           // leaf
+inline const row<AbortFloor> abort_floor{tables::maps, "f"};
+inline const row<LeafArray> array{tables::maps, "g"};           // directory, first hash + level
+inline const row<v1::SmallBody> target{tables::maps, "l"};      // inode
+inline const row<v1::ObjectRecord> object{tables::maps, "o"};   // inode
+inline const row<WriteLog> write_log{tables::maps, "w", true};  // inode
+inline const row<Segment> segment{tables::segments, "", true};  // id
+inline const row<Holder> holder{tables::holds, "c"};            // client
+inline const row<Nothing> denial{tables::holds, "d"};           // inode, client, state
+inline const row<Nothing> lock{tables::holds, "l"};             // inode, client, state
+inline const row<Nothing> open{tables::holds, "o"};             // inode, client, state
+inline const row<Slot> slot{tables::holds, "r"};                // client, slot
+inline const row<State> state{tables::holds, "s"};              // client, state
+inline const row<Usage> usage{tables::holds, "u"};
+inline const row<Intent> intent{tables::intents, ""};     // transaction
+inline const row<Loan> debt{tables::tasks, "b", true};    // inode, segment
+inline const row<Decision> decision{tables::tasks, "d"};  // transaction
+inline const row<Decision> takeover{tables::tasks, "k"};  // transaction
+inline const row<Chore> split{tables::tasks, "s"};        // leaf
+
+/// An inode follows. The shard 0 keeps these rows where release 12 has them.
+inline row<Nothing> chores(std::uint32_t shard) {
+  return row<Nothing>(shard == 0 ? tables::maps : tables::tasks, "x").beside(first_number(shard));
+}
+inline row<Nothing> chore_of(std::uint64_t inode) { return chores(shard_of(inode)) / inode; }
+inline row<State> state_of(std::uint64_t client, std::uint64_t number) {
+  return state.beside(number) / client / number;
+}
 }  // namespace rows
 
 /// Other requests wait while a command or query visits this many rows.
@@ -54,74 +80,126 @@ struct scanned {
 
 class view {
 public:
-  explicit view(const machine::module_reader& stored) : stored_(stored) {}
+  explicit view(row_source& source) : source_(source) {}
 
-  /// Also returns the row's pages if `pages` is given.
+  /// Also returns the row's pages and their lender if `whole` is given.
   template <class Value>
-  std::optional<Value> get(const row<Value>& at, v1::Layout* pages = nullptr) const {
-    auto record = find(at.where, at.suffix);
+  std::optional<Value> get(const row<Value>& at, v1::ModuleRecord* whole = nullptr) const {
+    auto record = find(at);
     if (!record) return std::nullopt;
-    if (pages && record->has_pages()) *pages = std::move(*record->mutable_pages());
-    return machine::context::parse<Value>(record->payload());
+    auto value = machine::context::parse<Value>(record->payload());
+    if (whole) *whole = std::move(*record);
+    return value;
   }
 
   template <class Value>
   std::vector<scanned<Value>> scan(const row<Value>& prefix, std::size_t rows_max,
                                    const std::string& from = {}) const {
     std::vector<scanned<Value>> all;
-    for (const auto& [suffix, payload] : payloads(prefix.where, prefix.suffix, from, rows_max))
-      all.push_back({suffix.substr(prefix.suffix.size()), machine::context::parse<Value>(payload)});
+    for (const auto& [rest, payload] : payloads(prefix, from, rows_max))
+      all.push_back({rest, machine::context::parse<Value>(payload)});
     return all;
   }
 
-  template <class Value>
-  bool has_any(const row<Value>& prefix) const {
-    return !payloads(prefix.where, prefix.suffix, {}, 1).empty();
-  }
+  bool has_any(const address& prefix) const { return !payloads(prefix, {}, 1).empty(); }
 
   /// Refuses with ERR_STALE if there is none. The root directory exists without a row.
   Inode inode(std::uint64_t number) const;
-  std::uint64_t last_tick() const { return stored_.tick(); }
+  /// Returns an inode that another row names.
+  Inode named_inode(std::uint64_t number) const;
+  /// Rows that were read at different moments may disagree. The operation then begins again.
+  void require_consistent(bool condition) const;
+
+  row_source& source() const { return source_; }
+  std::uint64_t last_tick() const { return stored().tick(); }
+  std::int64_t now_ms() const { return stored().now_ms(); }
   Time now() const;
 
 protected:
-  machine::row_changes changes_;
+  std::map<std::uint32_t, machine::row_changes> changes_;  ///< by shard
 
 private:
-  std::optional<v1::ModuleRecord> find(table where, const std::string& suffix) const;
-  std::map<std::string, std::string> payloads(table where, const std::string& prefix,
-                                              const std::string& from, std::size_t rows_max) const;
+  const machine::module_reader& stored() const {
+    return source_.here().rows(source_.here().addressed());
+  }
+  std::optional<v1::ModuleRecord> find(const address& at) const;
+  std::map<std::string, std::string> payloads(const address& prefix, const std::string& from,
+                                              std::size_t rows_max) const;
 
-  const machine::module_reader& stored_;
+  row_source& source_;
+};
+
+/// While this lives, a command neither takes nor obeys locks for what it reads.
+class unlocked_reads : boost::noncopyable {
+public:
+  explicit unlocked_reads(const view& in, bool is_on = true)
+      : flag_(in.source().reads_unlocked), was_(std::exchange(flag_, is_on)) {}
+  ~unlocked_reads() { flag_ = was_; }
+
+private:
+  bool &flag_, was_;
+};
+
+/// Lets independent reads go on after one has missed, so that each partition is visited once.
+class gathering {
+public:
+  /// Returns false if the work has missed rows.
+  bool attempt(const std::function<void()>& work);
+  bool has_missed() const { return first_.has_value(); }
+  void finish() const {
+    if (first_) throw elsewhere(*first_);
+  }
+
+private:
+  std::optional<elsewhere> first_;
 };
 
 /// Reads see the transaction's own writes. The store sees them only on commit().
 class transaction : public view {
 public:
-  explicit transaction(machine::module_writer& stored) : view(stored), writer_(stored) {}
+  /// A plan has no writer.
+  transaction(row_source& source, const Command& command, machine::module_writer* writer)
+      : view(source), command_(command), writer_(writer) {}
 
   template <class Value>
-  void put(const row<Value>& at, const Value& value, const v1::Layout& pages = {}) {
-    auto& record = changes_[{at.where, at.suffix}].emplace();
-    record.set_payload(value.SerializeAsString());
-    if (!pages.runs().empty()) *record.mutable_pages() = pages;
+  void put(const row<Value>& at, const Value& value, v1::ModuleRecord pages = {}) {
+    pages.set_payload(value.SerializeAsString());
+    write(at, std::move(pages));
   }
-
-  template <class Value>
-  void erase(const row<Value>& at) {
-    changes_[{at.where, at.suffix}].reset();
-  }
+  void erase(const address& at) { write(at, std::nullopt); }
+  /// Takes no lock. Only the steps of a chain may call this.
+  void write_unchecked(const address& at, std::optional<v1::ModuleRecord> record);
 
   /// Gives the inode a new change attribute and change time, and stores it.
   void touch(Inode& file);
+  /// Notes a new or removed entry in a directory, for which a shared lock is enough.
+  void count(Inode directory, int links);
   /// Returns a number that is greater than all earlier ones, also after a split or a restore.
-  std::uint64_t next_tick() { return writer_.next_tick(); }
-  std::size_t size() const { return changes_.size(); }
+  std::uint64_t next_tick() {
+    return writer_ ? writer_->next_tick() : last_tick() + ++planned_ticks_;
+  }
+  /// Returns an unused number in the shard. A plan gets the same ones as its command.
+  std::uint64_t new_number(std::uint32_t shard);
+  const Tuning& tuning() const { return command_.tuning(); }
+  std::size_t size() const;
+
+  /// Moves the changes to a shard of another partition into its member.
+  void hand_out(Member& to);
   /// Writes all changes, or throws a refusal and writes none.
   void commit();
+  void discard();
+
+  bool obeys_quota = true;
+  /// The access node does this work next.
+  std::vector<Chore> chores;
 
 private:
-  machine::module_writer& writer_;
+  void write(const address& at, std::optional<v1::ModuleRecord> record);
+
+  const Command& command_;
+  machine::module_writer* writer_;
+  std::uint64_t planned_ticks_ = 0, drawn_numbers_ = 0;
+  std::map<std::uint64_t, int> only_counted_;  ///< the change of links, by directory
 };
 
 }  // namespace dunlin::files

@@ -13,11 +13,13 @@ constexpr std::uint32_t clients_max = 65'536;
 constexpr int client_sessions_max = 16;
 constexpr std::size_t listed_clients_max = 128;
 
-const row<Client> client_rows{tables::clients, "c"};
-const row<ClientCount> count_row{tables::clients, "n"};
+const auto client_rows = row<Client>(tables::clients, "c").beside(0);
+const auto count_row = row<ClientCount>(tables::clients, "n").beside(0);
+const auto context_rows = row<SecurityContext>(tables::clients, "k").beside(0);
+const auto context_count_row = row<ClientCount>(tables::clients, "m").beside(0);
 
 row<ClientsOfOwner> owner_row(const Client& client) {
-  return {tables::clients, "o" + crypto::sha256::of(client.owner())};
+  return row<ClientsOfOwner>(tables::clients, "o").beside(0) / crypto::sha256::of(client.owner());
 }
 
 Client find_client(const view& in, std::uint64_t id, Error otherwise = ERR_STALE_CLIENTID) {
@@ -137,6 +139,26 @@ void complete_reclaim(transaction& tx, std::uint64_t id) {
   store_renewed(tx, client);
 }
 
+std::uint32_t count_contexts(transaction& tx, int step) {
+  auto count = tx.get(context_count_row).value_or(ClientCount());
+  count.set_clients(count.clients() + step);
+  tx.put(context_count_row, count);
+  return count.clients();
+}
+
+void drop_context(transaction& tx, const std::string& handle) {
+  if (tx.get(context_rows / handle)) count_contexts(tx, -1);
+  tx.erase(context_rows / handle);
+}
+
+/// At the limit, those that would end first make room. Their clients simply sign in again.
+void put_context(transaction& tx, const SecurityContext& added) {
+  const auto is_full = count_contexts(tx, 1) > clients_max;
+  for (const auto& one : tx.scan(context_rows, 4))
+    if (is_full || std::cmp_less(one.number(), tx.now_ms())) drop_context(tx, one.rest);
+  tx.put(context_rows / added.handle(), added);
+}
+
 void run(transaction& tx, const SessionCommand& command, SessionReply& reply) {
   using is = SessionCommand;
   switch (command.body_case()) {
@@ -148,6 +170,8 @@ void run(transaction& tx, const SessionCommand& command, SessionReply& reply) {
     case is::kRenew: return renew_sessions(tx, command.renew(), reply);
     case is::kDestroySession: return destroy_session(tx, command.destroy_session());
     case is::kReclaimComplete: return complete_reclaim(tx, command.reclaim_complete());
+    case is::kPutContext: return put_context(tx, command.put_context());
+    case is::kDropContext: return drop_context(tx, command.drop_context());
     case is::kDestroyClient:
       require(find_client(tx, command.destroy_client()).sessions().empty(), ERR_CLIENTID_BUSY);
       return drop_client(tx, command.destroy_client());
@@ -163,7 +187,9 @@ void run(transaction& tx, const SessionCommand& command, SessionReply& reply) {
 machine::status::Status apply_to_sessions(machine::module_writer& stored,
                                           const SessionCommand& command, SessionReply& reply) {
   try {
-    transaction tx(stored);
+    const piece root(stored);
+    row_source source(root, Command::default_instance());
+    transaction tx(source, Command::default_instance(), &stored);
     run(tx, command, reply);
     tx.commit();
   } catch (const refusal& why) {
@@ -174,7 +200,13 @@ machine::status::Status apply_to_sessions(machine::module_writer& stored,
 
 machine::status::Status answer_from_sessions(const machine::module_reader& stored,
                                              const SessionQuery& query, SessionReply& reply) {
-  const view in(stored);
+  const piece root(stored);
+  row_source source(root, Query::default_instance());
+  const view in(source);
+  if (query.has_find_context()) {
+    if (auto found = in.get(context_rows / query.find_context())) *reply.mutable_context() = *found;
+    return machine::status::OK;
+  }
   const auto all = query.has_find() ? in.scan(client_rows / query.find(), 1)
                                     : in.scan(client_rows, listed_clients_max,
                                               keys::number(query.list_after()) + '\0');

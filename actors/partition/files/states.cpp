@@ -5,28 +5,32 @@
 namespace dunlin::files {
 
 static constexpr std::uint32_t client_states_max = 65'536;
+static constexpr std::int64_t slot_life_ms = 100'000;
 
 static row<Nothing> place_in(const row<Nothing>& index, const State& state) {
   return index / state.inode() / state.client() / state.number();
 }
 
-static void count_states(transaction& tx, std::uint64_t client, int step) {
-  auto holder = tx.get(rows::holder / client).value_or(Holder());
+static void count_states(transaction& tx, const State& state, int step) {
+  const auto at = rows::holder.beside(state.inode()) / state.client();
+  auto holder = tx.get(at).value_or(Holder());
   holder.set_states(holder.states() + step);
   require(holder.states() <= client_states_max, ERR_NOSPC);
-  tx.put(rows::holder / client, holder);
+  tx.put(at, holder);
 }
 
 void throw_conflict(Error code, const State& other, const Range& range) {
   conflict found{code, {}};
   found.with.set_client(other.client());
   found.with.set_owner(other.owner());
+  found.with.set_shard(shard_of(other.inode()));
   *found.with.mutable_range() = range;
   throw found;
 }
 
 State find_state(const view& in, const Caller& who, const StateId& id, std::uint64_t inode) {
-  auto state = in.get(rows::state / who.client() / id.number());
+  require(inode == 0 || shard_of(inode) == shard_of(id.number()), ERR_BAD_STATEID);
+  auto state = in.get(rows::state_of(who.client(), id.number()));
   require(state && (inode == 0 || state->inode() == inode), ERR_BAD_STATEID);
   const auto ahead = id.seqid() == 0 ? 0 : static_cast<std::int32_t>(id.seqid() - state->seqid());
   require(ahead == 0, ahead < 0 ? ERR_OLD_STATEID : ERR_BAD_STATEID);
@@ -36,7 +40,7 @@ State find_state(const view& in, const Caller& who, const StateId& id, std::uint
 std::vector<State> states_in(const view& in, const row<Nothing>& index, std::uint64_t inode,
                              std::uint64_t client) {
   const auto of_file = index / inode;
-  const auto states = client == 0 ? rows::state : rows::state / client;
+  const auto states = client == 0 ? rows::state.beside(inode) : rows::state.beside(inode) / client;
   std::vector<State> all;
   for (const auto& one : in.scan(client == 0 ? of_file : of_file / client, SIZE_MAX))
     if (auto state = in.get(states / one.rest)) all.push_back(std::move(*state));
@@ -45,12 +49,13 @@ std::vector<State> states_in(const view& in, const row<Nothing>& index, std::uin
 
 State new_state(transaction& tx, const Caller& who, std::uint64_t inode, const std::string& owner) {
   require(who.client() != 0 && owner.size() <= owner_bytes_max, ERR_INVAL);
-  count_states(tx, who.client(), 1);
   State state;
-  state.set_number(tx.next_tick());
   state.set_client(who.client());
   state.set_inode(inode);
   state.set_owner(owner);
+  if (who.proven()) state.set_proven_uid(who.uid());
+  count_states(tx, state, 1);
+  state.set_number(tx.new_number(shard_of(inode)));
   return state;
 }
 
@@ -58,7 +63,7 @@ StateId store_state(transaction& tx, State& state) {
   if (state.seqid() == 0) tx.put(place_in(state.open() == 0 ? rows::open : rows::lock, state), {});
   if (state.deny() != 0) tx.put(place_in(rows::denial, state), {});
   state.set_seqid(std::max(state.seqid() + 1, 1U));
-  tx.put(rows::state / state.client() / state.number(), state);
+  tx.put(rows::state_of(state.client(), state.number()), state);
   StateId id;
   id.set_number(state.number());
   id.set_seqid(state.seqid());
@@ -66,8 +71,8 @@ StateId store_state(transaction& tx, State& state) {
 }
 
 void drop_state(transaction& tx, const State& state) {
-  tx.erase(rows::state / state.client() / state.number());
-  count_states(tx, state.client(), -1);
+  tx.erase(rows::state_of(state.client(), state.number()));
+  count_states(tx, state, -1);
   if (state.open() != 0) return tx.erase(place_in(rows::lock, state));
   for (const auto& locks : states_in(tx, rows::lock, state.inode(), state.client()))
     if (locks.open() == state.number()) drop_state(tx, locks);
@@ -87,10 +92,13 @@ void require_io(const view& in, const Caller& who, const StateId& id, const Inod
   if (id.number() != 0) {
     auto state = find_state(in, who, id, file.number());
     if (state.open() != 0)
-      state = in.get(rows::state / who.client() / state.open()).value_or(State());
-    if ((state.access() & access) != 0) return;
+      state = in.get(rows::state_of(who.client(), state.open())).value_or(State());
+    // A stateid is no secret, so it gives another Kerberos user nothing.
+    const auto is_own =
+        !who.proven() || (state.has_proven_uid() && state.proven_uid() == who.uid());
+    if ((state.access() & access) != 0 && is_own) return;
     // A client may read through an open for writing, to fill the rest of a cached page.
-    require(access == share_read, ERR_OPENMODE);
+    require(access == share_read || !is_own, ERR_OPENMODE);
   }
   const auto allowed = access == share_write
                            ? permits(who, file, may_write)
@@ -99,16 +107,20 @@ void require_io(const view& in, const Caller& who, const StateId& id, const Inod
   require_undenied(in, file.number(), access);
 }
 
-bool evict(transaction& tx, const Command::Evict& wish) {
-  const auto states = rows::state / wish.client();
+bool evict(transaction& tx, const Command& command) {
+  const auto& wish = command.evict();
+  const auto states = rows::state.beside(command.inode()) / wish.client();
   for (const auto& one : tx.scan(states, batch_rows)) {
     if (tx.size() >= batch_rows) return true;
     if (tx.get(states / one.rest)) drop_state(tx, one.value);
   }
   if (!wish.with_slots()) return false;
-  for (const auto& one : tx.scan(rows::slot / wish.client(), SIZE_MAX))
-    tx.erase(rows::slot / wish.client() / one.rest);
-  tx.erase(rows::holder / wish.client());
+  // The slots of NFSv4.0 belong to an address, which may still be in use.
+  const auto slots = rows::slot.beside(command.inode()) / wish.client();
+  for (const auto& one : tx.scan(slots, SIZE_MAX))
+    if (one.value.time_ms() == 0 || std::abs(tx.now_ms() - one.value.time_ms()) >= slot_life_ms)
+      tx.erase(slots / one.rest);
+  if (!tx.has_any(slots)) tx.erase(rows::holder.beside(command.inode()) / wish.client());
   return false;
 }
 

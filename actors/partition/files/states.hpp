@@ -34,7 +34,7 @@ void require_undenied(const view& in, std::uint64_t inode, std::uint32_t access)
 void require_io(const view& in, const Caller& who, const StateId& id, const Inode& file,
                 std::uint32_t access);
 
-/// Drops a batch of what an expired client holds. Returns whether more is left.
-bool evict(transaction& tx, const Command::Evict& wish);
+/// Drops a batch of what an expired client holds in one shard. Returns whether more is left.
+bool evict(transaction& tx, const Command& command);
 
 }  // namespace dunlin::files

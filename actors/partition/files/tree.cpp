@@ -1,37 +1,33 @@
 #include "actors/partition/files/tree.hpp"
 
 #include "actors/partition/files/contents.hpp"
-#include "runtime/observe/planted.hpp"
 
 namespace dunlin::files {
 
-/// S3 lists "a.txt" before the keys below "a/".
-static std::string sorted_name(const Entry& entry) {
-  const auto has_slash = entry.directory() && !planted(bug::directory_sorted_without_slash);
-  return has_slash ? entry.name() + "/" : entry.name();
-}
+/// A leaf is measured about this often while it grows to its limit.
+static constexpr std::uint32_t leaf_samples = 8;
+/// This is well below the time for which the pages of an aborted upload stay.
+static constexpr std::int64_t draft_life_s = 300;
 
-static void note_entry(transaction& tx, std::uint64_t directory, const Entry& entry, int step) {
-  auto parent = tx.inode(directory);
-  if (entry.directory()) parent.set_links(parent.links() + step);
-  // S3 must list a directory that stays without its last key, or it could never delete it.
-  if (parent.implied() && step < 0 && is_empty(tx, directory)) parent.set_implied(false);
-  *parent.mutable_mtime() = tx.now();
-  tx.touch(parent);
+static bool is_wanted(const view& in, const Inode& file) {
+  return file.links() > 0 || in.has_any(rows::open / file.number()) ||
+         (file.draft() && std::abs(in.now().seconds() - file.ctime().seconds()) < draft_life_s);
 }
 
 std::optional<Entry> find_entry(const view& in, std::uint64_t directory, std::string_view name) {
-  auto entry = in.get(rows::by_cookie / directory / cookie_of(name));
+  const auto hash = cookie_of(name);
+  auto entry = in.get(rows::by_cookie / leaf_at(in, directory, hash).id / hash);
   return entry && entry->name() == name ? entry : std::nullopt;
 }
 
-bool is_empty(const view& in, std::uint64_t directory) {
-  return !in.has_any(rows::by_cookie / directory);
+std::uint32_t shard_of_entry(const view& in, std::uint64_t directory, std::string_view name) {
+  return shard_of(leaf_at(in, directory, cookie_of(name)).id);
 }
 
-Inode new_inode(transaction& tx, Type type) {
+Inode new_inode(transaction& tx, Type type, std::uint32_t shard) {
   Inode made;
-  made.set_number(root_inode + tx.next_tick());
+  made.set_number(root_inode + tx.new_number(shard));
+  if (tx.get(rows::inode / made.number())) throw busy{};
   made.set_type(type);
   made.set_links(type == DIRECTORY ? 1 : 0);
   *made.mutable_atime() = *made.mutable_mtime() = tx.now();
@@ -39,60 +35,81 @@ Inode new_inode(transaction& tx, Type type) {
 }
 
 void add_entry(transaction& tx, std::uint64_t directory, const std::string& name, Inode& file) {
-  const auto position = rows::by_cookie / directory / cookie_of(name);
-  require(!tx.get(position), ERR_NOSPC);  // another name has the same 63-bit hash
+  const auto hash = cookie_of(name);
+  const auto leaf = leaf_at(tx, directory, hash).id;
+  require(!tx.get(rows::by_cookie / leaf / hash), ERR_NOSPC);  // another name has the same hash
   Entry entry;
   entry.set_name(name);
   entry.set_number(file.number());
   entry.set_directory(file.type() == DIRECTORY);
-  tx.put(position, entry);
-  tx.put(rows::by_name / directory / sorted_name(entry), entry);
+  tx.put(rows::by_cookie / leaf / hash, entry);
+  tx.put(rows::by_name / leaf / sorted_name(entry), entry);
   file.set_links(file.links() + 1);
   if (entry.directory()) file.set_parent(directory);
   tx.touch(file);
-  note_entry(tx, directory, entry, 1);
+  tx.count(tx.named_inode(directory), entry.directory() ? 1 : 0);
+  const auto limit = tx.tuning().leaf_entries();
+  if (limit > 0 && hash % (limit / leaf_samples + 1) == 0)
+    add_reshaping(tx, Chore::SPLIT, directory, hash);
 }
 
-Inode take_entry(transaction& tx, std::uint64_t directory, const Entry& entry) {
-  tx.erase(rows::by_cookie / directory / cookie_of(entry.name()));
-  tx.erase(rows::by_name / directory / sorted_name(entry));
-  note_entry(tx, directory, entry, -1);
-  auto file = tx.inode(entry.number());
+Inode take_entry(transaction& tx, std::uint64_t directory, const Entry& entry, bool is_replaced) {
+  const auto hash = cookie_of(entry.name());
+  const auto leaf = leaf_at(tx, directory, hash);
+  tx.erase(rows::by_cookie / leaf.id / hash);
+  tx.erase(rows::by_name / leaf.id / sorted_name(entry));
+  auto parent = tx.named_inode(directory);
+  // S3 must list a directory that stays without its last key, or it could never delete it.
+  if (parent.implied() && !is_replaced && is_empty(tx, directory, hash)) {
+    parent.set_implied(false);
+    tx.put(rows::inode / directory, parent);
+  }
+  tx.count(parent, entry.directory() ? -1 : 0);
+  auto file = tx.named_inode(entry.number());
   file.set_links(file.links() - 1);
+  const unlocked_reads unlocked(tx);
+  if (!leaf.is_whole_directory && !is_replaced && !tx.has_any(rows::by_cookie / leaf.id))
+    add_reshaping(tx, Chore::JOIN, directory, hash);
   return file;
 }
 
-void remove_entry(transaction& tx, std::uint64_t directory, const Entry& entry) {
-  auto file = take_entry(tx, directory, entry);
+void remove_entry(transaction& tx, std::uint64_t directory, const Entry& entry, bool is_replaced) {
+  auto file = take_entry(tx, directory, entry, is_replaced);
   if (entry.directory()) file.set_links(0);
   tx.touch(file);
   if (file.links() > 0) return;
-  tx.put(rows::chore / file.number(), {});
-  tidy(tx, file.number());
+  tx.put(rows::chore_of(file.number()), {});
+  // Only the partition that has the contents can free them.
+  if (entry.directory() ||
+      (!tx.source().is_plan() && tx.source().here().has(shard_of(file.number()))))
+    tidy(tx, file.number());
+  else
+    tx.chores.emplace_back().set_inode(file.number());
 }
 
 bool is_due(const view& in, std::uint64_t number) {
   const auto file = in.get(rows::inode / number);
-  return !file || file->trimming() || file->links() > 0 || !in.has_any(rows::open / number);
+  return !file || file->trimming() || file->links() > 0 || !is_wanted(in, *file);
 }
 
 bool tidy(transaction& tx, std::uint64_t number) {
-  if (!tx.get(rows::chore / number)) return false;
+  if (!tx.get(rows::chore_of(number))) return false;
   auto file = tx.get(rows::inode / number).value_or(Inode());
   file.set_number(number);
-  const auto stays = file.links() > 0 || tx.has_any(rows::open / number);
+  const auto stays = is_wanted(tx, file), is_directory = file.type() == DIRECTORY;
   if (!stays) file.set_size(0);
-  trim(tx, file);
+  if (!is_directory) trim(tx, file);
   if (stays) {
     tx.put(rows::inode / number, file);
   } else {
     tx.erase(rows::inode / number);
     tx.erase(rows::target / number);
     tx.erase(rows::object / number);
-    tx.erase(rows::write_log / number);
+    if (file.has_xattrs()) tx.erase(rows::xattrs / number);
+    is_directory ? erase_graph(tx, number) : tx.erase(rows::write_log / number);
   }
   // A file without a name keeps its chore while it is open, because a backup has no opens.
-  if (!file.trimming() && (!stays || file.links() > 0)) tx.erase(rows::chore / number);
+  if (!file.trimming() && (!stays || file.links() > 0)) tx.erase(rows::chore_of(number));
   return file.trimming();
 }
 

@@ -2,24 +2,28 @@
 /// and times right, and leaves permissions to its callers.
 #pragma once
 
-#include "actors/partition/files/rows.hpp"
+#include "actors/partition/files/graph.hpp"
 
 namespace dunlin::files {
 
 std::optional<Entry> find_entry(const view& in, std::uint64_t directory, std::string_view name);
-bool is_empty(const view& in, std::uint64_t directory);
+/// A new file lies beside its entry.
+std::uint32_t shard_of_entry(const view& in, std::uint64_t directory, std::string_view name);
 
 /// Returns an inode that is not stored yet.
-Inode new_inode(transaction& tx, Type type);
+Inode new_inode(transaction& tx, Type type, std::uint32_t shard);
 
 /// Stores the file under a name that is free.
 void add_entry(transaction& tx, std::uint64_t directory, const std::string& name, Inode& file);
 
-/// Removes the name, and returns its inode for add_entry().
-Inode take_entry(transaction& tx, std::uint64_t directory, const Entry& entry);
+/// Removes the name, and returns its inode for add_entry(). A name that `is_replaced` comes back
+/// in the same transaction.
+Inode take_entry(transaction& tx, std::uint64_t directory, const Entry& entry,
+                 bool is_replaced = false);
 
 /// Removes the name, and also the file if it has no other name and is not open.
-void remove_entry(transaction& tx, std::uint64_t directory, const Entry& entry);
+void remove_entry(transaction& tx, std::uint64_t directory, const Entry& entry,
+                  bool is_replaced = false);
 
 /// Returns whether tidy() has work to do for an inode that has a chore.
 bool is_due(const view& in, std::uint64_t number);

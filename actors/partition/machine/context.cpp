@@ -1,8 +1,10 @@
 #include "actors/partition/machine/context.hpp"
 
+#include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/releases.hpp"
+#include "runtime/observe/planted.hpp"
 
 #include <algorithm>
 
@@ -66,15 +68,18 @@ void context::count_one_less(counted what) {
 }
 
 void context::bury(const v1::Item& item, const v1::Layout& layout) {
-  if (layout.runs_size() == 0) return;
+  v1::Layout dead;
+  for (const auto& run : layout.runs())
+    if (!is_lent(*this, item, run) || planted(bug::lent_pages_freed)) *dead.add_runs() = run;
+  if (dead.runs_size() == 0) return;
   v1::GarbageRecord row;
   row.set_tick(next_tick());
   row.set_since_ms(state.leader_time_ms());
   *row.mutable_item() = item;
-  *row.mutable_layout() = layout;
+  *row.mutable_layout() = dead;
   put(table::garbage, keys::number(row.tick()), row);
   const auto of_item = keys::item(item.bucket_id(), item.key(), item.upload_id());
-  for (const auto& run : layout.runs())
+  for (const auto& run : dead.runs())
     store.put(table::garbage_items,
               keys::pages(of_item, run.replica_set(), *page_run::last_page(run)), run.first_page());
 }

@@ -1,5 +1,6 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/history.hpp"
+#include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/versions.hpp"
@@ -68,8 +69,7 @@ static bool in_garbage(const context& at, std::string_view of_item, const v1::Pa
   return found && found->value <= *page_run::last_page(run);
 }
 
-/// Layouts that the item's own rows refer to.
-static std::vector<v1::Layout> referenced(const context& at, const v1::Item& item) {
+std::vector<v1::Layout> referenced(const context& at, const v1::Item& item) {
   if (auto pages = pages_of_row(at, item)) return {std::move(*pages)};
   std::vector<v1::Layout> layouts;
   if (item.upload_id().empty()) {
@@ -181,7 +181,8 @@ v1::CommandReply apply(context& at, const v1::FencePages& command) {
   if (const auto code = check(at, command); code != status::OK) return reply(code);
   forget_old_fences(at);
   const auto of_item = item_row(command.item());
-  const auto layouts = referenced(at, command.item());
+  auto layouts = referenced(at, command.item());
+  layouts.push_back(lent_pages(at, command.item()));
   auto answer = reply(status::OK);
   for (const auto& run : command.runs()) {
     const bool named =

@@ -8,6 +8,7 @@
 #include "runtime/observe/planted.hpp"
 
 #include <algorithm>
+#include <list>
 
 namespace dunlin::machine {
 
@@ -68,12 +69,32 @@ void module_reader::scan(
       });
 }
 
+std::optional<std::string> module_reader::first_key(table where, std::string_view from) const {
+  std::optional<std::string> found;
+  reading_.store.scan(
+      where, module_prefix(bucket_id_, from), [&](std::string_view row, std::string_view) {
+        const auto tail =
+            row.starts_with(keys::bucket(bucket_id_)) ? keys::read_tail(row) : std::nullopt;
+        if (tail) found = tail->key;
+        return false;
+      });
+  return found;
+}
+
+void module_writer::follow(std::uint64_t tick, std::int64_t time_ms) {
+  // A clock that is further ahead is wrong, and must not infect this partition.
+  constexpr std::int64_t ahead_ms_max = 300'000;
+  at_.state.set_tick(std::max(at_.state.tick(), tick));
+  if (time_ms > now_ms() && time_ms - now_ms() <= ahead_ms_max) at_.take_time(time_ms);
+}
+
 struct module_writer::checked_change {
   const table_spec& spec;
   const std::string& suffix;
   const std::optional<v1::ModuleRecord>& record;
   v1::Layout former_pages;
   usage was, is;
+  module_writer* by = nullptr;
 };
 
 status::Status module_writer::check(const checked_change& change) const {
@@ -104,23 +125,32 @@ void module_writer::write(const checked_change& change) {
 }
 
 status::Status module_writer::commit(const row_changes& changes) {
+  return commit({{key_, &changes}}, true);
+}
+
+status::Status module_writer::commit(const keyed_changes& changes, bool obeys_quota) {
   std::vector<checked_change> all;
+  std::list<module_writer> others;
   usage was, is;
-  for (const auto& [row, record] : changes) {
-    const auto* spec = usable_table(at_, static_cast<std::uint32_t>(row.first));
-    if (!spec) return status::INVALID;
-    const auto needs_old = !record || spec->count || spec->pages == pages_of::row;
-    const auto old = needs_old ? get(row.first, row.second) : std::nullopt;
-    if (!record && !old) continue;
-    all.push_back({*spec, row.second, record, old ? old->pages() : v1::Layout(),
-                   usage_in(*spec, old), usage_in(*spec, record)});
-    if (const auto code = check(all.back()); code != status::OK) return code;
-    was += all.back().was;
-    is += all.back().is;
+  for (const auto& [key, rows] : changes) {
+    auto& by = key == key_ ? *this : others.emplace_back(beside(key));
+    for (const auto& [row, record] : *rows) {
+      const auto* spec = usable_table(at_, static_cast<std::uint32_t>(row.first));
+      if (!spec) return status::INVALID;
+      const auto needs_old = !record || spec->count || spec->pages == pages_of::row;
+      const auto old = needs_old ? by.get(row.first, row.second) : std::nullopt;
+      if (!record && !old) continue;
+      all.push_back({*spec, row.second, record,
+                     old && !old->has_lender() ? old->pages() : v1::Layout(), usage_in(*spec, old),
+                     usage_in(*spec, record), &by});
+      if (const auto code = by.check(all.back()); code != status::OK) return code;
+      was += all.back().was;
+      is += all.back().is;
+    }
   }
-  if (was != is && !part_fits(at_, bucket_id_, was, is)) return status::OVER_QUOTA;
+  if (obeys_quota && was != is && !part_fits(at_, bucket_id_, was, is)) return status::OVER_QUOTA;
   for (const auto& change : all)
-    write(change);
+    change.by->write(change);
   return status::OK;
 }
 

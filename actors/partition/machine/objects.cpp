@@ -1,5 +1,6 @@
 #include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
 #include "actors/partition/machine/versions.hpp"
@@ -95,8 +96,10 @@ v1::CommandReply apply(context& at, const v1::PutObject& command) {
 status::Status answer(const context& at, const v1::GetObject& query, v1::QueryReply& reply) {
   const object_name name{query.bucket_id(), query.key()};
   if (const auto code = at.owns(name.bucket_id, name.key); code != status::OK) return code;
-  if (query.has_pages())
+  if (query.has_pages()) {
     *reply.mutable_noncurrent_pages() = noncurrent_pages(at, name, query.pages());
+    reply.mutable_noncurrent_pages()->MergeFrom(lent_pages(at, item_of(name.bucket_id, name.key)));
+  }
   const bool named = query.has_version();
   auto found = named ? find_version(at, name, query.version()) : find_newest(at, name);
   if (!found && at.sealed(name.bucket_id)) return status::SEALED;

@@ -6,6 +6,7 @@
 #include "actors/partition/machine/directory.hpp"
 #include "actors/partition/machine/former_rows.hpp"
 #include "actors/partition/machine/history.hpp"
+#include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/modules.hpp"
 #include "actors/partition/machine/undo_log.hpp"
 #include "messages/cache_types.hpp"
@@ -53,6 +54,7 @@ partition_machine::~partition_machine() = default;
 static v1::CommandReply dispatch(context& at, const v1::Command& command) {
   if (is_for_the_home(at, command)) return reply(status::INVALID);
   if (meets_closing(at, command)) return reply(status::CLOSING);
+  if (meets_conversion(at, command)) return reply(status::FENCED);
   switch (command.body_case()) {
     case v1::Command::kExpireClients: return apply(at, command.expire_clients());
     case v1::Command::kSeedCluster: return apply(at, command.seed_cluster());
@@ -220,6 +222,7 @@ static status::Status dispatch(const context& at, const v1::PartitionQuery& quer
 v1::QueryReply partition_machine::answer(const v1::PartitionQuery& query) const {
   v1::QueryReply reply;
   reply.set_status(dispatch(*context_, query, reply));
+  if (meets_conversion(*context_, query, reply)) reply.set_status(status::FENCED);
   reply.set_partition(id());
   reply.set_tick(tick());
   reply.set_leader_time_ms(leader_time_ms());

@@ -1,6 +1,7 @@
 #include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/module_rows.hpp"
 #include "messages/releases.hpp"
 #include "runtime/observe/reached.hpp"
@@ -68,6 +69,7 @@ static bool erase_module_rows(context& at, const std::string& bucket_id) {
   for (const auto& [where, row] : rows) {
     const auto tail = keys::read_tail(row);
     if (!tail) throw store_error(ec::damaged, "the key of a module's row cannot be read");
+    if (where == loan_table) end_loan(at, bucket_id, tail->key, std::string(tail->rest), false);
     module_writer(at, bucket_id, tail->key).erase(where, tail->rest);
   }
   return rows.size() < part_rows_per_command;

@@ -1,4 +1,5 @@
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
@@ -163,11 +164,13 @@ status::Status answer(const context& at, const v1::ListParts& query, v1::QueryRe
     *part.mutable_layout() = std::move(*pages);
     return status::OK;
   }
+  if (auto lent = lent_pages(at, item); !lent.runs().empty())
+    *reply.mutable_noncurrent_pages() = std::move(lent);
   if (!exists(at, query, reply)) return status::NO_SUCH_UPLOAD;
   const auto wanted = std::min(query.items_max(), items_max);
   if (wanted == 0 || query.after() >= part_number_max) return status::OK;
   const auto upload_row = row_of(query);
-  std::size_t bytes = 0;
+  std::size_t bytes = reply.noncurrent_pages().ByteSizeLong() / 2;
   at.store.scan(table::parts, keys::part(upload_row, query.after() + 1),
                 [&](std::string_view row, std::string_view value) {
                   if (!row.starts_with(upload_row)) return false;

@@ -26,7 +26,11 @@ v1::CommandReply apply(context& at, const v1::SetBucketRules& command) {
   const auto& given = command.rules();
   if (given.versioning() != v1::BucketRules::NEVER) rules.set_versioning(given.versioning());
   if (given.has_lock()) *rules.mutable_lock() = given.lock();
-  if (rules.versioning() == v1::BucketRules::NEVER ||
+  const auto is_versioned = rules.versioning() != v1::BucketRules::NEVER;
+  if (given.has_conversion() && rules.conversion() != v1::BucketRules::CONVERTED)
+    rules.set_conversion(given.conversion());
+  if ((is_versioned ? rules.conversion() != v1::BucketRules::UNCONVERTED
+                    : !given.has_conversion()) ||
       (rules.has_lock() && rules.versioning() != v1::BucketRules::ENABLED))
     return reply(status::BUCKET_STATE);
   const bool in_pieces = !at.next_key(command.bucket_id()).empty();

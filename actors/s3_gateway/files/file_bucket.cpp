@@ -3,8 +3,9 @@
 #include "actors/s3_gateway/acl/rights.hpp"
 #include "actors/s3_gateway/object_read.hpp"
 #include "actors/s3_gateway/version_id.hpp"
+#include "runtime/files/adoption.hpp"
 #include "runtime/files/segments.hpp"
-#include "runtime/rpc/xdr.hpp"
+#include "runtime/side_by_side.hpp"
 
 namespace dunlin::s3 {
 
@@ -20,6 +21,7 @@ v1::CommandReply::Status object_status(files::Error code) {
     case files::ERR_NOENT: return v1::CommandReply::NO_SUCH_KEY;
     case files::ERR_PRECONDITION: return v1::CommandReply::PRECONDITION_FAILED;
     case files::ERR_DQUOT: return v1::CommandReply::OVER_QUOTA;
+    case files::ERR_STALE:  // a part was replaced during the completion
     case files::ERR_FENCED: return v1::CommandReply::FENCED;
     case files::ERR_LOCKED:  // both are 409 OperationAborted
     case files::ERR_NO_BUCKET: return v1::CommandReply::SEALED;
@@ -33,7 +35,10 @@ task<T> with_s3_errors(task<T> work) {
     auto value = co_await work;
     co_return value;
   } catch (const files::unanswered& silence) {
-    throw error_of(silence.why);
+    if (silence.transaction.empty()) throw error_of(silence.why);
+    throw error("ServiceUnavailable",
+                "The outcome is unknown. An operator can ask for the transaction " +
+                    silence.transaction + ".");
   }
 }
 
@@ -69,7 +74,8 @@ files::Query::Span likely_span(const context& c) try {
   return {};
 }
 
-void expect_storable(const context& c, const v1::ObjectRecord& record, std::uint64_t bytes) {
+template <class Record>
+void expect_storable(const context& c, const Record& record, std::uint64_t bytes) {
   if (record.has_encryption()) throw not_with_files("server-side encryption");
   if (record.has_retention() || record.legal_hold() != v1::HOLD_UNSET)
     throw not_with_files("object lock");
@@ -93,10 +99,12 @@ task<files::Reply> name_file(context& c, files::Command& command, const byte_sou
 task<void> write_stripes(context& c, files::Command& command, std::string piece, byte_source& body,
                          bool has_ended) {
   const auto settings = files::settings_of(c.bucket);
+  if (!piece.empty()) co_await files::choose_shard(c.world, c.bucket.id(), command);
   for (std::uint64_t size = 0; !piece.empty();) {
     const auto end = size + files::stripe_bytes(settings, command.data_size());
-    const auto random = rpc::reader(c.world.random_bytes(8)).u64();
-    auto stripe = co_await files::begin_segment(c.world, c.bucket.id(), random);
+    const auto random = files::random_number(c.world);
+    auto stripe =
+        co_await files::begin_segment(c.world, c.bucket.id(), command.tuning().shard(), random);
     while (!piece.empty() && size < end) {
       size += piece.size();
       if (size > files::put_bytes_max) throw error("EntityTooLarge");
@@ -132,9 +140,49 @@ task<files::Reply> put_file(context& c, files::Command& command, byte_source& bo
   co_return reply;
 }
 
+files::Command put_command(context& c, v1::ObjectRecord record, v1::Precondition wanted) {
+  protect_others_objects(c, wanted);
+  files::Command command;
+  auto& put = *command.mutable_put_object();
+  put.set_key(c.where.key);
+  *put.mutable_record() = std::move(record);
+  *put.mutable_precondition() = std::move(wanted);
+  files::tune(c.world, files::settings_of(c.bucket), command);
+  return command;
+}
+
+void expect_named(const files::Reply& reply) {
+  if (reply.error() == files::ERR_NOTDIR)
+    throw error("InvalidArgument", "A name in a file bucket is either a file or a directory.");
+  expect_ok(object_status(reply.error()));
+}
+
+task<void> remove_some(context& c, std::span<const v1::RemoveVersions::One> wishes,
+                       std::vector<v1::Removal>& done) {
+  files::Command command;
+  *command.mutable_remove_objects()->mutable_all() = {wishes.begin(), wishes.end()};
+  files::tune(c.world, files::settings_of(c.bucket), command);
+  auto removing = with_s3_errors(files::call(c.world, c.bucket.id(), command));
+  const auto reply = co_await removing;
+  if (reply.error() != files::ERR_NO_BUCKET) expect_ok(object_status(reply.error()));
+  for (const auto code : reply.removals())
+    done.emplace_back().set_status(object_status(static_cast<files::Error>(code)));
+}
+
 }  // namespace
 
-bool holds_files(const context& c) { return files::is_file_bucket(c.bucket); }
+bool holds_files(const context& c) {
+  if (!files::is_file_bucket(c.bucket)) return false;
+  const auto phase = files::settings_of(c.bucket).conversion();
+  return phase == files::FileSettings::DONE || phase == files::FileSettings::SWITCHED;
+}
+
+void expect_possible_upload(const context& c, const v1::UploadRecord& upload) {
+  if (!holds_files(c)) return;
+  expect_storable(c, upload, 1);
+  if (files::settings_of(c.bucket).leaf_entries() == 0)
+    throw not_with_files("multipart uploads until all nodes are upgraded");
+}
 
 void expect_possible_with_files(const context& c) {
   static const names lacking{"PutBucketVersioning", "PutObjectLockConfiguration",
@@ -142,11 +190,16 @@ void expect_possible_with_files(const context& c) {
                              "PutBucketEncryption", "PutBucketLifecycleConfiguration",
                              "GetObjectPlace",      "PlanObject",
                              "CommitObject"};
-  if (!holds_files(c)) return;
-  if (c.what->name == "CreateMultipartUpload")
-    throw not_with_files("multipart uploads: send the object in one PutObject");
+  if (!files::is_file_bucket(c.bucket) || c.what->name == "DeleteBucket") return;
   if (contains(lacking, c.what->name)) throw not_with_files(c.what->name);
-  if (files::settings_of(c.bucket).restoring() && c.what->name != "DeleteBucket")
+  const auto settings = files::settings_of(c.bucket);
+  const auto changes_keys =
+      c.request().method == "POST" ||
+      (!c.where.key.empty() && (c.request().method == "PUT" || c.request().method == "DELETE"));
+  if (changes_keys && settings.conversion() != files::FileSettings::DONE)
+    throw error("ServiceUnavailable", "This bucket is being converted into a file bucket.");
+  c.world.read_hint.set_threshold(settings.congestion_threshold());
+  if (settings.restoring())
     throw error("ServiceUnavailable", "The restore of this file bucket is not finished.");
 }
 
@@ -192,26 +245,44 @@ task<buffer> read_file(context& c, const v1::ObjectRecord& record, byte_range ra
 task<v1::ObjectRecord> store_file(context& c, v1::ObjectRecord record, v1::Precondition wanted,
                                   byte_source& body) {
   expect_storable(c, record, body.least_bytes());
-  protect_others_objects(c, wanted);
-  files::Command command;
+  auto command = put_command(c, std::move(record), std::move(wanted));
   auto& put = *command.mutable_put_object();
-  put.set_key(c.where.key);
-  *put.mutable_record() = std::move(record);
-  *put.mutable_precondition() = std::move(wanted);
   auto putting = with_s3_errors(put_file(c, command, body));
   const auto reply = co_await putting;
-  if (reply.error() == files::ERR_NOTDIR)
-    throw error("InvalidArgument", "A name in a file bucket is either a file or a directory.");
-  expect_ok(object_status(reply.error()));
+  expect_named(reply);
   const auto& time = reply.inode().mtime();
   put.mutable_record()->set_size(reply.inode().size());
   put.mutable_record()->set_modified_ms(time.seconds() * 1000 + time.nanos() / 1'000'000);
   co_return put.record();
 }
 
+task<void> complete_file(context& c, const v1::UploadRecord& upload, v1::ObjectRecord object,
+                         const v1::Layout& pages, const v1::Precondition& wanted) {
+  expect_possible_upload(c, upload);
+  object.set_owner(upload.owner());
+  *object.mutable_content_headers() = upload.content_headers();
+  *object.mutable_user_metadata() = upload.user_metadata();
+  if (upload.has_acl()) *object.mutable_acl() = upload.acl();
+  v1::Item lender;
+  lender.set_bucket_id(c.bucket.id());
+  lender.set_key(c.where.key);
+  lender.set_upload_id(upload.upload_id());
+  auto adopting = with_s3_errors(
+      files::adopt(c.world, lender, pages, put_command(c, files::record_for_file(object), wanted)));
+  const auto reply = co_await adopting;
+  expect_named(reply);
+  v1::Command command;
+  command.mutable_abort_upload()->set_bucket_id(lender.bucket_id());
+  command.mutable_abort_upload()->set_key(lender.key());
+  command.mutable_abort_upload()->set_upload_id(lender.upload_id());
+  auto ending = execute(c, to_bucket(c.bucket.id()), command);
+  co_await ending;
+}
+
 task<v1::CommandReply> change_file(context& c, const v1::ChangeObject& wish) {
   files::Command command;
   *command.mutable_change_object() = wish;
+  files::tune(c.world, files::settings_of(c.bucket), command);
   auto changing = with_s3_errors(files::call(c.world, c.bucket.id(), command));
   const auto reply = co_await changing;
   v1::CommandReply outcome;
@@ -221,14 +292,16 @@ task<v1::CommandReply> change_file(context& c, const v1::ChangeObject& wish) {
 
 task<std::vector<v1::Removal>> remove_files(context& c,
                                             std::span<const v1::RemoveVersions::One> wishes) {
-  files::Command command;
-  *command.mutable_remove_objects()->mutable_all() = {wishes.begin(), wishes.end()};
-  auto removing = with_s3_errors(files::call(c.world, c.bucket.id(), command));
-  const auto reply = co_await removing;
-  if (reply.error() != files::ERR_NO_BUCKET) expect_ok(object_status(reply.error()));
+  // Across partitions, each key is a transaction of its own.
+  const auto is_spread = files::piece_with(c.world, c.bucket.id(), files::shard_count - 1) > 0;
+  std::vector<std::vector<v1::Removal>> outcomes(is_spread ? wishes.size() : 1);
+  auto removing = coro::side_by_side(outcomes.size(), [&](std::size_t index) {
+    return remove_some(c, is_spread ? wishes.subspan(index, 1) : wishes, outcomes[index]);
+  });
+  co_await removing;
   std::vector<v1::Removal> done;
-  for (const auto code : reply.removals())
-    done.emplace_back().set_status(object_status(static_cast<files::Error>(code)));
+  for (auto some = outcomes.begin(); some != outcomes.end() && !some->empty(); ++some)
+    done.insert(done.end(), some->begin(), some->end());
   co_return done;
 }
 

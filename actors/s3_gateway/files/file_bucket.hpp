@@ -12,6 +12,7 @@ bool holds_files(const context& c);
 
 /// Refuses an operation that file buckets lack, before its verb runs.
 void expect_possible_with_files(const context& c);
+void expect_possible_upload(const context& c, const v1::UploadRecord& upload);
 
 /// Answers like the leader of an object, and fills context::file_map.
 task<cache_answer> find_file(context& c);
@@ -23,6 +24,9 @@ task<buffer> read_file(context& c, const v1::ObjectRecord& record, byte_range ra
 
 task<v1::ObjectRecord> store_file(context& c, v1::ObjectRecord record, v1::Precondition wanted,
                                   byte_source& body);
+/// The file borrows the pages of the parts, and the upload ends.
+task<void> complete_file(context& c, const v1::UploadRecord& upload, v1::ObjectRecord object,
+                         const v1::Layout& pages, const v1::Precondition& wanted);
 task<v1::CommandReply> change_file(context& c, const v1::ChangeObject& wish);
 
 /// Returns the outcomes of at least the first wish, or none if the bucket is deleted.

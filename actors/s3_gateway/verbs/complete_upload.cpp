@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/conditions.hpp"
 #include "actors/s3_gateway/documents.hpp"
+#include "actors/s3_gateway/files/file_bucket.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/object_write.hpp"
 #include "actors/s3_gateway/part_list.hpp"
@@ -16,6 +17,7 @@ namespace {
 /// All part rows of the upload, by number.
 task<part_rows> stored_parts(context& c, const std::string& upload_id) {
   part_rows out;
+  const auto needs_pages = holds_files(c);
   bool more = true;
   while (more) {
     v1::PartitionQuery query;
@@ -30,7 +32,7 @@ task<part_rows> stored_parts(context& c, const std::string& upload_id) {
     expect_ok(reply.status());
     more = reply.truncated() && !reply.parts().empty();
     for (auto& part : *reply.mutable_parts()) {
-      part.clear_layout();  // they add up, and do not matter here
+      if (!needs_pages) part.clear_layout();  // they add up
       const auto number = part.number();
       out.insert_or_assign(number, std::move(part));
     }
@@ -41,6 +43,11 @@ task<part_rows> stored_parts(context& c, const std::string& upload_id) {
 /// A retry whose first answer was lost finds the upload gone and its object there.
 task<v1::ObjectRecord> completed_before(context& c, const std::string& upload_id,
                                         const std::string& etag) {
+  if (holds_files(c)) {
+    const auto said = co_await find_file(c);
+    if (!said.record || said.record->object().etag() != etag) throw error("NoSuchUpload");
+    co_return said.record->object();
+  }
   v1::PartitionQuery query;
   query.mutable_get_object()->set_bucket_id(c.bucket.id());
   query.mutable_get_object()->set_key(c.where.key);
@@ -97,6 +104,14 @@ task<void> complete_upload(context& c) {
 
   const auto stored = co_await stored_parts(c, upload_id);
   auto object = object_of(c, upload.upload(), parts, stored);
+  if (holds_files(c)) {
+    v1::Layout pages;
+    for (const auto& part : parts)
+      pages.MergeFrom(stored.at(part.number).layout());
+    co_await complete_file(c, upload.upload(), object, pages, wanted);
+    co_await answer_complete(c, object, count);
+    co_return;
+  }
   v1::Command command;
   auto& complete = *command.mutable_complete_upload();
   complete.set_bucket_id(c.bucket.id());

@@ -1,4 +1,5 @@
 #include "actors/s3_gateway/expiry.hpp"
+#include "actors/s3_gateway/files/file_bucket.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/store.hpp"
 #include "actors/s3_gateway/verbs.hpp"
@@ -20,6 +21,7 @@ task<void> create_upload(context& c) {
   record.set_upload_id(c.world.random_bytes(upload_id_bytes));
   record.set_owner(c.user);
   const auto key = describe_new(c, record);
+  expect_possible_upload(c, record);
   std::vector<http::header> headers;
   add_encryption(headers, c, key.stored);
   add_abort_date(headers, c, c.world.now_ms());

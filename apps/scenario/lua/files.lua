@@ -12,15 +12,42 @@ D.verb("file_bucket(BUCKET [, REGION])", 'Creates the file bucket "/name", which
     D.tell("create the file bucket %s", path)
   end)
 
-D.verb("nfs_clients([REGION])", "Lists the NFS clients, each with the nodes that serve its sessions.", function(region)
-  local all, report = {}, {next = ""}
+--- Repeats an order until it has no further page or step. Returns one list of all its reports.
+local function whole_order(region, fields, list)
+  local all = {}
   repeat
-    report = order(region, {action = "SESSIONS", after = report.next})
-    if report.refusal ~= "" then D.fail("cannot list the NFS clients: %s", report.refusal) end
-    table.move(report.clients, 1, #report.clients, #all + 1, all)
+    local report = order(region, fields)
+    if report.refusal ~= "" then D.fail("the order is refused: %s", report.refusal) end
+    table.move(report[list], 1, #report[list], #all + 1, all)
+    fields.after = report.next
   until report.next == ""
   return all
+end
+
+D.verb("nfs_clients([REGION])", "Lists the NFS clients, each with the nodes that serve its sessions.", function(region)
+  return whole_order(region, {action = "SESSIONS"}, "clients")
 end)
+
+D.verb("transactions(BUCKET [, REGION])", "Lists the open and the recovered transactions of a file bucket.", function(path, region)
+  return whole_order(region, {action = "TRANSACTIONS", bucket = D.bucket_name(path)}, "transactions")
+end)
+
+D.verb("directory_graphs(BUCKET [, REGION])", "Lists the arrays of the directories that have split.", function(path, region)
+  return whole_order(region, {action = "GRAPHS", bucket = D.bucket_name(path)}, "arrays")
+end)
+
+D.verb("tune_bucket(BUCKET [, SETTINGS [, REGION]])", "Sets a file bucket's patches, leaf_entries or congestion_threshold. Returns the optimizer's proposals.",
+  function(path, settings, region)
+    settings = D.options(settings, {patches = "number", leaf_entries = "number", congestion_threshold = "number"})
+    return whole_order(region, {action = "TUNE", bucket = D.bucket_name(path), files = settings}, "proposals")
+  end)
+
+D.verb("convert_bucket(BUCKET [, REGION])", "Converts an object bucket into a file bucket, which the networks of nfs.clients may mount.",
+  function(path, region)
+    local obstacles = whole_order(region, {action = "CONVERT", bucket = D.bucket_name(path), default_clients = true}, "obstacles")
+    if #obstacles > 0 then D.fail("cannot convert %s: %s", path, obstacles[1]) end
+    D.tell("convert the bucket %s", path)
+  end)
 
 -- ---- answers ----
 

@@ -1,12 +1,15 @@
 """U5: these tests drive the operators' pages and their sign-in."""
 import hmac
 import http.client
+import itertools
 import json
 import os
 import pathlib
 import re
 import signal
+import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from tests.process.console.fixtures import Served, page, scratch
 from tests.support.cluster import content, dunlin
@@ -167,7 +170,7 @@ class Clients(Served):
         (scratch / "mount.lua").write_text("""
             file_bucket "/home"
             local client = files("n1", "/home")
-            for number = 1, 120 do
+            for number = 1, 320 do
               local file = client:open("f" .. number, "w").file
               expect(file:lock(number).ok, "refused")
               if number == 1 then file:unlock() end
@@ -180,11 +183,37 @@ class Clients(Served):
         page.until("the session", lambda: re.search(r"Served by.*127\.0\.0\.1.*n1", page.text(), re.S))
         self.check_looks("files")
         inode, client = re.search(r"inode=(\d+)", ran.stdout)[1], page.find("td code")[0].text
-        page.click("Show locks")
+        page.click("home")
         page.see(f"{inode}\t2 to 9\twrite\t{client}")
         self.check_looks("locks")
         page.click("Next page")
-        page.see("120 to end")
+        page.see("320 to end")
         listed = dunlin("bucket", "locks", self.cluster.file, "home").stdout
-        self.assertEqual(re.findall("bytes (.*):", listed), ["2 to 9", *(f"{first} to end" for first in (1000, *range(3, 121)))])
+        self.assertEqual(re.findall("bytes (.*):", listed), ["2 to 9", *(f"{first} to end" for first in (1000, *range(3, 321)))])
         self.assertIn("no file bucket", dunlin("bucket", "locks", self.cluster.file, "other").stderr)
+
+    def test_transactions_and_directory_graphs(self):
+        for words in ("create", "--files", "--partitions", "3"), ("tune", "--leaf-entries", "4"):
+            self.assertEqual(dunlin("bucket", words[0], self.cluster.file, "wide", *words[1:]).returncode, 0)
+        numbers, stop = itertools.count(), threading.Event()
+
+        def write():
+            while (number := next(numbers)) < 60 or not stop.is_set():
+                self.s3.put_object(Bucket="wide", Key=str(number % 60), Body=b"")
+        self.sign_in()
+        with ThreadPoolExecutor() as writers:
+            for _ in range(4):
+                writers.submit(write)
+            try:
+                page.go("files?bucket=wide&show=Transactions")
+                page.until("an open transaction", lambda: re.search(r"[0-9a-f]{32}\s+put_object\s+prepared", page.text()), 90)
+                self.check_looks("transactions")
+            finally:
+                stop.set()
+        page.click("Directories")
+        leaves = int(re.search(r"leaves (\d+)", dunlin("bucket", "graphs", self.cluster.file, "wide").stdout)[1])
+        page.until("all leaves", lambda: len(page.find(".graph rect:not(.quiet)")) == leaves)
+        self.check_looks("graphs")
+        page.click("Tuning")
+        page.see("The settings suit")
+        self.check_looks("tuning")

@@ -1,6 +1,7 @@
 #include "tests/trials/files/file_checks.hpp"
 
-#include "actors/partition/files/rows.hpp"
+#include "actors/partition/files/graph.hpp"
+#include "messages/cluster_map.hpp"
 
 #include <fmt/format.h>
 
@@ -12,11 +13,75 @@ class tree_examination {
 public:
   tree_examination(const partition_rows& rows, const std::string& bucket_id,
                    std::vector<std::string>& wrong)
-      : rows_(rows), prefix_(machine::module_prefix(bucket_id, files::tree_key)), wrong_(wrong) {
+      : wrong_(wrong) {
+    for (const auto& [where, stored] : rows.tables)
+      for (const auto& [key, value] : stored)
+        if (where >= files::tables::inodes && where <= files::tables::tasks &&
+            key.starts_with(keys::bucket(bucket_id))) {
+          const auto tail = keys::read_tail(key).value();
+          rows_[{where, std::string(tail.rest), files::shard_with_key(tail.key)}] =
+              machine::context::parse<v1::ModuleRecord>(value).payload();
+        }
+    for (const auto& kind : {files::rows::decision, files::rows::takeover})
+      for (const auto& one : all(kind))
+        finish(one.value);
     for (const auto& one : all(files::rows::inode))
       inodes_[one.number()] = one.value;
-    for (const auto& one : all(files::rows::chore))
-      chores_.insert(one.number());
+    for (const auto shard : {0U, 1U})
+      for (const auto& one : all(files::rows::chores(shard)))
+        chores_.insert(one.number());
+  }
+
+  /// The leaves of each graph must cover all hashes once.
+  void check_graphs() {
+    for (const auto& one : all(files::rows::leaf))
+      leaves_[one.number()] = one.value;
+    std::map<std::uint64_t, std::map<std::uint64_t, std::uint64_t>> spans;
+    for (const auto& one : all(files::rows::array)) {
+      const files::graph_array array(one.number(), one.number(1) % 16, one.number(1));
+      for (auto hash = array.first; const auto named : one.value.leaves()) {
+        for (auto id = named; id != 0; id = leaves_[id].heir()) {
+          directories_[id] = one.number();
+          spans[one.number()][leaves_[id].first()] = leaves_[id].last();
+        }
+        expect(named == 0 || (hash <= leaves_[named].last() &&
+                              (leaves_[named].first() <= hash || leaves_[named].heir() != 0)),
+               "has an array that names a wrong leaf", one.number());
+        hash += array.width();
+      }
+    }
+    for (const auto& [directory, own] : spans) {
+      std::uint64_t next = 0;
+      for (const auto& [first, last] : own)
+        expect(first == std::exchange(next, last + 1), "has leaves with a gap or an overlap",
+               directory);
+      expect(next == files::last_hash + 1 && inodes_.contains(directory), "has a broken graph",
+             directory);
+      leaves_.try_emplace(directory);
+      directories_[directory] = directory;
+    }
+    if (directories_.size() != leaves_.size()) wrong_.emplace_back("a leaf is in no graph");
+  }
+
+  std::vector<std::string> describe() const {
+    std::set<std::string> lines;
+    for (const auto& one : all(files::rows::by_cookie)) {
+      auto file = inode(one.value.number());
+      if (one.value.directory()) {  // a finish after the restore sets these anew
+        file.clear_change();
+        file.clear_mtime();
+        file.clear_ctime();
+      }
+      lines.insert(fmt::format("{}/{} {}", directory_of(one.number()), one.value.name(),
+                               file.ShortDebugString()));
+    }
+    const auto add = [&](const auto& kind) {
+      for (const auto& one : all(kind))
+        if (inode(one.number()).links() > 0) lines.insert(one.rest + one.value.ShortDebugString());
+    };
+    add(files::rows::cell);
+    add(files::rows::object);
+    return {lines.begin(), lines.end()};
   }
 
   void check_tree() {
@@ -28,12 +93,16 @@ public:
       const auto& entry = one.value;
       by_cookie.insert(keys::number(one.number()) + entry.name() + (entry.directory() ? "/" : "") +
                        entry.SerializeAsString());
+      const auto directory = directory_of(one.number());
+      if (const auto leaf = leaves_.find(one.number()); leaf != leaves_.end())
+        expect(leaf->second.first() <= one.number(1) && one.number(1) <= leaf->second.last(),
+               "has an entry in a wrong leaf", directory);
       ++links[entry.number()];
       expect(inode(entry.number()).number() != 0, "has a name but no row", entry.number());
-      expect(reaches_root(one.number()), "has entries but is not in the tree", one.number());
+      expect(reaches_root(directory), "has entries but is not in the tree", directory);
       if (!entry.directory()) continue;
-      ++links[one.number()];
-      expect(inode(entry.number()).parent() == one.number(), "has another parent", entry.number());
+      ++links[directory];
+      expect(inode(entry.number()).parent() == directory, "has another parent", entry.number());
     }
     if (by_cookie != by_name) wrong_.emplace_back("the two orders of entries differ");
     for (const auto& [number, file] : inodes_) {
@@ -47,7 +116,8 @@ public:
     std::map<std::uint64_t, std::uint32_t> used, counted;
     for (const auto& cell : all(files::rows::cell)) {
       const auto number = cell.number();
-      expect(cell.value.slices_size() <= 33, "has too many patches", number);
+      expect(cell.value.slices_size() <= 1 + static_cast<int>(files::patches_max),
+             "has too many patches", number);
       for (const auto& slice : cell.value.slices()) {
         ++used[slice.segment()];
         const auto end = cell.number(1) * files::cell_bytes + slice.offset() + slice.length();
@@ -56,7 +126,7 @@ public:
       }
     }
     for (const auto& one : all(files::rows::segment))
-      counted[one.number()] = one.value.slices();
+      counted[one.number()] += one.value.slices();
     if (used != counted) wrong_.emplace_back("segments and slices do not match");
   }
 
@@ -74,14 +144,37 @@ public:
 private:
   template <class Value>
   std::vector<files::scanned<Value>> all(const files::row<Value>& kind) const {
-    using machine::context;
-    const auto start = prefix_ + kind.suffix;
     std::vector<files::scanned<Value>> found;
-    for (const auto& [key, value] : rows_.of(kind.where))
-      if (key.starts_with(start))
-        found.push_back({key.substr(start.size()),
-                         context::parse<Value>(context::parse<v1::ModuleRecord>(value).payload())});
+    for (auto one = rows_.lower_bound({kind.where, kind.suffix, 0}); one != rows_.end(); ++one) {
+      const auto& [where, suffix, shard] = one->first;
+      if (where != kind.where || !suffix.starts_with(kind.suffix)) break;
+      found.push_back(
+          {suffix.substr(kind.suffix.size()), machine::context::parse<Value>(one->second)});
+    }
     return found;
+  }
+
+  void finish(const files::Decision& decision) {
+    for (const auto& member : decision.members()) {
+      if (rows_.erase({files::tables::intents, decision.id(), member.shard()}) == 0) continue;
+      for (const auto& one : member.writes()) {
+        const std::tuple at(static_cast<table>(one.table()), one.suffix(), member.shard());
+        rows_.erase(at);
+        if (one.has_payload()) rows_[at] = one.payload();
+      }
+      for (const auto& one : member.counts()) {
+        auto& stored =
+            rows_[{files::tables::inodes, keys::number(one.directory()), member.shard()}];
+        auto directory = machine::context::parse<files::Inode>(stored);
+        directory.set_type(files::DIRECTORY);
+        directory.set_links((stored.empty() ? 2 : directory.links()) + one.links());
+        stored = directory.SerializeAsString();
+      }
+    }
+  }
+
+  std::uint64_t directory_of(std::uint64_t leaf) const {
+    return directories_.contains(leaf) ? directories_.at(leaf) : leaf;
   }
 
   const files::Inode& inode(std::uint64_t number) const {
@@ -107,14 +200,37 @@ private:
     if (!condition) wrong_.push_back(fmt::format("inode {} {}", number, otherwise));
   }
 
-  const partition_rows& rows_;
-  std::string prefix_;
+  std::map<std::tuple<table, std::string, std::uint32_t>, std::string> rows_;  // with their shards
+  std::map<std::uint64_t, files::Leaf> leaves_;
+  std::map<std::uint64_t, std::uint64_t> directories_;  // by leaf
   std::vector<std::string>& wrong_;
   std::map<std::uint64_t, files::Inode> inodes_;
   std::set<std::uint64_t> chores_;
 };
 
+bool has_whole_tree(const partition_rows& rows, const std::string& bucket_id) {
+  if (!rows.of(table::meta).contains("state")) return true;
+  const auto ranges =
+      machine::context::parse<v1::PartitionState>(rows.of(table::meta).at("state")).ranges();
+  const auto has = [&](std::uint32_t shard) {
+    return maps::contains(ranges.own(), spot::of(bucket_id, files::shard_key(shard)));
+  };
+  return !ranges.has_own() || (has(0) && has(files::shard_count - 1));
+}
+
 }  // namespace
+
+void join_rows(partition_rows& all, partition_rows more) {
+  for (auto& [where, rows] : more.tables)
+    if (where != table::meta) all.tables[where].merge(rows);
+}
+
+std::vector<std::string> describe_files(const partition_rows& rows, const std::string& bucket_id) {
+  std::vector<std::string> ignored;
+  tree_examination tree(rows, bucket_id, ignored);
+  tree.check_graphs();
+  return tree.describe();
+}
 
 std::vector<std::string> check_files(const partition_rows& rows, const std::string& bucket_id) {
   std::set<std::string> buckets;
@@ -124,7 +240,10 @@ std::vector<std::string> check_files(const partition_rows& rows, const std::stri
   for (const auto& id : buckets) {
     if (!bucket_id.empty() && id != bucket_id) continue;
     tree_examination tree(rows, id, wrong);
-    tree.check_tree();
+    if (has_whole_tree(rows, id)) {
+      tree.check_graphs();
+      tree.check_tree();
+    }
     tree.check_contents();
     tree.check_locks();
   }

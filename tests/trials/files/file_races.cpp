@@ -2,6 +2,7 @@
 
 #include "actors/file_manager/janitor.hpp"
 #include "runtime/files/folding.hpp"
+#include "tests/trials/files/chain_races.hpp"
 #include "tests/trials/files/file_checks.hpp"
 #include "tests/trials/files/file_model.hpp"
 
@@ -14,8 +15,14 @@ using namespace std::chrono_literals;
 namespace {
 
 struct mounted_locally {
+  explicit mounted_locally(std::uint32_t partitions = 1, std::uint64_t seed = 1)
+      : store(partitions, seed) {}
+
   void expect_sound_rows() {
-    for (const auto& wrong : check_files(rows_of(store.bucket_rows)))
+    partition_rows all;
+    for (auto& one : store.pieces)
+      join_rows(all, rows_of(one.rows));
+    for (const auto& wrong : check_files(all))
       expect_of_files(false, wrong);
   }
 
@@ -38,14 +45,15 @@ std::vector<std::string> listed_keys(local_files& store, const std::string& pref
       keys.push_back(one.key());
     std::ranges::merge(keys, page.common_prefixes(), std::back_inserter(all));
     if (!page.truncated()) return all;
-    wish.set_after(page.next_after());
+    if (!page.next_after().empty()) wish.set_after(page.next_after());
+    wish.set_resume_after(page.resume_after());
   }
 }
 
 }  // namespace
 
 void race_model_and_listings(std::uint64_t seed) {
-  mounted_locally at;
+  mounted_locally at(1 + seed % 4, seed);
   file_model model(at.client, at.root, seed, [](auto) -> coro::async<bool> {
     throw std::runtime_error{"an I/O error without a fault"};
   });
@@ -127,8 +135,8 @@ void race_consolidations(std::uint64_t seed) {
   at.expect_sound_rows();
 }
 
-void race_former_node(std::uint64_t) {
-  mounted_locally at;
+void race_former_node(std::uint64_t seed) {
+  mounted_locally at(1 + seed % 3, seed);
   const auto file = at_once(at.client.open(at.root, "file"));
   const auto repeat_through = [&](const node_id& node) {
     at.store.node = node;
@@ -172,12 +180,16 @@ void race_lease_and_outage(std::uint64_t seed) {
 }
 
 void run_file_races(std::uint64_t seed, findings& found) {
-  for (const auto race : {race_model_and_listings, race_folds, race_consolidations,
-                          race_former_node, race_lease_and_outage})
+  for (const auto race :
+       {race_model_and_listings, race_folds, race_consolidations, race_former_node,
+        race_lease_and_outage, race_takeovers, race_readers_and_clocks, race_crossed_moves,
+        race_reshaping, race_conversion})
     try {
       race(seed);
     } catch (const std::runtime_error& wrong) {
       found.add("file races", wrong.what());
+    } catch (const files::unanswered&) {
+      found.add("file races", "an operation has not ended");
     } catch (const files::refusal& why) {
       found.add("file races", "an operation failed with " + Error_Name(why.code));
     }

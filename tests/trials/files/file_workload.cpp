@@ -1,4 +1,5 @@
 #include "tests/trials/files/file_workload.hpp"
+#include "actors/partition/files/piece.hpp"
 
 #include <fmt/format.h>
 
@@ -16,18 +17,43 @@ file_workload::file_workload(virtual_cluster& cluster)
 
 void file_workload::begin() {
   bucket_id_ = create_file_bucket(cluster_, "files");
+  files::BucketOrder small;
+  small.set_action(files::BucketOrder::TUNE);
+  small.set_bucket("files");
+  small.mutable_files()->set_leaf_entries(2 + random_() % 5);
+  small.mutable_files()->set_patches(random_() % 2 == 0 ? 8 : files::usual_patches);
+  order_bucket(cluster_, cluster_.access_nodes().front(), small);
+  fill_object_bucket();
+  tasks_.emplace_back(guarded(convert_bucket())).start();
+  if (cluster_.shape().reshaped) tasks_.emplace_back(guarded(split_bucket())).start();
   for (const auto work : {&file_workload::follow_model, &file_workload::count_under_lock,
-                          &file_workload::count_under_lock, &file_workload::read_through_cache}) {
+                          &file_workload::count_under_lock, &file_workload::read_through_cache,
+                          &file_workload::rename_in_storms, &file_workload::rename_in_storms,
+                          &file_workload::crowd_a_directory}) {
     auto& mount = mounts_.emplace_back(cluster_, fmt::format("nfs-{}", mounts_.size()), random_());
-    tasks_.emplace_back(run_client(mount, work)).start();
+    tasks_.emplace_back(guarded(run_client(mount, work), &mount)).start();
   }
 }
 
 task<void> file_workload::run_client(virtual_mount& mount, role work) {
+  const auto root = co_await mount.client.mount("files");
+  co_await (this->*work)(mount.client, root);
+  co_await status_of(mount.client.unmount());  // a repeat finds the session gone
+}
+
+void file_workload::expect_no_old_intents() {
+  const auto before = bucket_rows(cluster_).of(files::tables::intents);
+  if (before.empty()) return;
+  cluster_.time().run_for(10s);
+  const auto after = bucket_rows(cluster_);
+  for (const auto& [row, value] : before)
+    if (row.starts_with(keys::bucket(bucket_id_)) && after.of(files::tables::intents).contains(row))
+      mistakes_.emplace_back("an intent is older than 10 s");
+}
+
+task<void> file_workload::guarded(task<void> work, virtual_mount* mount) {
   try {
-    const auto root = co_await mount.client.mount("files");
-    co_await (this->*work)(mount.client, root);
-    co_await status_of(mount.client.unmount());  // a repeat finds the session gone
+    co_await work;
   } catch (const std::runtime_error& wrong) {
     mistakes_.emplace_back(wrong.what());
   } catch (const files::refusal& why) {
@@ -35,7 +61,7 @@ task<void> file_workload::run_client(virtual_mount& mount, role work) {
   } catch (const rpc::bad_xdr&) {
     mistakes_.emplace_back("a reply is malformed");
   }
-  mount.channel->disconnect();
+  if (mount) mount->channel->disconnect();
   ++ended_;
 }
 
@@ -116,14 +142,15 @@ task<void> file_workload::read_through_cache(nfs::client& client, const nfs::rem
 
 /// Gives up early, because the NFS client must not fall silent for a whole lease.
 coro::async<virtual_cluster::answer> file_workload::s3(const std::string& method,
-                                                       const std::string& key,
+                                                       const std::string& target,
                                                        const std::string& body,
                                                        std::uint64_t from) {
+  const auto mark = target.find('?');
   std::vector<http::header> headers;
   if (from > 0) headers.push_back({"Range", fmt::format("bytes={}-", from)});
   return coro::async<virtual_cluster::answer>{[=, this](auto done) {
-    cluster_.send(cluster_.any_access_node(random_), method, "/files/" + key, "", body, done,
-                  headers);
+    cluster_.send(cluster_.any_access_node(random_), method, target.substr(0, mark),
+                  mark == target.npos ? "" : target.substr(mark + 1), body, done, headers);
     cluster_.time().events().after(3s, [done] { done({}); });
   }};
 }
@@ -131,7 +158,7 @@ coro::async<virtual_cluster::answer> file_workload::s3(const std::string& method
 task<void> file_workload::get_from_model(const file_model& model) {
   const auto all = model.paths();
   const auto one = std::next(all.begin(), static_cast<std::ptrdiff_t>(random_() % all.size()));
-  auto getting = s3("GET", "model/" + one->first, "", one->second->start);
+  auto getting = s3("GET", "/files/model/" + one->first, "", one->second->start);
   const auto got = co_await getting;
   const auto is_served = got.status == 200 || got.status == 206;
   expect_of_files(
@@ -143,13 +170,20 @@ task<void> file_workload::put_and_read(nfs::client& client, const nfs::remote_fi
   const auto name = fmt::format("put-{}", random_());
   const auto length = random_() % 30'000;
   const auto body = crypto::seeded_random(random_()).bytes(length);
-  auto putting = s3("PUT", name, body);
-  const auto put = co_await putting;
-  if (put.status != 200) co_return;
+  const auto path = "/files/" + name;
+  if (random_() % 2 == 0) {
+    const auto is_stored = co_await upload_in_parts(path, body);
+    if (!is_stored) co_return;
+  } else {
+    auto putting = s3("PUT", path, body);
+    const auto put = co_await putting;
+    if (put.status != 200) co_return;
+  }
   const auto file = co_await client.look_up(root, name);
   auto reading = read_patiently(client, file, 0, pause_);
   const auto bytes = co_await reading;
   expect_of_files(bytes == body, "NFS reads other bytes than S3 has stored");
+  if (random_() % 2 == 0) co_await client.remove(root, name);
 }
 
 }  // namespace dunlin::testkit

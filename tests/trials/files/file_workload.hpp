@@ -1,5 +1,6 @@
 /// FILE WORKLOAD (F16): NFS clients among the faults. One runs the file model and compares both
-/// protocols. Two more add to a counter under a lock. No fault may cause an error or a repeat.
+/// protocols. Two more add to a counter under a lock. Others rename, fill a directory, split
+/// the bucket and convert another one. No fault may cause an error or a repeat.
 #pragma once
 
 #include "tests/trials/files/file_model.hpp"
@@ -19,6 +20,9 @@ public:
   void stop() { is_stopping_ = true; }
   bool finished() const { return ended_ == tasks_.size(); }
 
+  /// Must be called once the faults have ended.
+  void expect_no_old_intents();
+
   const std::string& bucket_id() const { return bucket_id_; }
   const std::vector<std::string>& mistakes() const { return mistakes_; }
 
@@ -26,12 +30,19 @@ private:
   using role = coro::task<void> (file_workload::*)(nfs::client&, const nfs::remote_file&);
 
   coro::task<void> run_client(virtual_mount& mount, role work);
+  coro::task<void> guarded(coro::task<void> work, virtual_mount* mount = nullptr);
+  coro::task<void> rename_in_storms(nfs::client& client, const nfs::remote_file& root);
+  coro::task<void> crowd_a_directory(nfs::client& client, const nfs::remote_file& root);
+  coro::task<void> split_bucket();
+  void fill_object_bucket();
+  coro::task<void> convert_bucket();
+  coro::task<bool> upload_in_parts(const std::string& path, const std::string& body);
   coro::task<void> follow_model(nfs::client& client, const nfs::remote_file& root);
   coro::task<void> count_under_lock(nfs::client& client, const nfs::remote_file& root);
   coro::task<void> read_through_cache(nfs::client& client, const nfs::remote_file& root);
   coro::task<void> get_from_model(const file_model& model);
   coro::task<void> put_and_read(nfs::client& client, const nfs::remote_file& root);
-  coro::async<virtual_cluster::answer> s3(const std::string& method, const std::string& key,
+  coro::async<virtual_cluster::answer> s3(const std::string& method, const std::string& target,
                                           const std::string& body, std::uint64_t from = 0);
 
   virtual_cluster& cluster_;
@@ -41,6 +52,7 @@ private:
   std::deque<virtual_mount> mounts_;
   std::vector<coro::task<void>> tasks_;
   std::vector<std::string> mistakes_;
+  std::vector<nfs::remote_file> storm_places_;
   std::size_t ended_ = 0;
   std::string counter_;  // one byte for each turn under the lock
   bool is_locked_ = false, is_stopping_ = false;

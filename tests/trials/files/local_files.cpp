@@ -1,7 +1,9 @@
 #include "tests/trials/files/local_files.hpp"
 
 #include "apps/assembly/modules.hpp"
+#include "messages/bucket_hash.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/subject.hpp"
 
 namespace dunlin::testkit {
 
@@ -18,25 +20,53 @@ cluster_io::answer<T> given(result<T> value) {
 
 }  // namespace
 
-local_files::local_files() {
+local_files::local_files(std::uint32_t partitions, std::uint64_t seed)
+    : pieces(partitions), random_(std::make_shared<crypto::seeded_random>(seed)) {
   assembly::register_modules();
   v1::Command command;
   command.mutable_raise_release()->set_release(newest_release);
   apply(cluster_io::to_root(), command);
-  apply(cluster_io::to_bucket(bucket_id), command);
+  for (std::uint32_t index = 0; index < partitions; ++index) {
+    v1::PartitionState state;
+    state.set_partition(1 + index);
+    state.set_release(newest_release);
+    auto& own = *state.mutable_ranges()->mutable_own();
+    own.set_first(bucket_hash(bucket_id));
+    own.set_last(bucket_hash(bucket_id));
+    if (index > 0) own.set_from(bucket_id + cuts_.back());
+    if (index + 1 < partitions)
+      own.set_until(bucket_id + cuts_.emplace_back(files::shard_key(
+                                    (index + 1) * files::shard_count / partitions)));
+    pieces[index].rows.put(table::meta, "state", state.SerializeAsString());
+    pieces[index].machine.emplace(pieces[index].rows, 1 + index, 0, 0);
+  }
   command.mutable_revival()->mutable_bucket()->set_name("home");
   command.mutable_revival()->mutable_bucket()->set_id(bucket_id);
   apply(cluster_io::to_root(), command);
   files::FileSettings settings;
   settings.add_clients("127.0.0.1");
+  settings.set_leaf_entries(partitions > 1 ? 2 : files::usual_leaf_entries);
   set_export(settings);
+  pass({});
 }
 
-void local_files::set_export(const files::FileSettings& settings) {
+void local_files::pass(std::chrono::milliseconds span) {
+  now += span;
+  for (const auto& one : pieces) {
+    const auto from = one.machine->range().from();
+    apply(cluster_io::to_bucket(bucket_id),
+          files::protocol.command(bucket_id, from.empty() ? "/" : from.substr(16), {}));
+  }
+}
+
+void local_files::set_export(const std::optional<files::FileSettings>& settings) {
   v1::Command command;
   command.mutable_change_bucket()->set_name("home");
   command.mutable_change_bucket()->set_id(bucket_id);
-  *command.mutable_change_bucket()->add_set() = files::as_setting(settings);
+  if (settings)
+    *command.mutable_change_bucket()->add_set() = files::as_setting(*settings);
+  else
+    command.mutable_change_bucket()->add_unset(v1::BucketSetting::FILES);
   apply(cluster_io::to_root(), command);
 }
 
@@ -67,28 +97,51 @@ std::string local_files::serve(const std::string& record) {
   return said.tail ? said.head + *said.tail : said.head;
 }
 
-partition_machine& local_files::machine_for(const v1::Route& to) {
-  return to.bucket_id().empty() ? root_ : bucket_;
+local_files::piece& local_files::piece_with(std::string_view key) {
+  return pieces[std::ranges::upper_bound(cuts_, std::string(key)) - cuts_.begin()];
+}
+
+v1::QueryReply local_files::answer_to(const v1::Route& to, const v1::PartitionQuery& query) {
+  return (to.bucket_id().empty() ? root_ : *piece_with(subject_of(query).key).machine)
+      .answer(query);
+}
+
+piece_line local_files::line_to_pieces() {
+  const auto to = cluster_io::to_bucket(bucket_id);
+  return {[this, to](const v1::Command& command) {
+            return given<v1::CommandReply>(apply(to, command));
+          },
+          [this, to](const v1::PartitionQuery& query) {
+            return given<v1::QueryReply>(answer_to(to, query));
+          }};
 }
 
 v1::CommandReply local_files::apply(const v1::Route& to, const v1::Command& command) {
   v1::CommandBatch batch;
-  batch.set_leader_time_ms(still_clock().now_ms() + now.count());
+  auto& own = piece_with(subject_of(command).key);
+  batch.set_leader_time_ms(still_clock().now_ms() + (now + own.clock_ahead).count());
   *batch.add_commands() = command;
   std::vector<v1::CommandReply> replies;
-  machine_for(to).apply(++commands, 1, batch, replies);
+  (to.bucket_id().empty() ? root_ : *own.machine).apply(++commands, 1, batch, replies);
   return replies.at(0);
 }
 
 auto local_files::execute(v1::Route to, v1::Command command) -> answer<v1::CommandReply> {
+  if (before_call) before_call();
   if (before_command) std::exchange(before_command, nullptr)();
   if (!has_leaders) return given<v1::CommandReply>(ec::unavailable);
-  return given<v1::CommandReply>(apply(to, command));
+  const auto first = apply(to, command);
+  return needs_walk(command, first) ? given(at_once(walk(line_to_pieces(), command, first)))
+                                    : given<v1::CommandReply>(first);
 }
 
 auto local_files::ask(v1::Route to, v1::PartitionQuery query) -> answer<v1::QueryReply> {
+  if (before_call) before_call();
   if (!has_leaders) return given<v1::QueryReply>(ec::unavailable);
-  return given<v1::QueryReply>(machine_for(to).answer(query));
+  query.set_goes_on(true);
+  const auto first = answer_to(to, query);
+  return needs_walk(query, first) ? given(at_once(walk(line_to_pieces(), query, first)))
+                                  : given<v1::QueryReply>(first);
 }
 
 auto local_files::look_up(std::string_view type, std::string key, bool) -> answer<cache_answer> {

@@ -4,9 +4,12 @@
 
 #include "actors/nfs_gateway/gateway.hpp"
 #include "actors/partition/machine/partition_machine.hpp"
+#include "actors/partition_router/piece_walk.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/nfs/client.hpp"
 #include "runtime/storage/memory_store.hpp"
+
+#include <deque>
 
 namespace dunlin::testkit {
 
@@ -33,9 +36,19 @@ public:
   template <class T>
   using answer = cluster_io::answer<T>;
 
-  local_files();
+  /// A partition with an equal share of the bucket's shards.
+  struct piece {
+    memory_store rows;
+    std::optional<partition_machine> machine;
+    std::chrono::milliseconds clock_ahead{};
+  };
 
-  void set_export(const files::FileSettings& settings);
+  explicit local_files(std::uint32_t partitions = 1, std::uint64_t seed = 1);
+
+  /// Without settings, the bucket holds objects.
+  void set_export(const std::optional<files::FileSettings>& settings);
+  /// Lets the time pass in all partitions.
+  void pass(std::chrono::milliseconds span);
   /// The client's calls go through the gateway that `node` names at that time.
   nfs::client new_client(const std::string& name, std::uint64_t boot = 1);
   std::string serve(const std::string& record);
@@ -53,11 +66,13 @@ public:
   answer<void> open_read(v1::Layout layout, std::uint64_t offset, std::uint64_t length) override;
   answer<buffer> next(std::size_t size) override;
   std::string random_bytes(std::size_t size) override { return random_->bytes(size); }
+  std::vector<std::string> cuts_of(const std::string&) const override { return cuts_; }
 
   std::size_t written_segments() const { return pages_.size(); }
 
   const std::string bucket_id = "0123456789abcdef";
-  memory_store root_rows, bucket_rows;
+  std::deque<piece> pieces;
+  memory_store root_rows, &bucket_rows = pieces.front().rows;
   std::shared_ptr<metrics> counts = std::make_shared<metrics>();
   node_id node = "a1";
   std::string peer = "127.0.0.1:700", last_call;
@@ -65,13 +80,18 @@ public:
   bool has_leaders = true;
   /// Runs once, before the next command is applied.
   std::function<void()> before_command;
+  /// Runs before each command and query.
+  std::function<void()> before_call;
   std::uint64_t commands = 0;
 
 private:
-  partition_machine& machine_for(const v1::Route& to);
+  piece& piece_with(std::string_view key);
+  v1::QueryReply answer_to(const v1::Route& to, const v1::PartitionQuery& query);
+  piece_line line_to_pieces();
 
-  partition_machine root_{root_rows, 0, 0, 0}, bucket_{bucket_rows, 1, 0, UINT64_MAX};
-  std::shared_ptr<random_source> random_ = std::make_shared<crypto::seeded_random>(1);
+  partition_machine root_{root_rows, 0, 0, 0};
+  std::vector<std::string> cuts_;
+  std::shared_ptr<random_source> random_;
   std::map<node_id, nfs::gateway> gateways_;
   std::map<std::string, std::string> pages_;
   std::string written_;

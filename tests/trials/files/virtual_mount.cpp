@@ -29,17 +29,38 @@ virtual_mount::virtual_mount(virtual_cluster& cluster, const std::string& name,
     : channel(open_channel(cluster, name, first_address)),
       client(std::bind_front(&rpc::channel::send, channel), name) {}
 
+coro::async<files::BucketReport> give_bucket_order(virtual_cluster& cluster, const node_id& through,
+                                                   const files::BucketOrder& order) {
+  return coro::async<files::BucketReport>{[&cluster, through, order](auto done) {
+    const auto manager = cluster.roles(through).find<files::manager_actor>("file manager");
+    const auto tell = [&cluster, done](const files::BucketReport& report) {
+      cluster.time().events().after(0s, [done, report] { done(report); });
+    };
+    files::BucketReport silence;
+    silence.set_refusal("no answer");
+    cluster.time().system().spawn([=](caf::event_based_actor* self) {
+      dunlin::ask(self, manager, 50s, order, tell,
+                  [tell, silence](const caf::error&) { tell(silence); });
+    });
+  }};
+}
+
+static coro::task<files::BucketReport> report_of(coro::async<files::BucketReport> ordering) {
+  auto report = co_await ordering;
+  co_return report;
+}
+
 files::BucketReport order_bucket(virtual_cluster& cluster, const node_id& through,
                                  const files::BucketOrder& order) {
-  const auto heard = std::make_shared<std::optional<files::BucketReport>>();
-  const auto manager = cluster.roles(through).find<files::manager_actor>("file manager");
-  cluster.time().system().spawn([=](caf::event_based_actor* self) {
-    dunlin::ask(
-        self, manager, 50s, order, [heard](const files::BucketReport& report) { *heard = report; },
-        [heard](const caf::error&) { heard->emplace().set_refusal("no answer"); });
-  });
-  cluster.time().run_until([&] { return heard->has_value(); }, 60s);
-  return heard->value();
+  return await_in(cluster, report_of(give_bucket_order(cluster, through, order)));
+}
+
+partition_rows bucket_rows(virtual_cluster& cluster) {
+  partition_rows all;
+  for (const auto id : cluster.bucket_partitions())
+    if (const auto leader = cluster.leader_of(id); !leader.empty())
+      join_rows(all, served_rows(*cluster.state(leader, id)));
+  return all;
 }
 
 std::string create_file_bucket(virtual_cluster& cluster, const std::string& name) {

@@ -4,10 +4,16 @@
 #include "apps/testkit/virtual_cluster.hpp"
 #include "runtime/nfs/client.hpp"
 #include "runtime/rpc/channel.hpp"
+#include "tests/trials/files/file_checks.hpp"
 
 namespace dunlin::testkit {
 
-/// Waits in virtual time. No answer is a refusal.
+/// No answer is a refusal.
+coro::async<files::BucketReport> give_bucket_order(virtual_cluster& cluster, const node_id& through,
+                                                   const files::BucketOrder& order);
+/// Returns the rows of all bucket partitions, as their leaders have them.
+partition_rows bucket_rows(virtual_cluster& cluster);
+/// Waits in virtual time.
 files::BucketReport order_bucket(virtual_cluster& cluster, const node_id& through,
                                  const files::BucketOrder& order);
 /// Creates a file bucket that is open to all simulated clients, and returns its id.

@@ -12,3 +12,6 @@ target_precompile_headers(dunlin-kv REUSE_FROM dunlin_node_headers)
 add_executable(dunlin-nfs nfs_driver.cpp)
 target_link_libraries(dunlin-nfs PRIVATE dunlin::nfs_client dunlin::rpc dunlin::crypto fmt::fmt)
 target_precompile_headers(dunlin-nfs REUSE_FROM dunlin_headers)
+
+add_executable(dunlin-readers readers_driver.cpp)
+target_link_libraries(dunlin-readers PRIVATE dunlin::trials)

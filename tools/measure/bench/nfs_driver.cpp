@@ -5,11 +5,13 @@
 //   create                 creates, writes and closes new files
 //   stream                 IN_FLIGHT clients write and read a file of BYTES, with 16 calls each
 //   idle                   IN_FLIGHT clients mount, print "mounted", and renew once a minute
+//   fill, names            create a directory of BYTES entries, and time operations on it
 #include "runtime/crypto/random.hpp"
 #include "runtime/monotonic.hpp"
 #include "runtime/nfs/client.hpp"
 #include "runtime/rpc/channel.hpp"
 #include "runtime/sockets/socket_port.hpp"
+#include "tools/measure/bench/nfs_names.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -151,7 +153,25 @@ private:
     }
   }
 
-  task<void> measure() {
+  task<void> fill(std::size_t) {
+    while (operations_ < bytes_)
+      co_await make_fifo(clients_.front(), root_, operations_++);
+  }
+
+  task<void> work_on_names() {
+    co_await mount();
+    began_ = monotonic_now();
+    if (load_ == "names") {
+      name_timer timer(clients_.front(), root_, bytes_);
+      co_await timer.run(length_);
+      co_return;
+    }
+    root_ = co_await clients_.front().mkdir(root_, "large");
+    auto working = together(in_flight_, std::bind_front(&driver::fill, this));
+    co_await working;
+  }
+
+  task<void> work_on_files() {
     const auto is_idle = load_ == "idle", streams = load_ == "stream";
     const auto filled = load_ == "read" || load_ == "write" ? file_bytes : 0;
     if (!is_idle && !streams && filled == 0 && load_ != "getattr" && load_ != "create")
@@ -164,6 +184,11 @@ private:
     auto working = is_idle   ? together(1, std::bind_front(&driver::idle, this))
                    : streams ? together(16 * in_flight_, std::bind_front(&driver::stream, this))
                              : together(in_flight_, std::bind_front(&driver::repeat, this));
+    co_await working;
+  }
+
+  task<void> measure() {
+    auto working = load_ == "fill" || load_ == "names" ? work_on_names() : work_on_files();
     co_await working;
     fmt::print("{:.1f}\n", static_cast<double>(operations_) / ((monotonic_now() - began_) / 1.0s));
     std::fflush(stdout);

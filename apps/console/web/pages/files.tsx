@@ -3,28 +3,14 @@ import {get, post} from "../api";
 import {command, link} from "../format";
 import {useLoaded, type Place} from "../hooks";
 import {Action} from "../parts/action";
-import {Card, Page, Show, Table, Text} from "../parts/widgets";
+import {Card, Page, Show, Table, Tabs, Text} from "../parts/widgets";
+import {bucketViews} from "./file_bucket";
 
-interface Buckets {buckets: {name: string, files: {clients: string[], read_only: boolean, trust_root: boolean, restoring: boolean}}[]}
+interface Export {clients: string[], security: string[], needs_tls: boolean, read_only: boolean, trust_root: boolean, restoring: boolean, conversion: string}
+interface Buckets {buckets: {name: string, partitions: number, files: Export}[]}
 interface Clients {next: string, clients: {id: string, owner: string, address: string, nodes: string[], adoptions: number}[]}
-interface Held {next: string, locks: {inode: string, client: string, first: string, last: string, exclusive: boolean}[]}
 
 const networks = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean);
-
-function Locks({bucket, after}: {bucket: string, after: string}): VNode {
-  const held = useLoaded(() => get<Held>(`/nfs-locks/${encodeURIComponent(bucket)}/${encodeURIComponent(after)}`), 2000);
-  return <Page title="File service">
-    <Card title={`Locks in ${bucket}`} actions={<small>On a client, <code>find -inum</code> finds the file of an inode.</small>}>
-      <Show of={held}>{({locks, next}) => <>
-        <Table rows={locks} empty={after || next ? "This page has no locks." : "No client holds a lock."} columns={{
-          "Inode": one => one.inode, "Bytes": one => `${one.first} to ${one.last}`, "Type": one => one.exclusive ? "write" : "read",
-          "Client id": one => <code>{one.client}</code>,
-        }}/>
-        {next && <a href={link("files", {bucket, after: next})}>Next page</a>}
-      </>}</Show>
-    </Card>
-  </Page>;
-}
 
 function Service({after}: {after: string}): VNode {
   return <Page title="File service">
@@ -32,11 +18,13 @@ function Service({after}: {after: string}): VNode {
       command={({bucket, clients}) => command("bucket", "create", "FILE", bucket, "--files", "--clients", networks(clients).join(","))}
       run={({bucket, clients}) => post("/v1/buckets", {action: "CREATE", bucket, files: {clients: networks(clients)}})}/>}>
       <Show of={useLoaded(() => get<Buckets>("/v1/buckets"), 5000)}>{({buckets}) => <Table rows={buckets} empty="There are no file buckets." columns={{
-        Bucket: one => one.name,
-        Networks: ({files}) => <Text of={files.restoring ? "closed until its restore has finished" : files.clients.join(", ") || "closed"}/>,
+        Bucket: one => <a href={link("files", {bucket: one.name})}>{one.name}</a>,
+        Networks: ({files}) => <Text of={files.restoring ? "closed until its restore has finished"
+          : files.conversion !== "DONE" ? "closed until its conversion has finished" : files.clients.join(", ") || "closed"}/>,
         Access: one => one.files.read_only ? "read-only" : "read and write",
         Root: one => one.files.trust_root ? "trusted" : "squashed",
-        Locks: one => <a href={link("files", {bucket: one.name})}>Show locks</a>,
+        Security: ({files}) => (files.security.join(", ") || "any") + (files.needs_tls ? " over TLS" : ""),
+        Partitions: one => one.partitions,
       }}/>}</Show>
     </Card>
     <Card title="Sessions"><Show of={useLoaded(() => get<Clients>(`/nfs-clients/${encodeURIComponent(after)}`), 2000)}>{({clients, next}) => <>
@@ -49,4 +37,9 @@ function Service({after}: {after: string}): VNode {
   </Page>;
 }
 
-export const Files = ({bucket, after = ""}: Place): VNode => bucket ? <Locks bucket={bucket} after={after}/> : <Service after={after}/>;
+export function Files({bucket, show = "Locks", after = ""}: Place): VNode {
+  const View = bucketViews.get(show);
+  if (!bucket || !View) return <Service after={after}/>;
+  const tabs = Object.fromEntries([...bucketViews.keys()].map(name => [name, link("files", {bucket, show: name})]));
+  return <Page title={bucket} actions={<Tabs of={tabs} chosen={show}/>}><View bucket={bucket} after={after}/></Page>;
+}

@@ -1,0 +1,43 @@
+/// ORDER STEPS: the parts of bucket orders. They fail by throwing `refused_order` or `unanswered`.
+#pragma once
+
+#include "actors/file_manager/orders.hpp"
+
+namespace dunlin::files {
+
+struct refused_order {
+  std::string why;
+  bool for_now = false;
+};
+
+inline void demand(bool condition, std::string why, bool for_now = false) {
+  if (!condition) throw refused_order{std::move(why), for_now};
+}
+
+// orders.cpp
+/// Returns the order's export, with the usual tuning.
+FileSettings wanted_settings(const order_options& options, const BucketOrder& order);
+/// Refuses unless the access nodes and the bucket's partition know all features of file buckets.
+task<void> require_release(cluster_client& cluster, const order_options& options,
+                           const std::string& bucket_id);
+/// Refuses if the record has changed meanwhile. Without settings, the bucket holds objects again.
+task<void> store_settings(cluster_client& cluster, v1::BucketRecord& bucket,
+                          const FileSettings* settings);
+std::string cursor_of(const BucketOrder& order);
+
+// reports.cpp
+task<void> list_sessions(cluster_client& cluster, std::string_view after, BucketReport& report);
+/// Lists locks, transactions or directory graphs.
+task<void> report_rows(cluster_client& cluster, const std::string& bucket_id,
+                       const BucketOrder& order, BucketReport& report);
+
+// tuning.cpp
+task<void> tune_bucket(cluster_client& cluster, const order_options& options,
+                       v1::BucketRecord& bucket, const BucketOrder& order, BucketReport& report);
+
+// conversion.cpp
+/// Takes one step. The caller repeats the order while the report has a `next`.
+task<void> convert_bucket(cluster_client& cluster, const order_options& options,
+                          v1::BucketRecord& bucket, const BucketOrder& order, BucketReport& report);
+
+}  // namespace dunlin::files

@@ -1,0 +1,225 @@
+// The operations on the bytes of one file.
+#include "actors/nfs_gateway/operations.hpp"
+#include "runtime/files/folding.hpp"
+#include "runtime/files/segments.hpp"
+#include "runtime/observe/reached.hpp"
+
+namespace dunlin::nfs {
+
+namespace {
+
+/// Every write is stable before its reply, so no client ever has to write again.
+constexpr std::uint64_t write_verifier = 1;
+constexpr std::uint64_t shared_read_bytes_min = 64U << 10U;
+constexpr milliseconds commit_trusted{1000}, slow_read{100};
+constexpr int folds_per_write_max = 64;
+
+void note_read(Usage& used, const Map& map, std::uint64_t length, milliseconds took) {
+  used.set_reads(used.reads() + 1);
+  used.set_read_pieces(used.read_pieces() + map.pieces_size());
+  if (length < shared_read_bytes_min) return;
+  used.set_large_reads(used.large_reads() + 1);
+  used.set_slow_reads(used.slow_reads() + (took > slow_read ? 1 : 0));
+  used.set_read_file_mib(used.read_file_mib() + map.size() / cell_bytes);
+}
+
+/// One writer of this node folds the cell, and the others wait for it.
+task<void> make_room(compound& c, std::uint64_t cell) {
+  const auto& file = c.file();
+  const auto place = c.node.folds.try_emplace({file.in->id, file.number, cell});
+  if (!place.second) {
+    coro::async<bool> folded([&](auto done) { place.first->second.push_back(done); });
+    co_await folded;
+    co_return;
+  }
+  std::optional<unanswered> silence;
+  try {
+    const auto outcome = co_await fold_cell(c.cluster, file.in->id, c.node.options.random->next(),
+                                            file.number, cell);
+    DUNLIN_REACHED("nfs.cell_folded");
+    auto& used = c.node.usage[file.in->id];
+    used.set_folds(used.folds() + 1);
+    c.node.options.counts
+        ->counter("dunlin_nfs_folds_total", "Attempts to merge the patches of a file, by status.",
+                  {{"status", Error_Name(outcome)}})
+        .add();
+    if (outcome == ERR_IO) silence = {ec::damaged};
+  } catch (const unanswered& why) {
+    silence = why;
+  }
+  const auto waiting = c.node.folds.extract(place.first);
+  for (const auto& resume : waiting.mapped())
+    resume(true);
+  if (silence) throw *silence;
+}
+
+task<void> commit_write(compound& c, Command& command) {
+  for (int folds = 0; folds < folds_per_write_max;) {
+    const auto reply = co_await change(c, c.file(), command);
+    if (reply.error() == OK) {
+      c.file().known = reply.inode();
+      co_return;
+    }
+    if (reply.error() == ERR_UNFINISHED) continue;
+    co_await make_room(c, reply.cell());
+    ++folds;
+  }
+  throw unanswered{ec::overloaded};
+}
+
+/// Clients repeat their writes for as long as an outage lasts, and each would leave orphan pages.
+/// A write without bytes shows whether the partition takes commands.
+task<void> require_commits(compound& c, Command empty_write) {
+  if (c.minor == 0) co_await attach_client(c);
+  const auto& in = *c.file().in;
+  const auto& known = c.session->committed_at;
+  if (known.contains(in.id) && c.node.now() - known.at(in.id) < commit_trusted) co_return;
+  empty_write.clear_stamp();
+  empty_write.set_inode(c.file().number);
+  *empty_write.mutable_caller() = caller_in(c, &in);
+  co_await call(c.cluster, in.id, empty_write);
+}
+
+task<void> store_bytes(compound& c, Command& command, std::string_view bytes) {
+  if (!c.staged.has_pages() &&
+      bytes.size() <= std::min(c.node.options.small_bytes, body_bytes_max)) {
+    if (!bytes.empty()) *command.add_data() = small_segment(bytes);
+    try {
+      co_await commit_write(c, command);
+      co_return;
+    } catch (const unanswered& silence) {
+      // The partition has no room for bodies, but the storage nodes may have room for pages.
+      if (silence.why != ec::unsupported || bytes.empty()) throw;
+    }
+  }
+  command.clear_data();
+  if (!c.staged.has_pages()) {
+    if (c.staged.id() == 0) c.staged.set_id(c.node.options.random->next());
+    co_await require_commits(c, command);
+    auto writing = paged_segment(c.cluster, c.file().in->id, shard_of(c.file().number),
+                                 c.staged.id(), std::make_shared<const std::string>(bytes));
+    c.staged = co_await writing;
+  }
+  *command.add_data() = c.staged;
+  co_await commit_write(c, command);
+  c.staged.Clear();
+}
+
+}  // namespace
+
+task<void> ops::read(compound& c) {
+  Query query;
+  *query.mutable_state() = read_state(c);
+  query.mutable_read()->set_offset(c.in.u64());
+  query.mutable_read()->set_length(std::min(c.in.u32(), io_bytes_max));
+  const auto reply = co_await map_for_reading(c, query);
+  const auto& map = reply->map();
+  const auto begin = std::min(query.read().offset(), map.end());
+  const auto length = std::min(query.read().length(), map.end() - begin);
+  c.out.flag(begin + length == reply->inode().size()).u32(length);
+  const auto began = c.node.now();
+  c.cluster.read_hint.set_threshold(c.file().in->settings.congestion_threshold());
+  if (length >= shared_read_bytes_min && length % 4 == 0 && c.position + 1 == c.operations) {
+    c.tail = co_await read_shared(c.cluster, map, begin, length);
+  } else {
+    co_await read_mapped(c.cluster, map, begin, length, c.out.bytes);
+    c.out.bytes.append(-length & 3U, '\0');
+  }
+  note_read(c.node.usage[c.file().in->id], map, length, c.node.now() - began);
+}
+
+task<void> ops::write(compound& c) {
+  Command command;
+  *command.mutable_state() = read_state(c);
+  command.set_write_at(c.in.u64());
+  c.in.u32(file_sync);
+  const auto bytes = c.in.opaque().substr(0, io_bytes_max);
+  require_writable(c.file());
+  co_await store_bytes(c, command, bytes);
+  auto& used = c.node.usage[c.file().in->id];
+  used.set_writes(used.writes() + 1);
+  c.node.fragments.note_write(c.node.now(), c.file().in, c.file().number, command.write_at(),
+                              bytes.size());
+  c.out.u32(bytes.size()).u32(file_sync).u64(write_verifier);
+}
+
+task<void> ops::commit(compound& c) {
+  const auto offset = c.in.u64();
+  require(c.in.u32() <= UINT64_MAX - offset, ERR_INVAL);
+  co_await load_inode(c, c.file());
+  require_regular(*c.file().known);
+  c.out.u64(write_verifier);
+}
+
+task<void> ops::seek(compound& c) {
+  Query query;
+  *query.mutable_state() = read_state(c);
+  query.mutable_seek()->set_offset(c.in.u64());
+  const auto what = c.in.u32();
+  require(what <= 1, ERR_UNION_NOTSUPP);
+  query.mutable_seek()->set_hole(what == 1);
+  Reply reply;
+  do {
+    reply = co_await ask(c, c.file(), query);
+    query.mutable_seek()->set_offset(reply.offset());
+  } while (reply.more());
+  c.out.flag(reply.offset() == reply.inode().size()).u64(reply.offset());
+}
+
+task<void> ops::deallocate(compound& c) {
+  Command command;
+  *command.mutable_state() = read_state(c);
+  const auto offset = c.in.u64(), length = c.in.u64();
+  require(length > 0 && length <= UINT64_MAX - offset, ERR_INVAL);
+  require_writable(c.file());
+  command.mutable_deallocate()->set_first(offset);
+  command.mutable_deallocate()->set_last(offset + length - 1);
+  co_await commit_write(c, command);
+}
+
+/// The bytes pass through this node. Each call is one atomic write, and no copy runs in the
+/// background.
+task<void> ops::copy(compound& c) {
+  require(c.saved.has_value(), ERR_NOFILEHANDLE);
+  Query query;
+  Command command;
+  *query.mutable_state() = read_state(c, &*c.saved);
+  *command.mutable_state() = read_state(c);
+  query.mutable_read()->set_offset(c.in.u64());
+  command.set_write_at(c.in.u64());
+  const auto count = c.in.u64();          // 0: up to the end
+  c.in.u64();                             // every copy is consecutive and synchronous
+  require(c.in.u32() == 0, ERR_NOTSUPP);  // from another server
+  require_writable(c.file());
+  require(!c.saved->in || c.saved->in->id != c.file().in->id || c.saved->number != c.file().number,
+          ERR_INVAL);
+  query.mutable_read()->set_length(std::min(count - 1, copied_bytes_max - 1) + 1);
+  // An earlier attempt may have staged the bytes, and the source may have changed since.
+  std::string bytes;
+  std::uint64_t length = 0;
+  for (const auto& run : c.staged.pages().runs())
+    length += run.length();
+  if (length == 0) {
+    const auto source = co_await ask(c, *c.saved, query);
+    require(query.read().offset() <= source.inode().size(), ERR_INVAL);
+    length = source.map().end() - source.map().begin();
+    co_await read_mapped(c.cluster, source.map(), source.map().begin(), length, bytes);
+  }
+  co_await store_bytes(c, command, bytes);
+  c.out.u32(0).u64(length).u32(file_sync).u64(write_verifier).flag(true).flag(true);
+}
+
+task<void> report_usage(gateway& node, cluster_client& cluster) {
+  const auto all = std::exchange(node.usage, {});
+  for (const auto& one : all) {
+    Command command;
+    *command.mutable_add_usage() = one.second;
+    try {
+      co_await call(cluster, one.first, command);
+    } catch (const unanswered&) {
+      // The optimizer works with samples.
+    }
+  }
+}
+
+}  // namespace dunlin::nfs

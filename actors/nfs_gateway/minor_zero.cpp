@@ -1,0 +1,109 @@
+// NFSv4.0 (RFC 7530), which has no sessions. Each client gets one that it never sees, for its
+// lease. Its id has 32 bits, so that a stateid can contain it.
+#include "actors/nfs_gateway/operations.hpp"
+#include "messages/bucket_hash.hpp"
+
+namespace dunlin::nfs {
+
+namespace {
+
+/// A repeated call finds its reply unless its host has sent about this many others meanwhile.
+constexpr std::uint32_t host_slots = 1024;
+constexpr std::size_t locked_files_max = 1024;
+
+Session hidden_session(const compound& c, std::uint64_t client) {
+  SessionId id;
+  id.set_client(client);
+  auto made = served_here(c, id);
+  made.mutable_channel()->set_reply_bytes(io_bytes_max + 8192);
+  return made;
+}
+
+}  // namespace
+
+void begin_without_session(compound& c) {
+  c.session = std::make_shared<served_session>();
+  c.session->record = hidden_session(c, 0);
+  c.session->informed_at = c.node.now();
+  c.stamp.set_host(bucket_hash(c.request.peer.substr(0, c.request.peer.rfind(':'))) | paged_bit);
+  c.stamp.set_session((bucket_hash(rpc::reader(c.in).fixed(c.in.left() & ~std::size_t{3})) +
+                       2ULL * c.credential.uid()) |
+                      1U);
+  c.stamp.set_slot(c.summary.xid % host_slots);
+  c.stamp.set_sequence(c.summary.xid);
+}
+
+task<void> attach_client(compound& c) {
+  if (c.client == c.session->record.id().client()) co_return;
+  const auto id = hidden_session(c, c.client).id();
+  try {
+    c.session = co_await renewed_session(c, id);
+  } catch (const refusal&) {
+    throw refusal{ERR_EXPIRED};
+  }
+  // The client's calls without state do not reach this session, so it cannot vouch for a cache.
+  c.session->used_at = c.session->informed_at = c.node.now();
+}
+
+void note_lock_owner(compound& c, const std::string& owner) {
+  auto& known = c.session->locked_files;
+  if (known.size() == locked_files_max) known.erase(known.begin());
+  known.emplace(owner, c.file().in->id, c.file().number);
+}
+
+task<void> ops::setclientid(compound& c) {
+  SessionCommand command;
+  auto& wish = *command.mutable_exchange()->mutable_client();
+  wish.set_verifier(std::string(c.in.fixed(8)));
+  wish.set_owner("4.0 " + c.in.text(owner_bytes_max));
+  c.in.u32();  // the server makes no callbacks
+  c.in.opaque();
+  c.in.opaque();
+  c.in.u32();
+  wish.set_id(c.node.options.random->next() & UINT32_MAX);
+  const auto reply = co_await register_client(c, command);
+  if (reply.error() == ERR_CLID_INUSE) c.error_value = rpc::writer().opaque("").opaque("").bytes;
+  require(reply.error() == OK, reply.error());
+  c.out.u64(reply.clients(0).id()).u64(~reply.clients(0).id());
+}
+
+task<void> ops::setclientid_confirm(compound& c) {
+  const auto client = c.in.u64();
+  require(c.in.u64() == ~client && client <= UINT32_MAX, ERR_STALE_CLIENTID);
+  SessionCommand command;
+  *command.mutable_create()->mutable_session() = hidden_session(c, client);
+  command.mutable_create()->set_sequence(1);
+  command.mutable_create()->set_uid(c.credential.uid());
+  const auto reply = co_await call(c.cluster, command);
+  require(reply.error() == OK, reply.error());
+  for (const auto& former : reply.replaced())
+    c.node.sessions.erase(former);
+}
+
+task<void> ops::renew(compound& c) {
+  c.client = c.in.u64();
+  require(c.client != 0, ERR_STALE_CLIENTID);
+  return attach_client(c);
+}
+
+/// No open asks for a confirmation.
+task<void> ops::open_confirm(compound&) { throw refusal{ERR_BAD_STATEID}; }
+
+/// The call names no file. A state that this node does not remember ends with its open.
+task<void> ops::release_lockowner(compound& c) {
+  co_await renew(c);
+  Command command;
+  command.set_release_owner(c.in.text(owner_bytes_max));
+  command.mutable_caller()->set_client(c.client);
+  for (auto& known = c.session->locked_files;;) {
+    const auto found = known.lower_bound({command.release_owner(), "", 0});
+    if (found == known.end() || std::get<0>(*found) != command.release_owner()) co_return;
+    const auto file = *found;
+    command.set_inode(std::get<2>(file));
+    const auto reply = co_await call(c.cluster, std::get<1>(file), command);
+    require(reply.error() != ERR_LOCKS_HELD, ERR_LOCKS_HELD);
+    known.erase(file);
+  }
+}
+
+}  // namespace dunlin::nfs

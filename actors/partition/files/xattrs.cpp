@@ -1,0 +1,49 @@
+// Extended attributes (RFC 8276). All those of a file share one row.
+#include "actors/partition/files/operations.hpp"
+
+namespace dunlin::files {
+
+static constexpr std::size_t xattr_bytes_max = 60U << 10U;
+
+static Xattrs xattrs_of(const view& in, const Inode& file) {
+  return file.has_xattrs() ? in.get(rows::xattrs / file.number()).value_or(Xattrs()) : Xattrs();
+}
+
+void set_xattr(transaction& tx, const Command& command, Reply& reply) {
+  const auto& wish = command.set_xattr();
+  auto& file = *reply.mutable_inode() = tx.inode(command.inode());
+  require(file.type() == REGULAR || file.type() == DIRECTORY, ERR_PERM);
+  if (file.type() == DIRECTORY && (file.mode() & sticky) != 0)
+    require(owns(command.caller(), file), ERR_PERM);
+  require(permits(command.caller(), file, may_write), ERR_ACCESS);
+  auto stored = xattrs_of(tx, file);
+  auto& all = *stored.mutable_all();
+  const auto old = std::ranges::find(all, wish.xattr().name(), &Xattr::name);
+  require(old != all.end() || !wish.must_exist(), ERR_NOXATTR);
+  require(old == all.end() || !wish.must_be_new(), ERR_EXIST);
+  if (wish.xattr().has_value())
+    (old == all.end() ? *all.Add() : *old) = wish.xattr();
+  else if (old != all.end())
+    all.erase(old);
+  require(stored.ByteSizeLong() <= xattr_bytes_max, ERR_XATTR2BIG);
+  all.empty() ? tx.erase(rows::xattrs / file.number())
+              : tx.put(rows::xattrs / file.number(), stored);
+  file.set_has_xattrs(!all.empty());
+  reply.mutable_directory()->set_before(file.change());
+  tx.touch(file);
+  reply.mutable_directory()->set_after(file.change());
+}
+
+void get_xattrs(const view& in, const Query& query, Reply& reply) {
+  const auto file = in.inode(query.inode());
+  const auto& name = query.get_xattr();
+  require(name.empty() || permits(query.caller(), file, may_read), ERR_ACCESS);
+  const auto stored = xattrs_of(in, file);
+  for (const auto& one : stored.all()) {
+    if (name.empty()) reply.add_xattrs()->set_name(one.name());
+    if (name == one.name()) *reply.add_xattrs() = one;
+  }
+  if (!name.empty() && reply.xattrs().empty()) reply.set_error(ERR_NOXATTR);
+}
+
+}  // namespace dunlin::files

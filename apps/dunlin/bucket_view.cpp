@@ -1,0 +1,119 @@
+#include "apps/dunlin/bucket_view.hpp"
+
+#include "apps/dunlin/card.hpp"
+#include "messages/files/protocol.hpp"
+
+#include <fmt/format.h>
+
+#include <iostream>
+
+namespace dunlin::commands {
+
+namespace {
+
+using files::BucketOrder;
+using files::BucketReport;
+
+std::string export_text(const BucketReport::Bucket& bucket) {
+  const auto& set = bucket.files();
+  if (!bucket.has_files()) return "object bucket";
+  if (set.restoring()) return "closed until its restore is finished";
+  if (set.conversion() != files::FileSettings::DONE)
+    return "closed until `dunlin bucket convert` is finished";
+  if (set.clients().empty()) return "closed to NFS; open it with `dunlin bucket export`";
+  return fmt::format("{} for {}, root {}{}{}{}", set.read_only() ? "read-only" : "read-write",
+                     fmt::join(set.clients(), ", "), set.trust_root() ? "trusted" : "squashed",
+                     set.security().empty() ? "" : ", only with ",
+                     fmt::join(set.security(), " or "), set.needs_tls() ? ", only over TLS" : "");
+}
+
+void show_exports(const topology::cluster& of, const BucketOrder& order,
+                  const BucketReport& report) {
+  for (const auto& one : report.buckets()) {
+    const auto spread =
+        one.partitions() > 1 ? fmt::format("; in {} partitions", one.partitions()) : "";
+    std::cout << fmt::format("{}: {}{}\n", one.name(), export_text(one), spread);
+    if (!order.has_files() || one.files().clients().empty()) continue;
+    auto mount = mount_command(of, one.name());
+    if (!mount.empty() && one.files().needs_tls())
+      mount.insert(mount.find("vers="), "xprtsec=tls,");
+    std::cout << (mount.empty() ? "no node has an `nfs` address yet (docs/files.md)" : mount)
+              << "\n";
+  }
+}
+
+void show_tuning(const BucketOrder& order, const BucketReport& report) {
+  const auto& set = report.buckets(0).files();
+  std::cout << fmt::format(
+      "stripes: {}\npatches: {}\nleaf-entries: {}\ncongestion-threshold: {}\nauto: {}\n",
+      set.stripe_mib().empty() ? "1,4,16,64" : fmt::format("{}", fmt::join(set.stripe_mib(), ",")),
+      set.patches() != 0 ? set.patches() : files::usual_patches, set.leaf_entries(),
+      set.congestion_threshold() != 0 ? std::to_string(set.congestion_threshold())
+                                      : "as in the topology file",
+      set.auto_tune() ? "on" : "off");
+  for (const auto& one : report.proposals())
+    std::cout << fmt::format("{} {} {}: {}\n", order.apply() ? "applied" : "proposed",
+                             one.setting(), one.value(), one.reason());
+  if (report.proposals().empty()) std::cout << "the optimizer proposes no change\n";
+}
+
+void show_graphs(const BucketReport& report) {
+  for (auto next = report.arrays().begin(); next != report.arrays().end();) {
+    const auto first = next;
+    std::set<std::string> leaves;
+    std::set<std::uint32_t> pieces;
+    for (; next != report.arrays().end() && next->directory() == first->directory(); ++next)
+      for (int index = 0; index < next->leaves_size(); ++index)
+        if (next->leaves(index) != "0" && leaves.insert(next->leaves(index)).second)
+          pieces.insert(next->pieces(index));
+    std::cout << fmt::format("inode {}: arrays {}, leaves {}, partitions {}\n", first->directory(),
+                             next - first, leaves.size(), pieces.size());
+  }
+}
+
+void show_transaction(const BucketReport::Transaction& one) {
+  const auto is_open = one.state() == "prepared" || one.state() == "waiting";
+  std::cout << one.id() << (one.operation().empty() ? "" : " ") << one.operation() << ": "
+            << one.state();
+  if (is_open) std::cout << fmt::format(" in shard {} for {} ms", one.shard(), one.age_ms());
+  std::cout << (one.state() == "unknown" ? " (this bucket has no record of it)\n" : "\n");
+}
+
+void show_conversion_plan(const BucketReport& report) {
+  for (const auto& one : report.obstacles())
+    std::cout << one << "\n";
+  if (report.obstacles().empty())
+    std::cout << fmt::format("nothing prevents the conversion; objects: {}\n", report.objects());
+  if (report.lost_checksums() > 0)
+    std::cout << fmt::format("objects that lose their composite checksum: {}\n",
+                             report.lost_checksums());
+}
+
+}  // namespace
+
+void show_bucket_report(const topology::cluster& of, const BucketOrder& order,
+                        const BucketReport& report) {
+  static const std::map<BucketOrder::Action, const char*> nothing{
+      {BucketOrder::LIST, "no file buckets"},
+      {BucketOrder::SESSIONS, "no NFS clients"},
+      {BucketOrder::LOCKS, "no locks"},
+      {BucketOrder::TRANSACTIONS, "no open or recovered transactions"},
+      {BucketOrder::GRAPHS, "every directory has one leaf"}};
+  if (order.action() == BucketOrder::TUNE) return show_tuning(order, report);
+  if (order.only_plan() || !report.obstacles().empty()) return show_conversion_plan(report);
+  show_exports(of, order, report);
+  show_graphs(report);
+  std::ranges::for_each(report.transactions(), show_transaction);
+  for (const auto& one : report.clients())
+    std::cout << fmt::format("{} {} from {}, served by [{}], adoptions: {}\n", one.id(),
+                             one.owner(), one.address(), fmt::join(one.nodes(), ", "),
+                             one.adoptions());
+  for (const auto& one : report.locks())
+    std::cout << fmt::format("inode {}, bytes {} to {}: {} lock of client {}\n", one.inode(),
+                             one.first(), one.last(), one.exclusive() ? "write" : "read",
+                             one.client());
+  if (report.ByteSizeLong() == 0 && nothing.contains(order.action()))
+    std::cout << nothing.at(order.action()) << "\n";
+}
+
+}  // namespace dunlin::commands

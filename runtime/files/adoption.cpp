@@ -1,0 +1,76 @@
+#include "runtime/files/adoption.hpp"
+
+namespace dunlin::files {
+
+namespace {
+
+constexpr std::uint64_t drafted_bytes_max = 512 * cell_bytes;
+constexpr int drafted_runs_max = 128;
+
+/// The segments come first. A draft that is given up then returns every loan that it has got.
+task<Reply> borrow(cluster_client& cluster, const v1::Item& lender, Command& extension) {
+  auto reply = co_await call(cluster, lender.bucket_id(), extension);
+  if (reply.error() != OK) co_return reply;
+  extension.set_inode(reply.inode().number());
+  if (extension.data().empty()) co_return reply;
+  LoanCommand lending;
+  for (const auto& one : extension.data())
+    *lending.add_loans() = loan_of(lender, one.pages(), one.id());
+  extension.clear_data();
+  reply = co_await call(cluster, lender.bucket_id(), lender.key(), lending);
+  co_return reply;
+}
+
+}  // namespace
+
+task<void> choose_shard(cluster_client& cluster, const std::string& bucket_id, Command& put) {
+  if (!put.has_tuning()) co_return;
+  Query query;
+  query.set_shard_for_key(put.put_object().key());
+  const auto reply = co_await call(cluster, bucket_id, query);
+  if (reply.has_shard()) put.mutable_tuning()->set_shard(reply.shard());
+}
+
+task<Reply> adopt(cluster_client& cluster, const v1::Item& lender, const v1::Layout& pages,
+                  Command put) {
+  co_await choose_shard(cluster, lender.bucket_id(), put);
+  Command draft;
+  draft.set_inode(first_number(put.tuning().shard()));
+  draft.mutable_extend_draft();
+  Reply reply;
+  // Only an empty draft is checked against the quota's number of objects.
+  if (!put.converts() || pages.runs().empty()) reply = co_await borrow(cluster, lender, draft);
+  for (auto run = pages.runs().begin(); run != pages.runs().end() && reply.error() == OK;) {
+    for (std::uint64_t bytes = 0; run != pages.runs().end() && bytes < drafted_bytes_max &&
+                                  draft.data_size() < drafted_runs_max;
+         ++run) {
+      auto& segment = *draft.add_data();
+      segment.set_id(random_number(cluster) | paged_bit);
+      *segment.mutable_pages()->add_runs() = *run;
+      *segment.mutable_lender() = lender;
+      bytes += run->length();
+    }
+    reply = co_await borrow(cluster, lender, draft);
+  }
+  put.set_draft(draft.inode());
+  if (reply.error() == OK) reply = co_await call(cluster, lender.bucket_id(), put);
+  draft.clear_data();
+  draft.mutable_drop_draft();
+  if (reply.error() != OK) co_await call(cluster, lender.bucket_id(), draft);
+  co_return reply;
+}
+
+v1::ObjectRecord record_for_file(v1::ObjectRecord record) {
+  record.clear_layout();
+  record.clear_body();
+  record.clear_upload_id();
+  record.clear_parts();
+  record.clear_part_marks();
+  record.clear_place();
+  record.clear_encryption();
+  // Nobody could verify it without the sizes of the parts.
+  if (record.checksum().composite()) record.clear_checksum();
+  return record;
+}
+
+}  // namespace dunlin::files
