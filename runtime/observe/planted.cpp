@@ -11,7 +11,7 @@ namespace dunlin {
 
 namespace {
 
-constexpr std::array<std::string_view, 73> names = {
+constexpr std::array<std::string_view, 81> names = {
     "none",
     "old_term_commit_by_counting",
     "answer_before_fsync",

@@ -40,18 +40,21 @@ protected:
   std::size_t rows_of_chains() {
     std::size_t count = 0;
     for (const partition_id id : {1, 2, 3})
-      for (const auto where : {files::tables::intents, files::tables::tasks})
-        cluster.state(cluster.leader_of(id), id)->scan(where, "", [&](auto, auto) {
-          return ++count > 0;
-        });
+      for (const auto* name : {"d1", "d2", "d3"})
+        for (const auto where : {files::tables::intents, files::tables::tasks})
+          if (cluster.leads(name, id))
+            cluster.state(name, id)->scan(where, "", [&](auto, auto) { return ++count > 0; });
     return count;
   }
 
   /// Each prepare, decision and finish changes the number of those rows.
   void run_steps(int steps) {
-    for (; steps > 0; --steps)
-      ASSERT_TRUE(cluster.time().run_until(
-          [&, before = rows_of_chains()] { return rows_of_chains() != before; }, 5s));
+    for (int turn = 0; steps > 0; ++turn) {
+      ASSERT_LT(turn, 50'000);
+      const auto before = rows_of_chains();
+      cluster.time().run_for(100us);
+      steps -= rows_of_chains() != before;
+    }
   }
 
   void expect_no_intent_soon() {

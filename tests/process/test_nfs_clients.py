@@ -24,15 +24,16 @@ class Versions(Mounted):
     def test_linux_with_4_0_and_libnfs(self):
         self.assertIn("no differences", self.output(self.boot("system_calls.py", "python3", "-S", options="vers=4.0")))
         body = content(1, 3_000_000)
-        (self.share / "up").write_bytes(body)
-        self.s3.put_object(Bucket="home", Key="libnfs/", Body=b"")
+        # Debian's libnfs 4.0.0 cannot encode a WRITE of 4 KiB or more: https://github.com/sahlberg/libnfs/pull/319
+        (self.share / "up").write_bytes(body[:3000])
+        self.s3.put_object(Bucket="home", Key="libnfs/file", Body=body)
 
         def url(name):
             return f"nfs://127.0.0.1/home/libnfs{name}?version=4&nfsport={self.port}"
-        subprocess.run(["nfs-cp", self.share / "up", url("/file")], check=True, timeout=60)
+        subprocess.run(["nfs-cp", self.share / "up", url("/small")], check=True, timeout=60)
         self.assertRegex(subprocess.check_output(["nfs-ls", url("")], text=True, timeout=60), r" 3000000 file\n")
         subprocess.run(["nfs-cp", url("/file"), self.share / "down"], check=True, timeout=60)
-        self.assertEqual({sha(self.get("libnfs/file")), sha((self.share / "down").read_bytes())}, {sha(body)})
+        self.assertEqual((self.get("libnfs/small"), sha((self.share / "down").read_bytes())), (body[:3000], sha(body)))
 
     def test_linux_with_4_2(self):
         sent = dict(line.split(": ") for line in self.output(self.boot("minor_two.py", "python3", "-S", options="vers=4.2")).splitlines())
@@ -81,7 +82,8 @@ class Spreading(Mounted):
         self.cluster.aws("s3", "cp", str(file), "s3://old/a/new", name="n3")
         self.assertNotIn("Uploads", self.s3.list_multipart_uploads(Bucket="old"))
         for key in "a/large", "a/new":
-            self.assertEqual(sha(subprocess.check_output(["nfs-cat", f"nfs://127.0.0.1/old/{key}?version=4&nfsport={self.port}"], timeout=60)), sha(large))
+            url = f"nfs://127.0.0.1/old/{key}?version=4&nfsport={self.port}"
+            self.assertEqual(sha(subprocess.check_output(["nfs-cat", url], timeout=60)), sha(large))
             self.assertTrue(self.s3.head_object(Bucket="old", Key=key)["ETag"].endswith('-3"'))
         self.assertIn("has no bucket", self.bucket("convert", "missing", code=1))
         self.assertIn("32 hexadecimal digits", self.bucket("transactions", "old", "xyz", code=1))

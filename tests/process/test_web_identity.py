@@ -31,7 +31,8 @@ class WebIdentity(unittest.TestCase):
         cls.main, cls.untrusted, cls.filed, cls.rotating, cls.stranger = Issuer(tls), Issuer(tls), Issuer(), Issuer(), Issuer()
         (cls.folder / "keys.json").write_text(json.dumps(cls.filed.key_set()))
         named = {cls.main: f'ca_file = "{certificate}"', cls.untrusted: "", cls.filed: f'jwks_file = "{cls.folder}/keys.json"', cls.rotating: ""}
-        cls.cluster = Cluster(nodes=1, extra="".join(f'[[oidc]]\nissuer = "{one.url}"\naudiences = ["dunlin"]\n{more}\n' for one, more in named.items()))
+        cls.cluster = Cluster(nodes=1, extra="".join(f'[[oidc]]\nissuer = "{one.url}"\naudiences = ["dunlin"]\n{more}\n'
+                                                     for one, more in named.items()))
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.up("--no-restart")
         root = cls.cluster.environment()
@@ -46,7 +47,8 @@ class WebIdentity(unittest.TestCase):
 
     def outcome(self, token, role="job"):
         try:
-            return self.sts.assume_role_with_web_identity(RoleArn=ROLES + role, RoleSessionName="pod", WebIdentityToken=token)["SubjectFromWebIdentityToken"]
+            reply = self.sts.assume_role_with_web_identity(RoleArn=ROLES + role, RoleSessionName="pod", WebIdentityToken=token)
+            return reply["SubjectFromWebIdentityToken"]
         except ClientError as refusal:
             return refusal.response["Error"]["Code"]
 

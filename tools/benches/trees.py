@@ -55,5 +55,5 @@ def deep_keys(cluster: Cluster, seconds: int) -> list[dict]:
 def congestion() -> list[dict]:
     def mean(method: str, nodes: int) -> float:
         return float(subprocess.check_output([f"{DRIVERS}/dunlin-readers", method, str(nodes)]).split()[0])
-    return [at_most(f"mean time of 100 readers on {nodes} slow nodes, control on over off", mean("auto", nodes), mean("off", nodes), 0.75, "virtual ms")
+    return [at_most(f"mean time of 100 readers on {nodes} slow nodes, control on over off", mean("auto", nodes), mean("off", nodes), 0.75, "ms")
             for nodes in (3, 12)]

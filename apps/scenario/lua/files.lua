@@ -36,7 +36,8 @@ D.verb("directory_graphs(BUCKET [, REGION])", "Lists the arrays of the directori
   return whole_order(region, {action = "GRAPHS", bucket = D.bucket_name(path)}, "arrays")
 end)
 
-D.verb("tune_bucket(BUCKET [, SETTINGS [, REGION]])", "Sets a file bucket's patches, leaf_entries or congestion_threshold. Returns the optimizer's proposals.",
+D.verb("tune_bucket(BUCKET [, SETTINGS [, REGION]])",
+  "Sets a file bucket's patches, leaf_entries or congestion_threshold. Returns the optimizer's proposals.",
   function(path, settings, region)
     settings = D.options(settings, {patches = "number", leaf_entries = "number", congestion_threshold = "number"})
     return whole_order(region, {action = "TUNE", bucket = D.bucket_name(path), files = settings}, "proposals")

@@ -7,7 +7,7 @@ namespace dunlin {
 namespace {
 
 using namespace std::chrono_literals;
-using testing::ElementsAre;
+using ::testing::ElementsAre;
 
 /// The id is also the position, in MiB.
 read_queue::read read_at(std::uint64_t id, std::uint64_t stream = 1) {
@@ -48,7 +48,7 @@ TEST(ReadQueue, ACongestedFileDoesNotHoldUpAnother) {
 TEST(ReadQueue, OnlyTheHindmostReaderIsRefusedAndOnlyOnce) {
   std::vector reads{read_at(5), read_at(6), read_at(8), read_at(1), read_at(7), read_at(2)};
   reads.back().insists = true;
-  EXPECT_THAT(served("refusal", reads), testing::UnorderedElementsAre(2, 5, 6, 7, 8));
+  EXPECT_THAT(served("refusal", reads), ::testing::UnorderedElementsAre(2, 5, 6, 7, 8));
 }
 
 }  // namespace dunlin
