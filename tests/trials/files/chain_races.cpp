@@ -148,10 +148,10 @@ void expect_sound_history(std::uint64_t seed) {
   }
 }
 
-std::multiset<std::string> lasting_names(spread_tree& at, std::uint64_t kind) {
+std::multiset<std::string> lasting_names(spread_tree& at) {
   std::multiset<std::string> names;
   files::Query query;
-  for (auto more = kind == 0; more;) {
+  for (auto more = true; more;) {
     query.mutable_list()->set_items_max(5);
     const auto page = at.ask(root_inode, query);
     more = page.more();
@@ -160,9 +160,26 @@ std::multiset<std::string> lasting_names(spread_tree& at, std::uint64_t kind) {
       query.mutable_list()->set_after(one.cookie());
     }
   }
-  for (std::string name = "a"; kind == 1 && name < "m"; ++name[0])
-    if (at.find(root_inode, name) != 0) names.insert(name);
   return names;
+}
+
+/// The directory triples after a look-up has read the array, and before it reads the leaf.
+void expect_found_during_splits(std::uint64_t seed) {
+  spread_tree at(seed);
+  std::ranges::sort(at.shards);  // only a leaf can then lie in another partition
+  std::uint64_t count = 0;
+  const auto grow = [&] {
+    for (const auto goal = 3 * count + 5; count < goal; ++count)
+      at.mkdir(root_inode, std::to_string(seed + count), 0);
+  };
+  grow();
+  for (std::uint64_t name = 0; name < count && count < 60; ++name) {
+    const auto look = [&] {
+      expect_of_files(at.find(root_inode, std::to_string(seed + name)) != 0,
+                      "a look-up misses an entry while its leaf splits");
+    };
+    at.interrupt(1, look, grow);
+  }
 }
 
 void convert_home(local_files& store) {
@@ -235,7 +252,8 @@ void race_crossed_moves(std::uint64_t seed) {
 }
 
 void race_reshaping(std::uint64_t seed) {
-  for (std::uint64_t round = 0; round < 4; ++round) {
+  for (std::uint64_t round = 0; round < 2; ++round) {
+    expect_found_during_splits(2 * seed + round);
     spread_tree at(seed + round);
     std::multiset<std::string> lasting;
     for (std::string name = "a"; name < "m"; ++name[0])
@@ -247,10 +265,10 @@ void race_reshaping(std::uint64_t seed) {
         at.remove(root_inode, "name" + std::to_string(seed + i));
     };
     const auto read = [&] {
-      expect_of_files(lasting_names(at, round % 2) == lasting,
+      expect_of_files(lasting_names(at) == lasting,
                       "an entry is missed or repeated while leaves split");
     };
-    at.interrupt(static_cast<int>(1 + (seed + round / 2) % 4), read, churn);
+    at.interrupt(static_cast<int>(1 + (seed + round) % 4), read, churn);
     at.expect_settled();
   }
 }

@@ -1,9 +1,9 @@
 /// The load `names` of dunlin-nfs: the times of single operations on small and large directories.
 #pragma once
 
-#include "runtime/monotonic.hpp"
 #include "runtime/nfs/client.hpp"
 
+#include <chrono>
 #include <map>
 #include <random>
 
@@ -22,8 +22,7 @@ public:
   name_timer(nfs::client& by, const nfs::remote_file& root, std::uint64_t entries)
       : by_(by), root_(root), entries_(entries) {}
 
-  /// Needs the directory of the load `fill`. It prints each kind's median and 99th percentile in
-  /// µs.
+  /// Needs the directory of the load `fill`. It prints each kind's median and p99 in µs.
   coro::task<void> run(std::chrono::seconds length) {
     const auto large = co_await by_.look_up(root_, "large");
     const auto small = co_await directory_in_half(0), near = co_await directory_in_half(0),
@@ -34,7 +33,7 @@ public:
     const auto large_inode = co_await by_.stat(large);
     co_await directory_in_half(half_of(large_inode));
     const auto empty = last_name_;
-    for (const auto end = monotonic_now() + length; monotonic_now() < end;) {
+    for (const auto end = clock::now() + length; clock::now() < end;) {
       co_await use(small, 100, "small");
       co_await use(large, entries_, "large");
       co_await rename_and_back("rename_near", small, "0", near);
@@ -50,6 +49,8 @@ public:
   }
 
 private:
+  using clock = std::chrono::steady_clock;
+
   static std::uint32_t half_of(const files::Inode& file) {
     return 2 * files::shard_of(file.number()) / files::shard_count;
   }
@@ -64,14 +65,14 @@ private:
   }
 
   void lap(const std::string& kind) {
-    const auto now = monotonic_now();
+    const auto now = clock::now();
     times_[kind].push_back(now - std::exchange(began_, now));
   }
 
   coro::task<void> use(const nfs::remote_file& directory, std::uint64_t entries, const char* size) {
     const auto old_name = std::to_string(random_() % entries), new_name = std::to_string(random_());
     auto creating = by_.open(directory, new_name);
-    began_ = monotonic_now();
+    began_ = clock::now();
     co_await by_.look_up(directory, old_name);
     lap(std::string("look-up_") + size);
     const auto file = co_await creating;
@@ -82,7 +83,7 @@ private:
 
   coro::task<void> rename_and_back(const char* kind, const nfs::remote_file& from,
                                    std::string_view name, const nfs::remote_file& to) {
-    began_ = monotonic_now();
+    began_ = clock::now();
     co_await by_.rename(from, name, to, "moved");
     lap(kind);
     co_await by_.rename(to, "moved", from, name);
@@ -94,7 +95,7 @@ private:
   std::uint64_t entries_;
   std::mt19937_64 random_{std::random_device()()};
   std::string last_name_;
-  std::chrono::nanoseconds began_{};
+  clock::time_point began_;
   std::map<std::string, std::vector<std::chrono::nanoseconds>> times_;
 };
 
