@@ -17,7 +17,7 @@ using answer_promise = caf::typed_response_promise<page_answer>;
 
 static constexpr std::size_t secret_bytes = 16;
 
-struct waiting_reads {
+struct queued_page_reads {
   struct read {
     read_page wish;
     std::uint32_t replica_set;
@@ -137,7 +137,7 @@ static void count_congestion(self_pointer self, const char* action) {
 
 static void start_reads(self_pointer self);
 
-static void start_read(self_pointer self, waiting_reads::read one) {
+static void start_read(self_pointer self, queued_page_reads::read one) {
   auto fail = fail_transfer(self, one.promise);
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(one.deadline - now(self));
   if (left.count() <= 0) return fail(make_error(ec::timed_out, "the disk is slow"));
@@ -266,7 +266,7 @@ storage_node_service::behavior_type storage_node(self_pointer self, storage_node
   self->state.tickets = ticket_table(options.tickets);
   self->state.options = options;
   self->state.reads =
-      std::make_shared<waiting_reads>(waiting_reads{read_queue(options.congestion)});
+      std::make_shared<queued_page_reads>(queued_page_reads{read_queue(options.congestion)});
   for (std::size_t i = 0; i < 2 * parts.readers.size(); ++i)
     self->state.reads->free_readers.push_back(i % parts.readers.size());
   self->state.parts = std::move(parts);

@@ -50,7 +50,7 @@ struct storage_node_state {
   ticket_table tickets;
   std::uint32_t transfers = 0;
   std::size_t turn = 0;
-  std::shared_ptr<struct waiting_reads> reads;
+  std::shared_ptr<struct queued_page_reads> reads;
 };
 
 storage_node_service::behavior_type storage_node(
