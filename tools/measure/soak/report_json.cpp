@@ -1,8 +1,24 @@
 #include "tools/measure/soak/report_json.hpp"
 
+#include <fmt/format.h>
+
 namespace dunlin::soak {
 
 namespace json = boost::json;
+
+/// A checker may quote a binary key, and JSON can hold only UTF-8.
+static json::array as_ascii(const std::vector<std::string>& texts) {
+  json::array all;
+  for (const auto& text : texts) {
+    auto& escaped = all.emplace_back("").as_string();
+    for (const unsigned char byte : text)
+      if (byte < 0x80)
+        escaped.push_back(static_cast<char>(byte));
+      else
+        escaped.append(fmt::format("\\x{:02x}", byte));
+  }
+  return all;
+}
 
 json::object to_json(const testkit::trial_report& report) {
   return {{"seed", report.seed},
@@ -14,9 +30,9 @@ json::object to_json(const testkit::trial_report& report) {
           {"faults", json::value_from(report.faults)},
           {"reached", json::value_from(report.reached)},
           {"knobs", json::value_from(report.knobs)},
-          {"failures", json::value_from(report.failures)},
-          {"story", json::value_from(report.story)},
-          {"trace", json::value_from(report.trace)}};
+          {"failures", as_ascii(report.failures)},
+          {"story", as_ascii(report.story)},
+          {"trace", as_ascii(report.trace)}};
 }
 
 testkit::trial_report report_from(const std::string& text) {
