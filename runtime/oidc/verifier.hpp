@@ -17,7 +17,7 @@ struct verdict {
   std::string reason{};
   std::string provider{};  ///< the issuer without its scheme and its final slash
   std::string subject{}, audience{};
-  /// Of `aud` it has only the accepted value.
+  /// The claim `aud` holds only the audience that the verifier accepted.
   std::multimap<std::string, std::string> claims{};
 };
 

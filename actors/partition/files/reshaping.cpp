@@ -72,7 +72,7 @@ private:
     move_entries(heir);
   }
 
-  /// Returns the first hash that stays for now.
+  /// Returns the lowest hash that the old leaf still owns after this batch.
   std::uint64_t move_batch() {
     const auto some = tx_.scan(rows::by_cookie / id_, moved_entries_max);
     // Other entries than the planned ones may be the first by the time of the decision.
