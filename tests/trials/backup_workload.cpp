@@ -328,6 +328,8 @@ void backup_workload::compare_with_moment(const backup::archive& in, const v1::S
     std::erase_if(saved, [&](const v1::SavedVersion& one) {
       return !maps::contains(state.moment().range(), spot::of(id, one.key()));
     });
+    // A backup lists the tables for each partition, and this range may have split since that time.
+    std::ranges::stable_sort(saved, {}, [](const auto& one) { return one.row().table(); });
     if (auto wrong = first_difference(as_seen(saved), as_seen(rows, id)); !wrong.empty())
       mistakes_.push_back(fmt::format("the backup of {} has {}", bucket.record().name(), wrong));
   }
