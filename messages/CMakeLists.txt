@@ -38,4 +38,5 @@ dunlin_library(cluster_map SOURCES cluster_map.cpp subject.cpp LINK dunlin::prot
 dunlin_library(messages SOURCES error.cpp LINK dunlin::cluster_map dunlin::releases dunlin::vocabulary dunlin::protocol caf::core)
 
 add_subdirectory(files)
+add_subdirectory(classes)
 add_subdirectory(console)

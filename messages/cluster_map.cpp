@@ -1,4 +1,5 @@
 #include "messages/cluster_map.hpp"
+#include "messages/classes/set_id.hpp"
 
 #include <map>
 #include <utility>
@@ -65,7 +66,10 @@ const v1::ReplicaSetRecord* find_set(const v1::ClusterMap& map, std::uint32_t id
   const auto at = static_cast<int>(id);
   if (at >= 0 && at < map.replica_sets_size() && map.replica_sets(at).id() == id)
     return &map.replica_sets(at);
-  return find_in(map.replica_sets(), id);
+  if (is_as_founded(map)) return find_in(map.replica_sets(), id);
+  const auto found =
+      std::ranges::lower_bound(map.replica_sets(), id, {}, &v1::ReplicaSetRecord::id);
+  return found != map.replica_sets().end() && found->id() == id ? &*found : nullptr;
 }
 
 const v1::Member* find_member(const v1::ClusterMap& map, std::string_view name) {
@@ -120,6 +124,17 @@ std::uint32_t seat_of(const v1::PartitionRecord& of, std::string_view node) {
 std::uint32_t founded_partitions(const v1::ClusterMap& map) {
   return is_as_founded(map) ? static_cast<std::uint32_t>(map.partitions_size())
                             : map.founded_partitions();
+}
+
+int founded_sets(const v1::ClusterMap& map) {
+  return static_cast<int>(std::ranges::count_if(
+      map.replica_sets(), [](const auto& one) { return classes::class_of(one.id()) == 0; }));
+}
+
+v1::StorageClass::State class_state(const v1::ClusterMap& map, std::uint32_t set) {
+  const auto id = static_cast<int>(classes::class_of(set));
+  const auto is_listed = id > 0 && id <= map.classes().all_size();
+  return is_listed ? map.classes().all(id - 1).state() : v1::StorageClass::ACTIVE;
 }
 
 v1::HashRange hashes(std::uint64_t first, std::uint64_t last) {
@@ -225,7 +240,11 @@ v1::ClusterMap changed(v1::ClusterMap before, const v1::ChangeLayout& by) {
   map.set_epoch(news.epoch());
   take_news(*map.mutable_partitions(), news.partitions(), by.ended_partitions());
   take_news(*map.mutable_members(), news.members(), by.forgotten_members());
-  take_news(*map.mutable_replica_sets(), news.replica_sets(), std::vector<std::uint32_t>{});
+  if (news.has_classes()) *map.mutable_classes() = news.classes();
+  std::vector<std::uint32_t> ended;
+  for (const auto& one : map.replica_sets())
+    if (class_state(map, one.id()) == v1::StorageClass::REMOVED) ended.push_back(one.id());
+  take_news(*map.mutable_replica_sets(), news.replica_sets(), ended);
   *map.mutable_root() = news.root();
   *map.mutable_root_nodes() = news.root().nodes();
   map.set_founded_partitions(news.founded_partitions());

@@ -45,6 +45,9 @@ std::set<node_id> set_holders(const v1::ClusterMap& map);
 
 std::uint32_t seat_of(const v1::PartitionRecord& of, std::string_view node);
 std::uint32_t founded_partitions(const v1::ClusterMap& map);
+/// These come first in the map, before the sets of storage classes.
+int founded_sets(const v1::ClusterMap& map);
+v1::StorageClass::State class_state(const v1::ClusterMap& map, std::uint32_t set);
 
 v1::HashRange hashes(std::uint64_t first, std::uint64_t last);
 inline v1::HashRange no_hashes() { return hashes(1, 0); }

@@ -94,7 +94,22 @@ static bool came_with_files(const v1::Command& command) {
          marks_files(command.revival().bucket().settings());
 }
 
+static bool came_with_classes(const v1::Command& command) {
+  const auto has_policy = [](const auto& settings) {
+    return std::ranges::count(settings, v1::BucketSetting::PROTECTION, &v1::BucketSetting::kind) >
+           0;
+  };
+  const auto& map = command.change_layout().changed();
+  return map.has_classes() || !command.change_object().storage_class().empty() ||
+         !command.create_upload().record().storage_class().empty() ||
+         has_policy(command.revival().bucket().settings()) ||
+         std::ranges::any_of(map.members(), [](const v1::Member& one) {
+           return !one.zone().empty() || !one.labels().empty();
+         });
+}
+
 std::uint32_t release_needed(const v1::Command& command) {
+  if (came_with_classes(command)) return release_of_classes;
   if (command.set_bucket_rules().rules().has_conversion() ||
       command.piece().rules().has_conversion())
     return release_of_spread_files;

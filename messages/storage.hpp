@@ -83,6 +83,7 @@ using object_reader_actor = caf::typed_actor<caf::replies_to<next_bytes>::with<o
 struct open_write {
   v1::Item item;
   std::string trace_id;
+  v1::Placement placement{};
 };
 struct open_read {
   v1::Layout layout;

@@ -68,4 +68,13 @@ void ask(caf::scheduled_actor* self, const Handle& to, Timeout timeout, Request&
   self->add_multiplexed_response_handler(id, caf::behavior(std::move(handler)));
 }
 
+/// The timeout of a request that was never sent wakes an actor of any type.
+template <class Wake>
+void call_later(caf::scheduled_actor* self, std::chrono::milliseconds span, Wake wake) {
+  const auto request = self->new_request_id(caf::message_priority::normal);
+  self->request_response_timeout(caf::duration(span), request);
+  self->add_multiplexed_response_handler(request.response_id(),
+                                         caf::behavior([wake](const caf::error&) { wake(); }));
+}
+
 }  // namespace dunlin

@@ -30,6 +30,12 @@ public:
     return set != nullptr && !maps::has(maps::holders(*set), node);
   }
 
+  /// The set's class is being removed, so clients must not add pages to it.
+  bool is_closed(std::uint32_t replica_set) const {
+    const auto map = get();
+    return map && maps::class_state(*map, replica_set) != v1::StorageClass::ACTIVE;
+  }
+
 private:
   mutable std::mutex guard_;
   std::shared_ptr<const v1::ClusterMap> map_;

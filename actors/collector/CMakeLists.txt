@@ -1,6 +1,6 @@
 # What the collectors decide, free of CAF.
 dunlin_library(collector_plan SOURCES carrier_plan.cpp collector_plan.cpp garbage_cursor.cpp named_parts.cpp sweep_ledger.cpp expiry_walk.cpp
-  LINK dunlin::cluster_map dunlin::lifecycle dunlin::vocabulary dunlin::planted dunlin::protocol)
+  LINK dunlin::classes dunlin::lifecycle dunlin::vocabulary dunlin::planted dunlin::protocol)
 dunlin_library(collector
   SOURCES brake_notice.cpp collector.cpp deletion_resumer.cpp garbage_collector.cpp orphan_sweeper.cpp sweep_notes.cpp expirer.cpp
   LINK dunlin::collector_plan dunlin::messages dunlin::observe fmt::fmt ALONE expirer.cpp garbage_collector.cpp orphan_sweeper.cpp)

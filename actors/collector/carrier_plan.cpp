@@ -1,5 +1,6 @@
 #include "actors/collector/carrier_plan.hpp"
 
+#include "messages/classes/classes.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/page_id.hpp"
 
@@ -24,6 +25,19 @@ std::optional<carrying::task> task_in(const v1::ClusterMap& map, const v1::Repli
   return !is_whole || (may_return && !full) ? carrying::task::offer : carrying::task::give_up;
 }
 
+void plan_column(const v1::ClusterMap& map, const v1::ReplicaSetRecord& set, carrying& job) {
+  std::map<std::uint32_t, node_id> living;
+  for (const auto* column : classes::columns_of(map, set.id()))
+    if (!maps::is_lost(map, column->nodes(0))) living[column->id()] = column->nodes(0);
+  const std::size_t needed = classes::shape_of(map, set.id()).needed;
+  // A set that cannot be rebuilt must not hold up those that can.
+  job.rank = living.size() < needed ? classes::columns_max : living.size() - needed + 1;
+  if (!job.nodes.empty()) return;
+  job.siblings_needed = std::min(needed, living.size());
+  job.siblings = std::move(living);
+  job.accepts_loss = maps::find_member(map, set.nodes(0))->given_up();
+}
+
 }  // namespace
 
 std::vector<carrying> carryings(const v1::ClusterMap& map, const node_id& self,
@@ -36,6 +50,7 @@ std::vector<carrying> carryings(const v1::ClusterMap& map, const node_id& self,
     for (const auto& name : set.nodes())
       if (!maps::is_lost(map, name)) one.nodes.push_back(name);
     one.rank = one.nodes.size();
+    if (classes::is_coded(set.id())) plan_column(map, set, one);
     if (*what == carrying::task::fetch || !one.nodes.empty()) all.push_back(std::move(one));
   }
   const auto key = [](const carrying& one) {

@@ -27,6 +27,10 @@ struct carrying {
   std::vector<node_id> nodes;  ///< of the set, without the lost
   /// Copies that the set has: the fewer, the sooner.
   std::size_t rank = 0;
+  /// If the node of a column is lost: the nodes of the other columns, by their ids.
+  std::map<std::uint32_t, node_id> siblings{};
+  std::size_t siblings_needed = 0;  ///< that must list their pages
+  bool accepts_loss = false;        ///< an operator has given up what cannot be rebuilt
 
   friend bool operator==(const carrying&, const carrying&) = default;
 };

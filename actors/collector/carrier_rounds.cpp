@@ -1,6 +1,8 @@
 #include "actors/collector/carrier_rounds.hpp"
 
 #include "actors/collector/collector_plan.hpp"
+#include "messages/classes/protocol.hpp"
+#include "messages/classes/set_id.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
@@ -75,6 +77,8 @@ coro::task<result<void>> try_to_read(const carrier_round& at, node_id node, std:
   read.transfer.head.set_page(page);
   auto reading = at.work.request<page_answer>(at.options.link, 2 * step_timeout, read);
   const auto bytes = co_await reading;
+  if (bytes && classes::is_coded(at.job.set) && bytes->head.replica_set() != at.job.set)
+    co_return ec::not_found;
   co_return bytes ? result<void>{} : bytes.error();
 }
 
@@ -250,6 +254,71 @@ coro::task<void> fetch_from(const carrier_round& at, node_id node) {
   }
 }
 
+/// Takes out the stripes that no row names. Broken uploads leave them, with too few fragments.
+coro::task<void> drop_unnamed(const carrier_round& at, const v1::ListPagesReply& listed,
+                              page_ids& pages) {
+  for (const auto& one : listed.pages()) {
+    if (!pages.contains(one.page())) continue;
+    // A fragment whose header is unreadable is of no use. Other columns list its stripe.
+    auto named = !one.item().bucket_id().empty();
+    if (named) {
+      const auto stripe =
+          classes::pages_of_item(one.item(), classes::first_column(at.job.set), one.page(), 1);
+      auto asking = at.work.request<v1::QueryReply>(at.options.router, step_timeout,
+                                                    classes::asking_if_named(stripe));
+      const auto reply = co_await asking;
+      named = !reply || classes::is_named_in(*reply).value_or(true);
+    }
+    if (!named) pages.erase(one.page());
+  }
+}
+
+/// Rebuilds this node's fragments of the stripes that the sibling has listed.
+coro::task<void> rebuild_stripes(const carrier_round& at, const carrier_round& sibling, span within,
+                                 page_ids pages) {
+  const auto& self = at.options.self;
+  const auto& other = at.job.siblings.at(sibling.job.set);
+  const node_id no_source;
+  const v1::GetStorageStatus question;
+  auto wish = list_of(sibling, within);
+  wish.set_with_items(true);
+  co_await sift(at, self, within, pages, false);
+  for (std::optional<std::uint64_t> repairs; !pages.empty();) {
+    co_await order_copies(at, no_source, self, pages);
+    co_await await_copies(at, self, within, pages);
+    if (pages.empty()) break;
+    if (!at.goes_on()) throw hindrance{};
+    co_await sift(sibling, other, within, pages, true);
+    const auto listed = co_await ask_node<v1::ListPagesReply>(at, other, wish);
+    co_await drop_unnamed(at, listed, pages);
+    const auto status = co_await ask_node<v1::StorageStatus>(at, self, question);
+    if (status.full()) throw hindrance{"the disk of " + self + " is full"};
+    if (std::exchange(repairs, status.repairs_total()) != status.repairs_total()) continue;
+    if (pages.empty() || at.job.accepts_loss) break;
+    throw hindrance{
+        "some stripes have too few fragments: bring a node back, or give them up with dunlin node "
+        "remove --force"};
+  }
+}
+
+coro::task<void> rebuild_column(const carrier_round& at) {
+  auto answering = at.job.siblings.size();
+  for (const auto& [column, node] : at.job.siblings) {
+    auto sibling = at;
+    sibling.job.set = column;
+    for (span within;;) {
+      page_ids pages;
+      try {
+        pages = co_await next_pages(sibling, node, within);
+      } catch (const hindrance& met) {
+        if (met.sentence.empty() || --answering < at.job.siblings_needed) throw;
+      }
+      if (pages.empty()) break;
+      co_await rebuild_stripes(at, sibling, within, pages);
+    }
+  }
+}
+
 coro::task<void> go_through_own(const carrier_round& at) {
   using task = carrying::task;
   const auto what = at.job.what;
@@ -274,6 +343,7 @@ coro::task<void> carry(carrier_round round) {
   if (round.job.what != carrying::task::fetch) co_return;
   for (const auto& node : round.job.nodes)
     co_await fetch_from(round, node);
+  if (!planted(bug::empty_column_taken)) co_await rebuild_column(round);
 }
 
 }  // namespace dunlin::collector

@@ -1,7 +1,9 @@
 #include "actors/collector/collector_plan.hpp"
 
+#include "messages/classes/classes.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/page_id.hpp"
+#include "runtime/observe/planted.hpp"
 
 #include <algorithm>
 
@@ -62,17 +64,19 @@ static std::vector<node_id> freeing_nodes(const v1::ClusterMap& map,
   return all;
 }
 
-/// Whether every run's replica set is known.
-static bool placed(const v1::Layout& layout, const places& sets) {
-  return std::all_of(layout.runs().begin(), layout.runs().end(),
-                     [&](const v1::PageRun& run) { return sets.contains(run.replica_set()); });
+/// Whether every run's replica set is known, or has ended with its class.
+static bool placed(const v1::Layout& layout, const places& sets, const v1::ClusterMap& map) {
+  return std::ranges::all_of(layout.runs(), [&](const v1::PageRun& run) {
+    return sets.contains(run.replica_set()) ||
+           maps::class_state(map, run.replica_set()) == v1::StorageClass::REMOVED;
+  });
 }
 
-static void add(garbage_plan& plan, const v1::GarbageRecord& garbage, const places& sets) {
+static void add(garbage_plan& plan, const v1::GarbageRecord& garbage, places& sets) {
   auto& row = plan.rows.emplace_back();
   row.tick = garbage.tick();
   for (const auto& run : garbage.layout().runs())
-    for (const auto& node : sets.at(run.replica_set())) {
+    for (const auto& node : sets[run.replica_set()]) {
       row.nodes.insert(node);
       auto& range = *plan.by_node[node].add_ranges();
       range.set_first_page(run.first_page());
@@ -84,7 +88,8 @@ garbage_plan plan_garbage(const v1::QueryReply& listed, const v1::ClusterMap& ma
                           std::int64_t due_ms, std::size_t ranges_max) {
   places sets;
   for (const auto& set : map.replica_sets())
-    sets[set.id()] = freeing_nodes(map, set);
+    std::ranges::move(freeing_nodes(map, set),
+                      std::back_inserter(sets[classes::first_column(set.id())]));
   garbage_plan plan;
   plan.more = listed.truncated();
   std::size_t ranges = 0;
@@ -97,7 +102,11 @@ garbage_plan plan_garbage(const v1::QueryReply& listed, const v1::ClusterMap& ma
       break;
     }
     plan.last_tick = garbage.tick();
-    if (!placed(garbage.layout(), sets)) {
+    // Only access nodes have the keys of external stores. No row mixes their pages with others.
+    if (std::ranges::any_of(garbage.layout().runs(), classes::is_external,
+                            &v1::PageRun::replica_set))
+      continue;
+    if (!placed(garbage.layout(), sets, map)) {
       ++plan.unplaced;
       continue;
     }
@@ -126,6 +135,10 @@ std::vector<held_item> group(const v1::ListPagesReply& listed, std::uint32_t rep
   return groups;
 }
 
+std::uint32_t held_item::named_set() const {
+  return planted(bug::fence_by_own_column) ? replica_set : classes::first_column(replica_set);
+}
+
 static constexpr std::uint32_t parts_at_once = 1000;
 
 v1::RoutedQuery ask_about(const held_item& held, std::uint32_t parts_after) {
@@ -136,7 +149,7 @@ v1::RoutedQuery ask_about(const held_item& held, std::uint32_t parts_after) {
     auto& query = *wish.mutable_query()->mutable_get_object();
     query.set_bucket_id(item.bucket_id());
     query.set_key(item.key());
-    query.mutable_pages()->set_replica_set(held.replica_set);
+    query.mutable_pages()->set_replica_set(held.named_set());
     query.mutable_pages()->set_first(held.pages.front());
     query.mutable_pages()->set_last(held.pages.back());
     return wish;
@@ -162,7 +175,7 @@ bool says_what_is_named(const v1::QueryReply& answer) {
 
 void keep_named(held_item& held, const v1::Layout& layout) {
   for (const auto& run : layout.runs()) {
-    if (run.replica_set() != held.replica_set) continue;
+    if (run.replica_set() != held.named_set()) continue;
     if (run.first_page().size() != page_id_bytes) continue;
     std::erase_if(held.pages, [&](const std::string& page) {
       const auto distance = page_distance(run.first_page(), page);
@@ -181,7 +194,7 @@ v1::FencePages fence(const held_item& held) {
       run.set_length(run.length() + 1);
     } else {
       auto& run = *command.add_runs();
-      run.set_replica_set(held.replica_set);
+      run.set_replica_set(held.named_set());
       run.set_first_page(page);
       run.set_page_bytes(1);
       run.set_length(1);

@@ -54,6 +54,9 @@ struct held_item {
   std::uint32_t replica_set = 0;
   std::vector<std::string> pages;  ///< ascending
   bool goes_on = false;            ///< the list before ended with pages of it
+
+  /// Rows and fences name a coded set by its first column, whichever one this node holds.
+  std::uint32_t named_set() const;
 };
 /// Groups by item, in order; pages without a readable item are left out: they are repair's, not
 /// ours. `before`: the item of the last page of the list before, serialized.

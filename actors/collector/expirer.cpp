@@ -80,6 +80,7 @@ static void next_command(self_pointer self) {
     auto& state = self->state;
     const auto sent = std::move(state.commands.front());
     state.commands.pop_front();
+    if (sent.has_change_object()) return next_command(self);
     if (reply.status() == v1::CommandReply::TOO_MUCH_AT_ONCE) split(state, sent.remove_versions());
     state.ended += sent.has_abort_upload() && reply.status() == v1::CommandReply::OK;
     for (const auto& one : reply.removals())

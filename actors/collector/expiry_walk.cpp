@@ -64,12 +64,29 @@ void expiry_walk::end_key(v1::RemoveVersions& to) {
   marker_.reset();
 }
 
+// This only renames the storage class. A recoder moves the bytes later.
+void expiry_walk::judge_transition(const v1::LifecycleRules& rules, const v1::ListedObject& one,
+                                   std::int64_t now_ms) {
+  const auto to = lifecycle::transition_due(
+      rules, {one.key(), one.size(), one.tags()}, one.storage_class(),
+      one.noncurrent() ? last_->modified_ms() : one.modified_ms(),
+      one.noncurrent() ? std::optional{noncurrent_} : std::nullopt, now_ms, day_ms_);
+  if (to.empty()) return;
+  auto& change = *transitions_.emplace_back().mutable_change_object();
+  change.set_bucket_id(bucket_id_);
+  change.set_key(one.key());
+  change.mutable_version()->set_id(one.version());
+  change.mutable_precondition()->set_if_tick(one.tick());
+  change.set_storage_class(std::string(to));
+}
+
 void expiry_walk::judge(const v1::LifecycleRules& rules, const v1::ListedObject& one,
                         std::int64_t now_ms, v1::RemoveVersions& to) {
   // A page behind a null version that was replaced meanwhile begins with younger ones than that.
   const bool goes_on =
       last_ && last_->key() == one.key() && one.modified_ms() <= last_->modified_ms();
   if (!goes_on || !one.noncurrent()) end_key(to);
+  if (!one.delete_marker() && (goes_on || !one.noncurrent())) judge_transition(rules, one, now_ms);
   const lifecycle::subject what{one.key(), one.size(), one.tags()};
   if (!one.noncurrent() && one.delete_marker()) {
     if (has_come(lifecycle::of_lone_marker(rules, one.key(), one.modified_ms(), day_ms_), now_ms))
@@ -106,6 +123,8 @@ std::vector<v1::Command> expiry_walk::on_versions(const v1::LifecycleRules& rule
       commands.emplace_back().mutable_remove_versions()->set_bucket_id(bucket_id_);
     *commands.back().mutable_remove_versions()->add_all() = remove.all(i);
   }
+  std::ranges::move(transitions_, std::back_inserter(commands));
+  transitions_.clear();
   return commands;
 }
 

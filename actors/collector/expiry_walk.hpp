@@ -43,6 +43,8 @@ public:
 private:
   void judge(const v1::LifecycleRules& rules, const v1::ListedObject& one, std::int64_t now_ms,
              v1::RemoveVersions& to);
+  void judge_transition(const v1::LifecycleRules& rules, const v1::ListedObject& one,
+                        std::int64_t now_ms);
   void end_key(v1::RemoveVersions& to);
   std::vector<v1::Command> on_versions(const v1::LifecycleRules& rules,
                                        const v1::QueryReply& listed, std::int64_t now_ms);
@@ -60,6 +62,7 @@ private:
   std::uint64_t noncurrent_ = 0;          ///< of its key so far
   /// The key's newest version, while that is a marker which is due and all behind it are too.
   std::optional<v1::ListedObject> marker_;
+  std::vector<v1::Command> transitions_;  ///< of the page at work
   std::string upload_key_, upload_id_;
 };
 

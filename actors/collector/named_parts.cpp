@@ -32,7 +32,7 @@ void named_parts::learn(const held_item& of, std::uint32_t after, const v1::Quer
   auto& upload = uploads_[id];
   if (upload.listed != after) return;  // parts between were not learned
   for (const auto& part : listed.parts())
-    if (!learn(upload, of.replica_set, part)) break;
+    if (!learn(upload, of.named_set(), part)) break;
   std::sort(upload.runs.begin(), upload.runs.end(),
             [](const run& a, const run& b) { return text_of(a.first) < text_of(b.first); });
 }

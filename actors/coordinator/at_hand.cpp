@@ -1,5 +1,6 @@
 #include "actors/coordinator/at_hand.hpp"
 
+#include "messages/classes/set_id.hpp"
 #include "messages/page_id.hpp"
 
 #include <algorithm>
@@ -14,6 +15,7 @@ buffer range_at_hand(const page_at_hand& read, const v1::Layout& layout, std::ui
       offset -= run.length();
       continue;
     }
+    if (classes::kind_of(run.replica_set()) != classes::set_kind::copies) return nullptr;
     const auto within = offset % run.page_bytes();
     if (length > std::min(run.page_bytes() - within, run.length() - offset)) return nullptr;
     return read(page_at(run.first_page(), offset / run.page_bytes()), within, length);

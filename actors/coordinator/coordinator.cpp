@@ -32,20 +32,14 @@ std::set<node_id> object_context::up() const {
 }
 
 std::optional<v1::ReplicaSetRecord> object_context::newer_set(std::uint32_t id) const {
-  const auto newest = parts.newest ? parts.newest->get() : nullptr;
-  const auto* set = newest && newest->epoch() > map->epoch ? maps::find_set(*newest, id) : nullptr;
+  const auto newest = newest_map();
+  const auto* set = newest != map->whole ? maps::find_set(*newest, id) : nullptr;
   return set != nullptr ? std::optional{*set} : std::nullopt;
 }
 
-static std::shared_ptr<const object_map> read_map(const v1::ClusterMap& map) {
-  auto made = std::make_shared<object_map>();
-  made->epoch = map.epoch();
-  made->write_quorum = std::max(map.write_quorum(), 1u);
-  for (const auto& set : map.replica_sets())
-    made->sets.push_back({set.id(),
-                          {set.nodes().begin(), set.nodes().end()},
-                          {set.going().begin(), set.going().end()}});
-  return made;
+shared_map object_context::newest_map() const {
+  const auto newest = parts.newest ? parts.newest->get() : nullptr;
+  return newest && newest->epoch() > map->whole->epoch() ? newest : map->whole;
 }
 
 /// Calls `then(context)` with the map of at least `epoch`, or fails the promise.
@@ -58,45 +52,26 @@ static void with_map(self_pointer self, std::uint64_t epoch, Promise promise, Th
       self, self->state.parts.map, self->state.options.map_timeout, epoch,
       [self, then](const shared_map& map) mutable {
         auto& state = self->state;
-        if (!state.map || state.map->epoch != map->epoch()) state.map = read_map(*map);
+        if (!state.map || state.map->whole->epoch() != map->epoch())
+          state.map = std::make_shared<object_map>(map);
         then(std::make_shared<const object_context>(
             object_context{state.options, state.parts, state.map}));
       },
       [promise](const caf::error& error) mutable { promise.deliver(error); });
 }
 
-static const replica_set* find_set(const object_map& map, std::uint32_t id) {
-  const auto at = std::find_if(map.sets.begin(), map.sets.end(),
-                               [&](const replica_set& set) { return set.id == id; });
-  return at == map.sets.end() ? nullptr : &*at;
-}
-
-/// unavailable: a set that this map does not have; unsupported: a placement of a later release.
-static result<std::vector<resolved_run>> resolve(const object_map& map, const v1::Layout& layout) {
-  std::vector<resolved_run> runs;
-  for (const auto& run : layout.runs()) {
-    if (run.first_page().size() != page_id_bytes || run.page_bytes() == 0) return ec::unsupported;
-    const auto* set = find_set(map, run.replica_set());
-    if (!set) return ec::unavailable;
-    runs.push_back(
-        {run.replica_set(), set->nodes, run.first_page(), run.page_bytes(), run.length()});
-    runs.back().nodes.insert(runs.back().nodes.end(), set->going.begin(), set->going.end());
-  }
-  return runs;
-}
-
 using reader_promise = caf::typed_response_promise<object_reader_actor>;
 
 static void open_reader(self_pointer self, const shared_context& context, const open_read& wish,
                         reader_promise promise, bool fresh_map) {
-  auto runs = resolve(*context->map, wish.layout);
+  auto runs = context->map->resolve(wish.layout);
   if (runs)
     return static_cast<void>(promise.deliver(object_reader_actor(
         adopt(self, self->spawn(object_reader, context, std::move(*runs), wish)))));
   if (fresh_map || runs.error() != ec::unavailable)
     return static_cast<void>(promise.deliver(make_error(runs.error(), "layout")));
   // The object is newer than the map that is known here.
-  with_map(self, context->map->epoch + 1, promise,
+  with_map(self, context->map->whole->epoch() + 1, promise,
            [self, wish, promise](const shared_context& newer) {
              open_reader(self, newer, wish, promise, true);
            });

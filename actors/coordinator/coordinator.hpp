@@ -4,15 +4,18 @@
 #pragma once
 
 #include "actors/coordinator/at_hand.hpp"
+#include "actors/coordinator/object_map.hpp"
 #include "actors/coordinator/placement.hpp"
 #include "actors/coordinator/read_core.hpp"
 #include "actors/coordinator/write_core.hpp"
+#include "messages/classes/store_link.hpp"
 #include "messages/partition.hpp"
 #include "messages/storage.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/map_board.hpp"
 #include "runtime/map_source.hpp"
 #include "runtime/observe/hop_log.hpp"
+#include "runtime/observe/metrics.hpp"
 #include "runtime/performer.hpp"
 
 #include <caf/actor.hpp>
@@ -62,13 +65,11 @@ struct coordinator_parts {
   std::shared_ptr<hop_log> hops{};            ///< null: none are kept
   page_at_hand at_hand{};                     ///< null: this node stores no pages
   std::shared_ptr<const map_board> newest{};  ///< null: nothing ever moves
-};
-
-/// A cluster map, ready for use; shared by the objects that began under it.
-struct object_map {
-  std::uint64_t epoch = 0;
-  std::vector<replica_set> sets;
-  std::size_t write_quorum = 0;
+  classes::store_link_actor stores{};
+  std::shared_ptr<metrics> counts{};  ///< null: nobody counts
+  /// A moving average of the microseconds that it takes to read a stripe.
+  std::shared_ptr<std::atomic<std::int64_t>> stripe_us =
+      std::make_shared<std::atomic<std::int64_t>>();
 };
 
 struct object_context {
@@ -78,6 +79,7 @@ struct object_context {
   std::set<node_id> up() const;
   /// As the node knows the set by now; none: no better than `map`.
   std::optional<v1::ReplicaSetRecord> newer_set(std::uint32_t id) const;
+  shared_map newest_map() const;
 };
 using shared_context = std::shared_ptr<const object_context>;
 
@@ -121,6 +123,8 @@ struct object_writer_state {
   std::optional<write_core> core;
   performer<write_core::effect> effects;
   v1::Item item;
+  v1::Placement placement;
+  classes::write_plan plan;
   std::string trace_id;
   std::map<std::uint32_t, write_attempt> attempts;
   bool closed = false;
@@ -140,6 +144,7 @@ struct object_reader_state {
   std::optional<read_core> core;
   performer<read_core::effect> effects;
   v1::ReadHint hint;
+  std::set<node_id> suspects;  ///< have failed to deliver a fragment in time
   std::string trace_id;
   std::optional<caf::typed_response_promise<object_bytes>> waiting;
   std::chrono::nanoseconds heard{};

@@ -1,5 +1,6 @@
 #include "actors/coordinator/coordinator.hpp"
 
+#include "actors/coordinator/class_reads.hpp"
 #include "actors/coordinator/page_hop.hpp"
 #include "messages/bucket_hash.hpp"
 #include "messages/error.hpp"
@@ -53,6 +54,9 @@ static void exchange(self_pointer self, const core::fetch& wish, const v1::Ticke
 static void perform(self_pointer self, const core::fetch& wish) {
   const auto began = hop_time(self);
   const auto answer = answer_of(self, wish, began);
+  const auto set = self->state.core->run(wish.what.run).replica_set;
+  if (classes::is_coded(set)) return read_stripe(self, self->state, wish.what, answer);
+  if (classes::is_external(set)) return read_from_store(self, self->state, wish.what, answer);
   const auto& parts = self->state.context->parts;
   if (parts.at_hand && wish.node == options_of(self).self)
     if (auto bytes = parts.at_hand(page_of(self, wish.what), wish.what.offset, wish.what.length))
@@ -117,6 +121,7 @@ object_reader_service::behavior_type object_reader(self_pointer self, shared_con
   self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); });
   auto& state = self->state;
   auto order = [context](const resolved_run& of, const std::map<node_id, std::uint32_t>& failures) {
+    if (classes::kind_of(of.replica_set) != classes::set_kind::copies) return of.nodes;
     // A download may last longer than its set stays where it was.
     const auto moved = context->newer_set(of.replica_set);
     return reading_order(moved ? maps::sources(*moved) : of.nodes, context->options.self,

@@ -1,9 +1,11 @@
 #include "actors/coordinator/coordinator.hpp"
 
 #include "actors/coordinator/page_hop.hpp"
+#include "messages/classes/protocol.hpp"
 #include "messages/error.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/ask.hpp"
+#include "runtime/coding/stripe_fetch.hpp"
 #include "runtime/observe/log.hpp"
 
 namespace dunlin {
@@ -21,18 +23,66 @@ static const coordinator_options& options_of(self_pointer self) {
   return self->state.context->options;
 }
 
+/// Each node of a coded set writes to a column of its own.
+static std::uint32_t set_at(const write_attempt& attempt, std::size_t replica) {
+  return attempt.set.id + (classes::is_coded(attempt.set.id) ? replica : 0);
+}
+
 static void perform(self_pointer self, const core::place& wish) {
   auto& state = self->state;
   const auto& context = *state.context;
-  auto chosen =
-      choose_set(context.map->sets, context.up(), wish.excluded, context.parts.random->next());
+  auto chosen = context.map->place(state.placement, state.plan, state.core->received(),
+                                   context.up(), wish.excluded, context.parts.random->next());
   if (!chosen) return perform_all(self, state.core->on_no_set());
   const auto replicas = chosen->nodes.size();
   const auto id = chosen->id;
-  state.attempts[state.core->attempt()] = {std::move(*chosen),
-                                           context.parts.random->bytes(page_id_bytes),
+  auto first_page = context.parts.random->bytes(page_id_bytes);
+  first_page.replace(classes::device_mark_offset, state.plan.device_mark.size(),
+                     state.plan.device_mark);
+  state.attempts[state.core->attempt()] = {std::move(*chosen), std::move(first_page),
                                            std::vector<std::string>(replicas)};
-  perform_all(self, state.core->on_placed(id, replicas));
+  const auto& map = *context.map->whole;
+  const auto code = classes::is_coded(id) ? coding::code_of_set(map, id) : coding::code();
+  auto quorum = state.placement.complete() ? replicas : classes::shape_of(map, id).quorum;
+  if (code.data > 0 && planted(bug::coded_quorum_of_k)) quorum = code.data;
+  perform_all(self, state.core->on_placed(id, replicas, quorum, code));
+}
+
+using write_outcome = std::function<void(result<void>)>;
+
+/// Nothing sweeps an external store, so its pages are logged before they are written.
+static void reserve_pages(self_pointer self, const core::open_ticket& wish,
+                          const write_outcome& answer) {
+  if (planted(bug::reservation_ignored)) return answer({});
+  const auto& attempt = self->state.attempts.at(wish.attempt);
+  auto command = classes::reserving(classes::pages_of_item(
+      self->state.item, attempt.set.id, page_at(attempt.first_page, wish.first), wish.pages));
+  command.set_timeout_ms(options_of(self).map_timeout.count());
+  ask(
+      self, self->state.context->parts.map.router, 2 * options_of(self).map_timeout,
+      std::move(command),
+      [answer](const v1::CommandReply& reply) {
+        answer(reply.status() == v1::CommandReply::OK ? result<void>() : ec::unavailable);
+      },
+      [answer](const caf::error& error) { answer(code_of(error)); });
+}
+
+static void send_to_store(self_pointer self, const core::send_page& wish,
+                          const write_outcome& answer) {
+  const auto& attempt = self->state.attempts.at(wish.attempt);
+  const auto& context = *self->state.context;
+  classes::store_call call{
+      .what = classes::store_call::verb::put,
+      .in = *classes::find_class(*context.newest_map(), self->state.plan.class_id),
+      .page = wish.index,
+      .bytes = wish.bytes};
+  call.runs.emplace_back().set_first_page(attempt.first_page);
+  ask(
+      self, context.parts.stores, classes::store_timeout, std::move(call),
+      [answer](const classes::store_answer& said) {
+        answer(said.bytes ? result<void>() : said.bytes.error());
+      },
+      [answer](const caf::error& error) { answer(code_of(error)); });
 }
 
 static void perform(self_pointer self, const core::open_ticket& wish) {
@@ -43,6 +93,7 @@ static void perform(self_pointer self, const core::open_ticket& wish) {
     if (!outcome) add_page_hop(self, "write", to, wish.first, began, outcome.error());
     perform_all(self, self->state.core->on_ticket(wish.attempt, wish.replica, outcome));
   };
+  if (classes::is_external(attempt.set.id)) return reserve_pages(self, wish, answer);
   const auto node = state.context->parts.storage_at(attempt.set.nodes[wish.replica]);
   if (!node) return answer(ec::unavailable);
   v1::OpenTransfer message;
@@ -50,7 +101,7 @@ static void perform(self_pointer self, const core::open_ticket& wish) {
   message.set_first_page(page_at(attempt.first_page, wish.first));
   message.set_pages(wish.pages);
   *message.mutable_item() = state.item;
-  message.set_replica_set(attempt.set.id);
+  message.set_replica_set(set_at(attempt, wish.replica));
   message.set_trace_id(state.trace_id);
   message.set_lifetime_ms(std::chrono::milliseconds(ticket_lifetime).count());
   ask(
@@ -76,6 +127,7 @@ static void perform(self_pointer self, const core::send_page& wish) {
     add_page_hop(self, "write", to, index, began, outcome ? ec{} : outcome.error());
     perform_all(self, self->state.core->on_page(attempt, replica, index, outcome));
   };
+  if (classes::is_external(attempt.set.id)) return send_to_store(self, wish, answer);
   // The link answers by itself within the timeout; a second more tells of a dead link.
   ask(
       self, state.context->parts.link, timeout + std::chrono::seconds(1), std::move(message),
@@ -110,7 +162,7 @@ static void perform(self_pointer self, const core::finished& done) {
     auto& run = *layout.add_runs();
     run.set_replica_set(attempt.set.id);
     run.set_first_page(attempt.first_page);
-    run.set_page_bytes(options_of(self).writing.page_bytes);
+    run.set_page_bytes(state.plan.page_bytes);
     run.set_length(done.length);
     tell_new_nodes(self, run);
   }
@@ -142,16 +194,18 @@ static void tell(self_pointer self, const storage_node_actor& node, const Messag
 /// They have joined the set while the object was written, and would learn of it minutes later.
 static void tell_new_nodes(self_pointer self, const v1::PageRun& run) {
   const auto& state = self->state;
-  const auto moved = state.context->newer_set(run.replica_set());
-  if (!moved) return;
+  const auto map = state.context->newest_map();
+  if (map == state.context->map->whole) return;
+  const auto& attempt = state.attempts.at(state.core->attempt());
   v1::RepairPages message;
-  message.set_replica_set(run.replica_set());
   message.mutable_range()->set_first_page(run.first_page());
   message.mutable_range()->set_pages((run.length() - 1) / run.page_bytes() + 1);
-  for (const auto& name : moved->nodes())
-    if (!maps::has(state.attempts.at(state.core->attempt()).set.nodes, name))
-      if (const auto node = state.context->parts.storage_at(name))
-        tell<v1::RepairPagesReply>(self, node, message);
+  for (std::size_t replica = 0; const auto& name : classes::nodes_of(*map, run.replica_set())) {
+    message.set_replica_set(set_at(attempt, replica++));
+    if (maps::has(attempt.set.nodes, name)) continue;
+    if (const auto node = state.context->parts.storage_at(name))
+      tell<v1::RepairPagesReply>(self, node, message);
+  }
 }
 
 static void perform(self_pointer self, const core::repair& wish) {
@@ -163,17 +217,17 @@ static void perform(self_pointer self, const core::repair& wish) {
   // A node that cannot be told now asks its peers itself when it comes back (decision 19).
   if (!node || !state.context->up().contains(lagging)) return;
   v1::RepairPages message;
-  message.set_replica_set(attempt.set.id);
+  message.set_replica_set(set_at(attempt, wish.replica));
   message.mutable_range()->set_first_page(page_at(attempt.first_page, wish.first));
   message.mutable_range()->set_pages(wish.pages);
-  message.set_source(attempt.set.nodes[wish.source]);
+  if (!classes::is_coded(attempt.set.id)) message.set_source(attempt.set.nodes[wish.source]);
   tell<v1::RepairPagesReply>(self, node, message);
 }
 
 static void perform(self_pointer self, const core::discard& wish) {
   auto& state = self->state;
   const auto at = state.attempts.find(wish.attempt);
-  if (at == state.attempts.end()) return;
+  if (at == state.attempts.end() || classes::is_external(at->second.set.id)) return;
   v1::FreePages message;
   message.set_trace_id(state.trace_id);
   message.add_ranges()->set_first_page(at->second.first_page);
@@ -207,11 +261,28 @@ static ec refusal(const object_writer_state& state) {
   return state.closed ? ec::closed : ec::invalid_argument;
 }
 
+/// The window keeps its size in bytes.
+static core::limits limits_for(const classes::write_plan& plan, core::limits limits) {
+  constexpr std::uint64_t reserved_pages = 16;
+  limits.window_pages = std::max(std::min<std::size_t>(limits.window_pages, 2),
+                                 limits.window_pages * limits.page_bytes / plan.page_bytes);
+  limits.page_bytes = plan.page_bytes;
+  limits.lag_bytes_max = std::max(limits.lag_bytes_max, limits.page_bytes);
+  limits.place_from = std::max(plan.coded_from, 1U);
+  if (plan.kind == classes::set_kind::coded) limits.in_flight_max *= 2;
+  if (plan.kind == classes::set_kind::external) limits.ticket_pages = reserved_pages;
+  return limits;
+}
+
 object_writer_service::behavior_type object_writer(self_pointer self, shared_context context,
                                                    open_write wish) {
   self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); });
   auto& state = self->state;
-  state.core.emplace(context->options.writing, context->map->write_quorum);
+  state.placement = std::move(wish.placement);
+  state.plan =
+      classes::plan_of(*context->map->whole, state.placement, context->options.writing.page_bytes);
+  state.core.emplace(limits_for(state.plan, context->options.writing),
+                     context->map->whole->write_quorum());
   state.context = std::move(context);
   state.item = std::move(wish.item);
   state.trace_id = std::move(wish.trace_id);

@@ -16,7 +16,6 @@ namespace dunlin {
 struct replica_set {
   std::uint32_t id = 0;
   std::vector<node_id> nodes;
-  std::vector<node_id> going{};  ///< read from, not written to
 };
 
 /// One of those with the most nodes in `up`, picked by `random`; nothing if all are excluded.

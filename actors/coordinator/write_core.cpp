@@ -39,7 +39,7 @@ write_core::effects write_core::on_bytes(const buffer& bytes) {
   DUNLIN_ASSERT(!finishing_ && !waiting_);
   waiting_ = true;
   auto rest = bytes ? std::string_view(*bytes) : std::string_view();
-  if (!rest.empty() && !begun_) {
+  if (!begun_ && received() + rest.size() >= limits_.place_from) {
     begun_ = true;
     out.push_back(place{});
   }
@@ -72,14 +72,18 @@ write_core::effects write_core::on_finish() {
     phase_ = phase::over;
     return {finished{0}, close{}};
   }
+  if (!std::exchange(begun_, true)) out.emplace_back(place{});
   go_on(out);
   return out;
 }
 
 // ---- sets and replicas ----
 
-write_core::effects write_core::on_placed(std::uint32_t set, std::size_t replicas) {
+write_core::effects write_core::on_placed(std::uint32_t set, std::size_t replicas,
+                                          std::optional<std::size_t> quorum, coding::code code) {
   if (phase_ != phase::placing) return {};
+  quorum_ = quorum.value_or(quorum_);
+  code_ = code;
   effects out;
   phase_ = phase::writing;
   sets_tried_.insert(set);
@@ -146,6 +150,12 @@ bool write_core::quorum_possible() const {
                      [&](const auto& entry) { return possible(entry.second); });
 }
 
+buffer write_core::bytes_for(page& which, std::size_t replica) const {
+  if (code_.data == 0) return which.bytes;
+  if (which.fragments.empty()) which.fragments = code_.encode(*which.bytes);
+  return which.fragments[replica];
+}
+
 void write_core::feed(effects& out, std::size_t which) {
   auto& replica = replicas_[which];
   while (replica.alive && !replica.asking && !replica.queue.empty() &&
@@ -160,7 +170,7 @@ void write_core::feed(effects& out, std::size_t which) {
     }
     replica.queue.erase(replica.queue.begin());
     replica.in_flight.emplace(index, replica.ticket_number);
-    out.push_back(send_page{attempt_, which, index, pages_.at(index).bytes});
+    out.push_back(send_page{attempt_, which, index, bytes_for(pages_.at(index), which)});
   }
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "messages/vocabulary.hpp"
+#include "runtime/coding/codec.hpp"
 #include "runtime/observe/planted.hpp"
 
 #include <cstdint>
@@ -25,6 +26,7 @@ public:
     std::uint64_t ticket_pages = 256;
     std::uint32_t sets_max = 3;      ///< tried before the first page fails
     std::uint32_t refusals_max = 2;  ///< tickets in a row that a replica refuses
+    std::size_t place_from = 1;      ///< the choice of a set waits for this many bytes, or the end
   };
 
   // ---- effects ----
@@ -74,7 +76,9 @@ public:
   write_core(limits bounds, std::size_t write_quorum) : limits_(bounds), quorum_(write_quorum) {}
 
   // ---- inputs ----
-  effects on_placed(std::uint32_t set, std::size_t replicas);
+  /// With a code, each replica gets its own fragment of every page.
+  effects on_placed(std::uint32_t set, std::size_t replicas, std::optional<std::size_t> quorum = {},
+                    coding::code code = {});
   effects on_no_set();
   effects on_bytes(const buffer& bytes);
   effects on_finish();
@@ -88,12 +92,14 @@ public:
 
   std::uint32_t attempt() const { return attempt_; }
   std::uint64_t length() const { return length_; }
+  std::uint64_t received() const { return length_ + gathered_.size(); }
   std::uint64_t retained_bytes() const;
 
 private:
   struct page {
     buffer bytes;
     std::set<std::size_t> durable_at;
+    std::vector<buffer> fragments;
   };
   struct replica_state {
     bool alive = true;
@@ -111,6 +117,7 @@ private:
   };
 
   void cut_page(buffer bytes);
+  buffer bytes_for(page& which, std::size_t replica) const;
   void feed(effects& out, std::size_t replica);
   void drop(std::size_t replica, ec why);
   void drop_laggards();
@@ -133,6 +140,7 @@ private:
 
   limits limits_;
   std::size_t quorum_;
+  coding::code code_;
   phase phase_ = phase::placing;
   bool begun_ = false;  // placement was asked for
   bool finishing_ = false;

@@ -2,6 +2,7 @@
 
 #include "actors/file_manager/janitor.hpp"
 #include "runtime/errands.hpp"
+#include "runtime/observe/log.hpp"
 
 namespace dunlin::files {
 
@@ -38,6 +39,12 @@ public:
           const auto term = now.is_this_node ? now.term : 0;
           if (term == 0) show_closed({});
           if (std::exchange(led_term_, term) != term && term != 0) work_->start(clean(term));
+        },
+        [this](const classes::manager_actor& other) {
+          options_.orders.prepare = [this, other](classes::ClassOrder order) {
+            return answered(
+                work_->request<classes::ClassReport>(other, 2 * claim_timeout, std::move(order)));
+          };
         },
         [this](const errand_turn& turn) { work_->take(turn); },
     };
@@ -99,7 +106,9 @@ private:
     order.set_action(BucketOrder::TUNE);
     order.set_bucket(bucket.name());
     order.set_apply(settings.auto_tune());
-    co_await carry_out(cluster, options_.orders, order);
+    const auto report = co_await carry_out(cluster, options_.orders, order);
+    if (!report.refusal().empty() && !report.for_now())
+      log::warn("files.tuning_refused", {{"bucket", bucket.name()}, {"reason", report.refusal()}});
   }
 
   void show_closed(const std::vector<v1::BucketRecord>& buckets) const {

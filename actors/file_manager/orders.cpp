@@ -33,6 +33,24 @@ task<v1::CommandReply> change_root(cluster_client& cluster, const v1::Command& c
   return answered(cluster.execute(cluster_io::to_root(), command));
 }
 
+task<void> choose_class(const order_options& options, const std::string& name,
+                        v1::CreateBucket& wish) {
+  demand(options.prepare != nullptr, "this node is still starting", true);
+  classes::ClassOrder order;
+  order.set_action(classes::ClassOrder::PREPARE);
+  order.set_bucket(wish.name());
+  order.set_bucket_id(wish.id());
+  auto& tier = *order.mutable_policy()->add_tiers();
+  tier.set_storage_class("STANDARD");
+  tier.set_class_name(name);
+  auto preparing = options.prepare(order);
+  const auto report = co_await preparing;
+  demand(report.refusal().empty(), report.refusal(), report.for_now());
+  auto& setting = *wish.add_settings();
+  setting.set_kind(v1::BucketSetting::PROTECTION);
+  setting.set_value(order.policy().SerializeAsString());
+}
+
 task<void> create_bucket(cluster_client& cluster, const order_options& options,
                          const BucketOrder& order, BucketReport& report) {
   demand(options.is_bucket_name(order.bucket()),
@@ -50,6 +68,7 @@ task<void> create_bucket(cluster_client& cluster, const order_options& options,
     // An older node would take the bucket for an empty object bucket.
     co_await require_release(cluster, options, wish.id());
   }
+  if (!order.class_name().empty()) co_await choose_class(options, order.class_name(), wish);
   const auto reply = co_await change_root(cluster, command);
   if (!reply.has_bucket()) throw unanswered{ec::unknown_outcome};
   auto is_ours = reply.bucket().id() == wish.id();

@@ -1,6 +1,7 @@
 /// BUCKET ORDERS: what `dunlin bucket` asks of a node.
 #pragma once
 
+#include "messages/classes/orders.pb.h"
 #include "runtime/clock.hpp"
 #include "runtime/files/calls.hpp"
 
@@ -16,6 +17,8 @@ struct order_options {
   bool has_keytab = false, has_certificate = false;
   /// Asks the home region for the name of a new bucket.
   std::function<task<bool>(v1::BucketRecord)> claim{};
+  /// Checks the class of a new bucket, and creates the bucket in its external store.
+  std::function<task<classes::ClassReport>(classes::ClassOrder)> prepare{};
 };
 
 task<BucketReport> carry_out(cluster_client& cluster, const order_options& options,

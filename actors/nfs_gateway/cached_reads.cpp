@@ -24,7 +24,9 @@ task<shared_reply> ask_cache(compound& c, const volume& in, const Query& item) {
     if (!said || said->age_max.count() == 0)
       c.node.validates_until = asked_at + mode_check_interval;
     if (!said || !said->reply) co_return nullptr;
-    if (!confirmed && !said->confirmed && asked_at - said->age <= session.informed_at) continue;
+    if (!confirmed && !said->confirmed &&
+        (asked_at - said->age <= session.informed_at || classes::is_too_old(in.policy, said->age)))
+      continue;
     auto reply = std::static_pointer_cast<const Reply>(said->reply);
     if (auto& seen = session.seen_changes[{in.id, shard_of(reply->inode().number())}];
         reply->inode().change() > seen) {

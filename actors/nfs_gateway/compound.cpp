@@ -16,7 +16,8 @@ constexpr milliseconds volume_reuse{10};
 
 /// Returns null if the client may not use the bucket.
 volume_ptr volume_for(const compound& c, const v1::BucketRecord& bucket) {
-  auto made = std::make_shared<volume>(volume{bucket.name(), bucket.id(), settings_of(bucket)});
+  auto made = std::make_shared<volume>(
+      volume{bucket.name(), bucket.id(), settings_of(bucket), classes::policy_of(bucket)});
   return admits(made->settings, c.request.peer) ? made : nullptr;
 }
 

@@ -33,7 +33,7 @@ auto consolidator::take_from(std::uint64_t inode, written_file& file) -> std::op
   for (; !cells.empty(); cells.erase(cells.begin()), --cells_) {
     const auto [cell, writes] = *cells.begin();
     if (writes < writes_of_fragmented_cell && !wants_stripes(*file.in)) continue;
-    if (!found) found = run{file.in->id, inode, cell, cell};
+    if (!found) found = run{file.in->id, inode, cell, cell, classes::placement_in(file.in->policy)};
     if (cell != found->end || cell == files::stripe_end(file.in->settings, found->first)) break;
     ++found->end;
   }
@@ -56,6 +56,7 @@ task<void> consolidate_run(gateway& node, cluster_client& cluster, consolidator:
   auto& rewritten =
       node.options.counts->counter("dunlin_nfs_consolidated_bytes_total",
                                    "Bytes of idle files that were rewritten as whole stripes.");
+  cluster.placement = run.placement;
   while (run.first < run.end) {
     files::consolidated done{run.end};
     try {

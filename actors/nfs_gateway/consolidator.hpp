@@ -18,6 +18,7 @@ public:
   struct run {
     std::string bucket_id;
     std::uint64_t inode, first, end;
+    v1::Placement placement{};
   };
 
   void note_write(time now, const volume_ptr& in, std::uint64_t inode, std::uint64_t offset,

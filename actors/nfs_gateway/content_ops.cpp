@@ -34,6 +34,7 @@ task<void> make_room(compound& c, std::uint64_t cell) {
   }
   std::optional<unanswered> silence;
   try {
+    c.cluster.placement = classes::placement_in(file.in->policy);
     const auto outcome = co_await fold_cell(c.cluster, file.in->id, c.node.options.random->next(),
                                             file.number, cell);
     DUNLIN_REACHED("nfs.cell_folded");
@@ -96,6 +97,7 @@ task<void> store_bytes(compound& c, Command& command, std::string_view bytes) {
   if (!c.staged.has_pages()) {
     if (c.staged.id() == 0) c.staged.set_id(c.node.options.random->next());
     co_await require_commits(c, command);
+    c.cluster.placement = classes::placement_in(c.file().in->policy);
     auto writing = paged_segment(c.cluster, c.file().in->id, shard_of(c.file().number),
                                  c.staged.id(), std::make_shared<const std::string>(bytes));
     c.staged = co_await writing;

@@ -1,6 +1,7 @@
 /// VOLUME: a file bucket as the NFS gateway sees it.
 #pragma once
 
+#include "messages/classes/policy.hpp"
 #include "messages/files/protocol.hpp"
 
 #include <memory>
@@ -10,6 +11,7 @@ namespace dunlin::nfs {
 struct volume {
   std::string name, id;
   files::FileSettings settings;
+  v1::ProtectionPolicy policy{};
 
   /// Each stateid begins with this, because some operations name a state without a file.
   std::string tag() const { return id.substr(0, 4); }

@@ -7,6 +7,7 @@ dunlin_library(raft_invariants LEAN SOURCES raft/raft_invariants.cpp LINK dunlin
 
 add_subdirectory(machine)
 add_subdirectory(files)
+add_subdirectory(classes)
 
 dunlin_library(announcer_core
   SOURCES announcer/announcer_core.cpp announcer/change_memory.cpp announcer/gathered_updates.cpp announcer/queue_selection.cpp

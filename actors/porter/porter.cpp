@@ -91,7 +91,7 @@ coro::task<v1::PorterAnswer> read_piece(porter_state& at, v1::PorterCall::Read w
 coro::task<v1::PorterAnswer> write_piece(porter_state& at, v1::PorterCall::Write wish) {
   const auto& bytes = wish.bytes();
   if (bytes.empty() || bytes.size() > piece_bytes_max) co_return failed(ec::invalid_argument);
-  const open_write item{wish.item(), {}};
+  const open_write item{wish.item(), {}, wish.placement()};
   auto opening = at.work->request<object_writer_actor>(at.options.coordinator, role_timeout, item);
   const auto writer = co_await opening;
   if (!writer) co_return failed(writer.error());

@@ -1,5 +1,6 @@
 #include "actors/recovery/recovery_plan.hpp"
 
+#include "messages/classes/classes.hpp"
 #include "messages/cluster_map.hpp"
 
 #include <fmt/format.h>
@@ -113,9 +114,10 @@ void add_warnings(const v1::ClusterMap& map, v1::RecoveryPlan& plan) {
     lost.insert(one.lost().begin(), one.lost().end());
   if (lost.empty()) return;
   const auto exposed = std::ranges::count_if(map.replica_sets(), [&](const auto& set) {
-    return std::ranges::count_if(set.nodes(), [&](const auto& name) {
+    const auto shape = classes::shape_of(map, set.id());
+    return std::ranges::count_if(classes::nodes_of(map, set.id()), [&](const auto& name) {
              return lost.contains(name);
-           }) >= map.write_quorum();
+           }) > shape.quorum - shape.needed;
   });
   if (exposed > 0)
     plan.add_warnings(

@@ -55,7 +55,7 @@ bool asks_for_unknown_checksum(const operation& what, std::string_view name,
          name != "x-amz-checksum-type" && !checksum_named(name.substr(prefix.size()));
 }
 
-/// Each of them is stored as STANDARD.
+/// Each of them is stored as STANDARD, unless the bucket's policy maps it.
 bool is_storage_class(std::string_view value) {
   static const names all = {"STANDARD",   "REDUCED_REDUNDANCY",  "STANDARD_IA",
                             "ONEZONE_IA", "INTELLIGENT_TIERING", "GLACIER_IR",

@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/documents.hpp"
 #include "actors/s3_gateway/tags.hpp"
 #include "actors/s3_gateway/times.hpp"
+#include "messages/classes/policy.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/lifecycle/due.hpp"
 #include "runtime/policy/iso_time.hpp"
@@ -68,17 +69,51 @@ void read_filter(life_rule& rule, const xml_element& in) {
   read_terms(rule, all ? *all : *filter);
 }
 
+std::int64_t date_in(const xml_element& in) {
+  const auto date = policy::parse_iso_time(trimmed(in.text_of("Date")));
+  if (!date || *date % lifecycle::day_ms != 0)
+    throw error("InvalidArgument", "A Date is a midnight UTC, as 2030-01-31T00:00:00Z is.");
+  return *date;
+}
+
+void read_transition(life_rule& rule, const xml_element& in) {
+  const auto noncurrent = in.name != "Transition";
+  const auto* const days_name = noncurrent ? "NoncurrentDays" : "Days";
+  expect_children(in, {"StorageClass", days_name, noncurrent ? "NewerNoncurrentVersions" : "Date"});
+  const std::string to(trimmed(child_of(in, "StorageClass").text));
+  if (to == classes::tier_names[0] || !maps::has(classes::tier_names, to))
+    throw error("NotImplemented", "A Transition leads to STANDARD_IA, ONEZONE_IA or GLACIER_IR.");
+  for (const auto& other : rule.transitions())
+    if (other.storage_class() == to && other.noncurrent() == noncurrent)
+      throw error("InvalidRequest", "Each Transition of a Rule needs another StorageClass.");
+  const auto days = size_in(in, days_name);
+  if (days.has_value() == (in.child("Date") != nullptr))
+    throw malformed_xml("A Transition has either days or a Date.");
+  auto& made = *rule.add_transitions();
+  made.set_storage_class(to);
+  made.set_noncurrent(noncurrent);
+  if (days > 0U) made.set_days(count_in(in, days_name));
+  if (!days) made.set_date_ms(date_in(in));
+  made.set_noncurrent_kept(count_in(in, "NewerNoncurrentVersions", noncurrent_kept_max));
+}
+
+void write_transition(xml_writer& xml, const life_rule::Transition& one) {
+  xml.open(one.noncurrent() ? "NoncurrentVersionTransition" : "Transition");
+  if (one.has_date_ms())
+    xml.text("Date", iso_time(one.date_ms()));
+  else
+    xml.number(one.noncurrent() ? "NoncurrentDays" : "Days", one.days());
+  if (one.noncurrent_kept() > 0) xml.number("NewerNoncurrentVersions", one.noncurrent_kept());
+  xml.text("StorageClass", one.storage_class());
+  xml.close();
+}
+
 void read_expiration(life_rule& rule, const xml_element& in) {
   expect_children(in, {"Days", "Date", "ExpiredObjectDeleteMarker"});
   rule.set_days(count_in(in, "Days"));
   if (const auto markers = truth_in(in, "ExpiredObjectDeleteMarker"))
     rule.set_lone_markers(*markers);
-  if (in.child("Date")) {
-    const auto date = policy::parse_iso_time(trimmed(in.text_of("Date")));
-    if (!date || *date % lifecycle::day_ms != 0)
-      throw error("InvalidArgument", "A Date is a midnight UTC, as 2030-01-31T00:00:00Z is.");
-    rule.set_date_ms(*date);
-  }
+  if (in.child("Date")) rule.set_date_ms(date_in(in));
   if (in.children.empty() || (rule.days() > 0) + rule.has_date_ms() + rule.lone_markers() > 1)
     throw malformed_xml("An Expiration has one of Days, Date and ExpiredObjectDeleteMarker.");
 }
@@ -96,7 +131,10 @@ void read_actions(life_rule& rule, const xml_element& in) {
     child_of(*uploads, "DaysAfterInitiation");
     rule.set_upload_days(count_in(*uploads, "DaysAfterInitiation"));
   }
-  if (!in.child("Expiration") && rule.noncurrent_days() == 0 && rule.upload_days() == 0)
+  for (const auto& child : in.children)
+    if (child.name.ends_with("Transition")) read_transition(rule, child);
+  if (rule.transitions().empty() && !in.child("Expiration") && rule.noncurrent_days() == 0 &&
+      rule.upload_days() == 0)
     throw error("InvalidRequest", "A Rule needs at least one action.");
   if ((rule.upload_days() > 0 || rule.lone_markers()) &&
       (!rule.tags().empty() || rule.has_larger_than() || rule.has_smaller_than()))
@@ -108,10 +146,10 @@ void read_actions(life_rule& rule, const xml_element& in) {
 }
 
 life_rule read_life_rule(const xml_element& in) {
-  if (in.child("Transition") || in.child("NoncurrentVersionTransition"))
-    throw error("NotImplemented", "There is one storage class: leave Transition out.");
-  expect_children(in, {"ID", "Status", "Filter", "Prefix", "Expiration",
-                       "NoncurrentVersionExpiration", "AbortIncompleteMultipartUpload"});
+  expect_children(in,
+                  {"ID", "Status", "Filter", "Prefix", "Expiration", "NoncurrentVersionExpiration",
+                   "AbortIncompleteMultipartUpload"},
+                  {"Transition", "NoncurrentVersionTransition"});
   life_rule rule;
   rule.set_id(std::string(in.text_of("ID")));
   if (rule.id().size() > rule_id_bytes_max)
@@ -151,6 +189,8 @@ void write_actions(xml_writer& xml, const life_rule& rule) {
     if (rule.noncurrent_kept() > 0) xml.number("NewerNoncurrentVersions", rule.noncurrent_kept());
     xml.close();
   }
+  for (const auto& one : rule.transitions())
+    write_transition(xml, one);
   if (rule.upload_days() == 0) return;
   xml.open("AbortIncompleteMultipartUpload");
   xml.number("DaysAfterInitiation", rule.upload_days());

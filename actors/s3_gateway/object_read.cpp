@@ -6,6 +6,7 @@
 #include "actors/s3_gateway/version_id.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/classes/policy.hpp"
 #include "messages/part_marks.hpp"
 #include "messages/small_body.hpp"
 #include "runtime/crypto/cipher.hpp"
@@ -72,6 +73,8 @@ task<cache_answer> find_object(context& c, bool confirmed) {
     if (!said.record) throw absence(c, v1::CommandReply::NO_SUCH_KEY, {});
   } else if (!version) {
     said = co_await ask_cache(c, confirmed);
+    if (!said.confirmed && classes::is_too_old(classes::policy_of(c.bucket), said.age))
+      said = co_await ask_cache(c, true);
   }
   if (said.record) co_return said;
   if (version || find_setting(c.bucket, v1::BucketSetting::VERSIONS))
@@ -131,6 +134,13 @@ task<void> part_cursor::advance() {
   end_ += part_.size();
 }
 
+void part_cursor::rewind() {
+  rows_.Clear();
+  part_.Clear();
+  next_row_ = passed_ = 0;
+  end_ = 0;
+}
+
 void part_cursor::skip_marks(int marks) {
   if (marks * parts_a_mark <= passed_) return;
   passed_ = marks * parts_a_mark;
@@ -161,7 +171,7 @@ task<void> range_reader::open() {
     open_bytes_ = left_.length;
     co_return;
   }
-  const auto* layout = &record_.layout();
+  const auto* layout = newer_ ? &*newer_ : &record_.layout();
   auto within = left_;
   // Of very many parts the record names only the numbers, and of none the nonces.
   if (!record_.parts().empty() && (layout->runs().empty() || key_)) {
@@ -185,7 +195,46 @@ buffer range_reader::decrypted(const std::string& piece) const {
   return plain;
 }
 
+task<bool> range_reader::find_again() {
+  if (holds_files(c_)) {
+    c_.file_map.reset();
+    co_return true;
+  }
+  v1::VersionId version;
+  version.set_id(record_.version());
+  cache_answer said;
+  try {
+    said = co_await ask_leader(c_, version);
+  } catch (const failure&) {
+    co_return false;
+  }
+  const auto place_of = [](const v1::ObjectRecord& one) {
+    return one.place() != 0 ? one.place() : one.tick();
+  };
+  if (place_of(said.record->object()) != place_of(record_)) co_return false;
+  newer_ = said.record->object().layout();
+  parts_.rewind();
+  open_bytes_ = 0;
+  co_return true;
+}
+
+// A long download may outlast the pages that a change of class has replaced.
 task<buffer> range_reader::next(std::size_t size) {
+  unreadable first{};
+  try {
+    auto piece = co_await read(size);
+    has_begun_ = true;
+    co_return piece;
+  } catch (const unreadable& failed) {
+    if (!has_begun_) throw;
+    first = failed;
+  }
+  const auto is_there = co_await find_again();
+  if (!is_there) throw unreadable{first.why};
+  co_return co_await read(size);
+}
+
+task<buffer> range_reader::read(std::size_t size) {
   if (holds_files(c_)) {
     auto bytes = co_await read_file(c_, record_, left_, size);
     left_ = {left_.offset + bytes->size(), left_.length - bytes->size()};

@@ -36,6 +36,7 @@ public:
   /// To the part that has this byte, or is the n-th from 1; neither lies behind the cursor.
   task<void> advance_to_byte(std::uint64_t offset);
   task<void> advance_to_part(int n);
+  void rewind();
 
   const v1::PartRecord& part() const { return part_; }
   /// Where it lies in the object.
@@ -67,6 +68,9 @@ public:
 
 private:
   task<void> open();
+  task<buffer> read(std::size_t size);
+  /// Looks up where the same version lies now. Returns false if it is gone.
+  task<bool> find_again();
   buffer decrypted(const std::string& piece) const;
 
   context& c_;
@@ -74,6 +78,8 @@ private:
   data_key key_;
   part_cursor parts_;
   byte_range left_;
+  std::optional<v1::Layout> newer_;  ///< replaces the record's
+  bool has_begun_ = false;
   std::uint64_t open_bytes_ = 0;  ///< left of the layout that is being read
 };
 

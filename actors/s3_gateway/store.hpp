@@ -7,8 +7,12 @@
 #include "actors/s3_gateway/metadata.hpp"
 #include "actors/s3_gateway/object_lock.hpp"
 #include "actors/s3_gateway/tags.hpp"
+#include "messages/classes/policy.hpp"
 
 namespace dunlin::s3 {
+
+/// Returns the storage class of the request if the bucket's policy maps it. Any other is STANDARD.
+std::string storage_class_of_new(const context& c);
 
 /// What the request's headers say of a new object or upload. Answers its key.
 template <class Record>
@@ -19,6 +23,7 @@ data_key describe_new(context& c, Record& record) {
     *record.mutable_retention() = *retention;
   record.set_legal_hold(legal_hold_in(c.request()));
   if (auto acl = acl_of_new_object(c)) *record.mutable_acl() = std::move(*acl);
+  record.set_storage_class(storage_class_of_new(c));
   auto key = new_data_key(c);
   if (key) *record.mutable_encryption() = key.stored;
   return key;

@@ -1,4 +1,5 @@
 // What operators may ask for.
+#include "actors/steward/class_plan.hpp"
 #include "actors/steward/plan.hpp"
 #include "actors/steward/range_plan.hpp"
 
@@ -32,6 +33,7 @@ public:
     switch (order_.action()) {
       case v1::LayoutOrder::SHOW: return {};
       case v1::LayoutOrder::MERGE: return {begin_merge(draft_, order_.partition())};
+      case v1::LayoutOrder::CLASSES: return change_classes(draft_, order_, said_);
       case v1::LayoutOrder::ABORT: call_off(); return std::move(changes_);
       case v1::LayoutOrder::APPLY: apply(); break;
       case v1::LayoutOrder::DRAIN: drain(named()); break;
@@ -41,6 +43,7 @@ public:
       default: throw refusal{"this release does not know that order"};
     }
     sort_members(draft_);
+    expect_classes_fit(before);
     plan_all(draft_, said_);
     expect_takers(std::move(before));
     return std::move(changes_);
@@ -83,6 +86,14 @@ private:
           fmt::join(left, ", "))};
   }
 
+  void expect_classes_fit(const v1::ClusterMap& before) const {
+    for (const auto& one : draft_.classes().all())
+      if (auto why = shortage_of(draft_, one); !why.empty() &&
+                                               one.state() != v1::StorageClass::REMOVED &&
+                                               shortage_of(before, one).empty())
+        throw refusal{"after this change, " + why};
+  }
+
   void admit(v1::Member wanted) {
     auto* known = find(wanted.name());
     wanted.set_state(known != nullptr ? known->state() : v1::Member::SERVING);
@@ -98,6 +109,9 @@ private:
            duties_of(*known));
     if (wanted.rack() != known->rack())
       tell("* node {} is in rack {}, no longer in {}", wanted.name(), wanted.rack(), known->rack());
+    if (wanted.zone() != known->zone() || !same_names(wanted.labels(), known->labels()))
+      tell("* node {} has zone {:?} and labels [{}]", wanted.name(), wanted.zone(),
+           fmt::join(wanted.labels(), ", "));
     if (wanted.weight() != known->weight())
       tell("* node {} has weight {}, no longer {}", wanted.name(), wanted.weight(),
            known->weight());

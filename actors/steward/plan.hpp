@@ -3,6 +3,7 @@
 /// Pure. Every function edits a *draft*: the map with its members, at the next epoch.
 #pragma once
 
+#include "actors/steward/seating.hpp"
 #include "actors/steward/survey.hpp"
 
 #include <cstdint>
@@ -31,6 +32,7 @@ std::vector<std::string> take_order(v1::ClusterMap& draft, const v1::LayoutOrder
 /// Whether new partitions, or new sets, may be put on it.
 bool takes_partitions(const v1::Member& one);
 bool takes_sets(const v1::Member& one);
+std::vector<place> places_for_sets(const v1::ClusterMap& draft, const survey& said);
 
 /// All anew, from where it is now.
 void plan_all(v1::ClusterMap& draft, const survey& said);
@@ -38,8 +40,10 @@ void plan_all(v1::ClusterMap& draft, const survey& said);
 void mend_targets(v1::ClusterMap& draft, const survey& said);
 void even_out_partitions(v1::ClusterMap& draft, const survey& said);
 /// A node with less than this part of its room for pages left gives sets to those that keep twice
-/// as much (F5). Answers what is to move, for people.
-std::vector<std::string> make_room(v1::ClusterMap& draft, const survey& said, double free_min);
+/// as much (F5). `reserves` raise that threshold for nodes that fill quickly. Answers what is to
+/// move, for people.
+std::vector<std::string> make_room(v1::ClusterMap& draft, const survey& said, double free_min,
+                                   const std::map<node_id, std::uint64_t>& reserves = {});
 /// Those that are to keep what they should not, since nobody can take it.
 std::set<node_id> unrelieved(const v1::ClusterMap& draft);
 

@@ -1,5 +1,6 @@
 // What operators are told of a map: what is still to move, how much that is, and what is in its
 // way.
+#include "actors/steward/class_plan.hpp"
 #include "actors/steward/plan.hpp"
 #include "messages/bucket_hash.hpp"
 
@@ -25,6 +26,7 @@ public:
       add(one);
     add_handover();
     add_troubles();
+    report_classes(draft_, said_, made_);
     for (auto& [name, one] : members_) {
       if (one.state() == "drained" && one.partitions() + one.sets() > 0) one.set_state("draining");
       made_.set_bytes_to_move(made_.bytes_to_move() + one.bytes_in());
@@ -89,20 +91,26 @@ private:
     }
     made_.set_sets_to_move(made_.sets_to_move() + (is_moving(one) ? 1 : 0));
     add_moves(one, bytes_at);
-    const auto answers = [&](const node_id& name) { return said_.of(name) != nullptr; };
-    const auto copies = static_cast<int>(std::ranges::count_if(one.nodes(), answers));
-    auto& by_copies = *made_.mutable_bytes_by_copies();
-    by_copies.Resize(std::max(by_copies.size(), one.nodes_size() + 1), 0);
-    by_copies[copies] += said_.bytes(one);
+    if (classes::column_of(one.id()) == 0) count_copies(one);
     for (const auto& name : one.going())
-      if (maps::is_lost(draft_, name) && lost_sources(one) >= draft_.write_quorum() &&
+      if (maps::is_lost(draft_, name) && depends_on_lost(draft_, one) &&
           !maps::find_member(draft_, name)->given_up())
         needed_.insert(name);
   }
 
-  std::size_t lost_sources(const v1::ReplicaSetRecord& of) const {
-    return static_cast<std::size_t>(std::ranges::count_if(
-        maps::sources(of), [&](const node_id& name) { return maps::is_lost(draft_, name); }));
+  /// A set of a class counts like a founded set with as many silent nodes, while it can be read.
+  void count_copies(const v1::ReplicaSetRecord& set) {
+    const auto nodes = classes::nodes_of(draft_, set.id());
+    const auto silent = static_cast<int>(
+        std::ranges::count(nodes, nullptr, [&](const node_id& name) { return said_.of(name); }));
+    const auto needed = classes::shape_of(draft_, set.id()).needed;
+    const auto full = draft_.replica_sets(0).nodes_size();
+    std::uint64_t bytes = 0;
+    for (const auto* column : classes::columns_of(draft_, set.id()))
+      bytes = std::max(bytes, said_.bytes(*column) * needed);
+    auto& by_copies = *made_.mutable_bytes_by_copies();
+    by_copies.Resize(full + 1, 0);
+    by_copies[nodes.size() - silent < needed ? 0 : std::max(full - silent, 1)] += bytes;
   }
 
   void add_handover() {

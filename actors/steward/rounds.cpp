@@ -1,5 +1,6 @@
 #include "actors/steward/rounds.hpp"
 
+#include "actors/steward/class_plan.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -35,6 +36,7 @@ void rounds::take_office(bool held) {
   silent_since_.clear();
   ranges_ = range_watch{at_.options.ranges};
   loads_ = {};
+  at_.options.board->withdraw("declared classes");
   if (!held) return show({});
   wake();
 }
@@ -74,19 +76,25 @@ coro::task<bool> rounds::one_round() {
     at_.work.start(see_through(map.handover()));
   const auto said = co_await at_.survey_all(map);
   at_.newest = said;
-  if (!at_.in_office || !at_.not_upgraded(map, said).empty()) co_return false;
+  if (!at_.in_office || !at_.not_upgraded(map, said).empty())
+    co_return !at_.options.classes.empty();
   const auto as_it_is = at_.draft_from(map);
   const auto late = co_await overdue(as_it_is);
   auto draft = as_it_is;
+  const auto awaits_class = add_classes(draft, said);
+  removals_.observe(at_.work.now(), draft, said);
   take_steps(draft, said, late);
   ranges_.observe(at_.work.now(), map, said);
-  const auto for_room = make_room(draft, said, at_.options.free_min);
+  const auto for_room =
+      make_room(draft, said, at_.options.free_min,
+                fills_.observe(at_.work.now(), said, at_.options.budget, is_moving(map)));
   const auto begun = co_await split_or_merge(draft, said);
   if (auto change = loads_.observe(at_.work.now(), draft, said, ranges_))
     at_.work.start(pass_lead(std::move(*change)));
   if (at_.in_office) show(report_of(draft, said, at_.options.budget));
   if (draft.SerializeAsString() == as_it_is.SerializeAsString())
-    co_return is_moving(map) || (!maps::is_as_founded(map) && said.oldest_epoch() < map.epoch());
+    co_return awaits_class || is_moving(map) ||
+        (!maps::is_as_founded(map) && said.oldest_epoch() < map.epoch());
   const auto written = co_await at_.write_map(map, draft);
   if (!written) co_return true;
   tell_of_members(as_it_is, draft);
@@ -94,6 +102,14 @@ coro::task<bool> rounds::one_round() {
     log::info("steward.making_room", {{"what", one}});
   if (!begun.empty()) log::info("steward.handover_began", {{"what", begun}});
   co_return true;
+}
+
+bool rounds::add_classes(v1::ClusterMap& draft, const survey& said) const {
+  const auto refused = add_declared(draft, at_.options.classes, said);
+  post_or_withdraw(
+      *at_.options.board, "declared classes", notices::weight::trouble,
+      refused ? "a class of the topology file is not in use: " + refused->sentence : "");
+  return refused && refused->for_now;
 }
 
 coro::task<std::string> rounds::split_or_merge(v1::ClusterMap& draft, const survey& said) {
@@ -173,6 +189,18 @@ void rounds::show(const v1::LayoutReport& report) const {
   const auto set = [&](const char* name, const char* help, std::uint64_t value) {
     at_.options.counts->gauge(name, help).set(static_cast<double>(value));
   };
+  std::map<metrics::labels, double> bytes, tolerance;
+  for (const auto& one : report.classes()) {
+    if (one.external()) continue;
+    const metrics::labels name{{"class", one.name()}};
+    bytes[name] = static_cast<double>(one.raw_bytes());
+    tolerance[name] = one.tolerates_now();
+  }
+  at_.options.counts->replace_gauges(
+      "dunlin_class_raw_bytes", "Bytes of all copies and fragments of a storage class.", bytes);
+  at_.options.counts->replace_gauges(
+      "dunlin_class_tolerated_losses",
+      "Further nodes that may fail before a set of the class cannot be read.", tolerance);
   const auto& by_copies = report.bytes_by_copies();
   std::uint64_t short_of_copies = 0;
   for (int copies = 0; copies + 1 < by_copies.size(); ++copies)

@@ -3,6 +3,8 @@
 #pragma once
 
 #include "actors/steward/bureau.hpp"
+#include "actors/steward/class_plan.hpp"
+#include "actors/steward/fill_watch.hpp"
 #include "actors/steward/load_plan.hpp"
 
 #include <chrono>
@@ -30,12 +32,16 @@ private:
   coro::task<std::string> split_or_merge(v1::ClusterMap& draft, const survey& said);
   coro::task<void> pass_lead(change_of_lead change);
   coro::task<void> see_through(v1::Handover handover);
+  /// Returns whether a class of the file is expected to fit in a moment.
+  bool add_classes(v1::ClusterMap& draft, const survey& said) const;
   void set_alarm(time wait);
   void show(const v1::LayoutReport& report) const;
 
   bureau& at_;
   range_watch ranges_;
   load_watch loads_;
+  fill_watch fills_;
+  removal_watch removals_;
   std::map<node_id, time> silent_since_;
   std::uint64_t alarm_ = 0;  // the newest; the others do nothing
   time alarm_at_{};

@@ -1,4 +1,5 @@
 #include "actors/steward/seating.hpp"
+#include "runtime/observe/planted.hpp"
 
 #include <algorithm>
 #include <map>
@@ -22,7 +23,7 @@ public:
   void fill() {
     for (std::size_t id = 0; id < groups_.size(); ++id)
       for (const auto& name : std::vector{groups_[id].nodes})
-        if (find(name) == nullptr)
+        if (find(name) == nullptr || !is_allowed(groups_[id], name, name))
           if (auto* best = best_for(groups_[id], name)) give(id, name, *best);
   }
 
@@ -95,8 +96,12 @@ private:
     return shared;
   }
 
-  static bool may_join(const group& of, const place& one) {
-    return std::ranges::count(of.nodes, one.name) == 0 &&
+  static bool is_allowed(const group& of, const node_id& instead_of, const node_id& one) {
+    return !of.rule || of.rule->allows(of.nodes, instead_of, one);
+  }
+
+  static bool may_join(const group& of, const node_id& instead_of, const place& one) {
+    return is_allowed(of, instead_of, one.name) && std::ranges::count(of.nodes, one.name) == 0 &&
            (of.familiar.contains(one.name) || one.room.value_or(of.bytes) >= of.bytes);
   }
 
@@ -107,7 +112,8 @@ private:
     };
     taken* best = nullptr;
     for (auto& [name, one] : places_)
-      if (may_join(of, one.is) && (best == nullptr || cost(one) < cost(*best))) best = &one;
+      if (may_join(of, instead_of, one.is) && (best == nullptr || cost(one) < cost(*best)))
+        best = &one;
     return best;
   }
 
@@ -122,7 +128,7 @@ private:
     std::optional<std::size_t> best;
     for (const auto id : giver.groups) {
       const auto& of = groups_[id];
-      if (taker.share(of.weight) < giver.share(0) && may_join(of, taker.is) &&
+      if (taker.share(of.weight) < giver.share(0) && may_join(of, giver.is.name, taker.is) &&
           nearness(of, giver.is.name, taker.is) <= nearness(of, giver.is.name, giver.is) &&
           (!best || cost(of) < cost(groups_[*best])))
         best = id;
@@ -144,6 +150,26 @@ private:
 };
 
 }  // namespace
+
+bool seating_rule::allows(const std::vector<node_id>& seated, const node_id& instead_of,
+                          const node_id& one) const {
+  const auto own = domains.find(one);
+  const auto shares_domain = [&](const node_id& name) {
+    const auto other = domains.find(name);
+    return name != instead_of && other != domains.end() && other->second == own->second;
+  };
+  return own != domains.end() && (std::ranges::count_if(seated, shares_domain) < per_domain ||
+                                  planted(bug::domain_only_preferred));
+}
+
+void add_vacancies(group& to, std::size_t seats) {
+  while (to.nodes.size() < seats)
+    to.nodes.push_back("#" + std::to_string(to.nodes.size()));
+}
+
+void drop_vacancies(group& from) {
+  std::erase_if(from.nodes, [](const node_id& name) { return name.starts_with('#'); });
+}
 
 void fill_seats(std::vector<group>& groups, const std::vector<place>& places) {
   seating_plan{groups, places}.fill();

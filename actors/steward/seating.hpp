@@ -5,6 +5,8 @@
 #include "messages/vocabulary.hpp"
 
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -21,12 +23,27 @@ struct place {
   std::optional<std::uint64_t> room{};  ///< none: not known
 };
 
+/// What a storage class demands of each of its groups (F2, F17).
+struct seating_rule {
+  std::map<node_id, std::string> domains;  ///< of all nodes that have the class's labels
+  std::uint32_t per_domain = 1;
+
+  /// Returns whether a node may have the seat of `instead_of`, which may be its own.
+  bool allows(const std::vector<node_id>& seated, const node_id& instead_of,
+              const node_id& one) const;
+};
+
 struct group {
   std::vector<node_id> nodes;
   std::uint64_t bytes = 0;
-  std::set<node_id> familiar{};  ///< have its data already, or some
-  std::uint32_t weight = 1;      ///< so many seats it counts for
+  std::set<node_id> familiar{};                ///< have its data already, or some
+  std::uint32_t weight = 1;                    ///< so many seats it counts for
+  std::shared_ptr<const seating_rule> rule{};  ///< null: to be apart is only preferred
 };
+
+/// Adds seats up to that number, under names that no node has.
+void add_vacancies(group& to, std::size_t seats);
+void drop_vacancies(group& from);
 
 /// Nodes that are no places give their seats to places, where there is one with room.
 void fill_seats(std::vector<group>& groups, const std::vector<place>& places);

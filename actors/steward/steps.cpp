@@ -1,5 +1,6 @@
 // How partitions and replica sets get to their targets. After each step they are whole, so the
 // targets may change at any time.
+#include "actors/steward/class_plan.hpp"
 #include "actors/steward/plan.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
@@ -64,16 +65,20 @@ bool may_go(const v1::ClusterMap& draft, const survey& said, const v1::ReplicaSe
   if (node == set.coming()) return false;
   if (!maps::is_lost(draft, node))  // readers with an older map would look for its pages there
     return has_carried(said, node, set) && said.oldest_epoch() >= set.order();
-  return maps::find_member(draft, node)->given_up() ||
-         lost_among(draft, maps::sources(set)) < draft.write_quorum();
+  return maps::find_member(draft, node)->given_up() || !depends_on_lost(draft, set);
 }
 
 void swap_in_coming(const v1::ClusterMap& draft, v1::ReplicaSetRecord& set) {
   const auto goal = goal_of(set);
   auto& nodes = *set.mutable_nodes();
+  const auto keeps_rule = [&, rule = rule_of(draft, set.id())](const node_id& name) {
+    return !rule || rule->allows(classes::nodes_of(draft, set.id()), name, set.coming());
+  };
   const auto leaver = std::ranges::max_element(nodes, {}, [&](const node_id& name) {
-    return std::pair{!maps::has(goal, name), maps::is_lost(draft, name)};
+    return std::tuple{!maps::has(goal, name), keeps_rule(name), maps::is_lost(draft, name)};
   });
+  // Another column has to leave the domain first.
+  if (classes::is_coded(set.id()) && !keeps_rule(*leaver)) return;
   erase_items(*set.mutable_going(), [&](const auto& name) { return name == set.coming(); });
   set.add_going(std::exchange(*leaver, set.coming()));
   set.clear_coming();
@@ -88,6 +93,7 @@ void choose_coming(const v1::ClusterMap& draft, const survey& said, v1::ReplicaS
       return going != name && !maps::is_lost(draft, going);
     };
     if (maps::has(set.nodes(), name) || holds == nullptr || !holds->storage() ||
+        !is_clear_of_siblings(draft, said, set.id(), name) ||
         (std::ranges::any_of(set.going(), is_awaited) && lost_among(draft, set.nodes()) == 0))
       continue;
     set.set_coming(name);

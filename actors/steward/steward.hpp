@@ -41,6 +41,7 @@ struct steward_options {
   std::uint64_t budget = 0;                 ///< bytes a second that a node takes in
   double free_min = 0;                      ///< of a node's room for pages; 0: any will do
   steward::range_watch::limits ranges;
+  std::vector<v1::ClassChange> classes;   ///< of the topology file
   std::uint32_t page_bytes = 256u << 10;  ///< of rows in one entry of a taker's log
   std::chrono::milliseconds rest_interval{10'000};
   std::chrono::milliseconds busy_interval{300};

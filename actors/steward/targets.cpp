@@ -1,4 +1,5 @@
 // Where partitions and replica sets are to be.
+#include "actors/steward/class_plan.hpp"
 #include "actors/steward/plan.hpp"
 #include "actors/steward/seating.hpp"
 
@@ -49,30 +50,78 @@ void aim(Record& one, const group& at) {
     one.mutable_target()->Assign(at.nodes.begin(), at.nodes.end());
 }
 
+/// A group that shrinks keeps the nodes that answer.
+void resize(group& one, std::size_t seats, const survey& said) {
+  if (one.nodes.size() <= seats) return add_vacancies(one, seats);
+  std::ranges::stable_partition(one.nodes,
+                                [&](const node_id& name) { return said.of(name) != nullptr; });
+  one.nodes.resize(seats);
+}
+
 void seat_partitions(v1::ClusterMap& draft, const survey& said, basis from, seater seat) {
   auto all = partitions_in(draft);
   std::erase_if(all, [](const auto* one) { return one->founding(); });
   std::vector<group> groups;
-  for (const auto* one : all)
+  for (const auto* one : all) {
     groups.emplace_back(group_of(*one, said, from)).weight += one->load();
+    resize(groups.back(), voters_wanted(draft, *one), said);
+  }
   auto places = places_of(draft, said, takes_partitions, room_for_rows);
   for (auto& one : places)
     one.weight = 1;
   seat(groups, places);
+  std::ranges::for_each(groups, drop_vacancies);
   for (std::size_t i = 0; i < all.size(); ++i)
     aim(*all[i], groups[i]);
 }
 
-void seat_sets(v1::ClusterMap& draft, const survey& said, basis from, seater seat) {
+/// All columns of a coded set form one group.
+std::vector<group> groups_of_sets(const v1::ClusterMap& draft, const survey& said, basis from,
+                                  bool counts_leftovers) {
   std::vector<group> groups;
+  std::shared_ptr<const seating_rule> rule;
   for (const auto& one : draft.replica_sets()) {
-    auto& made = groups.emplace_back(group_of(one, said, from));
+    const auto id = one.id();
+    if (id == classes::set_id(classes::class_of(id), classes::kind_of(id)))
+      rule = rule_of(draft, id);
+    if (classes::column_of(id) == 0) groups.push_back({.rule = rule});
+    auto& made = groups.back();
+    auto own = group_of(one, said, from);
+    std::ranges::move(own.nodes, std::back_inserter(made.nodes));
+    made.bytes = std::max(made.bytes, own.bytes);
+    made.familiar.merge(own.familiar);
     for (const auto& [name, holds] : said.answers())
-      if (said.held(name, one.id()) != nullptr) made.familiar.insert(name);
+      if (counts_leftovers && said.held(name, id) != nullptr) made.familiar.insert(name);
   }
-  seat(groups, places_of(draft, said, takes_sets, room_for_pages));
-  for (std::size_t i = 0; auto& one : *draft.mutable_replica_sets())
-    aim(one, groups[i++]);
+  return groups;
+}
+
+void aim_sets(v1::ClusterMap& draft, const survey& said, const std::vector<group>& groups) {
+  auto set = draft.mutable_replica_sets()->begin();
+  for (const auto& one : groups)
+    if (!classes::is_coded(set->id()))
+      aim(*set++, one);
+    else
+      for (const auto& name : by_column(draft, said, set->id(), one))
+        aim(*set++, {{name}});
+}
+
+/// Each class is spread evenly by itself, because one may hold nearly all data.
+void seat_sets(v1::ClusterMap& draft, const survey& said, basis from, seater seat) {
+  auto groups = groups_of_sets(draft, said, from, true);
+  auto places = places_for_sets(draft, said);
+  for (auto first = groups.begin(); first != groups.end();) {
+    std::vector alike(first, std::find_if(first, groups.end(), [&](const group& one) {
+                        return one.rule != first->rule;
+                      }));
+    seat(alike, places);
+    for (auto& at : places)
+      for (const auto& one : alike)
+        if (at.room && maps::has(one.nodes, at.name) && !one.familiar.contains(at.name))
+          *at.room -= std::min(*at.room, one.bytes);
+    first = std::ranges::move(alike, first).out;
+  }
+  aim_sets(draft, said, groups);
 }
 
 /// With what it is about to free.
@@ -90,13 +139,22 @@ std::uint64_t room_soon(const v1::ClusterMap& map, const node_id& name, const v1
 bool takes_partitions(const v1::Member& one) { return one.database() && takes_anything(one); }
 bool takes_sets(const v1::Member& one) { return one.storage() && takes_anything(one); }
 
+std::vector<place> places_for_sets(const v1::ClusterMap& draft, const survey& said) {
+  return places_of(draft, said, takes_sets, room_for_pages);
+}
+
 void plan_all(v1::ClusterMap& draft, const survey& said) {
   seat_partitions(draft, said, basis::nodes, even_out);
   seat_sets(draft, said, basis::nodes, even_out);
 }
 
 void mend_targets(v1::ClusterMap& draft, const survey& said) {
-  if (unrelieved(draft).empty()) return;
+  const auto has_its_voters = [&](const auto& one) {
+    return goal_of(one).size() == voters_wanted(draft, one);
+  };
+  if (unrelieved(draft).empty() && misplaced_classes(draft).empty() &&
+      std::ranges::all_of(maps::all_partitions(draft), has_its_voters))
+    return;
   seat_partitions(draft, said, basis::targets, fill_seats);
   seat_sets(draft, said, basis::targets, fill_seats);
 }
@@ -105,9 +163,10 @@ void even_out_partitions(v1::ClusterMap& draft, const survey& said) {
   seat_partitions(draft, said, basis::targets, even_out);
 }
 
-std::vector<std::string> make_room(v1::ClusterMap& draft, const survey& said, double free_min) {
+std::vector<std::string> make_room(v1::ClusterMap& draft, const survey& said, double free_min,
+                                   const std::map<node_id, std::uint64_t>& reserves) {
   if (free_min <= 0 || is_moving(draft)) return {};
-  auto places = places_of(draft, said, takes_sets, room_for_pages);
+  auto places = places_for_sets(draft, said);
   std::map<node_id, std::uint64_t> lacking;
   for (auto& one : places) {
     one.room = 0;
@@ -115,20 +174,18 @@ std::vector<std::string> make_room(v1::ClusterMap& draft, const survey& said, do
     if (holds == nullptr) continue;
     const auto room = room_soon(draft, one.name, *holds);
     const auto least =
-        static_cast<std::uint64_t>(free_min * static_cast<double>(holds->page_capacity()));
+        std::max(static_cast<std::uint64_t>(free_min * static_cast<double>(holds->page_capacity())),
+                 reserves.contains(one.name) ? reserves.at(one.name) : 0);
     // Half as much again, or the next write would begin the next move.
     if (room < least) lacking[one.name] = least * 3 / 2 - room;
     one.room = holds->page_room() - std::min(holds->page_room(), 2 * least);
   }
-  std::vector<group> groups;
-  for (const auto& one : draft.replica_sets())
-    groups.push_back(group_of(one, said, basis::nodes));
+  auto groups = groups_of_sets(draft, said, basis::nodes, false);
   std::vector<std::string> told;
   for (const auto& [name, bytes] : lacking)
     if (const auto given = relieve(groups, places, name, bytes); given > 0)
       told.push_back(fmt::format("{} gives away {} MiB", name, given >> 20U));
-  for (std::size_t i = 0; auto& one : *draft.mutable_replica_sets())
-    aim(one, groups[i++]);
+  aim_sets(draft, said, groups);
   return told;
 }
 

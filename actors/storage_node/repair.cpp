@@ -106,6 +106,7 @@ repair_actor::behavior_type repair(self_pointer self, repair_options options, re
         self->delayed_send(self, self->state.options.look_interval, look_atom::value);
         look_at_disks(self);
         repairing::review_differing(self);
+        repairing::review_unreadable(self);
         repairing::look_for_peers(self);
       },
   };

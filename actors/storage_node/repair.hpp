@@ -68,6 +68,8 @@ struct repair_options {
   std::chrono::milliseconds page_timeout{10'000};
   std::size_t waiting_max = 512;  ///< untried pages; above it no further ones are looked for
   std::shared_ptr<notices> board;
+  /// Returns whether a set is known not to be this node's any more. Null: none is.
+  std::function<bool(std::uint32_t)> has_left{};
 };
 
 struct repair_state {
@@ -87,6 +89,9 @@ struct repair_state {
   std::uint64_t losses = 0;                    // of the store, at the last look
   std::map<std::string, checked_page> differing;  // pages of which a peer has other bytes
   std::size_t hashes_asked = 0;
+  shared_map newest;                           // from which `sets` was made
+  std::map<std::string, v1::Item> unreadable;  // some stripes that have too few fragments, by page
+  std::map<std::string, std::string> bucket_names;  // of these, by id
 };
 
 /// What the repair of one node stands on.

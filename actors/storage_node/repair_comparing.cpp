@@ -27,11 +27,22 @@ void answered(self_pointer self, const question& what, std::vector<question> the
   work(self);
 }
 
+/// All columns of a coded set hold the same page ids, so a node compares its own with its peer's.
+std::uint32_t column_at(const repair_state& state, const node_id& node, std::uint32_t set) {
+  if (!classes::is_coded(set)) return set;
+  for (const auto* column : classes::columns_of(*state.newest, set))
+    if (column->nodes(0) == node) return column->id();
+  return set;
+}
+
 /// Asks the peer, then hands its answer on.
 template <class Take>
 void ask_peer(self_pointer self, const question& what, v1::ListPages wish, Take take) {
   const auto peer = self->state.options.storage_at(what.peer);
   if (!peer) return failing(self, what)(make_error(ec::unavailable));
+  wish.set_replica_set(column_at(self->state, what.peer, wish.replica_set()));
+  for (auto& set : *wish.mutable_sets())
+    set.set_replica_set(column_at(self->state, what.peer, set.replica_set()));
   ask(self, peer, self->state.options.control_timeout, std::move(wish), take, failing(self, what));
 }
 
@@ -64,8 +75,13 @@ std::vector<question> after_sets(const repair_state& state, const question& of,
                                  const v1::ListPagesReply& reply) {
   std::vector<question> then;
   if (reply.compared()) {
-    for (const auto& set : reply.sets())
-      if (set.pages() > 0) then.push_back(after_difference(state, of, set));
+    for (auto set : reply.sets()) {
+      const auto own = std::ranges::find(of.sets, classes::first_column(set.replica_set()),
+                                         classes::first_column);
+      if (set.pages() == 0 || own == of.sets.end()) continue;
+      set.set_replica_set(*own);
+      then.push_back(after_difference(state, of, set));
+    }
     return then;
   }
   DUNLIN_REACHED("storage.compared_without_digests");
@@ -126,9 +142,10 @@ void take_missing(self_pointer self, const question& what, const std::vector<std
   DUNLIN_REACHED("storage.page_missed");
   log::info("storage_node.pages_missed",
             {{"peer", what.peer}, {"replica_set", what.replica_set}, {"pages", pages.size()}});
+  const auto source = classes::is_coded(what.replica_set) ? node_id() : what.peer;
   bool all = true;
   for (const auto& page : pages)
-    all = self->state.fetches.add(what.replica_set, page, 1, what.peer) && all;
+    all = self->state.fetches.add(what.replica_set, page, 1, source) && all;
   if (!all) self->state.comparing.doubt(what.replica_set, now(self));
 }
 
@@ -176,7 +193,7 @@ compare_core::shared_sets shared_sets(const repair_state& state) {
   compare_core::shared_sets shared;
   for (const auto& [id, nodes] : state.sets) {
     if (std::find(nodes.begin(), nodes.end(), state.options.self) == nodes.end()) continue;
-    for (const auto& node : nodes)
+    for (const auto& node : classes::is_coded(id) ? classes::nodes_of(*state.newest, id) : nodes)
       if (node != state.options.self) shared[node].push_back(id);
   }
   return shared;
@@ -200,6 +217,7 @@ void look_for_peers(self_pointer self) {
       [self](const shared_map& map) {
         if (map->replica_sets().empty()) return;  // the cluster is not founded yet
         auto& state = self->state;
+        state.newest = map;
         state.sets.clear();
         for (const auto& set : map->replica_sets())
           state.sets[set.id()] = {set.nodes().begin(), set.nodes().end()};

@@ -71,6 +71,7 @@ public:
   /// Whether a page that was begun is still to be put in its place.
   bool wants(const std::string& page) const { return in_flight_.contains(page); }
 
+  bool is_known(const std::string& first_page, std::uint64_t pages) const;
   /// What has become of a page that was begun, and how many bytes came for it. False: as add().
   /// `spare`: no copy is missing, it is only moving. Such pages come few at a time, with pauses
   /// that grow as the disks get slower, since clients wait behind them.
@@ -103,7 +104,6 @@ private:
   void put(const std::string& first_page, range what);
   range take(ranges::iterator at);
   void stop_waiting(const std::string& first_page, std::uint64_t pages);
-  bool is_known(const std::string& first_page, std::uint64_t pages) const;
   void join_neighbours(std::string& first_page, range& what, time now);
   void pace(const fetch& what, std::uint64_t bytes, time now, bool spare);
   time back_off(std::uint32_t attempt) const;

@@ -4,6 +4,7 @@
 #include "messages/page_id.hpp"
 #include "runtime/ask.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
@@ -34,14 +35,8 @@ bool is_spare(const repair_state& state, const repair_core::fetch& what) {
          });
 }
 
-void end(self_pointer self, const repair_core::fetch& what, outcome how, std::uint64_t bytes = 0) {
-  auto& state = self->state;
-  if (!state.fetches.on_done(what, how, bytes, now(self), is_spare(state, what)))
-    state.comparing.doubt(what.replica_set, now(self));
-  work(self);
-}
-
 void no_more_sources(self_pointer self, const search& of) {
+  if (classes::is_coded(of.what.replica_set)) return rebuild(self, of.what);
   if (!of.held && !of.unsure) {
     DUNLIN_REACHED("storage.missing_page_was_freed");
     return end(self, of.what, outcome::gone);
@@ -65,25 +60,10 @@ auto failing(self_pointer self, const search_ptr& of, const char* step) {
 }
 
 void write(self_pointer self, const search_ptr& of, const page_answer& answer) {
-  if (!self->state.fetches.wants(of->what.page)) return end(self, of->what, outcome::gone);
-  const auto& head = answer.head;
-  extents::new_page page{of->what.page, head.replica_set(), {}, answer.body};
-  page.item = {head.item().bucket_id(), head.item().key(), head.item().upload_id()};
-  if (!page.bytes) page.bytes = std::make_shared<const std::string>();
-  ask(
-      self, self->state.writer, self->state.options.page_timeout, store_page{std::move(page)},
-      [self, of, bytes = answer.body ? answer.body->size() : 0](accepted) {
-        DUNLIN_REACHED("storage.page_repaired");
-        ++*self->state.repaired;
-        log::debug("storage_node.page_repaired", {{"page", page_text(of->what.page)}});
-        end(self, of->what, outcome::here, bytes);
-      },
-      [self, of](const caf::error& error) {
-        log::debug(
-            "storage_node.repair_delayed",
-            {{"page", page_text(of->what.page)}, {"step", "write"}, {"error", render(error)}});
-        end(self, of->what, outcome::failed);
-      });
+  // The other fragments of a stripe have the same id.
+  if (classes::is_coded(of->what.replica_set) && answer.head.replica_set() != of->what.replica_set)
+    return ask_next(self, of);
+  store(self, of->what, answer, answer.body ? answer.body->size() : 0);
 }
 
 void exchange(self_pointer self, const search_ptr& of, const v1::Ticket& ticket) {
@@ -128,12 +108,45 @@ search_ptr begin(const repair_state& state, const repair_core::fetch& what) {
   // Without the map nobody knows who else may have it.
   of->unsure = set == state.sets.end();
   if (set != state.sets.end()) std::for_each(set->second.begin(), set->second.end(), add);
+  // A rebuild is quicker than waiting for a node that is away.
+  if (classes::is_coded(what.replica_set))
+    std::erase_if(of->sources,
+                  [&](const node_id& node) { return !state.connected.contains(node); });
   std::stable_partition(of->sources.begin(), of->sources.end(),
                         [&](const node_id& node) { return state.connected.contains(node); });
   return of;
 }
 
 }  // namespace
+
+void end(self_pointer self, const repair_core::fetch& what, outcome how, std::uint64_t bytes) {
+  auto& state = self->state;
+  if (!state.fetches.on_done(what, how, bytes, now(self), is_spare(state, what)))
+    state.comparing.doubt(what.replica_set, now(self));
+  work(self);
+}
+
+void store(self_pointer self, const repair_core::fetch& what, const page_answer& answer,
+           std::uint64_t cost) {
+  if (!self->state.fetches.wants(what.page)) return end(self, what, outcome::gone);
+  const auto& head = answer.head;
+  extents::new_page page{what.page, head.replica_set(), {}, answer.body};
+  page.item = {head.item().bucket_id(), head.item().key(), head.item().upload_id()};
+  if (!page.bytes) page.bytes = std::make_shared<const std::string>();
+  ask(
+      self, self->state.writer, self->state.options.page_timeout, store_page{std::move(page)},
+      [self, what, cost](accepted) {
+        DUNLIN_REACHED("storage.page_repaired");
+        ++*self->state.repaired;
+        log::debug("storage_node.page_repaired", {{"page", page_text(what.page)}});
+        end(self, what, outcome::here, cost);
+      },
+      [self, what](const caf::error& error) {
+        log::debug("storage_node.repair_delayed",
+                   {{"page", page_text(what.page)}, {"step", "write"}, {"error", render(error)}});
+        end(self, what, outcome::failed);
+      });
+}
 
 /// What is held and whole needs no network: reports may be late or wrong.
 void mend(self_pointer self, const repair_core::fetch& what) {

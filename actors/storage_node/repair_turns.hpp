@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/storage_node/repair.hpp"
+#include "messages/classes/classes.hpp"
 
 namespace dunlin::repairing {
 
@@ -16,6 +17,16 @@ void work(self_pointer self);
 
 /// One page: whole here, else from whoever has it. repair_fetching.cpp
 void mend(self_pointer self, const repair_core::fetch& what);
+void end(self_pointer self, const repair_core::fetch& what, repair_core::outcome how,
+         std::uint64_t bytes = 0);
+/// Stores the page and ends its repair. `cost` is what was fetched for it.
+void store(self_pointer self, const repair_core::fetch& what, const page_answer& answer,
+           std::uint64_t cost);
+
+/// Computes a fragment from the other columns. repair_rebuilding.cpp
+void rebuild(self_pointer self, const repair_core::fetch& what);
+/// Names the objects that cannot be rebuilt in the node's status.
+void review_unreadable(self_pointer self);
 
 /// One question of a comparison. repair_comparing.cpp
 void compare(self_pointer self, const compare_core::question& what);

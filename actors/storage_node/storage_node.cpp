@@ -46,6 +46,11 @@ static bool has_left(const storage_node_state& state, std::uint32_t replica_set)
   return state.options.has_left && state.options.has_left(replica_set);
 }
 
+static bool refuses_writes(const storage_node_state& state, std::uint32_t replica_set) {
+  return has_left(state, replica_set) ||
+         (state.options.is_closed && state.options.is_closed(replica_set));
+}
+
 // ---- tickets ----
 
 static caf::result<v1::Ticket> open_transfer(self_pointer self, const v1::OpenTransfer& wish) {
@@ -59,7 +64,8 @@ static caf::result<v1::Ticket> open_transfer(self_pointer self, const v1::OpenTr
   const auto writes = wish.operation() == v1::OpenTransfer::WRITE;
   // Told now, before a megabyte is on its way.
   if (writes && store->status().full) return make_error(ec::disk_full);
-  if (writes && has_left(state, wish.replica_set())) return make_error(ec::stale, "replica set");
+  if (writes && refuses_writes(state, wish.replica_set()))
+    return make_error(ec::stale, "replica set");
   transfer_grant grant{writes ? transfer_kind::write : transfer_kind::read,
                        wish.first_page(),
                        wish.pages(),
@@ -89,7 +95,7 @@ static auto fail_transfer(self_pointer self, answer_promise promise) {
 
 static caf::result<page_answer> write_page(self_pointer self, const page_transfer& transfer,
                                            const transfer_grant& grant) {
-  if (has_left(self->state, grant.replica_set)) return make_error(ec::stale, "replica set");
+  if (refuses_writes(self->state, grant.replica_set)) return make_error(ec::stale, "replica set");
   auto body = transfer.body ? transfer.body : std::make_shared<const std::string>();
   if (crc32c(*body) != transfer.head.crc32c()) return make_error(ec::damaged, "on the way here");
   store_page wish{{transfer.head.page(),

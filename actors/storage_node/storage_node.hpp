@@ -24,6 +24,8 @@ using storage_node_service =
     storage_node_actor::extend<caf::replies_to<page_transfer>::with<page_answer>>;
 
 struct storage_node_options {
+  /// Returns whether the class of a set is being removed. Null: none is.
+  std::function<bool(std::uint32_t)> is_closed{};
   std::chrono::milliseconds lifetime_default{60'000};
   std::chrono::milliseconds lifetime_max{600'000};
   std::chrono::milliseconds disk_timeout{8000};

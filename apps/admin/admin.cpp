@@ -16,6 +16,7 @@
 #include "apps/assembly/fault_status.hpp"
 #include "apps/assembly/nodes_status.hpp"
 #include "apps/assembly/quota_status.hpp"
+#include "messages/classes/manager.hpp"
 #include "messages/error.hpp"
 #include "messages/files/manager.hpp"
 #include "messages/spot.hpp"
@@ -348,8 +349,8 @@ std::vector<admin_route>& admin_routes() {
        [](call c) {
          const auto wish = parse_quota_wish(c.body);
          if ((wish && wish->action == quota_action::show) || admit_change(c.exchange, c.may_change))
-           serve_quota(c.system, c.options.fixed.name, c.options.balance.router, c.exchange,
-                       c.body);
+           serve_quota(c.system, c.options.fixed.name, c.options.balance.router, c.exchange, c.body,
+                       c.options.roles.find<classes::manager_actor>("class manager"));
        }},
       {"POST", "/duty", admin, "Marks a member as in service, draining or in maintenance.",
        [](call c) { serve_duty(c.system, c.options.discovery, c.exchange, c.body); }},
@@ -372,6 +373,15 @@ std::vector<admin_route>& admin_routes() {
           "POST", "/v1/buckets", admin, "file manager", "Carries out a `BucketOrder`."),
       route<files::BucketOrder, files::BucketReport, files::manager_actor>(
           "GET", "/v1/buckets", reading, "file manager", "Lists the file buckets."),
+      route<classes::ClassOrder, classes::ClassReport, classes::manager_actor>(
+          "POST", "/v1/classes", admin, "class manager",
+          "Changes storage classes, stores and policies."),
+      route<classes::ClassOrder, classes::ClassReport, classes::manager_actor>(
+          "GET", "/v1/classes", reading, "class manager", "Lists the storage classes."),
+      {"GET", "/protection/", reading,
+       "Compares the data of `BUCKET` with its policy, as a `ClassReport`. `BUCKET/NEXT` is "
+       "another page.",
+       show_protection},
       {"GET", "/nfs-clients/", reading,
        "Lists NFS clients as a `BucketReport`. Append its `next` for another page.",
        show_nfs_clients},

@@ -4,6 +4,7 @@
 #include "apps/assembly/quota_status.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/error.hpp"
+#include "runtime/ask.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -21,6 +22,7 @@ struct quota_errand {
   partition_router_actor router;
   node_id node;
   quota_wish wish;
+  classes::manager_actor classes;
   v1::BucketRecord bucket{};
 };
 
@@ -100,22 +102,38 @@ void change_quota(quota_errand of, const v1::QueryReply& found) {
   take_step(of, std::move(step), mark_bucket);
 }
 
+void admit_quota(quota_errand of, const v1::QueryReply& found) {
+  if (!of.classes || of.wish.action != quota_action::set || !of.wish.limits.has_bytes())
+    return change_quota(std::move(of), found);
+  classes::ClassOrder order;
+  order.set_action(classes::ClassOrder::ADMIT_QUOTA);
+  order.set_bucket(of.wish.bucket);
+  order.set_quota_bytes(of.wish.limits.bytes());
+  ask(
+      of.self, of.classes, 2 * quota_step_time, order,
+      [of, found](const classes::ClassReport& report) {
+        if (report.refusal().empty()) return change_quota(of, found);
+        refuse(of.exchange, report.for_now() ? 503 : 409, report.refusal());
+      },
+      [of](const caf::error& why) { refuse(of.exchange, 503, dunlin::render(why)); });
+}
+
 }  // namespace
 
 void serve_quota(caf::actor_system& system, const node_id& self,
                  const partition_router_actor& router, const http::exchange_ptr& exchange,
-                 const std::string& body) {
+                 const std::string& body, const classes::manager_actor& classes) {
   const auto wish = parse_quota_wish(body);
   if (!wish)
     return refuse(exchange, 400,
                   R"(send {"bucket": NAME, "action": "show", "set" or "reset"}; )"
                   R"(to set, "bytes_max" or "objects_max" too)");
   if (!router) return refuse(exchange, 503, "this node cannot reach the partitions");
-  system.spawn([exchange, router, self, wish = *wish](caf::event_based_actor* asker) {
+  system.spawn([exchange, router, self, classes, wish = *wish](caf::event_based_actor* asker) {
     v1::RoutedQuery step;
     step.mutable_route()->set_partition(0);
     step.mutable_query()->mutable_get_bucket()->set_name(wish.bucket);
-    take_step({asker, exchange, router, self, wish}, std::move(step), change_quota);
+    take_step({asker, exchange, router, self, wish, classes}, std::move(step), admit_quota);
   });
 }
 

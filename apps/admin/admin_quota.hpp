@@ -2,6 +2,7 @@
 /// "set" is repeated while its answer says "counting". Internal to apps/admin.
 #pragma once
 
+#include "messages/classes/manager.hpp"
 #include "messages/partition.hpp"
 #include "runtime/http/exchange.hpp"
 
@@ -13,6 +14,6 @@ namespace dunlin::assembly {
 
 void serve_quota(caf::actor_system& system, const node_id& self,
                  const partition_router_actor& router, const http::exchange_ptr& exchange,
-                 const std::string& body);
+                 const std::string& body, const classes::manager_actor& classes);
 
 }  // namespace dunlin::assembly

@@ -160,4 +160,16 @@ void show_bucket_view(const admin_call& call) {
   ask_file_manager(call, order);
 }
 
+void show_protection(const admin_call& call) {
+  const auto rest = rest_of_path(call);
+  const auto slash = rest.find('/');
+  classes::ClassOrder order;
+  order.set_action(classes::ClassOrder::SHOW);
+  order.set_bucket(rest.substr(0, slash));
+  if (slash != std::string::npos) order.set_after(rest.substr(slash + 1));
+  relay_order<classes::ClassReport>(
+      call.system, call.options.roles.find<classes::manager_actor>("class manager"), call.exchange,
+      order);
+}
+
 }  // namespace dunlin::assembly

@@ -11,5 +11,6 @@ void show_traffic(const admin_call& call);
 void show_log(const admin_call& call);
 void show_nfs_clients(const admin_call& call);
 void show_bucket_view(const admin_call& call);
+void show_protection(const admin_call& call);
 
 }  // namespace dunlin::assembly

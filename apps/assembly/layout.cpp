@@ -42,8 +42,10 @@ public:
       add("cluster.name is '{}', but this is the data of cluster '{}'", says.name,
           founded_.cluster());
     number("metadata.partitions", says.partitions, maps::founded_partitions(founded_));
-    number("metadata.replicas", says.partition_replicas, voters_of(founded_, 0).size());
-    number("objects.replica_sets", says.replica_sets, founded_.replica_sets_size());
+    number("metadata.replicas", says.partition_replicas,
+           founded_.has_classes() ? founded_.classes().founded_voters()
+                                  : voters_of(founded_, 0).size());
+    number("objects.replica_sets", says.replica_sets, maps::founded_sets(founded_));
     number("objects.replicas", says.object_replicas, founded_.object_replicas());
     number("objects.write_quorum", says.write_quorum, founded_.write_quorum());
     return std::move(found_);

@@ -1,6 +1,7 @@
 /// The modules of partition commands that every node runs (docs/extending.md).
 #pragma once
 
+#include "actors/partition/classes/module.hpp"
 #include "actors/partition/files/module.hpp"
 
 #include <algorithm>
@@ -10,7 +11,8 @@ namespace dunlin::assembly {
 
 /// Objects, buckets and users are part of the machine itself, so they are not listed.
 inline std::vector<machine::module_spec> product_modules() {
-  return {files::file_commands(), files::session_commands(), files::loan_commands()};
+  return {files::file_commands(), files::session_commands(), files::loan_commands(),
+          classes::page_commands()};
 }
 
 inline void register_modules() {

@@ -283,6 +283,11 @@ result<std::unique_ptr<node>> node::start(caf::actor_system& system, const topol
   auto linking = link_options_of(of, name, *incarnation, hops);
   linking.release = options.tuning.release.value_or(newest_release);
   linking.folder = *folder;
+  const auto map = std::make_shared<map_board>();
+  linking.release_min = [map] {
+    const auto newest = map->get();
+    return newest && newest->has_classes() ? release_of_classes : 0;
+  };
   auto joins = std::make_shared<join_desk>();
   if (of.options.joins_by_seed) linking.on_knock = joiner_at(joins);
   auto links = std::make_shared<links::node_links>(system, std::move(linking), ports.wires,
@@ -300,6 +305,7 @@ result<std::unique_ptr<node>> node::start(caf::actor_system& system, const topol
                        std::move(hops)};
   context.board = std::move(board);
   context.folder = *folder;
+  context.map = map;
   auto made = std::make_unique<running_node>(std::move(context), std::move(joins));
   if (auto done = made->start(); !done) return done.error();
   return std::unique_ptr<node>(std::move(made));

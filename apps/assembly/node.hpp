@@ -53,6 +53,10 @@ namespace dunlin::extents {
 class page_store;
 }
 
+namespace dunlin::s3_client {
+class transport;
+}
+
 namespace dunlin::assembly {
 
 /// The outside world of one node. All outlive the node.
@@ -86,8 +90,9 @@ struct node_ports {
   std::string authority;  ///< by which they know this cluster
   std::shared_ptr<http::relay> forwards, calls;
   http::entry* gate = nullptr;
-  http::entry* pages = nullptr;         ///< for clients with tickets; null: none come
-  sockets::stream_port* nfs = nullptr;  ///< null: the node has no `nfs` address
+  http::entry* pages = nullptr;                    ///< for clients with tickets; null: none come
+  sockets::stream_port* nfs = nullptr;             ///< null: the node has no `nfs` address
+  std::shared_ptr<s3_client::transport> stores{};  ///< null: external stores cannot be reached
 };
 
 /// Sizes and times that no topology file sets. Zero: the part's own default. Small ones let seconds

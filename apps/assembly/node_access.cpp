@@ -84,7 +84,8 @@ request_starter start_requests(const node_context& of, const cache_part& caches,
 
 access_part start_access(const node_context& of, const partition_router_actor& router,
                          const links::page_link_service& link, const cache_part& caches,
-                         const storage_part& storage, const region_part& region) {
+                         const storage_part& storage, const region_part& region,
+                         const classes::store_link_actor& stores) {
   access_part made;
   coordinator_options options;
   options.self = of.self.name;
@@ -98,7 +99,9 @@ access_part start_access(const node_context& of, const partition_router_actor& r
                                         of.ports.random.get(),
                                         of.hops,
                                         storage.at_hand,
-                                        of.map});
+                                        of.map,
+                                        stores,
+                                        of.ports.counts});
   made.porter = spawn_porter(of.system, {router, made.coordinator, of.cluster.options.page_bytes});
 
   s3_gateway_parts parts;

@@ -1,6 +1,7 @@
 #include "apps/assembly/node_layout.hpp"
 
 #include "actors/warden/warden.hpp"
+#include "apps/assembly/node_classes.hpp"
 #include "apps/assembly/nodes_status.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/topology/map_size.hpp"
@@ -101,6 +102,7 @@ steward_shell start_steward(const node_context& of, const partition_router_actor
   options.counts = of.ports.counts;
   options.lost_after = file.lost_after;
   options.free_min = file.free_min;
+  options.classes = declared_classes(file);
   options.budget = file.repair_per_second;
   options.page_bytes = range_page_bytes(of);
   if (const auto given = of.options.tuning.survey_interval; given.count() > 0)
@@ -122,6 +124,10 @@ warden_actor start_warden(const node_context& of, const database_part& database,
   options.fixed.set_release(release_played(of));
   options.fixed.set_database(database.keeper != nullptr);
   options.fixed.set_storage(storage.carrier != nullptr);
+  options.fixed.set_has_ssd(
+      std::ranges::count(of.self.disks, of.self.folder, &topology::page_folder::path) == 0);
+  for (const auto& disk : of.self.disks)
+    if (!disk.drain) disk.slow ? options.fixed.set_has_hdd(true) : options.fixed.set_has_ssd(true);
   options.map = of.map;
   options.follow = std::move(follow);
   options.replicas = [table = database.replicas] {

@@ -19,6 +19,7 @@
 #include "apps/assembly/home.hpp"
 #include "apps/assembly/node.hpp"
 #include "apps/assembly/node_roster.hpp"
+#include "messages/classes/store_link.hpp"
 #include "messages/layout.hpp"
 #include "runtime/links/links.hpp"
 #include "runtime/links/pages/page_link.hpp"
@@ -188,7 +189,10 @@ struct access_part {
 struct region_part;
 access_part start_access(const node_context& of, const partition_router_actor& router,
                          const links::page_link_service& link, const cache_part& caches,
-                         const storage_part& storage, const region_part& region);
+                         const storage_part& storage, const region_part& region,
+                         const classes::store_link_actor& stores);
+/// Returns how long replaced pages stay readable.
+std::chrono::milliseconds garbage_grace(const node_context& of);
 
 /// Disk kept free: the smaller of 64 MiB and 5 %, so that small test disks work too.
 std::uint64_t disk_reserve(disk& storage);

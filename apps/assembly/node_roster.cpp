@@ -67,6 +67,8 @@ std::vector<topology::node> node_roster::follow(const v1::ClusterMap& map) {
     else if (is_back || (!was.empty() && was.mapped() != member.about()))
       *known = news.emplace_back(*said);
     known->rack = member.rack();
+    known->zone = member.zone();
+    known->labels.assign(member.labels().begin(), member.labels().end());
     known->weight = member.weight();
   }
   for (const auto& [name, about] : before)

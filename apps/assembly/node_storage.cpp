@@ -47,6 +47,8 @@ storage_service_options options_of(const node_context& of) {
   options.node.has_left = [map = of.map, self = of.self.name](std::uint32_t set) {
     return map->has_left(set, self);
   };
+  options.repair.has_left = options.node.has_left;
+  options.node.is_closed = [map = of.map](std::uint32_t set) { return map->is_closed(set); };
   options.node.congestion = {read_queue::method_named(objects.congestion.method),
                              objects.congestion.threshold, objects.congestion.wait_max};
   options.node.counts = of.ports.counts;
@@ -93,6 +95,13 @@ std::function<std::map<node_id, std::uint64_t>()> node_context::connected_peers(
   };
 }
 
+std::chrono::milliseconds garbage_grace(const node_context& of) {
+  if (const auto tuned = of.options.tuning.garbage_grace; tuned.count() > 0) return tuned;
+  // A record that a cache serves may have been replaced for as long as that.
+  return collector_options().grace +
+         of.cluster.options.caches.find(cached::object)->second.staleness_max;
+}
+
 result<void> start_storage(const node_context& of, const links::page_link_service& link,
                            const map_source& map, storage_part& made) {
   const late_store store;
@@ -115,9 +124,7 @@ result<void> start_storage(const node_context& of, const links::page_link_servic
   collecting.lifecycle_day = of.cluster.options.lifecycle_day;
   const auto& tuning = of.options.tuning;
   if (tuning.collect_interval.count() > 0) collecting.interval = tuning.collect_interval;
-  // A record that a cache serves may have been replaced for as long as that.
-  collecting.grace += of.cluster.options.caches.find(cached::object)->second.staleness_max;
-  if (tuning.garbage_grace.count() > 0) collecting.grace = tuning.garbage_grace;
+  collecting.grace = garbage_grace(of);
   if (tuning.sweep_interval.count() > 0) collecting.sweep_interval = tuning.sweep_interval;
   if (tuning.orphan_age.count() > 0) collecting.orphan_age = tuning.orphan_age;
   made.carrier = start_carrier(of, store, link, map);

@@ -116,6 +116,8 @@ v1::Member to_member(const topology::node& node) {
   made.set_database(node.roles.contains(topology::role::database));
   made.set_storage(node.roles.contains(topology::role::storage));
   made.set_rack(node.rack);
+  made.set_zone(node.zone);
+  made.mutable_labels()->Assign(node.labels.begin(), node.labels.end());
   if (!node.control.loopback()) made.set_host(node.control.host);
   made.set_weight(node.weight);
   return made;
@@ -142,6 +144,10 @@ result<topology::node> parse_node(std::string_view text) {
   words.address("console", made.console);
   if (made.roles.contains(topology::role::access)) words.number("capacity", made.capacity);
   if (words.keys.contains("rack")) made.rack = words.keys["rack"];
+  made.zone = words.keys["zone"];
+  std::istringstream labels(words.keys["labels"]);
+  for (std::string label; labels >> label;)
+    made.labels.push_back(label);
   if (words.keys.contains("peer_group")) made.peer_group = words.keys["peer_group"];
   if (!words.fine) return ec::bad_message;
   return made;

@@ -9,6 +9,7 @@
 #include "runtime/faults/faulty_ports.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/rpc/start_tls.hpp"
+#include "runtime/s3_client/transport.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -206,6 +207,7 @@ node_ports process_ports::ports() {
                   s3.get(),        clock,         random,       counts};
   made.faults = faults;
   made.mount = mount;
+  made.stores = s3_client::make_transport();
   made.pages = pages.get();
   made.nfs = nfs.get();
   gates.lend(made);

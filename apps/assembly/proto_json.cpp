@@ -114,6 +114,10 @@ json::object to_object(const Message& from) {
   for (int i = 0; i < type.field_count(); ++i) {
     const auto& field = *type.field(i);
     auto& value = made[field.name()];
+    // For these, a field that is left out differs from zero.
+    if ((type.name() == "ProtectionPolicy" || type.name() == "Promise") && field.has_presence() &&
+        !from.GetReflection()->HasField(from, &field))
+      continue;
     if (!field.is_repeated()) {
       value = value_of(from, field);
       continue;

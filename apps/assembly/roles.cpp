@@ -1,5 +1,6 @@
 #include "apps/assembly/roles.hpp"
 
+#include "apps/assembly/node_classes.hpp"
 #include "apps/assembly/node_files.hpp"
 #include "apps/assembly/node_folder.hpp"
 #include "apps/assembly/seed.hpp"
@@ -221,7 +222,8 @@ result<void> keep_page_server(node_state& node) {
 
 result<void> keep_access(node_state& node) {
   node.access =
-      start_access(node.of, node.router, node.link, node.caches, node.storage, node.region);
+      start_access(node.of, node.router, node.link, node.caches, node.storage, node.region,
+                   node.offered.find<classes::store_link_actor>("store link"));
   node.keep("coordinator", node.access.coordinator);
   node.keep_and_offer("porter", node.access.porter);
   node.keep("access node", node.access.entry);
@@ -314,10 +316,12 @@ std::vector<role_description>& all_roles() {
        .start = keep_storage,
        .listen = {[](node_state& node) { return listen(node.of, node.door); }, 2}},
       {.name = "page server", .start = keep_page_server},
+      {.name = "store link", .start = keep_store_link},
       {.name = "access",
        .enabled_by = role::access,
        .start = keep_access,
        .listen = {listen_for_s3}},
+      {.name = "class manager", .start = keep_class_manager, .on_map = {wake_class_manager}},
       {.name = "balance",
        .start = keep_balance,
        .listen = {[](node_state& node) { return listen(node.of, node.balance); }, 1},

@@ -132,9 +132,11 @@ std::optional<std::string> read_piece(surroundings& in, const v1::PorterCall::Re
   return std::move(*answer->mutable_bytes());
 }
 
-v1::Layout write_piece(surroundings& in, const v1::Item& of, std::string bytes) {
+v1::Layout write_piece(surroundings& in, const v1::Item& of, std::string bytes,
+                       const v1::Placement& placement) {
   v1::PorterCall call;
   *call.mutable_write()->mutable_item() = of;
+  *call.mutable_write()->mutable_placement() = placement;
   call.mutable_write()->set_bytes(std::move(bytes));
   return insist(in, call).layout();
 }

@@ -36,6 +36,7 @@ status::Status order(surroundings& in, const v1::RoutedCommand& what, const std:
 
 /// None: no replica has it whole.
 std::optional<std::string> read_piece(surroundings& in, const v1::PorterCall::Read& what);
-v1::Layout write_piece(surroundings& in, const v1::Item& of, std::string bytes);
+v1::Layout write_piece(surroundings& in, const v1::Item& of, std::string bytes,
+                       const v1::Placement& placement = {});
 
 }  // namespace dunlin::backup

@@ -1,5 +1,6 @@
 #include "apps/backup/reviver.hpp"
 
+#include "messages/classes/policy.hpp"
 #include "messages/module_call.hpp"
 #include "runtime/crypto/hash.hpp"
 
@@ -15,10 +16,13 @@ constexpr std::size_t upload_id_bytes = 16;
 
 std::string restoring(const v1::Item& item) { return fmt::format("restoring {:?}", item.key()); }
 
-v1::Layout written_again(const reviver& by, const v1::Item& item, const v1::Layout& before) {
+v1::Layout written_again(const reviver& by, const v1::Item& item, const v1::Layout& before,
+                         std::string_view storage_class = {}) {
+  const auto placement =
+      classes::placement_in(classes::policy_of(by.saved.record()), storage_class);
   v1::Layout now;
   for (const auto& one : pieces_of(before))
-    now.MergeFrom(write_piece(by.in, item, by.from.get(by.from.name_of(one))));
+    now.MergeFrom(write_piece(by.in, item, by.from.get(by.from.name_of(one)), placement));
   return now;
 }
 
@@ -54,7 +58,9 @@ void upload_parts(const reviver& by, const v1::Item& item, const v1::SavedVersio
     auto& wish = naming(put.mutable_put_part(), item);
     wish.set_upload_id(item.upload_id());
     *wish.mutable_record() = part;
-    *wish.mutable_record()->mutable_layout() = written_again(by, item, part.layout());
+    *wish.mutable_record()->mutable_layout() = written_again(
+        by, item, part.layout(),
+        version.has_record() ? version.record().storage_class() : upload.storage_class());
     order(by.in, routed(to, put), restoring(item), {status::NO_SUCH_UPLOAD});
   }
 }
@@ -120,7 +126,7 @@ bool reviver::revive(v1::SavedVersion version, bool anew) const {
     record.set_upload_id(item.upload_id());
     upload_parts(*this, item, version);
   } else if (!record.layout().runs().empty()) {
-    *record.mutable_layout() = written_again(*this, item, record.layout());
+    *record.mutable_layout() = written_again(*this, item, record.layout(), record.storage_class());
   }
   v1::Command command;
   command.mutable_revival()->set_above_tick(saved.tick());

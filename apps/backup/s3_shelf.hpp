@@ -2,13 +2,13 @@
 #pragma once
 
 #include "apps/backup/shelf.hpp"
-#include "apps/backup/web.hpp"
+#include "runtime/s3_client/web.hpp"
 
 namespace dunlin::backup {
 
 struct s3_place {
   std::string url;  ///< https://HOST/BUCKET, and a prefix if there is one
-  signer keys;
+  s3_client::signer keys;
   std::string session_token;
   std::string ca_file;
 };

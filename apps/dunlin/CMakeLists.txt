@@ -8,12 +8,12 @@ configure_file(laptop_topology.hpp.in laptop_topology.hpp @ONLY)
 # One file a subcommand. The library is apart from main.cpp so that tests can run the same commands
 # over another run_node.
 set(with_cli11
-    admin.cpp apply.cpp archive_access.cpp backup.cpp balance.cpp bucket.cpp bucket_view.cpp cache.cpp check.cpp coherence.cpp completion.cpp console.cpp disks.cpp
+    admin.cpp apply.cpp archive_access.cpp backup.cpp balance.cpp bucket.cpp bucket_view.cpp cache.cpp check.cpp classes.cpp coherence.cpp completion.cpp console.cpp disks.cpp
     dispatch.cpp down.cpp env.cpp explain.cpp faults.cpp help.cpp init.cpp light_client.cpp load.cpp members.cpp moves.cpp node.cpp
     proxy.cpp quota.cpp reading_token.cpp recover.cpp regions.cpp renew.cpp renew_keys.cpp restart.cpp restore.cpp run.cpp shell.cpp
     status.cpp up.cpp what_if.cpp worlds.cpp)
 set(without_cli11
-    apply_plan.cpp balance_view.cpp cache_view.cpp card.cpp coherence_view.cpp
+    apply_plan.cpp balance_view.cpp cache_view.cpp card.cpp class_view.cpp coherence_view.cpp
     hold.cpp launch.cpp light_transfers.cpp log_rotation.cpp moves_view.cpp own_cluster.cpp poll.cpp porter_line.cpp process.cpp prompt.cpp
     restart_policy.cpp rollout.cpp run_processes.cpp steward_line.cpp supervisor.cpp watch.cpp)
 dunlin_library(commands COLD SOURCES ${with_cli11} ${without_cli11}

@@ -90,7 +90,8 @@ private:
     const auto holds = !placing_roles(in_use).empty();
     if (placing_roles(in_use) != placing_roles(file)) plan.places = true;
     for (const auto& one : differences(in_use, file))
-      if (holds && (one.starts_with("rack: ") || one.starts_with("weight: ")))
+      if (holds && (one.starts_with("rack: ") || one.starts_with("weight: ") ||
+                    one.starts_with("zone: ") || one.starts_with("labels: ")))
         plan.places = true;
       else
         add(plan.later, fmt::format("node {}: {}", name, one));

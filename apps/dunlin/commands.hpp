@@ -39,6 +39,7 @@ void add_admin(CLI::App& app, action& chosen);
 void add_quota(CLI::App& admin, action& chosen);          ///< under `dunlin admin`
 void add_reading_token(CLI::App& admin, action& chosen);  ///< the same
 void add_bucket(CLI::App& app, action& chosen);
+void add_classes(CLI::App& app, action& chosen);  ///< class, store, policy
 void add_console(CLI::App& app, action& chosen);
 void add_apply(CLI::App& app, action& chosen);
 void add_moves(CLI::App& app, action& chosen);

@@ -25,6 +25,7 @@ std::vector<command_group> command_groups() {
       {"Operate",
        {"apply", "moves", "disks", "partition", "backup", "restore", "restart", "upgrade", "renew",
         "admin", "cache", "coherence", "balance"}},
+      {"Protect", {"class", "store", "policy"}},
       {"Troubleshoot", {"explain", "recover"}},
       {"Develop", {"shell", "run", "faults"}}};
 }

@@ -1,5 +1,4 @@
 // How the process that takes or restores a backup reaches porters: over the admin plane.
-#include "apps/backup/web.hpp"
 #include "apps/dunlin/archive_access.hpp"
 #include "apps/dunlin/poll.hpp"
 #include "apps/dunlin/rollout.hpp"
@@ -7,6 +6,7 @@
 #include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/monotonic.hpp"
+#include "runtime/s3_client/web.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
@@ -81,7 +81,7 @@ private:
                              std::chrono::seconds{2}};
   std::size_t jobs_;
   std::atomic<std::size_t> current_ = 0;
-  backup::web web_{{.direct = true}};
+  s3_client::web web_{{.direct = true}};
 };
 
 std::set<std::string> shared_sealing_keys(const std::vector<node_answer>& answers) {

@@ -1,9 +1,9 @@
 // `dunlin renew keys`: the root user's access key, by the calls of IAM that any client could make.
 #include "apps/assembly/cluster_files.hpp"
-#include "apps/backup/web.hpp"
 #include "apps/dunlin/card.hpp"
 #include "apps/dunlin/load.hpp"
 #include "runtime/crypto/pem_files.hpp"
+#include "runtime/s3_client/web.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -33,14 +33,14 @@ public:
 
   /// At the first endpoint that answers.
   std::string call(const assembly::credentials& as, const std::string& action) {
-    const backup::signer keys{as.access_key, as.secret_key, region_, "iam"};
+    const s3_client::signer keys{as.access_key, as.secret_key, region_, "iam"};
     const auto form = fmt::format("Action={}&Version=2010-05-08", action);
-    backup::web_answer said{0, "the cluster has no S3 endpoint"};
+    s3_client::web_answer said{0, "the cluster has no S3 endpoint"};
     for (auto url = urls_.begin(); url != urls_.end() && said.status == 0; ++url)
       said = web_.send({"POST", *url, form, {}, &keys});
     if (said.status == 200) return said.body;
     throw std::runtime_error{
-        fmt::format("{}: {}", action.substr(0, action.find('&')), backup::refusal_in(said))};
+        fmt::format("{}: {}", action.substr(0, action.find('&')), s3_client::refusal_in(said))};
   }
 
 private:
@@ -51,7 +51,7 @@ private:
 
   std::string region_;
   std::vector<std::string> urls_;
-  backup::web web_;
+  s3_client::web web_;
 };
 
 assembly::credentials keys_in(const std::string& answer) {
@@ -83,8 +83,8 @@ int renew_keys(const keys_wish& wish) {
               << former->access_key << "\n";
     return done;
   }
-  iam.call(fresh,
-           "DeleteAccessKey&UserName=root&AccessKeyId=" + backup::url_encoded(former->access_key));
+  iam.call(fresh, "DeleteAccessKey&UserName=root&AccessKeyId=" +
+                      s3_client::url_encoded(former->access_key));
   std::cout << fmt::format("the former key {} is deleted\n", former->access_key);
   return done;
 }

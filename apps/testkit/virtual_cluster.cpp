@@ -51,6 +51,7 @@ virtual_cluster::virtual_cluster(std::uint64_t seed, knobs shape)
 }
 
 virtual_cluster::~virtual_cluster() {
+  store_->forget_calls();
   on_event_ = nullptr;
   on_cache_event_ = nullptr;
   on_leader_ = nullptr;
@@ -239,6 +240,7 @@ bool virtual_cluster::start(const node_id& name) {
     return machine.life == life ? machine.mounts.mount(*machine.disk, path) : ec::closed;
   };
   ports.book = machine.book;
+  ports.stores = store_;
   ports.direct = machine.direct;
   ports.load = machine.load;
   open_gates_and_pages(name);

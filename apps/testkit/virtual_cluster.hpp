@@ -15,6 +15,7 @@
 #include "apps/testkit/virtual_front.hpp"
 #include "apps/testkit/virtual_load.hpp"
 #include "apps/testkit/virtual_mounts.hpp"
+#include "apps/testkit/virtual_store.hpp"
 #include "apps/testkit/virtual_time.hpp"
 #include "messages/services.hpp"
 #include "runtime/extents/page_store.hpp"
@@ -57,6 +58,7 @@ public:
   std::uint64_t seed() const { return seed_; }
   virtual_time& time() { return time_; }
   simulation::sim_network& network() { return network_; }
+  virtual_store& store() { return *store_; }
   simulation::sim_disk& disk(const node_id& name) { return *machines_.at(name).disk; }
   /// Of the first cluster, as is all that names no node.
   std::vector<node_id> nodes() const;
@@ -418,6 +420,7 @@ private:
   std::uint64_t parts_;  // of the seed, that machines have got
   virtual_time time_;
   simulation::sim_network network_;
+  std::shared_ptr<virtual_store> store_ = std::make_shared<virtual_store>(time_.events());
   credentials root_;
   std::unique_ptr<virtual_clients> clients_;  // with streams
   request_watch asked_;

@@ -1,6 +1,7 @@
 /// The handle of a node's file manager.
 #pragma once
 
+#include "messages/classes/manager.hpp"
 #include "messages/files/exports.pb.h"
 #include "messages/v1.hpp"
 
@@ -17,7 +18,9 @@ using manager_actor = caf::typed_actor<
     // The report says why an order could not be carried out.
     caf::replies_to<BucketOrder>::with<BucketReport>,
     // The node's own replica of the root partition sends this.
-    caf::reacts_to<root_leader>>;
+    caf::reacts_to<root_leader>,
+    // The class manager of the node has started.
+    caf::reacts_to<classes::manager_actor>>;
 
 }  // namespace dunlin::files
 

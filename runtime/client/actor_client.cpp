@@ -74,7 +74,7 @@ answer<void> actor_client::end_write(std::string_view type, cache_written what) 
 
 answer<void> actor_client::open_write(v1::Item item) {
   return call<void, object_writer_actor>(with_->coordinator, with_->object_timeout,
-                                         dunlin::open_write{std::move(item), trace_id_},
+                                         dunlin::open_write{std::move(item), trace_id_, placement},
                                          [this](const object_writer_actor& writer) {
                                            replace(writer_, writer);
                                            return result<void>();
@@ -114,16 +114,12 @@ answer<buffer> actor_client::next(std::size_t size) {
                                     [](const object_bytes& piece) { return piece.bytes; }, {});
 }
 
-// The timeout of a request that was never sent wakes an actor of any type.
 coro::async<bool> actor_client::pause(std::chrono::milliseconds span) {
   return coro::async<bool>{[this, span](auto done) {
-    const auto request = actor_->new_request_id(caf::message_priority::normal);
-    actor_->request_response_timeout(caf::duration(span), request);
-    const auto wake = [done, turned = turned_](const caf::error&) {
+    call_later(actor_, span, [done, turned = turned_] {
       done(true);
       turned();
-    };
-    actor_->add_multiplexed_response_handler(request.response_id(), caf::behavior(wake));
+    });
   }};
 }
 

@@ -44,6 +44,8 @@ public:
 
   /// Describes the next open_read() if its layout is a part of a file.
   v1::ReadHint read_hint;
+  /// Applies to every later open_write().
+  v1::Placement placement;
 };
 
 inline v1::Route to_root() {

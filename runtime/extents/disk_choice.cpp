@@ -1,4 +1,5 @@
 #include "runtime/extents/disk_choice.hpp"
+#include "messages/classes/set_id.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -44,6 +45,18 @@ std::optional<std::size_t> disk_for_new(disk_row disks, std::uint64_t length, st
   if (const auto best = draw(disks, lot, is_best)) return best;
   if (const auto roomy = draw(disks, lot, is_roomy)) return roomy;
   return draw(disks, lot, [](const disk_facts&) { return true; });
+}
+
+std::vector<disk_facts> disks_for_page(disk_row disks, std::string_view page) {
+  std::vector all(disks.begin(), disks.end());
+  const auto wants_slow = classes::has_mark(page, classes::hdd_mark);
+  const auto suits = [&](const disk_facts& one) {
+    return one.slow == wants_slow && free_part(one) >= free_for_new;
+  };
+  if ((wants_slow || classes::has_mark(page, classes::ssd_mark)) && draw(disks, 0, suits))
+    for (auto& one : all)
+      if (one.slow != wants_slow) one.room = 0;
+  return all;
 }
 
 // Each is judged as it would be afterwards: no page goes back and forth.

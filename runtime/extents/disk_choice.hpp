@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string_view>
+#include <vector>
 
 namespace dunlin::extents {
 
@@ -20,6 +22,9 @@ using disk_row = std::span<const disk_facts>;
 
 /// `lot`: any number; disks are drawn by their room. None: all are full.
 std::optional<std::size_t> disk_for_new(disk_row disks, std::uint64_t length, std::uint64_t lot);
+
+/// Hides the disks of the other kind from a page that prefers one, as long as that has room.
+std::vector<disk_facts> disks_for_page(disk_row disks, std::string_view page);
 
 /// Where a page that nobody reads had better be; none: where it is.
 std::optional<std::size_t> disk_for_cold(disk_row disks, std::size_t from, std::uint64_t length,

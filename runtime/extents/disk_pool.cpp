@@ -110,7 +110,9 @@ result<void> disk_pool::append(const new_page& page) {
   if (page.page.size() != page_id_bytes || !page.bytes) return ec::invalid_argument;
   const auto waiting = unsynced_.find(page.page);
   auto place = waiting != unsynced_.end() ? waiting->second : holder(page.page);
-  if (!place) place = disk_for_new(facts(), page.bytes->size(), page_hash(page.page));
+  if (!place)
+    place =
+        disk_for_new(disks_for_page(facts(), page.page), page.bytes->size(), page_hash(page.page));
   if (!place) return ec::disk_full;
   const auto store = store_of(*place);
   if (!store) return ec::io_error;

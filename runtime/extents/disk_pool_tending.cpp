@@ -52,7 +52,12 @@ std::optional<disk_pool::time> disk_pool::tend(time now) {
   auto busy = false;
   for (std::size_t from = 0; from < slots_.size() && !is_a_step(copied); ++from)
     busy = copy_cold(from, disks, copied) || busy;
-  if (copied.empty()) return busy ? between_steps : between_looks;
+  if (copied.empty()) {
+    auto wait = busy ? between_steps : between_looks;
+    for (const auto& store : stores())
+      if (store) wait = std::min(wait, store->tend(now).value_or(wait));
+    return wait;
+  }
   return std::max(between_steps, time(finish_moves(copied) * 1000 / bytes_per_second_));
 }
 
@@ -117,7 +122,7 @@ bool disk_pool::copy(const std::string& page, std::size_t from, std::vector<disk
   const auto whole = source ? source->read(page, 0, 0) : ec::not_found;
   if (!whole) return whole.error() == ec::not_found;
   const auto length = whole->bytes->size();
-  const auto to = choose(disks, length);
+  const auto to = choose(disks_for_page(disks, page), length);
   const auto target = to ? store_of(*to) : nullptr;
   if (!target ||
       !judged(*to, target->append({page, whole->replica_set, whole->item, whole->bytes})))
@@ -154,6 +159,7 @@ bool disk_pool::copy_cold(std::size_t from, std::vector<disk_facts>& disks,
     one.cursor = page;
     if (std::ranges::count(done, page, &carried::page) > 0) continue;
     if (!one.is.drains && !one.is.slow && heat_.is_warm(page)) continue;
+    if (!one.is.drains && !disk_for_cold(disks_for_page(disks, page), from, 0, 0)) continue;
     const auto choose = [&, lot = page_hash(page)](disk_row all, auto length) {
       return disk_for_cold(all, from, length, lot);
     };

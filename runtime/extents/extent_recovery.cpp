@@ -106,7 +106,7 @@ void extent_store::count_rows(const lock& held) {
     bytes_ += where->length;
     set_bytes_[where->replica_set] += where->length;
     if (auto at = extents_.find(where->extent); at != extents_.end())
-      ++at->second.pages;
+      at->second.add(*where);
     else
       lost.emplace(*page, *where);
     return true;

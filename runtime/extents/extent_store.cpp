@@ -43,7 +43,7 @@ void extent_store::put_row(const lock& held, const std::string& page, const plac
   index_->put(table::pages, page_key(page), encode(where));
   index_->put(table::pages, set_key(where.replica_set, page), {});
   digest_at(held, where.replica_set, page).add(page);
-  ++extents_[where.extent].pages;
+  extents_[where.extent].add(where);
   ++pages_;
   bytes_ += where.length;
   set_bytes_[where.replica_set] += where.length;
@@ -54,8 +54,10 @@ void extent_store::erase_row(const lock& held, const std::string& page, const pl
   at_hand_.forget(page);
   index_->erase(table::pages, page_key(page));
   index_->erase(table::pages, set_key(where.replica_set, page));
-  if (auto at = extents_.find(where.extent); at != extents_.end() && at->second.pages > 0)
+  if (auto at = extents_.find(where.extent); at != extents_.end() && at->second.pages > 0) {
     --at->second.pages;
+    at->second.bytes -= where.end() - where.offset;
+  }
   digest_at(held, where.replica_set, page).remove(page);
   --pages_;
   bytes_ -= where.length;

@@ -62,6 +62,8 @@ public:
   /// Frees pages that lie anywhere.
   result<void> free_each(const std::vector<std::string>& pages);
   result<void> flush() override;
+  /// Gathers the pages of extents that are less than a quarter alive, which frees those files (F5).
+  std::optional<std::chrono::milliseconds> tend(std::chrono::milliseconds now) override;
   std::optional<ec> index_failure() const override;
 
   result<page_range> read(const std::string& page, std::uint64_t offset,
@@ -89,6 +91,14 @@ private:
   struct extent {
     std::uint64_t salt = 0;
     std::uint64_t pages = 0;
+    std::uint64_t bytes = 0;  ///< that they take in the file
+    std::uint64_t end = 0;    ///< of the last page that it has held in this life
+
+    void add(const place& where) {
+      ++pages;
+      bytes += where.end() - where.offset;
+      end = std::max(end, where.end());
+    }
   };
   /// Appended, not yet synced.
   struct pending_page {
@@ -137,6 +147,7 @@ private:
   result<void> refuse_if_odd(const new_page& page) const;
   result<void> refuse_if_full(std::uint64_t more);
   result<bool> already_held(const new_page& page);
+  result<void> write_page(const new_page& page, std::int64_t written_ms);
   result<void> make_room(std::uint64_t bytes);
   result<void> start_extent();
   result<void> sync_pending();
@@ -149,6 +160,11 @@ private:
                                        std::size_t pages_max = free_batch);
   result<void> free_batch_of(const std::map<std::string, place>& batch);
   void drop_if_empty(std::uint32_t number);
+
+  // in extent_gathering.cpp
+  std::set<std::uint32_t> sparse_extents();
+  result<std::map<std::string, place>> next_scattered();
+  result<void> gather_some();
 
   disk& disk_;
   const wall_clock& clock_;
@@ -176,6 +192,9 @@ private:
   std::shared_ptr<file> active_file_;
   std::uint64_t active_end_ = 0;
   std::map<std::string, pending_page> pending_;
+  std::set<std::uint32_t> sparse_;  // what the present pass empties
+  std::string gather_from_;
+  std::chrono::milliseconds gather_at_{};
   std::optional<ec> lost_;  // why pages of this batch are gone, until sync() has told
 };
 

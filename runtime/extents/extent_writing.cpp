@@ -94,8 +94,11 @@ result<void> extent_store::append(const new_page& page) {
   if (auto fine = refuse_if_odd(page); !fine) return fine;
   const auto held = already_held(page);
   if (!held) return held.error();
-  if (*held) return {};
-  page_header header{page.page, page.replica_set,       page.item, clock_.now_ms(),
+  return *held ? result<void>() : write_page(page, clock_.now_ms());
+}
+
+result<void> extent_store::write_page(const new_page& page, std::int64_t written_ms) {
+  page_header header{page.page, page.replica_set,       page.item, written_ms,
                      0,         block_sums(*page.bytes)};
   header.length = static_cast<std::uint32_t>(page.bytes->size());
   place where;

@@ -72,7 +72,8 @@ task<Reply> send(cluster_client& cluster, const std::string& bucket_id, std::uin
                  const Command& command) {
   auto outer = protocol.command(bucket_id, shard_key(shard), command);
   outer.mutable_module()->set_body_bytes(body_bytes_in(command));
-  outer.mutable_module()->set_release(release_of(command));
+  outer.mutable_module()->set_release(command.has_recode() ? release_of_classes
+                                                           : release_of(command));
   return unwrapped<Reply>(cluster.execute(cluster_io::to_bucket(bucket_id), std::move(outer)));
 }
 

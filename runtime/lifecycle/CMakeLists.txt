@@ -1,1 +1,1 @@
-dunlin_library(lifecycle SOURCES due.cpp LINK dunlin::protocol)
+dunlin_library(lifecycle SOURCES due.cpp LINK dunlin::classes)

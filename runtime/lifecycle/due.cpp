@@ -1,4 +1,5 @@
 #include "runtime/lifecycle/due.hpp"
+#include "messages/classes/policy.hpp"
 
 #include <algorithm>
 
@@ -68,6 +69,29 @@ std::optional<due> of_upload(const v1::LifecycleRules& all, std::string_view key
   return earliest(all, {key, 0, no_tags()}, [&](const v1::LifecycleRule& rule) {
     return after(rule.upload_days(), begun_ms, day);
   });
+}
+
+std::string_view transition_due(const v1::LifecycleRules& all, const subject& what,
+                                std::string_view present, std::int64_t since_ms,
+                                std::optional<std::uint64_t> newer, std::int64_t now_ms,
+                                std::int64_t day) {
+  // As in S3, smaller objects stay unless the rule has a size filter of its own.
+  constexpr std::uint64_t usual_size_min = 128U << 10U;
+  const auto coldness = [](std::string_view name) {
+    return std::ranges::find(classes::tier_names, classes::tier_text(name));
+  };
+  auto coldest = present;
+  for (const auto& rule : all.rules()) {
+    if (what.size < usual_size_min && !rule.has_larger_than() && !rule.has_smaller_than()) continue;
+    for (const auto& one : rule.transitions()) {
+      const auto at = one.has_date_ms() ? one.date_ms() : (since_ms / day + one.days() + 1) * day;
+      if (at <= now_ms && one.noncurrent() == newer.has_value() &&
+          newer.value_or(0) >= one.noncurrent_kept() &&
+          coldness(one.storage_class()) > coldness(coldest) && is_about(rule, what))
+        coldest = one.storage_class();
+    }
+  }
+  return coldest == present ? std::string_view() : coldest;
 }
 
 }  // namespace dunlin::lifecycle

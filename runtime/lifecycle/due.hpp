@@ -41,4 +41,11 @@ std::optional<due> of_lone_marker(const v1::LifecycleRules& all, std::string_vie
 std::optional<due> of_upload(const v1::LifecycleRules& all, std::string_view key,
                              std::int64_t begun_ms, std::int64_t day = day_ms);
 
+/// Returns the coldest storage class that is due, if that is colder than the present one. `newer`
+/// is given for a noncurrent version, as is the time of its successor.
+std::string_view transition_due(const v1::LifecycleRules& all, const subject& what,
+                                std::string_view present, std::int64_t since_ms,
+                                std::optional<std::uint64_t> newer, std::int64_t now_ms,
+                                std::int64_t day);
+
 }  // namespace dunlin::lifecycle

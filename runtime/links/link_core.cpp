@@ -152,6 +152,8 @@ std::optional<link_core::refused> link_core::judge_proven(const greeting& words)
   if (options_.folder)
     if (auto why = options_.folder->objection(peer_, words.folder); !why.empty())
       return refused{ec::refused, std::move(why)};
+  if (options_.release_min && words.release < options_.release_min())
+    return refused{ec::unsupported, "its release does not know storage classes: upgrade it"};
   // Two greetings of different lives may have crossed.
   if (words.incarnation < incarnation_)
     return refused{ec::stale, "a newer incarnation has been seen"};

@@ -42,6 +42,8 @@ struct link_options {
   /// Null: nobody may.
   std::function<void(const node_id& node, const std::string& about)> on_knock{};
   std::shared_ptr<folder_check> folder{};  ///< null: folders are not checked
+  /// Returns the oldest release that a peer may run. Null: any. It must be thread safe.
+  std::function<std::uint32_t()> release_min{};
 };
 
 }  // namespace dunlin::links

@@ -11,7 +11,7 @@ namespace dunlin {
 
 namespace {
 
-constexpr std::array<std::string_view, 81> names = {
+constexpr std::array<std::string_view, 88> names = {
     "none",
     "old_term_commit_by_counting",
     "answer_before_fsync",
@@ -93,6 +93,13 @@ constexpr std::array<std::string_view, 81> names = {
     "ancestors_not_locked",
     "leaf_interval_unchecked",
     "lent_pages_freed",
+    "sibling_fragment_copied",
+    "coded_quorum_of_k",
+    "empty_column_taken",
+    "fence_by_own_column",
+    "domain_only_preferred",
+    "relayout_from_unchecked",
+    "reservation_ignored",
 };
 
 bug chosen() {

@@ -91,6 +91,13 @@ enum class bug : std::uint8_t {
   ancestors_not_locked,
   leaf_interval_unchecked,
   lent_pages_freed,
+  sibling_fragment_copied,
+  coded_quorum_of_k,
+  empty_column_taken,
+  fence_by_own_column,
+  domain_only_preferred,
+  relayout_from_unchecked,
+  reservation_ignored,
 };
 
 #ifdef DUNLIN_PLANTED

@@ -37,6 +37,9 @@ static result<tls_context> fixed_peer_context(const crypto::bundle& identity) {
   auto context = std::make_shared<ssl::context>(ssl::context::tls);
   auto* native = context->native_handle();
   if (SSL_CTX_set_min_proto_version(native, TLS1_3_VERSION) != 1) return ec::damaged;
+  // AES-128 is the fastest of the suites, and all of Dunlin's releases accept it.
+  if (SSL_CTX_set_ciphersuites(native, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384") != 1)
+    return ec::damaged;
   // No session is ever resumed; a ticket would lie unread in a pooled connection.
   SSL_CTX_set_num_tickets(native, 0);
   SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);

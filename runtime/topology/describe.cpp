@@ -86,6 +86,13 @@ words described(const settings& what) {
   if (what.split_rate != settings{}.split_rate)
     into["metadata.split_rate"] = fmt::format("{}", what.split_rate);
   if (what.free_min > 0) into["objects.free_min"] = fmt::format("{}", what.free_min);
+  if (what.recode_per_second != settings{}.recode_per_second)
+    into["objects.recode_per_second"] = show_size(what.recode_per_second);
+  if (what.oversubscription)
+    into["objects.oversubscription"] = fmt::format("{}", *what.oversubscription);
+  for (const auto& one : what.classes)
+    into["class." + one.name] = one.copies > 0 ? fmt::format("{} copies", one.copies)
+                                               : fmt::format("{}+{}", one.data, one.parity);
   if (!what.website_domains.empty())
     into["s3.website_domain"] = fmt::format("{}", fmt::join(what.website_domains, ", "));
   if (!what.trusted_proxies.empty())
@@ -122,6 +129,8 @@ words described(const node& what) {
              {"bulk", what.bulk.text()},
              {"admin", what.admin.text()},
              {"rack", what.rack}};
+  if (!what.zone.empty()) into["zone"] = what.zone;
+  if (!what.labels.empty()) into["labels"] = fmt::format("{}", fmt::join(what.labels, " "));
   if (what.s3) into["s3"] = what.s3->text();
   if (what.balancer) into["balancer"] = what.balancer->text();
   if (what.leg) into["leg"] = what.leg->text();

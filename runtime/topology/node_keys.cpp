@@ -1,4 +1,5 @@
 #include "runtime/topology/node_keys.hpp"
+#include "runtime/topology/class_rules.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -43,6 +44,7 @@ public:
     read_peer_group();
     if (from_.text("rack", node_.value.rack) && node_.value.rack.empty())
       from_.refuse("rack", "is empty", "name the rack, or leave the key out");
+    read_labels();
     read_folder();
     read_disks();
     from_.finish();
@@ -123,6 +125,15 @@ private:
           fmt::format("give a name of 1 to {}, or leave the key out", peer_group_bytes_max));
     else
       node_.places["peer_group"] = from_.where("peer_group");
+  }
+
+  void read_labels() {
+    if (from_.text("zone", node_.value.zone) && !good_name(node_.value.zone))
+      from_.refuse("zone", "is not a valid name",
+                   "use lower-case letters, digits and inner dashes");
+    from_.texts("labels", node_.value.labels);
+    if (auto flaw = flaw_of_labels(node_.value.labels); !flaw.empty())
+      from_.refuse("labels", "is not valid", std::move(flaw));
   }
 
   void read_folder() {

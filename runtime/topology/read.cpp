@@ -2,6 +2,7 @@
 #include "runtime/policy/network.hpp"
 #include "runtime/topology/balance_keys.hpp"
 #include "runtime/topology/cache_keys.hpp"
+#include "runtime/topology/class_keys.hpp"
 #include "runtime/topology/encoding.hpp"
 #include "runtime/topology/identity_keys.hpp"
 #include "runtime/topology/node_keys.hpp"
@@ -38,6 +39,7 @@ public:
     congestion_section();
     console_section();
     into_.value.options.oidc = read_providers(root_, folder_of_file().string(), mistakes_);
+    into_.value.options.classes = read_classes(root_, mistakes_);
     admin_section();
     queue_section();
     cache_sections();
@@ -124,6 +126,9 @@ private:
     from.size("small_bytes", to.small_bytes, 0, 128u << 10);
     from.size("repair_per_second", to.repair_per_second, 1u << 20, std::uint64_t(1) << 40);
     from.real("free_min", to.free_min, 0, 0.4);
+    from.size("recode_per_second", to.recode_per_second, 1U << 20U, std::uint64_t(1) << 40U);
+    if (auto factor = HUGE_VAL; from.real("oversubscription", factor, 0, 1000))
+      to.oversubscription = factor;
     from.duration("scrub_interval", to.scrub_interval, std::chrono::milliseconds{0},
                   std::chrono::hours(24 * 365));
     from.finish();
@@ -424,8 +429,9 @@ known_keys list_known_keys() {
   ignored.keys = &all;
   draft file;
   file.value.file = "keys.toml";
-  const auto root = parse("[[oidc]]\n[[node]]\nroles = ['storage']\ndisks = [{folder = 'disk'}]",
-                          file.value.file, file, ignored);
+  const auto root =
+      parse("[[oidc]]\n[[class]]\n[[node]]\nroles = ['storage']\ndisks = [{folder = 'disk'}]",
+            file.value.file, file, ignored);
   file_reader{*root, file, ignored}.read();
   return all;
 }

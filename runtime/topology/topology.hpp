@@ -59,6 +59,8 @@ struct node {
   std::vector<page_folder> disks{};   ///< beside `folder`, which may be among them
   std::optional<endpoint> nfs{};      ///< balancers and access nodes only: NFS clients
   std::optional<endpoint> console{};  ///< access nodes only: browsers
+  std::string zone{};
+  std::vector<std::string> labels{};  ///< by which storage classes choose nodes
 };
 
 /// Of the near caches of one type (docs/decisions/0011).
@@ -130,6 +132,17 @@ struct nfs_settings {
   std::map<std::string, std::vector<std::uint32_t>> principals;
 };
 
+/// A storage class that the cluster adds by itself (docs/durability.md).
+struct class_settings {
+  std::string name;
+  std::uint32_t copies = 0, data = 0, parity = 0;
+  std::string domain = "host";
+  std::uint32_t per_domain = 1;
+  std::vector<std::string> labels{};
+  std::uint32_t sets = 32;
+  bool is_default = false;
+};
+
 struct settings {
   std::string name;    ///< of the cluster, checked in every hello
   std::string folder;  ///< absolute: CA, bundles, credentials, run files; node folders by default
@@ -183,6 +196,10 @@ struct settings {
   console_settings console;
   std::vector<oidc_provider> oidc;
   congestion_settings congestion;
+  std::vector<class_settings> classes;
+  std::uint64_t recode_per_second = 32U
+                                    << 20U;  ///< bytes that an access node moves between classes
+  std::optional<double> oversubscription;    ///< how far quotas may exceed the capacity
 };
 
 struct cluster {

@@ -1,4 +1,4 @@
-"""Clusters that released versions have stored get a node more, drain one and split all partitions, and are whole (Q3, F1)."""
+"""Clusters that released versions have stored gain a node, code a bucket, drain a node and split all partitions (Q3, F1)."""
 import os
 import sys
 import unittest
@@ -26,7 +26,8 @@ class ReleasedGrowth(Opening):
                 self.up(file)
                 with open(file, "a", encoding="utf-8") as topology:
                     topology.write(FOURTH)
-                for words in (["apply", file], ["up", file, "--detach"], ["node", "drain", file, "n2", "--watch"],
+                for words in (["apply", file], ["up", file, "--detach"], ["class", "add", file, "coded", "--code", "2+1"],
+                              ["policy", "set", file, "photos", "--class", "coded", "--wait"], ["node", "drain", file, "n2", "--watch"],
                               *(["partition", "split", file, number, "--watch"] for number in "123")):
                     done = dunlin(*words)
                     self.assertEqual(done.returncode, 0, f"{words}: {done.stdout}{done.stderr}")

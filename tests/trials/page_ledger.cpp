@@ -1,8 +1,10 @@
 #include "tests/trials/page_ledger.hpp"
 
 #include "actors/partition/machine/page_run.hpp"
+#include "messages/classes/set_id.hpp"
 #include "messages/files/protocol.hpp"
 #include "messages/page_id.hpp"
+#include "tests/trials/classes/class_checks.hpp"
 
 #include <fmt/format.h>
 
@@ -55,8 +57,10 @@ page_ledger read_ledger(virtual_cluster& cluster) {
 
 std::vector<held_page> unnamed_pages(virtual_cluster& cluster, const page_ledger& ledger) {
   std::vector<held_page> unnamed;
-  for (std::uint32_t set = 0; set < cluster.topology().options.replica_sets; ++set) {
-    const auto known = ledger.named.find(set);
+  const auto map = cluster.layout();
+  for (const auto& record : map.replica_sets()) {
+    const auto set = record.id();
+    const auto known = ledger.named.find(classes::first_column(set));
     for (const auto& name : cluster.nodes()) {
       const auto pages = cluster.pages(name);
       if (!pages) continue;
@@ -64,7 +68,7 @@ std::vector<held_page> unnamed_pages(virtual_cluster& cluster, const page_ledger
       if (!held) continue;
       for (const auto& one : *held)
         if (known == ledger.named.end() || !known->second.contains(one.page))
-          unnamed.push_back({one.page, set, name});
+          unnamed.push_back({one.page, classes::first_column(set), name});
     }
   }
   return unnamed;
@@ -83,8 +87,8 @@ std::optional<std::string> whose(virtual_cluster& cluster, const held_page& page
 std::vector<std::string> check_collected(virtual_cluster& cluster,
                                          std::chrono::milliseconds limit) {
   for (const auto end = cluster.time().now() + limit;;) {
-    std::vector<std::string> left;
     const auto ledger = read_ledger(cluster);
+    auto left = unnamed_in_store(cluster, ledger);
     if (ledger.garbage_rows > 0)
       left.push_back(fmt::format("{} rows of garbage stay", ledger.garbage_rows));
     for (const auto& page : unnamed_pages(cluster, ledger))

@@ -1,8 +1,10 @@
 #include "tests/trials/quiet_checks.hpp"
 
+#include "messages/classes/classes.hpp"
 #include "messages/files/protocol.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/disk/crc32c.hpp"
+#include "tests/trials/classes/class_checks.hpp"
 #include "tests/trials/state_checks.hpp"
 
 #include <fmt/format.h>
@@ -97,6 +99,18 @@ void check_run(virtual_cluster& cluster, const v1::PageRun& run, std::size_t quo
   }
 }
 
+/// With one parity fragment, damage that no read has met yet takes the only spare.
+void check_class_run(virtual_cluster& cluster, const v1::ClusterMap& map, const v1::PageRun& run,
+                     bool may_be_damaged, std::vector<std::string>& wrong) {
+  const auto spare =
+      may_be_damaged && classes::shape_of(map, run.replica_set()).tolerates() == 1 ? 0 : 1;
+  for (std::uint64_t i = 0; i * run.page_bytes() < run.length(); ++i)
+    if (auto text =
+            check_class_page(cluster, map, run.replica_set(), page_at(run.first_page(), i), spare);
+        !text.empty())
+      wrong.push_back(std::move(text));
+}
+
 void check_body(virtual_cluster& cluster, partition_id partition, const std::string& row,
                 const v1::ObjectRecord& object, std::size_t quorum,
                 std::vector<std::string>& wrong) {
@@ -133,14 +147,19 @@ std::vector<std::string> check_states(virtual_cluster& cluster, std::chrono::sec
   return wrong;
 }
 
-std::vector<std::string> check_pages(virtual_cluster& cluster, std::size_t quorum) {
+std::vector<std::string> check_pages(virtual_cluster& cluster, std::size_t quorum,
+                                     bool may_be_damaged) {
+  const auto map = cluster.layout();
   std::vector<std::string> wrong;
   for (const auto id : cluster.bucket_partitions()) {
     const auto state = cluster.state(cluster.partition_nodes(id).front(), id);
     if (!state) return {"no state of partition " + std::to_string(id)};
     const auto check = [&](const v1::Layout& layout) {
       for (const auto& run : layout.runs())
-        check_run(cluster, run, quorum, wrong);
+        if (classes::class_of(run.replica_set()) == 0)
+          check_run(cluster, run, quorum, wrong);
+        else
+          check_class_run(cluster, map, run, may_be_damaged, wrong);
     };
     const auto served = served_rows(*state);
     for (const auto& [key, value] : served.of(table::objects)) {

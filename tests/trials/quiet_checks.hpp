@@ -13,6 +13,7 @@ namespace dunlin::testkit {
 std::vector<std::string> check_states(virtual_cluster& cluster, std::chrono::seconds limit);
 
 /// Every page that a partition names is whole at `quorum` nodes of its set, or at more.
-std::vector<std::string> check_pages(virtual_cluster& cluster, std::size_t quorum);
+std::vector<std::string> check_pages(virtual_cluster& cluster, std::size_t quorum,
+                                     bool may_be_damaged = false);
 
 }  // namespace dunlin::testkit

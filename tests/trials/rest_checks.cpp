@@ -77,10 +77,12 @@ void rest_checks::check_copies() {
   if (cluster_.open_requests() > 0)
     found_.add("in flight",
                fmt::format("{} requests are without an answer", cluster_.open_requests()));
-  settle(
-      [this] { return check_pages(cluster_, whole_copies()).empty() && stray_buckets().empty(); });
+  settle([this] {
+    return check_pages(cluster_, whole_copies(), harm_.bits_flipped).empty() &&
+           stray_buckets().empty();
+  });
   found_.add_all("replicas", check_states(cluster_, left_to_settle() + time_to_agree));
-  found_.add_all("pages", check_pages(cluster_, whole_copies()));
+  found_.add_all("pages", check_pages(cluster_, whole_copies(), harm_.bits_flipped));
   found_.add_all("raft", cluster_.violations());
 }
 
@@ -148,7 +150,8 @@ void rest_checks::check_collection(std::chrono::milliseconds clock_lead) {
   const auto& tuning = cluster_.shape().tuning;
   // Rounds that failed put the next one off by up to sixteen times; a sweep takes a second a set.
   found_.add_all("leaks", check_collected(cluster_, clock_lead + 20 * tuning.sweep_interval + 60s));
-  found_.add_all("pages after collection", check_pages(cluster_, whole_copies()));
+  found_.add_all("pages after collection",
+                 check_pages(cluster_, whole_copies(), harm_.bits_flipped));
   // Brakes are by partition: one that splits by itself would leave too few objects in each.
   const auto& options = cluster_.topology().options;
   if (cluster_.seed() % brakes_every == 0 && options.split_bytes + options.split_rate == 0)

@@ -30,6 +30,9 @@ Record parsed(const std::string& bytes) {
   return record;
 }
 
+/// No row has ever named these pages. They are fenced when they become garbage.
+bool is_abandoned(const v1::GarbageRecord& one) { return one.layout().runs(0).page_bytes() == 1; }
+
 /// One look at one partition; gathers what is wrong.
 class examination {
 public:
@@ -185,7 +188,8 @@ private:
     // An object's pages become garbage one tick before the change that took the object away.
     // Of noncurrent versions caches hear nothing.
     each<v1::GarbageRecord>(table::garbage, [&](const auto&, const v1::GarbageRecord& one) {
-      if (one.item().upload_id().empty() && !may_have_had_versions(one.item().bucket_id()))
+      if (one.item().upload_id().empty() && !is_abandoned(one) &&
+          !may_have_had_versions(one.item().bucket_id()))
         expect_announced(one.tick() + 1, "object", one.item().bucket_id() + one.item().key());
     });
     each<v1::BucketRecord>(table::buckets, [&](const auto&, const v1::BucketRecord& bucket) {
@@ -240,7 +244,7 @@ private:
 
   // ---- pages ----
 
-  static constexpr std::string_view garbage_name = "garbage";
+  static constexpr std::string_view garbage_name = "garbage", abandoned_name = "an abandoned write";
 
   template <class Visit>
   static void each_page(const v1::Layout& layout, Visit visit) {
@@ -272,7 +276,7 @@ private:
       each_page(lent, [&](const std::string& page) { named_.emplace(page, "a loan"); });
     });
     each<v1::GarbageRecord>(table::garbage, [&](const auto&, const v1::GarbageRecord& one) {
-      name_pages(one.layout(), garbage_name);
+      name_pages(one.layout(), is_abandoned(one) ? abandoned_name : garbage_name);
     });
     each<v1::FenceRecord>(table::fences, [&](const std::string& row, const auto& fence) {
       if (fence.of_plan()) return;
@@ -280,7 +284,7 @@ private:
       for (auto at = named_.lower_bound(fence.first_page());
            at != named_.end() && at->first <= last; ++at)
         // Garbage stays with giver and taker: one may free it, forget it and fence it.
-        if (at->second != garbage_name || !has_handed_over())
+        if (at->second != abandoned_name && (at->second != garbage_name || !has_handed_over()))
           return fail("page {} of {} is fenced", page_text(at->first), at->second);
     });
   }

@@ -10,6 +10,8 @@
 #include "tests/trials/bucket_policy_workload.hpp"
 #include "tests/trials/bucket_workload.hpp"
 #include "tests/trials/cache_checks.hpp"
+#include "tests/trials/classes/class_scenes.hpp"
+#include "tests/trials/classes/class_workload.hpp"
 #include "tests/trials/client_workload.hpp"
 #include "tests/trials/clock_check.hpp"
 #include "tests/trials/copy_watch.hpp"
@@ -87,6 +89,7 @@ findings directed_findings(std::uint64_t seed) {
   findings found;
   run_directed_trial(seed, found);
   run_file_races(seed, found);
+  run_class_scene(seed, found);
   return found;
 }
 
@@ -109,6 +112,7 @@ public:
         lookups_(*cluster_),
         files_(*cluster_),
         backups_(*cluster_),
+        classes_(*cluster_),
         faults_(*cluster_, {.faults = all_faults()}),
         orders_(*cluster_, faults_.unlucky()),
         renewals_(*cluster_),
@@ -144,6 +148,7 @@ public:
     users_.begin();
     policies_.begin();
     faults_.begin();
+    every(250ms, [this] { classes_.work(); });
     if (cluster_->shape().renewed) {
       renewals_.equip();
       orders_.on_newcomer([this] { renewals_.equip(); });
@@ -164,12 +169,15 @@ public:
     }
     faults_.end();
     under_faults_ = false;
+    classes_.stop();
     tokens_.finish();
     found_.add_all("copies", copies_.mistakes());
     pieces_.stop();
     found_.add_all("orders", orders_.end());
     await_progress();
     found_.add_all("renewal", renewals_.mistakes());
+    await_moves();
+    found_.add_all("classes", classes_.finish());
     await_moves();
     found_.add_all("hung disk",
                    check_hung_disk(
@@ -252,6 +260,7 @@ private:
       quotas_.begin({"work"});
     else
       quotas_.begin({"work", "mix", "kept", "files"});
+    classes_.begin();
     set_loads(std::nullopt);
     return true;
   }
@@ -455,6 +464,7 @@ private:
   lookup_workload lookups_;
   file_workload files_;
   backup_workload backups_;
+  class_workload classes_;
   chaos faults_;
   reshaper orders_;
   renewer renewals_;

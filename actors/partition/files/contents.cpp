@@ -263,8 +263,33 @@ Error fold(transaction& tx, Inode& file, const Command::Fold& wish, const NewSeg
   return OK;
 }
 
+void recode_segment(transaction& tx, const Command& command) {
+  require(command.data_size() == 1, ERR_INVAL);
+  const auto& data = command.data(0);
+  const auto at = rows::segment.beside(command.inode()) / data.id();
+  v1::ModuleRecord record;
+  const auto segment = tx.get(at, &record);
+  NewSegment former;
+  *former.mutable_pages() = command.recode().from();
+  require(segment && record.pages().SerializeAsString() == former.pages().SerializeAsString(),
+          ERR_PRECONDITION);
+  require(data.has_pages() && length_of(data) == length_of(former), ERR_INVAL);
+  if (record.has_lender())
+    tx.put(rows::debt / command.inode() / data.id(),
+           loan_of(record.lender(), record.pages(), data.id()));
+  record.clear_lender();
+  *record.mutable_pages() = data.pages();
+  tx.put(at, *segment, record);
+  // A segment does not know its file, so all cached maps of the shard become outdated.
+  WriteLog note;
+  note.set_floor(tx.next_tick());
+  tx.put(rows::recoded.beside(command.inode()), note);
+}
+
 bool is_unchanged(const view& in, const Inode& file, std::uint64_t cell, std::uint64_t since) {
   if (since == 0 || file.change() > since) return false;
+  if (in.get(rows::recoded.beside(file.number())).value_or(WriteLog()).floor() > since)
+    return false;
   // A fold replaces segments without changing the file.
   const auto log = in.get(rows::write_log / file.number()).value_or(WriteLog());
   return log.floor() <= since && !has_write_since(log, since, cell, cell);

@@ -33,4 +33,7 @@ void trim(transaction& tx, Inode& file);
 /// The map may end early, but it covers at least two cells of the span.
 Map map_of(const view& in, const Inode& file, const Query::Span& span);
 
+/// Gives a segment other pages with the same bytes.
+void recode_segment(transaction& tx, const Command& command);
+
 }  // namespace dunlin::files

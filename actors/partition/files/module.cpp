@@ -102,6 +102,7 @@ void run_command(transaction& tx, const Command& command, Reply& reply) {
     case Command::kForgetDebts: return forget_debts(tx, command);
     case Command::kAddUsage: return add_usage(tx, command.add_usage());
     case Command::kReleaseOwner: return release_owner(tx, command);
+    case Command::kRecode: return recode_segment(tx, command);
     case Command::kStep:
     case Command::kBatch:
     case Command::BODY_NOT_SET: throw refusal{ERR_INVAL};

@@ -44,6 +44,7 @@ inline const row<WriteLog> write_log{tables::maps, "w", true};  // inode
 inline const row<Segment> segment{tables::segments, "", true};  // id
 inline const row<Holder> holder{tables::holds, "c"};            // client
 inline const row<Nothing> denial{tables::holds, "d"};           // inode, client, state
+inline const row<WriteLog> recoded{tables::holds, "e", true};   // its floor is the last such tick
 inline const row<Nothing> lock{tables::holds, "l"};             // inode, client, state
 inline const row<Nothing> open{tables::holds, "o"};             // inode, client, state
 inline const row<Slot> slot{tables::holds, "r"};                // client, slot

@@ -136,6 +136,11 @@ bool buried(const context& at, const v1::Item& item, const v1::Layout& layout);
 /// Returns the item's pages that wait for the garbage collector. Each counts as one byte.
 v1::Layout queued_garbage(const context& at, const v1::Item& item);
 
+/// Returns a test of whether a row of the item, or its garbage, names any page of a run.
+std::function<bool(const v1::PageRun&)> naming_test(const context& at, const v1::Item& item);
+bool is_garbage(const context& at, const v1::Item& item, const v1::PageRun& run);
+/// Fences a run that nothing names, and makes it garbage in which each page counts as one byte.
+void abandon(context& at, const v1::Item& item, const v1::PageRun& run);
 /// Whether a page of the layout was fenced for this item.
 bool fenced(const context& at, const v1::Item& item, const v1::Layout& layout);
 

@@ -62,6 +62,7 @@ static v1::ObjectRecord object_of(const v1::UploadRecord& upload,
   object.set_etag(command.etag());
   object.set_upload_id(command.upload_id());
   object.set_owner(upload.owner());
+  object.set_storage_class(upload.storage_class());
   *object.mutable_content_headers() = upload.content_headers();
   *object.mutable_user_metadata() = upload.user_metadata();
   *object.mutable_tags() = upload.tags();

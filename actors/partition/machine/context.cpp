@@ -2,6 +2,7 @@
 
 #include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/page_run.hpp"
+#include "messages/classes/set_id.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/releases.hpp"
 #include "runtime/observe/planted.hpp"
@@ -68,6 +69,16 @@ void context::count_one_less(counted what) {
 }
 
 void context::bury(const v1::Item& item, const v1::Layout& layout) {
+  // Other nodes free the pages of external stores, so each such run gets a row of its own.
+  if (layout.runs_size() > 1 &&
+      std::ranges::any_of(layout.runs(), classes::is_external, &v1::PageRun::replica_set)) {
+    for (const auto& run : layout.runs()) {
+      v1::Layout alone;
+      *alone.add_runs() = run;
+      bury(item, alone);
+    }
+    return;
+  }
   v1::Layout dead;
   for (const auto& run : layout.runs())
     if (!is_lent(*this, item, run) || planted(bug::lent_pages_freed)) *dead.add_runs() = run;

@@ -4,6 +4,7 @@
 #include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/versions.hpp"
+#include "messages/classes/set_id.hpp"
 #include "messages/page_id.hpp"
 #include "messages/releases.hpp"
 #include "runtime/observe/planted.hpp"
@@ -173,7 +174,9 @@ static status::Status check(const context& at, const v1::FencePages& command) {
   if (command.runs_size() == 0 || command.runs_size() > static_cast<int>(items_max))
     return status::INVALID;
   for (const auto& run : command.runs())
-    if (!page_run::last_page(run)) return status::INVALID;
+    if (!page_run::last_page(run) ||
+        (classes::column_of(run.replica_set()) != 0 && !planted(bug::fence_by_own_column)))
+      return status::INVALID;
   return at.owns(item.bucket_id(), item.key());
 }
 
@@ -203,6 +206,30 @@ v1::CommandReply apply(context& at, const v1::FencePages& command) {
   }
   answer.set_tick(at.next_tick());
   return answer;
+}
+
+std::function<bool(const v1::PageRun&)> naming_test(const context& at, const v1::Item& item) {
+  auto layouts = referenced(at, item);
+  layouts.push_back(lent_pages(at, item));
+  return [&at, item, layouts = std::move(layouts)](const v1::PageRun& run) {
+    return std::ranges::any_of(
+               layouts, [&](const v1::Layout& one) { return page_run::overlap(one, run); }) ||
+           of_noncurrent_version(at, item, run) || in_garbage(at, item_row(item), run);
+  };
+}
+
+bool is_garbage(const context& at, const v1::Item& item, const v1::PageRun& run) {
+  return in_garbage(at, item_row(item), run);
+}
+
+void abandon(context& at, const v1::Item& item, const v1::PageRun& run) {
+  forget_old_fences(at);
+  fence(at, item_row(item), run);
+  v1::Layout pages;
+  auto& ids = *pages.add_runs() = run;
+  ids.set_length(page_run::pages(run));
+  ids.set_page_bytes(1);
+  at.bury(item, pages);
 }
 
 v1::CommandReply apply(context& at, const v1::ForgetGarbage& command) {

@@ -12,6 +12,9 @@ namespace dunlin::machine {
 /// The payload of a row is a PageRun.
 inline constexpr table loan_table{30};
 
+/// These rows stand for pages in external stores, so they stay when their bucket is deleted.
+inline constexpr table reservation_table{31};
+
 std::string loan_suffix(const v1::Item& item, const v1::PageRun& run, std::uint64_t borrower);
 
 v1::Layout lent_pages(const context& at, const v1::Item& item);

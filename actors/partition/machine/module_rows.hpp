@@ -35,6 +35,7 @@ public:
   std::optional<std::string> first_key(table where, std::string_view from) const;
   const std::string& key() const { return key_; }
   const std::string& bucket_id() const { return bucket_id_; }
+  const context& partition() const { return reading_; }
 
 protected:
   const context& reading_;

@@ -27,6 +27,11 @@ const module_spec* agreed_module(const context& at, const v1::ModuleCall& call) 
   return &found->second;
 }
 
+status::Status may_call(const context& at, const module_spec& spec, const v1::ModuleCall& call) {
+  if (!spec.outlives_buckets) return may_serve(at, call.bucket_id(), call.key());
+  return call.bucket_id().empty() ? status::OK : at.owns_place(call.bucket_id(), call.key());
+}
+
 }  // namespace
 
 void add_module(module_spec spec) {
@@ -50,7 +55,7 @@ std::string unknown_in_call(const v1::ModuleCall& command) {
 v1::CommandReply apply(context& at, const v1::ModuleCall& command) {
   const auto* spec = agreed_module(at, command);
   const auto read = spec ? parse_payload(*spec->command, command) : nullptr;
-  auto said = reply(read ? may_serve(at, command.bucket_id(), command.key()) : status::INVALID);
+  auto said = reply(read ? may_call(at, *spec, command) : status::INVALID);
   if (said.status() != status::OK) return said;
   module_writer rows(at, command.bucket_id(), command.key());
   said.set_status(spec->apply(rows, *read, *said.mutable_payload()));
@@ -62,8 +67,7 @@ status::Status answer(const context& at, const v1::ModuleCall& query, v1::QueryR
   const auto* spec = agreed_module(at, query);
   const auto read = spec ? parse_payload(*spec->query, query) : nullptr;
   if (!read || !unknown_in(*read).empty()) return status::INVALID;
-  if (const auto code = may_serve(at, query.bucket_id(), query.key()); code != status::OK)
-    return code;
+  if (const auto code = may_call(at, *spec, query); code != status::OK) return code;
   return spec->answer(module_reader(at, query.bucket_id(), query.key()), *read,
                       *reply.mutable_payload());
 }

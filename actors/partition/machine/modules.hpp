@@ -35,6 +35,8 @@ struct module_spec {
   const message *command, *query;
   handler<module_writer> apply;
   handler<const module_reader> answer;
+  /// It also takes calls for a sealed bucket, and calls without a bucket in any partition.
+  bool outlives_buckets = false;
 
 private:
   template <class Rows, class Request, class Reply>

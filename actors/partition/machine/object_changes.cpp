@@ -41,6 +41,7 @@ void change_record(const v1::ChangeObject& command, v1::ObjectRecord& record) {
   if (command.legal_hold() != v1::HOLD_UNSET) record.set_legal_hold(command.legal_hold());
   if (command.has_acl()) *record.mutable_acl() = command.acl();
   if (record.acl().owner().empty()) record.clear_acl();
+  if (!command.storage_class().empty()) record.set_storage_class(command.storage_class());
   if (!command.has_metadata()) return;
   *record.mutable_content_headers() = command.metadata().content_headers();
   *record.mutable_user_metadata() = command.metadata().user_metadata();

@@ -35,7 +35,7 @@ class undo_log;
 /// 4: small bodies, leases; 5: regions; 6: members and ranges that change; 7: backups; 8: buckets
 /// in pieces; 9: history, loads; 10: cluster facts, bound pages, versions restored below newer
 /// ones; 11: ACLs, websites, five more checksums, modules; 12: file buckets.
-inline constexpr std::uint32_t newest_release = 13;
+inline constexpr std::uint32_t newest_release = 14;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);

@@ -61,7 +61,7 @@ static bool abort_uploads(context& at, const std::string& bucket_id) {
 static bool erase_module_rows(context& at, const std::string& bucket_id) {
   std::vector<std::pair<table, std::string>> rows;
   for (const auto& spec : catalog())
-    if (spec.of_module() && spec.place == placed::by_key)
+    if (spec.of_module() && spec.place == placed::by_key && spec.id != reservation_table)
       each_own(at, spec.id, bucket_id, [&](std::string_view row) {
         rows.emplace_back(spec.id, row);
         return rows.size() < part_rows_per_command;

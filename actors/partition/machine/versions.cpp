@@ -72,8 +72,7 @@ std::optional<current_object> as_object(std::optional<current_object> newest) {
   return newest;
 }
 
-static std::optional<current_object> find_at(const context& at, object_name name,
-                                             std::uint64_t place) {
+std::optional<current_object> find_at(const context& at, object_name name, std::uint64_t place) {
   auto row = keys::version(name.bucket_id, name.key, place);
   auto record = at.get<v1::ObjectRecord>(table::objects, row);
   if (!record) return std::nullopt;
@@ -230,6 +229,15 @@ v1::CommandReply rewrite_version(context& at, object_name name, current_object c
   auto answer = reply(status::OK, changed.record.tick());
   answer.set_version(changed.record.version());
   return answer;
+}
+
+void replace_pages(context& at, object_name name, current_object version, const v1::Layout& pages) {
+  const auto is_noncurrent = !is_newest(at, name, version);
+  if (is_noncurrent) forget_noncurrent(at, name, version.record);
+  at.bury(item_of(name.bucket_id, name.key), version.record.layout());
+  *version.record.mutable_layout() = pages;
+  if (is_noncurrent) note_noncurrent(at, name, version.record);
+  rewrite_version(at, name, std::move(version));
 }
 
 void drop_version(context& at, object_name name, const current_object& old) {

@@ -41,6 +41,10 @@ void drop_version(context& at, object_name name, const current_object& old);
 /// Stores a version that was changed, at a new tick; caches hear of the newest only.
 v1::CommandReply rewrite_version(context& at, object_name name, current_object changed);
 
+std::optional<current_object> find_at(const context& at, object_name name, std::uint64_t place);
+/// Gives a version other pages with the same bytes. The former ones become garbage.
+void replace_pages(context& at, object_name name, current_object version, const v1::Layout& pages);
+
 /// Runs that noncurrent versions of the key name and that may share pages with the range, in order.
 v1::Layout noncurrent_pages(const context& at, object_name name, const v1::GetObject::Pages& range);
 

@@ -48,7 +48,8 @@ task<void> take_tags(context& c, copy_source& source, v1::ObjectRecord& copy) {
 
 bool keeps_its_bytes(const context& c, const copy_source& source, const v1::ObjectRecord& copy) {
   const auto& [before, after] = std::tie(source.record().encryption(), copy.encryption());
-  return source.record().has_encryption() == copy.has_encryption() &&
+  return source.record().storage_class() == copy.storage_class() &&
+         source.record().has_encryption() == copy.has_encryption() &&
          before.sealed_by() == after.sealed_by() && !source.key().of_the_client() &&
          !c.replaces_only_judged && !copy.has_retention() && copy.legal_hold() == v1::HOLD_UNSET &&
          !find_header(c.request(), "x-amz-checksum-algorithm") &&

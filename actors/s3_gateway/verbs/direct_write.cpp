@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/direct.hpp"
 #include "actors/s3_gateway/store.hpp"
 #include "actors/s3_gateway/verbs.hpp"
+#include "messages/bucket_settings.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/page_id.hpp"
 
@@ -30,11 +31,15 @@ const v1::ReplicaSetRecord* choose_set(context& c, const v1::ClusterMap& map) {
   const auto& direct = *c.world.options().direct;
   const v1::ReplicaSetRecord* best = nullptr;
   std::int64_t most = std::max<std::int64_t>(map.write_quorum(), 1) - 1;
+  // Clients can write only plain copies.
+  if (map.classes().default_id() != 0 || find_setting(c.bucket, v1::BucketSetting::PROTECTION))
+    return nullptr;
+  const auto sets = maps::founded_sets(map);
   int first = 0;
   for (const unsigned char byte : c.world.random_bytes(3))
     first = first * 256 + byte;
-  for (int step = 0; step < map.replica_sets_size(); ++step) {
-    const auto& set = map.replica_sets((first + step) % map.replica_sets_size());
+  for (int step = 0; step < sets; ++step) {
+    const auto& set = map.replica_sets((first + step) % sets);
     const auto open = std::ranges::count_if(set.nodes(), [&](const auto& node) {
       return !direct.door_of(node).empty() && direct.is_up(node);
     });

@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/object_read.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
+#include "messages/classes/policy.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -79,7 +80,7 @@ task<void> get_attributes(context& c) {
     xml.close();
   }
   if (wants("ObjectParts") && !object.parts().empty()) co_await write_object_parts(c, object, xml);
-  if (wants("StorageClass")) xml.text("StorageClass", "STANDARD");
+  if (wants("StorageClass")) xml.text("StorageClass", classes::tier_text(object.storage_class()));
   if (wants("ObjectSize")) xml.number("ObjectSize", object.size());
   xml.close();
   std::vector<http::header> headers;

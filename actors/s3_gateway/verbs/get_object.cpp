@@ -103,6 +103,8 @@ task<void> send_object(context& c, const v1::ObjectRecord& record, int whole_sta
     headers.push_back({"x-amz-mp-parts-count", std::to_string(record.parts_size())});
   if (lower(header_text(c.request(), "x-amz-checksum-mode")) == "enabled")
     add_checksum(headers, wanted.checksum, wanted.parts);
+  if (!record.storage_class().empty())
+    headers.push_back({"x-amz-storage-class", record.storage_class()});
   add_version_id(headers, c, record.version());
   add_encryption(headers, c, record.encryption());
   if (!c.where.find("versionId")) add_expiry(headers, c, record);
@@ -151,7 +153,10 @@ task<void> serve_object(context& c, int status) {
       co_await send_object(c, said.record->object(), status);
     } catch (const unreadable& again) {
       gone = again.why == ec::not_found || again.why == ec::damaged;
-      failed = error_of(again.why);
+      failed = gone ? error("InternalError",
+                            "Too few intact copies or fragments of this object are left. Its "
+                            "operator finds details in `dunlin status`.")
+                    : error_of(again.why);
     } catch (const failure& why) {
       failed = why;
     }

@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
+#include "messages/classes/policy.hpp"
 
 #include <utility>
 
@@ -22,7 +23,7 @@ std::string document_of(const context& c, const v1::QueryReply& reply, std::uint
   xml.text("UploadId", c.where.value("uploadId"));
   write_initiator(xml, reply.upload().owner());
   write_owner(xml, "Owner", c.bucket.owner());
-  xml.text("StorageClass", "STANDARD");
+  xml.text("StorageClass", classes::tier_text(reply.upload().storage_class()));
   write_checksum_kind(xml, reply.upload().checksum());
   xml.number("PartNumberMarker", after);
   const auto last = reply.parts().empty() ? after : reply.parts().rbegin()->number();

@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
+#include "messages/classes/policy.hpp"
 #include "runtime/crypto/hash.hpp"
 
 #include <utility>
@@ -19,7 +20,7 @@ void write_upload(xml_writer& xml, const v1::ListedUpload& upload, const std::st
   write_initiator(xml, upload.record().owner());
   write_owner(xml, "Owner", owner);
   write_checksum_kind(xml, upload.record().checksum());
-  xml.text("StorageClass", "STANDARD");
+  xml.text("StorageClass", classes::tier_text(upload.record().storage_class()));
   xml.text("Initiated", iso_time(upload.record().initiated_ms()));
   xml.close();
 }

@@ -5,6 +5,7 @@
 #include "actors/s3_gateway/object_read.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/verbs.hpp"
+#include "messages/classes/set_id.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/small_body.hpp"
 #include "runtime/crypto/hash.hpp"
@@ -38,7 +39,7 @@ static boost::json::object describe_bucket(const context& c, const v1::ClusterMa
         {"nodes", boost::json::array(first->nodes().begin(), first->nodes().end())}};
   auto& sets = out["sets"].emplace_object();
   for (const auto& set : map.replica_sets())
-    sets[std::to_string(set.id())] = doors_of(c, set);
+    if (classes::class_of(set.id()) == 0) sets[std::to_string(set.id())] = doors_of(c, set);
   return out;
 }
 
@@ -57,6 +58,7 @@ static boost::json::object describe_object(const context& c, const v1::ObjectRec
                           {"modified_ms", record.modified_ms()}};
   const auto& direct = c.world.options().direct;
   const bool readable =
+      std::ranges::none_of(record.layout().runs(), classes::class_of, &v1::PageRun::replica_set) &&
       !record.has_encryption() && !lacks_its_body(record) &&
       (record.has_body() || record.size() == 0 || (direct && !record.layout().runs().empty()));
   out["through"] = !readable;

@@ -70,6 +70,20 @@ class Operators(Served):
         page.click("Drain")
         page.until("the refusal of a drain without a spare node", lambda: page.find("dialog [role=alert]") and page.find("dialog :disabled"))
 
+    def test_a_bucket_moves_to_a_new_class(self):
+        self.s3.create_bucket(Bucket="films")
+        self.s3.put_object(Bucket="films", Key="one", Body=content(1, 2 << 20))
+        self.sign_in()
+        page.go("classes")
+        self.assertIn("needs 6 storage nodes", page.act("Add class", name="wide", protection="4+2"))
+        self.assertEqual(page.act("Add class", name="thin", protection="2+1"), "")
+        page.see("2+1, 1 per host")
+        self.check_looks("classes")
+        page.go("classes?bucket=films")
+        self.assertEqual(page.act("Change class", name="thin"), "")
+        page.see("thin\t2+1\t2")
+        self.check_looks("protection")
+
     def test_a_reading_session_has_no_actions_and_no_data(self):
         self.sign_in(self.link("--reading"))
         page.go("partitions")

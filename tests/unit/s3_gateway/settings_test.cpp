@@ -170,7 +170,9 @@ TEST_F(Settings, ALifecycleRuleThatCouldEndMoreThanIsMeantIsRefused) {
            {in("Filter", tag_xml("a", "1")) + enabled +
                 in("AbortIncompleteMultipartUpload", in("DaysAfterInitiation", "1")),
             "InvalidRequest"},
-           {"<Filter/>" + enabled + days + in("Transition", in("Days", "1")), "NotImplemented"},
+           {"<Filter/>" + enabled + days +
+                in("Transition", in("Days", "1") + in("StorageClass", "GLACIER")),
+            "NotImplemented"},
        })
     EXPECT_EQ(put_rule(rule).code(), code) << rule;
 }

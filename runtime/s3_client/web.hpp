@@ -1,13 +1,15 @@
 /// WEB: whole HTTP calls through libcurl, over connections that stay. Thread safe.
 #pragma once
 
+#include <atomic>
+#include <chrono>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
-namespace dunlin::backup {
+namespace dunlin::s3_client {
 
 /// Of signature version 4.
 struct signer {
@@ -20,6 +22,11 @@ struct web_call {
   std::string_view body{};
   std::vector<std::string> headers{};  ///< "name: value"
   const signer* signed_by = nullptr;
+  /// The body is checked by a signed Content-MD5, which all stores verify, instead of its SHA-256.
+  bool by_md5 = false;
+  std::string_view ca_pem{};             ///< replaces the other CAs
+  std::chrono::milliseconds timeout{0};  ///< 0: it may take as long as bytes flow
+  std::size_t answer_bytes_max = 256U << 20U;
 };
 
 struct web_answer {
@@ -36,12 +43,15 @@ public:
   explicit web(options given);
 
   web_answer send(const web_call& call);
+  /// Ends the running calls within a second, and fails all later ones.
+  void cancel() { cancelled_ = true; }
 
 private:
   using handle = std::unique_ptr<void, void (*)(void*)>;
   handle borrow();
 
   options options_;
+  std::atomic<bool> cancelled_ = false;
   std::mutex guard_;
   std::vector<handle> idle_;
 };
@@ -51,4 +61,4 @@ std::string url_encoded(const std::string& text);
 /// "HTTP 403 AccessDenied: …", from the XML of S3 or IAM.
 std::string refusal_in(const web_answer& answer);
 
-}  // namespace dunlin::backup
+}  // namespace dunlin::s3_client

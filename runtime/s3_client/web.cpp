@@ -1,6 +1,5 @@
-#include "apps/backup/web.hpp"
+#include "runtime/s3_client/web.hpp"
 
-#include "apps/backup/shelf.hpp"
 #include "runtime/crypto/hash.hpp"
 
 #include <curl/curl.h>
@@ -9,21 +8,35 @@
 
 #include <utility>
 
-namespace dunlin::backup {
+namespace dunlin::s3_client {
 
 namespace {
 
-constexpr long connect_seconds_max = 10, silent_seconds_max = 60;
+constexpr long connect_seconds_max = 10, silent_seconds_max = 60, receive_buffer_bytes = 262'144;
 
 template <class Value>
 void set(CURL* handle, CURLoption option, Value value) {
   curl_easy_setopt(handle, option, value);  // NOLINT(cppcoreguidelines-pro-type-vararg)
 }
 
-std::size_t collect(char* bytes, std::size_t /*one*/, std::size_t size, void* into) {
-  auto& body = *static_cast<std::string*>(into);
-  body.append(bytes, size);
-  return body.size() <= shelved_bytes_max ? size : 0;
+struct download {
+  CURL* handle;
+  std::string& body;
+  std::size_t bytes_max;
+};
+
+std::size_t collect(char* bytes, std::size_t /*one*/, std::size_t size, download* into) {
+  if (into->body.empty()) {
+    curl_off_t length = 0;
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-vararg)
+    curl_easy_getinfo(into->handle, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+    if (length > 0) into->body.reserve(std::min<std::size_t>(length, into->bytes_max));
+  }
+  return into->body.append(bytes, size).size() <= into->bytes_max ? size : 0;
+}
+
+int check_cancelled(std::atomic<bool>* flag, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+  return *flag ? 1 : 0;
 }
 
 using header_list = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
@@ -31,7 +44,10 @@ using header_list = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
 header_list headers_of(const web_call& call) {
   auto lines = call.headers;
   if (call.signed_by != nullptr && call.signed_by->service == "s3")
-    lines.push_back("x-amz-content-sha256: " + crypto::hex(crypto::sha256::of(call.body)));
+    lines.push_back("x-amz-content-sha256: " + (call.by_md5
+                                                    ? "UNSIGNED-PAYLOAD"
+                                                    : crypto::hex(crypto::sha256::of(call.body))));
+  if (call.by_md5) lines.push_back("Content-MD5: " + crypto::base64(crypto::md5::of(call.body)));
   curl_slist* all = nullptr;
   for (const auto& line : lines)
     all = curl_slist_append(all, line.c_str());
@@ -46,6 +62,14 @@ void set_call(CURL* handle, const web_call& call) {
   set(handle, CURLOPT_CONNECTTIMEOUT, connect_seconds_max);
   set(handle, CURLOPT_LOW_SPEED_LIMIT, 1L);
   set(handle, CURLOPT_LOW_SPEED_TIME, silent_seconds_max);
+  set(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(call.timeout.count()));
+  set(handle, CURLOPT_BUFFERSIZE, receive_buffer_bytes);
+  if (std::string pem(call.ca_pem); !pem.empty()) {
+    curl_blob authorities{pem.data(), pem.size(), CURL_BLOB_COPY};
+    set(handle, CURLOPT_CAINFO_BLOB, &authorities);
+    set(handle, CURLOPT_CAINFO, nullptr);
+    set(handle, CURLOPT_CAPATH, nullptr);
+  }
   if (call.method == "PUT" || call.method == "POST") {
     set(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(call.body.size()));
     set(handle, CURLOPT_POSTFIELDS, call.body.empty() ? "" : call.body.data());
@@ -77,7 +101,11 @@ web_answer web::send(const web_call& call) {
   set_call(own.get(), call);
   set(own.get(), CURLOPT_HTTPHEADER, headers.get());
   set(own.get(), CURLOPT_WRITEFUNCTION, collect);
-  set(own.get(), CURLOPT_WRITEDATA, &answer.body);
+  download into{own.get(), answer.body, call.answer_bytes_max};
+  set(own.get(), CURLOPT_WRITEDATA, &into);
+  set(own.get(), CURLOPT_XFERINFOFUNCTION, check_cancelled);
+  set(own.get(), CURLOPT_XFERINFODATA, &cancelled_);
+  set(own.get(), CURLOPT_NOPROGRESS, 0L);
   if (options_.direct) set(own.get(), CURLOPT_NOPROXY, "*");
   if (!options_.ca_file.empty()) set(own.get(), CURLOPT_CAINFO, options_.ca_file.c_str());
   if (const auto outcome = curl_easy_perform(own.get()); outcome != CURLE_OK)
@@ -105,4 +133,4 @@ std::string refusal_in(const web_answer& answer) {
                      error.child_value("Message"));
 }
 
-}  // namespace dunlin::backup
+}  // namespace dunlin::s3_client

@@ -1,0 +1,34 @@
+/// CLASS MANAGER: one on each node. It carries out class orders. On an access node it also moves
+/// data between classes, and frees pages in external stores (docs/decisions/0048).
+#pragma once
+
+#include "messages/classes/manager.hpp"
+#include "messages/classes/store_link.hpp"
+#include "runtime/client/actor_client.hpp"
+#include "runtime/observe/metrics.hpp"
+#include "runtime/observe/notices.hpp"
+
+namespace dunlin::classes {
+
+struct manager_options {
+  std::shared_ptr<const cluster_io::setup> cluster;
+  steward_actor steward;
+  store_link_actor stores;
+  /// Returns the access nodes that are connected, including this one. They share the work.
+  std::function<std::vector<node_id>()> workers;
+  std::shared_ptr<const wall_clock> clock;
+  std::shared_ptr<metrics> counts;
+  std::shared_ptr<notices> board;
+  std::uint32_t page_bytes = 0;
+  std::uint64_t bytes_per_second = 0;  ///< that this node rewrites
+  std::optional<double> oversubscription;
+  std::chrono::milliseconds grace{};  ///< for which garbage stays readable
+  std::chrono::milliseconds interval = std::chrono::minutes(1);
+  std::chrono::milliseconds walk_interval =
+      std::chrono::hours(1);  ///< of a bucket that is in order
+  std::chrono::milliseconds orphan_age = std::chrono::days(1);
+};
+
+manager_actor spawn_manager(caf::actor_system& system, manager_options options);
+
+}  // namespace dunlin::classes

@@ -1,0 +1,33 @@
+/// CLASS ORDERS: what `dunlin class`, `dunlin store` and `dunlin policy` ask of a node.
+#pragma once
+
+#include "actors/class_manager/office.hpp"
+
+namespace dunlin::classes {
+
+// orders.cpp
+task<ClassReport> carry_out(office& at, const ClassOrder& order);
+
+// policies.cpp
+task<void> show_policy(office& at, const ClassOrder& order, ClassReport& report);
+task<void> set_policy(office& at, const ClassOrder& order);
+task<void> prepare_bucket(office& at, const ClassOrder& order);
+/// Creates the bucket in each store that the policy names.
+task<void> mark_in_stores(office& at, const v1::BucketRecord& bucket,
+                          const v1::ProtectionPolicy& policy);
+/// Brings the map's metadata copies in line with the buckets, after deletions and restores.
+task<void> reconcile_voters(office& at, const v1::ClusterMap& map,
+                            const std::vector<v1::BucketRecord>& buckets);
+
+// promises.cpp
+/// Adds the classes, and what quotas promise of each (F5).
+task<void> list_classes(office& at, ClassReport& report);
+/// Declines if the bucket's new quota, or its present one in a new class, promises too much.
+task<void> admit_promise(office& at, const v1::BucketRecord& bucket,
+                         std::optional<std::uint64_t> quota);
+
+// audit.cpp
+/// Compares a store with the pages that rows name. It changes nothing.
+task<void> audit_store(office& at, const std::string& name, ClassReport::Audit& found);
+
+}  // namespace dunlin::classes

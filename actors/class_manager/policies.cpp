@@ -1,0 +1,186 @@
+// How a bucket's policy is changed, and compared with its pages.
+#include "actors/class_manager/orders.hpp"
+#include "runtime/crypto/hash.hpp"
+#include "runtime/observe/log.hpp"
+
+namespace dunlin::classes {
+namespace {
+
+constexpr int walk_pages_per_report = 200;
+
+task<void> submit_policy(office& at, const v1::BucketRecord& bucket,
+                         const v1::ProtectionPolicy& policy, bool only_check) {
+  v1::LayoutOrder order;
+  order.set_action(v1::LayoutOrder::CLASSES);
+  order.set_only_plan(only_check);
+  order.set_bucket(bucket.name());
+  order.mutable_classes()->set_bucket_id(bucket.id());
+  *order.mutable_classes()->mutable_policy() = policy;
+  co_await at.tell_steward(order);
+}
+
+/// Sums up a bucket's bytes by the way in which they are stored.
+class share_counter {
+public:
+  share_counter(const v1::ClusterMap& map, const v1::LayoutReport& layout)
+      : map_(map), classes_(all_classes(map)) {
+    for (const auto& one : layout.members())
+      if (one.answers()) answering_.insert(one.name());
+  }
+
+  void add(const v1::PageRun& run, bool is_pending) {
+    const auto set = run.replica_set();
+    if (class_of(set) >= classes_.size()) throw declined{"a class has just been added", true};
+    auto& share = shares[set_id(class_of(set), kind_of(set))];
+    if (share.class_name().empty()) {
+      share.set_class_name(classes_[class_of(set)].name());
+      share.set_protection(protection_text(classes_[class_of(set)], kind_of(set)));
+    }
+    share.set_bytes(share.bytes() + run.length());
+    if (is_pending) share.set_pending_bytes(share.pending_bytes() + run.length());
+    const auto up = std::ranges::count_if(
+        nodes_of(map_, set), [&](const node_id& name) { return answering_.contains(name); });
+    if (!is_external(set) && up < shape_of(map_, set).needed)
+      share.set_unreadable_bytes(share.unreadable_bytes() + run.length());
+  }
+
+  void add_rows(std::uint64_t bytes) {
+    if (bytes == 0) return;
+    auto& share = shares[UINT32_MAX];
+    share.set_protection("with the metadata");
+    share.set_bytes(share.bytes() + bytes);
+  }
+
+  std::map<std::uint32_t, ClassReport::Share> shares;
+
+private:
+  const v1::ClusterMap& map_;
+  std::vector<v1::StorageClass> classes_;
+  std::set<node_id> answering_;
+};
+
+void describe_wishes(const v1::ClusterMap& map, const std::string& bucket_id,
+                     const v1::ProtectionPolicy& policy, ClassReport& report) {
+  v1::ProtectionPolicy usual;
+  usual.add_tiers()->set_storage_class(std::string(tier_names[0]));
+  usual.mutable_tiers(0)->set_class_name(all_classes(map)[map.classes().default_id()].name());
+  auto& shown = *report.mutable_policy() = changed_policy(usual, policy);
+  auto fewest = INT_MAX;
+  for (const auto& one : maps::all_partitions(map))
+    if (!one.nodes().empty() && (one.id() == 0 || maps::touches(maps::range_of(one), bucket_id)))
+      fewest = std::min(fewest, one.nodes_size());
+  report.set_metadata_copies(fewest);
+  if (shown.metadata_copies() == 0)
+    shown.set_metadata_copies(map.has_classes() ? map.classes().founded_voters() : fewest);
+}
+
+}  // namespace
+
+task<void> show_policy(office& at, const ClassOrder& order, ClassReport& report) {
+  std::optional<WalkCursor> cursor(std::in_place);
+  if (const auto raw = crypto::from_hex(order.after()); !raw || !cursor->ParseFromString(*raw))
+    throw declined{"`after` is not the `next` of an earlier report"};
+  const auto bucket = co_await at.served_bucket(order.bucket());
+  const auto map = co_await at.read_map();
+  const auto layout = co_await at.tell_steward(v1::LayoutOrder::default_instance());
+  const auto policy = changed_policy(policy_of(bucket), order.policy());
+  *report.mutable_classes() = layout.classes();
+  describe_wishes(map, bucket.id(), policy, report);
+  share_counter counter(map, layout);
+  for (int pages = 0; cursor && pages < walk_pages_per_report; ++pages) {
+    const auto page = co_await at.walk(bucket.id(), cursor);
+    counter.add_rows(page.bytes_in_rows());
+    for (const auto& one : page.holdings()) {
+      const auto is_met =
+          plan_of(map, placement_in(policy, one.storage_class()), at.options.page_bytes)
+              .is_met_by(one.layout());
+      for (const auto& run : one.layout().runs())
+        counter.add(run, !is_met);
+    }
+  }
+  for (const auto& [id, share] : counter.shares)
+    *report.add_shares() = share;
+  if (cursor) report.set_next(crypto::hex(cursor->SerializeAsString()));
+}
+
+// The reservation comes first, so the marker is removed again if the bucket never appears.
+task<void> mark_in_stores(office& at, const v1::BucketRecord& bucket,
+                          const v1::ProtectionPolicy& policy) {
+  if (policy.tiers().empty()) co_return;
+  const auto map = co_await at.read_map();
+  v1::Item item;
+  item.set_bucket_id(bucket.id());
+  for (const auto& tier : policy.tiers()) {
+    const auto* of = find_class(map, active_id(map, tier.class_name()).value_or(0));
+    if (!of || !of->has_store()) continue;
+    const auto marker =
+        pages_of_item(item, set_id(of->id(), set_kind::bucket_marker), bucket.id(), 1);
+    const auto wish = reserving(marker);
+    auto logging = at.execute(wish.route(), wish.command());
+    const auto status = co_await logging;
+    if (status != v1::CommandReply::OK) throw declined{"the bucket's partition is not ready", true};
+    store_call call{.what = store_call::verb::put,
+                    .in = *of,
+                    .bytes = std::make_shared<std::string>(bucket.name())};
+    call.runs.push_back(marker.run());
+    co_await at.call_store(call);
+  }
+}
+
+task<void> set_policy(office& at, const ClassOrder& order) {
+  auto bucket = co_await at.served_bucket(order.bucket());
+  const auto policy = changed_policy(policy_of(bucket), order.policy());
+  co_await submit_policy(at, bucket, policy, true);
+  v1::Command command;
+  auto& change = *command.mutable_change_bucket();
+  change.set_name(bucket.name());
+  change.set_id(bucket.id());
+  change.set_if_tick(bucket.tick());
+  change.add_set()->set_kind(v1::BucketSetting::PROTECTION);
+  change.mutable_set(0)->set_value(policy.SerializeAsString());
+  *bucket.mutable_settings() = change.set();
+  co_await admit_promise(at, bucket, std::nullopt);
+  if (order.only_plan()) co_return;
+  co_await mark_in_stores(at, bucket, order.policy());
+  auto changing = at.execute(to_partition(0), command);
+  const auto status = co_await changing;
+  if (status != v1::CommandReply::OK)
+    throw declined{"the bucket was not changed: " + v1::CommandReply::Status_Name(status), true};
+  log::info("bucket.protection_changed",
+            {{"bucket", bucket.name()}, {"now", policy.ShortDebugString()}});
+  co_await submit_policy(at, bucket, policy, false);
+}
+
+task<void> prepare_bucket(office& at, const ClassOrder& order) {
+  if (order.bucket_id().size() != spot::id_bytes) throw declined{"the order has no bucket id"};
+  const auto existing = co_await at.find_bucket(order.bucket());
+  if (existing) throw declined{"the bucket " + order.bucket() + " exists already"};
+  v1::BucketRecord bucket;
+  bucket.set_name(order.bucket());
+  bucket.set_id(order.bucket_id());
+  co_await submit_policy(at, bucket, order.policy(), false);
+  co_await mark_in_stores(at, bucket, order.policy());
+}
+
+task<void> reconcile_voters(office& at, const v1::ClusterMap& map,
+                            const std::vector<v1::BucketRecord>& buckets) {
+  const auto usual = map.has_classes() ? map.classes().founded_voters() : map.root_nodes_size();
+  std::map<std::string, std::uint32_t> planned;
+  for (const auto& one : map.classes().voters())
+    planned[one.bucket_id()] = one.count();
+  std::vector<std::pair<v1::BucketRecord, std::uint32_t>> changes;
+  for (const auto& bucket : buckets) {
+    const auto known = planned.extract(bucket.id());
+    const auto wanted = std::max(policy_of(bucket).metadata_copies(), usual);
+    if (wanted != (known ? known.mapped() : usual)) changes.emplace_back(bucket, wanted);
+  }
+  for (const auto& [id, count] : planned)
+    changes.emplace_back().first.set_id(id);
+  for (; !changes.empty(); changes.pop_back()) {
+    v1::ProtectionPolicy policy;
+    policy.set_metadata_copies(changes.back().second);
+    co_await submit_policy(at, changes.back().first, policy, false);
+  }
+}
+
+}  // namespace dunlin::classes

@@ -1,0 +1,28 @@
+/// RECLAIMER: frees pages in external stores. It deletes only what a garbage row names, so a
+/// cluster that has lost rows cannot empty a store.
+#pragma once
+
+#include "actors/class_manager/office.hpp"
+
+namespace dunlin::classes {
+
+class reclaimer {
+public:
+  explicit reclaimer(office& at) : at_(at) {}
+
+  task<void> run_round();
+
+private:
+  task<void> settle(partition_id partition, const std::set<std::string>& bucket_ids);
+  task<void> collect(partition_id partition);
+  /// Returns false if the store fails, now or earlier in this round.
+  task<bool> try_call(const store_call& call);
+  task<bool> remove(std::uint32_t class_id, const std::vector<v1::GarbageRecord>& rows);
+
+  office& at_;
+  std::shared_ptr<const v1::ClusterMap> map_;
+  std::set<std::uint32_t> failing_;
+  std::map<partition_id, std::uint64_t> collected_through_;
+};
+
+}  // namespace dunlin::classes

@@ -1,0 +1,233 @@
+#include "actors/class_manager/recoder.hpp"
+
+#include "actors/class_manager/orders.hpp"
+#include "messages/bucket_settings.hpp"
+#include "runtime/files/calls.hpp"
+#include "runtime/rpc/xdr.hpp"
+#include "runtime/side_by_side.hpp"
+
+namespace dunlin::classes {
+namespace {
+
+constexpr std::chrono::milliseconds turn_length{10'000}, page_pause{10}, rest_min{1000};
+constexpr std::size_t copies_at_once = 4;
+
+std::string wish_of(const v1::ClusterMap& map, const v1::ProtectionPolicy& policy,
+                    std::uint64_t tick) {
+  auto text = std::to_string(tick);
+  for (const auto tier : tier_names)
+    text += fmt::format(
+        " {}", active_id(map, placement_in(policy, tier).class_name()).value_or(UINT32_MAX));
+  return text;
+}
+
+task<bool> commit_segment(office& at, const Holding& from, const v1::Layout& to) {
+  const std::string_view owner = from.item().upload_id();
+  files::Command command;
+  command.set_inode(files::first_number(files::shard_with_key(from.item().key())));
+  *command.mutable_recode()->mutable_from() = from.layout();
+  command.add_data()->set_id(rpc::reader(owner.substr(owner.size() - paged_suffix_bytes)).u64());
+  *command.mutable_data(0)->mutable_pages() = to;
+  auto cluster = at.new_client();
+  try {
+    const auto reply = co_await files::send(cluster, from.item().bucket_id(),
+                                            files::shard_of(command.inode()), command);
+    co_return reply.error() == files::OK;
+  } catch (const files::unanswered& silence) {
+    throw declined{fmt::format("changing metadata: {}", to_string(silence.why)), true};
+  }
+}
+
+}  // namespace
+
+bool recoder::has_new_orders() const {
+  const auto newest = at_.options.cluster->map->get();
+  return newest && newest->classes().revision() > map_->classes().revision();
+}
+
+void recoder::follow(const std::vector<v1::BucketRecord>& buckets) {
+  auto before = std::exchange(walks_, {});
+  for (const auto& bucket : buckets) {
+    const auto matters = !map_->classes().all().empty() ||
+                         find_setting(bucket, v1::BucketSetting::PROTECTION) != nullptr;
+    if (!matters || !at_.is_in_charge(bucket.id())) continue;
+    auto& walk = walks_[bucket.id()] = std::move(before[bucket.id()]);
+    const auto policy = policy_of(bucket);
+    if (const auto wish = wish_of(*map_, policy, bucket.tick()); wish != walk.wish)
+      walk = {bucket.name(), policy, wish};
+  }
+}
+
+task<bool> recoder::run_round() {
+  map_ = at_.options.cluster->map->get();
+  // Only a restore brings policies into a cluster that has had no class order. One node looks for
+  // them.
+  const auto is_first = at_.is_in_charge("");
+  if (!is_first) at_.options.board->withdraw("metadata copies");
+  if (!is_first && (!map_ || !map_->has_classes())) co_return false;
+  const auto buckets = co_await at_.list_buckets();
+  if (!map_ || !map_->has_classes()) {
+    v1::LayoutOrder order;
+    order.set_action(v1::LayoutOrder::CLASSES);
+    const auto has_policy = [](const auto& one) {
+      return find_setting(one, v1::BucketSetting::PROTECTION) != nullptr;
+    };
+    if (std::ranges::any_of(buckets, has_policy)) co_await at_.tell_steward(order);
+    co_return false;
+  }
+  try {
+    if (is_first) co_await reconcile_voters(at_, *map_, buckets);
+    at_.options.board->withdraw("metadata copies");
+  } catch (const declined& no) {
+    if (!no.for_now)
+      at_.options.board->post("metadata copies", notices::weight::trouble,
+                              "a bucket's policy is not met: " + no.why);
+  }
+  follow(buckets);
+  auto is_busy = false;
+  for (const auto& bucket : buckets) {
+    const auto found = walks_.find(bucket.id());
+    if (found == walks_.end() || found->second.due > at_.work.now()) continue;
+    auto& walk = found->second;
+    try {
+      co_await take_turn(bucket, walk);
+      is_busy = is_busy || walk.cursor;
+    } catch (const declined& no) {
+      // A partition that does not answer is reported by others.
+      if (!no.for_now) walk.last_obstacle = no.why;
+    }
+  }
+  show();
+  co_return is_busy;
+}
+
+task<void> recoder::take_turn(const v1::BucketRecord& bucket, bucket_walk& walk) {
+  for (const auto& tier : walk.policy.tiers())
+    if (!active_id(*map_, tier.class_name()))
+      throw declined{fmt::format("the cluster has no class {}, so the default class stands in",
+                                 tier.class_name())};
+  if (!walk.cursor) walk.cursor.emplace();
+  for (const auto end = at_.work.now() + turn_length; walk.cursor;) {
+    if (at_.work.now() >= end || has_new_orders()) co_return;
+    auto next = walk.cursor;
+    const auto page = co_await at_.walk(bucket.id(), next);
+    std::deque<Holding> todo(page.holdings().begin(), page.holdings().end());
+    auto rewriting =
+        coro::side_by_side(copies_at_once, [&](std::size_t) { return rewrite_some(walk, todo); });
+    co_await rewriting;
+    if (todo.empty()) walk.cursor = next;
+    auto pausing = at_.work.sleep(page_pause);
+    co_await pausing;
+  }
+  // Writes that began under the old policy end later, so the first passes follow each other soon.
+  if (std::exchange(walk.rewritten, 0) > 0) walk.rest = {};
+  walk.last_obstacle = std::exchange(walk.obstacle, {});
+  walk.rest = std::min(std::max(2 * walk.rest, rest_min), at_.options.walk_interval);
+  if (!walk.last_obstacle.empty()) walk.rest = std::min(walk.rest, retry_interval);
+  walk.due = at_.work.now() + walk.rest;
+  // A restored bucket is new to its stores.
+  if (!walk.is_marked) co_await mark_in_stores(at_, bucket, walk.policy);
+  walk.is_marked = true;
+}
+
+task<void> recoder::rewrite_some(bucket_walk& walk, std::deque<Holding>& todo) {
+  for (const auto end = at_.work.now() + turn_length; !todo.empty() && !has_new_orders();) {
+    const auto one = std::move(todo.front());
+    todo.pop_front();
+    const auto placement = placement_in(walk.policy, one.storage_class());
+    if (plan_of(*map_, placement, at_.options.page_bytes).is_met_by(one.layout())) continue;
+    v1::Layout made;
+    try {
+      made = co_await copy(one, placement);
+    } catch (const declined& no) {
+      // One bad object must not hold up the others, but neither may an outage hold up other
+      // buckets.
+      walk.obstacle = fmt::format("{:?}: {}", one.item().key(), no.why);
+      if (at_.work.now() >= end) todo.clear();
+      continue;
+    }
+    const auto is_taken = co_await commit(one, made);
+    if (!is_taken) continue;
+    if (std::exchange(walk.rewritten, walk.rewritten + bytes_in(made)) == 0) show();
+    at_.options.counts
+        ->counter("dunlin_class_recoded_bytes_total",
+                  "Bytes that were moved to another storage class.")
+        .add(static_cast<double>(bytes_in(made)));
+    if (at_.work.now() >= end) break;
+  }
+}
+
+task<v1::Layout> recoder::copy(const Holding& from, const v1::Placement& to) {
+  auto cluster = at_.new_client();
+  cluster.placement = to;
+  cluster.placement.set_complete(true);
+  auto opening = granted(cluster.open_read(from.layout(), 0, bytes_in(from.layout())), "reading");
+  co_await opening;
+  opening = granted(cluster.open_write(from.item()), "writing");
+  co_await opening;
+  for (;;) {
+    auto reading = granted(cluster.next(at_.options.page_bytes), "reading");
+    const auto bytes = co_await reading;
+    if (bytes->empty()) break;
+    // A little credit makes up for the time that commits take.
+    paid_until_ =
+        std::max<std::chrono::microseconds>(paid_until_, at_.work.now() - page_pause) +
+        std::chrono::microseconds(bytes->size() * 1'000'000 / at_.options.bytes_per_second);
+    auto pausing =
+        at_.work.sleep(std::max(std::chrono::floor<time>(paid_until_) - at_.work.now(), time()));
+    co_await pausing;
+    auto writing = granted(cluster.write(bytes), "writing");
+    co_await writing;
+  }
+  auto finishing = granted(cluster.finish_write(), "writing");
+  co_return co_await finishing;
+}
+
+task<bool> recoder::commit(const Holding& from, const v1::Layout& to) {
+  const auto& item = from.item();
+  PageCommand command;
+  const auto send = [&] {
+    return at_.execute(cluster_io::to_bucket(item.bucket_id()),
+                       protocol.command(item.bucket_id(), item.key(), command));
+  };
+  auto is_taken = false;
+  if (from.place() == 0) {
+    is_taken = co_await commit_segment(at_, from, to);
+  } else {
+    *command.mutable_relayout()->mutable_from() = from;
+    *command.mutable_relayout()->mutable_to() = to;
+    const auto status = co_await send();
+    is_taken = status == v1::CommandReply::OK;
+  }
+  if (is_taken) co_return true;
+  // A client was quicker. The partition checks again that nothing names the new pages.
+  command.Clear();
+  *command.add_settle()->mutable_item() = item;
+  *command.mutable_settle(0)->mutable_run() = to.runs(0);
+  co_await send();
+  co_return false;
+}
+
+bool recoder::is_hindered() const {
+  return std::ranges::any_of(walks_,
+                             [](const auto& one) { return !one.second.last_obstacle.empty(); });
+}
+
+void recoder::show() const {
+  std::string moving, stuck;
+  for (const auto& [id, walk] : walks_) {
+    if (walk.rewritten > 0)
+      moving = fmt::format(
+          "bucket {} is moving to its storage class: {} MiB so far, see `dunlin policy show`",
+          walk.name, walk.rewritten >> 20U);
+    if (const auto& why = walk.obstacle.empty() ? walk.last_obstacle : walk.obstacle; !why.empty())
+      stuck = fmt::format("bucket {} is not stored as its policy says: {}", walk.name, why);
+  }
+  const auto post = [&](const char* about, notices::weight how, const std::string& text) {
+    text.empty() ? at_.options.board->withdraw(about) : at_.options.board->post(about, how, text);
+  };
+  post("recoding", notices::weight::warning, moving);
+  post("recoding that waits", notices::weight::trouble, stuck);
+}
+
+}  // namespace dunlin::classes

@@ -1,0 +1,98 @@
+#include "actors/store_link/store_link.hpp"
+
+#include "actors/store_link/store_session.hpp"
+#include "runtime/observe/log.hpp"
+
+namespace dunlin::classes {
+namespace {
+
+constexpr std::chrono::seconds probe_interval{2};
+/// The class manager probes each store every minute, so a store that nobody calls has been removed.
+constexpr std::chrono::minutes forgotten_after{3};
+
+class store_link final : public store_link_shell::base {
+public:
+  store_link(caf::actor_config& config, store_link_options options)
+      : store_link_shell::base(config), options_(std::move(options)) {}
+
+  const char* name() const override { return "store_link"; }
+
+  void on_exit() override {
+    if (options_.transport) options_.transport->stop();
+    work_.reset();
+    options_ = {};
+  }
+
+  behavior_type make_behavior() override {
+    return {
+        [this](const store_call& call) {
+          auto promise = make_response_promise<store_answer>();
+          work_->start(answer(call, promise));
+          work_->tidy();
+          return promise;
+        },
+        [this](const errand_turn& turn) { work_->take(turn); },
+    };
+  }
+
+private:
+  struct store_state {
+    std::size_t calls = 0;
+    v1::StorageClass newest;
+    std::chrono::milliseconds called_at{};
+    bool is_down = false;
+  };
+
+  coro::task<void> answer(store_call call, caf::typed_response_promise<store_answer> promise) {
+    // A store that is being enrolled has the id 0.
+    auto& store = stores_[call.in.id()];
+    store.newest = call.in;
+    store.called_at = work_->now();
+    store_answer said{"too many calls wait for it", ec::overloaded};
+    if (store.calls < options_.calls_max) {
+      ++store.calls;
+      said = co_await call_store(*work_, options_, call);
+      --store.calls;
+    }
+    if (call.what != store_call::verb::enroll) note_outcome(store, said);
+    promise.deliver(std::move(said));
+  }
+
+  void note_outcome(store_state& store, const store_answer& said) {
+    const auto& name = store.newest.name();
+    options_.counts
+        ->counter("dunlin_store_calls_total", "Calls to an external store, not counting retries.",
+                  {{"class", name}, {"outcome", said.bytes ? "ok" : "failed"}})
+        .add();
+    if (said.bytes || said.bytes.error() == ec::overloaded || store.is_down) return;
+    log::warn("store.call_failed", {{"class", name}, {"reason", said.why}});
+    if (said.bytes.error() == ec::unavailable) work_->start(watch_outage(store, said.why));
+  }
+
+  coro::task<void> watch_outage(store_state& store, std::string why) {
+    const auto about = "external store " + store.newest.name();
+    for (store.is_down = true; !why.empty() && work_->now() - store.called_at < forgotten_after;) {
+      options_.board->post(about, notices::weight::trouble,
+                           fmt::format("the {} fails: {}", about, why));
+      auto pausing = work_->sleep(probe_interval);
+      co_await pausing;
+      const store_call probe{.in = store.newest};
+      const auto said = co_await call_store(*work_, options_, probe);
+      why = said.why;
+    }
+    store.is_down = false;
+    options_.board->withdraw(about);
+  }
+
+  store_link_options options_;
+  std::map<std::uint32_t, store_state> stores_;
+  std::optional<errands<store_link_shell>> work_{std::in_place, this};
+};
+
+}  // namespace
+
+store_link_actor spawn_store_link(caf::actor_system& system, store_link_options options) {
+  return system.spawn<store_link, caf::lazy_init>(std::move(options));
+}
+
+}  // namespace dunlin::classes

@@ -1,0 +1,80 @@
+#include "apps/assembly/node_classes.hpp"
+
+#include "actors/class_manager/class_manager.hpp"
+#include "actors/store_link/store_link.hpp"
+#include "messages/files/manager.hpp"
+
+namespace dunlin::assembly {
+
+result<void> keep_store_link(node_state& node) {
+  const auto& of = node.of;
+  // An audit makes 16 calls at a time.
+  const auto calls_max = std::max(of.cluster.options.requests_max / 2, 20U);
+  node.keep_and_offer(
+      "store link", classes::spawn_store_link(of.system, {of.ports.stores, of.options.sealing_keys,
+                                                          calls_max, of.ports.counts, of.board}));
+  return {};
+}
+
+result<void> keep_class_manager(node_state& node) {
+  const auto& of = node.of;
+  const auto& file = of.cluster.options;
+  auto cluster = std::make_shared<cluster_io::setup>(*node.client_setup());
+  cluster->hops = nullptr;
+  const auto workers = [nodes = of.nodes, peers = of.connected_peers(), self = of.self.name] {
+    std::vector all{self};
+    const auto connected = peers();
+    for (const auto& one : nodes->all())
+      if (one.roles.contains(topology::role::access) && connected.contains(one.name))
+        all.push_back(one.name);
+    return all;
+  };
+  classes::manager_options options{
+      .cluster = cluster,
+      .steward = node.steward,
+      .stores = node.offered.find<classes::store_link_actor>("store link"),
+      .workers = workers,
+      .clock = of.ports.clock,
+      .counts = of.ports.counts,
+      .board = of.board,
+      .page_bytes = file.page_bytes,
+      .bytes_per_second = file.recode_per_second,
+      .oversubscription = file.oversubscription,
+      .grace = garbage_grace(of)};
+  const auto& tuning = of.options.tuning;
+  if (tuning.collect_interval.count() > 0) options.interval = tuning.collect_interval;
+  if (tuning.sweep_interval.count() > 0) options.walk_interval = tuning.sweep_interval;
+  if (tuning.orphan_age.count() > 0) options.orphan_age = tuning.orphan_age;
+  options.interval = std::min(options.interval, file.lifecycle_day / 4);
+  options.walk_interval = std::min(options.walk_interval, file.lifecycle_day / 4);
+  const auto manager = classes::spawn_manager(of.system, std::move(options));
+  node.keep_and_offer("class manager", manager);
+  caf::anon_send(node.offered.find<files::manager_actor>("file manager"), manager);
+  return {};
+}
+
+result<void> wake_class_manager(node_state& node, const map_change& change) {
+  const auto manager = node.offered.find<classes::manager_actor>("class manager");
+  if (change.map.has_classes()) caf::anon_send(manager, caf::update_atom::value);
+  return {};
+}
+
+std::vector<v1::ClassChange> declared_classes(const topology::settings& in) {
+  std::vector<v1::ClassChange> all;
+  for (const auto& one : in.classes) {
+    auto& made = *all.emplace_back().mutable_add();
+    made.set_name(one.name);
+    made.set_copies(one.copies);
+    made.set_data(one.data);
+    made.set_parity(one.parity);
+    if (one.domain != "host")
+      made.set_domain(one.domain == "rack" ? v1::StorageClass::RACK : v1::StorageClass::ZONE);
+    made.set_per_domain(one.per_domain);
+    made.mutable_labels()->Assign(one.labels.begin(), one.labels.end());
+    made.set_sets(one.sets);
+    if (one.is_default) all.back().set_make_default(one.name);
+  }
+  return all;
+}
+
+}  // namespace dunlin::assembly

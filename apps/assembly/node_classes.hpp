@@ -1,0 +1,13 @@
+/// The roles of storage classes. Internal to apps/assembly.
+#pragma once
+
+#include "apps/assembly/roles.hpp"
+
+namespace dunlin::assembly {
+
+result<void> keep_store_link(node_state& node);
+result<void> keep_class_manager(node_state& node);
+result<void> wake_class_manager(node_state& node, const map_change& change);
+std::vector<v1::ClassChange> declared_classes(const topology::settings& in);
+
+}  // namespace dunlin::assembly

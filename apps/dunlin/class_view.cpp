@@ -1,0 +1,127 @@
+#include "apps/dunlin/class_view.hpp"
+
+#include <fmt/format.h>
+
+#include "runtime/topology/values.hpp"
+
+namespace dunlin::commands {
+namespace {
+
+using classes::ClassReport;
+
+std::string rounded_size(std::uint64_t bytes) {
+  static constexpr std::array units{"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
+  auto amount = static_cast<double>(bytes);
+  std::size_t unit = 0;
+  for (; amount >= 1024; ++unit)
+    amount /= 1024;
+  return fmt::format("{:.{}f} {}", amount, unit == 0 ? 0 : 1, units.at(unit));
+}
+
+std::string class_table(const ClassReport& report) {
+  constexpr auto row = "{:<20} {:<10} {:>8} {:>10}  {}\n";
+  auto text = fmt::format(row, "CLASS", "STATE", "SURVIVES", "ON DISK", "PROTECTION");
+  for (const auto& one : report.classes())
+    text += fmt::format(
+        row, one.name() + (one.is_default() ? " (default)" : ""),
+        one.external() ? "-" : one.state(),
+        one.external() ? "-"
+                       : fmt::format("{} of {}", std::max(one.tolerates_now(), 0), one.tolerates()),
+        one.external() ? "-" : rounded_size(one.raw_bytes()), one.description());
+  for (const auto& one : report.promises()) {
+    text += fmt::format("quotas promise {} in {}, which is {:.0f} % of its capacity; {} are used",
+                        rounded_size(one.quota_bytes()), one.class_name(), 100 * (1 + one.factor()),
+                        rounded_size(one.used_bytes()));
+    if (one.has_proposed_factor())
+      text += fmt::format(", which would allow objects.oversubscription = {:.1f}",
+                          one.proposed_factor());
+    text += "\n";
+  }
+  return text;
+}
+
+std::string wishes_text(const ClassReport& report) {
+  const auto& policy = report.policy();
+  const auto metadata_tolerates = report.metadata_copies() / 2;
+  std::string text = "wanted:\n", weaker;
+  const auto add = [&](std::string_view name, const std::string& value) {
+    text += fmt::format("  {:<12} {}\n", name, value);
+  };
+  for (const auto& tier : policy.tiers()) {
+    const auto of = std::ranges::find(report.classes(), tier.class_name(), &v1::ClassState::name);
+    const auto exists = of != report.classes().end();
+    add(tier.storage_class(),
+        tier.class_name() + ": " + (exists ? of->description() : "there is no such class"));
+    if (exists && of->tolerates() > metadata_tolerates)
+      weaker = fmt::format(
+          "the metadata are the weaker part: the data survive {} lost nodes, the metadata only "
+          "{}\n",
+          of->tolerates(), metadata_tolerates);
+  }
+  add("metadata",
+      fmt::format("{} copies (now {})", policy.metadata_copies(), report.metadata_copies()));
+  if (policy.page_bytes() > 0) add("page size", topology::show_size(policy.page_bytes()));
+  if (policy.device() != v1::Placement::ANY)
+    add("device", policy.device() == v1::Placement::SSD ? "ssd" : "hdd");
+  if (policy.has_cache_ms())
+    add("cache time", topology::show_duration(std::chrono::milliseconds(policy.cache_ms())));
+  if (policy.spills()) add("spill", "writes go to the default class while a store fails");
+  return text + weaker;
+}
+
+std::string shares_text(const ClassReport& report) {
+  std::string text = report.shares().empty() ? "actual: the bucket holds no data\n" : "actual:\n";
+  for (const auto& one : report.shares()) {
+    text += fmt::format("  {:>10}  {}{}", rounded_size(one.bytes()),
+                        one.class_name().empty() ? "" : one.class_name() + ": ", one.protection());
+    const auto of = std::ranges::find(report.classes(), one.class_name(), &v1::ClassState::name);
+    if (of != report.classes().end() && of->state() == "degraded") text += ", degraded";
+    if (one.pending_bytes() > 0)
+      text += fmt::format(", {} must move", rounded_size(one.pending_bytes()));
+    if (one.unreadable_bytes() > 0)
+      text += fmt::format(", {} cannot be read now", rounded_size(one.unreadable_bytes()));
+    text += "\n";
+  }
+  return text;
+}
+
+}  // namespace
+
+void add_page(ClassReport& all, ClassReport page) {
+  for (const auto& earlier : all.shares()) {
+    auto& shares = *page.mutable_shares();
+    const auto same = std::ranges::find_if(shares, [&](const auto& one) {
+      return one.class_name() == earlier.class_name() && one.protection() == earlier.protection();
+    });
+    if (same == shares.end()) {
+      *shares.Add() = earlier;
+      continue;
+    }
+    same->set_bytes(same->bytes() + earlier.bytes());
+    same->set_pending_bytes(same->pending_bytes() + earlier.pending_bytes());
+    same->set_unreadable_bytes(same->unreadable_bytes() + earlier.unreadable_bytes());
+  }
+  all = std::move(page);
+}
+
+std::uint64_t pending_bytes(const ClassReport& report) {
+  std::uint64_t sum = 0;
+  for (const auto& one : report.shares())
+    sum += one.pending_bytes();
+  return sum;
+}
+
+std::string class_report_text(const ClassReport& report) {
+  if (report.has_policy()) return wishes_text(report) + shares_text(report);
+  if (!report.classes().empty()) return class_table(report);
+  const auto& audit = report.audit();
+  auto text = report.has_audit()
+                  ? fmt::format("{} pages are in the store, {} of them unknown; {} are missing\n",
+                                audit.stored(), audit.unknown(), audit.missing())
+                  : "";
+  for (const auto& line : report.has_audit() ? audit.examples() : report.changes())
+    text += line + "\n";
+  return text;
+}
+
+}  // namespace dunlin::commands

@@ -1,0 +1,276 @@
+// dunlin class, dunlin store and dunlin policy (docs/durability.md).
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+
+#include <fstream>
+#include <iostream>
+#include <thread>
+
+#include "apps/assembly/proto_json.hpp"
+#include "apps/dunlin/class_view.hpp"
+#include "apps/dunlin/load.hpp"
+#include "apps/dunlin/poll.hpp"
+#include "runtime/monotonic.hpp"
+#include "runtime/topology/class_rules.hpp"
+#include "runtime/topology/values.hpp"
+
+namespace dunlin::commands {
+namespace {
+
+using classes::ClassOrder;
+using classes::ClassReport;
+
+struct class_words {
+  CLI::App* command = nullptr;
+  std::shared_ptr<std::string> file;
+  ClassOrder order;
+  bool as_json = false, waits = false;
+
+  template <class Value = std::string>
+  CLI::Option* option(const char* name, const char* about,
+                      const std::type_identity_t<std::function<void(const Value&)>>& take) const {
+    return command->add_option_function<Value>(name, take, about);
+  }
+};
+
+ClassReport give_class_order(const topology::cluster& of, const std::string& token,
+                             ClassOrder order) {
+  constexpr std::chrono::milliseconds patience{20'000}, retry_pause{250};
+  ClassReport all;
+  for (auto deadline = monotonic_now() + patience;;) {
+    http::call call{"POST", "/v1/classes", token,
+                    boost::json::serialize(assembly::to_object(order))};
+    call.timeout = std::chrono::minutes(1);
+    ClassReport page;
+    if (auto error = ask_any(of, call, page); !error.empty()) page.set_refusal(error);
+    if (page.for_now() && monotonic_now() < deadline) {
+      std::this_thread::sleep_for(retry_pause);
+      continue;
+    }
+    add_page(all, std::move(page));
+    if (all.next().empty()) return all;
+    order.set_after(all.next());
+    deadline = monotonic_now() + patience;
+  }
+}
+
+/// Each look reads all rows of the bucket, so the pauses grow with it.
+ClassReport await_policy(const topology::cluster& of, const std::string& token,
+                         const ClassOrder& order) {
+  for (std::string shown;;) {
+    const auto began = monotonic_now();
+    auto report = give_class_order(of, token, order);
+    const auto pending = pending_bytes(report);
+    if (!report.refusal().empty() ||
+        (pending == 0 && report.metadata_copies() >= report.policy().metadata_copies()))
+      return report;
+    const auto line = pending > 0
+                          ? fmt::format("{} MiB must still move\n", ((pending - 1) >> 20U) + 1)
+                          : "the metadata are being copied\n";
+    if (std::exchange(shown, line) != line) std::cerr << line;
+    std::this_thread::sleep_for(std::chrono::milliseconds(500) + (4 * (monotonic_now() - began)));
+  }
+}
+
+/// Keys on the command line would be visible to the machine's other users.
+bool take_store_keys(ClassOrder& order) {
+  const auto* access = std::getenv("DUNLIN_STORE_ACCESS_KEY");
+  const auto* secret = std::getenv("DUNLIN_STORE_SECRET_KEY");
+  if (!access || !secret) return false;
+  order.mutable_definition()->mutable_store()->set_access_key(access);
+  order.set_secret_key(secret);
+  return true;
+}
+
+int run_class_order(const class_words& words) {
+  auto cluster = load(*words.file);
+  if (!cluster) return called_wrongly;
+  const auto token = load_token(*cluster, *words.file);
+  if (!token) return failed;
+  // Only access nodes are sure to have the sealing keys.
+  std::ranges::stable_partition(
+      cluster->nodes, [](const auto& one) { return one.roles.contains(topology::role::access); });
+  auto order = words.order;
+  if (order.definition().has_store() && !take_store_keys(order))
+    return complain("set DUNLIN_STORE_ACCESS_KEY and DUNLIN_STORE_SECRET_KEY to the store's keys");
+  auto report = give_class_order(*cluster, *token, order);
+  if (report.refusal().empty() && (order.action() == ClassOrder::SET || words.waits)) {
+    order.set_action(ClassOrder::SHOW);
+    if (!order.only_plan()) order.clear_policy();
+    report = words.waits ? await_policy(*cluster, *token, order)
+                         : give_class_order(*cluster, *token, order);
+  }
+  if (!report.refusal().empty()) return complain(report.refusal());
+  std::cout << (words.as_json ? boost::json::serialize(assembly::to_object(report)) + "\n"
+                              : class_report_text(report));
+  if (order.only_plan() && !words.as_json)
+    std::cout << "nothing was done; what moves is stored again by the next backup, and a history "
+                 "keeps both forms\n";
+  return report.audit().missing() > 0 ? failed : done;
+}
+
+class_words& add_class_command(CLI::App& parent, action& chosen, const char* name,
+                               ClassOrder::Action what, const char* about) {
+  const auto words = std::make_shared<class_words>();
+  auto& command = *(words->command = parent.add_subcommand(name, about));
+  parent.require_subcommand(1);
+  words->order.set_action(what);
+  words->file = file_argument(command);
+  if (what == ClassOrder::SHOW || what == ClassOrder::SET) {
+    command.add_option("BUCKET", *words->order.mutable_bucket(), "its name")->required();
+    command.add_flag("--wait", words->waits, "show the progress until the policy is met");
+  } else if (what != ClassOrder::LIST) {
+    command.add_option("NAME", *words->order.mutable_name(), "of the class")->required();
+  }
+  command.add_flag("--json", words->as_json, "print one JSON object");
+  command.callback([&chosen, words] { chosen = [words] { return run_class_order(*words); }; });
+  return *words;
+}
+
+void take_definition(class_words& words) {
+  auto& made = *words.order.mutable_definition();
+  words
+      .option<std::uint32_t>("--copies", "keep this many copies",
+                             [&](auto count) { made.set_copies(count); })
+      ->check(CLI::Range(1, 9));
+  words
+      .option("--code", "data and parity fragments, such as 4+2",
+              [&](const auto& text) {
+                topology::class_settings read;
+                if (!topology::read_code(text, read))
+                  throw CLI::ValidationError("--code", "write for example 4+2");
+                made.set_data(read.data);
+                made.set_parity(read.parity);
+              })
+      ->excludes("--copies");
+  words
+      .option("--domain", "what may fail as a whole (default: host)",
+              [&](const auto& word) {
+                if (word != "host")
+                  made.set_domain(word == "rack" ? v1::StorageClass::RACK : v1::StorageClass::ZONE);
+              })
+      ->check(CLI::IsMember({"host", "rack", "zone"}));
+  words
+      .option<std::uint32_t>("--per-domain",
+                             "copies or fragments that may share a domain (default: 1)",
+                             [&](auto count) { made.set_per_domain(count); })
+      ->check(CLI::Range(1, 8));
+  words
+      .option<std::vector<std::string>>(
+          "--labels", "use only nodes with all of these, such as cold,zone=east",
+          [&](const auto& all) { made.mutable_labels()->Assign(all.begin(), all.end()); })
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  words
+      .option<std::uint32_t>("--sets",
+                             "groups of nodes over which its pages are spread (default: 32)",
+                             [&](auto count) { made.set_sets(count); })
+      ->check(CLI::Range(1, 256));
+}
+
+void take_store(class_words& words) {
+  auto& store = *words.order.mutable_definition()->mutable_store();
+  words.command->add_option("URL", *store.mutable_url(), "https://HOST/BUCKET, or with a /PREFIX")
+      ->required();
+  words.command->add_option("--region", *store.mutable_region(),
+                            "for signatures (default: us-east-1)");
+  words
+      .option("--ca-file", "trust only these CA certificates",
+              [&](const auto& path) {
+                auto& pem = *store.mutable_ca_pem() = std::string(32U << 10U, '\0');
+                pem.resize(std::ifstream(path).read(pem.data(), std::ssize(pem)).gcount());
+                if (pem.find("-----BEGIN CERTIFICATE") == std::string::npos ||
+                    pem.find("PRIVATE KEY") != std::string::npos)
+                  throw CLI::ValidationError("--ca-file",
+                                             "it must hold PEM certificates, and no key");
+              })
+      ->check(CLI::ExistingFile);
+  words.command->add_flag_callback(
+      "--insecure", [&] { words.order.set_insecure(true); }, "allow plain HTTP to another machine");
+}
+
+void take_policy(class_words& words) {
+  auto& policy = *words.order.mutable_policy();
+  const auto map = [&policy](const std::string& storage_class, const std::string& name) {
+    auto& tier = *policy.add_tiers();
+    tier.set_storage_class(storage_class);
+    if (name != "default") tier.set_class_name(name);
+  };
+  words.option("--class", "the class of files and of STANDARD objects, or default",
+               std::bind_front(map, "STANDARD"));
+  words
+      .option<std::vector<std::string>>("--tier",
+                                        "the class of another S3 storage class, such as "
+                                        "STANDARD_IA=cold; STANDARD_IA= removes it",
+                                        [map](const auto& all) {
+                                          for (const auto& one : all) {
+                                            const auto sign = one.find('=');
+                                            if (sign == std::string::npos)
+                                              throw CLI::ValidationError(
+                                                  "--tier", "write for example STANDARD_IA=cold");
+                                            map(one.substr(0, sign), one.substr(sign + 1));
+                                          }
+                                        })
+      ->allow_extra_args(false);
+  words.option(
+      "--page-size", "of new pages or fragments: 64KiB to 4MiB, or default", [&](const auto& text) {
+        const auto bytes = text == "default" ? 0 : topology::parse_size(text).value_or(UINT64_MAX);
+        if (bytes > UINT32_MAX) throw CLI::ValidationError("--page-size", "write for example 1MiB");
+        policy.set_page_bytes(bytes);
+      });
+  words.option("--cache-time", "how old cached metadata may be, such as 0s or 200ms, or default",
+               [&](const auto& text) {
+                 const auto time = text == "default" ? std::chrono::milliseconds(-1)
+                                                     : topology::parse_duration(text);
+                 if (!time) throw CLI::ValidationError("--cache-time", "write for example 200ms");
+                 policy.set_cache_ms(time->count());
+               });
+  words
+      .option("--device", "the kind of disk for its pages",
+              [&](const auto& word) {
+                policy.set_device(word == "ssd" ? v1::Placement::SSD : v1::Placement::HDD);
+                if (word == "any") policy.set_device(v1::Placement::ANY);
+              })
+      ->check(CLI::IsMember({"any", "ssd", "hdd"}));
+  words.option<std::uint32_t>("--metadata-copies",
+                              "voters of its partitions; 0 means metadata.replicas",
+                              [&](auto count) { policy.set_metadata_copies(count); });
+  words
+      .option("--spill", "write to the default class while its external store fails",
+              [&](const auto& word) { policy.set_spills(word == "on"); })
+      ->check(CLI::IsMember({"on", "off"}));
+  words.command
+      ->add_flag_callback(
+          "--plan", [&] { words.order.set_only_plan(true); },
+          "only check it, and count what would move")
+      ->excludes("--wait");
+}
+
+}  // namespace
+
+void add_classes(CLI::App& app, action& chosen) {
+  auto& all = *app.add_subcommand(
+      "class", "Define storage classes: copies or erasure codes (docs/durability.md).");
+  take_definition(add_class_command(all, chosen, "add", ClassOrder::ADD,
+                                    "Add a class of copies or of an erasure code."));
+  add_class_command(all, chosen, "list", ClassOrder::LIST,
+                    "List the classes, their health, and what quotas promise.");
+  add_class_command(all, chosen, "default", ClassOrder::MAKE_DEFAULT,
+                    "Choose the class of all buckets that name none. Their data move.");
+  add_class_command(all, chosen, "remove", ClassOrder::REMOVE,
+                    "Remove a class or a store that no policy names.");
+  auto& stores = *app.add_subcommand("store", "Use another S3 store as a storage class.");
+  take_store(add_class_command(
+      stores, chosen, "add", ClassOrder::ADD,
+      "Add a store or renew its keys, from DUNLIN_STORE_ACCESS_KEY and DUNLIN_STORE_SECRET_KEY."));
+  add_class_command(stores, chosen, "audit", ClassOrder::AUDIT,
+                    "Report missing and unknown pages. It deletes nothing.");
+  auto& policies = *app.add_subcommand("policy", "Choose how a bucket's data are protected.");
+  add_class_command(policies, chosen, "show", ClassOrder::SHOW,
+                    "Compare the wanted protection with the actual one.");
+  take_policy(
+      add_class_command(policies, chosen, "set", ClassOrder::SET,
+                        "Change the given parts of a policy. Data move in the background."));
+}
+
+}  // namespace dunlin::commands

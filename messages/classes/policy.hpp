@@ -1,0 +1,48 @@
+/// PROTECTION POLICY: from a bucket's setting to the sets that its pages belong in. No CAF.
+#pragma once
+
+#include <array>
+#include <chrono>
+
+#include "messages/classes/classes.hpp"
+#include "messages/dunlin/v1/settings.pb.h"
+
+namespace dunlin::classes {
+
+/// S3's storage classes that a policy may map. Transitions go only from left to right.
+inline constexpr std::array<std::string_view, 4> tier_names{"STANDARD", "STANDARD_IA", "ONEZONE_IA",
+                                                            "GLACIER_IR"};
+
+/// Records leave STANDARD empty.
+inline std::string_view tier_text(std::string_view stored) {
+  return stored.empty() ? tier_names[0] : stored;
+}
+
+v1::ProtectionPolicy policy_of(const v1::BucketRecord& bucket);
+v1::ProtectionPolicy changed_policy(v1::ProtectionPolicy policy,
+                                    const v1::ProtectionPolicy& change);
+bool has_tier(const v1::ProtectionPolicy& policy, std::string_view storage_class);
+v1::Placement placement_in(const v1::ProtectionPolicy& policy, std::string_view storage_class = {});
+bool is_too_old(const v1::ProtectionPolicy& policy, std::chrono::milliseconds age);
+
+/// A placement, resolved by the cluster map.
+struct write_plan {
+  std::uint32_t class_id = 0;
+  set_kind kind = set_kind::copies;
+  std::uint32_t page_bytes = 0;  ///< of a whole stripe, if it is coded
+  std::uint32_t coded_from = 0;  ///< anything shorter is copied
+  std::string_view device_mark{};
+
+  set_kind kind_for(std::uint64_t length) const {
+    return length < coded_from ? set_kind::copies : kind;
+  }
+  /// Page sizes are not compared, so a change of them rewrites nothing.
+  bool is_met_by(const v1::Layout& layout) const;
+};
+
+/// The default class stands in for one that the cluster lacks.
+write_plan plan_of(const v1::ClusterMap& map, const v1::Placement& wish, std::uint32_t page_bytes);
+
+std::uint64_t bytes_in(const v1::Layout& layout);
+
+}  // namespace dunlin::classes

@@ -1,0 +1,100 @@
+#include "runtime/coding/stripe_fetch.hpp"
+
+#include "messages/error.hpp"
+#include "runtime/ask.hpp"
+
+namespace dunlin::coding {
+namespace {
+
+void go_on(caf::scheduled_actor* self, const std::shared_ptr<stripe_fetch>& job);
+
+/// Asks the column's node, and then those that are leaving the column.
+struct fragment_fetch {
+  caf::scheduled_actor* self;
+  std::shared_ptr<stripe_fetch> job;
+  fragment_range what;
+  std::vector<node_id> sources{};
+  ec worst = ec::not_found;
+
+  std::uint32_t set() const { return job->first_column + what.column; }
+
+  void end(result<buffer> bytes) const {
+    if (job->core.outcome()) return;
+    job->core.on_fetched(what, std::move(bytes));
+    go_on(self, job);
+  }
+
+  void fail(ec why) const {
+    auto next = *this;
+    if (why != ec::not_found && (worst == ec::not_found || worst == ec::damaged)) next.worst = why;
+    next.sources.erase(next.sources.begin());
+    next.start();
+  }
+
+  void start() const {
+    if (sources.empty()) return end(worst);
+    v1::OpenTransfer wish;
+    wish.set_operation(v1::OpenTransfer::READ);
+    wish.set_first_page(job->page);
+    wish.set_pages(1);
+    wish.set_replica_set(set());
+    wish.set_trace_id(job->trace_id);
+    wish.set_lifetime_ms(2 * job->timeout.count());
+    ask(
+        self, job->storage_at(sources.front()), job->timeout, std::move(wish),
+        [*this](const v1::Ticket& ticket) { read(ticket); },
+        [*this](const caf::error&) { fail(ec::unavailable); });
+  }
+
+  void read(const v1::Ticket& ticket) const {
+    if (job->core.outcome()) return;
+    exchange_page wish{sources.front(), {}, job->timeout};
+    auto& head = wish.transfer.head;
+    head.set_ticket(ticket.secret());
+    head.set_operation(v1::OpenTransfer::READ);
+    head.set_page(job->page);
+    head.set_offset(what.offset);
+    head.set_length(what.length);
+    // A refusal would cost a rebuild, which adds to the congestion.
+    (*head.mutable_hint() = job->hint).set_insists(true);
+    ask(
+        self, job->link, 2 * job->timeout, std::move(wish),
+        [*this](const page_answer& got) {
+          // All fragments of a stripe have the same id, and the node may have another column by
+          // now.
+          if (got.head.replica_set() != set()) return fail(ec::not_found);
+          if (!job->item) job->item = got.head.item();
+          end(got.body);
+        },
+        [*this](const caf::error& why) { fail(code_of(why)); });
+  }
+};
+
+void go_on(caf::scheduled_actor* self, const std::shared_ptr<stripe_fetch>& job) {
+  const auto wanted = job->core.next();
+  if (job->core.outcome()) return job->done(*job);
+  for (const auto& what : wanted) {
+    fragment_fetch one{self, job, what};
+    if (const auto* column = maps::find_set(*job->map, one.set()))
+      one.sources = maps::sources(*column);
+    one.start();
+  }
+}
+
+}  // namespace
+
+void fetch_stripe(caf::scheduled_actor* self, stripe_fetch job,
+                  const std::function<bool(const node_id&)>& is_suspect) {
+  for (const auto* column : classes::columns_of(*job.map, job.first_column))
+    if (is_suspect(column->nodes(0))) job.core.suspect(classes::column_of(column->id()));
+  const auto running = std::make_shared<stripe_fetch>(std::move(job));
+  call_later(self, running->slow_after, [self, weak = std::weak_ptr(running)] {
+    const auto slow = weak.lock();
+    if (!slow || slow->core.outcome()) return;
+    slow->core.on_slow();
+    go_on(self, slow);
+  });
+  go_on(self, running);
+}
+
+}  // namespace dunlin::coding

@@ -1,0 +1,34 @@
+/// STRIPE FETCH: carries out a stripe_core's requests from inside an actor, for reads and repair.
+#pragma once
+
+#include "messages/classes/classes.hpp"
+#include "messages/storage.hpp"
+#include "runtime/coding/stripe_core.hpp"
+
+namespace dunlin::coding {
+
+inline code code_of_set(const v1::ClusterMap& map, std::uint32_t set) {
+  const auto shape = classes::shape_of(map, set);
+  return {shape.needed, shape.tolerates()};
+}
+
+struct stripe_fetch {
+  stripe_core core;
+  std::shared_ptr<const v1::ClusterMap> map;
+  std::uint32_t first_column = 0;
+  std::string page;
+  std::function<storage_node_actor(const node_id&)> storage_at;
+  page_link_actor link;
+  std::chrono::milliseconds timeout;     ///< of one request
+  std::chrono::milliseconds slow_after;  ///< then other columns are asked too
+  /// Is called once, when the core has its outcome.
+  std::function<void(const stripe_fetch&)> done;
+  v1::ReadHint hint{};
+  std::string trace_id{};
+  std::optional<v1::Item> item{};  ///< as the fragments name it
+};
+
+void fetch_stripe(caf::scheduled_actor* self, stripe_fetch job,
+                  const std::function<bool(const node_id&)>& is_suspect);
+
+}  // namespace dunlin::coding

@@ -1,0 +1,58 @@
+#include "runtime/s3_client/rules.hpp"
+
+#include <pugixml.hpp>
+#include <regex>
+#include <utility>
+
+namespace dunlin::s3_client {
+
+std::optional<bucket_url> bucket_url::parse(const std::string& text) {
+  constexpr std::size_t url_bytes_max = 2048;
+  static const std::regex pattern{R"(((https?://[^/?#@\s]+)/[a-z0-9.-]+)((?:/[\w.-]+)*)/?)"};
+  std::smatch parts;
+  if (text.size() > url_bytes_max || !std::regex_match(text, parts, pattern)) return std::nullopt;
+  return bucket_url{parts[2], parts[1], parts[3].length() > 0 ? parts.str(3).substr(1) + "/" : ""};
+}
+
+bool is_transient(const web_answer& answer) {
+  if (answer.status == 400) return refusal_in(answer).starts_with("HTTP 400 RequestTimeout:");
+  return answer.status == 0 || answer.status == 408 || answer.status == 429 || answer.status >= 500;
+}
+
+bool is_missing_key(const web_answer& answer) {
+  return answer.status == 404 && refusal_in(answer).find("NoSuchKey") != std::string::npos;
+}
+
+listing::listing(std::string prefix)
+    : prefix_(std::move(prefix)),
+      first_("list-type=2&prefix=" + url_encoded(prefix_)),
+      next_(first_) {}
+
+std::optional<std::vector<listed_key>> listing::take(const std::string& body) {
+  // A store returns empty pages while it passes over delete markers.
+  constexpr int empty_pages_max = 10'000;
+  pugi::xml_document said;
+  const bool parsed = said.load_buffer(body.data(), body.size());
+  const auto page = said.child("ListBucketResult");
+  const std::string_view truncated = page.child_value("IsTruncated");
+  if (!parsed || (truncated != "true" && truncated != "false")) return std::nullopt;
+  std::vector<listed_key> keys;
+  for (const auto& one : page.children("Contents")) {
+    const std::string key = one.child_value("Key");
+    if (!key.starts_with(prefix_)) continue;
+    const auto size = one.child("Size").text();
+    keys.push_back(
+        {key, size.empty() ? std::nullopt : std::optional<std::uint64_t>{size.as_ullong()}});
+    if (key > last_key_) empty_pages_ = 0;
+    last_key_ = std::max(last_key_, key);
+  }
+  const std::string token = page.child_value("NextContinuationToken");
+  const auto before = std::exchange(next_, {});
+  if (truncated == "false") return keys;
+  next_ = token.empty() ? first_ + "&start-after=" + url_encoded(last_key_)
+                        : "continuation-token=" + url_encoded(token) + "&" + first_;
+  if (next_ == before || ++empty_pages_ >= empty_pages_max) return std::nullopt;
+  return keys;
+}
+
+}  // namespace dunlin::s3_client

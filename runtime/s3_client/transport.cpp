@@ -1,0 +1,70 @@
+#include "runtime/s3_client/transport.hpp"
+
+#include <condition_variable>
+#include <deque>
+#include <optional>
+#include <thread>
+#include <utility>
+
+namespace dunlin::s3_client {
+namespace {
+
+constexpr std::size_t store_answer_bytes_max = 8U << 20U;
+
+class curl_transport final : public transport {
+public:
+  void send(std::shared_ptr<const store_request> request, std::chrono::milliseconds timeout,
+            std::function<void(web_answer)> done) override {
+    const std::scoped_lock held(guard_);
+    if (stopped_) return;
+    if (!web_) web_.emplace(web::options{.direct = true});
+    jobs_.emplace_back([this, request, timeout, done] { done(call(*request, timeout)); });
+    if (++open_ > threads_.size())
+      threads_.emplace_back([this](const std::stop_token& end) { work(end); });
+    wake_.notify_one();
+  }
+
+  void stop() override {
+    {
+      const std::scoped_lock held(guard_);
+      stopped_ = true;
+      if (web_) web_->cancel();
+    }
+    threads_.clear();
+  }
+
+private:
+  web_answer call(const store_request& request, std::chrono::milliseconds timeout) {
+    web_call made{request.method,        request.url,           request.body,   {},
+                  &request.keys,         !request.body.empty(), request.ca_pem, timeout,
+                  store_answer_bytes_max};
+    if (!request.body.empty()) made.headers.emplace_back("Content-Type: application/octet-stream");
+    if (!request.range.empty()) made.headers.push_back("Range: bytes=" + request.range);
+    return web_->send(made);
+  }
+
+  void work(const std::stop_token& end) {
+    for (std::unique_lock held(guard_); wake_.wait(held, end, [&] { return !jobs_.empty(); });
+         --open_) {
+      auto job = std::move(jobs_.front());
+      jobs_.pop_front();
+      held.unlock();
+      std::exchange(job, nullptr)();
+      held.lock();
+    }
+  }
+
+  std::mutex guard_;
+  std::condition_variable_any wake_;
+  std::optional<web> web_;
+  std::deque<std::function<void()>> jobs_;
+  std::size_t open_ = 0;
+  bool stopped_ = false;
+  std::vector<std::jthread> threads_;
+};
+
+}  // namespace
+
+std::shared_ptr<transport> make_transport() { return std::make_shared<curl_transport>(); }
+
+}  // namespace dunlin::s3_client

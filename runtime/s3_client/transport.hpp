@@ -1,0 +1,32 @@
+/// STORE TRANSPORT: the port through which a node calls other S3 stores. The simulation has its
+/// own.
+#pragma once
+
+#include <functional>
+
+#include "runtime/s3_client/web.hpp"
+
+namespace dunlin::s3_client {
+
+struct store_request {
+  std::string method, url;
+  std::string body{};
+  std::string range{};  ///< "FIRST-LAST"; empty: all
+  signer keys{};
+  std::string ca_pem{};
+};
+
+class transport {
+public:
+  virtual ~transport() = default;
+  /// Calls `done` on any thread, unless the transport is stopped first.
+  virtual void send(std::shared_ptr<const store_request> request, std::chrono::milliseconds timeout,
+                    std::function<void(web_answer)> done) = 0;
+  /// Returns when no callback is left.
+  virtual void stop() {}
+};
+
+/// Uses libcurl, with a thread for each concurrent call. It follows no redirect and uses no proxy.
+std::shared_ptr<transport> make_transport();
+
+}  // namespace dunlin::s3_client

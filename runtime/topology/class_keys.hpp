@@ -1,0 +1,10 @@
+/// Reads the tables [[class]].
+#pragma once
+
+#include "runtime/topology/table_reader.hpp"
+
+namespace dunlin::topology {
+
+std::vector<class_settings> read_classes(table_reader& root, report& mistakes);
+
+}  // namespace dunlin::topology

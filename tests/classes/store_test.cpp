@@ -1,0 +1,110 @@
+#include "tests/classes/fixture.hpp"
+
+namespace dunlin::testkit {
+namespace {
+
+class ExternalStore : public testing::Test {
+protected:
+  void SetUp() override {
+    world.use(adding_store("far"));
+    world.put("key", 200'000);
+    ASSERT_EQ(world.stored(), (shares{{"external", 200'000}}));
+  }
+
+  test_world world{{.racks = "123"}};
+  virtual_store& store = world.cluster.store();
+};
+
+TEST_F(ExternalStore, Q18AnOutageAnswers503AndLeavesTheMetadataWorking) {
+  for (const auto trouble : {virtual_store::fault::hangs, virtual_store::fault::refuses}) {
+    store.trouble = trouble;
+    EXPECT_EQ(world.s3("GET", "key").status, 503);
+    EXPECT_EQ(world.s3("PUT", "other", "", world.random_bytes(20'000)).status, 503);
+    EXPECT_EQ(world.s3("HEAD", "key").status, 200);
+    EXPECT_THAT(world.troubles(), HasSubstr("external store far fails"));
+  }
+  EXPECT_EQ(world.s3("DELETE", "key").status, 204);
+  world.cluster.time().run_for(30s);
+  store.trouble = virtual_store::fault::none;
+  EXPECT_THAT(check_collected(world.cluster, 30s), IsEmpty());
+  EXPECT_EQ(world.troubles(), "");
+}
+
+TEST_F(ExternalStore, SpilledWritesFollowWhenTheStoreIsBack) {
+  store.trouble = virtual_store::fault::refuses;
+  auto spilling = class_order(ClassOrder::SET, "data");
+  spilling.mutable_policy()->set_spills(true);
+  world.order(spilling);
+  world.cluster.time().run_for(3s);
+  world.put("spilled", 100'000);
+  EXPECT_EQ(world.stored()["3 copies"], 100'000U);
+  store.trouble = virtual_store::fault::none;
+  world.await_recoded();
+  EXPECT_THAT(world.unreadable(), IsEmpty());
+}
+
+TEST_F(ExternalStore, Q18ANewBucketIsCreatedThereTooOrNowhere) {
+  const auto before = store.objects.size();
+  files::BucketOrder order;
+  order.set_action(files::BucketOrder::CREATE);
+  order.set_bucket("new");
+  order.set_class_name("far");
+  store.trouble = virtual_store::fault::applies_late;
+  EXPECT_THAT(order_bucket(world.cluster, "a1", order).refusal(), HasSubstr("store far"));
+  EXPECT_EQ(world.cluster.call("a1", "HEAD", "/new").status, 404);
+  store.trouble = virtual_store::fault::none;
+  EXPECT_EQ(order_bucket(world.cluster, "a1", order).refusal(), "");
+  world.cluster.time().run_for(30s);
+  EXPECT_EQ(store.objects.size(), before + 1);
+  EXPECT_EQ(world.cluster.call("a1", "DELETE", "/new").status, 204);
+  world.await("the marker's end", [&] { return store.objects.size() == before; });
+}
+
+TEST_F(ExternalStore, Q18WrongAndUnknownPagesAreReportedButNeverServedOrDeleted) {
+  auto& [key, bytes] = *store.objects.rbegin();
+  ++bytes[100];
+  EXPECT_EQ(world.s3("GET", "key").status, 500);
+  const auto stranger = key.substr(0, key.size() - 32) + std::string(32, 'a');
+  store.objects.erase(std::string(key));
+  store.objects[stranger] = "?";
+  EXPECT_EQ(world.s3("GET", "key").status, 500);
+  world.cluster.time().run_for(60s);
+  EXPECT_THAT(
+      world.order(class_order(ClassOrder::AUDIT, "far")).audit().examples(),
+      testing::ElementsAre("missing: a page of \"key\" in bucket data", HasSubstr("unknown: ")));
+  EXPECT_TRUE(store.objects.contains(stranger));
+}
+
+TEST_F(ExternalStore, ItsSecretIsSealedAndCanBeRenewed) {
+  EXPECT_THAT(world.cluster.layout().SerializeAsString(), testing::Not(HasSubstr(store.secret)));
+  store.secret = "renewed";
+  EXPECT_EQ(world.s3("GET", "key").status, 503);
+  auto renewal = adding_store("far");
+  EXPECT_THAT(world.refusal(renewal), HasSubstr("SignatureDoesNotMatch"));
+  renewal.set_secret_key(store.secret);
+  world.order(renewal);
+  EXPECT_THAT(world.unreadable(), IsEmpty());
+}
+
+TEST_F(ExternalStore, BadAddressesAreRefused) {
+  auto order = adding_store("other");
+  for (const auto* url :
+       {"", "file:///bucket", "https://store.invalid", "https://user@store.invalid/bucket",
+        "https://store.invalid/bucket/../x", "http://store.invalid/bucket"}) {
+    order.mutable_definition()->mutable_store()->set_url(url);
+    EXPECT_THAT(world.refusal(order), HasSubstr("https")) << url;
+  }
+}
+
+TEST_F(ExternalStore, ItIsRemovedOnlyWithoutData) {
+  store.trouble = virtual_store::fault::refuses;
+  world.order(moving_to("data", "base"));
+  EXPECT_THAT(world.refusal(class_order(ClassOrder::REMOVE, "far")), HasSubstr("still has data"));
+  store.trouble = virtual_store::fault::none;
+  world.await_recoded();
+  world.order(class_order(ClassOrder::REMOVE, "far"));
+  world.await("an empty store", [&] { return store.objects.empty(); });
+}
+
+}  // namespace
+}  // namespace dunlin::testkit

@@ -1,0 +1,58 @@
+"""MinIO from conda-forge on loopback: one process with one folder, or six with the code 4+2."""
+import os
+import secrets
+import subprocess
+import tempfile
+import time
+from pathlib import Path
+
+from .common import ROOT, stop
+from .wrk import Failed, put_each
+
+PROGRAM = Path(ROOT, "build/minio/bin/minio")
+
+
+class Minio:
+    """It has the bucket "peer"."""
+
+    def __init__(self, ports: list[int]) -> None:
+        self.s3_ports, self.endpoint = ports, f"http://127.0.0.1:{ports[0]}"
+        self.env = {"AWS_ACCESS_KEY_ID": secrets.token_hex(10), "AWS_SECRET_ACCESS_KEY": secrets.token_hex(20), "AWS_DEFAULT_REGION": "us-east-1"}
+        self.folder = tempfile.TemporaryDirectory(prefix="dunlin-minio-")
+        self.daemons: list[subprocess.Popen] = []
+
+    def start(self) -> None:
+        home = self.folder.name
+        settings = {"HOME": home, "PATH": os.defpath, "MINIO_CI_CD": "1", "MINIO_UPDATE": "off", "MINIO_BROWSER": "off",
+                    "MINIO_ROOT_USER": self.env["AWS_ACCESS_KEY_ID"], "MINIO_ROOT_PASSWORD": self.env["AWS_SECRET_ACCESS_KEY"]}
+        drives = [f"{home}/data"]
+        if len(self.s3_ports) > 1:
+            settings["MINIO_STORAGE_CLASS_STANDARD"] = "EC:2"
+            drives = [f"http://127.0.0.1:{port}{home}/{port}" for port in self.s3_ports]
+        self.daemons = [subprocess.Popen([PROGRAM, "server", "--quiet", "--address", f"127.0.0.1:{port}", *drives], env=settings,
+                                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) for port in self.s3_ports]
+
+    def put_patiently(self, port: int, path: str) -> None:
+        deadline = time.monotonic() + 60
+        while True:
+            try:
+                return put_each(f"http://127.0.0.1:{port}", self.env, [path], 0)
+            except (OSError, Failed):
+                if time.monotonic() > deadline:
+                    self.__exit__()
+                    raise
+                time.sleep(0.2)
+
+    def __enter__(self) -> "Minio":
+        if not PROGRAM.exists():
+            subprocess.run(["micromamba", "create", "-qy", "-p", PROGRAM.parents[1], "-c", "conda-forge", "minio-server"], check=True)
+        self.start()
+        self.put_patiently(self.s3_ports[0], "/peer")
+        for port in self.s3_ports:
+            self.put_patiently(port, "/peer/ready")
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        for daemon in self.daemons:
+            stop(daemon)
+        self.folder.cleanup()
