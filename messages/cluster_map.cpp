@@ -1,5 +1,5 @@
 #include "messages/cluster_map.hpp"
-#include "messages/classes/set_id.hpp"
+#include "messages/set_id.hpp"
 
 #include <map>
 #include <utility>

@@ -2,8 +2,8 @@
 
 #include "actors/collector/collector_plan.hpp"
 #include "messages/classes/protocol.hpp"
-#include "messages/classes/set_id.hpp"
 #include "messages/page_id.hpp"
+#include "messages/set_id.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 

@@ -1,7 +1,7 @@
 #include "actors/coordinator/at_hand.hpp"
 
-#include "messages/classes/set_id.hpp"
 #include "messages/page_id.hpp"
+#include "messages/set_id.hpp"
 
 #include <algorithm>
 

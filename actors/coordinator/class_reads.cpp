@@ -51,6 +51,7 @@ void read_stripe(caf::scheduled_actor* self, object_reader_state& reader, const 
     if (job.core.has_rebuilt()) note_rebuild(self, reader, job);
     answer(*job.core.outcome());
   };
+  if (!reader.tickets) reader.tickets = std::make_shared<coding::ticket_book>();
   coding::stripe_fetch job{
       .core = {coding::code_of_set(*map, run.replica_set), stripe_bytes, what.offset, what.length},
       .map = map,
@@ -63,7 +64,9 @@ void read_stripe(caf::scheduled_actor* self, object_reader_state& reader, const 
                              std::chrono::milliseconds(slow_over_usual * *parts.stripe_us / 1000)),
       .done = done,
       .hint = reader.hint,
-      .trace_id = reader.trace_id};
+      .trace_id = reader.trace_id,
+      .tickets = reader.tickets,
+      .stripes_left = what.pages_left};
   job.hint.set_position(job.hint.position() + what.planned);
   coding::fetch_stripe(self, std::move(job),
                        [&reader, up = reader.context->up()](const node_id& node) {

@@ -12,6 +12,7 @@
 #include "messages/partition.hpp"
 #include "messages/storage.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/coding/stripe_fetch.hpp"
 #include "runtime/map_board.hpp"
 #include "runtime/map_source.hpp"
 #include "runtime/observe/hop_log.hpp"
@@ -144,6 +145,7 @@ struct object_reader_state {
   std::optional<read_core> core;
   performer<read_core::effect> effects;
   v1::ReadHint hint;
+  std::shared_ptr<coding::ticket_book> tickets;
   std::set<node_id> suspects;  ///< have failed to deliver a fragment in time
   std::string trace_id;
   std::optional<caf::typed_response_promise<object_bytes>> waiting;

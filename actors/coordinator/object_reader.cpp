@@ -127,7 +127,14 @@ object_reader_service::behavior_type object_reader(self_pointer self, shared_con
     return reading_order(moved ? maps::sources(*moved) : of.nodes, context->options.self,
                          context->up(), failures, context->parts.random->next());
   };
-  state.core.emplace(context->options.reading, read_plan(std::move(runs), wish.offset, wish.length),
+  auto limits = context->options.reading;
+  // A stripe is as slow as its slowest node, so more of them are fetched ahead.
+  const auto is_usual_stripe = [&](const resolved_run& run) {
+    return classes::is_coded(run.replica_set) &&
+           run.page_bytes <= context->options.writing.page_bytes;
+  };
+  if (std::ranges::all_of(runs, is_usual_stripe)) limits.ahead_max *= 2;
+  state.core.emplace(limits, read_plan(std::move(runs), wish.offset, wish.length),
                      std::move(order));
   state.hint = hint_for(wish);
   state.context = std::move(context);

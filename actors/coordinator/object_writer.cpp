@@ -269,7 +269,11 @@ static core::limits limits_for(const classes::write_plan& plan, core::limits lim
   limits.page_bytes = plan.page_bytes;
   limits.lag_bytes_max = std::max(limits.lag_bytes_max, limits.page_bytes);
   limits.place_from = std::max(plan.coded_from, 1U);
-  if (plan.kind == classes::set_kind::coded) limits.in_flight_max *= 2;
+  // Fragments are short, so it takes more of them to share a sync.
+  if (plan.kind == classes::set_kind::coded) {
+    limits.in_flight_max *= 2;
+    limits.window_pages *= 2;
+  }
   if (plan.kind == classes::set_kind::external) limits.ticket_pages = reserved_pages;
   return limits;
 }

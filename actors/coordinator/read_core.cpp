@@ -21,6 +21,7 @@ std::optional<segment> read_plan::next() {
   part.offset = at_ % run.page_bytes;
   part.length = std::min({run.page_bytes - part.offset, run.length - at_, left_});
   part.planned = planned_;
+  part.pages_left = ((part.offset + std::min(run.length - at_, left_) - 1) / run.page_bytes) + 1;
   planned_ += part.length;
   at_ += part.length;
   left_ -= part.length;

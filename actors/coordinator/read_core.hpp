@@ -31,7 +31,8 @@ struct segment {
   std::uint64_t page = 0;    ///< index in the run
   std::uint64_t offset = 0;  ///< inside the page
   std::uint64_t length = 0;
-  std::uint64_t planned = 0;  ///< the bytes of the range that precede it
+  std::uint64_t planned = 0;     ///< the bytes of the range that precede it
+  std::uint64_t pages_left = 1;  ///< of the range in this run, with this one
 };
 
 /// Walks the pages of [offset, offset + length) of an object.

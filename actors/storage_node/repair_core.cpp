@@ -1,6 +1,7 @@
 #include "actors/storage_node/repair_core.hpp"
 
 #include "messages/page_id.hpp"
+#include "messages/set_id.hpp"
 
 #include <algorithm>
 
@@ -92,6 +93,18 @@ void repair_core::stop_waiting(const std::string& first_page, std::uint64_t page
   }
 }
 
+repair_core::time repair_core::cost_of(std::uint64_t bytes) const {
+  return time(static_cast<std::int64_t>(1e9 * static_cast<double>(bytes) /
+                                        static_cast<double>(limits_.bytes_per_second)));
+}
+
+/// A rebuild loads many nodes. It pays in advance, so that rebuilds start evenly and not in bursts.
+repair_core::time repair_core::prepay(std::uint32_t replica_set, time now) {
+  if (!classes::is_coded(replica_set)) return {};
+  free_at_ = std::max(free_at_, now - stripe_cost_ / 2) + stripe_cost_;
+  return stripe_cost_;
+}
+
 std::vector<repair_core::fetch> repair_core::next(time now) {
   std::vector<fetch> effects;
   while (in_flight_.size() < window_ && free_at_ <= now && !due_.empty() &&
@@ -99,7 +112,8 @@ std::vector<repair_core::fetch> repair_core::next(time now) {
     const auto page = due_.begin()->second;
     auto what = take(ranges_.find(page));
     if (in_flight_.insert(page).second)
-      effects.push_back({page, what.replica_set, what.source, what.attempt, now});
+      effects.push_back(
+          {page, what.replica_set, what.source, what.attempt, now, prepay(what.replica_set, now)});
     --what.pages;
     put(page_at(page, 1), std::move(what));
   }
@@ -135,9 +149,9 @@ void repair_core::pace(const fetch& what, std::uint64_t bytes, time now, bool sp
   constexpr std::uint64_t windows_a_second = 64, pages_remembered = 64;
   constexpr int rest_to_work = 3;
   constexpr time rest_max = std::chrono::milliseconds(250);
-  const auto took = std::chrono::nanoseconds(static_cast<std::int64_t>(
-      1e9 * static_cast<double>(bytes) / static_cast<double>(limits_.bytes_per_second)));
-  free_at_ = std::max(free_at_, now) + took;
+  if (what.prepaid == time{}) free_at_ = std::max(free_at_, now);
+  free_at_ += cost_of(bytes);
+  if (classes::is_coded(what.replica_set)) stripe_cost_ = cost_of(bytes);
   window_ = limits_.in_flight_max;
   // Sizes are known only afterwards: one small page among large ones must not open the window.
   large_page_ = std::max(bytes, large_page_ - (large_page_ / pages_remembered));
@@ -149,6 +163,7 @@ void repair_core::pace(const fetch& what, std::uint64_t bytes, time now, bool sp
 
 bool repair_core::on_done(const fetch& what, outcome how, std::uint64_t bytes, time now,
                           bool spare) {
+  free_at_ -= what.prepaid;
   if (bytes > 0) pace(what, bytes, now, spare);
   if (in_flight_.erase(what.page) == 0 || how != outcome::failed) return true;
   auto page = what.page;

@@ -35,6 +35,7 @@ public:
     node_id source;
     std::uint32_t attempt = 0;  ///< from 0
     time began{};
+    time prepaid{};  ///< of the budget
   };
 
   enum class outcome : std::uint8_t {
@@ -106,12 +107,15 @@ private:
   void stop_waiting(const std::string& first_page, std::uint64_t pages);
   void join_neighbours(std::string& first_page, range& what, time now);
   void pace(const fetch& what, std::uint64_t bytes, time now, bool spare);
+  time cost_of(std::uint64_t bytes) const;
+  time prepay(std::uint32_t replica_set, time now);
   time back_off(std::uint32_t attempt) const;
 
   limits limits_;
   ranges ranges_;
   std::set<std::pair<time, std::string>> due_;  // every range
   std::set<std::string> in_flight_;
+  time stripe_cost_{};  // of the last rebuild
   freed_pages freed_;
   std::uint64_t pages_ = 0;  // of all ranges
   std::uint64_t tried_ = 0;  // of those that have failed before

@@ -6,8 +6,8 @@
 #include <span>
 
 #include "actors/store_link/page_format.hpp"
-#include "messages/classes/set_id.hpp"
 #include "messages/page_id.hpp"
+#include "messages/set_id.hpp"
 #include "runtime/crypto/envelope.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/s3_client/rules.hpp"

@@ -1,8 +1,8 @@
 /// STORAGE CLASSES: what the cluster map says about them (docs/decisions/0048). No CAF.
 #pragma once
 
-#include "messages/classes/set_id.hpp"
 #include "messages/cluster_map.hpp"
+#include "messages/set_id.hpp"
 
 namespace dunlin::classes {
 

@@ -1,9 +1,20 @@
 #include "runtime/coding/stripe_fetch.hpp"
 
 #include "messages/error.hpp"
+#include "messages/page_id.hpp"
 #include "runtime/ask.hpp"
 
 namespace dunlin::coding {
+
+struct column_ticket {
+  using takers = std::vector<std::function<void(const v1::Ticket&)>>;
+
+  std::string first_page;
+  std::uint64_t pages = 0;
+  v1::Ticket granted{};             ///< empty until it has come
+  std::weak_ptr<takers> waiting{};  ///< the request owns them
+};
+
 namespace {
 
 void go_on(caf::scheduled_actor* self, const std::shared_ptr<stripe_fetch>& job);
@@ -15,6 +26,7 @@ struct fragment_fetch {
   fragment_range what;
   std::vector<node_id> sources{};
   ec worst = ec::not_found;
+  bool is_renewal = false;
 
   std::uint32_t set() const { return job->first_column + what.column; }
 
@@ -32,22 +44,47 @@ struct fragment_fetch {
   }
 
   void start() const {
+    constexpr std::uint64_t ticket_pages_max = 64;
     if (sources.empty()) return end(worst);
+    auto& ticket = (*job->tickets)[{set(), sources.front()}];
+    const auto covers =
+        ticket && !is_renewal &&
+        page_distance(ticket->first_page, job->page).value_or(UINT64_MAX) < ticket->pages;
+    if (covers && !ticket->granted.secret().empty()) return read(ticket->granted);
+    auto waiting = covers ? ticket->waiting.lock() : nullptr;
+    if (!waiting) {
+      ticket = std::make_shared<column_ticket>(
+          column_ticket{job->page, std::min(job->stripes_left, ticket_pages_max)});
+      waiting = request(ticket);
+    }
+    waiting->emplace_back([*this](const v1::Ticket& granted) { read(granted); });
+  }
+
+  std::shared_ptr<column_ticket::takers> request(
+      const std::shared_ptr<column_ticket>& ticket) const {
     v1::OpenTransfer wish;
     wish.set_operation(v1::OpenTransfer::READ);
-    wish.set_first_page(job->page);
-    wish.set_pages(1);
+    wish.set_first_page(ticket->first_page);
+    wish.set_pages(ticket->pages);
     wish.set_replica_set(set());
     wish.set_trace_id(job->trace_id);
     wish.set_lifetime_ms(2 * job->timeout.count());
-    ask(
-        self, job->storage_at(sources.front()), job->timeout, std::move(wish),
-        [*this](const v1::Ticket& ticket) { read(ticket); },
-        [*this](const caf::error&) { fail(ec::unavailable); });
+    auto waiting = std::make_shared<column_ticket::takers>();
+    ticket->waiting = waiting;
+    const auto tell = [ticket, waiting](const v1::Ticket& granted) {
+      ticket->granted = granted;
+      ticket->waiting.reset();
+      for (const auto& take : *waiting)
+        take(granted);
+    };
+    ask(self, job->storage_at(sources.front()), job->timeout, std::move(wish), tell,
+        [tell](const caf::error&) { tell({}); });
+    return waiting;
   }
 
   void read(const v1::Ticket& ticket) const {
     if (job->core.outcome()) return;
+    if (ticket.secret().empty()) return fail(ec::unavailable);
     exchange_page wish{sources.front(), {}, job->timeout};
     auto& head = wish.transfer.head;
     head.set_ticket(ticket.secret());
@@ -66,7 +103,13 @@ struct fragment_fetch {
           if (!job->item) job->item = got.head.item();
           end(got.body);
         },
-        [*this](const caf::error& why) { fail(code_of(why)); });
+        [*this](const caf::error& why) {
+          if (code_of(why) != ec::refused || is_renewal) return fail(code_of(why));
+          // The ticket has expired, or a part of this fragment has used it.
+          auto again = *this;
+          again.is_renewal = true;
+          again.start();
+        });
   }
 };
 

@@ -1,5 +1,5 @@
 #include "runtime/extents/disk_choice.hpp"
-#include "messages/classes/set_id.hpp"
+#include "messages/set_id.hpp"
 
 #include <algorithm>
 #include <functional>

@@ -1,6 +1,6 @@
 #include "runtime/topology/class_keys.hpp"
 
-#include "messages/classes/set_id.hpp"
+#include "messages/set_id.hpp"
 #include "runtime/topology/class_rules.hpp"
 
 namespace dunlin::topology {

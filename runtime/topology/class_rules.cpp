@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "messages/classes/set_id.hpp"
+#include "messages/set_id.hpp"
 #include "runtime/topology/values.hpp"
 
 namespace dunlin::topology {

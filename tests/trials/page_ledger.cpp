@@ -1,10 +1,9 @@
 #include "tests/trials/page_ledger.hpp"
 
 #include "actors/partition/machine/page_run.hpp"
-#include "messages/classes/set_id.hpp"
 #include "messages/files/protocol.hpp"
 #include "messages/page_id.hpp"
-#include "tests/trials/classes/class_checks.hpp"
+#include "messages/set_id.hpp"
 
 #include <fmt/format.h>
 
@@ -37,6 +36,19 @@ std::shared_ptr<kv_store> any_state(virtual_cluster& cluster, partition_id id) {
   for (const auto& name : cluster.partition_nodes(id))
     if (auto state = cluster.state(name, id)) return state;
   return nullptr;
+}
+
+std::vector<std::string> unnamed_in_store(virtual_cluster& cluster, const page_ledger& ledger) {
+  // A trial of `store add` that broke off leaves the page with the id zero.
+  std::set named{std::string(2 * page_id_bytes, '0')};
+  for (const auto& [set, pages] : ledger.named)
+    if (classes::is_external(set))
+      std::ranges::transform(pages, std::inserter(named, named.end()), page_text);
+  std::vector<std::string> left;
+  for (const auto& [key, bytes] : cluster.store().objects)
+    if (key.find("/pages/") != std::string::npos && !named.contains(key.substr(key.rfind('/') + 1)))
+      left.push_back("the store keeps " + key);
+  return left;
 }
 
 }  // namespace

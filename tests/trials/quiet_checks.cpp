@@ -4,7 +4,7 @@
 #include "messages/files/protocol.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/disk/crc32c.hpp"
-#include "tests/trials/classes/class_checks.hpp"
+#include "tests/trials/class_checks.hpp"
 #include "tests/trials/state_checks.hpp"
 
 #include <fmt/format.h>

@@ -1,8 +1,10 @@
 """`tools/bench coding`: the code 4+2 on six nodes and an external class, with objects of 8 MiB."""
 import contextlib
+import json
 import os
 import statistics
 import subprocess
+import sys
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -10,12 +12,12 @@ from functools import partial
 from pathlib import Path
 
 from .common import DUNLIN, Cluster, chosen, conditions, figure, guarded, install
-from .minio import Minio
+from .minio import Minio, install_minio
 from .trees import at_most
 from .wrk import drive, put_each
 
 SIZE, OBJECTS, ROUNDS, BUDGET = 8 << 20, 16, 3, 64 << 20
-PEER_PORTS = list(range(21901, 21907))
+PEER_HOST, PEER_PORTS = "192.0.2.1", list(range(21901, 21907))
 
 
 def order(cluster: Cluster, command: str, *words: str, **variables: str) -> None:
@@ -36,7 +38,7 @@ def paths(bucket: str, count: int = OBJECTS) -> list[str]:
 
 def rate(store: Cluster | Minio, bucket: str, method: str, seconds: int, turn: int) -> float:
     """Returns MiB a second over four connections. Each turn goes to another node."""
-    url = f"http://127.0.0.1:{store.s3_ports[turn % len(store.s3_ports)]}"
+    url = f"{store.endpoint.rpartition(':')[0]}:{store.s3_ports[turn % len(store.s3_ports)]}"
     return drive(url, store.env, [(method, one) for one in paths(bucket)], SIZE, 4, seconds).per_second * (SIZE >> 20)
 
 
@@ -55,7 +57,13 @@ def beside_copies(seconds: int) -> list[dict]:
         used = sum(file.stat().st_blocks * 512 for file in Path(cluster.folder).glob("data/*/extents/*"))
         order(cluster, "bucket create", "copies")
         put_each(cluster.endpoint, cluster.env, paths("copies"), SIZE)
-        puts, gets = (in_turns(*(partial(rate, cluster, bucket, method, seconds) for bucket in ("coded", "copies"))) for method in ("PUT", "GET"))
+
+        def both(method: str) -> list[float]:
+            return in_turns(*(partial(rate, cluster, bucket, method, seconds) for bucket in ("coded", "copies")))
+        puts = both("PUT")
+        # New pages are not kept in memory, so the first reads would measure the disk.
+        in_turns(*(partial(rate, cluster, bucket, "GET", 1) for bucket in ("coded", "copies")))
+        gets = both("GET")
         order(cluster, "node stop", "n6")
         degraded, = in_turns(partial(rate, cluster, "coded", "GET", seconds))
     return [at_most("disk used over data stored", used / 2**20, OBJECTS * SIZE >> 20, 1.55, "MiB"), at_least("PUT over three copies", 1.1, *puts),
@@ -63,7 +71,14 @@ def beside_copies(seconds: int) -> list[dict]:
 
 
 def beside_minio(seconds: int) -> list[dict]:
-    with coded(plain=True) as cluster, Minio(PEER_PORTS) as peer:
+    """In a container, several MinIO processes refuse loopback addresses. So this part runs in a network namespace of its own."""
+    script = f'ip link set lo up && ip address add {PEER_HOST}/32 dev lo && exec "$@"'
+    return json.loads(subprocess.check_output(["unshare", "-rn", "sh", "-c", script, "sh", sys.executable, "-Bm", __name__, str(seconds)],
+                                              cwd=Path(__file__).parents[1]))
+
+
+def in_namespace(seconds: int) -> list[dict]:
+    with coded(plain=True) as cluster, Minio(PEER_PORTS, PEER_HOST) as peer:
         rates = in_turns(partial(rate, cluster, "coded", "PUT", seconds), partial(rate, peer, "peer", "PUT", seconds))
     return [at_least("PUT over six MinIO processes, both without TLS", 1.0, *rates)]
 
@@ -97,6 +112,11 @@ def external(seconds: int) -> list[dict]:
 
 
 def run(seconds: int, only: str | None = None) -> list[dict]:
-    install("wrk")
+    install("wrk", "iproute2")
+    install_minio()
     parts = {"copies": beside_copies, "minio": beside_minio, "rebuild": rebuild, "external": external}
     return [one for name in chosen(only, parts) for one in guarded([(name, "", None)], partial(parts[name], seconds))]
+
+
+if __name__ == "__main__":
+    print(json.dumps(in_namespace(int(sys.argv[1]))))

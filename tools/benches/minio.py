@@ -12,11 +12,17 @@ from .wrk import Failed, put_each
 PROGRAM = Path(ROOT, "build/minio/bin/minio")
 
 
+def install_minio() -> None:
+    if not PROGRAM.exists():
+        subprocess.run(["micromamba", "create", "-qy", "-p", PROGRAM.parents[1], "-c", "conda-forge", "minio-server"], check=True)
+
+
 class Minio:
     """It has the bucket "peer"."""
 
-    def __init__(self, ports: list[int]) -> None:
-        self.s3_ports, self.endpoint = ports, f"http://127.0.0.1:{ports[0]}"
+    def __init__(self, ports: list[int], host: str = "127.0.0.1") -> None:
+        self.host = host
+        self.s3_ports, self.endpoint = ports, f"http://{host}:{ports[0]}"
         self.env = {"AWS_ACCESS_KEY_ID": secrets.token_hex(10), "AWS_SECRET_ACCESS_KEY": secrets.token_hex(20), "AWS_DEFAULT_REGION": "us-east-1"}
         self.folder = tempfile.TemporaryDirectory(prefix="dunlin-minio-")
         self.daemons: list[subprocess.Popen] = []
@@ -28,15 +34,15 @@ class Minio:
         drives = [f"{home}/data"]
         if len(self.s3_ports) > 1:
             settings["MINIO_STORAGE_CLASS_STANDARD"] = "EC:2"
-            drives = [f"http://127.0.0.1:{port}{home}/{port}" for port in self.s3_ports]
-        self.daemons = [subprocess.Popen([PROGRAM, "server", "--quiet", "--address", f"127.0.0.1:{port}", *drives], env=settings,
+            drives = [f"http://{self.host}:{port}{home}/{port}" for port in self.s3_ports]
+        self.daemons = [subprocess.Popen([PROGRAM, "server", "--quiet", "--address", f"{self.host}:{port}", *drives], env=settings,
                                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) for port in self.s3_ports]
 
     def put_patiently(self, port: int, path: str) -> None:
         deadline = time.monotonic() + 60
         while True:
             try:
-                return put_each(f"http://127.0.0.1:{port}", self.env, [path], 0)
+                return put_each(f"http://{self.host}:{port}", self.env, [path], 0)
             except (OSError, Failed):
                 if time.monotonic() > deadline:
                     self.__exit__()
@@ -44,8 +50,7 @@ class Minio:
                 time.sleep(0.2)
 
     def __enter__(self) -> "Minio":
-        if not PROGRAM.exists():
-            subprocess.run(["micromamba", "create", "-qy", "-p", PROGRAM.parents[1], "-c", "conda-forge", "minio-server"], check=True)
+        install_minio()
         self.start()
         self.put_patiently(self.s3_ports[0], "/peer")
         for port in self.s3_ports:

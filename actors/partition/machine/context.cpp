@@ -2,9 +2,9 @@
 
 #include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/page_run.hpp"
-#include "messages/classes/set_id.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/releases.hpp"
+#include "messages/set_id.hpp"
 #include "runtime/observe/planted.hpp"
 
 #include <algorithm>

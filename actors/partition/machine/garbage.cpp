@@ -4,9 +4,9 @@
 #include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/versions.hpp"
-#include "messages/classes/set_id.hpp"
 #include "messages/page_id.hpp"
 #include "messages/releases.hpp"
+#include "messages/set_id.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 

@@ -5,8 +5,8 @@
 #include "actors/s3_gateway/object_read.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/verbs.hpp"
-#include "messages/classes/set_id.hpp"
 #include "messages/cluster_map.hpp"
+#include "messages/set_id.hpp"
 #include "messages/small_body.hpp"
 #include "runtime/crypto/hash.hpp"
 

@@ -1,6 +1,6 @@
 #include "tests/trials/classes/class_workload.hpp"
 
-#include "tests/trials/classes/class_checks.hpp"
+#include "tests/trials/class_checks.hpp"
 
 namespace dunlin::testkit {
 

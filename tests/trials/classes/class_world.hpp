@@ -2,7 +2,7 @@
 /// seconds. The node a1 serves clients and keeps the metadata. Unmet expectations throw.
 #pragma once
 
-#include "tests/trials/classes/class_checks.hpp"
+#include "tests/trials/class_checks.hpp"
 #include "tests/trials/classes/class_orders.hpp"
 
 namespace dunlin::testkit {

@@ -14,6 +14,5 @@ std::string check_class_page(virtual_cluster& cluster, const v1::ClusterMap& map
 /// The same for all named pages of classes.
 std::vector<std::string> check_class_pages(virtual_cluster& cluster, std::size_t spare);
 std::vector<std::string> check_domains(const v1::ClusterMap& map);
-std::vector<std::string> unnamed_in_store(virtual_cluster& cluster, const page_ledger& ledger);
 
 }  // namespace dunlin::testkit

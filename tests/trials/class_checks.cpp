@@ -1,4 +1,4 @@
-#include "tests/trials/classes/class_checks.hpp"
+#include "tests/trials/class_checks.hpp"
 
 #include <fmt/ranges.h>
 
@@ -76,19 +76,6 @@ std::vector<std::string> check_domains(const v1::ClusterMap& map) {
                                     fmt::join(nodes, " ")));
   }
   return wrong;
-}
-
-std::vector<std::string> unnamed_in_store(virtual_cluster& cluster, const page_ledger& ledger) {
-  // A trial of `store add` that broke off leaves the page with the id zero.
-  std::set named{std::string(2 * page_id_bytes, '0')};
-  for (const auto& [set, pages] : ledger.named)
-    if (classes::is_external(set))
-      std::ranges::transform(pages, std::inserter(named, named.end()), page_text);
-  std::vector<std::string> left;
-  for (const auto& [key, bytes] : cluster.store().objects)
-    if (key.find("/pages/") != std::string::npos && !named.contains(key.substr(key.rfind('/') + 1)))
-      left.push_back("the store keeps " + key);
-  return left;
 }
 
 }  // namespace dunlin::testkit
