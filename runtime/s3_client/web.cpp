@@ -12,7 +12,7 @@ namespace dunlin::s3_client {
 
 namespace {
 
-constexpr long connect_seconds_max = 10, silent_seconds_max = 60, receive_buffer_bytes = 262'144;
+constexpr long connect_seconds_max = 10, silent_seconds_max = 60, transfer_buffer_bytes = 262'144;
 
 template <class Value>
 void set(CURL* handle, CURLoption option, Value value) {
@@ -63,7 +63,10 @@ void set_call(CURL* handle, const web_call& call) {
   set(handle, CURLOPT_LOW_SPEED_LIMIT, 1L);
   set(handle, CURLOPT_LOW_SPEED_TIME, silent_seconds_max);
   set(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(call.timeout.count()));
-  set(handle, CURLOPT_BUFFERSIZE, receive_buffer_bytes);
+  set(handle, CURLOPT_BUFFERSIZE, transfer_buffer_bytes);
+  set(handle, CURLOPT_UPLOAD_BUFFERSIZE, transfer_buffer_bytes);
+  // A page is sent at once, without a round trip for "100 Continue".
+  if (call.by_md5) set(handle, CURLOPT_EXPECT_100_TIMEOUT_MS, 0L);
   if (std::string pem(call.ca_pem); !pem.empty()) {
     curl_blob authorities{pem.data(), pem.size(), CURL_BLOB_COPY};
     set(handle, CURLOPT_CAINFO_BLOB, &authorities);
