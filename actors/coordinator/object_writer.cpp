@@ -272,7 +272,7 @@ static core::limits limits_for(const classes::write_plan& plan, core::limits lim
   // Fragments are short, so it takes more of them to share a sync.
   if (plan.kind == classes::set_kind::coded) {
     limits.in_flight_max *= 2;
-    limits.window_pages *= 2;
+    if (limits.window_pages > 1) limits.window_pages *= 2;
   }
   if (plan.kind == classes::set_kind::external) limits.ticket_pages = reserved_pages;
   return limits;

@@ -211,7 +211,8 @@ task<bool> range_reader::find_again() {
   const auto place_of = [](const v1::ObjectRecord& one) {
     return one.place() != 0 ? one.place() : one.tick();
   };
-  if (place_of(said.record->object()) != place_of(record_)) co_return false;
+  if (said.tick == record_.tick() || place_of(said.record->object()) != place_of(record_))
+    co_return false;
   newer_ = said.record->object().layout();
   parts_.rewind();
   open_bytes_ = 0;

@@ -121,6 +121,26 @@ TEST(ClassPolicy, TheRecoderKeepsItsBudgetAcrossPartitions) {
   EXPECT_EQ(world.stored(), (shares{{"4+2", 600 * 17'500}}));
 }
 
+TEST(ClassPolicy, ReplacedPagesThatAHistoryKeepsAreNotTakenForLostMetadata) {
+  test_world world({.racks = "123"});
+  world.order(adding_store("far"));
+  v1::Command keeping;
+  keeping.mutable_moment()->set_id(1);
+  keeping.mutable_moment()->set_keep_ms(3'600'000);
+  using step = v1::MomentCommand;
+  for (const auto next : {step::BEGIN, step::GO_ON, step::KEEP, step::END}) {
+    keeping.mutable_moment()->set_step(next);
+    world.cluster.execute("a1", 1, keeping, [](const auto&) {});
+    world.cluster.time().run_for(100ms);
+  }
+  for (int i = 0; i < 150; ++i)
+    world.put(std::to_string(i), 17'000);
+  world.use(adding_store("far"));
+  world.cluster.time().run_for(60s);
+  ASSERT_EQ(read_ledger(world.cluster).garbage_rows, 150U);
+  EXPECT_EQ(world.troubles(), "");
+}
+
 TEST(ClassPolicy, Q19HeadersAndTransitionsChooseAmongTheTiers) {
   test_world world({.more = "[s3]\nlifecycle_day = '10s'\n"});
   enable_versions(world);

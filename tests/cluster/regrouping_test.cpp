@@ -153,9 +153,10 @@ TEST(Regrouping, ASnapshotThatNamesTheFoundersIsNotOfferedForEver) {
 // voter: with one more emptied disk, for ever.
 TEST(Regrouping, TheReplicaOfAnEarlierStayIsNotTakenForTheOneThatComes) {
   auto met = 0;
-  for (auto pause = 0ms; pause < 2s && met < 2; pause += 100ms) {
-    SCOPED_TRACE(fmt::format("resumed after {} ms", pause.count()));
-    virtual_cluster cluster{1, four_nodes(4)};
+  for (auto seed = 1U; seed <= 60 && met < 2; ++seed) {
+    const auto pause = 100ms * (seed % 20);
+    SCOPED_TRACE(fmt::format("seed {}, resumed after {} ms", seed, pause.count()));
+    virtual_cluster cluster{seed, four_nodes(4)};
     start(cluster);
     const auto steward = cluster.leader_of(0);
     const auto anew = drain_and_resume(cluster, "n4", pause);

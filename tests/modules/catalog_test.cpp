@@ -6,7 +6,9 @@
 #include "apps/backup/restoring.hpp"
 #include "apps/backup/taking.hpp"
 #include "apps/backup/upkeep.hpp"
+#include "messages/classes/protocol.hpp"
 #include "messages/files/protocol.hpp"
+#include "messages/set_id.hpp"
 #include "tests/modules/fixture.hpp"
 
 namespace dunlin::modules_test {
@@ -120,6 +122,10 @@ v1::Layout fill(guest_cluster& cluster) {
          "partNumber=1&uploadId=" + begun.substr(begun.find("<UploadId>") + 10, 32), page_text);
     cluster.visit(key, "this becomes garbage");
     cluster.visit(key, page_text);
+    const auto reserved = classes::pages_of_item(
+        owner_of_row(0, cluster.id_of("work"), key, keys::number(0)),
+        classes::set_id(1, classes::set_kind::external), std::string(keys::id_bytes, 'r'), 1);
+    cluster.run(1, classes::reserving(reserved).command());
     orphans = backup::write_piece(cluster.porters,
                                   owner_of_row(static_cast<std::uint32_t>(guestbook::entries),
                                                cluster.id_of("work"), key, keys::number(0)),

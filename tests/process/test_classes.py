@@ -27,7 +27,7 @@ class Classes(unittest.TestCase):
 
     def start(self):
         roles = {f"n{number}": '["database", "access"]' for number in (1, 2, 3)} | dict.fromkeys(STORAGE, '["storage"]')
-        self.cluster = Cluster(nodes=9, roles=roles, extra="oversubscription = 0.1")
+        self.cluster = Cluster(nodes=9, roles=roles, extra='oversubscription = 0.1\nrecode_per_second = "8MiB"')
         self.addCleanup(self.cluster.close)
         self.run_ok("init")
         for name in self.cluster.names:
@@ -99,7 +99,7 @@ class Classes(unittest.TestCase):
         return {one["class_name"] for one in json.loads(self.run_ok("policy show", bucket, "--wait", "--json"))["shares"]}
 
     def move(self, name):
-        for bucket in "objects", "files":
+        for bucket in "files", "objects":
             self.run_ok("policy set", bucket, "--class", name)
 
     def await_class(self, name):
@@ -147,7 +147,8 @@ class Classes(unittest.TestCase):
             self.move("base")
             store.daemons[0].kill()
             store.daemons[0].wait()
-            self.assertEqual(self.read_all() - {200}, {503})
+            # The download of a file may break off instead, if its first segment has moved already.
+            self.assertEqual({self.read(path) for path in list(self.stored) if path.startswith("/objects/")} - {200}, {503})
             self.assertIn("external store far fails", self.status_text())
             self.assertEqual(dunlin("bucket", "create", self.cluster.file, "nowhere", "--class", "far").returncode, 1)
             self.assertEqual(self.request("GET", "/nowhere").status, 404)

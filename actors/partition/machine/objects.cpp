@@ -99,6 +99,9 @@ status::Status answer(const context& at, const v1::GetObject& query, v1::QueryRe
   if (query.has_pages()) {
     *reply.mutable_noncurrent_pages() = noncurrent_pages(at, name, query.pages());
     reply.mutable_noncurrent_pages()->MergeFrom(lent_pages(at, item_of(name.bucket_id, name.key)));
+    // A change of class leaves so much garbage that it would look like lost metadata.
+    reply.mutable_noncurrent_pages()->MergeFrom(
+        queued_garbage(at, item_of(name.bucket_id, name.key)));
   }
   const bool named = query.has_version();
   auto found = named ? find_version(at, name, query.version()) : find_newest(at, name);

@@ -164,8 +164,10 @@ status::Status answer(const context& at, const v1::ListParts& query, v1::QueryRe
     *part.mutable_layout() = std::move(*pages);
     return status::OK;
   }
-  if (auto lent = lent_pages(at, item); !lent.runs().empty())
-    *reply.mutable_noncurrent_pages() = std::move(lent);
+  auto known = lent_pages(at, item);
+  // Sweepers ask for full pages of parts. Readers ask for fewer, and need not pay for this.
+  if (query.items_max() >= items_max) known.MergeFrom(queued_garbage(at, item));
+  if (!known.runs().empty()) *reply.mutable_noncurrent_pages() = std::move(known);
   if (!exists(at, query, reply)) return status::NO_SUCH_UPLOAD;
   const auto wanted = std::min(query.items_max(), items_max);
   if (wanted == 0 || query.after() >= part_number_max) return status::OK;
