@@ -1,6 +1,8 @@
 // The audit of an external store. The store is listed before and after the rows are read, so that
 // concurrent writes and deletions are not reported.
 #include "actors/class_manager/orders.hpp"
+
+#include <fmt/format.h>
 #include "messages/page_id.hpp"
 #include "runtime/side_by_side.hpp"
 

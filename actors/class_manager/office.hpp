@@ -1,6 +1,8 @@
 /// The calls that all tasks of a class manager share. They fail by throwing `declined`.
 #pragma once
 
+#include <fmt/ranges.h>
+
 #include "actors/class_manager/class_manager.hpp"
 #include "messages/classes/policy.hpp"
 #include "messages/classes/protocol.hpp"

@@ -1,5 +1,7 @@
 // Oversubscription (F5). Pages take room only when they are written, so only quotas promise any.
 #include "actors/class_manager/orders.hpp"
+
+#include <fmt/format.h>
 #include "messages/bucket_settings.hpp"
 #include "runtime/side_by_side.hpp"
 

@@ -57,7 +57,7 @@ void add_sets(v1::ClusterMap& draft, const v1::StorageClass& of, set_kind kind) 
   for (std::uint32_t index = 0; index < of.sets(); ++index) {
     auto& nodes = groups[index].nodes;
     // Reads use only the data columns, so each node gets its share of those.
-    std::ranges::rotate(nodes, nodes.begin() + static_cast<int>(index % nodes.size()));
+    std::rotate(nodes.begin(), nodes.begin() + static_cast<int>(index % nodes.size()), nodes.end());
     for (std::uint32_t column = 0; column < nodes.size(); ++column) {
       if (column == 0 || kind == set_kind::coded)
         draft.add_replica_sets()->set_id(classes::set_id(of.id(), kind, index) + column);

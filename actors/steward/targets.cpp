@@ -53,8 +53,8 @@ void aim(Record& one, const group& at) {
 /// A group that shrinks keeps the nodes that answer.
 void resize(group& one, std::size_t seats, const survey& said) {
   if (one.nodes.size() <= seats) return add_vacancies(one, seats);
-  std::ranges::stable_partition(one.nodes,
-                                [&](const node_id& name) { return said.of(name) != nullptr; });
+  std::stable_partition(one.nodes.begin(), one.nodes.end(),
+                        [&](const node_id& name) { return said.of(name) != nullptr; });
   one.nodes.resize(seats);
 }
 

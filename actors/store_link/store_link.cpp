@@ -1,5 +1,7 @@
 #include "actors/store_link/store_link.hpp"
 
+#include <fmt/format.h>
+
 #include "actors/store_link/store_session.hpp"
 #include "runtime/observe/log.hpp"
 

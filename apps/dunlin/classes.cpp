@@ -88,8 +88,8 @@ int run_class_order(const class_words& words) {
   const auto token = load_token(*cluster, *words.file);
   if (!token) return failed;
   // Only access nodes are sure to have the sealing keys.
-  std::ranges::stable_partition(
-      cluster->nodes, [](const auto& one) { return one.roles.contains(topology::role::access); });
+  std::stable_partition(cluster->nodes.begin(), cluster->nodes.end(),
+                        [](const auto& one) { return one.roles.contains(topology::role::access); });
   auto order = words.order;
   if (order.definition().has_store() && !take_store_keys(order))
     return complain("set DUNLIN_STORE_ACCESS_KEY and DUNLIN_STORE_SECRET_KEY to the store's keys");

@@ -1,5 +1,7 @@
 #include "runtime/topology/class_keys.hpp"
 
+#include <fmt/format.h>
+
 #include "messages/set_id.hpp"
 #include "runtime/topology/class_rules.hpp"
 

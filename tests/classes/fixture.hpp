@@ -1,5 +1,7 @@
 #pragma once
 
+#include <fmt/format.h>
+
 #include <gmock/gmock.h>
 
 #include "messages/classes/policy.hpp"

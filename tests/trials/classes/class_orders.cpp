@@ -2,6 +2,8 @@
 
 #include <google/protobuf/text_format.h>
 
+#include <caf/event_based_actor.hpp>
+
 #include "runtime/ask.hpp"
 
 namespace dunlin::testkit {

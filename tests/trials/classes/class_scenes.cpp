@@ -1,5 +1,7 @@
 #include "tests/trials/classes/class_scenes.hpp"
 
+#include <fmt/format.h>
+
 #include "messages/classes/classes.hpp"
 #include "tests/trials/classes/class_world.hpp"
 

@@ -1,5 +1,7 @@
 #include "tests/trials/classes/class_workload.hpp"
 
+#include <fmt/format.h>
+
 #include "tests/trials/class_checks.hpp"
 
 namespace dunlin::testkit {
