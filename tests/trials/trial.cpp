@@ -243,7 +243,7 @@ private:
       return false;
     }
     actors_ = cluster_->time().system().registry().running();
-    set_loads(0.2);
+    end_initial_overload();
     for (const auto* bucket : {"/work", "/mix"}) {
       const auto status = cluster_->call(cluster_->access_nodes().front(), "PUT", bucket).status;
       if (status == 200) continue;
@@ -266,6 +266,16 @@ private:
   }
 
   /// Of the access nodes, apart from their connections; nullopt: chance.
+  /// A balancer rightly refuses clients until an overloaded node has sampled its lower load.
+  void end_initial_overload() {
+    const auto refuses = !cluster_->topology().nodes_with(topology::role::balancer).empty() &&
+                         std::ranges::all_of(cluster_->access_nodes(), [this](const auto& name) {
+                           return cluster_->load(name).sample({}, {}, {}).front().load >= 1;
+                         });
+    set_loads(0.2);
+    if (refuses) cluster_->time().run_for(4s);
+  }
+
   void set_loads(std::optional<double> others) {
     for (const auto& name : cluster_->access_nodes())
       cluster_->load(name).set(others);

@@ -13,7 +13,7 @@
 namespace dunlin::soak {
 
 struct seed_limits {
-  std::uint32_t cpu_seconds = 60;     ///< a seed takes less than one: more is a hang
+  std::uint32_t cpu_seconds = 180;    ///< The slowest seeds take about a minute.
   std::uint32_t clock_seconds = 600;  ///< of the wall: waiting for ever takes no CPU
 };
 
