@@ -116,7 +116,9 @@ using object_reader_service = object_reader_actor::extend<caf::reacts_to<caf::ti
 struct write_attempt {
   replica_set set;
   std::string first_page;
-  std::vector<std::string> tickets;  // one per replica
+  std::vector<std::string> tickets;    // one per replica
+  write_core::open_ticket reserved{};  // the newest reservation of external pages
+  std::chrono::nanoseconds reserved_at{};
 };
 
 struct object_writer_state {

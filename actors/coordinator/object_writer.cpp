@@ -14,6 +14,7 @@ using self_pointer = object_writer_service::stateful_pointer<object_writer_state
 using core = write_core;
 
 static constexpr auto ticket_lifetime = std::chrono::minutes(10);
+static constexpr auto reservation_renewal = std::chrono::seconds(2);
 
 static std::chrono::nanoseconds now(self_pointer self) {
   return self->clock().now().time_since_epoch();
@@ -54,15 +55,18 @@ using write_outcome = std::function<void(result<void>)>;
 static void reserve_pages(self_pointer self, const core::open_ticket& wish,
                           const write_outcome& answer) {
   if (planted(bug::reservation_ignored)) return answer({});
-  const auto& attempt = self->state.attempts.at(wish.attempt);
+  auto& attempt = self->state.attempts.at(wish.attempt);
+  attempt.reserved = wish;
   auto command = classes::reserving(classes::pages_of_item(
       self->state.item, attempt.set.id, page_at(attempt.first_page, wish.first), wish.pages));
   command.set_timeout_ms(options_of(self).map_timeout.count());
   ask(
       self, self->state.context->parts.map.router, 2 * options_of(self).map_timeout,
       std::move(command),
-      [answer](const v1::CommandReply& reply) {
-        answer(reply.status() == v1::CommandReply::OK ? result<void>() : ec::unavailable);
+      [self, wish, answer, began = now(self)](const v1::CommandReply& reply) {
+        if (reply.status() != v1::CommandReply::OK) return answer(ec::unavailable);
+        self->state.attempts.at(wish.attempt).reserved_at = began;
+        answer({});
       },
       [answer](const caf::error& error) { answer(code_of(error)); });
 }
@@ -83,6 +87,17 @@ static void send_to_store(self_pointer self, const core::send_page& wish,
         answer(said.bytes ? result<void>() : said.bytes.error());
       },
       [answer](const caf::error& error) { answer(code_of(error)); });
+}
+
+/// A page that arrived after its reservation had been collected would stay in the store for ever.
+static void send_under_reservation(self_pointer self, const core::send_page& wish,
+                                   const write_outcome& answer) {
+  const auto& attempt = self->state.attempts.at(wish.attempt);
+  if (now(self) - attempt.reserved_at < reservation_renewal)
+    return send_to_store(self, wish, answer);
+  reserve_pages(self, attempt.reserved, [self, wish, answer](result<void> renewed) {
+    renewed ? send_to_store(self, wish, answer) : answer(renewed);
+  });
 }
 
 static void perform(self_pointer self, const core::open_ticket& wish) {
@@ -127,7 +142,7 @@ static void perform(self_pointer self, const core::send_page& wish) {
     add_page_hop(self, "write", to, index, began, outcome ? ec{} : outcome.error());
     perform_all(self, self->state.core->on_page(attempt, replica, index, outcome));
   };
-  if (classes::is_external(attempt.set.id)) return send_to_store(self, wish, answer);
+  if (classes::is_external(attempt.set.id)) return send_under_reservation(self, wish, answer);
   // The link answers by itself within the timeout; a second more tells of a dead link.
   ask(
       self, state.context->parts.link, timeout + std::chrono::seconds(1), std::move(message),

@@ -1,4 +1,5 @@
 #include "tests/classes/fixture.hpp"
+#include "tests/trials/page_ledger.hpp"
 
 namespace dunlin::testkit {
 namespace {
@@ -14,6 +15,20 @@ protected:
   test_world world{{.racks = "123"}};
   virtual_store& store = world.cluster.store();
 };
+
+TEST(Reservations, ASlowWriterThatDiesLeavesNoPageInTheStore) {
+  test_world world({.racks = "123", .object_keys = "recode_per_second = '1MiB'"});
+  world.put("slow", 32U << 20U);
+  world.order(adding_store("far"));
+  world.order(moving_to("data", "far"));
+  // That is twice as long as a reservation lasts here.
+  world.cluster.time().run_for(std::chrono::seconds(28));
+  ASSERT_EQ(world.s3("DELETE", "slow").status, 204);
+  world.cluster.crash("a1");
+  world.cluster.start("a1");
+  ASSERT_TRUE(world.cluster.wait_until_ready(std::chrono::seconds(30)));
+  EXPECT_THAT(check_collected(world.cluster, std::chrono::seconds(60)), IsEmpty());
+}
 
 TEST_F(ExternalStore, Q18AnOutageAnswers503AndLeavesTheMetadataWorking) {
   for (const auto trouble : {virtual_store::fault::hangs, virtual_store::fault::refuses}) {
