@@ -39,4 +39,5 @@ dunlin_library(messages SOURCES error.cpp LINK dunlin::cluster_map dunlin::relea
 
 add_subdirectory(files)
 add_subdirectory(classes)
+add_subdirectory(events)
 add_subdirectory(console)

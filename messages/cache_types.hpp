@@ -13,7 +13,7 @@
 ///                root partition
 ///   cluster_map  "cluster_map": partition map, replica sets and settings are one record with one
 ///                tick (root partition). One type, since nobody needs one without the others
-///   file         bucket id, then a query of the file module. Its changes are not announced, so
+///   file         bucket id, then a query of the file module. Only new attributes are announced, so
 ///                only a revalidation renews an entry (docs/decisions/0042)
 ///
 /// The tick of an item is that of its last announced change, or for a file that of its read.
@@ -36,6 +36,7 @@ inline constexpr std::string_view cluster_map_key = "cluster_map";
 /// Not a cached type: the outbox row that stands for rows that were dropped.
 inline constexpr std::string_view dropped_rows = "partition";
 
+/// Returns whether every change is announced, so that news can prove an entry to be current.
 constexpr bool is_announced(std::string_view type) { return type != file; }
 
 /// False: no item of the type is ever in that partition, so nothing needs to be proved of it there.

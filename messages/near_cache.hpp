@@ -43,6 +43,8 @@ struct cache_changes {
     std::string key;
     cached_record record{};  ///< what the item is since then; null: has to be asked for, unless …
     bool removed = false;    ///< … there is no such item
+    std::uint64_t base_tick = 0;  ///< of the version into which `part` is merged
+    std::shared_ptr<const v1::CachedPart> part{};
   };
   partition_id partition = 0;
   std::vector<one> all;

@@ -109,6 +109,9 @@ static bool came_with_classes(const v1::Command& command) {
 }
 
 std::uint32_t release_needed(const v1::Command& command) {
+  if (command.set_bucket_rules().rules().has_notifications() ||
+      command.piece().rules().has_notifications())
+    return release_of_events;
   if (came_with_classes(command)) return release_of_classes;
   if (command.set_bucket_rules().rules().has_conversion() ||
       command.piece().rules().has_conversion())

@@ -10,8 +10,9 @@ namespace dunlin::services {
 
 inline constexpr std::uint64_t all = 0;  ///< of the node together: the subscriber, shared caches
 inline constexpr std::uint64_t s3 = 1;
-inline constexpr std::uint64_t management = 2;  ///< users, keys, policies
-inline constexpr std::uint64_t background = 3;  ///< collectors, repair
+inline constexpr std::uint64_t management = 2;    ///< users, keys, policies
+inline constexpr std::uint64_t background = 3;    ///< collectors, repair
+inline constexpr std::uint64_t first_feed = 100;  ///< the feeds of a queue node count from here
 
 constexpr std::string_view name_of(std::uint64_t service) {
   switch (service) {
@@ -19,7 +20,7 @@ constexpr std::string_view name_of(std::uint64_t service) {
     case s3: return "s3";
     case management: return "management";
     case background: return "background";
-    default: return "unknown";
+    default: return service >= first_feed ? "feed" : "unknown";
   }
 }
 

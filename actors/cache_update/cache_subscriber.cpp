@@ -90,11 +90,15 @@ void tell_caches_of_drop(self_pointer self, const std::string& type, const cache
     caf::anon_send(one->second, message);
 }
 
-/// What the change says that the item is; no part of a record is merged by any type so far, so such
-/// a change only invalidates.
 cache_changes::one to_one(cache_update::change change) {
   cache_changes::one out{change.tick, std::move(change.key), nullptr, change.removed};
-  if (!change.value || change.base_tick != 0) return out;
+  if (!change.value) return out;
+  if (change.base_tick != 0) {
+    out.base_tick = change.base_tick;
+    if (auto part = std::make_shared<v1::CachedPart>(); part->ParseFromString(*change.value))
+      out.part = std::move(part);
+    return out;
+  }
   auto record = std::make_shared<v1::CachedRecord>();
   if (record->ParseFromString(*change.value)) out.record = std::move(record);
   return out;
@@ -120,7 +124,7 @@ void perform(self_pointer self, const core::drop& what) {
 
 void perform(self_pointer self, const core::proven& what) {
   // Queues name each type in each partition; most of them hold nothing of it.
-  if (!cached::lives_in(what.type, what.partition)) return;
+  if (!cached::lives_in(what.type, what.partition) || !cached::is_announced(what.type)) return;
   auto& newest = self->state.proven[{what.type, what.partition}];
   newest = std::max(newest, what.at);
   tell_caches(self, what.type, cache_proven{what.partition, what.at, what.base_tick});

@@ -74,12 +74,15 @@ static void next_command(self_pointer self) {
   v1::RoutedCommand wish;
   wish.mutable_route()->set_bucket_id(state.buckets.back().id());
   *wish.mutable_command() = state.commands.front();
+  wish.mutable_command()->mutable_cause()->set_operation(v1::Cause::LIFECYCLE);
   if (wish.command().has_forget_garbage() && state.walk->answered_by() != 0)
     wish.mutable_route()->set_partition(state.walk->answered_by());
   route(self, std::move(wish), [self](const v1::CommandReply& reply) {
     auto& state = self->state;
     const auto sent = std::move(state.commands.front());
     state.commands.pop_front();
+    if (reply.status() == v1::CommandReply::BACKLOG_FULL)
+      return fail(self, make_error(ec::overloaded));
     if (sent.has_change_object()) return next_command(self);
     if (reply.status() == v1::CommandReply::TOO_MUCH_AT_ONCE) split(state, sent.remove_versions());
     state.ended += sent.has_abort_upload() && reply.status() == v1::CommandReply::OK;

@@ -115,6 +115,8 @@ void perform(self_pointer self, const core::refuse& no) {
 // ---- subscribers ----
 
 void perform(self_pointer self, const core::send_batch& out) {
+  if (out.is_fresh && self->state.options.carry_batch)
+    return self->state.options.carry_batch(out.to, out.bytes);
   for (const auto& who : out.to)
     self->state.options.tell_batch(who, out.bytes);
 }

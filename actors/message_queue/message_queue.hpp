@@ -48,6 +48,10 @@ struct message_queue_options {
   /// and instance; lost if it cannot be reached. In production node_links::tell(). Must not block.
   using tell = std::function<void(const queue::subscriber_key& to, const buffer& bytes)>;
   tell tell_batch, tell_news;
+  /// If it is given, it takes the first sending of each batch instead of tell_batch. Must not
+  /// block.
+  std::function<void(const std::vector<queue::subscriber_key>& to, const buffer& bytes)>
+      carry_batch;
 
   partition_router_actor router;
 };

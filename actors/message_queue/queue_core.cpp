@@ -77,7 +77,7 @@ void queue_core::flush(time now, type_set& set, effects& out) {
   set.last_flush = now;
   ++count_.batches;
   const auto* made = set.ring.find(sequence);
-  send_batch all{made->bytes, {}};
+  send_batch all{made->bytes, {}, true};
   for (auto& [who, member] : set.members) {
     if (!member.cursor.takes(limits_, *made)) continue;
     member.cursor.sent(*made, now);

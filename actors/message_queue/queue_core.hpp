@@ -55,6 +55,7 @@ public:
   struct send_batch {
     buffer bytes;  ///< a CacheBatch
     std::vector<queue::subscriber_key> to;
+    bool is_fresh = false;  ///< it has just been flushed
   };
   struct news_recipient {
     queue::subscriber_key who;

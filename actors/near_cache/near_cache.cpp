@@ -1,5 +1,6 @@
 #include "actors/near_cache/near_cache.hpp"
 
+#include "actors/near_cache/partial_values.hpp"
 #include "messages/error.hpp"
 #include "runtime/ask.hpp"
 #include "runtime/observe/log.hpp"
@@ -234,6 +235,8 @@ void hear(self_pointer self, const cache_changes& what) {
       content = removed{};
     else if (one.record && state.options.type->holds(*one.record))
       content = to_value(one.record);
+    else if (one.part)
+      content = content_of_part(state.options.type->name, one.tick, one.base_tick, *one.part);
     perform_all(self, state.core->on_update(now(self), what.partition, one.key, one.tick, content));
     if (state.options.heard) state.options.heard(one.key, one.tick);
   }

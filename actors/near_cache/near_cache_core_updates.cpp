@@ -82,7 +82,8 @@ std::optional<cached_item> near_cache_core::item_after(const cache_slot& slot, s
   if (const auto* value = std::get_if<cached_value>(&content)) return cached_item{tick, *value};
   if (std::holds_alternative<removed>(content)) return cached_item{tick, {}};
   const auto* part = std::get_if<partial_value>(&content);
-  if (!part || !slot.held || slot.absent() || slot.entry.item.tick != part->base_tick) return {};
+  if (!part || !slot.held || slot.absent()) return {};
+  if (part->base_tick && slot.entry.item.tick != *part->base_tick) return {};
   auto merged = part->merge(*slot.entry.item.value);
   if (!merged) return {};
   return cached_item{tick, std::move(*merged)};

@@ -38,7 +38,8 @@ struct changed {};  ///< it has to be asked for
 struct removed {};  ///< there is no such item
 /// The value made from the one of exactly `base_tick`; merge may say that it cannot.
 struct partial_value {
-  std::uint64_t base_tick = 0;
+  std::optional<std::uint64_t>
+      base_tick;  ///< none: the value has its version, which `merge` checks
   std::function<std::optional<cached_value>(const cached_value& held)> merge;
 };
 using change_content = std::variant<changed, removed, cached_value, partial_value>;

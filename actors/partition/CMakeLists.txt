@@ -8,6 +8,7 @@ dunlin_library(raft_invariants LEAN SOURCES raft/raft_invariants.cpp LINK dunlin
 add_subdirectory(machine)
 add_subdirectory(files)
 add_subdirectory(classes)
+add_subdirectory(events)
 
 dunlin_library(announcer_core
   SOURCES announcer/announcer_core.cpp announcer/change_memory.cpp announcer/gathered_updates.cpp announcer/queue_selection.cpp

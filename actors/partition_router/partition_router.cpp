@@ -260,12 +260,17 @@ void deliver_reply(self_pointer self, Task& task, const Request& request) {
       deliver_when_walked(walk(std::move(line), request, std::move(task.reply)), task.promise));
 }
 
+const v1::Command& reunited(v1::PartitionCommand& sent) {
+  sent.mutable_command()->set_allocated_cause(sent.release_cause());
+  return sent.command();
+}
+
 void deliver_reply(self_pointer self, state_type::command_task& task) {
   if (envelope_refused(task.command.command(), task.reply))
     task.promise.deliver(
         make_error(ec::unsupported, "the partition takes only older releases' commands"));
   else
-    deliver_reply(self, task, task.command.command());
+    deliver_reply(self, task, reunited(task.command));
 }
 
 void perform(self_pointer self, const core::deliver& out) {
@@ -336,7 +341,9 @@ partition_router_shell::behavior_type partition_router(self_pointer self,
   return {
       [self](const v1::RoutedCommand& wish) {
         v1::PartitionCommand body;
-        *body.mutable_command() = enveloped(wish.command());
+        auto command = wish.command();
+        body.set_allocated_cause(command.release_cause());
+        *body.mutable_command() = enveloped(std::move(command));
         return take_wish<state_type::command_task>(
             self, core::kind::command, wish, subject_of(wish.command()),
             self->make_response_promise<v1::CommandReply>(), body);

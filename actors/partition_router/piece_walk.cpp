@@ -75,6 +75,8 @@ class walker {
 public:
   walker(piece_line line, std::string_view bucket_id) : line_{std::move(line)}, id_{bucket_id} {}
 
+  std::optional<v1::Cause> cause;  ///< accompanies each command
+
   bool has_changed() const { return changed_; }
 
   coro::task<v1::CommandReply> finish(const v1::Command& command, v1::CommandReply first) {
@@ -152,6 +154,7 @@ private:
   }
 
   coro::task<v1::CommandReply> execute(v1::Command command) {
+    if (cause) *command.mutable_cause() = *cause;
     auto asking = line_.execute(std::move(command));
     auto reply = co_await asking;
     if (!reply) throw stumble{reply.error()};
@@ -279,6 +282,7 @@ bool needs_walk(const v1::PartitionQuery& query, const v1::QueryReply& first) {
 coro::task<result<v1::CommandReply>> walk(piece_line line, v1::Command command,
                                           v1::CommandReply first) {
   walker along{std::move(line), subject_of(command).bucket_id};
+  if (command.has_cause()) along.cause = command.cause();
   try {
     auto finishing = along.finish(opened(command), std::move(first));
     co_return co_await finishing;

@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/context.hpp"
 
+#include "actors/s3_gateway/events/verbs.hpp"
 #include "actors/s3_gateway/older_form.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "messages/cache_types.hpp"
@@ -21,6 +22,7 @@ task<v1::QueryReply> ask(context& c, v1::Route to, v1::PartitionQuery query) {
 }
 
 task<result<v1::CommandReply>> send_command(context& c, v1::Route to, v1::Command command) {
+  note_cause(c);
   std::optional<v1::Command> again;
   if (release_needed(command) >= release_of_versions) again = command;
   auto reply = co_await c.world.execute(to, std::move(command));

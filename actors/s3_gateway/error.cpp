@@ -197,6 +197,8 @@ failure error_of(v1::CommandReply::Status status) {
     case reply::BUCKET_STATE:
       return error("InvalidRequest", "The bucket has no object lock: enable that first.");
     case reply::OVER_QUOTA: return error("QuotaExceeded");
+    case reply::BACKLOG_FULL:
+      return error("SlowDown", "The backlog of an event target of this bucket is full.");
     case reply::HELD:
     case reply::TOO_MANY_OPEN:
     case reply::TOO_MUCH_AT_ONCE: return error("SlowDown");

@@ -80,6 +80,8 @@ task<v1::CommandReply> run(context& c, std::vector<std::string> keys, v1::Comman
     co_await c.world.end_write(cached::object, std::move(one));
   }
   if (!reply) throw error_of(reply.error());
+  if (reply->status() == v1::CommandReply::BACKLOG_FULL)
+    throw error("SlowDown", "The backlog of the event target " + reply->payload() + " is full.");
   co_return std::move(*reply);
 }
 

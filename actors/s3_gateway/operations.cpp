@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/operations.hpp"
 
 #include "actors/s3_gateway/acl/verbs.hpp"
+#include "actors/s3_gateway/events/verbs.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/website/verbs.hpp"
 
@@ -435,7 +436,9 @@ std::span<const operation> operations() {
       question("GetBucketLogging", "logging", "s3:GetBucketLogging",
                [](context& c) { return answer_empty(c, "BucketLoggingStatus"); }),
       question("GetBucketNotificationConfiguration", "notification", "s3:GetBucketNotification",
-               [](context& c) { return answer_empty(c, "NotificationConfiguration"); }),
+               get_notifications),
+      setting("PutBucketNotificationConfiguration", "PUT", "notification",
+              "s3:PutBucketNotification", put_notifications, {skip_validation}),
       question("GetBucketRequestPayment", "requestPayment", "s3:GetBucketRequestPayment",
                get_payer),
       question(

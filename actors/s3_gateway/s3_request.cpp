@@ -23,7 +23,7 @@ constexpr std::size_t hop_path_bytes_max = 200;
 
 using client_setup = std::shared_ptr<const cluster_io::setup>;
 
-constexpr std::chrono::seconds envoy_timeout{15};
+constexpr std::chrono::seconds envoy_timeout{15}, target_timeout{15};
 
 client_setup setup_of(const s3_gateway_options& options, const s3_gateway_parts& parts) {
   cluster_io::setup made{options.protocol.host_id,
@@ -102,6 +102,18 @@ public:
       on_left_ = std::move(done);
       exchange_->write(bytes, left());
     }};
+  }
+
+  s3::async<result<bool>> test_target(const std::string& target,
+                                      const std::string& bucket) override {
+    events::TargetOrder order;
+    order.set_action(events::TargetOrder::TEST);
+    order.set_target(target);
+    order.set_bucket(bucket);
+    order.set_request(request().id);
+    return call<bool, events::TargetReport>(
+        parts_->targets, target_timeout, std::move(order),
+        [](const events::TargetReport& said) { return said.refusal().empty(); }, {});
   }
 
   shared_world regions() const override {

@@ -5,6 +5,7 @@
 
 #include "actors/s3_gateway/handle.hpp"
 #include "messages/envoy.hpp"
+#include "messages/events/desk.hpp"
 #include "messages/near_cache.hpp"
 #include "messages/partition.hpp"
 #include "messages/storage.hpp"
@@ -72,6 +73,7 @@ struct s3_gateway_parts {
   envoy_actor envoy{};
   std::shared_ptr<http::relay> forwards{};
   std::shared_ptr<const map_board> map{};
+  events::desk_actor targets{};
 };
 
 /// How access_node starts and refuses requests, without knowing this folder. The first turn follows

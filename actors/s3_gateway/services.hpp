@@ -54,6 +54,8 @@ struct options {
   bool signature_v2 = false;  ///< whether version 2 is accepted in the Authorization header
   std::chrono::milliseconds lifecycle_day = std::chrono::days(1);
   std::shared_ptr<oidc::verifier> web_identities{};  ///< null: the topology names no provider
+  /// Returns whether the operator lets the bucket send events to the target. Null: there are none.
+  std::function<bool(const std::string& target, const std::string& bucket)> may_notify{};
 };
 
 class services : public virtual cluster_io::cluster_client {
@@ -69,6 +71,12 @@ public:
   virtual async<result<void>> respond(http::response head, buffer body) = 0;
   virtual async<result<void>> write_body(buffer bytes) = 0;
   virtual void cut() = 0;
+
+  /// Sends a test event, and returns whether the target has taken it.
+  virtual async<result<bool>> test_target(const std::string& /*target*/,
+                                          const std::string& /*bucket*/) {
+    return ready(result<bool>(ec::unavailable));
+  }
 
   /// Other regions; as given here, of a cluster without gates. Null: not known yet, ask the envoy.
   virtual shared_world regions() const {

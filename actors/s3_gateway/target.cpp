@@ -93,6 +93,8 @@ target parse_target(std::string_view raw, std::string_view bucket_of_host, plus_
   return out;
 }
 
+std::string form_decoded(std::string_view text) { return percent_decode(text, true); }
+
 std::string percent_encode(std::string_view bytes, bool keep_slash) {
   constexpr char digits[] = "0123456789ABCDEF";
   std::string out;

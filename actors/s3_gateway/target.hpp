@@ -38,6 +38,8 @@ enum class plus_in_path : std::uint8_t { space, literal };
 target parse_target(std::string_view raw, std::string_view bucket_of_host = {},
                     plus_in_path plus = plus_in_path::space);
 
+/// A plus is a blank. Throws InvalidURI.
+std::string form_decoded(std::string_view text);
 /// name=value&…, decoded; a plus is a blank. Throws InvalidURI.
 std::vector<parameter> parse_parameters(std::string_view text);
 

@@ -18,6 +18,7 @@
 #include "apps/assembly/quota_status.hpp"
 #include "messages/classes/manager.hpp"
 #include "messages/error.hpp"
+#include "messages/events/desk.hpp"
 #include "messages/files/manager.hpp"
 #include "messages/spot.hpp"
 #include "runtime/crypto/hash.hpp"
@@ -378,6 +379,11 @@ std::vector<admin_route>& admin_routes() {
           "Changes storage classes, stores and policies."),
       route<classes::ClassOrder, classes::ClassReport, classes::manager_actor>(
           "GET", "/v1/classes", reading, "class manager", "Lists the storage classes."),
+      route<events::TargetOrder, events::TargetReport, events::desk_actor>(
+          "POST", "/v1/events", admin, "event desk", "Tests or purges an event target."),
+      route<events::TargetOrder, events::TargetReport, events::desk_actor>(
+          "GET", "/v1/events", reading, "event desk",
+          "Lists the event targets with their backlogs."),
       {"GET", "/protection/", reading,
        "Compares the data of `BUCKET` with its policy, as a `ClassReport`. `BUCKET/NEXT` is "
        "another page.",

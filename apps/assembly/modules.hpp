@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/partition/classes/module.hpp"
+#include "actors/partition/events/module.hpp"
 #include "actors/partition/files/module.hpp"
 
 #include <algorithm>
@@ -12,7 +13,7 @@ namespace dunlin::assembly {
 /// Objects, buckets and users are part of the machine itself, so they are not listed.
 inline std::vector<machine::module_spec> product_modules() {
   return {files::file_commands(), files::session_commands(), files::loan_commands(),
-          classes::page_commands()};
+          classes::page_commands(), events::backlog_commands()};
 }
 
 inline void register_modules() {

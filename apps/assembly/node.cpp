@@ -15,6 +15,7 @@
 #include "apps/assembly/nodes_status.hpp"
 #include "apps/assembly/roles.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/outlets/outlet.hpp"
 
 #include <fmt/format.h>
 #include <caf/event_based_actor.hpp>
@@ -156,6 +157,7 @@ public:
     for (auto one = parts_.kept.rbegin(); one != parts_.kept.rend(); ++one)
       caf::anon_send_exit(one->second, caf::exit_reason::kill);
     of_.connections->close();
+    if (of_.ports.outlets) of_.ports.outlets->stop();
     of_.links->stop();
   }
 

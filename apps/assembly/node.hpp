@@ -53,6 +53,10 @@ namespace dunlin::extents {
 class page_store;
 }
 
+namespace dunlin::outlets {
+class port;
+}
+
 namespace dunlin::s3_client {
 class transport;
 }
@@ -93,6 +97,7 @@ struct node_ports {
   http::entry* pages = nullptr;                    ///< for clients with tickets; null: none come
   sockets::stream_port* nfs = nullptr;             ///< null: the node has no `nfs` address
   std::shared_ptr<s3_client::transport> stores{};  ///< null: external stores cannot be reached
+  std::shared_ptr<outlets::port> outlets{};        ///< may be null if the topology has no targets
 };
 
 /// Sizes and times that no topology file sets. Zero: the part's own default. Small ones let seconds

@@ -12,6 +12,7 @@
 #include "messages/cache_types.hpp"
 #include "messages/services.hpp"
 #include "runtime/oidc/verifier.hpp"
+#include "runtime/policy/wildcard.hpp"
 #include "runtime/topology/values.hpp"
 
 namespace dunlin::assembly {
@@ -52,6 +53,14 @@ s3_gateway_options gateway_options(const node_context& of) {
   options.protocol.small_bytes = [links = of.links, map = of.map, bytes = file.small_bytes] {
     return map->get() || links->all_peers_run(release_of_small_bodies) ? bytes : 0;
   };
+  options.protocol.may_notify = [all = file.targets](const std::string& name,
+                                                     const std::string& bucket) {
+    const auto target = std::ranges::find(all, name, &topology::event_target::name);
+    return target != all.end() &&
+           std::ranges::any_of(target->buckets, [&](const std::string& pattern) {
+             return policy::wildcard(pattern).matches(bucket);
+           });
+  };
   options.protocol.forwards_at_once = file.among_regions.forwards_at_once;
   options.protocol.offline_max = file.among_regions.offline_max;
   options.protocol.direct = direct_options_of(of);
@@ -85,7 +94,7 @@ request_starter start_requests(const node_context& of, const cache_part& caches,
 access_part start_access(const node_context& of, const partition_router_actor& router,
                          const links::page_link_service& link, const cache_part& caches,
                          const storage_part& storage, const region_part& region,
-                         const classes::store_link_actor& stores) {
+                         const role_handles& offered) {
   access_part made;
   coordinator_options options;
   options.self = of.self.name;
@@ -100,7 +109,7 @@ access_part start_access(const node_context& of, const partition_router_actor& r
                                         of.hops,
                                         storage.at_hand,
                                         of.map,
-                                        stores,
+                                        offered.find<classes::store_link_actor>("store link"),
                                         of.ports.counts});
   made.porter = spawn_porter(of.system, {router, made.coordinator, of.cluster.options.page_bytes});
 
@@ -115,6 +124,7 @@ access_part start_access(const node_context& of, const partition_router_actor& r
   parts.numbers = of.ports.counts;
   parts.hops = of.hops;
   parts.map = of.map;
+  parts.targets = offered.find<events::desk_actor>("event desk");
   if (storage.at_hand) parts.at_hand = std::bind_front(range_at_hand, storage.at_hand);
   auto managing = parts;
   parts.handle = s3::handle;

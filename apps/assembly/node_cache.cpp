@@ -1,4 +1,5 @@
 // Message queues and near caches: who announces to whom, who hears, within which bounds.
+#include "actors/events/batch_carrier.hpp"
 #include "apps/assembly/node_parts.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/services.hpp"
@@ -47,6 +48,11 @@ topology::cache_settings settings_of(const topology::cluster& of, const std::str
   if (of.nodes_with(role::queue).empty() && type != cached::user && cached::is_announced(type))
     settings.validated = true;
   return settings;
+}
+
+/// A cache of files that asks the leader every time gains nothing from new attributes.
+bool is_subscribed(const topology::cluster& of, const std::string& type) {
+  return cached::is_announced(type) || !of.options.caches.at(type).validated;
 }
 
 std::function<message_queue_actor(const node_id&)> queue_at(const node_context& of) {
@@ -101,7 +107,7 @@ cache_subscriber_shell start_subscriber(const node_context& of, const cache_part
   std::set<caf::actor_id> short_turns;
   for (const auto& [service, caches] : made.services)
     for (const auto& [type, cache] : caches) {
-      if (!cached::is_announced(type)) continue;
+      if (!is_subscribed(of.cluster, type)) continue;
       options.caches.emplace(type, cache);
       short_turns.insert(cache.id());
     }
@@ -157,7 +163,7 @@ queue::options queue_limits(const node_context& of) {
 }
 
 message_queue_shell start_queue(const node_context& of, const partition_router_actor& router,
-                                log_part& log) {
+                                log_part& log, const role_handles& offered) {
   message_queue_options options;
   options.self = of.self.name;
   options.incarnation = of.incarnation;
@@ -180,6 +186,17 @@ message_queue_shell start_queue(const node_context& of, const partition_router_a
                            const queue::subscriber_key& to, const buffer& bytes) {
     if (!loss->takes_batch()) tell(to, bytes);
   };
+  if (const auto carrier = offered.find<events::batch_carrier_actor>("batch carrier"))
+    options.carry_batch = [carrier, tell = options.tell_batch, loss = of.loss](
+                              const auto& subscribers, const buffer& bytes) {
+      events::fresh_batch batch{{}, bytes};
+      for (const auto& one : subscribers)
+        if (one.service != services::all)
+          tell(one, bytes);
+        else if (!loss->takes_batch())
+          batch.nodes.push_back(one.node);
+      if (!batch.nodes.empty()) caf::anon_send(carrier, std::move(batch));
+    };
   options.tell_news = tell_subscriber<v1::QueueNews>(of);
   options.router = router;
   auto queue = of.system.spawn(message_queue, std::move(options), of.ports.clock.get());
@@ -255,10 +272,13 @@ announcing_options announcing_of(const node_context& of) {
       std::max(of.cluster.options.queue.window / 4, std::chrono::milliseconds(1));
   for (const auto& node : of.cluster.nodes)
     for (const auto& [service, types] : services_of(of.cluster, node))
-      std::ranges::copy_if(types, std::inserter(options.types, options.types.end()),
-                           cached::is_announced);
+      std::ranges::copy_if(
+          types, std::inserter(options.types, options.types.end()),
+          [&](const std::string& type) { return is_subscribed(of.cluster, type); });
   for (const auto& type : options.types)
     if (of.cluster.options.caches.at(type).values) options.carried.insert(type);
+  for (const auto& feed : of.cluster.options.feeds)
+    options.types.insert(feed.types.begin(), feed.types.end());
   return options;
 }
 

@@ -105,6 +105,8 @@ using leader_listener =
 struct database_part {
   state_keeper_actor keeper;
   leader_listener leader_known;
+  std::function<void(partition_id, const partition_actor&, const std::string& target)>
+      events_waiting;
   std::uint64_t entry_bytes_max = 0;  ///< that the log takes
   std::shared_ptr<replica_table> replicas = std::make_shared<replica_table>();
 };
@@ -126,7 +128,7 @@ queue::options queue_limits(const node_context& of);
 
 /// The node's message queue; hears of peers that go.
 message_queue_shell start_queue(const node_context& of, const partition_router_actor& router,
-                                log_part& log);
+                                log_part& log, const role_handles& offered);
 
 using near_caches = std::map<std::string, near_cache_shell, std::less<>>;  ///< by type
 
@@ -190,7 +192,7 @@ struct region_part;
 access_part start_access(const node_context& of, const partition_router_actor& router,
                          const links::page_link_service& link, const cache_part& caches,
                          const storage_part& storage, const region_part& region,
-                         const classes::store_link_actor& stores);
+                         const role_handles& offered);
 /// Returns how long replaced pages stay readable.
 std::chrono::milliseconds garbage_grace(const node_context& of);
 

@@ -8,6 +8,7 @@
 #include "runtime/disk/timed_disk.hpp"
 #include "runtime/faults/faulty_ports.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/outlets/outlet.hpp"
 #include "runtime/rpc/start_tls.hpp"
 #include "runtime/s3_client/transport.hpp"
 
@@ -208,6 +209,7 @@ node_ports process_ports::ports() {
   made.faults = faults;
   made.mount = mount;
   made.stores = s3_client::make_transport();
+  made.outlets = outlets;
   made.pages = pages.get();
   made.nfs = nfs.get();
   gates.lend(made);
@@ -230,6 +232,7 @@ result<process_ports> open_process_ports(const topology::cluster& of, const topo
   made.counts = std::make_shared<metrics>();
   made.clock = std::make_shared<crypto::system_wall_clock>();
   made.random = std::make_shared<crypto::system_random>();
+  made.outlets = outlets::make_port(of);
   auto folder = posix_disk::open(self.folder);
   if (!folder) return failed("node.folder_not_opened", self.folder, folder.error());
   made.folder = std::move(*folder);

@@ -42,6 +42,7 @@ struct process_ports {
   std::shared_ptr<sockets::io_threads> gate_threads;
   std::shared_ptr<sockets::io_threads> nfs_threads;  ///< these two are null without the address
   std::unique_ptr<sockets::stream_port> nfs;
+  std::shared_ptr<outlets::port> outlets;
 
   node_ports ports();
   /// After `s3`, whose requests these may wait for.

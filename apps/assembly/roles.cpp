@@ -1,6 +1,7 @@
 #include "apps/assembly/roles.hpp"
 
 #include "apps/assembly/node_classes.hpp"
+#include "apps/assembly/node_events.hpp"
 #include "apps/assembly/node_files.hpp"
 #include "apps/assembly/node_folder.hpp"
 #include "apps/assembly/seed.hpp"
@@ -186,7 +187,8 @@ void hand_over_leaderships(node_state& node) {
 }
 
 result<void> keep_queue(node_state& node) {
-  node.keep("message queue", node.queue = start_queue(node.of, node.router, node.log));
+  node.keep("message queue",
+            node.queue = start_queue(node.of, node.router, node.log, node.offered));
   return {};
 }
 
@@ -221,9 +223,8 @@ result<void> keep_page_server(node_state& node) {
 }
 
 result<void> keep_access(node_state& node) {
-  node.access =
-      start_access(node.of, node.router, node.link, node.caches, node.storage, node.region,
-                   node.offered.find<classes::store_link_actor>("store link"));
+  node.access = start_access(node.of, node.router, node.link, node.caches, node.storage,
+                             node.region, node.offered);
   node.keep("coordinator", node.access.coordinator);
   node.keep_and_offer("porter", node.access.porter);
   node.keep("access node", node.access.entry);
@@ -301,6 +302,7 @@ std::vector<role_description>& all_roles() {
       {.name = "envoy", .start = keep_envoy},
       {.name = "steward", .start = keep_steward, .on_map = {wake_steward}},
       {.name = "file manager", .start = keep_file_manager},
+      {.name = "events", .start = keep_event_roles},
       {.name = "page link", .start = keep_page_link},
       {.name = "log", .start = keep_log},
       {.name = "database",
@@ -310,6 +312,7 @@ std::vector<role_description>& all_roles() {
        .on_map = {rehost}},
       {.name = "caches", .start = start_near_caches, .on_map = {tell_caches, 3}},
       {.name = "queue", .enabled_by = role::queue, .start = keep_queue, .on_map = {tell_queue, 2}},
+      {.name = "feeds", .enabled_by = role::queue, .start = keep_feeds},
       {.name = "recovered log", .start = release_log},
       {.name = "storage",
        .enabled_by = role::storage,

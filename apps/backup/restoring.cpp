@@ -260,6 +260,7 @@ private:
     if (bucket.rules().versioning() != v1::BucketRules::NEVER) {
       command.mutable_set_bucket_rules()->set_bucket_id(record.id());
       *command.mutable_set_bucket_rules()->mutable_rules() = bucket.rules();
+      command.mutable_set_bucket_rules()->mutable_rules()->clear_notifications();
       order(in_, routed(to_bucket(record.id()), command), doing);
     }
     if (as != record.name() && !record.policy().empty()) {
@@ -280,9 +281,23 @@ private:
     return record.id();
   }
 
+  void set_notifications(const v1::SavedBucket& bucket, const std::string& as,
+                         const std::string& id) {
+    if (bucket.rules().notifications().empty()) return;
+    if (as != bucket.record().name())
+      return in_.tell(as + " gets no notification rules, because targets admit buckets by name");
+    v1::Command command;
+    command.mutable_set_bucket_rules()->set_bucket_id(id);
+    command.mutable_set_bucket_rules()->mutable_rules()->set_notifications(
+        bucket.rules().notifications());
+    order(in_, routed(to_bucket(id), command), "finishing bucket " + as);
+    in_.tell(as + " has its notification rules again, so the topology needs their targets");
+  }
+
   /// Last: a quota may be less than what there was, and an old version that expires at once would
   /// shut out the newer ones.
   void set_limits(const v1::SavedBucket& bucket, const std::string& as, const std::string& id) {
+    set_notifications(bucket, as, id);
     const auto doing = "finishing bucket " + as;
     v1::Command command;
     if (bucket.rules().has_quota()) {

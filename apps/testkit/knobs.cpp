@@ -392,6 +392,24 @@ void draw_upkeep(drawer& from, knobs& to) {
                      fmt::format("free_min = {}\n", from.one_of<double>("free min", {0, 0.2})));
 }
 
+void draw_targets(drawer& from, std::string& topology) {
+  const auto table = [](const char* name) {
+    return fmt::format("[[target]]\nname = '{}'\nurl = 'amqp://127.0.0.1'\nbuckets = '*'\n", name);
+  };
+  auto tables =
+      table("broker") + table("strict") +
+      fmt::format("backlog_max = {}\n", from.one_of<int>("event backlog", {1 << 20, 2048})) +
+      table("lossy") + "backlog_max = 1024\nwhen_full = 'drop'\n";
+  const std::string section = "[queue]\n";
+  if (const auto queue = topology.find(section); queue != std::string::npos) {
+    if (from.one_of<int>("queue carrier", {0, 1}) == 1)
+      topology.insert(queue + section.size(), "carrier = 'broker'\n");
+    if (from.one_of<int>("cache feed", {0, 1}) == 1)
+      tables += "[[feed]]\ntarget = 'broker'\ntypes = ['object']\n";
+  }
+  topology.insert(topology.find("[objects]"), tables);
+}
+
 /// Each node that takes clients also takes NFS clients.
 void add_nfs(std::string& topology) {
   for (int number = 1; number <= nodes_of(topology); ++number) {
@@ -436,6 +454,7 @@ knobs draw_knobs(std::uint64_t seed) {
   add_nfs(drawn.topology);
   drawn.topology.insert(drawn.topology.find("[objects]"),
                         draw_cache(from, "file", {"validated", "bounded"}, 250ms));
+  draw_targets(from, drawn.topology);
   drawn.told = std::move(from.told);
   return drawn;
 }

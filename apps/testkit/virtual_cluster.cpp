@@ -241,6 +241,7 @@ bool virtual_cluster::start(const node_id& name) {
   };
   ports.book = machine.book;
   ports.stores = store_;
+  ports.outlets = targets_.open_port();
   ports.direct = machine.direct;
   ports.load = machine.load;
   open_gates_and_pages(name);

@@ -16,6 +16,7 @@
 #include "apps/testkit/virtual_load.hpp"
 #include "apps/testkit/virtual_mounts.hpp"
 #include "apps/testkit/virtual_store.hpp"
+#include "apps/testkit/virtual_targets.hpp"
 #include "apps/testkit/virtual_time.hpp"
 #include "messages/services.hpp"
 #include "runtime/extents/page_store.hpp"
@@ -59,6 +60,7 @@ public:
   virtual_time& time() { return time_; }
   simulation::sim_network& network() { return network_; }
   virtual_store& store() { return *store_; }
+  virtual_targets& targets() { return targets_; }
   simulation::sim_disk& disk(const node_id& name) { return *machines_.at(name).disk; }
   /// Of the first cluster, as is all that names no node.
   std::vector<node_id> nodes() const;
@@ -421,6 +423,7 @@ private:
   virtual_time time_;
   simulation::sim_network network_;
   std::shared_ptr<virtual_store> store_ = std::make_shared<virtual_store>(time_.events());
+  virtual_targets targets_{time_.events(), seed_};
   credentials root_;
   std::unique_ptr<virtual_clients> clients_;  // with streams
   request_watch asked_;

@@ -66,6 +66,17 @@ inline Loan loan_of(const v1::Item& lender, const v1::Layout& one_run, std::uint
   return made;
 }
 
+/// Copies all that a SETATTR without a size can change.
+inline void copy_attributes(const Inode& from, Inode& to) {
+  to.set_mode(from.mode());
+  to.set_uid(from.uid());
+  to.set_gid(from.gid());
+  to.set_change(from.change());
+  *to.mutable_atime() = from.atime();
+  *to.mutable_mtime() = from.mtime();
+  *to.mutable_ctime() = from.ctime();
+}
+
 inline bool needs_locks(const Member& member) {
   return !member.writes().empty() || !std::ranges::all_of(member.reads(), &Read::unlocked);
 }

@@ -27,6 +27,7 @@ answer<v1::CommandReply> actor_client::execute(v1::Route to, v1::Command command
   *message.mutable_route() = std::move(to);
   *message.mutable_command() = std::move(command);
   message.mutable_command()->set_trace_id(trace_id_);
+  if (cause) *message.mutable_command()->mutable_cause() = *cause;
   message.set_timeout_ms(static_cast<std::uint32_t>(with_->metadata_timeout.count()));
   return call<v1::CommandReply, v1::CommandReply>(
       with_->router, with_->metadata_timeout + grace, std::move(message),

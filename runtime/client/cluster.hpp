@@ -46,6 +46,8 @@ public:
   v1::ReadHint read_hint;
   /// Applies to every later open_write().
   v1::Placement placement;
+  /// Accompanies every later command.
+  std::optional<v1::Cause> cause;
 };
 
 inline v1::Route to_root() {

@@ -100,6 +100,10 @@ constexpr std::array<std::string_view, 88> names = {
     "domain_only_preferred",
     "relayout_from_unchecked",
     "reservation_ignored",
+    "event_forgotten_untaken",
+    "events_of_key_concurrent",
+    "events_left_behind",
+    "event_cursor_kept",
 };
 
 bug chosen() {

@@ -98,6 +98,10 @@ enum class bug : std::uint8_t {
   domain_only_preferred,
   relayout_from_unchecked,
   reservation_ignored,
+  event_forgotten_untaken,
+  events_of_key_concurrent,
+  events_left_behind,
+  event_cursor_kept,
 };
 
 #ifdef DUNLIN_PLANTED

@@ -21,26 +21,18 @@ static class_settings read_class(table_reader& from) {
   else if (auto flaw = flaw_of(to); !flaw.empty())
     from.refuse("name", fmt::format("{:?} does not define a valid class", to.name),
                 std::move(flaw));
-  from.finish();
   return to;
 }
 
-std::vector<class_settings> read_classes(table_reader& root, report& mistakes) {
+std::vector<class_settings> read_classes(table_reader& root) {
   std::vector<class_settings> all;
-  const auto* list = root.take("class", toml::node_type::array, "[[class]] once for each class");
-  if (!list) return all;
-  if (!list->is_array_of_tables() || list->as_array()->size() > classes::classes_max) {
-    root.refuse("class", "is not a list of 1 to 255 tables", "write [[class]] for each class");
-    return all;
-  }
-  for (const auto& entry : *list->as_array()) {
-    table_reader from{entry.as_table(), "class.", mistakes};
+  root.each_table("class", classes::classes_max, [&](table_reader& from) {
     const auto& one = all.emplace_back(read_class(from));
     if (std::ranges::count(all, one.name, &class_settings::name) > 1)
       from.refuse("name", "is used twice", "give each class a name of its own");
     if (one.is_default && std::ranges::count_if(all, &class_settings::is_default) > 1)
       from.refuse("default", "is true for two classes", "choose one");
-  }
+  });
   return all;
 }
 

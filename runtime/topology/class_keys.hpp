@@ -5,6 +5,6 @@
 
 namespace dunlin::topology {
 
-std::vector<class_settings> read_classes(table_reader& root, report& mistakes);
+std::vector<class_settings> read_classes(table_reader& root);
 
 }  // namespace dunlin::topology

@@ -38,27 +38,18 @@ oidc_provider read_provider(table_reader& from, const std::string& folder) {
   if (!to.console_client.empty()) to.audiences.push_back(to.console_client);
   if (to.audiences.empty())
     from.refuse("audiences", "is missing", R"(write for example ["sts.amazonaws.com"])");
-  from.finish();
   return to;
 }
 
 }  // namespace
 
-std::vector<oidc_provider> read_providers(table_reader& root, const std::string& folder,
-                                          report& mistakes) {
+std::vector<oidc_provider> read_providers(table_reader& root, const std::string& folder) {
   std::vector<oidc_provider> all;
-  const auto* list = root.take("oidc", toml::node_type::array, "[[oidc]] once for each provider");
-  if (!list) return all;
-  if (!list->is_array_of_tables() || list->as_array()->size() > providers_max) {
-    root.refuse("oidc", "is not a list of 1 to 100 tables", "write [[oidc]] for each provider");
-    return all;
-  }
-  for (const auto& entry : *list->as_array()) {
-    table_reader from{entry.as_table(), "oidc.", mistakes};
+  root.each_table("oidc", providers_max, [&](table_reader& from) {
     const auto& one = all.emplace_back(read_provider(from, folder));
     if (std::ranges::count(all, one.issuer, &oidc_provider::issuer) > 1)
       from.refuse("issuer", "is named twice", "list all its audiences in one [[oidc]]");
-  }
+  });
   return all;
 }
 

@@ -6,8 +6,7 @@
 namespace dunlin::topology {
 
 /// Relative paths begin at `folder`.
-std::vector<oidc_provider> read_providers(table_reader& root, const std::string& folder,
-                                          report& mistakes);
+std::vector<oidc_provider> read_providers(table_reader& root, const std::string& folder);
 void read_nfs_security(table_reader& nfs, const std::string& folder, nfs_settings& into);
 
 }  // namespace dunlin::topology

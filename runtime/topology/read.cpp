@@ -4,6 +4,7 @@
 #include "runtime/topology/cache_keys.hpp"
 #include "runtime/topology/class_keys.hpp"
 #include "runtime/topology/encoding.hpp"
+#include "runtime/topology/event_keys.hpp"
 #include "runtime/topology/identity_keys.hpp"
 #include "runtime/topology/node_keys.hpp"
 #include "runtime/topology/table_reader.hpp"
@@ -38,8 +39,9 @@ public:
     nfs_section();
     congestion_section();
     console_section();
-    into_.value.options.oidc = read_providers(root_, folder_of_file().string(), mistakes_);
-    into_.value.options.classes = read_classes(root_, mistakes_);
+    into_.value.options.oidc = read_providers(root_, folder_of_file().string());
+    into_.value.options.classes = read_classes(root_);
+    read_targets_and_feeds(root_, folder_of_file().string(), into_.value.options);
     admin_section();
     queue_section();
     cache_sections();
@@ -192,11 +194,13 @@ private:
     auto from = section("queue");
     auto& to = into_.value.options.queue;
     if (root_has("queue")) into_.places["queue"] = root_.where("queue");
+    into_.places["feed"] = root_.where("feed");
     from.duration("window", to.window, 1ms, 1s);
     from.number("attempts", to.attempts, 1, 100);
     from.duration("time_to_live", to.time_to_live, 1s, 10min);
     note(from, "queue", "news_interval",
          from.duration("news_interval", to.news_interval, 50ms, 10s));
+    read_carrier(from, into_.value.options);
     from.finish();
   }
 
@@ -429,9 +433,10 @@ known_keys list_known_keys() {
   ignored.keys = &all;
   draft file;
   file.value.file = "keys.toml";
-  const auto root =
-      parse("[[oidc]]\n[[class]]\n[[node]]\nroles = ['storage']\ndisks = [{folder = 'disk'}]",
-            file.value.file, file, ignored);
+  const auto root = parse(
+      "[[oidc]]\n[[class]]\n[[target]]\n[[feed]]\n[[node]]\nroles = ['storage']\ndisks = [{folder "
+      "= 'disk'}]",
+      file.value.file, file, ignored);
   file_reader{*root, file, ignored}.read();
   return all;
 }

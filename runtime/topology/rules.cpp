@@ -277,6 +277,9 @@ void queue_somewhere(const draft& file, report& mistakes) {
   if (said != file.places.end() && count(file, role::queue) == 0)
     mistakes.add(said->second, "[queue] is set, but no node has role 'queue'",
                  "add \"queue\" to the roles of some node, or take [queue] away");
+  if (!file.value.options.feeds.empty() && count(file, role::queue) == 0)
+    mistakes.add(of(file, "feed"), "[[feed]] is set, but no node has role 'queue'",
+                 "add \"queue\" to the roles of some node");
 }
 
 /// What news prove is up to two intervals old when the next come.

@@ -182,6 +182,23 @@ public:
     return from_ ? from_->get(key) : nullptr;
   }
 
+  /// Calls `read` with a reader for each [[key]].
+  template <class Read>
+  void each_table(const std::string& key, std::size_t most, const Read& read) {
+    const auto wanted = fmt::format("[[{}]] once for each", key);
+    const auto* list = take(key, toml::node_type::array, wanted);
+    if (!list) return;
+    if (!list->is_array_of_tables() || list->as_array()->size() > most) {
+      refuse(key, fmt::format("is not a list of 1 to {} tables", most), "write " + wanted);
+      return;
+    }
+    for (const auto& entry : *list->as_array()) {
+      table_reader from{entry.as_table(), key + ".", mistakes_};
+      read(from);
+      from.finish();
+    }
+  }
+
   bool has(const std::string& key) const { return from_ && from_->contains(key); }
 
   place where(const std::string& key) const {

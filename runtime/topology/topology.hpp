@@ -85,6 +85,7 @@ struct queue_settings {
   std::uint32_t attempts = 3;                      ///< to tell a subscriber that is not heard
   std::chrono::milliseconds time_to_live{60'000};  ///< of a change in a queue
   std::chrono::milliseconds news_interval{250};    ///< leaders are asked so often what is newest
+  std::string carrier{};  ///< the target through which batches travel; empty: the links
 };
 
 /// What goes wrong on purpose, for trials.
@@ -141,6 +142,33 @@ struct class_settings {
   std::vector<std::string> labels{};
   std::uint32_t sets = 32;
   bool is_default = false;
+};
+
+/// A webhook or a broker that takes events (docs/events.md).
+struct event_target {
+  enum class kind : std::uint8_t { webhook, amqp, mqtt, stomp, kafka };
+
+  std::string name;
+  kind protocol = kind::webhook;
+  bool secure = false;
+  endpoint at{};
+  std::string origin{};  ///< the scheme, host and port, which may be shown
+  std::string path{};    ///< with the query; it may contain a token, so it is never shown
+  std::string user{}, secret_file{}, ca_file{};
+  bool insecure = false;  ///< allows plain connections beyond loopback
+  std::string exchange = "amq.topic";
+  std::string sasl_mechanism = "PLAIN";
+  std::string topic{};
+  std::vector<std::string> buckets{};  ///< patterns of the buckets that may name it
+  std::uint64_t backlog_max = 64U << 20U;
+  bool drops = false;
+};
+
+/// Publishes the cache updates of some types to a target.
+struct cache_feed {
+  std::string target;
+  std::vector<std::string> types{};  ///< ascending
+  std::string topic_prefix{};
 };
 
 struct settings {
@@ -200,6 +228,8 @@ struct settings {
   std::uint64_t recode_per_second = 32U
                                     << 20U;  ///< bytes that an access node moves between classes
   std::optional<double> oversubscription;    ///< how far quotas may exceed the capacity
+  std::vector<event_target> targets;
+  std::vector<cache_feed> feeds;
 };
 
 struct cluster {

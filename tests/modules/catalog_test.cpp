@@ -7,6 +7,7 @@
 #include "apps/backup/taking.hpp"
 #include "apps/backup/upkeep.hpp"
 #include "messages/classes/protocol.hpp"
+#include "messages/events/rules.hpp"
 #include "messages/files/protocol.hpp"
 #include "messages/set_id.hpp"
 #include "tests/modules/fixture.hpp"
@@ -99,6 +100,17 @@ void add_file(guest_cluster& cluster) {
   cluster.run(0, files::session_protocol.command("", "", mount));
 }
 
+/// The topology lacks the target, so the events stay.
+void add_notification_rule(guest_cluster& cluster) {
+  events::Rules rules;
+  rules.add_all()->set_target("absent");
+  rules.mutable_all(0)->set_kinds(events::kinds_named("s3:ObjectCreated:*"));
+  v1::Command command;
+  command.mutable_set_bucket_rules()->set_bucket_id(cluster.id_of("work"));
+  command.mutable_set_bucket_rules()->mutable_rules()->set_notifications(rules.SerializeAsString());
+  cluster.run(1, command);
+}
+
 /// Gives every table rows, on both sides of the key "m". Returns pages that no row names.
 v1::Layout fill(guest_cluster& cluster) {
   const auto send = [&](const char* method, const std::string& path, const std::string& query = {},
@@ -113,6 +125,7 @@ v1::Layout fill(guest_cluster& cluster) {
   send("PUT", "/work");
   send("PUT", "/work", "versioning=",
        "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
+  add_notification_rule(cluster);
   v1::Layout orphans;
   for (const std::string key : {"a", "z"}) {
     for (const auto& body : {page_text, page_text, std::string("small")})

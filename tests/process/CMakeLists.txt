@@ -1,7 +1,7 @@
 # The real binary from a topology file on loopback, with the S3 clients people use. Each starts a cluster of its own.
 if(TARGET dunlin)
   foreach(name first_object clients topology_edits replaced_disks released_data hosts kill_a_node restart_and_drain coherence roles balance access full_disk bad_input operators trial overload shell discovery regions region_cut moves released_growth backup renewal upgrade machines
-      folders honest_status archives guards alerts compatibility operations console web_identity classes)
+      folders honest_status archives guards alerts compatibility operations console web_identity classes events)
     add_test(NAME process.${name}
       COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py -v)
     set_tests_properties(process.${name} PROPERTIES LABELS process TIMEOUT 400 COST 60 SKIP_RETURN_CODE 77
@@ -15,6 +15,7 @@ if(TARGET dunlin)
     process.released_growth process.upgrade PROPERTIES RESOURCE_LOCK fixed_ports COST 200)
   set_tests_properties(process.released_data PROPERTIES TIMEOUT 600)  # it starts each released cluster twice
   set_tests_properties(process.console PROPERTIES TIMEOUT 700)  # it stores 100,000 keys
+  set_tests_properties(process.events PROPERTIES TIMEOUT 700)  # it starts RabbitMQ four times
 
   # Linux's NFS client runs under emulation, which needs a core for each guest.
   foreach(test nfs:Applications nfs:Failover nfs:Operations nfs_clients:Identity nfs_clients:Spreading nfs_clients:Versions)

@@ -2,9 +2,9 @@
 import subprocess
 
 
-def self_signed(folder):
+def self_signed(folder, name="IP:127.0.0.1"):
     """Returns the paths of a new certificate and of its key."""
     certificate, key = f"{folder}/certificate.pem", f"{folder}/key.pem"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=loopback",
-                    "-addext", "subjectAltName=IP:127.0.0.1", "-out", certificate, "-keyout", key], check=True, capture_output=True)
+                    "-addext", f"subjectAltName={name}", "-out", certificate, "-keyout", key], check=True, capture_output=True)
     return certificate, key

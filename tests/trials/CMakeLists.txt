@@ -5,7 +5,8 @@ dunlin_library(trials NODE COLD
     piece_workload.cpp quota_check.cpp quota_workload.cpp ticket_workload.cpp version_workload.cpp directed_trials.cpp recovery_check.cpp
     files/chain_races.cpp files/file_storms.cpp files/file_checks.cpp files/file_model.cpp files/file_races.cpp files/file_workload.cpp files/virtual_mount.cpp files/reader_crowd.cpp
     class_checks.cpp classes/class_orders.cpp classes/class_scenes.cpp classes/class_workload.cpp classes/class_world.cpp
+    events/event_ledger.cpp events/event_workload.cpp
   LINK dunlin::local_files dunlin::backup dunlin::relay dunlin::testkit ALONE directed_trials.cpp)
 set_target_properties(dunlin_trials PROPERTIES UNITY_BUILD_BATCH_SIZE 10)
 
-dunlin_library(local_files COLD SOURCES files/local_files.cpp LINK dunlin::class_module dunlin::file_module dunlin::nfs_client dunlin::nfs_core dunlin::piece_walk dunlin::storage)
+dunlin_library(local_files COLD SOURCES files/local_files.cpp LINK dunlin::event_module dunlin::class_module dunlin::file_module dunlin::nfs_client dunlin::nfs_core dunlin::piece_walk dunlin::storage)

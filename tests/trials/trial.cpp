@@ -16,6 +16,7 @@
 #include "tests/trials/clock_check.hpp"
 #include "tests/trials/copy_watch.hpp"
 #include "tests/trials/directed_trials.hpp"
+#include "tests/trials/events/event_workload.hpp"
 #include "tests/trials/files/file_checks.hpp"
 #include "tests/trials/files/file_races.hpp"
 #include "tests/trials/files/file_workload.hpp"
@@ -90,6 +91,7 @@ findings directed_findings(std::uint64_t seed) {
   run_directed_trial(seed, found);
   run_file_races(seed, found);
   run_class_scene(seed, found);
+  run_event_scene(seed, found);
   return found;
 }
 
@@ -113,6 +115,7 @@ public:
         files_(*cluster_),
         backups_(*cluster_),
         classes_(*cluster_),
+        events_(*cluster_),
         faults_(*cluster_, {.faults = all_faults()}),
         orders_(*cluster_, faults_.unlucky()),
         renewals_(*cluster_),
@@ -149,6 +152,7 @@ public:
     policies_.begin();
     faults_.begin();
     every(250ms, [this] { classes_.work(); });
+    every(400ms, [this] { events_.work(); });
     if (cluster_->shape().renewed) {
       renewals_.equip();
       orders_.on_newcomer([this] { renewals_.equip(); });
@@ -157,7 +161,7 @@ public:
     }
     if (cluster_->shape().reshaped) {
       orders_.begin({"mix/c2", "mix/c3-2", "mix/c5-1", "mix/crowd-2", "mix/hot-1", "kept/b",
-                     "kept/br", "work/race-1", "tight/3", "files/!"});
+                     "kept/br", "work/race-1", "tight/3", "files/!", "told/s2"});
       pieces_.begin();
       every(250ms, [this] { copies_.look(); });
     }
@@ -170,6 +174,7 @@ public:
     faults_.end();
     under_faults_ = false;
     classes_.stop();
+    events_.stop();
     tokens_.finish();
     found_.add_all("copies", copies_.mistakes());
     pieces_.stop();
@@ -187,6 +192,7 @@ public:
     if (cluster_->shape().backed_up) backups_.finish();
     found_.add_all("backup", backups_.mistakes());
     check_answers();
+    found_.add_all("events", events_.finish());
     check_coherence();
     await_moves();
     check_rest();
@@ -261,6 +267,7 @@ private:
     else
       quotas_.begin({"work", "mix", "kept", "files"});
     classes_.begin();
+    events_.begin();
     set_loads(std::nullopt);
     return true;
   }
@@ -402,6 +409,7 @@ private:
       if (!at_rows) return true;
       const auto rows = served_rows(state);
       found_.add_all("state", check_rows(rows));
+      found_.add_all("events", check_event_rows(state));
       // A restored bucket is a whole tree only when its restore has ended.
       found_.add_all("file rows", check_files(rows, under_faults_ ? files_.bucket_id() : ""));
       if (id != 0) found_.add_all("quotas", check_quotas(rows));
@@ -475,6 +483,7 @@ private:
   file_workload files_;
   backup_workload backups_;
   class_workload classes_;
+  event_workload events_;
   chaos faults_;
   reshaper orders_;
   renewer renewals_;

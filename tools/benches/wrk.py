@@ -41,7 +41,7 @@ def headers_of(url, env, method, path, payload):
     return signed_headers(env, method, url + path, payload if method == "PUT" else b"") if env else {}
 
 
-def drive(url, env, requests, size, connections, seconds):
+def drive(url, env, requests, size, connections, seconds, pause_ms=0):
     payload = b"x" * size
     adds = []
     for method, path in requests:
@@ -50,6 +50,8 @@ def drive(url, env, requests, size, connections, seconds):
         adds.append(f'  table.insert(requests, wrk.format("{method}", "{path}", {{{listed}}}, {"body" if method == "PUT" else "nil"}))')
     with tempfile.NamedTemporaryFile("w", suffix=".lua", encoding="utf-8") as script:
         script.write(LUA.format(size=size, adds="\n".join(adds)))
+        if pause_ms:  # wrk waits whole milliseconds, so the pauses vary around their mean
+            script.write(f"function delay() return math.floor({pause_ms} + math.random()) end")
         script.flush()
         run = subprocess.run(["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "60s", "-s", script.name, url],
                              capture_output=True, text=True, check=False)

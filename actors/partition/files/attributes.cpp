@@ -1,4 +1,5 @@
 // Changes to one file: its owner, mode, times, size and bytes.
+#include "actors/partition/files/file_events.hpp"
 #include "actors/partition/files/operations.hpp"
 
 namespace dunlin::files {
@@ -45,29 +46,43 @@ void change_attributes(transaction& tx, const Caller& who, Inode& file, const At
     *file.mutable_mtime() = new_time(tx, who, file, wish.mtime(), wish.has_size());
 }
 
+/// No CLOSE follows a change that was made without an open.
+static void store_contents(transaction& tx, const Command& command, Inode& file) {
+  tx.touch(file);
+  if (command.state().number() == 0) file_notifier(tx).report_contents(file);
+}
+
+static void begin_contents(transaction& tx, const Command& command, const Inode& file) {
+  require_io(tx, command.caller(), command.state(), file, share_write);
+  if (command.state().number() == 0) file_notifier(tx).report_contents(file);
+}
+
 void set_attributes(transaction& tx, const Command& command, Reply& reply) {
   auto& file = *reply.mutable_inode() = tx.inode(command.inode());
-  if (command.set().has_size())
-    require_io(tx, command.caller(), command.state(), file, share_write);
+  if (command.set().has_size()) begin_contents(tx, command, file);
   change_attributes(tx, command.caller(), file, command.set());
+  if (command.set().has_size()) return store_contents(tx, command, file);
+  const auto base = file.change();
   tx.touch(file);
+  tx.new_attributes = {file, base};
 }
 
 void write_file(transaction& tx, const Command& command, Reply& reply) {
   auto& file = *reply.mutable_inode() = tx.inode(command.inode());
-  require_io(tx, command.caller(), command.state(), file, share_write);
-  if (command.data().empty()) return;
+  if (command.data().empty())
+    return require_io(tx, command.caller(), command.state(), file, share_write);
+  begin_contents(tx, command, file);
   write_segment(tx, file, command.write_at(), command.data(0));
   if (command.caller().uid() != 0) drop_privileges(file);
-  tx.touch(file);
+  store_contents(tx, command, file);
 }
 
 void deallocate(transaction& tx, const Command& command, Reply& reply) {
   auto& file = *reply.mutable_inode() = tx.inode(command.inode());
-  require_io(tx, command.caller(), command.state(), file, share_write);
+  begin_contents(tx, command, file);
   if (!punch_hole(tx, file, command.deallocate())) reply.set_error(ERR_UNFINISHED);
   if (command.caller().uid() != 0) drop_privileges(file);
-  tx.touch(file);
+  store_contents(tx, command, file);
 }
 
 }  // namespace dunlin::files

@@ -1,5 +1,6 @@
 #include "actors/partition/files/chain_steps.hpp"
 
+#include "actors/partition/files/file_events.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -37,6 +38,7 @@ Intent queue_intent(transaction& tx, const Chain& chain, const Member& member, R
   auto own = tx.get(intent_at(member.shard(), chain.id())).value_or(Intent());
   const auto all = tx.source().here().intents(member.shard());
   if (own.id().empty()) {
+    require_room_for_events(tx, member);
     if (all.size() >= shard_intents_max) throw busy{member.shard(), all.front().id()};
     own.set_id(chain.id());
     own.set_operation(chain.operation());

@@ -1,6 +1,7 @@
 #include "actors/partition/files/execution.hpp"
 
 #include "actors/partition/files/chain_steps.hpp"
+#include "actors/partition/files/file_events.hpp"
 #include "actors/partition/files/operations.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "runtime/observe/planted.hpp"
@@ -110,6 +111,7 @@ void run_once(transaction& tx, const Command& command, Reply& reply) {
   };
   const auto has_run = guarded(reply, [&] {
     run_command(tx, command, reply);
+    if (tx.has_events()) leave_out_names(reply);
     conclude();
   });
   if (has_run || is_internal(reply.error())) return;
@@ -156,6 +158,7 @@ void execute(const piece& here, const Query& query, Reply& reply) {
     transaction tx(source, query.plan(), nullptr);
     run_once(tx, query.plan(), reply);
   });
+  leave_out_names(reply);
   if (query.has_plan() && !must_repeat(reply)) reply.Clear();
   if (reply.error() == ERR_BUSY)
     *reply.mutable_piece() = here.described();

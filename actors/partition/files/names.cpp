@@ -1,4 +1,5 @@
 // The directory operations of POSIX, with their permissions.
+#include "actors/partition/files/file_events.hpp"
 #include "actors/partition/files/operations.hpp"
 #include "runtime/observe/planted.hpp"
 
@@ -82,6 +83,8 @@ void create_file(transaction& tx, const Command& command, const Command::Create&
     file.set_size(wish.target().size());
   }
   add_entry(tx, directory.number(), wish.name(), file);
+  if (type == DIRECTORY)
+    file_notifier(tx).report_name(events::PUT, directory.number(), wish.name(), file.number());
   note_change(tx, directory, *reply.mutable_directory());
   reply.set_created(true);
 }
@@ -93,6 +96,8 @@ void link_file(transaction& tx, const Command& command, Reply& reply) {
   require(file.links() > 0, ERR_NOENT);
   require(file.links() < links_max, ERR_MLINK);
   add_entry(tx, directory.number(), command.link().name(), file);
+  file_notifier(tx).report_name(events::COPY, directory.number(), command.link().name(),
+                                file.number());
   note_change(tx, directory, *reply.mutable_directory());
 }
 
@@ -103,6 +108,8 @@ void remove_name(transaction& tx, const Command& command, Reply& reply) {
   require(entry.has_value(), ERR_NOENT);
   require_removable(tx, command.caller(), directory, *entry);
   require(!entry->directory() || is_empty(tx, entry->number()), ERR_NOTEMPTY);
+  file_notifier(tx).report_name(events::DELETION, directory.number(), entry->name(),
+                                entry->number());
   remove_entry(tx, directory.number(), *entry);
   note_change(tx, directory, *reply.mutable_directory());
 }
@@ -122,14 +129,20 @@ void rename_file(transaction& tx, const Command& command, Reply& reply) {
       require_outside(tx, to.number(), source->number());
       require(permits(who, tx.named_inode(source->number()), may_write), ERR_ACCESS);
     }
+    file_notifier notes(tx);
     if (target) {
       require_removable(tx, who, to, *target);
       require(target->directory() == source->directory(), ERR_EXIST);
       require(!target->directory() || is_empty(tx, target->number()), ERR_NOTEMPTY);
+      // S3 does not show a special file, so the replaced key disappears.
+      if (!source->directory() && tx.named_inode(source->number()).type() != REGULAR)
+        notes.report_name(events::DELETION, to.number(), wish.to_name(), target->number());
       remove_entry(tx, to.number(), *target);
     }
     auto file = take_entry(tx, from.number(), *source);
     add_entry(tx, to.number(), wish.to_name(), file);
+    notes.report_name(events::DELETION, from.number(), wish.name(), file.number());
+    notes.report_name(events::COPY, to.number(), wish.to_name(), file.number());
   }
   note_change(tx, from, *reply.mutable_directory());
   note_change(tx, to, *reply.mutable_to_directory());

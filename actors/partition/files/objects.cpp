@@ -1,4 +1,5 @@
 // The tree as S3 sees it: a key is a path, and a key that ends with a slash is a directory.
+#include "actors/partition/files/file_events.hpp"
 #include "actors/partition/files/operations.hpp"
 #include "actors/partition/machine/commands.hpp"
 
@@ -101,6 +102,7 @@ void remove_object(transaction& tx, const v1::RemoveVersions::One& wish) {
   path.require_condition(wish.precondition());
   if (!path.object) return;
   require_undenied(tx, path.file.number(), share_write);
+  file_notifier(tx).report_key(events::DELETION, wish.key(), path.file);
   if (path.wants_directory && !is_empty(tx, path.file.number())) {
     path.file.set_implied(true);
     tx.erase(rows::object / path.file.number());
@@ -141,11 +143,16 @@ void put_object(transaction& tx, const Command& command, Reply& reply) {
   require(!path.names.empty() && (!path.wants_directory || command.data().empty()), ERR_BADNAME);
   require(!path.is_whole() || path.entries.back().directory() == path.wants_directory, ERR_NOTDIR);
   path.require_condition(wish.precondition());
+  file_notifier notes(tx);
+  auto kind = command.draft() != 0 ? events::COMPLETION : notes.creation();
+  if (command.converts()) kind = events::NO_KIND;
+  notes.report_key(kind, wish.key(), {});
   auto& file = *reply.mutable_inode() = path.file;
   if (file.type() == DIRECTORY) {
     file.set_implied(false);
     tx.touch(file);
-    return store_record(tx, file, wish.record());
+    store_record(tx, file, wish.record());
+    return notes.report_key(kind, wish.key(), file);
   }
   const auto directory = make_parents(tx, path);
   if (path.is_whole()) {
@@ -162,6 +169,7 @@ void put_object(transaction& tx, const Command& command, Reply& reply) {
   }
   add_entry(tx, directory.number(), path.names.back(), file);
   store_record(tx, file, wish.record());
+  notes.report_key(kind, wish.key(), file);
 }
 
 void change_object(transaction& tx, const v1::ChangeObject& wish) {
@@ -172,6 +180,8 @@ void change_object(transaction& tx, const v1::ChangeObject& wish) {
   if (wish.has_metadata()) *path.file.mutable_mtime() = tx.now();
   tx.touch(path.file);
   store_record(tx, path.file, *path.object);
+  file_notifier notes(tx);
+  notes.report_key(notes.change(wish), wish.key(), path.file);
 }
 
 void remove_objects(transaction& tx, const Command& command, Reply& reply) {

@@ -1,4 +1,5 @@
 // Opening and closing files, with share reservations.
+#include "actors/partition/files/file_events.hpp"
 #include "actors/partition/files/operations.hpp"
 
 namespace dunlin::files {
@@ -45,6 +46,17 @@ State open_of_owner(transaction& tx, const Command& command, const Inode& file) 
   return new_state(tx, command.caller(), file.number(), command.open().owner());
 }
 
+void prepare_close_event(transaction& tx, const Command& command, State& state, Reply& reply,
+                         std::uint32_t access) {
+  auto& file = *reply.mutable_inode();
+  if (reply.created()) state.set_created(true);
+  if ((access & share_write) == 0) return;
+  if (!state.has_content_tick()) state.set_content_tick(file.content_tick());
+  if (command.open().has_name() && !file_notifier(tx).rules().all().empty() &&
+      remember_name(tx, file, command.inode(), command.open().name()))
+    tx.put(rows::inode / file.number(), file);
+}
+
 State find_open(const view& in, const Command& command) {
   auto state = find_state(in, command.caller(), command.state(), command.inode());
   require(state.open() == 0, ERR_BAD_STATEID);
@@ -70,6 +82,7 @@ void open_file(transaction& tx, const Command& command, Reply& reply) {
     if ((wish.checks_own() || other.number() != state.number()) &&
         ((other.deny() & access) != 0 || (other.access() & wish.deny()) != 0))
       throw_conflict(ERR_SHARE_DENIED, other);
+  if (tx.has_events()) prepare_close_event(tx, command, state, reply, access);
   state.set_access(state.access() | wish.access());
   state.set_deny(state.deny() | wish.deny());
   *reply.mutable_state() = store_state(tx, state);

@@ -1,4 +1,6 @@
 #include "actors/partition/files/rows.hpp"
+#include "actors/partition/machine/event_rows.hpp"
+#include "messages/cache_types.hpp"
 
 namespace dunlin::files {
 
@@ -137,20 +139,45 @@ void transaction::commit() {
   using machine::status;
   if (!writer_) return;
   machine::keyed_changes all;
-  for (const auto& [shard, own] : changes_) {
+  std::vector<std::pair<std::uint32_t, events::Event>> caused;
+  for (auto& [shard, own] : changes_) {
     if (!source().here().has(shard)) throw elsewhere{shard};
+    if (has_events())
+      for (auto one = own.lower_bound({rows::event.where, rows::event.suffix});
+           one != own.end() && rows::is_event(one->first.first, one->first.second);
+           one = own.erase(one))
+        caused.emplace_back(shard,
+                            machine::context::parse<events::Event>(one->second.value().payload()));
     all.emplace_back(source().here().rows(shard).key(), &own);
   }
   const auto code = writer_->commit(all, obeys_quota);
   require(code != status::OVER_QUOTA, ERR_DQUOT);
   require(code != status::FENCED, ERR_FENCED);
   require(code == status::OK, ERR_INVAL);
+  if (new_attributes && has_events()) announce(new_attributes->first, new_attributes->second);
+  for (auto& [shard, event] : caused) {
+    event.set_tick(next_tick());
+    machine::add_event(writer_->partition(), shard_key(shard), std::move(event));
+  }
+}
+
+void transaction::announce(const Inode& file, std::uint64_t base) {
+  Query item;
+  item.set_inode(file.number());
+  item.mutable_stat();
+  Inode attributes;
+  copy_attributes(file, attributes);
+  machine::partial_change only{base};
+  only.part.set_attributes(attributes.SerializeAsString());
+  writer_->partition().announce(next_tick(), cached::file,
+                                writer_->bucket_id() + item.SerializeAsString(), only);
 }
 
 void transaction::discard() {
   changes_.clear();
   only_counted_.clear();
   chores.clear();
+  new_attributes.reset();
 }
 
 }  // namespace dunlin::files

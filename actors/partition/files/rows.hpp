@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/partition/files/row_source.hpp"
+#include "messages/events/rules.hpp"
 
 #include <boost/core/noncopyable.hpp>
 
@@ -50,15 +51,20 @@ inline const row<Nothing> open{tables::holds, "o"};             // inode, client
 inline const row<Slot> slot{tables::holds, "r"};                // client, slot
 inline const row<State> state{tables::holds, "s"};              // client, state
 inline const row<Usage> usage{tables::holds, "u"};
-inline const row<Intent> intent{tables::intents, ""};     // transaction
-inline const row<Loan> debt{tables::tasks, "b", true};    // inode, segment
-inline const row<Decision> decision{tables::tasks, "d"};  // transaction
-inline const row<Decision> takeover{tables::tasks, "k"};  // transaction
-inline const row<Chore> split{tables::tasks, "s"};        // leaf
+/// A commit turns this row into an event, so it is never stored.
+inline const row<events::Event> event{tables::holds, "v"};  // hash of the key, target
+inline const row<Intent> intent{tables::intents, ""};       // transaction
+inline const row<Loan> debt{tables::tasks, "b", true};      // inode, segment
+inline const row<Decision> decision{tables::tasks, "d"};    // transaction
+inline const row<Decision> takeover{tables::tasks, "k"};    // transaction
+inline const row<Chore> split{tables::tasks, "s"};          // leaf
 
 /// An inode follows. The shard 0 keeps these rows where release 12 has them.
 inline row<Nothing> chores(std::uint32_t shard) {
   return row<Nothing>(shard == 0 ? tables::maps : tables::tasks, "x").beside(first_number(shard));
+}
+inline bool is_event(table where, std::string_view suffix) {
+  return where == event.where && suffix.starts_with(event.suffix);
 }
 inline row<Nothing> chore_of(std::uint64_t inode) { return chores(shard_of(inode)) / inode; }
 inline row<State> state_of(std::uint64_t client, std::uint64_t number) {
@@ -112,6 +118,10 @@ public:
   void require_consistent(bool condition) const;
 
   row_source& source() const { return source_; }
+  const machine::module_reader& stored() const {
+    return source_.here().rows(source_.here().addressed());
+  }
+  bool has_events() const { return stored().partition().state.release() >= release_of_events; }
   std::uint64_t last_tick() const { return stored().tick(); }
   std::int64_t now_ms() const { return stored().now_ms(); }
   Time now() const;
@@ -120,9 +130,6 @@ protected:
   std::map<std::uint32_t, machine::row_changes> changes_;  ///< by shard
 
 private:
-  const machine::module_reader& stored() const {
-    return source_.here().rows(source_.here().addressed());
-  }
   std::optional<v1::ModuleRecord> find(const address& at) const;
   std::map<std::string, std::string> payloads(const address& prefix, const std::string& from,
                                               std::size_t rows_max) const;
@@ -182,6 +189,7 @@ public:
   /// Returns an unused number in the shard. A plan gets the same ones as its command.
   std::uint64_t new_number(std::uint32_t shard);
   const Tuning& tuning() const { return command_.tuning(); }
+  const Command& command() const { return command_; }
   std::size_t size() const;
 
   /// Moves the changes to a shard of another partition into its member.
@@ -193,9 +201,12 @@ public:
   bool obeys_quota = true;
   /// The access node does this work next.
   std::vector<Chore> chores;
+  /// New attributes, and the change attribute before them. The commit tells the caches.
+  std::optional<std::pair<Inode, std::uint64_t>> new_attributes;
 
 private:
   void write(const address& at, std::optional<v1::ModuleRecord> record);
+  void announce(const Inode& file, std::uint64_t base);
 
   const Command& command_;
   machine::module_writer* writer_;

@@ -1,5 +1,6 @@
 #include "actors/partition/files/states.hpp"
 
+#include "actors/partition/files/file_events.hpp"
 #include "actors/partition/files/tree.hpp"
 
 namespace dunlin::files {
@@ -76,6 +77,7 @@ void drop_state(transaction& tx, const State& state) {
   if (state.open() != 0) return tx.erase(place_in(rows::lock, state));
   for (const auto& locks : states_in(tx, rows::lock, state.inode(), state.client()))
     if (locks.open() == state.number()) drop_state(tx, locks);
+  report_close(tx, state);
   tx.erase(place_in(rows::open, state));
   tx.erase(place_in(rows::denial, state));
   tidy(tx, state.inode());
@@ -111,7 +113,8 @@ bool evict(transaction& tx, const Command& command) {
   const auto& wish = command.evict();
   const auto states = rows::state.beside(command.inode()) / wish.client();
   for (const auto& one : tx.scan(states, batch_rows)) {
-    if (tx.size() >= batch_rows) return true;
+    // Across partitions, each event adds a member to the transaction.
+    if (tx.size() >= (command.seed() != 0 && tx.has_events() ? 1 : batch_rows)) return true;
     if (tx.get(states / one.rest)) drop_state(tx, one.value);
   }
   if (!wish.with_slots()) return false;

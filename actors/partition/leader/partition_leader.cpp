@@ -154,6 +154,17 @@ static void close(self_pointer self, ec unsent, const std::string& leader) {
   duties::end(self);
 }
 
+static v1::Command with_cause(const partition_leader_state& state,
+                              const v1::PartitionCommand& wish) {
+  auto command = wish.command();
+  command.clear_cause();
+  if (wish.has_cause() && state.group.agreed >= release_of_events) {
+    *command.mutable_cause() = wish.cause();
+    command.mutable_cause()->DiscardUnknownFields();
+  }
+  return command;
+}
+
 static v1::LeaderStatus status_of(const partition_leader_state& state) {
   v1::LeaderStatus status;
   status.set_partition(state.options.partition);
@@ -181,7 +192,7 @@ partition_leader_actor::behavior_type partition_leader(self_pointer self, leader
         if (const auto why = duties::objection(self, wish.command()); !why.empty())
           return make_error(ec::unsupported, why);
         auto promise = self->make_response_promise<v1::CommandReply>();
-        if (const auto taken = add(self, {promise, wish.command()}); !taken)
+        if (const auto taken = add(self, {promise, with_cause(self->state, wish)}); !taken)
           promise.deliver(make_error(taken.error()));
         return promise;
       },

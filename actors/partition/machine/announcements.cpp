@@ -4,6 +4,7 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/partition_machine.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/releases.hpp"
 
 #include <algorithm>
 #include <map>
@@ -36,12 +37,18 @@ std::uint64_t context::next_ordinal(std::string_view type, std::uint64_t step) {
   return step;
 }
 
-void context::announce(std::uint64_t tick, std::string_view type, std::string_view key) {
+void context::announce(std::uint64_t tick, std::string_view type, std::string_view key,
+                       const partial_change& only) {
   v1::OutboxRecord row;
   row.set_tick(tick);
   row.set_type(std::string(type));
   row.set_key(std::string(key));
   row.set_ordinal(next_ordinal(type));
+  if (only.base_tick != 0 && state.release() >= release_of_events &&
+      only.part.ByteSizeLong() <= carried_bytes_max) {
+    row.set_base_tick(only.base_tick);
+    row.set_part(only.part.SerializeAsString());
+  }
   put(table::outbox, keys::number(tick), row);
   state.set_outbox_rows(state.outbox_rows() + 1);
   if (state.outbox_rows() > outbox_rows_max) collapse_outbox();

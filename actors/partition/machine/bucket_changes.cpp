@@ -1,6 +1,7 @@
 // The settings of a bucket, which are bytes here: whoever sends a command has understood them.
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/directory.hpp"
+#include "messages/bucket_settings.hpp"
 
 #include <map>
 
@@ -10,18 +11,10 @@ namespace dunlin::machine {
 static constexpr std::size_t settings_bytes_max = 384u << 10;
 
 bool change_settings(v1::BucketRecord& bucket, const v1::ChangeBucket& by) {
-  std::map<int, v1::BucketSetting> all;
-  for (const auto* list : {&bucket.settings(), &by.set()})
-    for (const auto& one : *list)
-      all[one.kind()] = one;
-  for (const auto kind : by.unset())
-    all.erase(kind);
-  bucket.clear_settings();
+  replace_settings(bucket, by);
   std::size_t bytes = 0;
-  for (auto& [kind, one] : all) {
+  for (const auto& one : bucket.settings())
     bytes += one.value().size();
-    *bucket.add_settings() = std::move(one);
-  }
   return bytes <= settings_bytes_max;
 }
 
@@ -39,7 +32,10 @@ v1::CommandReply apply(context& at, const v1::ChangeBucket& command) {
     bucket->set_owner(command.owner());
     at.store.put(table::bucket_owners, keys::owned_bucket(bucket->owner(), bucket->name()), {});
   }
-  store_bucket(at, *bucket);
+  partial_change only{command.owner().empty() ? bucket->tick() : 0};
+  *only.part.mutable_settings()->mutable_set() = command.set();
+  *only.part.mutable_settings()->mutable_unset() = command.unset();
+  store_bucket(at, *bucket, only);
   return reply(status::OK, bucket->tick());
 }
 

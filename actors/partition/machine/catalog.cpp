@@ -100,8 +100,8 @@ void add_table(const table_spec& spec) {
     all_steps().push_back({first_step_of_modules + spec.number() - table_count, spec.id});
     std::ranges::sort(all_steps(), {}, &transfer_step::number);
   } else {
-    DUNLIN_ASSERT(spec.place == placed::in_root && spec.pages == pages_of::nothing && !spec.weigh &&
-                  !spec.count);
+    DUNLIN_ASSERT((spec.place == placed::in_root || spec.place == placed::locally) &&
+                  spec.pages == pages_of::nothing && !spec.weigh && !spec.count);
   }
   all_tables().push_back(spec);
   std::ranges::sort(all_tables(), {}, &table_spec::number);

@@ -159,7 +159,7 @@ status::Status answer(const context& at, const v1::GetClusterMap& query, v1::Que
 
 std::optional<v1::BucketRecord> find_bucket(const context& at, std::string_view name);
 /// At a new tick, and announces it.
-void store_bucket(context& at, v1::BucketRecord& bucket);
+void store_bucket(context& at, v1::BucketRecord& bucket, const partial_change& only = {});
 /// Takes its row away, and announces that; the record gets the tick.
 void erase_bucket(context& at, v1::BucketRecord& bucket);
 /// The key and its user, which may be absent.

@@ -1,4 +1,5 @@
 #include "actors/partition/machine/commands.hpp"
+#include "actors/partition/machine/notifier.hpp"
 #include "actors/partition/machine/quotas.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/part_marks.hpp"
@@ -78,6 +79,9 @@ static v1::ObjectRecord object_of(const v1::UploadRecord& upload,
 static v1::CommandReply commit(context& at, const v1::CompleteUpload& command,
                                const std::optional<current_object>& newest,
                                v1::ObjectRecord object) {
+  const auto rules = rules_of(at, command.bucket_id());
+  const notifier notes(at, command.bucket_id(), rules);
+  if (auto refused = notes.refusal(events::COMPLETION, command.key())) return *refused;
   std::map<std::uint32_t, bool> listed;
   for (const auto number : object.parts())
     listed[number] = true;
@@ -85,7 +89,10 @@ static v1::CommandReply commit(context& at, const v1::CompleteUpload& command,
              [&](std::uint32_t number) { return listed.contains(number); });
   at.store.erase(table::uploads,
                  keys::upload(command.bucket_id(), command.key(), command.upload_id()));
-  return add_version(at, {command.bucket_id(), command.key()}, std::move(object), newest);
+  auto done =
+      add_version(at, {command.bucket_id(), command.key()}, std::move(object), newest, rules);
+  notes.report(at, events::COMPLETION, command.key(), done.object());
+  return done;
 }
 
 v1::CommandReply apply(context& at, const v1::CompleteUpload& command) {

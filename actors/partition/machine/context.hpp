@@ -34,6 +34,12 @@ inline constexpr std::uint64_t part_rows_per_command = 20'000;  ///< moved to ga
 enum class counted : std::uint8_t { users, policies };
 inline constexpr std::uint64_t counted_max = 10'000;  ///< of each; policies: managed ones
 
+/// A change that has replaced only this part of the version `base_tick` (Q11).
+struct partial_change {
+  std::uint64_t base_tick = 0;  ///< 0: anything of the item may have changed
+  v1::CachedPart part{};
+};
+
 struct context {
   kv_store& store;
   v1::HashRange first_range;  ///< that it began with
@@ -42,6 +48,7 @@ struct context {
   std::deque<v1::StateDigest> digests{};  ///< of the newest comparisons, without rows
   std::function<void(std::uint64_t tick, std::string_view type, std::string_view key)> heard{};
   key_census sealing_keys{};
+  const v1::Command* running = &v1::Command::default_instance();  ///< with its envelope
 
   bool root() const { return state.partition() == 0; }
 
@@ -71,7 +78,8 @@ struct context {
   /// Lets caches hear of a change (decision 13), under the next ordinal of its type. Called right
   /// after next_tick(), so that ordinals rise with ticks. Over its bound the oldest rows collapse
   /// to one of type "partition". announcements.cpp.
-  void announce(std::uint64_t tick, std::string_view type, std::string_view key);
+  void announce(std::uint64_t tick, std::string_view type, std::string_view key,
+                const partial_change& only = {});
 
   /// Anything of the type may have changed. The announcement takes so many ordinals.
   void announce_all(std::string_view type, std::uint64_t ordinals = 1);

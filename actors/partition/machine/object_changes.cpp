@@ -1,4 +1,5 @@
 // What of a version may change after it was written: tags, lock, ACL, metadata.
+#include "actors/partition/machine/notifier.hpp"
 #include "actors/partition/machine/versions.hpp"
 
 #include <utility>
@@ -12,8 +13,7 @@ bool is_retained(const context& at, const v1::ObjectRecord& record, bool bypass_
   return held.mode() != v1::Retention::GOVERNANCE || !bypass_governance;
 }
 
-static status::Status check_rules(const context& at, const v1::ChangeObject& command) {
-  const auto rules = rules_of(at, command.bucket_id());
+static status::Status check_rules(const v1::BucketRules& rules, const v1::ChangeObject& command) {
   if (names_a_lock(command) && !rules.has_lock()) return status::BUCKET_STATE;
   if (command.has_metadata() && rules.versioning() != v1::BucketRules::NEVER)
     return status::BUCKET_STATE;
@@ -47,18 +47,34 @@ void change_record(const v1::ChangeObject& command, v1::ObjectRecord& record) {
   *record.mutable_user_metadata() = command.metadata().user_metadata();
 }
 
+static partial_change changed_part(v1::ChangeObject command, std::uint64_t base_tick) {
+  if (!command.has_tags()) return {};
+  partial_change only{base_tick};
+  only.part.set_allocated_tags(command.release_tags());
+  command.clear_bucket_id();
+  command.clear_key();
+  command.clear_version();
+  command.clear_precondition();
+  return command.ByteSizeLong() == 0 ? only : partial_change();
+}
+
 v1::CommandReply apply(context& at, const v1::ChangeObject& command) {
   const object_name name{command.bucket_id(), command.key()};
   if (const auto code = at.owns(name.bucket_id, name.key); code != status::OK) return reply(code);
   if (at.sealed(name.bucket_id)) return reply(status::SEALED);
-  if (const auto code = check_rules(at, command); code != status::OK) return reply(code);
+  const auto rules = rules_of(at, name.bucket_id);
+  if (const auto code = check_rules(rules, command); code != status::OK) return reply(code);
   auto found =
       command.has_version() ? find_version(at, name, command.version()) : find_newest(at, name);
   if (const auto code = check_version(at, command, found); code != status::OK) return reply(code);
   change_record(command, found->record);
   if (command.has_metadata()) found->record.set_modified_ms(at.state.leader_time_ms());
   if (!small_enough(found->record)) return reply(status::INVALID);
-  return rewrite_version(at, name, std::move(*found));
+  const notifier notes(at, name.bucket_id, rules);
+  if (auto refused = notes.refusal(notes.change(command), name.key)) return *refused;
+  auto done = rewrite_version(at, name, *found, changed_part(command, found->record.tick()));
+  notes.report(at, notes.change(command), name.key, found->record);
+  return done;
 }
 
 }  // namespace dunlin::machine

@@ -1,6 +1,7 @@
 #include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/loans.hpp"
+#include "actors/partition/machine/notifier.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
 #include "actors/partition/machine/versions.hpp"
@@ -68,8 +69,8 @@ v1::CommandReply apply(context& at, const v1::PutObject& command) {
     DUNLIN_REACHED("machine.sealed_put_refused");
     return reply(status::SEALED);
   }
-  if (names_a_lock(command.record()) && !rules_of(at, bucket_id).has_lock())
-    return reply(status::BUCKET_STATE);
+  const auto rules = rules_of(at, bucket_id);
+  if (names_a_lock(command.record()) && !rules.has_lock()) return reply(status::BUCKET_STATE);
   const auto newest = find_newest(at, {bucket_id, key});
   const auto current = as_object(newest);
   if (const auto code = check(command.precondition(), current); code != status::OK)
@@ -87,10 +88,14 @@ v1::CommandReply apply(context& at, const v1::PutObject& command) {
     return reply(status::FENCED, at.state.tick());
   if (!version_fits(at, {bucket_id, key}, command.record().size()))
     return reply(status::OVER_QUOTA);
+  const notifier notes(at, bucket_id, rules);
+  if (auto refused = notes.refusal(notes.creation(), key)) return *refused;
   if (command.precondition().unless_buried() &&
       !use_plan(at, item_of(bucket_id, key), command.record().layout()))
     return reply(status::FENCED, at.state.tick());
-  return add_version(at, {bucket_id, key}, command.record(), newest);
+  auto done = add_version(at, {bucket_id, key}, command.record(), newest, rules);
+  notes.report(at, notes.creation(), key, done.object());
+  return done;
 }
 
 status::Status answer(const context& at, const v1::GetObject& query, v1::QueryReply& reply) {

@@ -143,7 +143,9 @@ void partition_machine::apply(std::uint64_t index, std::uint64_t term,
     formers_->pause(command.has_restore_rows());
     // Rows that come or go with their range do not change by that.
     undo_->pause(command.has_restore_rows() || command.envelope().has_range());
+    at.running = &command;
     replies.push_back(run(at, command));
+    at.running = &v1::Command::default_instance();
     attach_records(at, command.has_envelope() ? command.envelope() : command, replies.back());
     // Every reply carries a tick (decision 12): of the change, else the newest.
     if (replies.back().tick() == 0) replies.back().set_tick(at.state.tick());
@@ -256,6 +258,9 @@ std::uint64_t partition_machine::announced_through() const {
 }
 std::uint32_t partition_machine::agreed_release() const { return context_->state.release(); }
 std::int64_t partition_machine::leader_time_ms() const { return context_->state.leader_time_ms(); }
+const google::protobuf::RepeatedPtrField<v1::EventBacklog>& partition_machine::backlogs() const {
+  return context_->state.backlogs();
+}
 partition_id partition_machine::id() const { return context_->state.partition(); }
 v1::HashRange partition_machine::range() const { return context_->own_range(); }
 

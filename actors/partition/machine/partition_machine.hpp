@@ -34,8 +34,9 @@ class undo_log;
 /// checksums and encryption of objects, settings of buckets, groups and roles; 3: quotas;
 /// 4: small bodies, leases; 5: regions; 6: members and ranges that change; 7: backups; 8: buckets
 /// in pieces; 9: history, loads; 10: cluster facts, bound pages, versions restored below newer
-/// ones; 11: ACLs, websites, five more checksums, modules; 12: file buckets.
-inline constexpr std::uint32_t newest_release = 14;
+/// ones; 11: ACLs, websites, five more checksums, modules; 12: file buckets; 13: files across
+/// partitions; 14: storage classes; 15: events.
+inline constexpr std::uint32_t newest_release = 15;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);
@@ -92,6 +93,7 @@ public:
   std::uint64_t announced_through() const;  ///< rows up to this tick are gone
 
   std::uint64_t outbox_rows() const;
+  const google::protobuf::RepeatedPtrField<v1::EventBacklog>& backlogs() const;
 
   /// Hears of each announced change while it is applied; what it does is none of the state's
   /// business. The strings live as long as the call.

@@ -1,6 +1,7 @@
 // How a range of buckets leaves one partition and becomes another's (docs/decisions/0032). The
 // giver serves it until the cut; the taker from the page that says that it was the last.
 #include "actors/partition/machine/change_notes.hpp"
+#include "actors/partition/machine/event_rows.hpp"
 #include "actors/partition/machine/history.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/cache_types.hpp"
@@ -81,7 +82,10 @@ bool belongs(const context& at, const v1::RangePage::Row& row, const v1::HashRan
 }
 
 void erase_row(context& at, table where, const std::string& key) {
-  at.store.erase(where, key);
+  if (where == event_table)
+    erase_event_row(at, key);
+  else
+    at.store.erase(where, key);
   if (where == table::objects || where == table::meta) at.store.erase(table::bodies, key);
 }
 
@@ -95,7 +99,8 @@ void take_row(context& at, const v1::RangePage::Row& row) {
   if (goes_with(at.own_range(), where, row.key(), row.value())) return;
   if (where == table::meta) DUNLIN_REACHED("machine.history_handed_over");
   erase_row(at, where, row.key());
-  if (!row.has_value()) return;
+  if (!row.has_value() || (where == event_table && planted(bug::events_left_behind))) return;
+  if (where == event_table) return put_event_row(at, row.key(), row.value());
   if (where == table::fences)
     return take_fence(at, row.key(), context::parse<v1::FenceRecord>(row.value()));
   at.store.put(where, row.key(), row.value());

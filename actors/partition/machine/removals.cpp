@@ -1,4 +1,5 @@
 // Deleting: a key, which where there are versions only hides it, or one version for good.
+#include "actors/partition/machine/notifier.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/cache_types.hpp"
 #include "runtime/observe/planted.hpp"
@@ -19,15 +20,20 @@ static v1::Removal removal(status::Status code, bool marker = false, std::uint64
 }
 
 /// Its precondition holds.
-static v1::Removal remove_key(context& at, object_name name, const v1::BucketRules& rules) {
+static v1::Removal remove_key(context& at, object_name name, const v1::BucketRules& rules,
+                              const notifier& notes) {
   const auto newest = find_newest(at, name);
   if (rules.versioning() == v1::BucketRules::NEVER) {
-    if (newest) drop_version(at, name, *newest);
+    if (!newest) return removal(status::OK);
+    drop_version(at, name, *newest);
+    notes.report(at, notes.removal(false), name.key, newest->record);
     return removal(status::OK);
   }
   v1::ObjectRecord marker;
   marker.set_delete_marker(true);
-  return removal(status::OK, true, add_version(at, name, std::move(marker), newest).version());
+  const auto done = add_version(at, name, std::move(marker), newest, rules);
+  notes.report(at, notes.removal(true), name.key, done.object());
+  return removal(status::OK, true, done.version());
 }
 
 // ---- keys ----
@@ -77,12 +83,17 @@ static void remove_unannounced(context& at, object_name name) {
 v1::CommandReply apply(context& at, const v1::DeleteObjects& command) {
   if (const auto code = check(at, command); code != status::OK) return reply(code, at.state.tick());
   const auto rules = rules_of(at, command.bucket_id());
+  const notifier notes(at, command.bucket_id(), rules);
+  for (const auto& key : command.keys())
+    if (auto refused =
+            notes.refusal(notes.removal(rules.versioning() != v1::BucketRules::NEVER), key))
+      return *refused;
   auto answer = reply(status::OK);
   for (const auto& key : command.keys()) {
     const object_name name{command.bucket_id(), key};
     if (planted(bug::outbox_entry_skipped) && &key != &*command.keys().rbegin())
       remove_unannounced(at, name);
-    auto done = remove_key(at, name, rules);
+    auto done = remove_key(at, name, rules, notes);
     if (rules.versioning() != v1::BucketRules::NEVER) *answer.add_removals() = std::move(done);
   }
   answer.set_tick(at.state.tick());
@@ -108,7 +119,8 @@ static bool still_is(const context& at, object_name name, const current_object& 
   }
 }
 
-static v1::Removal remove_version(context& at, object_name name, const removal_wish& wish) {
+static v1::Removal remove_version(context& at, object_name name, const removal_wish& wish,
+                                  const notifier& notes) {
   const auto found = find_version(at, name, wish.version());
   if (!found) return removal(status::OK);
   if (const auto code = check(wish.precondition(), found); code != status::OK) return removal(code);
@@ -120,6 +132,7 @@ static v1::Removal remove_version(context& at, object_name name, const removal_w
     return removal(status::LOCKED);
   }
   drop_version(at, name, *found);
+  notes.report(at, notes.removal(false), name.key, found->record);
   return removal(status::OK, found->record.delete_marker());
 }
 
@@ -138,15 +151,21 @@ static status::Status check(const context& at, const v1::RemoveVersions& command
 v1::CommandReply apply(context& at, const v1::RemoveVersions& command) {
   if (const auto code = check(at, command); code != status::OK) return reply(code, at.state.tick());
   const auto rules = rules_of(at, command.bucket_id());
+  const notifier notes(at, command.bucket_id(), rules);
+  for (const auto& one : command.all()) {
+    const auto makes_marker = !one.has_version() && rules.versioning() != v1::BucketRules::NEVER;
+    if (auto refused = notes.refusal(notes.removal(makes_marker), one.key())) return *refused;
+  }
   auto answer = reply(status::OK);
   for (const auto& one : command.all()) {
     const object_name name{command.bucket_id(), one.key()};
     if (one.has_version()) {
-      *answer.add_removals() = remove_version(at, name, one);
+      *answer.add_removals() = remove_version(at, name, one, notes);
       continue;
     }
     const auto code = check(one.precondition(), as_object(find_newest(at, name)));
-    *answer.add_removals() = code == status::OK ? remove_key(at, name, rules) : removal(code);
+    *answer.add_removals() =
+        code == status::OK ? remove_key(at, name, rules, notes) : removal(code);
   }
   answer.set_tick(at.state.tick());
   return answer;

@@ -49,7 +49,7 @@ status::Status check_bytes(const context& at, const v1::Revival::Version& wish) 
 v1::CommandReply add_anew(context& at, object_name name, const v1::ObjectRecord& record) {
   if (record.delete_marker() || names_a_lock(record)) return reply(status::INVALID);
   if (!version_fits(at, name, usage_of(record).bytes)) return reply(status::OVER_QUOTA);
-  return add_version(at, name, record, find_newest(at, name));
+  return add_version(at, name, record, find_newest(at, name), rules_of(at, name.bucket_id));
 }
 
 v1::CommandReply revive(context& at, const v1::Revival::Version& wish) {

@@ -133,10 +133,10 @@ static v1::CommandReply reply_with(status::Status code, v1::BucketRecord bucket)
   return answer;
 }
 
-void store_bucket(context& at, v1::BucketRecord& bucket) {
+void store_bucket(context& at, v1::BucketRecord& bucket, const partial_change& only) {
   bucket.set_tick(at.next_tick());
   at.put(table::buckets, bucket.name(), bucket);
-  at.announce(bucket.tick(), cached::bucket, bucket.name());
+  at.announce(bucket.tick(), cached::bucket, bucket.name(), only);
   note_change(at, v1::DirectoryItem::BUCKET, bucket.name());
 }
 

@@ -4,6 +4,7 @@
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/events/rules.hpp"
 #include "messages/releases.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -22,15 +23,18 @@ v1::CommandReply apply(context& at, const v1::SetBucketRules& command) {
   if (const auto code = at.owns(command.bucket_id()); code != status::OK) return reply(code);
   if (at.state.release() < release_of_versions) return reply(status::INVALID);
   if (at.sealed(command.bucket_id())) return reply(status::SEALED);
+  if (!events::Rules().ParseFromString(command.rules().notifications()))
+    return reply(status::INVALID);
   auto rules = rules_of(at, command.bucket_id());
   const auto& given = command.rules();
   if (given.versioning() != v1::BucketRules::NEVER) rules.set_versioning(given.versioning());
   if (given.has_lock()) *rules.mutable_lock() = given.lock();
+  if (given.has_notifications()) rules.set_notifications(given.notifications());
   const auto is_versioned = rules.versioning() != v1::BucketRules::NEVER;
   if (given.has_conversion() && rules.conversion() != v1::BucketRules::CONVERTED)
     rules.set_conversion(given.conversion());
   if ((is_versioned ? rules.conversion() != v1::BucketRules::UNCONVERTED
-                    : !given.has_conversion()) ||
+                    : !given.has_conversion() && !given.has_notifications()) ||
       (rules.has_lock() && rules.versioning() != v1::BucketRules::ENABLED))
     return reply(status::BUCKET_STATE);
   const bool in_pieces = !at.next_key(command.bucket_id()).empty();
@@ -162,8 +166,8 @@ static void retain_by_default(const context& at, const v1::BucketRules::Lock& lo
 }
 
 v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord record,
-                             const std::optional<current_object>& newest) {
-  const auto rules = rules_of(at, name.bucket_id);
+                             const std::optional<current_object>& newest,
+                             const v1::BucketRules& rules) {
   const bool enabled = rules.versioning() == v1::BucketRules::ENABLED;
   const bool newest_stays = newest && (enabled || newest->record.version() != 0);
   if (newest_stays) note_noncurrent(at, name, newest->record);
@@ -220,12 +224,13 @@ static bool is_newest(const context& at, object_name name, const current_object&
   return find_newest(at, name)->row == one.row;
 }
 
-v1::CommandReply rewrite_version(context& at, object_name name, current_object changed) {
+v1::CommandReply rewrite_version(context& at, object_name name, current_object changed,
+                                 const partial_change& only) {
   changed.record.set_place(place_of(changed.record));
   changed.record.set_tick(at.next_tick());
   at.put(table::objects, changed.row, changed.record);
   if (is_newest(at, name, changed))
-    at.announce(changed.record.tick(), cached::object, object_item(name.bucket_id, name.key));
+    at.announce(changed.record.tick(), cached::object, object_item(name.bucket_id, name.key), only);
   auto answer = reply(status::OK, changed.record.tick());
   answer.set_version(changed.record.version());
   return answer;

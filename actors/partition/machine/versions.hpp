@@ -29,7 +29,8 @@ std::uint64_t null_place_of(const v1::ObjectRecord& newest);
 /// Makes `record` the newest version, at a new tick, and announces it. It takes the place of the
 /// null version unless versioning is enabled. Answers with it.
 v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord record,
-                             const std::optional<current_object>& newest);
+                             const std::optional<current_object>& newest,
+                             const v1::BucketRules& rules);
 
 /// The same of one that keeps its place, its id and its time, and replaces none. It goes below any
 /// newer versions. ALREADY_EXISTS: the key has a version of that id.
@@ -39,7 +40,8 @@ v1::CommandReply add_former_version(context& at, object_name name, v1::ObjectRec
 void drop_version(context& at, object_name name, const current_object& old);
 
 /// Stores a version that was changed, at a new tick; caches hear of the newest only.
-v1::CommandReply rewrite_version(context& at, object_name name, current_object changed);
+v1::CommandReply rewrite_version(context& at, object_name name, current_object changed,
+                                 const partial_change& only = {});
 
 std::optional<current_object> find_at(const context& at, object_name name, std::uint64_t place);
 /// Gives a version other pages with the same bytes. The former ones become garbage.

@@ -85,6 +85,8 @@ struct partition_replica_options {
   std::function<void(const node_id& leader, std::uint64_t term)> leader_known;
   /// Told whom it has spawned for a term that it has won; the announcer may be null. Null: nobody.
   std::function<void(const leader_status_actor&, const announcer_status_actor&)> took_office;
+  /// A leader calls it for new events, and at each heartbeat while some wait. It may be null.
+  std::function<void(const partition_actor& replica, const std::string& target)> events_waiting;
   /// The queues that hear of changes; none by default.
   announcing_options announcing;
   /// Where what people should know of this replica is posted; null: nowhere.

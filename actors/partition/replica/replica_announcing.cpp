@@ -57,8 +57,15 @@ static outbox_rows::row row_of(const partition_machine& machine, const announcin
   auto& update = *made.changes.back().add_updates();
   update.set_tick(from.tick());
   update.set_key(from.key());
-  if (how.carried.contains(from.type()))
-    if (const auto now = machine.current(from.type(), from.key())) carry(*now, update);
+  if (!how.carried.contains(from.type())) return made;
+  const auto now = machine.current(from.type(), from.key());
+  // Aggregation keeps one update of an item, so a part that has been overtaken is of little use.
+  if (from.base_tick() != 0 && (!now || now->tick == from.tick())) {
+    update.set_base_tick(from.base_tick());
+    update.set_value(from.part());
+  } else if (now) {
+    carry(*now, update);
+  }
   return made;
 }
 

@@ -22,6 +22,7 @@ void replica_turns::follow_role() {
   // Elected while its state is being replaced, it takes office in the turn after that.
   if (!leads || leader_ || installing_) return;
   led_term_ = core_->term();
+  events_told_.clear();
   step_aside_next_ = now() + step_aside_wait_;
   log::info("partition.leader_elected", {{"partition", options_.id}, {"term", led_term_}});
   leader_options options;
@@ -40,6 +41,14 @@ void replica_turns::follow_role() {
   leader_ = self_->spawn<caf::linked>(partition_leader, std::move(options));
   start_announcing();
   if (options_.took_office) options_.took_office(leader_, announcer_);
+}
+
+void replica_turns::wake_courier(bool repeats) {
+  if (!leader_ || !machine_ || !options_.events_waiting) return;
+  for (const auto& one : machine_->backlogs())
+    if (std::exchange(events_told_[one.target()], one.added()) != one.added() ||
+        (repeats && one.rows() > 0))
+      options_.events_waiting(partition_replica_actor(self_), one.target());
 }
 
 caf::result<v1::CommandReply> replica_turns::on_command(const v1::PartitionCommand& wish) {

@@ -152,6 +152,7 @@ void replica_turns::on_tick() {
   cut_log(false);
   follow_snapshots();
   turn();
+  if (!stopped_) wake_courier(true);
   if (!stopped_) scrub_bodies();
   if (!stopped_) verify_bodies();
   if (!stopped_) give_back_room();
@@ -184,6 +185,7 @@ void replica_turns::perform(raft::ready work) {
   apply_all(work);
   answer_reads(work);
   offer_rows();
+  wake_courier();
   if (work.fetch) fetch(work);
 }
 

@@ -87,6 +87,7 @@ private:
 
   // replica_leading.cpp
   void follow_role();
+  void wake_courier(bool repeats = false);
   void answer_applied(const raft::entry& e, std::vector<v1::CommandReply> replies);
   void answer_reads(const raft::ready& work);
   void answer(waiting_reads::read& one);
@@ -158,11 +159,12 @@ private:
   request_tally requests_;
   raft::term_t told_term_ = 0;  // whose leader leader_known has heard of
   std::map<raft::index_t, proposal> proposals_;
-  change_memory changes_;              // that are announced
-  announcer_actor announcer_;          // of led_term_; null: none
-  std::uint64_t offered_through_ = 0;  // it was given the rows up to this tick
-  std::size_t offer_room_ = 0;         // rows that it would take now
-  gauge* outbox_rows_ = nullptr;       // of the registry; null: never shown
+  std::map<std::string, std::uint64_t> events_told_;  // EventBacklog.added, in this term
+  change_memory changes_;                             // that are announced
+  announcer_actor announcer_;                         // of led_term_; null: none
+  std::uint64_t offered_through_ = 0;                 // it was given the rows up to this tick
+  std::size_t offer_room_ = 0;                        // rows that it would take now
+  gauge* outbox_rows_ = nullptr;                      // of the registry; null: never shown
   std::uint64_t outbox_shown_ = 0;
   waiting_reads reads_;
 

@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/files/file_bucket.hpp"
 
 #include "actors/s3_gateway/acl/rights.hpp"
+#include "actors/s3_gateway/events/verbs.hpp"
 #include "actors/s3_gateway/object_read.hpp"
 #include "actors/s3_gateway/version_id.hpp"
 #include "runtime/files/adoption.hpp"
@@ -20,6 +21,7 @@ v1::CommandReply::Status object_status(files::Error code) {
     case files::OK: return v1::CommandReply::OK;
     case files::ERR_NOENT: return v1::CommandReply::NO_SUCH_KEY;
     case files::ERR_PRECONDITION: return v1::CommandReply::PRECONDITION_FAILED;
+    case files::ERR_DELAY: return v1::CommandReply::BACKLOG_FULL;
     case files::ERR_DQUOT: return v1::CommandReply::OVER_QUOTA;
     case files::ERR_STALE:  // a part was replaced during the completion
     case files::ERR_FENCED: return v1::CommandReply::FENCED;
@@ -147,6 +149,7 @@ files::Command put_command(context& c, v1::ObjectRecord record, v1::Precondition
   put.set_key(c.where.key);
   *put.mutable_record() = std::move(record);
   *put.mutable_precondition() = std::move(wanted);
+  note_cause(c);
   files::tune(c.world, files::settings_of(c.bucket), command);
   return command;
 }
@@ -161,6 +164,7 @@ task<void> remove_some(context& c, std::span<const v1::RemoveVersions::One> wish
                        std::vector<v1::Removal>& done) {
   files::Command command;
   *command.mutable_remove_objects()->mutable_all() = {wishes.begin(), wishes.end()};
+  note_cause(c);
   files::tune(c.world, files::settings_of(c.bucket), command);
   auto removing = with_s3_errors(files::call(c.world, c.bucket.id(), command));
   const auto reply = co_await removing;
@@ -282,6 +286,7 @@ task<void> complete_file(context& c, const v1::UploadRecord& upload, v1::ObjectR
 task<v1::CommandReply> change_file(context& c, const v1::ChangeObject& wish) {
   files::Command command;
   *command.mutable_change_object() = wish;
+  note_cause(c);
   files::tune(c.world, files::settings_of(c.bucket), command);
   auto changing = with_s3_errors(files::call(c.world, c.bucket.id(), command));
   const auto reply = co_await changing;

@@ -9,6 +9,7 @@ import {Balance} from "./pages/balance";
 import {Buckets} from "./pages/buckets";
 import {Caches} from "./pages/caches";
 import {Classes} from "./pages/classes";
+import {Events} from "./pages/events";
 import {Files} from "./pages/files";
 import {Lab} from "./pages/lab";
 import {Log} from "./pages/log";
@@ -27,7 +28,8 @@ type Entry = [path: string, label: string, page: (place: Place) => VNode];
 const only = (condition: unknown, ...entries: Entry[]): Entry[] => condition ? entries : [];
 const sections = Object.entries(site.seed ? {Simulation: only(session.ticket, ["lab", "Lab", Lab])} : {
   Cluster: only(session.ticket, ["overview", "Overview", Overview], ["nodes", "Nodes", Nodes], ["partitions", "Partitions", Partitions],
-    ["classes", "Storage classes", Classes], ["caches", "Caches", Caches], ["balance", "Balancing", Balance], ["files", "File service", Files], ["regions", "Regions", Regions]),
+    ["classes", "Storage classes", Classes], ["events", "Events", Events], ["caches", "Caches", Caches],
+    ["balance", "Balancing", Balance], ["files", "File service", Files], ["regions", "Regions", Regions]),
   Inspect: only(session.ticket, ["requests", "Requests", Requests], ["actors", "Actors", Actors], ...only(session.mayChange, ["log", "Log", Log])),
   Data: only(session.signer, ["buckets", "Buckets", Buckets], ["users", "Access", Users]),
 }).filter(([, entries]) => entries.length > 0);

@@ -12,7 +12,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.process.console.fixtures import Served, page, scratch
-from tests.support.cluster import content, dunlin
+from tests.support.cluster import content, dunlin, free_ports
 
 USER_PAGES = {"buckets": ("buckets", "kept"), "folder": ("buckets?bucket=kept", "note"), "object": ("buckets?bucket=kept&object=note", "still here"),
               "versions": ("buckets?bucket=kept&show=Versions", "note"), "settings": ("buckets?bucket=kept&show=Settings", "Versioning"),
@@ -23,6 +23,8 @@ OPERATOR_PAGES = {"overview": "Nodes and leaders", "nodes": "certificate until",
 
 
 class Operators(Served):
+    extra = f'[[target]]\nname = "thumbnails"\nurl = "amqp://127.0.0.1:{free_ports(1)[0]}"\nbuckets = "*"'
+
     def test_U5_every_page_shows_the_cluster(self):
         self.s3.create_bucket(Bucket="traced")
         self.cluster.s3("n2").put_object(Bucket="traced", Key="large", Body=content(1, 100_000))
@@ -83,6 +85,19 @@ class Operators(Served):
         self.assertEqual(page.act("Change class", name="thin"), "")
         page.see("thin\t2+1\t2")
         self.check_looks("protection")
+
+    def test_a_dead_target_shows_its_backlog_and_its_error(self):
+        self.s3.create_bucket(Bucket="told")
+        rules = {"QueueConfigurations": [{"QueueArn": "arn:aws:sqs:us-east-1:000000000000:thumbnails", "Events": ["s3:ObjectCreated:*"]}]}
+        self.s3.put_bucket_notification_configuration(Bucket="told", NotificationConfiguration=rules, SkipDestinationValidation=True)
+        self.s3.put_object(Bucket="told", Key="one")
+        self.addCleanup(dunlin, "events", "purge", self.cluster.file, "thumbnails")
+        self.sign_in()
+        page.go("events")
+        page.see("\t1 (")
+        page.see("cannot be reached")
+        self.check_looks("events")
+        self.assertIn("did not take the test event", page.act("Test"))
 
     def test_a_reading_session_has_no_actions_and_no_data(self):
         self.sign_in(self.link("--reading"))

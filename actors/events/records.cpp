@@ -1,0 +1,139 @@
+#include "actors/events/records.hpp"
+
+#include "messages/cache_types.hpp"
+#include "runtime/crypto/hash.hpp"
+#include "runtime/s3_client/web.hpp"
+
+#include <fmt/chrono.h>
+
+#include <boost/algorithm/string/replace.hpp>
+#include <boost/json.hpp>
+
+namespace dunlin::events {
+namespace {
+
+namespace json = boost::json;
+
+std::string event_time(std::int64_t ms) {
+  return fmt::format("{:%FT%T}.{:03}Z", fmt::gmtime(ms / 1000), ms % 1000);
+}
+
+std::string encoded_key(const std::string& key) {
+  auto text = s3_client::url_encoded(key);
+  boost::replace_all(text, "%2F", "/");
+  boost::replace_all(text, "%20", "+");
+  return text;
+}
+
+json::object object_of(const Event& event) {
+  json::object made{{"key", encoded_key(event.key())}};
+  if (event.kind() <= COMPLETION || event.kind() == TRANSITION) made["size"] = event.size();
+  if (event.kind() <= COMPLETION || event.kind() >= TAGS_PUT) made["eTag"] = event.etag();
+  if (event.has_version())
+    made["versionId"] = event.version() == 0 ? "null" : fmt::format("{:016x}", event.version());
+  made["sequencer"] = fmt::format("{:016X}", event.tick());
+  return made;
+}
+
+/// Most of a record is constant, so a pattern is much cheaper than a tree of JSON values.
+std::string record_of(const Event& event, const std::string& region, const std::string& host) {
+  const auto text = [](std::string_view raw) { return json::serialize(json::string_view(raw)); };
+  const auto by_service = event.cause().operation() == v1::Cause::LIFECYCLE;
+  constexpr std::string_view service = "s3.amazonaws.com";
+  return fmt::format(
+      R"({{"Records":[{{"eventVersion":"{}","eventSource":"aws:s3","awsRegion":{},)"
+      R"("eventTime":"{}","eventName":"{}","userIdentity":{{"principalId":{}}},)"
+      R"("requestParameters":{{"sourceIPAddress":{}}},)"
+      R"("responseElements":{{"x-amz-request-id":{},"x-amz-id-2":{}}},)"
+      R"("s3":{{"s3SchemaVersion":"1.0","configurationId":{},)"
+      R"("bucket":{{"name":{},"ownerIdentity":{{"principalId":{}}},"arn":{}}},"object":{}}}}}]}})",
+      event.kind() <= DELETION_MARKER ? "2.1" : "2.3", text(region), event_time(event.time_ms()),
+      name_of(event.kind()), text(by_service ? service : event.cause().principal()),
+      text(by_service ? service : event.cause().address()), text(event.request()), text(host),
+      text(event.rule()), text(event.bucket()), text(event.owner()),
+      text("arn:aws:s3:::" + event.bucket()), json::serialize(object_of(event)));
+}
+
+json::object notice_of(const Event& event) {
+  return {{"Service", "Amazon S3"},
+          {"Event", "dunlin:EventsDropped"},
+          {"Bucket", event.bucket()},
+          {"Count", event.dropped()},
+          {"From", event_time(event.time_ms())},
+          {"Time", event_time(event.last_ms())}};
+}
+
+json::object update_of(const std::string& type, const v1::CacheUpdate& update,
+                       const bucket_names& names) {
+  json::object made{{"tick", update.tick()}};
+  const auto id_bytes = type == cached::object ? bucket_id_bytes : 0;
+  const auto bucket = names.find(update.key().substr(0, id_bytes));
+  if (update.whole() || (id_bytes > 0 && bucket == names.end())) {
+    made["whole"] = true;
+    return made;
+  }
+  if (id_bytes > 0) made["bucket"] = bucket->second;
+  made["key"] = encoded_key(update.key().substr(id_bytes));
+  if (update.removed()) made["removed"] = true;
+  return made;
+}
+
+}  // namespace
+
+outlets::message message_of(const Event& event, const std::string& region,
+                            const std::string& host) {
+  return {.id = crypto::hex(event.bucket_id() + position_of(event)),
+          .body = event.dropped() > 0 ? json::serialize(notice_of(event))
+                                      : record_of(event, region, host),
+          .key = event.bucket() + '/' + event.key()};
+}
+
+outlets::message test_message(const std::string& bucket, const std::string& request,
+                              const std::string& host, std::int64_t now_ms) {
+  const auto body = json::serialize(json::object{{"Service", "Amazon S3"},
+                                                 {"Event", "s3:TestEvent"},
+                                                 {"Time", event_time(now_ms)},
+                                                 {"Bucket", bucket},
+                                                 {"RequestId", request},
+                                                 {"HostId", host}});
+  return {.id = crypto::hex(crypto::sha256::of(body)), .body = body};
+}
+
+std::string updates_record(const v1::TypeUpdates& changes, const bucket_names& names) {
+  json::array covered, updates;
+  for (const auto& run : changes.covered())
+    covered.push_back(json::array{run.first(), run.last()});
+  for (const auto& one : changes.updates())
+    updates.push_back(update_of(changes.type(), one, names));
+  return json::serialize(json::object{{"type", changes.type()},
+                                      {"partition", changes.partition()},
+                                      {"covered", std::move(covered)},
+                                      {"updates", std::move(updates)}});
+}
+
+std::optional<std::string> news_record(const v1::QueueNews& news, const std::string& type,
+                                       const std::set<std::uint32_t>& partitions,
+                                       std::int64_t sent_ms) {
+  json::array all;
+  std::size_t covered = 0;
+  std::uint32_t age_ms = 0;
+  for (const auto& one : news.partitions()) {
+    if (!partitions.contains(one.partition())) continue;
+    ++covered;
+    age_ms = std::max(age_ms, one.age_ms());
+    if (cached::lives_in(type, one.partition()))
+      all.push_back(json::object{
+          {"partition", one.partition()}, {"tick", one.tick()}, {"last", last_ordinal(one, type)}});
+  }
+  if (covered < partitions.size()) return std::nullopt;
+  return json::serialize(
+      json::object{{"type", type}, {"as_of_ms", sent_ms - age_ms}, {"partitions", std::move(all)}});
+}
+
+std::uint64_t last_ordinal(const v1::PartitionNews& news, std::string_view type) {
+  for (const auto& one : news.last())
+    if (one.type() == type) return one.ordinal();
+  return 0;
+}
+
+}  // namespace dunlin::events

@@ -1,0 +1,41 @@
+/// FILE EVENTS: the notifications of a file bucket. All events of a key lie in the shard of its
+/// hash, whichever inodes it has named, so one partition orders them (docs/decisions/0049).
+#pragma once
+
+#include "actors/partition/files/rows.hpp"
+#include "actors/partition/machine/notifier.hpp"
+
+namespace dunlin::files {
+
+/// Each report refuses with ERR_DELAY if its target's backlog is full. A second report of a key
+/// replaces the first. An operation on contents must also report before it touches them, because
+/// from then on its plan cannot visit other partitions.
+class file_notifier : public machine::notifier {
+public:
+  explicit file_notifier(transaction& tx);
+
+  void report_key(events::Kind kind, const std::string& key, const Inode& file);
+  void report_name(events::Kind kind, std::uint64_t directory, const std::string& name,
+                   std::uint64_t number);
+  /// Reports new contents under each name of the file.
+  void report_contents(const Inode& file);
+
+private:
+  /// Sends a notice of a dropped event to each target that might have wanted it.
+  void report_without_key(events::Kind kind);
+  void add(events::Event event);
+
+  transaction& tx_;
+};
+
+/// Reports the file's contents if they have changed while the state allowed writing.
+void report_close(transaction& tx, const State& state);
+/// Refuses with ERR_DELAY if the member is to get an event for which there is no room.
+void require_room_for_events(const view& in, const Member& member);
+
+/// Returns whether the inode has changed.
+bool remember_name(const view& in, Inode& file, std::uint64_t directory, const std::string& name);
+void forget_name(const view& in, Inode& file, std::uint64_t directory, const std::string& name);
+void leave_out_names(Reply& reply);
+
+}  // namespace dunlin::files

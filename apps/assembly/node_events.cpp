@@ -1,0 +1,74 @@
+#include "apps/assembly/node_events.hpp"
+
+#include "actors/events/batch_carrier.hpp"
+#include "actors/events/courier.hpp"
+#include "actors/events/desk.hpp"
+#include "actors/events/feed.hpp"
+#include "messages/services.hpp"
+
+#include <fmt/format.h>
+
+namespace dunlin::assembly {
+
+static void keep_batch_carrier(node_state& node, const events::shared_setup& with) {
+  const auto& of = node.of;
+  const auto& file = of.cluster.options;
+  if (file.queue.carrier.empty()) return;
+  if (!of.options.secrets)
+    return of.board->post(
+        "carrier", notices::weight::trouble,
+        "queue.carrier is not used, because the node lacks the admin token that signs batches");
+  const auto tell = [links = of.links](const node_id& to, const buffer& bytes) {
+    links->tell<cache_subscriber_actor, v1::CacheBatch>(to, "cache_subscriber", services::all,
+                                                        bytes);
+  };
+  node.keep_and_offer(
+      "batch carrier",
+      events::spawn_batch_carrier(
+          of.system, with,
+          {file.queue.carrier, fmt::format("dunlin.grid.{}.{}", file.region, file.name),
+           of.options.secrets, tell}));
+}
+
+result<void> keep_event_roles(node_state& node) {
+  const auto& of = node.of;
+  events::node_setup setup{
+      of.self.name,   of.cluster.options.region, {},      of.ports.outlets, node.router,
+      of.ports.clock, of.ports.counts,           of.board};
+  for (const auto& one : of.cluster.options.targets)
+    setup.targets.emplace(one.name, one);
+  const auto with = std::make_shared<const events::node_setup>(std::move(setup));
+  node.offer("event setup", with);
+  keep_batch_carrier(node, with);
+
+  const auto courier = events::spawn_courier(of.system, with);
+  node.keep("courier", courier);
+  of.links->serve("courier", 0, events::courier_actor(courier));
+  node.database.events_waiting = [courier](partition_id id, const partition_actor& replica,
+                                           const std::string& target) {
+    caf::anon_send(courier, events::events_waiting{id, target, replica});
+  };
+
+  node.keep_and_offer("event desk",
+                      events::spawn_desk(of.system, with, [links = of.links, nodes = of.nodes] {
+                        std::map<node_id, events::courier_actor> all;
+                        for (const auto& one : nodes->all())
+                          all[one.name] = links->at<events::courier_actor>(one.name, "courier");
+                        return all;
+                      }));
+  return {};
+}
+
+result<void> keep_feeds(node_state& node) {
+  const auto& of = node.of;
+  for (auto service = services::first_feed; const auto& one : of.cluster.options.feeds) {
+    const auto feed = events::spawn_feed(
+        of.system, node.offered.find<events::shared_setup>("event setup"),
+        {one, node.queue, service, of.incarnation, of.cluster.options.queue.time_to_live});
+    node.keep(fmt::format("feed {}", service - services::first_feed + 1), feed);
+    of.links->serve("cache_subscriber", service++, feed);
+  }
+  return {};
+}
+
+}  // namespace dunlin::assembly

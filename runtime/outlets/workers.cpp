@@ -1,0 +1,199 @@
+// The thread of each target: its bounded queue, its deadlines, its secret and its reconnections.
+#include "runtime/outlets/session.hpp"
+
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <deque>
+#include <fstream>
+#include <mutex>
+#include <thread>
+#include <utility>
+
+namespace dunlin::outlets {
+namespace {
+
+using namespace std::chrono_literals;
+using steady = std::chrono::steady_clock;
+using protocol = topology::event_target::kind;
+
+constexpr std::size_t queued_bytes_max = 32U << 20U, queued_overhead = 1024;
+constexpr std::size_t requests_in_flight = 64, messages_in_flight = 512;
+constexpr std::size_t secret_bytes_max = 4096, reason_bytes_max = 300;
+/// The timeouts of the libraries come first, because they give better reasons.
+constexpr auto patience = std::chrono::milliseconds(attempt_ms) + 2s, reconnect_pause = 100ms;
+
+std::string read_secret(const std::string& path) {
+  if (path.empty()) return {};
+  std::string text(secret_bytes_max + 1, '\0');
+  text.resize(std::ifstream(path).read(text.data(), std::ssize(text)).gcount());
+  text.erase(text.find_last_not_of("\r\n") + 1);
+  if (text.empty() || text.size() > secret_bytes_max ||
+      std::ranges::any_of(text, [](unsigned char c) { return c < ' '; }))
+    throw std::runtime_error(path + " must be readable, and hold one line of at most 4096 bytes");
+  return text;
+}
+
+class worker : boost::noncopyable {
+public:
+  worker(const topology::event_target& target, const std::vector<topology::endpoint>& listeners)
+      : setup_{target, {target, listeners}, eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)} {
+    setup_.settle = [this](std::uint64_t tag, outcome said) {
+      if (auto one = sent_.extract(tag)) finish(one.mapped(), std::move(said));
+    };
+  }
+  ~worker() {
+    thread_ = {};
+    close(setup_.wake);
+  }
+
+  void consume(std::vector<std::string> topics, std::function<void(std::string)> take) {
+    setup_.consumed = std::move(topics);
+    setup_.take = std::move(take);
+  }
+
+  void publish(message what, std::function<void(outcome)> done) {
+    const std::scoped_lock held(guard_);
+    if (queued_bytes_ > queued_bytes_max)
+      return done({verdict::later, "too many messages wait for it"});
+    queued_bytes_ += what.body.size() + queued_overhead;
+    if (queued_.empty()) eventfd_write(setup_.wake, 1);
+    queued_.push_back({std::move(what), std::move(done), steady::now() + patience});
+    if (!thread_.joinable())
+      thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
+  }
+
+  void begin_stop() { thread_.request_stop(); }
+
+private:
+  struct job {
+    message what;
+    std::function<void(outcome)> done;
+    steady::time_point deadline;
+  };
+
+  void run(const std::stop_token& stop) {
+    sigset_t all;
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, nullptr);
+    const std::stop_callback waking(stop, [this] { eventfd_write(setup_.wake, 1); });
+    for (eventfd_t count = 0; !stop.stop_requested(); eventfd_read(setup_.wake, &count)) {
+      try {
+        step();
+      } catch (const std::runtime_error& why) {
+        fail_all(why.what());
+        std::this_thread::sleep_for(reconnect_pause);
+      }
+    }
+    session_.reset();
+  }
+
+  void step() {
+    if (session_ && steady::now() >= secret_due_) {
+      secret_due_ = steady::now() + 1s;
+      if (read_secret(setup_.target.secret_file) != setup_.secret)
+        throw std::runtime_error("its secret has changed");
+    }
+    if (!sent_.empty() && sent_.begin()->second.deadline < steady::now())
+      throw std::runtime_error("it does not answer");
+    const auto window =
+        setup_.target.protocol == protocol::webhook ? requests_in_flight : messages_in_flight;
+    for (std::optional<job> next; sent_.size() < window && (next = take_job());)
+      begin(std::move(*next));
+    session_ ? session_->serve() : setup_.wait_for(-1);
+  }
+
+  void begin(job next) {
+    if (next.deadline < steady::now())
+      return finish(next, {verdict::later, "it answers too slowly"});
+    next.deadline = steady::now() + patience;
+    const auto what = std::move(next.what);
+    sent_.emplace(++last_tag_, std::move(next));
+    if (!session_) {
+      constexpr std::array openers{open_webhook, open_amqp, open_mqtt, open_stomp, open_kafka};
+      setup_.secret = read_secret(setup_.target.secret_file);
+      session_ = openers.at(static_cast<std::size_t>(setup_.target.protocol))(setup_);
+    }
+    session_->send(last_tag_, what);
+  }
+
+  std::optional<job> take_job() {
+    const std::scoped_lock held(guard_);
+    if (queued_.empty()) return std::nullopt;
+    auto next = std::move(queued_.front());
+    queued_.pop_front();
+    queued_bytes_ -= next.what.body.size() + queued_overhead;
+    return next;
+  }
+
+  void fail_all(const std::string& why) {
+    for (const auto& [tag, one] : std::exchange(sent_, {}))
+      finish(one, {verdict::later, why});
+    session_.reset();
+    while (const auto one = take_job())
+      finish(*one, {verdict::later, why});
+  }
+
+  /// A reason may quote the peer, and the peer may quote the password.
+  void finish(const job& one, outcome said) const {
+    auto& why = said.why;
+    if (const auto at = why.find(setup_.secret); !setup_.secret.empty() && at != std::string::npos)
+      why.replace(at, why.size(), "...");
+    why.resize(std::min(why.size(), reason_bytes_max));
+    std::ranges::replace_if(
+        why, [](char c) { return c < ' ' || c > '~'; }, '?');
+    one.done(std::move(said));
+  }
+
+  std::mutex guard_;  ///< of the next two
+  std::deque<job> queued_;
+  std::size_t queued_bytes_ = 0;
+  session_setup setup_;
+  std::unique_ptr<session> session_;
+  std::map<std::uint64_t, job> sent_;
+  std::uint64_t last_tag_ = 0;
+  steady::time_point secret_due_;
+  std::jthread thread_;
+};
+
+class worker_port final : public port {
+public:
+  explicit worker_port(const topology::cluster& of) {
+    for (const auto& one : of.options.targets)
+      workers_.try_emplace(one.name, one, listeners_of(of));
+  }
+
+  void publish(const std::string& target, message what,
+               std::function<void(outcome)> done) override {
+    const std::scoped_lock held(guard_);
+    if (!workers_.empty()) workers_.at(target).publish(std::move(what), std::move(done));
+  }
+
+  void consume(const std::string& target, std::vector<std::string> topics,
+               std::function<void(std::string)> take) override {
+    const std::scoped_lock held(guard_);
+    workers_.at(target).consume(std::move(topics), std::move(take));
+  }
+
+  void stop() override {
+    std::map<std::string, worker> ending;
+    const std::scoped_lock held(guard_);
+    ending.swap(workers_);
+    for (auto& [name, one] : ending)
+      one.begin_stop();
+  }
+
+private:
+  std::mutex guard_;
+  std::map<std::string, worker> workers_;
+};
+
+}  // namespace
+
+std::shared_ptr<port> make_port(const topology::cluster& of) {
+  return std::make_shared<worker_port>(of);
+}
+
+}  // namespace dunlin::outlets

@@ -1,0 +1,128 @@
+// The events of a file bucket, in one partition and in three.
+#include "messages/files/shards.hpp"
+#include "tests/events/fixture.hpp"
+#include "tests/trials/files/local_files.hpp"
+#include "tests/trials/files/virtual_mount.hpp"
+
+namespace dunlin::testkit {
+
+class FileEvents : public testing::TestWithParam<bool> {
+protected:
+  void SetUp() override {
+    create_file_bucket(world, "home");
+    root = run(client.mount("home"));
+    old_directory = run(client.mkdir(root, "old"));
+    old_file = create(old_directory, "file");
+    world.upgrade_n3();
+    for (const auto shard : {80U, 160U})
+      if (GetParam()) world.split("home", files::shard_key(shard));
+    run(client.renew());
+    world.notify(notification_rule("hook"), "home");
+  }
+
+  template <class T>
+  T run(coro::task<T> work) {
+    return await_in(world, std::move(work));
+  }
+
+  nfs::remote_file create(const nfs::remote_file& at, const std::string& name) {
+    const auto file = run(client.open(at, name));
+    run(client.write(file, 0, "text"));
+    run(client.close(file));
+    return {file.handle};
+  }
+
+  event_world world{"", 14};
+  virtual_mount mount{world, "client"};
+  nfs::client& client = mount.client;
+  nfs::remote_file root, old_directory, old_file;
+};
+
+INSTANTIATE_TEST_SUITE_P(Spread, FileEvents, testing::Bool());
+
+TEST_P(FileEvents, AChangedFileIsReportedWhenItIsClosedUnderItsPresentName) {
+  const auto file = run(client.open(run(client.mkdir(root, "d")), "f"));
+  run(client.write(file, 0, "hello"));
+  run(client.rename(root, "d", root, "e"));
+  EXPECT_THAT(world.heard(), ElementsAre("d/ ObjectCreated:Put", "d/ ObjectRemoved:Delete",
+                                         "e/ ObjectCreated:Copy"));
+  run(client.close(file));
+  run(client.close(run(client.open(file, ""))));
+  world.ledger.drain();
+  const auto etag = header_in(world.call("n1", "HEAD", "/home/e/f"), "ETag");
+  EXPECT_THAT(world.ledger.events.at(0).json,
+              testing::AllOf(HasSubstr(R"("size":5,"eTag":)" + etag), HasSubstr("uid:1000")));
+  EXPECT_THAT(world.heard(), ElementsAre("e/f ObjectCreated:Put"));
+}
+
+TEST_P(FileEvents, BothProtocolsShareOneOrderForEachKey) {
+  world.targets().faults["hook"] = target_fault::slow;
+  const auto file = create(root, "a");
+  run(client.link(file, root, "b"));
+  run(client.truncate(file, 1));
+  run(client.rename(root, "b", root, "c"));
+  for (const auto* method : {"PUT", "DELETE"})
+    world.call("n1", method, "/home/b", "", method[0] == 'P' ? std::string(100'000, 'x') : "");
+  run(client.remove(root, "c"));
+  world.ledger.drain();
+  EXPECT_THAT(
+      world.heard(),
+      ElementsAre("a ObjectCreated:Put", "a ObjectCreated:Put", "b ObjectCreated:Copy",
+                  "b ObjectCreated:Put", "b ObjectRemoved:Delete", "b ObjectCreated:Put",
+                  "b ObjectRemoved:Delete", "c ObjectCreated:Copy", "c ObjectRemoved:Delete"));
+}
+
+TEST_P(FileEvents, ContentsAndTheirEventMayLieInDifferentPartitions) {
+  for (int number = 0; number < 8; ++number) {
+    const auto name = std::to_string(number);
+    for (const auto size : {10U, 100'000U})
+      ASSERT_EQ(world.call("n1", "PUT", "/home/" + name, "", std::string(size, 'x')).status, 200);
+    run(client.write(run(client.look_up(root, name)), 0, std::string(50'000, 'y')));
+    create(root, "new");
+    run(client.rename(root, "new", root, name));
+    const auto file = run(client.open(root, name));
+    run(client.write(file, 0, "z"));
+    run(client.remove(root, name));
+    run(client.close(file));
+    EXPECT_EQ(world.heard().size(), 7U);
+  }
+}
+
+TEST_P(FileEvents, TheFilesOfAnExpiredClientAreReported) {
+  for (int number = 0; number < 8; ++number)
+    run(client.open(root, std::to_string(number)));
+  world.time().run_for(4min);
+  EXPECT_EQ(world.heard().size(), 8U);
+}
+
+TEST_P(FileEvents, AFullBacklogDelaysTheClose) {
+  world.notify(notification_rule("tight"), "home");
+  world.targets().faults["tight"] = target_fault::dead;
+  for (int number = 0; number < 60; ++number)
+    world.call("n1", "PUT", "/home/" + std::to_string(number));
+  std::vector<nfs::remote_file> open;
+  for (const std::string name : {"a", "b", "c", "d", "e", "f"}) {
+    EXPECT_EQ(world.call("n1", "PUT", "/home/" + name).status, 503);
+    EXPECT_EQ(run(status_of(client.close(open.emplace_back(run(client.open(root, name)))))),
+              files::ERR_DELAY);
+  }
+  world.targets().faults.clear();
+  world.ledger.drain();
+  world.heard();
+  for (const auto& file : open) {
+    run(client.close(file));
+    EXPECT_EQ(world.heard().size(), 1U);
+  }
+}
+
+TEST_P(FileEvents, AFileOfAnEarlierReleaseIsAnnouncedAsDroppedUntilItIsOpenedByName) {
+  create(old_file, "");
+  EXPECT_THAT(world.heard(), IsEmpty());
+  EXPECT_EQ(world.ledger.dropped.size(), 1U);
+  create(old_directory, "file");
+  create(old_file, "");
+  EXPECT_THAT(world.heard(),
+              ElementsAre("old/file ObjectCreated:Put", "old/file ObjectCreated:Put"));
+}
+
+}  // namespace dunlin::testkit
