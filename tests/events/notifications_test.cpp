@@ -79,6 +79,22 @@ TEST(Notifications, ExpiryIsToldFromDeletionInEveryPieceOfABucket) {
               ElementsAre("a LifecycleExpiration:Delete", "z LifecycleExpiration:Delete"));
 }
 
+TEST(Notifications, TheRulesOutliveAQuota) {
+  event_world world;
+  world.notify(notification_rule("hook"));
+  v1::PorterCall bucket;
+  bucket.mutable_query()->mutable_route()->set_partition(0);
+  bucket.mutable_query()->mutable_query()->mutable_get_bucket()->set_name("data");
+  v1::Command quota;
+  quota.mutable_set_quota()->set_bucket_id(
+      virtual_surroundings(world).call(bucket)->query().buckets().at(0).id());
+  quota.mutable_set_quota()->set_remove(true);
+  world.execute("n1", 1, quota, [](const auto&) {});
+  world.time().run_for(1s);
+  world.s3("PUT", "a");
+  EXPECT_THAT(world.heard(), ElementsAre("a ObjectCreated:Put"));
+}
+
 TEST(Notifications, ARefusedConfigurationLeavesTheRulesAsTheyWere) {
   event_world world;
   const auto rule = notification_rule("hook");

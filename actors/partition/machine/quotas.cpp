@@ -89,8 +89,15 @@ v1::CommandReply apply(context& at, const v1::SetQuota& command) {
     count_on(at, row, *rules.mutable_quota(),
              command.rows_max() > 0 ? command.rows_max() : counted_rows_max);
   }
+  rules.clear_tick();
+  // Replicas of earlier releases look at these three fields only, and all must decide alike.
+  const auto has_content = at.state.release() >= release_of_events
+                               ? rules.ByteSizeLong() > 0
+                               : rules.has_quota() ||
+                                     rules.versioning() != v1::BucketRules::NEVER ||
+                                     rules.revision() > 0;
   rules.set_tick(at.next_tick());
-  if (rules.has_quota() || rules.versioning() != v1::BucketRules::NEVER || rules.revision() > 0)
+  if (has_content)
     at.put(table::settings, row, rules);
   else
     at.store.erase(table::settings, row);

@@ -110,13 +110,17 @@ void event_ledger::drain() {
 void event_ledger::check_writes() {
   for (const auto& written : requests_) {
     auto next = events.begin();
-    for (const auto& request : written.second)
-      next = std::find_if(next, events.end(), [&](const event& one) {
+    for (const auto& request : written.second) {
+      const auto belongs = [&](const event& one) {
         return one.path == written.first && one.request == request;
-      });
-    if (next == events.end())
-      mistakes.push_back("the events of " + written.first +
-                         " lack an acknowledged write, or have another order");
+      };
+      next = std::find_if(next, events.end(), belongs);
+      if (next != events.end()) continue;
+      mistakes.push_back(
+          fmt::format("the event of the request {} for {} {}", request, written.first,
+                      std::ranges::any_of(events, belongs) ? "came too early" : "is missing"));
+      break;
+    }
   }
 }
 
