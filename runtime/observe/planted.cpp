@@ -11,7 +11,7 @@ namespace dunlin {
 
 namespace {
 
-constexpr std::array<std::string_view, 88> names = {
+constexpr auto names = std::to_array<std::string_view>({
     "none",
     "old_term_commit_by_counting",
     "answer_before_fsync",
@@ -104,7 +104,7 @@ constexpr std::array<std::string_view, 88> names = {
     "events_of_key_concurrent",
     "events_left_behind",
     "event_cursor_kept",
-};
+});
 
 bug chosen() {
   const char* wish = std::getenv("DUNLIN_BUG");
