@@ -112,6 +112,9 @@ std::uint32_t release_needed(const v1::Command& command) {
   if (command.set_bucket_rules().rules().has_notifications() ||
       command.piece().rules().has_notifications())
     return release_of_events;
+  if (command.world().body_case() >= v1::WorldCommand::kSuccessor ||
+      !command.revival().bucket().reused_names().empty())
+    return release_of_promotions;
   if (came_with_classes(command)) return release_of_classes;
   if (command.set_bucket_rules().rules().has_conversion() ||
       command.piece().rules().has_conversion())

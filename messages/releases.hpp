@@ -28,6 +28,7 @@ inline constexpr std::uint32_t release_of_files = 12;
 inline constexpr std::uint32_t release_of_spread_files = 13;
 inline constexpr std::uint32_t release_of_classes = 14;
 inline constexpr std::uint32_t release_of_events = 15;  ///< also partial cache values
+inline constexpr std::uint32_t release_of_promotions = 15;
 
 /// A partition that has not agreed to this release must not be given the command.
 std::uint32_t release_needed(const v1::Command& command);

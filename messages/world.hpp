@@ -25,17 +25,40 @@ inline bool has_joined(const v1::Region* region) {
   return region != nullptr && region->state() == v1::Region::JOINED;
 }
 
+inline bool has_authority(const v1::Region& region, std::string_view authority) {
+  return !authority.empty() &&
+         (region.authority() == authority || region.other_authority() == authority);
+}
+
 /// Of those that have shown this CA, one that has not been revoked if there is any.
 inline const v1::Region* region_of_authority(const v1::World& in, std::string_view authority) {
   const v1::Region* found = nullptr;
   for (const auto& one : in.regions())
-    if (!authority.empty() && one.authority() == authority && !has_joined(found)) found = &one;
+    if (has_authority(one, authority) && !has_joined(found)) found = &one;
   return found;
 }
 
 /// Its directory is a copy.
 inline bool is_away_from_home(const v1::WorldState& state) {
   return state.self() != state.world().home();
+}
+
+inline bool has_whole_directory(const v1::WorldState& state) {
+  return !is_away_from_home(state) ||
+         (state.place().sequence() > 0 && state.place().listing() == v1::DirectoryItem::NONE);
+}
+
+/// Of two homes with the same term, the one whose name sorts first stays.
+inline bool supersedes(const v1::World& one, const v1::World& other) {
+  return one.term() != other.term() ? one.term() > other.term()
+                                    : one.term() > 0 && one.home() < other.home();
+}
+
+/// Returns what other regions may know.
+inline v1::World without_invitations(v1::World world) {
+  for (auto& one : *world.mutable_regions())
+    one.clear_invitation();
+  return world;
 }
 
 /// Written by the node's envoy, read by any thread.
@@ -77,6 +100,7 @@ inline constexpr std::string_view peer = "x-dunlin-via-peer";
 inline constexpr std::string_view secure = "x-dunlin-via-secure";
 inline constexpr std::string_view id = "x-dunlin-via-id";
 inline constexpr std::string_view bucket_of_host = "x-dunlin-via-bucket";
+inline constexpr std::string_view copy_read = "x-dunlin-via-copy";  ///< v1::CopyRead in base64
 }  // namespace forwarded
 
 }  // namespace dunlin

@@ -13,7 +13,7 @@ static constexpr std::string_view hidden_fields =
     "PageTransfer.ticket Ping.folder PorterAnswer.bytes PorterCall.Write.bytes RaftEntry.data "
     "RaftSnapshot.identity RangePage.Row.body RangePage.Row.value Region.invitation "
     "AnswerRecord.payload CommandReply.payload ModuleCall.payload ModuleRecord.payload "
-    "QueryReply.payload ExternalStore.sealed_secret OutboxRecord.part "
+    "QueryReply.payload ExternalStore.sealed_secret OutboxRecord.part CopyPiece.data "
     "SmallBody.bytes StateRow.value Ticket.secret WorldCommand.Invite.invitation ";
 
 /// Names, ids, positions and metadata.
@@ -23,7 +23,7 @@ static constexpr std::string_view shown_fields =
     "BucketRecord.policy BucketSetting.value CacheUpdate.key ChangeBucket.id ChangeBucket.name "
     "ChangeObject.bucket_id ChangeObject.key ChangePolicy.name Checksum.value "
     "ClassChange.bucket_id ClassTable.Voters.bucket_id BucketRules.notifications "
-    "CachedPart.attributes "
+    "CachedPart.attributes CopyPiece.Refusal.message "
     "CommandReply.next_key CompleteUpload.bucket_id CompleteUpload.key CompleteUpload.upload_id "
     "CompletedPart.etag CorsRules.Rule.exposed CorsRules.Rule.headers CorsRules.Rule.id "
     "CorsRules.Rule.methods CorsRules.Rule.origins CreateBucket.id CreateBucket.name "

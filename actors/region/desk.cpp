@@ -4,8 +4,6 @@
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 
-#include <set>
-
 namespace dunlin::region {
 
 namespace {
@@ -13,10 +11,8 @@ namespace {
 constexpr std::size_t call_bytes_max = 900u << 10;  // a log entry must hold it
 constexpr std::chrono::milliseconds change_look_interval{100};
 
-setback refusal(std::string sentence) { return {ec::refused, std::move(sentence)}; }
-
 setback no_invitation() {
-  return refusal(
+  return cannot(
       "there is no such invitation: it is used, older than a day, or replaced by another");
 }
 
@@ -43,14 +39,32 @@ task<v1::GateReply> admit_newcomer(embassy& at, const std::string& authority,
   comes.set_invitation(crypto::sha256::of(who.secret()));
   const auto status = co_await at.tell(std::move(command));
   if (status == v1::CommandReply::ALREADY_EXISTS)
-    throw refusal("a region with the same certificate authority has joined already");
+    throw cannot("a region with the same certificate authority has joined already");
+  if (status == v1::CommandReply::FENCED) expect_done(status);
   if (status != v1::CommandReply::OK) throw no_invitation();
   log::info("region.admitted", {{"region", who.region().name()}, {"authority", authority}});
   const auto state = co_await at.look();
   v1::GateReply reply;
-  *reply.mutable_world() = state.world();
-  for (auto& one : *reply.mutable_world()->mutable_regions())
-    one.clear_invitation();
+  *reply.mutable_world() = without_invitations(state.world());
+  co_return reply;
+}
+
+/// Tells a caller that has missed a promotion where the home is.
+v1::GateReply point_to_home(const v1::WorldState& state, const std::string& authority) {
+  v1::GateReply reply;
+  reply.set_refusal("this cluster is not a home region");
+  if (region_of_authority(state.world(), authority)) *reply.mutable_world() = state.world();
+  return reply;
+}
+
+/// A revoked region is not believed, but it is answered: a former home thus learns that it is none.
+task<v1::GateReply> answer_news(embassy& at, const v1::Region& caller, const v1::World& news) {
+  if (has_joined(&caller)) co_await at.hear_of(news);
+  auto asking = at.ask();
+  const auto own = co_await asking;
+  v1::GateReply reply;
+  *reply.mutable_world() = without_invitations(own.state().world());
+  reply.set_release(own.release());
   co_return reply;
 }
 
@@ -62,8 +76,9 @@ task<v1::GateReply> page_for(embassy& at, const std::string& authority,
   *query.mutable_page_from() = wish.from();
   for (;;) {
     auto found = co_await at.ask(query);
+    if (is_away_from_home(found.state())) co_return point_to_home(found.state(), authority);
     if (!has_joined(region_of_authority(found.state().world(), authority)))
-      throw refusal("this region has been revoked");
+      throw cannot("this region has been revoked");
     if (found.page().more() || !found.page().items().empty() || at.work.now() >= until) {
       v1::GateReply reply;
       *reply.mutable_page() = std::move(*found.mutable_page());
@@ -78,6 +93,9 @@ v1::WorldCommand command_of(const std::string& region, const v1::GateCall& call)
   if (call.has_claim()) (*command.mutable_claim() = call.claim()).set_region(region);
   if (call.has_release()) (*command.mutable_release() = call.release()).set_region(region);
   if (call.has_describe()) (*command.mutable_describe() = call.describe()).set_name(region);
+  if (call.has_authorities())
+    (*command.mutable_authorities() = call.authorities()).set_name(region);
+  if (call.has_succeed()) command.set_successor(region);
   if (call.has_hand_over()) {
     command.mutable_take_over()->set_region(region);
     *command.mutable_take_over()->mutable_items() = call.hand_over().all();
@@ -87,19 +105,18 @@ v1::WorldCommand command_of(const std::string& region, const v1::GateCall& call)
 
 task<v1::GateReply> decide(embassy& at, std::string authority, v1::GateCall call) {
   const auto state = co_await at.look();
-  if (!state.has_world() || is_away_from_home(state))
-    throw refusal("this cluster is not a home region");
+  const auto* caller = region_of_authority(state.world(), authority);
+  if (caller && call.has_news()) co_return co_await answer_news(at, *caller, call.news());
+  if (!state.has_world() || is_away_from_home(state)) co_return point_to_home(state, authority);
   if (call.has_check()) co_return co_await check_newcomer(at, state, authority, call.check());
   if (call.has_join()) co_return co_await admit_newcomer(at, authority, call.join());
-  const auto* caller = region_of_authority(state.world(), authority);
   if (!has_joined(caller))
-    throw refusal(caller ? "this region has been revoked"
-                         : "that cluster has not joined this home region");
+    throw cannot(caller ? "this region has been revoked"
+                        : "that cluster has not joined this home region");
   if (call.has_follow()) co_return co_await page_for(at, authority, call.follow());
   auto command = command_of(caller->name(), call);
   const auto status = co_await at.tell(std::move(command));
-  if (status != v1::CommandReply::OK && status != v1::CommandReply::BUCKET_ALREADY_EXISTS)
-    throw refusal("the directory answers " + v1::CommandReply::Status_Name(status));
+  if (status != v1::CommandReply::BUCKET_ALREADY_EXISTS) expect_done(status);
   v1::GateReply reply;
   reply.set_granted(status == v1::CommandReply::OK);
   co_return reply;
@@ -107,36 +124,13 @@ task<v1::GateReply> decide(embassy& at, std::string authority, v1::GateCall call
 
 }  // namespace
 
-task<void> keep_probing(embassy& at) {
-  constexpr std::chrono::milliseconds probe_interval{3000};
-  for (std::set<std::string> silent;;) {
-    co_await at.work.sleep(probe_interval);
-    const auto before = std::exchange(silent, {});
-    const auto state = at.options.world->get();
-    std::string names;
-    if (at.leads && state && !is_away_from_home(*state))
-      for (const auto& one : state->world().regions()) {
-        if (!has_joined(&one) || one.name() == state->self()) continue;
-        const auto reached = co_await at.reaches(one);
-        if (reached) continue;
-        silent.insert(one.name());
-        if (before.contains(one.name())) names += (names.empty() ? "" : ", ") + one.name();
-      }
-    if (names.empty())
-      at.options.board->withdraw("regions");
-    else
-      at.options.board->post("regions", notices::weight::trouble,
-                             "these regions cannot be reached, nor can their buckets: " + names);
-  }
-}
-
 task<void> answer_call(embassy& at, http::exchange_ptr exchange) {
   const auto body = co_await at.work.whole_body(exchange, call_bytes_max);
   v1::GateReply reply;
   try {
     v1::GateCall call;
     if (!body || !call.ParseFromString(*body) || call.body_case() == v1::GateCall::BODY_NOT_SET)
-      throw refusal("the call is not understood");
+      throw cannot("the call is not understood");
     reply = co_await decide(at, exchange->request().authority, std::move(call));
   } catch (const setback& met) {
     reply.set_refusal(met.sentence);

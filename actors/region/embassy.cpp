@@ -1,5 +1,6 @@
 #include "actors/region/embassy.hpp"
 
+#include "runtime/observe/log.hpp"
 #include "runtime/topology/gates.hpp"
 
 namespace dunlin::region {
@@ -12,11 +13,24 @@ constexpr std::chrono::milliseconds call_time{6000};
 
 setback own_root_fails(ec why) {
   if (why == ec::unsupported)
-    return {why, "regions need release 5 on all nodes: finish the upgrade of the cluster"};
+    return {why, "that needs a newer release on all nodes: finish the upgrade of the cluster"};
   return {why, "this cluster's root partition does not answer: " + std::string(to_string(why))};
 }
 
 }  // namespace
+
+void expect_done(v1::CommandReply::Status status) {
+  if (status == v1::CommandReply::FENCED || status == v1::CommandReply::IN_USE)
+    throw cannot("another region is becoming the home: see dunlin status");
+  if (status != v1::CommandReply::OK)
+    throw cannot("the directory answers " + v1::CommandReply::Status_Name(status));
+}
+
+v1::Region embassy::own_region() const {
+  auto own = options.self;
+  own.set_authority(options.authority());
+  return own;
+}
 
 task<v1::WorldReply> embassy::ask(v1::WorldQuery query) {
   v1::RoutedQuery wish;
@@ -56,11 +70,11 @@ task<v1::CommandReply::Status> embassy::tell(v1::WorldCommand command) {
 coro::async<result<http::whole_answer>> embassy::post(const v1::Region& whom,
                                                       const v1::GateCall& what) {
   http::request head{"POST", std::string(call_target), {{"Host", "gate"}}};
-  return work.outside<result<http::whole_answer>>([through = options.calls,
-                                                   to = topology::gates_of(whom), head,
-                                                   body = what.SerializeAsString()](auto done) {
-    http::call_through(*through, to, head, body, call_time, done);
-  });
+  return work.outside<result<http::whole_answer>>(
+      [through = options.calls, to = topology::gates_of(whom, options.world->get().get()), head,
+       body = what.SerializeAsString()](auto done) {
+        http::call_through(*through, to, head, body, call_time, done);
+      });
 }
 
 task<v1::GateReply> embassy::call(v1::Region whom, v1::GateCall what) {
@@ -75,15 +89,33 @@ task<v1::GateReply> embassy::call(v1::Region whom, v1::GateCall what) {
   v1::GateReply reply;
   if (answer->head.status != 200 || !reply.ParseFromString(answer->body))
     throw setback{ec::unavailable, region + " answers HTTP " + std::to_string(answer->head.status)};
+  co_await hear_of(reply.world());
   if (!reply.refusal().empty()) throw setback{ec::refused, region + " says: " + reply.refusal()};
   co_return reply;
 }
 
-// Every release answers an empty call, with a refusal.
-task<bool> embassy::reaches(v1::Region whom) {
-  auto posting = post(whom, {});
+// Earlier releases answer too, with a refusal.
+task<std::optional<v1::GateReply>> embassy::exchange_news(v1::Region whom) {
+  v1::GateCall wish;
+  *wish.mutable_news() = without_invitations(options.world->get()->world());
+  auto posting = post(whom, wish);
   const auto answer = co_await posting;
-  co_return answer.has_value();
+  if (!answer) co_return std::nullopt;
+  v1::GateReply reply;
+  if (answer->head.status != 200 || !reply.ParseFromString(answer->body)) reply.Clear();
+  co_await hear_of(reply.world());
+  co_return reply;
+}
+
+task<void> embassy::hear_of(v1::World other) {
+  const auto known = options.world->get();
+  if (!known || !known->has_world() || !supersedes(other, known->world())) co_return;
+  v1::WorldCommand command;
+  *command.mutable_adopt() = other;
+  const auto status = co_await tell(std::move(command));
+  if (status == v1::CommandReply::OK)
+    log::warn("region.home_changed", {{"home", other.home()}, {"term", other.term()}});
+  co_await look();
 }
 
 task<v1::GateReply> embassy::call_home(v1::WorldState state, v1::GateCall what) {

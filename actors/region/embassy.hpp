@@ -17,6 +17,10 @@ struct setback {
   std::string sentence;
 };
 
+inline setback cannot(std::string sentence) { return {ec::refused, std::move(sentence)}; }
+/// Throws unless the directory has carried out a command.
+void expect_done(v1::CommandReply::Status status);
+
 class embassy {
 public:
   embassy(envoy_shell::pointer self, envoy_options given) : options{std::move(given)}, work{self} {}
@@ -29,8 +33,11 @@ public:
   task<v1::GateReply> call(v1::Region whom, v1::GateCall what);
   task<v1::GateReply> call_home(v1::WorldState state, v1::GateCall what);
 
-  /// Whether that cluster answers anything at one of its gates.
-  task<bool> reaches(v1::Region whom);
+  /// Tells a region who the home is. Returns nothing if none of its gates answers.
+  task<std::optional<v1::GateReply>> exchange_news(v1::Region whom);
+  /// Follows the home that another region names, if it supersedes the one that is known here.
+  task<void> hear_of(v1::World other);
+  v1::Region own_region() const;
 
   const envoy_options options;
   bool leads = false;
@@ -48,6 +55,8 @@ public:
 task<void> catch_up(embassy& at);
 task<bool> claim_name(embassy& at, v1::BucketRecord bucket);
 task<void> release_name(embassy& at, v1::BucketRecord bucket);
+/// Claims and releases names until the home agrees. Returns some of the buckets that are frozen.
+task<std::vector<std::string>> audit(embassy& at);
 /// These never end.
 task<void> keep_looking(embassy& at);
 task<void> keep_following(embassy& at);
@@ -58,8 +67,21 @@ task<v1::WorldQuery::Items> own_items(embassy& at, v1::DirectoryPlace& place);
 
 // desk.cpp
 task<void> answer_call(embassy& at, http::exchange_ptr exchange);
-/// Reports, at the home's root leader, the joined regions whose gates do not answer. Never ends.
+
+// news.cpp
+/// Exchanges news with all joined regions at the home's root leader, and reports those that do not
+/// answer. Never ends.
 task<void> keep_probing(embassy& at);
+std::vector<v1::Region> other_joined_regions(const v1::WorldState& state);
+/// Throws unless the region's root partition has confirmed release 15.
+void expect_terms_known(const std::string& region, std::uint32_t release);
+
+// promotion.cpp
+task<void> promote(embassy& at, const v1::RegionOrder& order, v1::RegionReport& to);
+
+// authorities.cpp
+/// Ends when all joined regions know this one by the order's authorities, and by no other.
+task<void> announce_authorities(embassy& at, const v1::RegionOrder& order);
 
 // orders.cpp
 task<v1::RegionReport> carry_out(embassy& at, v1::RegionOrder order);

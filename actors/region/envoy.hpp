@@ -8,6 +8,7 @@
 #include "runtime/clock.hpp"
 #include "runtime/errands.hpp"
 #include "runtime/http/relay.hpp"
+#include "runtime/observe/metrics.hpp"
 #include "runtime/observe/notices.hpp"
 
 #include <caf/actor_system.hpp>
@@ -16,12 +17,14 @@ namespace dunlin {
 
 struct envoy_options {
   node_id node;
-  v1::Region self;  ///< as the topology file has it
+  v1::Region self;                         ///< as the topology file has it
+  std::function<std::string()> authority;  ///< changes when the CA is renewed
   std::chrono::milliseconds offline_max{0};
   partition_router_actor router;
   std::shared_ptr<http::relay> calls;
   std::shared_ptr<world_board> world;
   std::shared_ptr<notices> board;
+  std::shared_ptr<metrics> counts;
   std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<random_source> random;
   /// Older nodes would take other regions' buckets for their own.

@@ -85,24 +85,22 @@ task<bool> lead_once(embassy& at) {
   co_return true;
 }
 
-/// The names of buckets that are frozen afterwards.
-task<std::vector<std::string>> audit(embassy& at) {
-  std::vector<std::string> disputed;
-  v1::WorldQuery query;
-  query.set_unsettled_after({});
-  do {
-    const auto found = co_await at.ask(query);
-    for (const auto& bucket : found.left_over())
-      co_await release_name(at, bucket);
-    for (const auto& bucket : found.unclaimed()) {
-      const bool granted = co_await claim_name(at, bucket);
-      if (!granted && bucket.state() != v1::BucketRecord::CLAIMING &&
-          disputed.size() < disputes_shown_max)
-        disputed.push_back(bucket.name());
-    }
-    query.set_unsettled_after(found.next_after());
-  } while (!query.unsettled_after().empty());
-  co_return disputed;
+std::string without_home(const embassy& at) {
+  std::string text =
+      "; until then no buckets are created or deleted here, and changes to users do not arrive";
+  const auto state = at.options.world->get();
+  if (!state || !is_away_from_home(*state)) return text;
+  if (const auto most = at.options.offline_max; most > 0ms) {
+    const auto left = std::chrono::ceil<std::chrono::minutes>(
+        most - (1ms * (at.options.clock->now_ms() - state->heard_ms())));
+    text += left > 0min ? fmt::format("; signed requests fail in {} h {} min", left / 1h,
+                                      (left % 1h).count())
+                        : "; signed requests fail";
+  }
+  if (!has_joined(find_region(state->world(), state->self())))
+    return text + "; the home can run dunlin region readmit FILE " + state->self();
+  return text + "; if the home is gone, run dunlin region promote FILE --lost " +
+         state->world().home();
 }
 
 void show_disputes(embassy& at, const std::vector<std::string>& names) {
@@ -157,6 +155,25 @@ task<void> release_name(embassy& at, v1::BucketRecord bucket) {
   if (is_away_from_home(state)) co_await at.call_home(state, std::move(wish));
 }
 
+task<std::vector<std::string>> audit(embassy& at) {
+  std::vector<std::string> disputed;
+  v1::WorldQuery query;
+  query.set_unsettled_after({});
+  do {
+    const auto found = co_await at.ask(query);
+    for (const auto& bucket : found.left_over())
+      co_await release_name(at, bucket);
+    for (const auto& bucket : found.unclaimed()) {
+      const bool granted = co_await claim_name(at, bucket);
+      if (!granted && bucket.state() != v1::BucketRecord::CLAIMING &&
+          disputed.size() < disputes_shown_max)
+        disputed.push_back(bucket.name());
+    }
+    query.set_unsettled_after(found.next_after());
+  } while (!query.unsettled_after().empty());
+  co_return disputed;
+}
+
 task<void> keep_looking(embassy& at) {
   for (;;) {
     try {
@@ -176,10 +193,7 @@ task<void> keep_following(embassy& at) {
     } catch (const setback& met) {
       log::debug("region.home_not_heard", {{"reason", met.sentence}});
       if (at.work.now() - fine_at >= silence_shown_after)
-        at.options.board->post("home", notices::weight::trouble,
-                               met.sentence +
-                                   "; until then no buckets are created or deleted here, and "
-                                   "changes to users do not arrive");
+        at.options.board->post("home", notices::weight::trouble, met.sentence + without_home(at));
     }
     if (!waited) co_await at.work.sleep(look_interval / 2);
   }
@@ -197,9 +211,7 @@ task<void> keep_names_right(embassy& at) {
     const auto tick = at.root_tick;
     // Names that are dropped from the copy, but stand behind a row of this cluster, take no tick.
     const auto seen = tick + known->place().sequence() + known->place().stamp();
-    if (seen == right_at || known->importing() || known->place().sequence() == 0 ||
-        known->place().listing() != v1::DirectoryItem::NONE)
-      continue;
+    if (seen == right_at || !has_whole_directory(*known)) continue;
     try {
       const auto disputed = co_await audit(at);
       show_disputes(at, disputed);

@@ -22,8 +22,9 @@ public:
     request_.secure = text(forwarded::secure) == "true";
     request_.id = text(forwarded::id);
     request_.bucket_of_host = text(forwarded::bucket_of_host);
-    std::erase_if(request_.headers,
-                  [](const http::header& one) { return one.name.starts_with(forwarded::prefix); });
+    std::erase_if(request_.headers, [](const http::header& one) {
+      return one.name.starts_with(forwarded::prefix) && one.name != forwarded::copy_read;
+    });
   }
 
   const http::request& request() const override { return request_; }

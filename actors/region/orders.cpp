@@ -11,8 +11,6 @@ namespace {
 constexpr std::size_t invitation_bytes = 24;
 constexpr int clashes_shown_max = 1000;
 
-setback cannot(std::string sentence) { return {ec::refused, std::move(sentence)}; }
-
 void expect_home(const v1::WorldState& state) {
   if (is_away_from_home(state))
     throw cannot("only the home region does that: ask region " + state.world().home());
@@ -33,9 +31,9 @@ task<void> invite(embassy& at, const std::string& name, v1::RegionReport& to) {
   v1::Invitation made;
   made.set_region(name);
   made.set_secret(crypto::hex(at.options.random->bytes(invitation_bytes)));
-  *made.mutable_home() = at.options.self;
+  *made.mutable_home() = at.own_region();
   v1::WorldCommand command;
-  *command.mutable_invite()->mutable_home() = at.options.self;
+  *command.mutable_invite()->mutable_home() = at.own_region();
   command.mutable_invite()->set_region(name);
   command.mutable_invite()->set_invitation(crypto::sha256::of(made.secret()));
   const auto status = co_await at.tell(std::move(command));
@@ -43,8 +41,7 @@ task<void> invite(embassy& at, const std::string& name, v1::RegionReport& to) {
     throw cannot("there is a region " + name +
                  " already: give the other cluster another s3.region");
   if (status == v1::CommandReply::AT_LIMIT) throw cannot("there are 64 regions already");
-  if (status != v1::CommandReply::OK)
-    throw cannot("the directory answers " + v1::CommandReply::Status_Name(status));
+  expect_done(status);
   to.set_token(crypto::base64(made.SerializeAsString()));
 }
 
@@ -67,7 +64,7 @@ task<void> join(embassy& at, const v1::RegionOrder& order, v1::RegionReport& to)
   expect_release(at);
   v1::GateCall::Newcomer who;
   who.set_secret(invitation.secret());
-  *who.mutable_region() = at.options.self;
+  *who.mutable_region() = at.own_region();
   v1::DirectoryPlace place;
   place.set_listing(v1::DirectoryItem::POLICY);
   while (place.listing() != v1::DirectoryItem::NONE && to.clashes_size() < clashes_shown_max) {
@@ -99,7 +96,20 @@ task<void> revoke(embassy& at, const std::string& name) {
   command.set_revoke(name);
   const auto status = co_await at.tell(std::move(command));
   if (status == v1::CommandReply::IN_USE) throw cannot("the home cannot be revoked");
+  if (status == v1::CommandReply::FENCED) expect_done(status);
   if (status != v1::CommandReply::OK) throw cannot("there is no region '" + name + "'");
+}
+
+task<void> readmit(embassy& at, const std::string& name) {
+  const auto state = co_await at.look();
+  expect_home(state);
+  const auto* known = find_region(state.world(), name);
+  if (!known || known->authority().empty())
+    throw cannot("no region '" + name + "' has joined: invite it");
+  v1::WorldCommand command;
+  command.set_readmit(name);
+  const auto status = co_await at.tell(std::move(command));
+  expect_done(status);
 }
 
 task<void> leave(embassy& at) {
@@ -112,12 +122,13 @@ task<void> leave(embassy& at) {
 void describe(const v1::WorldState& state, v1::RegionReport& to) {
   static constexpr std::array states{"invited", "joined", "revoked"};
   if (state.has_world()) to.set_region(state.self());
-  to.set_settled(!is_away_from_home(state) || (state.place().sequence() > 0 &&
-                                               state.place().listing() == v1::DirectoryItem::NONE));
+  to.set_settled(has_whole_directory(state));
+  to.set_term(state.world().term());
   for (const auto& region : state.world().regions()) {
     auto& one = *to.add_regions();
     one.set_name(region.name());
     one.set_state(region.name() == state.world().home() ? "home" : states.at(region.state() % 3));
+    if (region.name() == state.world().successor()) one.set_state("successor");
     one.set_endpoint(region.endpoint());
     one.set_authority(region.authority());
     *one.mutable_gates() = region.gates();
@@ -138,10 +149,18 @@ task<v1::RegionReport> carry_out(embassy& at, v1::RegionOrder order) {
       co_await join(at, order, report);
     else if (action == "revoke")
       co_await revoke(at, order.region());
+    else if (action == "readmit")
+      co_await readmit(at, order.region());
+    else if (action == "plan" || action == "promote")
+      co_await promote(at, order, report);
+    else if (action == "authorities")
+      co_await announce_authorities(at, order);
     else if (action == "leave")
       co_await leave(at);
     else if (action != "list")
-      throw cannot("the action is one of list, invite, check, join, revoke, leave");
+      throw cannot(
+          "the action is one of list, invite, check, join, revoke, readmit, leave, plan, promote, "
+          "authorities");
     if (action != "list")
       log::info("region.ordered", {{"action", action}, {"region", order.region()}});
     const auto state = co_await at.look();

@@ -7,7 +7,7 @@ dunlin_library(s3_core
     verbs/delete_bucket.cpp verbs/delete_object.cpp verbs/delete_objects.cpp verbs/get_object.cpp
     verbs/head_bucket.cpp verbs/list_buckets.cpp verbs/list_objects.cpp verbs/list_parts.cpp
     verbs/list_uploads.cpp verbs/put_object.cpp verbs/upload_part.cpp
-    chunks.cpp presigned.cpp sigv2.cpp object_read.cpp verbs/fixed_settings.cpp copy_source.cpp verbs/copy.cpp
+    chunks.cpp presigned.cpp sigv2.cpp object_read.cpp verbs/fixed_settings.cpp copy_source.cpp remote_source.cpp verbs/copy.cpp
     cors.cpp digests.cpp documents.cpp encryption.cpp expiry.cpp form_data.cpp form_policy.cpp grounds.cpp lifecycle_rules.cpp object_lock.cpp
     older_form.cpp part_list.cpp principals.cpp removal.cpp request_facts.cpp session.cpp tags.cpp version_id.cpp
     verbs/bucket_cors.cpp verbs/bucket_settings.cpp verbs/bucket_tags.cpp verbs/get_attributes.cpp verbs/object_changes.cpp trusted_proxies.cpp

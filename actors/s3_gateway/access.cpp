@@ -42,7 +42,8 @@ task<judgement> judge_each(context& c, const std::vector<permission>& wanted, bo
   if (needs_tags(c, on, wanted)) co_await pin_object(c);
   judgement out;
   out.sure = on.sure;
-  const auto who = asker_of(c, c.bucket.policy_tick());
+  auto who = asker_of(c, c.bucket.policy_tick());
+  if (std::ranges::count(c.bucket.reused_names(), who.name) > 0) who.newer = true;
   for (const auto& each : wanted) {
     const policy::question asked{who, each.action, each.resource, facts_of(c, each.facts)};
     bool may = policy::may(on.grounds, asked);

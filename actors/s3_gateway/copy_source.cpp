@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/copy_source.hpp"
 
 #include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/ending.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/version_id.hpp"
 
@@ -68,6 +69,18 @@ byte_range source_range(const http::request& request, std::uint64_t size) {
   return {*first, *last - *first + 1};
 }
 
+v1::ObjectRecord copied_fields(const v1::ObjectRecord& source) {
+  v1::ObjectRecord some;
+  some.set_size(source.size());
+  some.set_etag(source.etag());
+  some.set_modified_ms(source.modified_ms());
+  *some.mutable_tags() = source.tags();
+  *some.mutable_content_headers() = source.content_headers();
+  *some.mutable_user_metadata() = source.user_metadata();
+  if (source.has_checksum()) some.mutable_checksum()->set_algorithm(source.checksum().algorithm());
+  return some;
+}
+
 }  // namespace
 
 copy_source::copy_source(const context& c) : from_(c) {
@@ -76,17 +89,19 @@ copy_source::copy_source(const context& c) : from_(c) {
   from_.judged.reset();
 }
 
+task<void> copy_source::open() {
+  auto opening = open_here();
+  const auto met = co_await failure_of(std::move(opening));
+  if (!met) co_return;
+  if (!is_elsewhere(*met)) throw failure(*met);
+  remote_.emplace(from_, met->message);
+  co_await remote_->fetch();
+}
+
 // Leaders are asked in every mode of the caches: a move is a copy and a delete, and would lose the
 // newest bytes for good.
-task<void> copy_source::open() {
-  try {
-    co_await find_bucket(from_, true);
-  } catch (const failure& why) {
-    if (!is_elsewhere(why)) throw;
-    throw error("NotImplemented",
-                "The source is in another region, and no region reads the objects of another: "
-                "download it, and upload it again.");
-  }
+task<void> copy_source::open_here() {
+  co_await find_bucket(from_, true);
   std::vector<permission> wanted(1, permission_of(operation_named("GetObject"), where()));
   co_await expect_rights(from_, std::move(wanted));
   std::optional<failure> met;
@@ -113,39 +128,89 @@ task<void> copy_source::open() {
 
 void copy_source::add_version(std::vector<http::header>& to) const {
   const auto before = to.size();
-  add_version_id(to, from_, record().version());
+  if (!remote_)
+    add_version_id(to, from_, record().version());
+  else if (const auto& id = remote_->piece().version_id(); !id.empty())
+    to.push_back({"", id});
   if (to.size() > before) to.back().name = "x-amz-copy-source-version-id";
 }
 
 task<void> copy_source::expect_tags_readable() {
-  return expect_rights(from_, {permission_of(operation_named("GetObjectTagging"), where())});
+  if (remote_ && remote_->piece().has_refusal_of_tags())
+    throw to_failure(remote_->piece().refusal_of_tags());
+  std::vector<permission> wanted(1, permission_of(operation_named("GetObjectTagging"), where()));
+  if (!remote_) co_await expect_rights(from_, std::move(wanted));
 }
 
-void copy_source::begin() {
+void copy_source::begin(std::uint64_t skipped) {
   const auto range = source_range(from_.request(), record().size());
   const auto most = from_.world.options().object_bytes_max;
   if (range.length > most)
     throw error("InvalidRequest",
                 "Copy more than " + std::to_string(most) + " bytes in parts, by UploadPartCopy.");
   length_ = range.length;
-  bytes_.emplace(from_, record(), key_, range);
+  skipped = std::min(skipped, length_);
+  if (!remote_)
+    bytes_.emplace(from_, record(), key_, byte_range{range.offset + skipped, length_ - skipped});
 }
 
-task<std::string> copy_source::next() {
-  const auto wanted = from_.world.options().piece_bytes;
+task<std::string> copy_source::read(std::size_t wanted) {
   std::string piece;
+  while (remote_ && piece.size() < wanted && !remote_->done()) {
+    const auto more = co_await remote_->next(wanted - piece.size());
+    piece += more;
+  }
   try {
-    while (piece.size() < wanted && !bytes_->done()) {
-      const auto more = co_await bytes_->next(wanted - piece.size());
+    while (bytes_ && piece.size() < wanted && !bytes_->done()) {
+      const auto more = co_await bytes_->next(
+          std::min<std::size_t>(wanted - piece.size(), from_.world.options().piece_bytes));
       piece += *more;
     }
   } catch (const unreadable& lost) {
     // Replaced meanwhile: the client's next try copies the successor.
     throw lost.why == ec::not_found ? error("ServiceUnavailable") : error_of(lost.why);
   }
+  co_return piece;
+}
+
+task<std::string> copy_source::next() {
+  auto piece = co_await read(from_.world.options().piece_bytes);
   digests.update(piece);
   if (piece.empty() && !std::exchange(ended_, true)) digests.prove();
   co_return piece;
+}
+
+task<v1::CopyPiece> copy_source::read_piece(std::uint64_t offset) {
+  co_await open_here();
+  v1::CopyPiece piece;
+  *piece.mutable_record() = copied_fields(record());
+  if (offset == 0 && !record().tags().empty()) {
+    auto judging = expect_tags_readable();
+    const auto met = co_await failure_of(std::move(judging));
+    if (met) *piece.mutable_refusal_of_tags() = to_refusal(*met);
+  }
+  std::vector<http::header> version;
+  add_version(version);
+  if (!version.empty()) piece.set_version_id(version.front().value);
+  begin(offset);
+  piece.set_length(length_);
+  auto data = co_await read(remote_source::piece_bytes);
+  piece.set_data(std::move(data));
+  co_return piece;
+}
+
+task<void> answer_copy_read(context& c, std::uint64_t offset) {
+  if (!find_header(c.request(), "x-amz-copy-source")) throw error("InvalidRequest");
+  copy_source source(c);
+  v1::CopyPiece piece;
+  try {
+    piece = co_await source.read_piece(offset);
+  } catch (const failure& why) {
+    *piece.mutable_refusal() = to_refusal(is_elsewhere(why) ? error("ServiceUnavailable") : why);
+  }
+  auto answering = answer(c, 200, {}, piece.SerializeAsString());
+  std::string().swap(*piece.mutable_data());
+  co_await std::move(answering);
 }
 
 }  // namespace dunlin::s3

@@ -4,6 +4,7 @@
 
 #include "actors/s3_gateway/byte_source.hpp"
 #include "actors/s3_gateway/object_read.hpp"
+#include "actors/s3_gateway/remote_source.hpp"
 
 #include <optional>
 #include <string>
@@ -22,7 +23,9 @@ public:
   /// Before all that follows. Throws NoSuchBucket, AccessDenied, NoSuchKey, PreconditionFailed, and
   /// for a key of the client's that does not fit.
   task<void> open();
-  const v1::ObjectRecord& record() const { return found_.record->object(); }
+  const v1::ObjectRecord& record() const {
+    return remote_ ? remote_->piece().record() : found_.record->object();
+  }
   const data_key& key() const { return key_; }
   /// x-amz-copy-source-version-id, if it has one to show.
   void add_version(std::vector<http::header>& to) const;
@@ -30,17 +33,26 @@ public:
   task<void> expect_tags_readable();
 
   /// Before next(). Throws for a range or size that cannot be copied.
-  void begin();
+  void begin(std::uint64_t skipped = 0);
   task<std::string> next() override;
   std::uint64_t least_bytes() const override { return length_; }
 
+  /// Does all of the above for the region of the destination.
+  task<v1::CopyPiece> read_piece(std::uint64_t offset);
+
 private:
+  task<void> open_here();
+  task<std::string> read(std::size_t wanted);
+
   context from_;
+  std::optional<remote_source> remote_;
   cache_answer found_;
   data_key key_;
   std::optional<range_reader> bytes_;
   std::uint64_t length_ = 0;
   bool ended_ = false;
 };
+
+task<void> answer_copy_read(context& c, std::uint64_t offset);
 
 }  // namespace dunlin::s3

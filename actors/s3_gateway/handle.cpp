@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/acl/requests.hpp"
 #include "actors/s3_gateway/body.hpp"
 #include "actors/s3_gateway/conditions.hpp"
+#include "actors/s3_gateway/copy_source.hpp"
 #include "actors/s3_gateway/ending.hpp"
 #include "actors/s3_gateway/files/file_bucket.hpp"
 #include "actors/s3_gateway/one_reading.hpp"
@@ -108,6 +109,10 @@ task<void> serve(context& c) {
   c.what = &read_operation(c);
   co_await expect_one_reading(c);
   if (c.what->body == body_kind::none) expect_no_body(c);
+  if (const auto read = copy_read_of(c.world.request())) {
+    co_await answer_copy_read(c, read->offset());
+    co_return;
+  }
   if (c.what->on_a_bucket()) {
     co_await serve_on_bucket(c);
     co_return;

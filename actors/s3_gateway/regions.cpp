@@ -43,21 +43,6 @@ failure redirect_to(const context& c, const v1::Region& region) {
   return moved;
 }
 
-/// All that is signed stays as it is.
-http::relay_order order_for(context& c, const v1::Region& region) {
-  http::relay_order order{topology::gates_of(region), c.world.request(), std::move(c.body_kept)};
-  auto& head = order.head;
-  std::erase_if(head.headers, [](const http::header& one) {
-    return lower(one.name).starts_with(forwarded::prefix);
-  });
-  head.headers.push_back({std::string(forwarded::id), head.id});
-  head.headers.push_back({std::string(forwarded::peer), head.peer});
-  head.headers.push_back({std::string(forwarded::secure), head.secure ? "true" : "false"});
-  head.headers.push_back({std::string(forwarded::bucket_of_host), forwarded_text(c.host)});
-  if (find_header(c.request(), "x-amz-copy-source")) order.patience = copy_patience;
-  return order;
-}
-
 failure failure_of_relay(const http::relayed& outcome, const std::string& region) {
   if (outcome.by_client)
     return error(outcome.failure == ec::timed_out ? "RequestTimeout" : "IncompleteBody");
@@ -118,6 +103,32 @@ failure elsewhere(std::string region) { return error("PermanentRedirect", std::m
 
 bool is_elsewhere(const failure& what) { return what.code == "PermanentRedirect"; }
 
+task<std::optional<v1::Region>> find_joined(context& c, std::string name) {
+  if (!c.regions || !has_joined(find_region(c.regions->world(), name)))
+    co_await wish_for(c, envoy_wish::kind::look);
+  const auto* region = c.regions ? find_region(c.regions->world(), name) : nullptr;
+  if (!has_joined(region)) co_return std::nullopt;
+  co_return *region;
+}
+
+failure not_joined(const std::string& region) {
+  return error("ServiceUnavailable", "The bucket's region " + region + " is lost or revoked.");
+}
+
+http::relay_order order_for(context& c, const v1::Region& region) {
+  http::relay_order order{topology::gates_of(region, c.regions.get()), c.world.request(),
+                          std::move(c.body_kept)};
+  auto& head = order.head;
+  std::erase_if(head.headers, [](const http::header& one) {
+    return lower(one.name).starts_with(forwarded::prefix);
+  });
+  head.headers.push_back({std::string(forwarded::id), head.id});
+  head.headers.push_back({std::string(forwarded::peer), head.peer});
+  head.headers.push_back({std::string(forwarded::secure), head.secure ? "true" : "false"});
+  head.headers.push_back({std::string(forwarded::bucket_of_host), forwarded_text(c.host)});
+  return order;
+}
+
 task<std::optional<failure>> pass_on(context& c, std::optional<failure> met) {
   if (!met || !is_elsewhere(*met)) co_return met;
   const auto name = met->message;
@@ -125,15 +136,11 @@ task<std::optional<failure>> pass_on(context& c, std::optional<failure> met) {
   if (!c.request().entrance.empty() || c.body_taken)
     co_return error("ServiceUnavailable",
                     "The bucket has just moved to another region. Try again.");
-  if (!c.regions || !has_joined(find_region(c.regions->world(), name)))
-    co_await wish_for(c, envoy_wish::kind::look);
-  const auto known = c.regions;
-  const auto* region = known ? find_region(known->world(), name) : nullptr;
-  if (!has_joined(region))
-    co_return error("ServiceUnavailable",
-                    "The bucket's region " + name + " is none of ours any more.");
+  const auto region = co_await find_joined(c, name);
+  if (!region) co_return not_joined(name);
   if (is_redirected(c, name)) co_return redirect_to(c, *region);
   auto order = order_for(c, *region);
+  if (find_header(c.request(), "x-amz-copy-source")) order.patience = copy_patience;
   const auto outcome = co_await c.world.forward(std::move(order));
   c.answered = outcome.status != 0;
   if (outcome.failure) co_return failure_of_relay(outcome, name);

@@ -28,6 +28,11 @@ const std::string& region_of(const context& c, const v1::BucketRecord& bucket);
 failure elsewhere(std::string region);
 bool is_elsewhere(const failure& what);
 
+task<std::optional<v1::Region>> find_joined(context& c, std::string name);
+failure not_joined(const std::string& region);
+/// Prepares the request for another region. All that is signed stays as it is.
+http::relay_order order_for(context& c, const v1::Region& region);
+
 /// What is left of `met` to be answered; none: another region has answered.
 task<std::optional<failure>> pass_on(context& c, std::optional<failure> met);
 

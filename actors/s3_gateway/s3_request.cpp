@@ -137,6 +137,22 @@ public:
     }};
   }
 
+  s3::async<result<http::whole_answer>> call_region(const http::relay_order& order) override {
+    if (!parts_->forwards) return services::call_region(order);
+    using outcome = result<http::whole_answer>;
+    return s3::async<outcome>{[this, order](const s3::async<outcome>::resume& done) {
+      const auto heard = std::make_shared<outcome>(ec::unavailable);
+      on_relayed_ = [heard, done](const http::relayed&) { done(std::move(*heard)); };
+      http::call_through(
+          *parts_->forwards, order.to, order.head, {}, order.patience,
+          [heard, me = s3_request_actor(self_)](outcome said) {
+            const auto ended = said ? http::relayed{} : http::relayed{0, said.error()};
+            *heard = std::move(said);
+            caf::anon_send(me, ended);
+          });
+    }};
+  }
+
   void on_relayed(const http::relayed& outcome) {
     status_ = outcome.status;
     if (parts_->numbers)

@@ -86,6 +86,10 @@ public:
   virtual async<result<envoy_answer>> ask_envoy(envoy_wish) {
     return ready(result<envoy_answer>(ec::unavailable));
   }
+  /// Sends the order's head without a body, and returns the answer instead of passing it on.
+  virtual async<result<http::whole_answer>> call_region(const http::relay_order&) {
+    return ready(result<http::whole_answer>(ec::unavailable));
+  }
   /// The order's client is the request's.
   virtual async<http::relayed> forward(http::relay_order) {
     return ready(http::relayed{0, ec::unavailable});

@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/sign_in.hpp"
 
 #include "actors/s3_gateway/regions.hpp"
+#include "actors/s3_gateway/remote_source.hpp"
 #include "actors/s3_gateway/session.hpp"
 #include "actors/s3_gateway/sigv2.hpp"
 #include "messages/cache_types.hpp"
@@ -83,11 +84,13 @@ std::optional<failure> sign_in(context& c, const cache_answer& said) {
 claim claim_of(const context& c) {
   const auto by = how_signed(c.request(), c.where);
   if (by == signed_by::nobody) return read_anonymous_claim(c.request());
-  if (by == signed_by::url_v2) return read_v2_claim(c.where, c.world.now_ms());
+  const auto copy = copy_read_of(c.request());
+  const auto arrived_ms = copy ? copy->begun_ms() : c.world.now_ms();
+  if (by == signed_by::url_v2) return read_v2_claim(c.where, arrived_ms);
   if (by == signed_by::header_v2 && c.world.options().signature_v2)
-    return read_v2_header_claim(c.request(), c.world.now_ms());
+    return read_v2_header_claim(c.request(), arrived_ms);
   const auto read = by == signed_by::url_v4 ? read_url_claim : read_claim;
-  return read(c.request(), c.where, regions_taken(c), c.world.now_ms());
+  return read(c.request(), c.where, regions_taken(c), arrived_ms);
 }
 
 }  // namespace

@@ -72,7 +72,11 @@ void read_scope(claim& out, const std::string& credential, const signed_for& exp
                   std::string(expected.service) + "\".");
   if (parts[4] != "aws4_request")
     throw refused("incorrect terminal \"" + parts[4] + "\". This endpoint uses \"aws4_request\".");
-  if (!expected.regions.has(parts[2]) && parts[2] != expected.second_region) {
+  // The clients of a lost region go on signing for it.
+  const auto* listed =
+      expected.regions.others ? find_region(*expected.regions.others, parts[2]) : nullptr;
+  const auto is_revoked = listed != nullptr && listed->state() == v1::Region::REVOKED;
+  if (!expected.regions.has(parts[2]) && !is_revoked && parts[2] != expected.second_region) {
     auto wrong = refused("the region '" + parts[2] + "' is wrong; expecting '" +
                          std::string(expected.regions.own) + "'");
     wrong.details.emplace_back("Region", std::string(expected.regions.own));

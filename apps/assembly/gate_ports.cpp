@@ -22,7 +22,8 @@ void gate_ports::stop() const {
 }
 
 gate_ports open_gate_ports(const topology::cluster& of, const topology::node& self,
-                           std::string authority, const std::shared_ptr<sockets::stream_port>& port,
+                           std::function<std::string()> authority,
+                           const std::shared_ptr<sockets::stream_port>& port,
                            const boost::asio::any_io_executor& strand, random_source& random,
                            metrics& counts) {
   gate_ports made{std::move(authority)};

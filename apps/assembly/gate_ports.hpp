@@ -7,7 +7,7 @@
 namespace dunlin::assembly {
 
 struct gate_ports {
-  std::string authority;
+  std::function<std::string()> authority;
   std::shared_ptr<http::relay> forwards, calls;
   std::unique_ptr<http::stream_entry> gate;  ///< null on a node without one
 
@@ -18,7 +18,8 @@ struct gate_ports {
 /// `port` shows the cluster's CA, whose fingerprint is `authority`. `random` and `counts` outlive
 /// what is made.
 gate_ports open_gate_ports(const topology::cluster& of, const topology::node& self,
-                           std::string authority, const std::shared_ptr<sockets::stream_port>& port,
+                           std::function<std::string()> authority,
+                           const std::shared_ptr<sockets::stream_port>& port,
                            const boost::asio::any_io_executor& strand, random_source& random,
                            metrics& counts);
 

@@ -91,7 +91,7 @@ struct node_ports {
   std::shared_ptr<faults::fault_switch> faults;
 
   // To other regions (gate_ports.hpp); null in a cluster without gates.
-  std::string authority;  ///< by which they know this cluster
+  std::function<std::string()> authority;  ///< by which they know this cluster
   std::shared_ptr<http::relay> forwards, calls;
   http::entry* gate = nullptr;
   http::entry* pages = nullptr;                    ///< for clients with tickets; null: none come

@@ -43,7 +43,8 @@ region_part start_region(const node_context& of, const partition_router_actor& r
   envoy_options options;
   options.node = of.self.name;
   options.self.set_name(of.cluster.options.region);
-  options.self.set_authority(of.ports.authority);
+  options.authority = of.ports.authority;
+  options.counts = of.ports.counts;
   options.self.set_endpoint(endpoint_of(of.cluster));
   for (const auto& node : of.cluster.nodes)
     if (node.gate) options.self.add_gates(node.gate->text());

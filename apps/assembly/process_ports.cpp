@@ -149,7 +149,10 @@ result<void> open_gates(process_ports& made, const topology::cluster& of,
   const auto tls = sockets::gate_context(made.bundle);
   if (!tls) return failed("node.bundle_not_read", self.name, tls.error());
   const auto& threads = made.gate_threads = std::make_shared<sockets::io_threads>(1);
-  made.gates = open_gate_ports(of, self, crypto::authority_of(made.bundle),
+  const auto authority = [first = made.bundle] {
+    return crypto::authority_of(first.watch ? *first.watch->newest() : first);
+  };
+  made.gates = open_gate_ports(of, self, authority,
                                std::make_shared<sockets::socket_port>(threads, *tls, *tls),
                                threads->executor_for_one(), *made.random, *made.counts);
   return {};

@@ -3,6 +3,7 @@
 #include "apps/backup/crew.hpp"
 #include "apps/backup/file_buckets.hpp"
 #include "apps/backup/reviver.hpp"
+#include "apps/backup/shared_directory.hpp"
 #include "messages/bucket_settings.hpp"
 #include "runtime/crypto/hash.hpp"
 
@@ -18,9 +19,6 @@ namespace {
 constexpr std::size_t bucket_id_bytes = 16;
 constexpr int restorings_max = 1000;  // of one bucket out of one backup
 constexpr std::uint32_t listed_at_once = 1000;
-constexpr auto follows_home =
-    "only the home region can create buckets and users: restore there, or restore this cluster "
-    "before it joins";
 
 std::optional<v1::BucketRecord> bucket_now(surroundings& in, const std::string& name) {
   v1::PartitionQuery question;
@@ -80,8 +78,11 @@ bool drop_setting(v1::BucketRecord& bucket, v1::BucketSetting::Kind kind) {
 
 class restorer {
 public:
-  restorer(surroundings& in, const restore_source& source)
-      : in_{in}, source_{source}, crew_{in.jobs(), [&in] { in.heed(); }} {}
+  restorer(surroundings& in, const restore_source& source,
+           std::optional<shared_directory> shared = {})
+      : in_{in}, source_{source}, shared_{std::move(shared)}, crew_{in.jobs(), [&in] {
+                                                                      in.heed();
+                                                                    }} {}
 
   const restored& done() const { return done_; }
 
@@ -89,6 +90,10 @@ public:
   void expect_room(const v1::SavedBucket& bucket, const std::string& as) {
     if (auto* meter = in_.meter()) meter->expect(bucket.versions(), bucket.bytes());
     const auto there = bucket_now(in_, as);
+    if (there && there->state() == v1::BucketRecord::ELSEWHERE)
+      throw std::runtime_error{fmt::format(
+          "the name {0} belongs to region {1}: restore there, or here with --bucket {2} --as NAME",
+          as, there->region(), bucket.record().name())};
     for (auto turn = 0; turn < restorings_max; ++turn)
       if (!there || there->id() == id_for(bucket, as, turn)) return;
     throw std::runtime_error{fmt::format(
@@ -104,8 +109,13 @@ public:
       all.insert(all.end(), rows.identities().begin(), rows.identities().end());
       module_rows.insert(module_rows.end(), rows.versions().begin(), rows.versions().end());
     }
-    expect_no_strangers(all);
-    expect_own_directory();
+    if (shared_) {
+      in_.tell(
+          "the regions' current users and policies stay; those of the backup are not restored");
+      all.clear();
+    } else {
+      expect_no_strangers(all);
+    }
     note_restore(in_, "", source_.saved.taken_ms());
     for (auto& item : all) {
       if (item.user().has_home_born()) {  // its trust counted the ticks of another region
@@ -123,7 +133,12 @@ public:
       restore_row({in_, source_.from, root, ""}, one);
   }
 
+  void await_names() const {
+    if (shared_) shared_->await_names(names_);
+  }
+
   void restore(const v1::SavedBucket& bucket, const std::string& as) {
+    names_.insert(as);
     const auto there = bucket_now(in_, as);
     if (is_open_tree(there)) return in_.tell(as + " was restored before, and stays as it is");
     const auto damaged_before = done_.damaged;
@@ -227,20 +242,12 @@ private:
       }
   }
 
-  /// Else a restore that cannot begin would be recorded as unfinished.
-  void expect_own_directory() {
-    v1::PartitionQuery question;
-    question.mutable_world();
-    const auto state = ask(in_, to_partition(0), question).world().state();
-    if (state.has_world() && state.world().home() != state.self())
-      throw std::runtime_error{follows_home};
-  }
-
   bool revive_at_root(v1::Command& command, const std::string& doing) {
     command.mutable_revival()->set_above_tick(source_.saved.root_tick());
     const auto said = order(in_, routed(to_partition(0), command), doing,
                             {status::ALREADY_EXISTS, status::BUCKET_STATE});
-    if (said == status::BUCKET_STATE) throw std::runtime_error{follows_home};
+    if (said == status::BUCKET_STATE)
+      throw std::runtime_error{"the cluster has joined a home meanwhile: repeat the command"};
     return said == status::OK;
   }
 
@@ -267,11 +274,13 @@ private:
       in_.tell(
           fmt::format("{} gets no policy: that of {} names the other bucket", as, record.name()));
       record.clear_policy();
+      record.clear_reused_names();
       record.clear_policy_for_anybody();
       if (drop_setting(record, v1::BucketSetting::ACLS))
         in_.tell(as + " has ACLs switched off, because that policy may have limited them");
     }
     record.set_name(as);
+    if (shared_) shared_->keep_rights(record);
     record.set_region(read_map(in_).region());
     drop_setting(record, v1::BucketSetting::LIFECYCLE);
     if (drop_setting(record, v1::BucketSetting::FILES))
@@ -386,6 +395,8 @@ private:
 
   surroundings& in_;
   const restore_source& source_;
+  std::optional<shared_directory> shared_;
+  std::set<std::string> names_;
   std::mutex guard_;
   restored done_;
   crew crew_;  // last: its jobs use the others
@@ -419,7 +430,7 @@ const v1::SavedBucket* find_bucket(const v1::SavedCluster& in, const std::string
 }
 
 restored restore_all(surroundings& in, const restore_source& source) {
-  restorer work{in, source};
+  restorer work{in, source, shared_directory::find(in, source)};
   for (const auto& bucket : source.saved.buckets())
     work.expect_room(bucket, bucket.record().name());
   if (source.saved.whole()) {
@@ -428,13 +439,14 @@ restored restore_all(surroundings& in, const restore_source& source) {
   }
   for (const auto& bucket : source.saved.buckets())
     work.restore(bucket, bucket.record().name());
+  work.await_names();
   if (source.saved.whole()) note_restore(in, "", 0);
   return work.done();
 }
 
 restored restore_bucket(surroundings& in, const restore_source& source, const std::string& bucket,
                         const std::string& as) {
-  restorer work{in, source};
+  restorer work{in, source, shared_directory::find(in, source)};
   work.expect_room(saved_bucket(source, bucket), as);
   if (is_open_tree(bucket_now(in, as)) && unfinished_restore(in, as).empty())
     throw std::runtime_error{
@@ -442,6 +454,7 @@ restored restore_bucket(surroundings& in, const restore_source& source, const st
         " was restored before, and may have changed since: restore under another name with --as"};
   note_restore(in, as, source.saved.taken_ms());
   work.restore(saved_bucket(source, bucket), as);
+  work.await_names();
   note_restore(in, as, 0);
   return work.done();
 }

@@ -25,7 +25,8 @@ struct restored {
 /// Null: the backup has none of that name.
 const v1::SavedBucket* find_bucket(const v1::SavedCluster& in, const std::string& name);
 
-/// Into a cluster that has none of its buckets, and no other users or policies.
+/// Into a cluster that has none of its buckets, and no other users or policies. A region that has
+/// its users from another one keeps them, and gets only the buckets.
 restored restore_all(surroundings& in, const restore_source& source);
 /// As a new bucket, with the times and ids of all versions.
 restored restore_bucket(surroundings& in, const restore_source& source, const std::string& bucket,

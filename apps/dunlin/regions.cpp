@@ -82,10 +82,14 @@ int tell_report(const v1::RegionReport& report, const v1::RegionOrder& order,
     std::cerr << "  " << clash << "\n";
   if (!report.refusal().empty()) return complain(report.refusal());
   if (as_json) return done;
+  for (const auto& one : report.consequences())
+    std::cout << one << "\n";
   if (order.action() == "invite")
     std::cout << report.token() << "\n";
   else if (order.action() == "check")
     std::cout << "no name is in both clusters: it can join\n";
+  else if (order.action() == "plan")
+    std::cout << "Region " << report.region() << " can be the home. Nothing was changed.\n";
   else
     std::cout << regions_text(report);
   return done;
@@ -100,11 +104,13 @@ struct region_words {
 int run_order(const std::string& action, const region_words& words) {
   const auto cluster = load(home_file(*words.file));
   if (!cluster) return called_wrongly;
-  auto order = order_of(words.only_check ? "check" : action, words.region, words.token);
+  auto order = order_of(action, words.region, words.token);
+  if (words.only_check) order.set_action(action == "join" ? "check" : "plan");
   if (words.token == "-") std::cin >> *order.mutable_token();
-  return tell_report(
-      order.action() == "join" ? join_with(*cluster, order.token()) : give_order(*cluster, order),
-      order, words.as_json);
+  const auto report =
+      order.action() == "join" ? join_with(*cluster, order.token()) : give_order(*cluster, order);
+  if (order.action() == "promote" || action == "readmit") std::this_thread::sleep_for(look_time);
+  return tell_report(report, order, words.as_json);
 }
 
 /// In a process of its own: a supervisor must not inherit the lock of another cluster.
@@ -213,6 +219,16 @@ int up_all_regions(const std::vector<std::string>& files, bool detach, bool no_r
   return worst;
 }
 
+std::string announce_authorities(const topology::cluster& of, const std::string& issuer,
+                                 const std::string& other) {
+  auto order = order_of("authorities");
+  order.add_authorities(issuer);
+  order.add_authorities(other);
+  const auto report = give_order(of, order);
+  std::this_thread::sleep_for(look_time);
+  return report.refusal();
+}
+
 void add_region(CLI::App& app, action& chosen) {
   auto* region = app.add_subcommand(
       "region", "Join clusters into one store with several regions. See docs/regions.md.");
@@ -247,6 +263,14 @@ void add_region(CLI::App& app, action& chosen) {
       "Make all regions refuse one region. Its bucket names stay reserved. Run this in the home "
       "region.",
       named);
+  add("readmit", "Accept a revoked region again, with its data. Run this in the home region.",
+      named);
+  add("promote", "Make this region the home. See docs/disaster-recovery.md.",
+      [](CLI::App& command, region_words& words) {
+        command.add_option("--lost", words.region, "the home that is gone; it is revoked")
+            ->type_name("REGION");
+        command.add_flag("--plan", words.only_check, "only show what would be lost");
+      });
   add("leave",
       "Leave the other regions. The cluster keeps its own buckets and its last copy of the users.",
       nothing);

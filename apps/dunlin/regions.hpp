@@ -17,5 +17,8 @@ std::string home_file(const std::string& file);
 std::vector<topology::cluster> load_regions(const std::vector<std::string>& files);
 /// Starts those that do not run, and joins the others to the first where they have not yet.
 int up_all_regions(const std::vector<std::string>& files, bool detach, bool no_restart, int wait_s);
+/// Makes all regions know the cluster by these CAs. Returns why that has failed, or nothing.
+std::string announce_authorities(const topology::cluster& of, const std::string& issuer,
+                                 const std::string& other);
 
 }  // namespace dunlin::commands

@@ -4,7 +4,9 @@
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/regions.hpp"
 #include "apps/dunlin/rollout.hpp"
+#include "messages/releases.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/crypto/renewal.hpp"
 #include "runtime/monotonic.hpp"
@@ -41,7 +43,8 @@ public:
       is_up_ = is_up_ || one.status || one.refused != 0;
       if (!one.status) continue;
       removed_.insert(one.status->roster.removed.begin(), one.status->roster.removed.end());
-      if (release_of(one.status->version) < release_of_renewals)
+      oldest_release_ = std::min(oldest_release_, release_of(one.status->version));
+      if (oldest_release_ < release_of_renewals)
         throw std::runtime_error{fmt::format(
             "{} runs a release that reads secrets only when it starts: dunlin upgrade {}",
             one.status->name, of_.file)};
@@ -64,18 +67,23 @@ public:
     static constexpr std::array told{
         "the former CA is no longer trusted", "a new CA is trusted beside the former",
         "the new CA has signed the certificates", "the nodes are dropping the former CA"};
-    if (of_.gated())
+    if (of_.gated() && (!is_up_ || oldest_release_ < release_of_promotions))
       return complain(
-          "the CA of a cluster with gates cannot be replaced, because other regions identify the "
-          "cluster by it");
+          "a cluster with gates must run release 15 on all nodes to tell other regions of a new "
+          "CA");
     auto step = crypto::step_of_ca(tls());
-    if (step == crypto::ca_step::none) step = advance();
+    if (step == crypto::ca_step::none) {
+      expect(crypto::cluster_ca::load(tls()), tls() + "/ca");
+      if (!regions_are_told()) return failed;
+      step = advance();
+    }
     for (;; step = advance()) {
       std::cout << told.at(static_cast<std::size_t>(step)) << std::endl;
       if (step == crypto::ca_step::none) return done;
       fit_bundles(false);
       if (!bundles_are_taken(", then continue: dunlin renew ca " + wish_.file) && !wish_.force)
         return failed;
+      if (!regions_are_told()) return failed;
     }
   }
 
@@ -151,10 +159,19 @@ private:
     return late.empty();
   }
 
+  bool regions_are_told() const {
+    if (!of_.gated()) return true;
+    const auto both = crypto::authorities_in(tls());
+    const auto refusal = announce_authorities(of_, both.issuer, both.other);
+    if (!refusal.empty()) complain(refusal + "; then repeat: dunlin renew ca " + wish_.file);
+    return refusal.empty();
+  }
+
   topology::cluster of_;
   std::string token_;
   renew_wish wish_;
   std::set<node_id> removed_;
+  std::uint32_t oldest_release_ = UINT32_MAX;
   bool is_up_ = false;
 };
 

@@ -60,8 +60,10 @@ void virtual_cluster::open_gates_and_pages(const node_id& name) {
   const auto& self = *machine.topology.find(name);
   if (machine.topology.gated()) {
     auto& streams = network_.streams();
-    const auto authority = "authority of " + machine.topology.options.name;
-    streams.set_authority(name, authority);
+    const auto authority = [cluster = machine.topology.options.name] {
+      return "authority of " + cluster;
+    };
+    streams.set_authority(name, authority());
     machine.gates =
         assembly::open_gate_ports(machine.topology, self, authority, streams.port(name),
                                   streams.executor(name), *machine.random, *machine.counts);

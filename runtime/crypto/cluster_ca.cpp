@@ -193,8 +193,15 @@ result<node_id> certificate_name(std::string_view certificate_der) {
   return name_of(certificate.get());
 }
 
+std::string issuer_of(const bundle& from) {
+  if (const auto own = certificate_of_pem(from.certificate))
+    for (const auto& ca : certificates_of_pem(from.ca))
+      if (issued_by(own.get(), ca.get())) return to_pem(ca.get());
+  return from.ca;
+}
+
 std::string authority_of(const bundle& from) {
-  const auto ca = certificate_of_pem(from.ca);
+  const auto ca = certificate_of_pem(issuer_of(from));
   return ca ? hex(sha256::of(to_der(ca.get()))) : std::string{};
 }
 

@@ -75,7 +75,9 @@ result<bundle> load_bundle(const std::string& folder, const node_id& name);
 /// Says nothing about who issued it.
 result<node_id> certificate_name(std::string_view certificate_der);
 
-/// SHA-256 of the bundle's CA in hexadecimal, by which other clusters know this one.
+/// Returns, as PEM, that one of the bundle's CAs which has issued its certificate.
+std::string issuer_of(const bundle& from);
+/// SHA-256 of that CA in hexadecimal, by which other clusters know this one.
 std::string authority_of(const bundle& from);
 /// The same of a CA that a peer shows, both as DER; empty unless it has issued the certificate.
 std::string authority_over(std::string_view certificate_der, std::string_view ca_der);

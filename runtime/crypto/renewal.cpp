@@ -50,6 +50,13 @@ ca_step step_of_ca(const std::string& folder) {
   return ca_step::none;
 }
 
+authorities<std::string> authorities_in(const std::string& folder) {
+  const auto in = [&](const char* file) {
+    return authority_of({text_or_none(folder + "/ca/" + file), "", ""});
+  };
+  return {in("certificate.pem"), in("other.pem")};
+}
+
 result<ca_step> advance_ca(const std::string& folder, const std::string& cluster) {
   if (const auto ca = cluster_ca::load(folder); !ca) return ca.error();
   const auto file = [&](const char* name) { return text_or_none(folder + "/ca/" + name); };

@@ -39,6 +39,8 @@ authorities<Authority> at_step(ca_step step, const authorities<Authority>& befor
 }
 
 ca_step step_of_ca(const std::string& folder);
+/// Returns the CAs of FOLDER/ca in the form of authority_of().
+authorities<std::string> authorities_in(const std::string& folder);
 /// Takes the next step in FOLDER/ca; after the last, none. No bundle is changed.
 result<ca_step> advance_ca(const std::string& folder, const std::string& cluster);
 

@@ -13,6 +13,8 @@ namespace dunlin::http {
 struct destination {
   std::vector<sockets::endpoint> doors;  ///< any will do
   std::string authority{};               ///< that it must show; empty: the port's TLS decides
+  std::string other_authority{};         ///< it may show this one instead
+  std::string own_authority{};           ///< a connection is reused only while this stays the same
 };
 
 struct relay_order {

@@ -50,7 +50,13 @@ private:
   using lane_ptr = std::shared_ptr<relay_lane>;
 
   static std::string key_of(const sockets::endpoint& door, const destination& of) {
-    return door.host + ':' + std::to_string(door.port) + ' ' + of.authority;
+    return door.host + ':' + std::to_string(door.port) + ' ' + of.authority + ' ' +
+           of.other_authority + ' ' + of.own_authority;
+  }
+
+  static bool accepts(const destination& to, const std::string& shown) {
+    return to.authority.empty() || shown == to.authority ||
+           (!shown.empty() && shown == to.other_authority);
   }
 
   void order_doors(relay_trip& trip) {
@@ -86,9 +92,8 @@ private:
 
   boost::asio::awaitable<void> dial(trip_ptr trip, sockets::endpoint door, ec so_far) {
     const auto key = key_of(door, trip->order.to);
-    const auto& authority = trip->order.to.authority;
     const auto made = co_await port_->dial(strand_, door, dial_time);
-    const bool stranger = made && !authority.empty() && (*made)->peer_authority() != authority;
+    const bool stranger = made && !accepts(trip->order.to, (*made)->peer_authority());
     if (!made || stranger || stopped_) {
       if (made) (*made)->close();
       failed_.insert(key);

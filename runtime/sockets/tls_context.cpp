@@ -56,7 +56,7 @@ static result<tls_context> fixed_gate_context(const crypto::bundle& identity) {
   auto context = fixed_peer_context(identity);
   if (!context) return context;
   boost::system::error_code error;
-  const auto chain = identity.certificate + identity.ca;
+  const auto chain = identity.certificate + crypto::issuer_of(identity);
   (*context)->use_certificate_chain(boost::asio::buffer(chain), error);
   auto* native = (*context)->native_handle();
   if (error || SSL_CTX_check_private_key(native) != 1) return ec::damaged;

@@ -1,14 +1,18 @@
 /// Where a region's gates are, as its record says.
 #pragma once
 
-#include "messages/dunlin/v1/stored.pb.h"
+#include "messages/world.hpp"
 #include "runtime/http/relay.hpp"
 #include "runtime/topology/values.hpp"
 
 namespace dunlin::topology {
 
-inline http::destination gates_of(const v1::Region& region) {
-  http::destination to{.authority = region.authority()};
+/// `from` is the state of the calling region, or null.
+inline http::destination gates_of(const v1::Region& region, const v1::WorldState* from) {
+  http::destination to{.authority = region.authority(),
+                       .other_authority = region.other_authority()};
+  if (const auto* own = from ? find_region(from->world(), from->self()) : nullptr)
+    to.own_authority = own->authority();
   // Without an authority anybody could answer.
   if (to.authority.empty()) return to;
   for (const auto& text : region.gates())

@@ -9,20 +9,6 @@ namespace {
 
 const std::string at_once = "[region]\nredirect = \"proxy\"\n";
 const std::vector<node_id> everywhere{"n1", "n2", "n3", "w1", "w2", "w3"};
-const std::string all_of_s3 =
-    "%7B%22Statement%22%3A%7B%22Effect%22%3A%22Allow%22%2C%22Action%22%3A%22s3%3A%2A%22%2C%"
-    "22Resource%22%3A%22%2A%22%7D%7D";
-
-credentials add_user(two_regions& world, const node_id& through, const std::string& name) {
-  EXPECT_EQ(world.iam(through, "Action=CreateUser&UserName=" + name).status, 200);
-  EXPECT_EQ(world
-                .iam(through, "Action=PutUserPolicy&PolicyName=all&UserName=" + name +
-                                  "&PolicyDocument=" + all_of_s3)
-                .status,
-            200);
-  const auto made = world.iam(through, "Action=CreateAccessKey&UserName=" + name).body;
-  return {element_in(made, "AccessKeyId"), element_in(made, "SecretAccessKey"), west};
-}
 
 /// Whether the node's root partition has the bucket as one that it serves.
 bool serves(two_regions& world, const node_id& at, const std::string& bucket) {
@@ -30,15 +16,6 @@ bool serves(two_regions& world, const node_id& at, const std::string& bucket) {
   const auto row = state ? state->get(table::buckets, bucket) : std::nullopt;
   v1::BucketRecord record;
   return row && record.ParseFromString(*row) && record.state() == v1::BucketRecord::ACTIVE;
-}
-
-std::string troubles_in(two_regions& world, const std::string& region) {
-  std::string all;
-  for (const auto& name : world.nodes_of(region)) {
-    const auto status = world.status(name);
-    all += joined({status.troubles().begin(), status.troubles().end()});
-  }
-  return all;
 }
 
 }  // namespace
@@ -77,9 +54,6 @@ TEST(Regions, A4A6WhoHasSignedForAnotherRegionIsRedirectedAndItsRetryForwarded) 
   EXPECT_EQ(world.call("n1", "GET", "/far", "location=").status, 200);
   EXPECT_EQ(element_in(world.as(world.signer("mars-1"), "n1", "GET", "/far/k").body, "Code"),
             "AuthorizationHeaderMalformed");
-  world.make("n1", "near", east);
-  EXPECT_EQ(world.call("n1", "PUT", "/near/copy", {}, {}, {{"x-amz-copy-source", "far/k"}}).status,
-            501);
 }
 
 TEST(Regions, A8ForwardedBytesAreStoredInTheBucketsRegionAlone) {
@@ -124,7 +98,7 @@ TEST(Regions, A2AWarmRequestAsksNoPartitionWhereItsBucketIs) {
 TEST(Regions, UsersAreMadeAnywhereAndCountEverywhere) {
   two_regions world{6, at_once};
   world.make("n1", "far", west);
-  const auto bob = add_user(world, "w2", "bob");
+  const auto bob = world.add_user("w2", "bob");
   for (const auto& at : everywhere)
     EXPECT_EQ(world.as(bob, at, "HEAD", "/far").status, 200) << at;
   EXPECT_EQ(world.as(world.root_of("w1"), "n1", "HEAD", "/far").status, 200);
@@ -194,7 +168,7 @@ TEST(Regions, ARegionThatIsCutOffServesItsOwnUntilItsTimeIsUp) {
   world.make("n1", "far", west);
   world.make("n1", "near", east);
   world.make("n1", "empty", west);
-  const auto bob = add_user(world, "n1", "bob");
+  const auto bob = world.add_user("n1", "bob");
   world.time().run_for(2s);
   world.cut_apart();
   world.time().run_for(30s);
@@ -205,8 +179,8 @@ TEST(Regions, ARegionThatIsCutOffServesItsOwnUntilItsTimeIsUp) {
   EXPECT_EQ(world.call("w1", "GET", "/near/k").status, 503);
   EXPECT_EQ(world.make("n1", "meanwhile", east).status, 200);
   EXPECT_EQ(world.call("w1", "HEAD", "/meanwhile").status, 503);
-  EXPECT_NE(troubles_in(world, west).find("cannot be reached"), std::string::npos);
-  EXPECT_NE(troubles_in(world, east).find("their buckets: " + west), std::string::npos);
+  EXPECT_NE(world.troubles_in(west).find("cannot be reached"), std::string::npos);
+  EXPECT_NE(world.troubles_in(east).find("their buckets: " + west), std::string::npos);
   world.iam("n1", "Action=DeleteAccessKey&UserName=bob&AccessKeyId=" + bob.access_key);
   world.time().run_for(2min);
   EXPECT_NE(world.as(bob, "w1", "GET", "/far/k").body.find("offline_max"), std::string::npos);
@@ -215,8 +189,8 @@ TEST(Regions, ARegionThatIsCutOffServesItsOwnUntilItsTimeIsUp) {
   EXPECT_EQ(world.call("w1", "GET", "/far/k").body, "x");
   EXPECT_EQ(world.as(bob, "w1", "GET", "/far/k").status, 403);
   EXPECT_EQ(world.call("w2", "HEAD", "/meanwhile").status, 200);
-  EXPECT_EQ(troubles_in(world, west), "");
-  EXPECT_EQ(troubles_in(world, east), "");
+  EXPECT_EQ(world.troubles_in(west), "");
+  EXPECT_EQ(world.troubles_in(east), "");
 }
 
 TEST(Regions, ARegionThatWasOffForADayCatchesUpThoughTheClocksAreApart) {
@@ -275,10 +249,10 @@ TEST(Regions, ARevokedRegionIsRefusedOnConnectionsThatAreOpenAndCanStandAlone) {
   EXPECT_EQ(world.call("n1", "HEAD", "/far").status, 503);
   EXPECT_EQ(world.make("w1", "more", west).status, 503);
   EXPECT_EQ(world.make("n1", "far", east).status, 409);
-  const auto bob = add_user(world, "n1", "bob");
+  const auto bob = world.add_user("n1", "bob");
   world.time().run_for(15s);
   EXPECT_EQ(world.as(bob, "w1", "HEAD", "/far").status, 403);
-  EXPECT_NE(troubles_in(world, west).find("revoked"), std::string::npos);
+  EXPECT_NE(world.troubles_in(west).find("revoked"), std::string::npos);
   EXPECT_EQ(world.order("w1", "leave").refusal(), "");
   world.time().run_for(2s);
   EXPECT_EQ(world.as(world.signer(west), "w2", "HEAD", "/far").status, 200);
@@ -343,7 +317,7 @@ TEST(Regions, UnderCutsAndCrashesNothingIsLostAndNoNameIsOwnedTwice) {
         EXPECT_EQ(world.make("n1", name, west).status, 200) << name;
       }
     }
-    EXPECT_EQ(troubles_in(world, west), "");
+    EXPECT_EQ(world.troubles_in(west), "");
     EXPECT_EQ(joined(world.violations()) + joined(world.own_ends()) + joined(world.error_lines()),
               "");
   }

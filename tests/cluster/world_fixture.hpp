@@ -1,4 +1,5 @@
-/// Two regions on virtual time: east, the home, has n1 to n3; west has w1 to w3.
+/// Two regions on virtual time: east, the home, has n1 to n3; west has w1 to w3. An optional third
+/// has s1 to s3.
 #pragma once
 
 #include "apps/testkit/virtual_cluster.hpp"
@@ -60,8 +61,9 @@ inline std::string element_in(const std::string& xml, const std::string& name) {
 
 class two_regions : public virtual_cluster {
 public:
-  explicit two_regions(std::uint64_t seed, const std::string& more = {}, bool joins = true)
-      : virtual_cluster{seed, shape_of(more)} {
+  explicit two_regions(std::uint64_t seed, const std::string& more = {}, bool joins = true,
+                       const std::string& third = {})
+      : virtual_cluster{seed, shape_of(more, third)} {
     start_all();
     EXPECT_TRUE(wait_until_ready(30s));
     time().run_for(3s);
@@ -108,6 +110,26 @@ public:
               {{"Content-Type", "application/x-www-form-urlencoded"}});
   }
 
+  credentials add_user(const node_id& through, const std::string& name, bool may_use_s3 = true) {
+    const auto expect = [&](const std::string& form) {
+      const auto said = iam(through, form + "&UserName=" + name);
+      EXPECT_EQ(said.status, 200) << said.body;
+      return said.body;
+    };
+    expect("Action=CreateUser");
+    if (may_use_s3)
+      expect(R"(Action=PutUserPolicy&PolicyName=all&PolicyDocument=)"
+             R"({"Statement":{"Effect":"Allow","Action":"s3:*","Resource":"*"}})");
+    const auto made = expect("Action=CreateAccessKey");
+    return {element_in(made, "AccessKeyId"), element_in(made, "SecretAccessKey"), west};
+  }
+  std::string troubles_in(const std::string& region) {
+    std::string all;
+    for (const auto& name : nodes_of(region))
+      all += fmt::format("{}", fmt::join(status(name).troubles(), "; "));
+    return all;
+  }
+
   void cut_apart() { network().split({"n1", "n2", "n3"}, {"w1", "w2", "w3"}); }
   double sum_of(const std::string& region, const std::string& counter,
                 const metrics::labels& with) {
@@ -124,10 +146,11 @@ public:
   }
 
 private:
-  static knobs shape_of(const std::string& more) {
+  static knobs shape_of(const std::string& more, const std::string& third) {
     knobs shape;
     shape.topology = region_topology(east, 'n', 7100, more);
     shape.regions = {region_topology(west, 'w', 7200, more)};
+    if (!third.empty()) shape.regions.push_back(region_topology(third, 's', 7300, more));
     return shape;
   }
 };

@@ -2,6 +2,7 @@
 // they have anywhere, so caches hear of them as ever. Names have rows of their own, since a bucket
 // of this cluster may stand in the way of one for a while.
 #include "actors/partition/machine/directory.hpp"
+#include "messages/releases.hpp"
 
 #include <set>
 
@@ -46,6 +47,9 @@ void copy_user(context& at, const copied_item& item) {
   for (const auto& region : world.world().regions())
     if (held && !held->has_home_born() && region.name() == world.self())
       same = user.root() || user.born() == region.admitted_tick();
+  // Two homes that did not hear each other may have used the same tick.
+  if (same && !user.root() && at.state.release() >= release_of_promotions)
+    same = held->created_ms() == user.created_ms();
   user.set_home_born(user.born());
   user.set_born(same ? held->born() : at.state.tick() + 1);
   replace_user(at, std::move(user), {item.keys().begin(), item.keys().end()});
@@ -91,6 +95,21 @@ void drop_unlisted(context& at, const v1::DirectoryPage& page) {
   }
 }
 
+std::vector<v1::BucketRecord> unserved_buckets(const context& at) {
+  std::vector<v1::BucketRecord> all;
+  at.store.scan(table::buckets, {}, [&](std::string_view, std::string_view value) {
+    auto bucket = context::parse<v1::BucketRecord>(value);
+    if (!is_served(bucket)) all.push_back(std::move(bucket));
+    return true;
+  });
+  return all;
+}
+
+void erase_names(context& at) {
+  for (const auto& name : held_keys(at, copied_item::BUCKET, {}))
+    at.store.erase(table::settings, name_row(name));
+}
+
 }  // namespace
 
 void show_name(context& at, const std::string& name) {
@@ -108,6 +127,10 @@ void show_name(context& at, const std::string& name) {
 v1::CommandReply copy(context& at, v1::WorldState state, const v1::DirectoryPage& page) {
   if (state.importing() || state.place().SerializeAsString() != page.from().SerializeAsString())
     return reply(status::PRECONDITION_FAILED);
+  for (const auto& item : page.items())
+    if (item.has_world() && at.state.release() >= release_of_promotions &&
+        supersedes(state.world(), item.world()))
+      return reply(status::PRECONDITION_FAILED);
   if (page.from().listing() != copied_item::NONE) drop_unlisted(at, page);
   for (const auto& item : page.items()) {
     if (item.has_world()) *state.mutable_world() = item.world();
@@ -137,16 +160,34 @@ v1::CommandReply settle(context& at, const v1::WorldCommand::Settle& outcome) {
   return reply(status::OK);
 }
 
+void turn_into_copy(context& at) {
+  for (const auto& bucket : unserved_buckets(at))
+    at.put(table::settings, name_row(bucket.name()), bucket);
+  for (const auto& name : held_keys(at, copied_item::USER, {})) {
+    auto user = find_user_named(at, name).value();
+    if (user.has_home_born()) continue;
+    user.set_home_born(user.born());
+    store_user(at, user);
+  }
+}
+
+void turn_into_directory(context& at, const std::string& self) {
+  for (const auto& bucket : unserved_buckets(at)) {
+    const auto named = find_name(at, bucket.name());
+    v1::WorldCommand::Settle outcome;
+    outcome.set_name(bucket.name());
+    outcome.set_if_tick(bucket.tick());
+    // A frozen bucket holds objects, and the home has no way to keep it frozen.
+    outcome.set_granted(bucket.state() == v1::BucketRecord::DISPUTED || !named ||
+                        named->region() == self);
+    settle(at, outcome);
+  }
+  erase_names(at);
+}
+
 v1::CommandReply leave(context& at) {
-  for (const auto& name : held_keys(at, copied_item::BUCKET, {}))
-    at.store.erase(table::settings, name_row(name));
-  std::vector<v1::BucketRecord> unserved;
-  at.store.scan(table::buckets, {}, [&](std::string_view, std::string_view value) {
-    auto bucket = context::parse<v1::BucketRecord>(value);
-    if (!is_served(bucket)) unserved.push_back(std::move(bucket));
-    return true;
-  });
-  for (auto& bucket : unserved) {
+  erase_names(at);
+  for (auto& bucket : unserved_buckets(at)) {
     const bool own = bucket.state() != v1::BucketRecord::ELSEWHERE;
     bucket.set_state(v1::BucketRecord::ACTIVE);
     own ? store_bucket(at, bucket) : erase_bucket(at, bucket);

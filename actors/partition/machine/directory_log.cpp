@@ -36,13 +36,13 @@ directory_item item_now(const context& at, const v1::WorldState& state, director
   item.set_kind(kind);
   item.set_key(key);
   if (kind == directory_item::WORLD) {
-    *item.mutable_world() = state.world();
-    for (auto& region : *item.mutable_world()->mutable_regions())
-      region.clear_invitation();
+    *item.mutable_world() = without_invitations(state.world());
   } else if (kind == directory_item::POLICY) {
     if (auto policy = find_policy(at, key)) *item.mutable_policy() = std::move(*policy);
   } else if (kind == directory_item::USER) {
     if (auto user = find_user_named(at, key)) *item.mutable_user() = std::move(*user);
+    // A user keeps the tick of the home that made it.
+    if (item.user().has_home_born()) item.mutable_user()->set_born(item.user().home_born());
     for (auto& one : keys_of(at, key))
       *item.add_keys() = std::move(one);
   } else if (const auto bucket = find_bucket(at, key)) {
@@ -155,6 +155,11 @@ void note_change(context& at, v1::DirectoryItem::Kind kind, std::string_view key
   if (end.sequence() > changes_kept)
     at.store.erase(table::settings, change_row(end.sequence() - changes_kept));
   store_world(at, *state);
+}
+
+void erase_changes(context& at, std::uint64_t last_sequence) {
+  for (std::uint64_t back = 0; back < std::min(last_sequence, changes_kept); ++back)
+    at.store.erase(table::settings, change_row(last_sequence - back));
 }
 
 v1::DirectoryPage page_from(const context& at, const v1::DirectoryPlace& from) {

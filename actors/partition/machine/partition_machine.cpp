@@ -54,7 +54,7 @@ partition_machine::~partition_machine() = default;
 static v1::CommandReply dispatch(context& at, const v1::Command& command) {
   if (is_for_the_home(at, command)) return reply(status::INVALID);
   if (meets_closing(at, command)) return reply(status::CLOSING);
-  if (meets_conversion(at, command)) return reply(status::FENCED);
+  if (meets_conversion(at, command) || meets_succession(at, command)) return reply(status::FENCED);
   switch (command.body_case()) {
     case v1::Command::kExpireClients: return apply(at, command.expire_clients());
     case v1::Command::kSeedCluster: return apply(at, command.seed_cluster());

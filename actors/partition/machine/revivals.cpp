@@ -5,6 +5,7 @@
 #include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
+#include "messages/releases.hpp"
 
 #include <algorithm>
 
@@ -114,7 +115,9 @@ v1::CommandReply apply(context& at, const v1::Revival& command) {
       place_of(command.version().record()) > command.above_tick())
     return reply(status::INVALID);
   if (is_for_root && !at.root()) return reply(status::WRONG_PARTITION);
-  if (is_for_root && follows_a_home(at)) return reply(status::BUCKET_STATE);
+  // The envoy claims the name of a restored bucket afterwards.
+  const auto may_follow = command.has_bucket() && at.state.release() >= release_of_promotions;
+  if (is_for_root && !may_follow && follows_a_home(at)) return reply(status::BUCKET_STATE);
   at.state.set_tick(std::max(at.state.tick(), command.above_tick()));
   if (command.has_version()) return revive(at, command.version());
   if (command.has_row()) return revive_row(at, command.row());

@@ -232,6 +232,7 @@ v1::CommandReply apply(context& at, const v1::PutBucketPolicy& command) {
     bucket->set_policy(command.policy());
     bucket->set_policy_for_anybody(command.for_anybody());
     if (dated) bucket->set_policy_tick(at.state.tick());
+    bucket->clear_reused_names();
     store_bucket(at, *bucket);
   }
   return reply_with(status::OK, std::move(*bucket));

@@ -15,20 +15,9 @@ constexpr std::int64_t invitation_life_ms = 24ll * 3600 * 1000;
 
 using region_state = v1::Region;
 
-v1::Region* region_named(v1::WorldState& state, const std::string& name) {
-  for (auto& one : *state.mutable_world()->mutable_regions())
-    if (one.name() == name) return &one;
-  return nullptr;
-}
-
 bool is_sound(const v1::Region& region) {
   return is_short_name(region.name()) && !region.authority().empty() && !region.gates().empty() &&
          region.ByteSizeLong() <= region_bytes_max;
-}
-
-void set_state(const context& at, v1::Region& region, v1::Region::State to) {
-  region.set_state(to);
-  region.set_since_ms(at.state.leader_time_ms());
 }
 
 void take_addresses(v1::Region& to, const v1::Region& from) {
@@ -36,10 +25,12 @@ void take_addresses(v1::Region& to, const v1::Region& from) {
   to.set_endpoint(from.endpoint());
 }
 
-v1::CommandReply publish(context& at, const v1::WorldState& state) {
-  store_world(at, state);
-  note_change(at, v1::DirectoryItem::WORLD, {});
-  return reply(status::OK);
+bool shares_an_authority(const v1::World& world, const v1::Region& region) {
+  return std::ranges::any_of(world.regions(), [&](const v1::Region& other) {
+    return has_joined(&other) && other.name() != region.name() &&
+           (has_authority(other, region.authority()) ||
+            has_authority(other, region.other_authority()));
+  });
 }
 
 v1::CommandReply invite(context& at, std::optional<v1::WorldState> state,
@@ -60,7 +51,7 @@ v1::CommandReply invite(context& at, std::optional<v1::WorldState> state,
   guest->set_name(wish.region());
   guest->set_invitation(wish.invitation());
   set_state(at, *guest, region_state::INVITED);
-  return publish(at, *state);
+  return publish_world(at, *state);
 }
 
 v1::CommandReply admit_region(context& at, v1::WorldState state, const v1::Region& comes) {
@@ -73,14 +64,12 @@ v1::CommandReply admit_region(context& at, v1::WorldState state, const v1::Regio
     return reply(held->authority() == comes.authority() ? status::OK : status::NO_SUCH_KEY);
   if (at.state.leader_time_ms() - at.believed(held->since_ms()) > invitation_life_ms)
     return reply(status::NO_SUCH_KEY);
-  for (const auto& other : state.world().regions())
-    if (other.state() == region_state::JOINED && other.authority() == comes.authority())
-      return reply(status::ALREADY_EXISTS);
+  if (shares_an_authority(state.world(), comes)) return reply(status::ALREADY_EXISTS);
   held->set_authority(comes.authority());
   held->set_admitted_tick(at.next_tick());
   take_addresses(*held, comes);
   set_state(at, *held, region_state::JOINED);
-  return publish(at, state);
+  return publish_world(at, state);
 }
 
 v1::CommandReply revoke(context& at, v1::WorldState state, const std::string& name) {
@@ -89,7 +78,15 @@ v1::CommandReply revoke(context& at, v1::WorldState state, const std::string& na
   if (name == state.self()) return reply(status::IN_USE);
   held->clear_invitation();
   set_state(at, *held, region_state::REVOKED);
-  return publish(at, state);
+  return publish_world(at, state);
+}
+
+v1::CommandReply readmit(context& at, v1::WorldState state, const std::string& name) {
+  auto* held = region_named(state, name);
+  if (!held || held->authority().empty()) return reply(status::NO_SUCH_KEY);
+  if (shares_an_authority(state.world(), *held)) return reply(status::ALREADY_EXISTS);
+  set_state(at, *held, region_state::JOINED);
+  return publish_world(at, state);
 }
 
 /// What a region says of itself counts only while it is one of them.
@@ -100,8 +97,15 @@ v1::CommandReply apply_for_region(context& at, v1::WorldState state, const std::
   if (command.has_claim()) return claim(at, command.claim());
   if (command.has_release()) return release(at, command.release());
   if (command.has_take_over()) return take_over(at, *region, command.take_over());
-  take_addresses(*region, command.describe());
-  return is_sound(*region) ? publish(at, state) : reply(status::INVALID);
+  if (command.has_authorities()) {
+    if (shares_an_authority(state.world(), command.authorities()))
+      return reply(status::ALREADY_EXISTS);
+    region->set_authority(command.authorities().authority());
+    region->set_other_authority(command.authorities().other_authority());
+  } else {
+    take_addresses(*region, command.describe());
+  }
+  return is_sound(*region) ? publish_world(at, state) : reply(status::INVALID);
 }
 
 v1::CommandReply apply_at_home(context& at, v1::WorldState state, const v1::WorldCommand& command) {
@@ -109,6 +113,11 @@ v1::CommandReply apply_at_home(context& at, v1::WorldState state, const v1::Worl
     case v1::WorldCommand::kInvite: return invite(at, std::move(state), command.invite());
     case v1::WorldCommand::kAdmit: return admit_region(at, std::move(state), command.admit());
     case v1::WorldCommand::kRevoke: return revoke(at, std::move(state), command.revoke());
+    case v1::WorldCommand::kReadmit: return readmit(at, std::move(state), command.readmit());
+    case v1::WorldCommand::kSuccessor:
+      return name_successor(at, std::move(state), command.successor());
+    case v1::WorldCommand::kAuthorities:
+      return apply_for_region(at, std::move(state), command.authorities().name(), command);
     case v1::WorldCommand::kDescribe:
       return apply_for_region(at, std::move(state), command.describe().name(), command);
     case v1::WorldCommand::kTakeOver:
@@ -159,20 +168,38 @@ void store_world(context& at, const v1::WorldState& state) {
 
 void forget_world(context& at) { at.store.erase(table::settings, world_row); }
 
+v1::CommandReply publish_world(context& at, const v1::WorldState& state) {
+  store_world(at, state);
+  note_change(at, v1::DirectoryItem::WORLD, {});
+  return reply(status::OK);
+}
+
+v1::Region* region_named(v1::WorldState& state, const std::string& name) {
+  for (auto& one : *state.mutable_world()->mutable_regions())
+    if (one.name() == name) return &one;
+  return nullptr;
+}
+
+void set_state(const context& at, v1::Region& region, v1::Region::State to) {
+  region.set_state(to);
+  region.set_since_ms(at.state.leader_time_ms());
+}
+
 bool follows_a_home(const context& at) {
   const auto state = find_world(at);
   return state && !is_home(*state);
 }
 
 bool is_for_the_home(const context& at, const v1::Command& command) {
-  const auto kind = command.body_case();
-  return kind >= v1::Command::kCreateUser && kind <= v1::Command::kJoinGroup && follows_a_home(at);
+  return changes_identities(command) && follows_a_home(at);
 }
 
 v1::CommandReply apply(context& at, const v1::WorldCommand& command) {
   if (!at.root()) return reply(status::WRONG_PARTITION);
   if (at.state.release() < release_of_regions) return reply(status::INVALID);
   auto state = find_world(at);
+  if (state && command.has_promote()) return promote(at, std::move(*state), command.promote());
+  if (state && command.has_adopt()) return adopt(at, std::move(*state), command.adopt());
   if (state && is_home(*state)) return apply_at_home(at, std::move(*state), command);
   if (state) return apply_elsewhere(at, std::move(*state), command);
   if (command.has_invite()) return invite(at, std::nullopt, command.invite());
@@ -185,6 +212,7 @@ status::Status answer(const context& at, const v1::WorldQuery& query, v1::QueryR
   auto& to = *reply.mutable_world();
   const auto state = find_world(at);
   if (state) *to.mutable_state() = *state;
+  if (at.state.release() >= release_of_promotions) to.set_release(at.state.release());
   if (query.has_page_from()) *to.mutable_page() = page_from(at, query.page_from());
   if (state && query.has_unsettled_after()) list_unsettled(at, *state, query.unsettled_after(), to);
   for (const auto& item : query.clashes_with().all())

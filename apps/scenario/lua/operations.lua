@@ -159,12 +159,37 @@ D.verb("set_balance([{KEY = VALUE, …} [, REGION]])", "Sets keys of [balance] f
     D.tell("change the balancing: %s", body)
   end)
 
+local function region_order(region, fields)
+  local report = send_order(region, "/region", "RegionOrder", fields, "RegionReport")
+  return report.refusal == "" and report or D.fail("%s: %s", region, report.refusal)
+end
+
+local function home_known_to(region)
+  for _, one in ipairs(region_order(D.region(region), {action = "list"}).regions) do
+    if one.state == "home" then return one.name end
+  end
+  return D.region(region)
+end
+D.verb("home_region([REGION])", "Returns the home region, as that region knows it.", home_known_to)
+
+D.verb("promote(REGION [, LOST])", "Makes the region the home. LOST names a home that is gone.", function(region, lost)
+  region = D.region(D.check(region, "string", "a region"))
+  local report = region_order(region, {action = "promote", region = lost and D.region(lost)})
+  D.tell("promote %s", region)
+  for _, one in ipairs(report.consequences) do D.tell("%s", one) end
+  D.sleep(1)
+end)
+
+D.verb("readmit(REGION)", "Makes the home accept a revoked region again.", function(region)
+  region = D.region(D.check(region, "string", "a region"))
+  local other = core.regions[core.regions[1] == region and #core.regions or 1]
+  region_order(home_known_to(other), {action = "readmit", region = region})
+  D.tell("readmit %s", region)
+  D.sleep(1)
+end)
+
 --- Does for simulated regions what `dunlin up` does for real ones.
 function D.join_regions()
-  local function region_order(region, fields)
-    local report = send_order(region, "/region", "RegionOrder", fields, "RegionReport")
-    return report.refusal == "" and report or D.fail("%s: %s", region, report.refusal)
-  end
   for _, guest in ipairs {table.unpack(core.regions, 2)} do
     region_order(guest, {action = "join", token = region_order(D.region(), {action = "invite", region = guest}).token})
     if not D.poll(order_patience, function() return region_order(guest, {action = "list"}).settled end) then

@@ -1,0 +1,138 @@
+// `dunlin region promote`: this region becomes the home (docs/decisions/0050). Each step may be
+// repeated.
+#include "actors/region/embassy.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+namespace dunlin::region {
+
+namespace {
+
+constexpr std::size_t lost_buckets_shown_max = 100;
+
+/// Returns false if the promotion has happened already.
+bool needs_promotion(const v1::WorldState& state, const std::string& lost) {
+  const auto& world = state.world();
+  if (!state.has_world()) throw cannot("this cluster has not joined other regions");
+  if (state.importing()) throw cannot("this region is still joining");
+  if (!has_joined(find_region(world, state.self()))) throw cannot("this region has been revoked");
+  if (lost == state.self())
+    throw cannot("--lost names this region itself: give the file of a region that is left");
+  const auto* named = find_region(world, lost);
+  if (!lost.empty() && !named) throw cannot(fmt::format("there is no region {:?}", lost));
+  if (is_away_from_home(state)) {
+    if (named && lost != world.home())
+      throw cannot("the home is " + world.home() + ", not " + lost);
+    return true;
+  }
+  if (!world.successor().empty() && lost != world.successor())
+    throw cannot(
+        fmt::format("{0} is becoming the home: repeat the command there, or add --lost {0}",
+                    world.successor()));
+  if (world.successor().empty() && has_joined(named))
+    throw cannot("this region is the home already: shut out " + lost +
+                 " with dunlin region revoke");
+  return !world.successor().empty();
+}
+
+task<void> check_regions(embassy& at, const v1::WorldState& state, const std::string& lost,
+                         v1::RegionReport& to) {
+  const auto others = other_joined_regions(state);
+  for (const auto& one : others) {
+    const auto reply = co_await at.exchange_news(one);
+    if (one.name() == lost) {
+      if (reply)
+        throw cannot("region " + lost + " still answers: leave out --lost, or stop its nodes");
+    } else if (reply) {
+      expect_terms_known(one.name(), reply->release());
+    } else if (one.name() == state.world().home()) {
+      throw cannot(
+          fmt::format("the home {0} cannot be reached: if it is gone, add --lost {0}", one.name()));
+    } else {
+      to.add_consequences("Region " + one.name() +
+                          " cannot be reached. It follows the new home when it returns.");
+    }
+  }
+}
+
+std::string age_of_copy(const v1::WorldState& state) {
+  return fmt::format(
+      "This region last recorded a complete copy of the directory at {:%FT%TZ}. Later changes to "
+      "users, keys, "
+      "policies and regions may be lost, so a key that was deleted since then may work again.{}",
+      fmt::gmtime(state.heard_ms() / 1000),
+      has_whole_directory(state)
+          ? ""
+          : " It was copying the whole directory again, so older changes may be lost too.");
+}
+
+task<void> describe_loss(embassy& at, const v1::WorldState& state, const std::string& lost,
+                         v1::RegionReport& to) {
+  if (is_away_from_home(state)) to.add_consequences(age_of_copy(state));
+  std::vector<std::string> shown;
+  std::size_t count = 0;
+  v1::DirectoryPlace place;
+  place.set_listing(v1::DirectoryItem::BUCKET);
+  while (place.listing() != v1::DirectoryItem::NONE) {
+    const auto items = co_await own_items(at, place);
+    for (const auto& one : items.all())
+      if (one.bucket().region() == lost && ++count <= lost_buckets_shown_max)
+        shown.push_back(one.key());
+  }
+  if (count > shown.size()) shown.push_back(fmt::format("and {} more", count - shown.size()));
+  if (count > 0)
+    to.add_consequences(fmt::format(
+        "These buckets are unavailable until {} returns or is restored from its backup: {}.", lost,
+        fmt::join(shown, ", ")));
+}
+
+task<void> expect_no_disputes(embassy& at) {
+  co_await catch_up(at);
+  const auto frozen = co_await audit(at);
+  if (!frozen.empty())
+    throw cannot("the bucket " + frozen.front() + " is frozen: see dunlin status");
+}
+
+/// Afterwards the directory is read-only, and this region has all of it.
+task<void> become_successor(embassy& at, const v1::WorldState& state) {
+  v1::GateCall wish;
+  wish.mutable_succeed();
+  co_await at.call_home(state, std::move(wish));
+  co_await catch_up(at);
+}
+
+}  // namespace
+
+task<void> promote(embassy& at, const v1::RegionOrder& order, v1::RegionReport& to) {
+  auto asking = at.ask();
+  const auto own = co_await asking;
+  const auto& state = own.state();
+  const auto& lost = order.region();
+  if (!needs_promotion(state, lost)) co_return;
+  expect_terms_known(state.self(), own.release());
+  co_await check_regions(at, state, lost, to);
+  const auto expect_same_home = [&] {
+    if (const auto now = at.options.world->get(); supersedes(now->world(), state.world()))
+      throw cannot("region " + now->world().home() + " has become the home meanwhile");
+  };
+  expect_same_home();
+  if (!lost.empty())
+    co_await describe_loss(at, state, lost, to);
+  else if (state.world().successor().empty())
+    co_await expect_no_disputes(at);
+  if (order.action() == "plan") co_return;
+  if (lost.empty()) co_await become_successor(at, state);
+  v1::WorldCommand command;
+  command.mutable_promote()->set_if_term(state.world().term());
+  command.mutable_promote()->set_lost(lost);
+  const auto status = co_await at.tell(std::move(command));
+  const auto promoted = co_await at.look();
+  if (status != v1::CommandReply::OK) expect_same_home();
+  expect_done(status);
+  const auto others = other_joined_regions(promoted);
+  for (const auto& one : others)
+    co_await at.exchange_news(one);
+}
+
+}  // namespace dunlin::region
