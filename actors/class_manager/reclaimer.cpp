@@ -8,7 +8,8 @@ namespace dunlin::classes {
 
 task<void> reclaimer::run_round() {
   map_ = at_.options.cluster->map->get();
-  if (!map_ || std::ranges::none_of(map_->classes().all(), &v1::StorageClass::has_store)) co_return;
+  if (!map_ || std::ranges::none_of(map_->classes().all(), &v1::StorageClass::has_store))
+    co_return show_refusal();
   failing_.clear();
   for (const auto& one : map_->classes().all()) {
     const store_call probe{.in = one};
@@ -27,6 +28,13 @@ task<void> reclaimer::run_round() {
       log::debug("classes.garbage_left", {{"partition", partition.id()}, {"reason", no.why}});
     }
   }
+  show_refusal();
+}
+
+void reclaimer::show_refusal() {
+  if (refused_delete_.empty()) return at_.options.board->withdraw("external garbage");
+  at_.options.board->post("external garbage", notices::weight::trouble,
+                          std::exchange(refused_delete_, {}));
 }
 
 task<void> reclaimer::settle(partition_id partition, const std::set<std::string>& bucket_ids) {
@@ -56,7 +64,9 @@ task<void> reclaimer::settle(partition_id partition, const std::set<std::string>
 task<bool> reclaimer::try_call(const store_call& call) {
   try {
     if (!failing_.contains(call.in.id())) co_await at_.call_store(call);
-  } catch (const declined&) {
+  } catch (const declined& no) {
+    if (call.what == store_call::verb::remove)
+      refused_delete_ = "garbage stays in the external store " + call.in.name() + ": " + no.why;
     failing_.insert(call.in.id());
   }
   co_return !failing_.contains(call.in.id());

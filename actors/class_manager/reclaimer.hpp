@@ -15,6 +15,7 @@ public:
 private:
   task<void> settle(partition_id partition, const std::set<std::string>& bucket_ids);
   task<void> collect(partition_id partition);
+  void show_refusal();
   /// Returns false if the store fails, now or earlier in this round.
   task<bool> try_call(const store_call& call);
   task<bool> remove(std::uint32_t class_id, const std::vector<v1::GarbageRecord>& rows);
@@ -22,6 +23,7 @@ private:
   office& at_;
   std::shared_ptr<const v1::ClusterMap> map_;
   std::set<std::uint32_t> failing_;
+  std::string refused_delete_;  ///< a sentence about the last one in this round
   std::map<partition_id, std::uint64_t> collected_through_;
 };
 

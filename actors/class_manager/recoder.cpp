@@ -115,7 +115,10 @@ task<void> recoder::take_turn(const v1::BucketRecord& bucket, bucket_walk& walk)
     auto rewriting =
         coro::side_by_side(copies_at_once, [&](std::size_t) { return rewrite_some(walk, todo); });
     co_await rewriting;
-    if (todo.empty()) walk.cursor = next;
+    if (todo.empty()) {
+      walk.cursor = next;
+      walk.failed.clear();
+    }
     auto pausing = at_.work.sleep(page_pause);
     co_await pausing;
   }
@@ -136,6 +139,7 @@ task<void> recoder::rewrite_some(bucket_walk& walk, std::deque<Holding>& todo) {
     todo.pop_front();
     const auto placement = placement_in(walk.policy, one.storage_class());
     if (plan_of(*map_, placement, at_.options.page_bytes).is_met_by(one.layout())) continue;
+    if (walk.failed.contains(one.layout().SerializeAsString())) continue;
     v1::Layout made;
     try {
       made = co_await copy(one, placement);
@@ -143,8 +147,10 @@ task<void> recoder::rewrite_some(bucket_walk& walk, std::deque<Holding>& todo) {
       // One bad object must not hold up the others, but neither may an outage hold up other
       // buckets.
       walk.obstacle = fmt::format("{:?}: {}", one.item().key(), no.why);
-      if (at_.work.now() >= end) todo.clear();
-      continue;
+      walk.failed.insert(one.layout().SerializeAsString());
+      if (at_.work.now() < end) continue;
+      walk.last_obstacle = walk.obstacle;
+      break;
     }
     const auto is_taken = co_await commit(one, made);
     if (!is_taken) continue;

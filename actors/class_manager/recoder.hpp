@@ -26,6 +26,7 @@ private:
     v1::ProtectionPolicy policy;
     std::string wish;  ///< what the walk goes by; a change starts it again
     std::optional<WalkCursor> cursor;
+    std::set<std::string> failed;  ///< layouts at the cursor that wait for the next pass
     time due{}, rest{};
     bool is_marked = false;
     std::uint64_t rewritten = 0;  ///< bytes, in this pass

@@ -19,7 +19,7 @@ void virtual_store::later(std::chrono::milliseconds wait, std::function<void()> 
 void virtual_store::send(std::shared_ptr<const s3_client::store_request> request,
                          std::chrono::milliseconds timeout,
                          std::function<void(s3_client::web_answer)> done) {
-  if (trouble == fault::none)
+  if (trouble == fault::none || (is_spared && is_spared(request->url)))
     return later(latency, [this, request, done] { done(serve(*request)); });
   if (trouble == fault::hangs) return later(timeout, [done] { done({0, "Timeout was reached"}); });
   if (trouble == fault::applies_late)

@@ -22,6 +22,7 @@ public:
   void forget_calls() { waiting_.clear(); }
 
   fault trouble = fault::none;
+  std::function<bool(const std::string& url)> is_spared;  ///< from the trouble; may be null
   std::chrono::milliseconds latency{3};
   std::string secret = "store-secret";
   std::map<std::string, std::string> objects;  ///< by key, whatever the bucket

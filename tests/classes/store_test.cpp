@@ -45,6 +45,34 @@ TEST_F(ExternalStore, Q18AnOutageAnswers503AndLeavesTheMetadataWorking) {
   EXPECT_EQ(world.troubles(), "");
 }
 
+TEST_F(ExternalStore, OneThatRefusesOnlyDeletesIsReportedUntilItsGarbageIsGone) {
+  store.trouble = virtual_store::fault::refuses;
+  store.is_spared = [](const std::string& url) { return url.find("?delete") == std::string::npos; };
+  world.s3("DELETE", "key");
+  world.cluster.time().run_for(60s);
+  for (int second = 0; second < 30; ++second) {
+    world.put("other", 20'000);
+    ASSERT_THAT(world.troubles(), HasSubstr("external store far"));
+    world.cluster.time().run_for(1s);
+  }
+  store.trouble = virtual_store::fault::none;
+  world.await("the end of the report", [&] { return world.troubles().empty(); });
+}
+
+TEST_F(ExternalStore, ObjectsWhoseReadsHangDoNotKeepTheirNeighboursThere) {
+  for (int number = 0; number < 12; ++number)
+    world.put(std::to_string(number), 20'000);
+  store.is_spared = [hanging = store.objects](const std::string& url) {
+    return std::ranges::none_of(hanging, [&](const auto& one) { return url.ends_with(one.first); });
+  };
+  world.put("last", 30'000);
+  store.trouble = virtual_store::fault::hangs;
+  world.order(moving_to("data", "base"));
+  world.cluster.time().run_for(300s);
+  EXPECT_EQ(world.stored()["3 copies"], 30'000U);
+  EXPECT_NE(world.troubles(), "");
+}
+
 TEST_F(ExternalStore, SpilledWritesFollowWhenTheStoreIsBack) {
   store.trouble = virtual_store::fault::refuses;
   auto spilling = class_order(ClassOrder::SET, "data");
