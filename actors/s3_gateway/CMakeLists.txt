@@ -19,4 +19,4 @@ dunlin_library(s3_core
 # Shell: one actor a request.
 dunlin_library(s3_gateway
   SOURCES s3_request.cpp
-  LINK dunlin::s3_core dunlin::client dunlin::observe dunlin::scheduling)
+  LINK dunlin::s3_core dunlin::client dunlin::http_exchange dunlin::observe dunlin::scheduling)
