@@ -2,7 +2,7 @@
 local _, D = ...
 
 local function order(region, fields)
-  return D.order_patiently(D.region(region), "/v1/events", "events.TargetOrder", fields, "events.TargetReport")
+  return D.send_order(D.region(region), "/v1/events", "events.TargetOrder", fields, "events.TargetReport")
 end
 
 local function granted(report)

@@ -22,6 +22,7 @@ local function send_order(region, path, request, fields, reply)
   local text, why = post(D.nodes(nil, region), path, core.json_of_message(request, fields))
   return core.message_of_json(reply, text or D.fail("%s", why))
 end
+D.send_order = send_order
 
 -- ---- partitions and nodes ----
 
