@@ -8,10 +8,11 @@ import tempfile
 import time
 import urllib.request
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from .common import Cluster, await_listener, conditions, counted, figure, install, stop
-from .s3 import entries
+from .s3 import ROLES, entries
 from .signing import signed_headers
 from .wrk import Rate, drive, put_each
 
@@ -83,13 +84,16 @@ def run(seconds: int, before: str | None = None) -> list[dict]:
         folder = stack.enter_context(webhook())
         targets = "".join(f'[[target]]\nname = "{name}"\nurl = "http://127.0.0.1:{HOOK_PORT}/{name}"\nsecret_file = "{folder}/secret"\n'
                           'buckets = "*"\n' for name in ("plain", "timed"))
-        cluster = stack.enter_context(Cluster(21800, extra=ONE_PARTITION + targets))
-        leader, peer = entries(cluster)[0], entries(stack.enter_context(Cluster(21900, extra=ONE_PARTITION, binary=before)))[0]
+        # Without queues, the rate depends on whether one node happens to lead both the root and the bucket.
+        cluster = stack.enter_context(Cluster(21800, roles=ROLES, extra=ONE_PARTITION + targets))
+        leader, peer = entries(cluster)[0], entries(stack.enter_context(Cluster(21900, roles=ROLES, extra=ONE_PARTITION, binary=before)))[0]
         for name in ("plain", "timed"):
             add_bucket(cluster, name)
-        turns = [(puts(peer, "bench", seconds).per_second, puts(leader, "bench", seconds).per_second, delivered_rate(cluster, leader, seconds))
-                 for _ in range(ROUNDS + 1)]
-        without_targets, without_rule, with_rule = ([turn[column] for turn in turns[1:]] for column in range(3))
+        # A few percent show only if both clusters run at the same time, under the same noise.
+        with ThreadPoolExecutor() as pool:
+            pairs = [list(pool.map(lambda entry: puts(entry, "bench", seconds).per_second, (leader, peer))) for _ in range(ROUNDS + 1)][1:]
+        turns = [(puts(leader, "bench", seconds).per_second, delivered_rate(cluster, leader, seconds)) for _ in range(ROUNDS + 1)][1:]
+        without_rule, with_rule = ([turn[column] for turn in turns] for column in range(2))
         cycle_ms = 2000 * CONNECTIONS / statistics.median(with_rule)
         pause_ms = cycle_ms / 2
         for _ in range(3):
@@ -101,6 +105,6 @@ def run(seconds: int, before: str | None = None) -> list[dict]:
     p99 = statistics.quantiles(delays, n=100)[-1]
     return [median_ratio("PUT with a webhook over PUT without a rule", with_rule, without_rule, 0.85),
             median_ratio(f"PUT without a rule over {'the earlier program' if before else 'a cluster without targets'}",
-                         without_rule, without_targets, 0.97),
+                         [pair[0] for pair in pairs], [pair[1] for pair in pairs], 0.97),
             figure("p99 until delivery over p50 of a PUT, at half the peak rate", p99 / half.p50_ms, "x", "<=10", p99 <= 10 * half.p50_ms,
                    f"{p99:.1f} and {half.p50_ms:.2f} ms at {half.per_second:.0f} /s")]
