@@ -40,4 +40,5 @@ dunlin_library(messages SOURCES error.cpp LINK dunlin::cluster_map dunlin::relea
 add_subdirectory(files)
 add_subdirectory(classes)
 add_subdirectory(events)
+add_subdirectory(replication)
 add_subdirectory(console)

@@ -108,7 +108,34 @@ static bool came_with_classes(const v1::Command& command) {
          });
 }
 
+static bool came_with_replication(const v1::Command& command) {
+  const auto has_new_kind = [](const auto& settings) {
+    return std::ranges::any_of(
+        settings, [](const auto& one) { return one.kind() >= v1::BucketSetting::REPLICATION; });
+  };
+  const auto has_term = [](const v1::DirectoryItem& item) { return item.bucket().term() > 0; };
+  const auto& version = command.revival().version().record();
+  const auto& world = command.world();
+  switch (command.body_case()) {
+    case v1::Command::kSetBucketRules: return command.set_bucket_rules().rules().has_replication();
+    case v1::Command::kPiece:
+      return command.piece().rules().has_replication() || command.piece().rules().has_standby();
+    case v1::Command::kRange: return command.range().page().replicates();
+    case v1::Command::kChangeBucket: return has_new_kind(command.change_bucket().set());
+    case v1::Command::kCreateUpload: return command.create_upload().record().placeholder();
+    case v1::Command::kRevival:
+      return has_new_kind(command.revival().bucket().settings()) ||
+             command.revival().bucket().term() > 0 || version.has_origin() ||
+             version.replication() != v1::ObjectRecord::UNREPLICATED;
+    case v1::Command::kWorld:
+      return world.claim().term() > 0 || std::ranges::any_of(world.copy().items(), has_term) ||
+             std::ranges::any_of(world.take_over().items(), has_term);
+    default: return false;
+  }
+}
+
 std::uint32_t release_needed(const v1::Command& command) {
+  if (came_with_replication(command)) return release_of_replication;
   if (command.set_bucket_rules().rules().has_notifications() ||
       command.piece().rules().has_notifications())
     return release_of_events;

@@ -29,6 +29,7 @@ inline constexpr std::uint32_t release_of_spread_files = 13;
 inline constexpr std::uint32_t release_of_classes = 14;
 inline constexpr std::uint32_t release_of_events = 15;  ///< also partial cache values
 inline constexpr std::uint32_t release_of_promotions = 15;
+inline constexpr std::uint32_t release_of_replication = 16;
 
 /// A partition that has not agreed to this release must not be given the command.
 std::uint32_t release_needed(const v1::Command& command);

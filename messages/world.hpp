@@ -48,7 +48,7 @@ inline bool has_whole_directory(const v1::WorldState& state) {
          (state.place().sequence() > 0 && state.place().listing() == v1::DirectoryItem::NONE);
 }
 
-/// Of two homes with the same term, the one whose name sorts first stays.
+/// The higher term wins. If the terms are equal, the home whose name sorts first wins.
 inline bool supersedes(const v1::World& one, const v1::World& other) {
   return one.term() != other.term() ? one.term() > other.term()
                                     : one.term() > 0 && one.home() < other.home();

@@ -1,6 +1,7 @@
 #include "actors/class_manager/office.hpp"
 
 #include "messages/bucket_hash.hpp"
+#include "messages/replication/rules.hpp"
 
 namespace dunlin::classes {
 
@@ -68,10 +69,43 @@ task<v1::BucketRecord> office::served_bucket(const std::string& name) {
   co_return std::move(*found);
 }
 
-task<std::vector<v1::BucketRecord>> office::list_buckets() {
+static v1::BucketRecord with_class_settings(v1::BucketRecord bucket) {
   const auto is_foreign = [](const v1::BucketSetting& one) {
-    return one.kind() != v1::BucketSetting::PROTECTION && one.kind() != v1::BucketSetting::QUOTA;
+    return one.kind() != v1::BucketSetting::PROTECTION && one.kind() != v1::BucketSetting::QUOTA &&
+           one.kind() != v1::BucketSetting::PINNED;
   };
+  auto& settings = *bucket.mutable_settings();
+  settings.erase(std::remove_if(settings.begin(), settings.end(), is_foreign), settings.end());
+  bucket.clear_policy();
+  return bucket;
+}
+
+static task<replication::RootReply> ask_about_pairs(office& at,
+                                                    const replication::RootQuery& query) {
+  auto asking = at.ask(to_partition(0), replication::root_protocol.query("", "", query));
+  const auto said = co_await asking;
+  replication::RootReply reply;
+  reply.ParseFromString(said.payload());
+  co_return reply;
+}
+
+/// The pages of standbys and of stranded buckets lie in this cluster too.
+static task<void> add_standbys(office& at, std::vector<v1::BucketRecord>& all) {
+  replication::RootQuery listing, one;
+  listing.set_list_after("");
+  do {
+    const auto page = co_await ask_about_pairs(at, listing);
+    for (const auto& pair : page.pairs()) {
+      if (replication::is_owner(pair.stage())) continue;
+      one.set_settings(pair.bucket_id());
+      const auto saved = co_await ask_about_pairs(at, one);
+      if (saved.has_settings()) all.push_back(with_class_settings(saved.settings().bucket()));
+    }
+    listing.set_list_after(page.next_after());
+  } while (!listing.list_after().empty());
+}
+
+task<std::vector<v1::BucketRecord>> office::list_buckets() {
   std::vector<v1::BucketRecord> all;
   v1::PartitionQuery query;
   query.mutable_list_buckets()->set_items_max(1000);
@@ -80,15 +114,13 @@ task<std::vector<v1::BucketRecord>> office::list_buckets() {
     auto reply = co_await asking;
     if (reply.status() != v1::CommandReply::OK)
       throw declined{"the buckets cannot be listed", true};
-    for (auto& one : *reply.mutable_buckets()) {
-      auto& settings = *one.mutable_settings();
-      settings.erase(std::remove_if(settings.begin(), settings.end(), is_foreign), settings.end());
-      one.clear_policy();
-      if (one.state() != v1::BucketRecord::ELSEWHERE) all.push_back(one);
-    }
+    for (auto& one : *reply.mutable_buckets())
+      if (one.state() != v1::BucketRecord::ELSEWHERE)
+        all.push_back(with_class_settings(std::move(one)));
     more = reply.truncated();
     query.mutable_list_buckets()->set_after(reply.next_after());
   }
+  co_await add_standbys(*this, all);
   co_return all;
 }
 

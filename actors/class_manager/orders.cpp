@@ -1,36 +1,29 @@
 #include "actors/class_manager/orders.hpp"
 
+#include "messages/bucket_settings.hpp"
 #include "runtime/crypto/hash.hpp"
-#include "runtime/s3_client/rules.hpp"
-#include "runtime/topology/class_rules.hpp"
-#include "runtime/topology/values.hpp"
+#include "runtime/s3_client/store_address.hpp"
 
 namespace dunlin::classes {
 namespace {
 
-void check_store(const ClassOrder& order, const v1::ExternalStore& store) {
-  if (auto flaw = topology::flaw_of_class_name(order.name()); !flaw.empty()) throw declined{flaw};
-  const auto url = s3_client::bucket_url::parse(store.url());
-  const auto origin = url ? topology::parse_url(url->origin) : std::nullopt;
-  if (!origin || (store.url() + "/").find("./") != std::string::npos)
-    throw declined{fmt::format("the URL of a store is {}", s3_client::bucket_url::form)};
-  if (!origin->secure && !origin->at.loopback() && !order.insecure())
-    throw declined{"plain HTTP would show the data on the network: use https, or give --insecure"};
-  const auto is_key = [](const std::string& text) {
-    return !text.empty() && text.size() <= 256 &&
-           std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
-  };
-  if (!is_key(store.access_key()) || !is_key(order.secret_key()))
-    throw declined{"the access key and the secret key each have 1 to 256 printable characters"};
-  if (!topology::good_name(store.region()))
-    throw declined{"a region has lower-case letters, digits and dashes"};
-  if (store.ca_pem().size() > 16U << 10U) throw declined{"the CA certificates have at most 16 KiB"};
+bool names_class(const v1::BucketRecord& bucket, const std::string& name) {
+  const auto policy = policy_of(bucket);
+  return std::ranges::count(policy.tiers(), name, &v1::ProtectionPolicy::Tier::class_name) > 0;
 }
 
 task<void> enroll_store(office& at, const ClassOrder& order, v1::StorageClass& added) {
   auto& store = *added.mutable_store();
   if (store.region().empty()) store.set_region("us-east-1");
-  check_store(order, store);
+  if (auto flaw =
+          s3_client::flaw_of_store(order.name(), store, order.secret_key(), order.insecure());
+      !flaw.empty())
+    throw declined{flaw};
+  // A restored policy may name a class that the cluster does not have yet.
+  const auto buckets = co_await at.list_buckets();
+  for (const auto& bucket : buckets)
+    if (find_setting(bucket, v1::BucketSetting::PINNED) && names_class(bucket, order.name()))
+      throw declined{"the policy of the pinned bucket " + bucket.name() + " names this class"};
   const auto map = co_await at.read_map();
   store.set_folder(map.cluster() + "-" + crypto::hex(at.options.cluster->random->bytes(8)));
   for (const auto& known : map.classes().all())
@@ -45,8 +38,7 @@ task<void> enroll_store(office& at, const ClassOrder& order, v1::StorageClass& a
 task<void> expect_unused(office& at, const std::string& name) {
   const auto buckets = co_await at.list_buckets();
   for (const auto& bucket : buckets)
-    if (const auto policy = policy_of(bucket);
-        std::ranges::count(policy.tiers(), name, &v1::ProtectionPolicy::Tier::class_name) > 0)
+    if (names_class(bucket, name))
       throw declined{fmt::format("the policy of bucket {} names this class: change that first",
                                  bucket.name())};
   // Storage nodes say when their class is empty, but of a store only the rows can.

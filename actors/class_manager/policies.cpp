@@ -1,5 +1,6 @@
 // How a bucket's policy is changed, and compared with its pages.
 #include "actors/class_manager/orders.hpp"
+#include "messages/bucket_settings.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 
@@ -131,6 +132,11 @@ task<void> set_policy(office& at, const ClassOrder& order) {
   auto bucket = co_await at.served_bucket(order.bucket());
   const auto policy = changed_policy(policy_of(bucket), order.policy());
   co_await submit_policy(at, bucket, policy, true);
+  if (find_setting(bucket, v1::BucketSetting::PINNED)) {
+    const auto map = co_await at.read_map();
+    if (const auto store = external_class_in(map, policy); !store.empty())
+      throw declined{"the bucket is pinned to this region, and " + store + " is an external store"};
+  }
   v1::Command command;
   auto& change = *command.mutable_change_bucket();
   change.set_name(bucket.name());

@@ -97,6 +97,8 @@ private:
     const auto found = co_await ask(query);
     if (found.rules().versioning() != v1::BucketRules::NEVER)
       report_.add_obstacles("the bucket has or had versioning");
+    if (found.rules().standby().role() != v1::StandbyRule::NONE)
+      report_.add_obstacles("the bucket has a standby");
     if (find_setting(bucket_, v1::BucketSetting::LIFECYCLE))
       report_.add_obstacles("the bucket has lifecycle rules");
     if (find_setting(bucket_, v1::BucketSetting::ENCRYPTION))

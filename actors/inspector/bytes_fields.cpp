@@ -23,7 +23,7 @@ static constexpr std::string_view shown_fields =
     "BucketRecord.policy BucketSetting.value CacheUpdate.key ChangeBucket.id ChangeBucket.name "
     "ChangeObject.bucket_id ChangeObject.key ChangePolicy.name Checksum.value "
     "ClassChange.bucket_id ClassTable.Voters.bucket_id BucketRules.notifications "
-    "CachedPart.attributes CopyPiece.Refusal.message "
+    "CachedPart.attributes BucketRules.replication CopyPiece.Refusal.message "
     "CommandReply.next_key CompleteUpload.bucket_id CompleteUpload.key CompleteUpload.upload_id "
     "CompletedPart.etag CorsRules.Rule.exposed CorsRules.Rule.headers CorsRules.Rule.id "
     "CorsRules.Rule.methods CorsRules.Rule.origins CreateBucket.id CreateBucket.name "

@@ -103,7 +103,7 @@ core::answer read_object(const v1::QueryReply& reply) {
     // Nothing is there, but the bucket's name may mean another one by now: that is not "no such
     // key".
     case v1::CommandReply::SEALED: return ec::not_found;
-    case v1::CommandReply::FENCED:  // the bucket holds files now
+    case v1::CommandReply::FENCED:  // the bucket holds files now, or has moved
     case v1::CommandReply::WRONG_PARTITION: return ec::unavailable;
     case v1::CommandReply::OK: break;
     default: return ec::bad_message;

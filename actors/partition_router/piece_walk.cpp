@@ -248,6 +248,7 @@ private:
       if (reply.status() != said::OK) co_return reply;
       changed_ = true;
       take_removals(reply, some, keys.size(), all);
+      all.set_standby_ms(std::max(all.standby_ms(), reply.standby_ms()));
       left = left.subspan(some.size());
     }
     co_return all;

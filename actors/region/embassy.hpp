@@ -4,6 +4,8 @@
 
 #include "actors/region/envoy.hpp"
 
+#include <set>
+
 namespace dunlin::region {
 
 using coro::task;
@@ -41,6 +43,7 @@ public:
 
   const envoy_options options;
   bool leads = false;
+  replication::desk_actor standbys;
   std::uint64_t root_tick = 0;  ///< the newest that was seen
 
 private:
@@ -77,6 +80,9 @@ std::vector<v1::Region> other_joined_regions(const v1::WorldState& state);
 void expect_terms_known(const std::string& region, std::uint32_t release);
 
 // promotion.cpp
+/// Returns the names of the buckets that these regions serve, for a message.
+task<std::string> buckets_in(embassy& at, std::set<std::string> regions,
+                             std::set<std::string> except, std::size_t shown_max);
 task<void> promote(embassy& at, const v1::RegionOrder& order, v1::RegionReport& to);
 
 // authorities.cpp

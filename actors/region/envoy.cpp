@@ -98,6 +98,7 @@ envoy_shell::behavior_type envoy(envoy_shell::stateful_pointer<envoy_state> self
         at->work.start(obey(*at, order, promise));
         return promise;
       },
+      [at](const replication::desk_actor& desk) { at->standbys = desk; },
       [at](root_office news) { at->leads = news.leads; },
       [at](const gate_call& call) { at->work.start(region::answer_call(*at, call.exchange)); },
       [at](const errand_turn& turn) { at->work.take(turn); },

@@ -5,6 +5,7 @@
 
 #include "messages/envoy.hpp"
 #include "messages/partition.hpp"
+#include "messages/replication/desk.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/errands.hpp"
 #include "runtime/http/relay.hpp"
@@ -41,15 +42,17 @@ struct gate_call {
 };
 
 using envoy_shell = envoy_actor::extend<caf::reacts_to<root_office>, caf::reacts_to<gate_call>,
+                                        // The replicator, which starts later, takes standbys over.
+                                        caf::reacts_to<replication::desk_actor>,
                                         // INTERNAL
                                         caf::reacts_to<errand_turn>>;
 
 envoy_shell spawn_envoy(caf::actor_system& system, envoy_options options);
 
 /// For the gate's entry: requests that a region has forwarded go to `s3` as their clients have sent
-/// them, other calls to the envoy.
+/// them, shipments to the replicator, and other calls to the envoy.
 http::acceptor gate_acceptor(envoy_shell envoy, std::shared_ptr<const world_board> world,
-                             http::acceptor s3);
+                             http::acceptor s3, http::acceptor replicator);
 
 }  // namespace dunlin
 

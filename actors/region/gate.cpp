@@ -51,12 +51,14 @@ void turn_away(const http::exchange_ptr& exchange, const http::refusal& why) {
 }  // namespace
 
 http::acceptor gate_acceptor(envoy_shell envoy, std::shared_ptr<const world_board> world,
-                             http::acceptor s3) {
-  return [envoy, world, s3](http::exchange_ptr exchange) {
+                             http::acceptor s3, http::acceptor replicator) {
+  return [envoy, world, s3, replicator](http::exchange_ptr exchange) {
     const auto& request = exchange->request();
     if (request.authority.empty())
       return turn_away(exchange, {403, "AccessDenied", "Gates are for other regions."});
     if (!request.find(forwarded::id)) {
+      if (request.method == "POST" && request.target == replication::gate_target)
+        return replicator(std::move(exchange));
       if (request.method != "POST" || request.target != region::call_target)
         return turn_away(exchange, {403, "AccessDenied", "Gates are for other regions."});
       return caf::anon_send(envoy, gate_call{std::move(exchange)});

@@ -36,6 +36,29 @@ void show_silent(notices& board, const std::set<std::string>& before, std::set<s
                          fmt::join(now, ", ")));
 }
 
+/// The listing is repeated only after the directory has changed.
+task<void> show_unavailable(embassy& at, shared_world state, std::uint64_t& listed_at) {
+  std::set<std::string> absent;
+  if (state)
+    for (const auto& one : state->world().regions())
+      if (!has_joined(&one)) absent.insert(one.name());
+  const auto sequence = absent.empty() ? 0 : state->place().sequence();
+  if (sequence == listed_at) co_return;
+  try {
+    std::string names;
+    auto listing = buckets_in(at, absent, {}, 10);
+    if (!absent.empty()) names = co_await listing;
+    listed_at = sequence;
+    if (names.empty())
+      at.options.board->withdraw("unavailable buckets");
+    else
+      at.options.board->post(
+          "unavailable buckets", notices::weight::trouble,
+          "these buckets are unavailable until their revoked region is readmitted or replaced: " +
+              names);
+  } catch (const setback&) {}  // the status shows a root partition that does not answer
+}
+
 void show_successor(notices& board, const std::string& name) {
   if (name.empty()) return board.withdraw("successor");
   board.post("successor", notices::weight::trouble,
@@ -64,6 +87,7 @@ void expect_terms_known(const std::string& region, std::uint32_t release) {
 task<void> keep_probing(embassy& at) {
   auto& term = at.options.counts->gauge("dunlin_region_term",
                                         "The term of the home region, as the node knows it.");
+  std::uint64_t listed_at = 0;
   for (std::set<std::string> silent;;) {
     const auto before = std::exchange(silent, {});
     const auto state = at.options.world->get();
@@ -72,6 +96,8 @@ task<void> keep_probing(embassy& at) {
     show_successor(*at.options.board, probes ? state->world().successor() : "");
     if (probes) silent = co_await find_silent(at, state);
     show_silent(*at.options.board, before, silent);
+    auto showing = show_unavailable(at, probes ? state : nullptr, listed_at);
+    co_await showing;
     const auto pause = probes ? probe_interval : standby_interval;
     co_await at.work.sleep(pause);
   }

@@ -116,6 +116,8 @@ task<void> leave(embassy& at) {
   v1::WorldCommand command;
   command.mutable_leave();
   const auto status = co_await at.tell(std::move(command));
+  if (status == v1::CommandReply::IN_USE)
+    throw cannot("remove this region's standbys first: see dunlin replication");
   if (status != v1::CommandReply::OK) throw cannot("this cluster has no other home to leave");
 }
 

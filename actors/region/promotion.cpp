@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t lost_buckets_shown_max = 100;
 
-/// Returns false if the promotion has happened already.
+/// Returns false if the home stays where it is.
 bool needs_promotion(const v1::WorldState& state, const std::string& lost) {
   const auto& world = state.world();
   if (!state.has_world()) throw cannot("this cluster has not joined other regions");
@@ -22,17 +22,14 @@ bool needs_promotion(const v1::WorldState& state, const std::string& lost) {
   const auto* named = find_region(world, lost);
   if (!lost.empty() && !named) throw cannot(fmt::format("there is no region {:?}", lost));
   if (is_away_from_home(state)) {
-    if (named && lost != world.home())
-      throw cannot("the home is " + world.home() + ", not " + lost);
-    return true;
+    if (has_joined(named) && lost != world.home())
+      throw cannot("the home is " + world.home() + ", not " + lost + ": run this there first");
+    return !named || lost == world.home();
   }
   if (!world.successor().empty() && lost != world.successor())
     throw cannot(
         fmt::format("{0} is becoming the home: repeat the command there, or add --lost {0}",
                     world.successor()));
-  if (world.successor().empty() && has_joined(named))
-    throw cannot("this region is the home already: shut out " + lost +
-                 " with dunlin region revoke");
   return !world.successor().empty();
 }
 
@@ -67,24 +64,24 @@ std::string age_of_copy(const v1::WorldState& state) {
           : " It was copying the whole directory again, so older changes may be lost too.");
 }
 
-task<void> describe_loss(embassy& at, const v1::WorldState& state, const std::string& lost,
-                         v1::RegionReport& to) {
-  if (is_away_from_home(state)) to.add_consequences(age_of_copy(state));
-  std::vector<std::string> shown;
-  std::size_t count = 0;
-  v1::DirectoryPlace place;
-  place.set_listing(v1::DirectoryItem::BUCKET);
-  while (place.listing() != v1::DirectoryItem::NONE) {
-    const auto items = co_await own_items(at, place);
-    for (const auto& one : items.all())
-      if (one.bucket().region() == lost && ++count <= lost_buckets_shown_max)
-        shown.push_back(one.key());
-  }
-  if (count > shown.size()) shown.push_back(fmt::format("and {} more", count - shown.size()));
-  if (count > 0)
-    to.add_consequences(fmt::format(
-        "These buckets are unavailable until {} returns or is restored from its backup: {}.", lost,
-        fmt::join(shown, ", ")));
+/// Returns the names of the buckets that this region serves, or would serve, afterwards.
+task<std::set<std::string>> take_standbys(embassy& at, const v1::RegionOrder& order,
+                                          v1::RegionReport& to) {
+  replication::ReplicationOrder wish;
+  wish.set_action(replication::ReplicationOrder::PROMOTE);
+  wish.set_region(order.region());
+  wish.set_only_plan(order.action() == "plan");
+  auto asking =
+      at.work.request<replication::ReplicationReport>(at.standbys, std::chrono::seconds(40), wish);
+  const auto report = co_await asking;
+  if (!report || !report->refusal().empty())
+    throw cannot(fmt::format("not all standbys have taken over yet, so repeat the command: {}",
+                             report ? report->refusal() : std::string(to_string(report.error()))));
+  to.mutable_consequences()->MergeFrom(report->notes());
+  std::set<std::string> names;
+  for (const auto& one : report->links())
+    if (one.complete_ms() > 0) names.insert(one.bucket());
+  co_return names;
 }
 
 task<void> expect_no_disputes(embassy& at) {
@@ -102,25 +99,16 @@ task<void> become_successor(embassy& at, const v1::WorldState& state) {
   co_await catch_up(at);
 }
 
-}  // namespace
-
-task<void> promote(embassy& at, const v1::RegionOrder& order, v1::RegionReport& to) {
-  auto asking = at.ask();
-  const auto own = co_await asking;
-  const auto& state = own.state();
+task<void> become_home(embassy& at, const v1::WorldState& state, const v1::RegionOrder& order,
+                       v1::RegionReport& to) {
   const auto& lost = order.region();
-  if (!needs_promotion(state, lost)) co_return;
-  expect_terms_known(state.self(), own.release());
-  co_await check_regions(at, state, lost, to);
   const auto expect_same_home = [&] {
     if (const auto now = at.options.world->get(); supersedes(now->world(), state.world()))
       throw cannot("region " + now->world().home() + " has become the home meanwhile");
   };
   expect_same_home();
-  if (!lost.empty())
-    co_await describe_loss(at, state, lost, to);
-  else if (state.world().successor().empty())
-    co_await expect_no_disputes(at);
+  if (!lost.empty() && is_away_from_home(state)) to.add_consequences(age_of_copy(state));
+  if (lost.empty() && state.world().successor().empty()) co_await expect_no_disputes(at);
   if (order.action() == "plan") co_return;
   if (lost.empty()) co_await become_successor(at, state);
   v1::WorldCommand command;
@@ -133,6 +121,53 @@ task<void> promote(embassy& at, const v1::RegionOrder& order, v1::RegionReport& 
   const auto others = other_joined_regions(promoted);
   for (const auto& one : others)
     co_await at.exchange_news(one);
+}
+
+}  // namespace
+
+task<std::string> buckets_in(embassy& at, std::set<std::string> regions,
+                             std::set<std::string> except, std::size_t shown_max) {
+  std::vector<std::string> shown;
+  std::size_t count = 0;
+  v1::DirectoryPlace place;
+  place.set_listing(v1::DirectoryItem::BUCKET);
+  while (place.listing() != v1::DirectoryItem::NONE) {
+    const auto items = co_await own_items(at, place);
+    for (const auto& one : items.all())
+      if (regions.contains(one.bucket().region()) && !except.contains(one.key()) &&
+          ++count <= shown_max)
+        shown.push_back(one.key());
+  }
+  if (count > shown.size()) shown.push_back(fmt::format("and {} more", count - shown.size()));
+  co_return fmt::format("{}", fmt::join(shown, ", "));
+}
+
+task<void> promote(embassy& at, const v1::RegionOrder& order, v1::RegionReport& to) {
+  auto asking = at.ask();
+  const auto own = co_await asking;
+  const auto& state = own.state();
+  const auto& lost = order.region();
+  const auto moves_home = needs_promotion(state, lost),
+             revokes = has_joined(find_region(state.world(), lost));
+  if (moves_home || revokes) {
+    expect_terms_known(state.self(), own.release());
+    co_await check_regions(at, state, lost, to);
+  }
+  if (moves_home) {
+    co_await become_home(at, state, order, to);
+  } else if (revokes && order.action() != "plan") {
+    v1::WorldCommand command;
+    command.set_revoke(lost);
+    const auto status = co_await at.tell(std::move(command));
+    expect_done(status);
+  }
+  if (lost.empty()) co_return;
+  const auto saved = co_await take_standbys(at, order, to);
+  auto listing = buckets_in(at, {lost}, saved, lost_buckets_shown_max);
+  if (const auto names = co_await listing; !names.empty())
+    to.add_consequences(fmt::format(
+        "These buckets are unavailable until {} returns or is restored from its backup: {}.", lost,
+        names));
 }
 
 }  // namespace dunlin::region

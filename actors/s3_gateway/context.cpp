@@ -5,6 +5,7 @@
 #include "actors/s3_gateway/regions.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/releases.hpp"
+#include "runtime/client/standby_wait.hpp"
 #include "runtime/observe/reached.hpp"
 #include "runtime/policy/arn.hpp"
 
@@ -25,10 +26,18 @@ task<result<v1::CommandReply>> send_command(context& c, v1::Route to, v1::Comman
   note_cause(c);
   std::optional<v1::Command> again;
   if (release_needed(command) >= release_of_versions) again = command;
+  auto keys = cluster_io::keys_written_by(command);
   auto reply = co_await c.world.execute(to, std::move(command));
-  if (reply || reply.error() != ec::unsupported || !again) co_return reply;
-  again = older_form(std::move(*again));
-  if (again) reply = co_await c.world.execute(std::move(to), std::move(*again));
+  if (!reply && reply.error() == ec::unsupported && again) {
+    again = older_form(std::move(*again));
+    if (again) reply = co_await c.world.execute(to, std::move(*again));
+  }
+  if (reply && reply->standby_ms() != 0) {
+    auto waiting =
+        cluster_io::await_standby(c.world, to.bucket_id(), std::move(keys), reply->standby_ms());
+    const auto has_arrived = co_await waiting;
+    if (!has_arrived) co_return ec::unknown_outcome;
+  }
   co_return reply;
 }
 

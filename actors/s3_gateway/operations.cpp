@@ -2,6 +2,7 @@
 
 #include "actors/s3_gateway/acl/verbs.hpp"
 #include "actors/s3_gateway/events/verbs.hpp"
+#include "actors/s3_gateway/replication/verbs.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/website/verbs.hpp"
 
@@ -429,7 +430,11 @@ std::span<const operation> operations() {
 
       // ---- what cannot be set: tools read all of it, and stop at a 501 ----
       question("GetBucketReplication", "replication", "s3:GetReplicationConfiguration",
-               [](context&) { return answer_unset("ReplicationConfigurationNotFoundError"); }),
+               get_replication),
+      setting("PutBucketReplication", "PUT", "replication", "s3:PutReplicationConfiguration",
+              put_replication, {"x-amz-bucket-object-lock-token"}),
+      setting("DeleteBucketReplication", "DELETE", "replication", "s3:PutReplicationConfiguration",
+              delete_replication),
 
       question("GetBucketAccelerateConfiguration", "accelerate", "s3:GetAccelerateConfiguration",
                [](context& c) { return answer_empty(c, "AccelerateConfiguration"); }),

@@ -94,8 +94,7 @@ task<void> get_public_access(context& c);
 task<void> put_public_access(context& c);
 task<void> delete_setting(context& c, v1::BucketSetting::Kind kind);
 
-// In verbs/fixed_settings.cpp. S3 says "nothing set" by an error, or by an empty document.
-task<void> answer_unset(std::string_view code);
+// In verbs/fixed_settings.cpp. An empty document says that nothing is set.
 task<void> answer_empty(context& c, std::string_view root);
 task<void> answer_no_list(context& c, std::string_view root);
 task<void> get_payer(context& c);

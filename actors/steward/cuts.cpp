@@ -44,11 +44,14 @@ coro::task<spot> named_cut(bureau& at, const v1::ClusterMap& map, const v1::Layo
   v1::PartitionQuery question;
   question.mutable_get_bucket()->set_name(order.bucket());
   const auto found = co_await inquire(at, 0, question);
-  if (found.buckets().empty() || found.buckets(0).state() != v1::BucketRecord::ACTIVE)
+  if (found.buckets().empty())
     throw refusal{fmt::format("the cluster has no bucket {:?}", order.bucket())};
   const auto& id = found.buckets(0).id();
   question.mutable_get_bucket_rules()->set_bucket_id(id);
   const auto first = co_await inquire(at, maps::owner(map, spot::of(id))->id(), question);
+  if (found.buckets(0).state() != v1::BucketRecord::ACTIVE &&
+      first.rules().standby().role() != v1::StandbyRule::COPY)
+    throw refusal{fmt::format("the cluster has no bucket {:?}", order.bucket())};
   if (first.rules().has_quota())
     throw refusal{fmt::format(
         "{} has a quota, so it must stay in one partition: reset the quota first", order.bucket())};

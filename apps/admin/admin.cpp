@@ -20,6 +20,7 @@
 #include "messages/error.hpp"
 #include "messages/events/desk.hpp"
 #include "messages/files/manager.hpp"
+#include "messages/replication/desk.hpp"
 #include "messages/spot.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
@@ -384,6 +385,12 @@ std::vector<admin_route>& admin_routes() {
       route<events::TargetOrder, events::TargetReport, events::desk_actor>(
           "GET", "/v1/events", reading, "event desk",
           "Lists the event targets with their backlogs."),
+      route<replication::ReplicationOrder, replication::ReplicationReport, replication::desk_actor>(
+          "POST", "/v1/replication", admin, "replicator",
+          "Changes standbys, pins and the stores of replication rules."),
+      route<replication::ReplicationOrder, replication::ReplicationReport, replication::desk_actor>(
+          "GET", "/v1/replication", reading, "replicator",
+          "Lists standbys and replication rules with their lag."),
       {"GET", "/protection/", reading,
        "Compares the data of `BUCKET` with its policy, as a `ClassReport`. `BUCKET/NEXT` is "
        "another page.",

@@ -16,12 +16,8 @@ result<void> keep_store_link(node_state& node) {
   return {};
 }
 
-result<void> keep_class_manager(node_state& node) {
-  const auto& of = node.of;
-  const auto& file = of.cluster.options;
-  auto cluster = std::make_shared<cluster_io::setup>(*node.client_setup());
-  cluster->hops = nullptr;
-  const auto workers = [nodes = of.nodes, peers = of.connected_peers(), self = of.self.name] {
+std::function<std::vector<node_id>()> connected_access_nodes(const node_context& of) {
+  return [nodes = of.nodes, peers = of.connected_peers(), self = of.self.name] {
     std::vector all{self};
     const auto connected = peers();
     for (const auto& one : nodes->all())
@@ -29,11 +25,18 @@ result<void> keep_class_manager(node_state& node) {
         all.push_back(one.name);
     return all;
   };
+}
+
+result<void> keep_class_manager(node_state& node) {
+  const auto& of = node.of;
+  const auto& file = of.cluster.options;
+  auto cluster = std::make_shared<cluster_io::setup>(*node.client_setup());
+  cluster->hops = nullptr;
   classes::manager_options options{
       .cluster = cluster,
       .steward = node.steward,
       .stores = node.offered.find<classes::store_link_actor>("store link"),
-      .workers = workers,
+      .workers = connected_access_nodes(of),
       .clock = of.ports.clock,
       .counts = of.ports.counts,
       .board = of.board,

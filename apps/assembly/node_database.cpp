@@ -182,6 +182,7 @@ result<partition_replica_actor> start_replica(const node_context& of, const layo
   };
   options.board = of.board;
   options.events_waiting = std::bind_front(made.events_waiting, id);
+  if (of.ports.calls) options.holds = of.holds;
   options.went_back = [folder = of.folder](const auto& evidence) { folder->went_back(evidence); };
   options.looked_up = count_lookups(*of.ports.counts);
   const auto& tuning = of.options.tuning;

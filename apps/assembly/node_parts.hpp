@@ -62,6 +62,7 @@ struct node_context {
   std::shared_ptr<map_board> map = std::make_shared<map_board>();
   std::shared_ptr<folder_guard> folder;
   std::shared_ptr<connection_table> connections;
+  std::shared_ptr<replication::hold_board> holds = std::make_shared<replication::hold_board>();
 
   /// The root partition's id and all others, as far as the node knows them.
   std::vector<partition_id> partition_ids() const;

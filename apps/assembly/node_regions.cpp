@@ -62,10 +62,11 @@ region_part start_region(const node_context& of, const partition_router_actor& r
   return {std::move(world), spawn_envoy(of.system, std::move(options))};
 }
 
-result<void> listen(const node_context& of, const region_part& part, http::acceptor s3) {
+result<void> listen(const node_context& of, const region_part& part, http::acceptor s3,
+                    http::acceptor replicator) {
   if (!of.ports.gate || !part.envoy) return {};
   return serve_at(*of.ports.gate, *of.self.gate,
-                  gate_acceptor(part.envoy, part.world, std::move(s3)));
+                  gate_acceptor(part.envoy, part.world, std::move(s3), std::move(replicator)));
 }
 
 std::optional<s3::direct_options> direct_options_of(const node_context& of) {

@@ -15,7 +15,8 @@ struct region_part {
 };
 region_part start_region(const node_context& of, const partition_router_actor& router);
 /// At the node's gate, if it has one; `s3` takes what other regions forward.
-result<void> listen(const node_context& of, const region_part& part, http::acceptor s3);
+result<void> listen(const node_context& of, const region_part& part, http::acceptor s3,
+                    http::acceptor replicator);
 
 /// None: no storage node has an address for pages.
 std::optional<s3::direct_options> direct_options_of(const node_context& of);

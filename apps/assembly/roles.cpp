@@ -4,6 +4,7 @@
 #include "apps/assembly/node_events.hpp"
 #include "apps/assembly/node_files.hpp"
 #include "apps/assembly/node_folder.hpp"
+#include "apps/assembly/node_replication.hpp"
 #include "apps/assembly/seed.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/files/manager.hpp"
@@ -235,7 +236,9 @@ result<void> listen_for_s3(node_state& node) {
   const auto& of = node.of;
   const auto requests = acceptor_of(node.access.entry, node.access.gate);
   node.offer("s3 entry", http::acceptor(requests));
-  if (auto done = listen(of, node.region, requests); !done) return done;
+  if (auto done = listen(of, node.region, requests, node.offered.find<http::acceptor>("shipments"));
+      !done)
+    return done;
   if (!of.ports.s3) return {};
   auto done = of.ports.s3->serve(requests);
   if (!done)
@@ -325,6 +328,7 @@ std::vector<role_description>& all_roles() {
        .start = keep_access,
        .listen = {listen_for_s3}},
       {.name = "class manager", .start = keep_class_manager, .on_map = {wake_class_manager}},
+      {.name = "replicator", .start = keep_replicator},
       {.name = "balance",
        .start = keep_balance,
        .listen = {[](node_state& node) { return listen(node.of, node.balance); }, 1},

@@ -268,6 +268,10 @@ private:
       command.mutable_set_bucket_rules()->set_bucket_id(record.id());
       *command.mutable_set_bucket_rules()->mutable_rules() = bucket.rules();
       command.mutable_set_bucket_rules()->mutable_rules()->clear_notifications();
+      if (as != record.name() && !bucket.rules().replication().empty()) {
+        in_.tell(as + " gets no replication rules");
+        command.mutable_set_bucket_rules()->mutable_rules()->clear_replication();
+      }
       order(in_, routed(to_bucket(record.id()), command), doing);
     }
     if (as != record.name() && !record.policy().empty()) {
@@ -431,14 +435,24 @@ const v1::SavedBucket* find_bucket(const v1::SavedCluster& in, const std::string
 
 restored restore_all(surroundings& in, const restore_source& source) {
   restorer work{in, source, shared_directory::find(in, source)};
-  for (const auto& bucket : source.saved.buckets())
-    work.expect_room(bucket, bucket.record().name());
+  std::vector<const v1::SavedBucket*> buckets;
+  for (const auto& bucket : source.saved.buckets()) {
+    const auto& saved = bucket.record();
+    if (const auto now = bucket_now(in, saved.name());
+        now && now->id() == saved.id() && now->term() > saved.term()) {
+      in.tell(fmt::format("{} needs no restore: its standby has taken over, and {} serves it",
+                          saved.name(), now->region()));
+      continue;
+    }
+    work.expect_room(bucket, saved.name());
+    buckets.push_back(&bucket);
+  }
   if (source.saved.whole()) {
     work.restore_identities();
     restore_balance(in, source.saved);
   }
-  for (const auto& bucket : source.saved.buckets())
-    work.restore(bucket, bucket.record().name());
+  for (const auto* bucket : buckets)
+    work.restore(*bucket, bucket->record().name());
   work.await_names();
   if (source.saved.whole()) note_restore(in, "", 0);
   return work.done();

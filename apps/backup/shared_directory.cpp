@@ -67,7 +67,12 @@ bool shared_directory::is_reused(const std::string& name, std::uint64_t saved_ti
 
 void shared_directory::keep_rights(v1::BucketRecord& bucket) const {
   if (is_same_cluster_) return;
-  if (is_reused(bucket.owner(), UINT64_MAX)) bucket.set_owner("root");
+  if (is_reused(bucket.owner(), UINT64_MAX)) {
+    in_.tell(fmt::format(
+        "{} now belongs to root, because its owner's name {:?} has passed to another user",
+        bucket.name(), bucket.owner()));
+    bucket.set_owner("root");
+  }
   const auto document = policy::read_bucket_document(bucket.policy(), bucket.name());
   if (!document.read) return;
   const auto saved_tick = bucket.policy_tick();

@@ -190,6 +190,7 @@ private:
       rules.clear_revision();
       rules.clear_unshared();
       rules.clear_closing();
+      rules.clear_standby();
     });
     save_table(table::objects, partitions, bucket, *bucket.mutable_rows());
     save_table(table::uploads, partitions, bucket, *bucket.mutable_uploads());

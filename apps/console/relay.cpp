@@ -17,8 +17,9 @@ constexpr std::size_t answer_bytes_max = 512U << 10U;
 
 /// Backups, recovery, faults and raw messages stay with the command line.
 bool is_offered(const AdminCall& call) {
-  static const std::set<std::string> changes{"/balance",    "/cache",      "/layout",   "/quota",
-                                             "/v1/buckets", "/v1/classes", "/v1/events"};
+  static const std::set<std::string> changes{"/balance",   "/cache",         "/layout",
+                                             "/quota",     "/v1/buckets",    "/v1/classes",
+                                             "/v1/events", "/v1/replication"};
   static const std::set<std::string> views{
       "/actors",      "/balance",        "/coherence",         "/layout",
       "/log",         "/nfs-clients",    "/nfs-locks",         "/region",

@@ -9,7 +9,7 @@ configure_file(laptop_topology.hpp.in laptop_topology.hpp @ONLY)
 # over another run_node.
 set(with_cli11
     admin.cpp apply.cpp archive_access.cpp backup.cpp balance.cpp bucket.cpp bucket_view.cpp cache.cpp check.cpp classes.cpp coherence.cpp completion.cpp console.cpp disks.cpp
-    dispatch.cpp down.cpp env.cpp events.cpp explain.cpp faults.cpp help.cpp init.cpp light_client.cpp load.cpp members.cpp moves.cpp node.cpp
+    dispatch.cpp down.cpp env.cpp events.cpp replication.cpp store_words.cpp explain.cpp faults.cpp help.cpp init.cpp light_client.cpp load.cpp members.cpp moves.cpp node.cpp
     proxy.cpp quota.cpp reading_token.cpp recover.cpp regions.cpp renew.cpp renew_keys.cpp restart.cpp restore.cpp run.cpp shell.cpp
     status.cpp up.cpp what_if.cpp worlds.cpp)
 set(without_cli11

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
-#include <fstream>
 #include <iostream>
 #include <thread>
 
@@ -10,6 +9,7 @@
 #include "apps/dunlin/class_view.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/store_words.hpp"
 #include "runtime/monotonic.hpp"
 #include "runtime/topology/class_rules.hpp"
 #include "runtime/topology/values.hpp"
@@ -72,16 +72,6 @@ ClassReport await_policy(const topology::cluster& of, const std::string& token,
   }
 }
 
-/// Keys on the command line would be visible to the machine's other users.
-bool take_store_keys(ClassOrder& order) {
-  const auto* access = std::getenv("DUNLIN_STORE_ACCESS_KEY");
-  const auto* secret = std::getenv("DUNLIN_STORE_SECRET_KEY");
-  if (!access || !secret) return false;
-  order.mutable_definition()->mutable_store()->set_access_key(access);
-  order.set_secret_key(secret);
-  return true;
-}
-
 int run_class_order(const class_words& words) {
   auto cluster = load(*words.file);
   if (!cluster) return called_wrongly;
@@ -91,8 +81,9 @@ int run_class_order(const class_words& words) {
   std::stable_partition(cluster->nodes.begin(), cluster->nodes.end(),
                         [](const auto& one) { return one.roles.contains(topology::role::access); });
   auto order = words.order;
-  if (order.definition().has_store() && !take_store_keys(order))
-    return complain("set DUNLIN_STORE_ACCESS_KEY and DUNLIN_STORE_SECRET_KEY to the store's keys");
+  if (order.definition().has_store() &&
+      !take_store_keys(*order.mutable_definition()->mutable_store(), *order.mutable_secret_key()))
+    return failed;
   auto report = give_class_order(*cluster, *token, order);
   if (report.refusal().empty() && (order.action() == ClassOrder::SET || words.waits)) {
     order.set_action(ClassOrder::SHOW);
@@ -169,24 +160,8 @@ void take_definition(class_words& words) {
 }
 
 void take_store(class_words& words) {
-  auto& store = *words.order.mutable_definition()->mutable_store();
-  words.command->add_option("URL", *store.mutable_url(), "https://HOST/BUCKET, or with a /PREFIX")
-      ->required();
-  words.command->add_option("--region", *store.mutable_region(),
-                            "for signatures (default: us-east-1)");
-  words
-      .option("--ca-file", "trust only these CA certificates",
-              [&](const auto& path) {
-                auto& pem = *store.mutable_ca_pem() = std::string(32U << 10U, '\0');
-                pem.resize(std::ifstream(path).read(pem.data(), std::ssize(pem)).gcount());
-                if (pem.find("-----BEGIN CERTIFICATE") == std::string::npos ||
-                    pem.find("PRIVATE KEY") != std::string::npos)
-                  throw CLI::ValidationError("--ca-file",
-                                             "it must hold PEM certificates, and no key");
-              })
-      ->check(CLI::ExistingFile);
-  words.command->add_flag_callback(
-      "--insecure", [&] { words.order.set_insecure(true); }, "allow plain HTTP to another machine");
+  take_store_address(*words.command, *words.order.mutable_definition()->mutable_store(),
+                     [&] { words.order.set_insecure(true); });
 }
 
 void take_policy(class_words& words) {

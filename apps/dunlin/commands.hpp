@@ -41,6 +41,7 @@ void add_reading_token(CLI::App& admin, action& chosen);  ///< the same
 void add_bucket(CLI::App& app, action& chosen);
 void add_classes(CLI::App& app, action& chosen);  ///< class, store, policy
 void add_events(CLI::App& app, action& chosen);
+void add_replication(CLI::App& app, action& chosen);  ///< after add_bucket()
 void add_console(CLI::App& app, action& chosen);
 void add_apply(CLI::App& app, action& chosen);
 void add_moves(CLI::App& app, action& chosen);

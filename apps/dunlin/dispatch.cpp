@@ -37,6 +37,7 @@ int dispatch(int argc, char** argv, node_runner run,
   add_bucket(app, chosen);
   add_classes(app, chosen);
   add_events(app, chosen);
+  add_replication(app, chosen);
   add_console(app, chosen);
   add_apply(app, chosen);
   add_moves(app, chosen);

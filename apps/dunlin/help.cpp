@@ -25,7 +25,7 @@ std::vector<command_group> command_groups() {
       {"Operate",
        {"apply", "moves", "disks", "partition", "backup", "restore", "restart", "upgrade", "renew",
         "admin", "cache", "coherence", "balance", "events"}},
-      {"Protect", {"class", "store", "policy"}},
+      {"Protect", {"class", "store", "policy", "standby", "replication"}},
       {"Troubleshoot", {"explain", "recover"}},
       {"Develop", {"shell", "run", "faults"}}};
 }

@@ -89,7 +89,7 @@ int tell_report(const v1::RegionReport& report, const v1::RegionOrder& order,
   else if (order.action() == "check")
     std::cout << "no name is in both clusters: it can join\n";
   else if (order.action() == "plan")
-    std::cout << "Region " << report.region() << " can be the home. Nothing was changed.\n";
+    std::cout << "Region " << report.region() << " can take over. Nothing was changed.\n";
   else
     std::cout << regions_text(report);
   return done;

@@ -54,6 +54,10 @@ s3_client::web_answer virtual_store::serve(const s3_client::store_request& reque
     objects[key] = request.body;
     return {200, ""};
   }
+  if (request.method == "DELETE") {
+    objects.erase(key);
+    return {204, ""};
+  }
   if (!objects.contains(key)) return store_error_answer(404, "NoSuchKey");
   const auto first = std::stoul(request.range),
              last = std::stoul(request.range.substr(request.range.find('-') + 1));

@@ -29,6 +29,14 @@ v1::ProtectionPolicy changed_policy(v1::ProtectionPolicy policy,
   return policy;
 }
 
+std::string external_class_in(const v1::ClusterMap& map, const v1::ProtectionPolicy& policy) {
+  for (const auto& tier : policy.tiers())
+    if (const auto* of = find_class(map, active_id(map, tier.class_name()).value_or(0));
+        of && of->has_store())
+      return of->name();
+  return {};
+}
+
 bool has_tier(const v1::ProtectionPolicy& policy, std::string_view storage_class) {
   return find_tier(policy, storage_class) != nullptr;
 }

@@ -22,6 +22,8 @@ v1::ProtectionPolicy policy_of(const v1::BucketRecord& bucket);
 v1::ProtectionPolicy changed_policy(v1::ProtectionPolicy policy,
                                     const v1::ProtectionPolicy& change);
 bool has_tier(const v1::ProtectionPolicy& policy, std::string_view storage_class);
+/// Returns the name of an external store that the policy uses, or nothing.
+std::string external_class_in(const v1::ClusterMap& map, const v1::ProtectionPolicy& policy);
 v1::Placement placement_in(const v1::ProtectionPolicy& policy, std::string_view storage_class = {});
 bool is_too_old(const v1::ProtectionPolicy& policy, std::chrono::milliseconds age);
 

@@ -28,7 +28,7 @@ inline std::uint32_t release_of(const Command& command) {
 }
 
 inline constexpr std::uint32_t usual_leaf_entries = 4096, usual_patches = 32, patches_max = 128;
-inline constexpr std::uint32_t inode_table = 22, segment_table = 25;
+inline constexpr std::uint32_t inode_table = 22, segment_table = 25, task_table = 29;
 /// The ids of segments with pages have this bit. The ids of the others are ticks.
 inline constexpr std::uint64_t paged_bit = 1ULL << 63U;
 inline constexpr std::uint64_t root_inode = 1;
@@ -50,6 +50,11 @@ struct refusal {
 
 inline void require(bool condition, Error otherwise) {
   if (!condition) throw refusal{otherwise};
+}
+
+/// A debt is about pages of this cluster, so a standby does not get it.
+inline bool is_debt(std::uint32_t table, std::string_view suffix) {
+  return table == task_table && suffix.starts_with('b');
 }
 
 inline bool is_internal(Error code) { return code >= ERR_FOLD_NEEDED; }

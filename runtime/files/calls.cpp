@@ -18,6 +18,11 @@ task<Inner> unwrapped(cluster_io::answer<Outer> call) {
     reply.set_error(ERR_NO_BUCKET);
   else if (outer->status() != v1::CommandReply::OK || !reply.ParseFromString(outer->payload()))
     throw unanswered{ec::unavailable};
+  if constexpr (std::is_same_v<Inner, Reply> && std::is_same_v<Outer, v1::CommandReply>) {
+    reply.set_standby_ms(outer->standby_ms());
+    for (auto& one : *reply.mutable_batch())
+      one.set_standby_ms(outer->standby_ms());
+  }
   co_return reply;
 }
 

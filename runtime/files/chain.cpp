@@ -1,5 +1,6 @@
 #include "runtime/files/chain.hpp"
 
+#include "runtime/client/standby_wait.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
@@ -269,12 +270,25 @@ task<void> do_chores(bucket_line& line, const Command& cause, const Reply& outco
   }
 }
 
+/// Opens, locks and upkeep do not wait for a standby, so files stay readable without it.
+bool changes_files(const Command& command) {
+  return command.has_create() || command.open().has_create() || command.has_link() ||
+         command.has_rename() || command.has_remove() || command.has_set() ||
+         command.has_write_at() || command.has_put_object() || command.has_change_object() ||
+         command.has_remove_objects() || command.has_set_xattr() || command.has_deallocate();
+}
+
 }  // namespace
 
 task<Reply> coordinate(bucket_line& line, const Command& command) {
   auto reply = co_await run_anywhere(line, command);
   if (!reply.transaction().empty()) co_await finish_repeated(line, reply.transaction());
   if (!reply.chores().empty()) co_await do_chores(line, command, reply);
+  if (reply.standby_ms() != 0 && reply.error() == OK && changes_files(command)) {
+    auto waiting = cluster_io::await_standby(line.cluster, line.bucket_id, {}, reply.standby_ms());
+    const auto has_arrived = co_await waiting;
+    if (!has_arrived) throw unanswered{ec::unknown_outcome};
+  }
   co_return reply;
 }
 

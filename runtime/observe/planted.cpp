@@ -104,6 +104,14 @@ constexpr auto names = std::to_array<std::string_view>({
     "events_of_key_concurrent",
     "events_left_behind",
     "event_cursor_kept",
+    "late_shipment_taken",
+    "changed_row_counted_as_shipped",
+    "removal_shipped_first",
+    "pending_left_behind",
+    "piece_not_paused",
+    "files_shipped_without_cut",
+    "restart_not_held",
+    "standby_not_awaited",
 });
 
 bug chosen() {

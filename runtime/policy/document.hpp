@@ -20,7 +20,7 @@ struct asker {
   bool root = false;
   /// Was made after the policy of the bucket or role: who is named there was another.
   bool newer = false;
-  std::string provider{};  ///< of a web identity: its issuer without the scheme
+  std::string provider{};  ///< a web identity's issuer without the scheme, or "service:NAME"
 };
 
 /// Somebody wants to do something.
@@ -63,7 +63,7 @@ struct statement {
   bool whole_account = false;
   std::vector<std::string> users;      ///< stored names; of a session, "/" and its name follow
   bool other_principals = false;       ///< NotPrincipal
-  std::vector<std::string> providers;  ///< Federated, as in asker::provider
+  std::vector<std::string> providers;  ///< Federated and Service, as in asker::provider
 
   verdict judge(const question& asked) const;
   /// Of its conditions and variables.

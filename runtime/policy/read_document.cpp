@@ -319,7 +319,7 @@ private:
     if (out_.everybody) return;
     if (!given.is_object() || given.get_object().empty())
       wrong("{} must be \"*\" or {{\"AWS\": \"{}\"}}.", what, user_arn("NAME"));
-    // Services, and federations other than by OpenID Connect, are valid but match nobody.
+    // Federations other than by OpenID Connect are valid but match nobody.
     check_members(given.get_object(), {"AWS", "CanonicalUser", "Service", "Federated"}, what);
     for (const auto& member : given.get_object())
       for (const auto who : texts_of(member.value(), what))
@@ -327,6 +327,8 @@ private:
           add_principal(who, what);
         else if (member.key() == "Federated" && of_.kind == subject::role)
           add_provider(who);
+        else if (member.key() == "Service" && of_.kind == subject::role)
+          out_.providers.push_back(fmt::format("service:{}", who));
   }
 
   void add_provider(std::string_view who) {

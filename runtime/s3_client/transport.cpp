@@ -35,10 +35,11 @@ public:
 
 private:
   web_answer call(const store_request& request, std::chrono::milliseconds timeout) {
-    web_call made{request.method,        request.url,           request.body,   {},
-                  &request.keys,         !request.body.empty(), request.ca_pem, timeout,
-                  store_answer_bytes_max};
-    if (!request.body.empty()) made.headers.emplace_back("Content-Type: application/octet-stream");
+    web_call made{request.method,  request.url,   request.body,
+                  request.headers, &request.keys, !request.body.empty(),
+                  request.ca_pem,  timeout,       store_answer_bytes_max};
+    if (!request.body.empty() && request.headers.empty())
+      made.headers.emplace_back("Content-Type: application/octet-stream");
     if (!request.range.empty()) made.headers.push_back("Range: bytes=" + request.range);
     return web_->send(made);
   }

@@ -14,6 +14,8 @@ struct store_request {
   std::string range{};  ///< "FIRST-LAST"; empty: all
   signer keys{};
   std::string ca_pem{};
+  std::vector<std::string>
+      headers{};  ///< "name: value"; if there are any, Content-Type is among them
 };
 
 class transport {

@@ -1,11 +1,13 @@
 #include "runtime/s3_client/web.hpp"
 
 #include "runtime/crypto/hash.hpp"
+#include "runtime/s3_client/signature.hpp"
 
 #include <curl/curl.h>
 #include <fmt/format.h>
 #include <pugixml.hpp>
 
+#include <algorithm>
 #include <utility>
 
 namespace dunlin::s3_client {
@@ -41,6 +43,11 @@ int check_cancelled(std::atomic<bool>* flag, curl_off_t, curl_off_t, curl_off_t,
 
 using header_list = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
 
+bool has_user_metadata(const web_call& call) {
+  return std::ranges::any_of(
+      call.headers, [](const std::string& line) { return line.starts_with("x-amz-meta-"); });
+}
+
 header_list headers_of(const web_call& call) {
   auto lines = call.headers;
   if (call.signed_by != nullptr && call.signed_by->service == "s3")
@@ -48,6 +55,8 @@ header_list headers_of(const web_call& call) {
                                                     ? "UNSIGNED-PAYLOAD"
                                                     : crypto::hex(crypto::sha256::of(call.body))));
   if (call.by_md5) lines.push_back("Content-MD5: " + crypto::base64(crypto::md5::of(call.body)));
+  if (call.signed_by != nullptr && has_user_metadata(call))
+    add_signature(call, std::time(nullptr), lines);
   curl_slist* all = nullptr;
   for (const auto& line : lines)
     all = curl_slist_append(all, line.c_str());
@@ -77,7 +86,7 @@ void set_call(CURL* handle, const web_call& call) {
     set(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(call.body.size()));
     set(handle, CURLOPT_POSTFIELDS, call.body.empty() ? "" : call.body.data());
   }
-  if (const auto* by = call.signed_by) {
+  if (const auto* by = call.signed_by; by != nullptr && !has_user_metadata(call)) {
     set(handle, CURLOPT_AWS_SIGV4, fmt::format("aws:amz:{}:{}", by->region, by->service).c_str());
     set(handle, CURLOPT_USERNAME, by->access_key.c_str());
     set(handle, CURLOPT_PASSWORD, by->secret_key.c_str());
@@ -115,6 +124,9 @@ web_answer web::send(const web_call& call) {
     return {0, curl_easy_strerror(outcome)};
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-vararg)
   curl_easy_getinfo(own.get(), CURLINFO_RESPONSE_CODE, &answer.status);
+  if (curl_header* etag = nullptr;
+      curl_easy_header(own.get(), "ETag", 0, CURLH_HEADER, -1, &etag) == CURLHE_OK)
+    answer.etag = etag->value;
   const std::scoped_lock held{guard_};
   idle_.push_back(std::move(own));
   return answer;

@@ -32,6 +32,7 @@ struct web_call {
 struct web_answer {
   long status = 0;  ///< 0: none came, and the body says why
   std::string body;
+  std::string etag{};
 };
 
 class web {

@@ -134,6 +134,8 @@ words described(const settings& what) {
   if (among.forwards_at_once) into["region.redirect"] = "proxy";
   if (among.offline_max != region_settings{}.offline_max)
     into["region.offline_max"] = show_duration(among.offline_max);
+  if (among.replication_per_second != region_settings{}.replication_per_second)
+    into["region.replication_per_second"] = show_size(among.replication_per_second);
   if (!among.endpoint.empty()) into["region.endpoint"] = among.endpoint;
   describe_caches(what, into);
   describe_balance(what, into);

@@ -296,6 +296,8 @@ private:
         from.refuse("redirect", fmt::format("'{}' is not a redirect mode", how),
                     "give \"permanent\" or \"proxy\"");
     }
+    from.size("replication_per_second", to.replication_per_second, 64U << 10U,
+              std::uint64_t(1) << 40U);
     from.duration("offline_max", to.offline_max, std::chrono::milliseconds{0},
                   std::chrono::hours(24 * 365));
     if (from.text("endpoint", to.endpoint) && !parse_url(to.endpoint))

@@ -98,6 +98,7 @@ struct region_settings {
   bool forwards_at_once = false;  ///< else who has signed for another region hears 301 first
   std::chrono::milliseconds offline_max{7 * 24 * 3600'000ll};  ///< users as last known; 0: for ever
   std::string endpoint;  ///< URL of S3 as others tell it; empty: of the first node that has one
+  std::uint64_t replication_per_second = 128U << 20U;  ///< bytes that one access node sends
 };
 
 struct console_settings {

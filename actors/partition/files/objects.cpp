@@ -228,6 +228,7 @@ void get_object(const view& in, const Query::GetObject& wish, Reply& reply) {
   walked_path path(in, wish.key());
   if (!path.object) return reply.set_error(ERR_NOENT);
   *reply.mutable_object() = std::move(*path.object);
+  *reply.mutable_inode()->mutable_ctime() = path.file.ctime();
   *reply.mutable_map() = map_of(in, path.file, wish.span());
 }
 

@@ -8,7 +8,7 @@ namespace dunlin::files {
 
 namespace tables {
 inline constexpr table inodes{inode_table}, entries{23}, maps{24}, segments{segment_table},
-    holds{26}, clients{27}, intents{28}, tasks{29};
+    holds{26}, clients{27}, intents{28}, tasks{task_table};
 }
 
 class piece {

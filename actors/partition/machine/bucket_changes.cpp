@@ -1,6 +1,7 @@
 // The settings of a bucket, which are bytes here: whoever sends a command has understood them.
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/directory.hpp"
+#include "actors/partition/machine/pair_rows.hpp"
 #include "messages/bucket_settings.hpp"
 
 #include <map>
@@ -26,6 +27,8 @@ v1::CommandReply apply(context& at, const v1::ChangeBucket& command) {
   if (command.if_tick() != 0 && command.if_tick() != bucket->tick())
     return reply(status::PRECONDITION_FAILED);
   if (!change_settings(*bucket, command)) return reply(status::AT_LIMIT);
+  if (find_setting(*bucket, v1::BucketSetting::PINNED) && find_pair(at, bucket->id()))
+    return reply(status::IN_USE);
   if (!command.owner().empty()) {
     if (!find_user_named(at, command.owner())) return reply(status::NO_SUCH_KEY);
     at.store.erase(table::bucket_owners, keys::owned_bucket(bucket->owner(), bucket->name()));

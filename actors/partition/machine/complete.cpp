@@ -105,7 +105,7 @@ v1::CommandReply apply(context& at, const v1::CompleteUpload& command) {
   const auto current = as_object(newest);
   const auto row = keys::upload(command.bucket_id(), command.key(), command.upload_id());
   const auto upload = at.get<v1::UploadRecord>(table::uploads, row);
-  if (!upload) {
+  if (!upload || upload->placeholder()) {
     // A client that missed the answer asks again, as S3 lets it.
     if (current && current->record.upload_id() == command.upload_id() &&
         current->record.etag() == command.etag()) {

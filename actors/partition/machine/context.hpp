@@ -49,6 +49,7 @@ struct context {
   std::function<void(std::uint64_t tick, std::string_view type, std::string_view key)> heard{};
   key_census sealing_keys{};
   const v1::Command* running = &v1::Command::default_instance();  ///< with its envelope
+  bool is_write_fenced = false;  ///< that command writes to a paused bucket or to a standby
 
   bool root() const { return state.partition() == 0; }
 

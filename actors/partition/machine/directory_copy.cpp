@@ -2,6 +2,7 @@
 // they have anywhere, so caches hear of them as ever. Names have rows of their own, since a bucket
 // of this cluster may stand in the way of one for a while.
 #include "actors/partition/machine/directory.hpp"
+#include "actors/partition/machine/pair_rows.hpp"
 #include "messages/releases.hpp"
 
 #include <set>
@@ -116,8 +117,14 @@ void show_name(context& at, const std::string& name) {
   const auto state = find_world(at);
   if (!state || is_home(*state)) return;
   auto shown = find_bucket(at, name);
-  if (shown && shown->state() != v1::BucketRecord::ELSEWHERE) return;
   auto said = find_name(at, name);
+  if (shown && said && shown->id() == said->id() && shown->term() != said->term()) {
+    // The two regions of a switch know of it before the directory does, or just after it.
+    if (said->term() > shown->term() && said->region() != state->self())
+      yield_bucket(at, *shown, *said);
+    return;
+  }
+  if (shown && shown->state() != v1::BucketRecord::ELSEWHERE) return;
   if (said && said->region() == state->self()) said.reset();
   if (shown && said && shown->id() == said->id()) return;
   if (shown) erase_bucket(at, *shown);
@@ -186,6 +193,7 @@ void turn_into_directory(context& at, const std::string& self) {
 }
 
 v1::CommandReply leave(context& at) {
+  if (has_pairs(at)) return reply(status::IN_USE);
   erase_names(at);
   for (auto& bucket : unserved_buckets(at)) {
     const bool own = bucket.state() != v1::BucketRecord::ELSEWHERE;
@@ -227,7 +235,8 @@ void list_unsettled(const context& at, const v1::WorldState& state, const std::s
     if (!own || own->state() == v1::BucketRecord::DELETING) continue;
     own->clear_policy();
     own->clear_settings();
-    if (!same || own->state() != v1::BucketRecord::ACTIVE) *to.add_unclaimed() = std::move(*own);
+    if (!same || own->term() > said->term() || own->state() != v1::BucketRecord::ACTIVE)
+      *to.add_unclaimed() = std::move(*own);
   }
 }
 

@@ -1,5 +1,6 @@
 // The home's side of the directory: it grants names, and tells the others what has changed.
 #include "actors/partition/machine/directory.hpp"
+#include "actors/partition/machine/pair_rows.hpp"
 
 #include <algorithm>
 
@@ -27,6 +28,7 @@ v1::BucketRecord name_of_bucket(const v1::BucketRecord& whole) {
   name.set_owner(whole.owner());
   name.set_created_ms(whole.created_ms());
   name.set_region(whole.region());
+  name.set_term(whole.term());
   return name;
 }
 
@@ -229,6 +231,10 @@ void store_elsewhere(context& at, const v1::BucketRecord& bucket) {
 v1::CommandReply claim(context& at, const v1::BucketRecord& bucket) {
   if (!is_sound_name(bucket)) return reply(status::INVALID);
   const auto held = find_bucket(at, bucket.name());
+  if (held && held->id() == bucket.id() && held->term() < bucket.term()) {
+    yield_bucket(at, *held, bucket);
+    return reply(status::OK);
+  }
   if (!held) store_elsewhere(at, bucket);
   const bool granted = !held || (held->id() == bucket.id() && held->region() == bucket.region());
   return reply(granted ? status::OK : status::BUCKET_ALREADY_EXISTS);

@@ -3,6 +3,7 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/key_codec.hpp"
 #include "actors/partition/machine/page_run.hpp"
+#include "actors/partition/machine/pending_rows.hpp"
 #include "actors/partition/machine/quotas.hpp"
 #include "messages/module_call.hpp"
 #include "runtime/observe/planted.hpp"
@@ -184,8 +185,9 @@ std::optional<v1::Layout> pages_of_row(const context& at, const v1::Item& item) 
   owner.remove_prefix(row_owner_mark.size());
   const auto* spec = usable_table(at, static_cast<unsigned char>(owner.front()));
   if (!spec || spec->pages != pages_of::row) return {};
-  const auto record =
-      module_reader(at, item.bucket_id(), item.key()).get(spec->id, owner.substr(1));
+  const module_reader rows(at, item.bucket_id(), item.key());
+  auto record = rows.get(spec->id, owner.substr(1));
+  if (!record && at.state.replicates()) record = rows.get(staged_table, owner);
   return record && !planted(bug::file_pages_not_named) ? record->pages() : v1::Layout();
 }
 

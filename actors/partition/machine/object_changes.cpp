@@ -1,5 +1,6 @@
 // What of a version may change after it was written: tags, lock, ACL, metadata.
 #include "actors/partition/machine/notifier.hpp"
+#include "actors/partition/machine/replication_watch.hpp"
 #include "actors/partition/machine/versions.hpp"
 
 #include <utility>
@@ -72,7 +73,14 @@ v1::CommandReply apply(context& at, const v1::ChangeObject& command) {
   if (!small_enough(found->record)) return reply(status::INVALID);
   const notifier notes(at, name.bucket_id, rules);
   if (auto refused = notes.refusal(notes.change(command), name.key)) return *refused;
-  auto done = rewrite_version(at, name, *found, changed_part(command, found->record.tick()));
+  auto only = changed_part(command, found->record.tick());
+  if ((awaits_replication(found->record) ||
+       found->record.replication() == v1::ObjectRecord::COMPLETED) &&
+      command.storage_class().empty() && is_replicated(rules, name.key, found->record)) {
+    found->record.set_replication(v1::ObjectRecord::PENDING);
+    only = {};
+  }
+  auto done = rewrite_version(at, name, *found, only);
   notes.report(at, notes.change(command), name.key, found->record);
   return done;
 }

@@ -8,6 +8,7 @@
 #include "actors/partition/machine/history.hpp"
 #include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/modules.hpp"
+#include "actors/partition/machine/replication_watch.hpp"
 #include "actors/partition/machine/undo_log.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
@@ -24,7 +25,8 @@ partition_machine::partition_machine(kv_store& store, partition_id id, std::uint
     : formers_(std::make_unique<former_rows>(store)),
       notes_(std::make_unique<change_notes>(*formers_)),
       undo_(std::make_unique<undo_log>(*notes_)),
-      context_(new context{*undo_, maps::hashes(first_hash, last_hash), knows}) {
+      watch_(std::make_unique<replication_watch>(*undo_)),
+      context_(new context{*watch_, maps::hashes(first_hash, last_hash), knows}) {
   formers_->follow(context_->state);
   notes_->follow(context_->state);
   undo_->follow(context_->state);
@@ -54,7 +56,8 @@ partition_machine::~partition_machine() = default;
 static v1::CommandReply dispatch(context& at, const v1::Command& command) {
   if (is_for_the_home(at, command)) return reply(status::INVALID);
   if (meets_closing(at, command)) return reply(status::CLOSING);
-  if (meets_conversion(at, command) || meets_succession(at, command)) return reply(status::FENCED);
+  if (at.is_write_fenced || meets_conversion(at, command) || meets_succession(at, command))
+    return reply(status::FENCED);
   switch (command.body_case()) {
     case v1::Command::kExpireClients: return apply(at, command.expire_clients());
     case v1::Command::kSeedCluster: return apply(at, command.seed_cluster());
@@ -144,7 +147,9 @@ void partition_machine::apply(std::uint64_t index, std::uint64_t term,
     // Rows that come or go with their range do not change by that.
     undo_->pause(command.has_restore_rows() || command.envelope().has_range());
     at.running = &command;
+    watch_->begin(at, command);
     replies.push_back(run(at, command));
+    watch_->end(at, command, replies.back());
     at.running = &v1::Command::default_instance();
     attach_records(at, command.has_envelope() ? command.envelope() : command, replies.back());
     // Every reply carries a tick (decision 12): of the change, else the newest.
@@ -175,6 +180,7 @@ static void pass_lost_changes(context& at) {
                 : std::vector{cached::object};
   for (const auto type : types)
     at.announce_all(type, lost_changes_max);
+  doubt_standbys(at);
 }
 
 void partition_machine::configure(std::uint64_t index, std::uint64_t term,
@@ -225,6 +231,10 @@ v1::QueryReply partition_machine::answer(const v1::PartitionQuery& query) const 
   v1::QueryReply reply;
   reply.set_status(dispatch(*context_, query, reply));
   if (meets_conversion(*context_, query, reply)) reply.set_status(status::FENCED);
+  if (reply.status() != status::WRONG_PARTITION && meets_standby(*context_, query)) {
+    reply.Clear();
+    reply.set_status(status::FENCED);
+  }
   reply.set_partition(id());
   reply.set_tick(tick());
   reply.set_leader_time_ms(leader_time_ms());
@@ -260,6 +270,9 @@ std::uint32_t partition_machine::agreed_release() const { return context_->state
 std::int64_t partition_machine::leader_time_ms() const { return context_->state.leader_time_ms(); }
 const google::protobuf::RepeatedPtrField<v1::EventBacklog>& partition_machine::backlogs() const {
   return context_->state.backlogs();
+}
+bool partition_machine::has_standby(std::string_view bucket_id) const {
+  return standby_role(*context_, bucket_id) != v1::StandbyRule::NONE;
 }
 partition_id partition_machine::id() const { return context_->state.partition(); }
 v1::HashRange partition_machine::range() const { return context_->own_range(); }

@@ -24,6 +24,7 @@ namespace machine {
 struct context;
 class change_notes;
 class former_rows;
+class replication_watch;
 class undo_log;
 }  // namespace machine
 
@@ -35,8 +36,8 @@ class undo_log;
 /// 4: small bodies, leases; 5: regions; 6: members and ranges that change; 7: backups; 8: buckets
 /// in pieces; 9: history, loads; 10: cluster facts, bound pages, versions restored below newer
 /// ones; 11: ACLs, websites, five more checksums, modules; 12: file buckets; 13: files across
-/// partitions; 14: storage classes; 15: events.
-inline constexpr std::uint32_t newest_release = 15;
+/// partitions; 14: storage classes; 15: events; 16: replication.
+inline constexpr std::uint32_t newest_release = 16;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);
@@ -129,6 +130,7 @@ public:
   void describe(v1::ReplicaStatus& to) const;
   /// Takes a bounded step in finding the sealing keys that objects need, which describe() reports.
   void count_sealing_keys();
+  bool has_standby(std::string_view bucket_id) const;
   partition_id id() const;
   v1::HashRange range() const;
   /// The answer to Weigh.by_use, of items (bucket id, then key) that were asked for.
@@ -138,6 +140,7 @@ private:
   std::unique_ptr<machine::former_rows> formers_;
   std::unique_ptr<machine::change_notes> notes_;
   std::unique_ptr<machine::undo_log> undo_;
+  std::unique_ptr<machine::replication_watch> watch_;
   std::unique_ptr<machine::context> context_;
 };
 

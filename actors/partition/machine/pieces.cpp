@@ -9,11 +9,6 @@ namespace dunlin::machine {
 
 namespace {
 
-void store_rules(context& at, std::string_view bucket_id, v1::BucketRules rules) {
-  rules.set_tick(at.next_tick());
-  at.put(table::settings, keys::bucket(bucket_id), rules);
-}
-
 status::Status set_closing(context& at, std::string_view bucket_id, bool closing) {
   if (closing && has_objects(at, bucket_id)) return status::BUCKET_NOT_EMPTY;
   auto rules = rules_of(at, bucket_id);

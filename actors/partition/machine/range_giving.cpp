@@ -37,7 +37,8 @@ public:
     page_.set_last(!full_ && at_.state.ranges().part() == v1::RangeState::GAVE);
     page_.set_tick(at_.state.tick());
     if (has_history) *page_.mutable_history() = at_.state.history();
-    if (has_history) page_.set_time_ms(at_.state.leader_time_ms());
+    page_.set_replicates(at_.state.replicates());
+    if (has_history || page_.replicates()) page_.set_time_ms(at_.state.leader_time_ms());
     return status::OK;
   }
 

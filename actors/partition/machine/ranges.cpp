@@ -3,6 +3,7 @@
 #include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/event_rows.hpp"
 #include "actors/partition/machine/history.hpp"
+#include "actors/partition/machine/pending_rows.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
@@ -100,6 +101,8 @@ void take_row(context& at, const v1::RangePage::Row& row) {
   if (where == table::meta) DUNLIN_REACHED("machine.history_handed_over");
   erase_row(at, where, row.key());
   if (!row.has_value() || (where == event_table && planted(bug::events_left_behind))) return;
+  if (where == pending_table && planted(bug::pending_left_behind)) return;
+  if (where == pending_table) DUNLIN_REACHED("replication.handed_over");
   if (where == event_table) return put_event_row(at, row.key(), row.value());
   if (where == table::fences)
     return take_fence(at, row.key(), context::parse<v1::FenceRecord>(row.value()));
@@ -115,6 +118,10 @@ status::Status take_page(context& at, v1::RangeState& ranges, const v1::RangePag
   // What it changes from now on must be newer than all that the giver has made.
   at.state.set_tick(std::max(at.state.tick(), page.tick()));
   take_history(at, page);
+  if (page.replicates()) {
+    at.state.set_replicates(true);
+    at.take_time(std::max(at.state.leader_time_ms(), page.time_ms()));
+  }
   for (const auto& row : page.rows())
     take_row(at, row);
   *ranges.mutable_cursor() = page.to();

@@ -1,5 +1,6 @@
 // Deleting: a key, which where there are versions only hides it, or one version for good.
 #include "actors/partition/machine/notifier.hpp"
+#include "actors/partition/machine/replication_watch.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/cache_types.hpp"
 #include "runtime/observe/planted.hpp"
@@ -125,6 +126,10 @@ static v1::Removal remove_version(context& at, object_name name, const removal_w
   if (!found) return removal(status::OK);
   if (const auto code = check(wish.precondition(), found); code != status::OK) return removal(code);
   if (!still_is(at, name, *found, wish.only())) return removal(status::PRECONDITION_FAILED);
+  if (at.running->cause().operation() == v1::Cause::LIFECYCLE &&
+      awaits_replication(found->record) &&
+      is_replicated(rules_of(at, name.bucket_id), name.key, found->record))
+    return removal(status::PRECONDITION_FAILED);
   const bool held = found->record.legal_hold() == v1::HOLD_ON &&
                     !(planted(bug::bypass_lifts_a_hold) && wish.bypass_governance());
   if (held || is_retained(at, found->record, wish.bypass_governance())) {

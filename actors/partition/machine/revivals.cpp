@@ -5,6 +5,7 @@
 #include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
+#include "actors/partition/machine/replication_watch.hpp"
 #include "messages/releases.hpp"
 
 #include <algorithm>
@@ -55,7 +56,7 @@ v1::CommandReply add_anew(context& at, object_name name, const v1::ObjectRecord&
 
 v1::CommandReply revive(context& at, const v1::Revival::Version& wish) {
   const object_name name{wish.bucket_id(), wish.key()};
-  const auto& record = wish.record();
+  auto record = wish.record();
   if (const auto code = at.owns(name.bucket_id, name.key); code != status::OK) return reply(code);
   if (at.sealed(name.bucket_id)) return reply(status::SEALED);
   if (const auto code = check_bytes(at, wish); code != status::OK) return reply(code);
@@ -66,6 +67,8 @@ v1::CommandReply revive(context& at, const v1::Revival::Version& wish) {
          return page_run::overlap(current->record.layout(), run);
        })))
     return reply(status::ALREADY_EXISTS);
+  if (awaits_replication(record) && !is_replicated(rules_of(at, name.bucket_id), name.key, record))
+    record.clear_replication();
   auto answer = wish.anew() ? add_anew(at, name, record) : add_former_version(at, name, record);
   if (answer.status() == status::OK && !record.upload_id().empty())
     at.store.erase(table::uploads, keys::upload(name.bucket_id, name.key, record.upload_id()));
@@ -124,7 +127,9 @@ v1::CommandReply apply(context& at, const v1::Revival& command) {
   if (command.has_bucket()) return revive(at, command.bucket());
   if (command.has_identity()) return revive(at, command.identity());
   if (const auto code = at.owns(command.prepare()); code != status::OK) return reply(code);
-  return reply(at.sealed(command.prepare()) ? status::SEALED : status::OK);
+  const auto is_used =
+      at.sealed(command.prepare()) || standby_role(at, command.prepare()) >= v1::StandbyRule::COPY;
+  return reply(is_used ? status::SEALED : status::OK);
 }
 
 }  // namespace dunlin::machine

@@ -1,5 +1,6 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/directory.hpp"
+#include "actors/partition/machine/pair_rows.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
@@ -136,12 +137,14 @@ static v1::CommandReply reply_with(status::Status code, v1::BucketRecord bucket)
 void store_bucket(context& at, v1::BucketRecord& bucket, const partial_change& only) {
   bucket.set_tick(at.next_tick());
   at.put(table::buckets, bucket.name(), bucket);
+  list_rules_of(at, bucket, true);
   at.announce(bucket.tick(), cached::bucket, bucket.name(), only);
   note_change(at, v1::DirectoryItem::BUCKET, bucket.name());
 }
 
 void erase_bucket(context& at, v1::BucketRecord& bucket) {
   at.store.erase(table::buckets, bucket.name());
+  list_rules_of(at, bucket, false);
   at.store.erase(table::bucket_owners, keys::owned_bucket(bucket.owner(), bucket.name()));
   bucket.set_tick(at.next_tick());
   at.announce(bucket.tick(), cached::bucket, bucket.name());

@@ -3,9 +3,11 @@
 #include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
+#include "actors/partition/machine/replication_watch.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/events/rules.hpp"
 #include "messages/releases.hpp"
+#include "messages/replication/rules.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <chrono>
@@ -19,29 +21,39 @@ v1::BucketRules rules_of(const context& at, std::string_view bucket_id) {
       .value_or(v1::BucketRules{});
 }
 
+void store_rules(context& at, std::string_view bucket_id, v1::BucketRules rules) {
+  if (rules.has_standby() || rules.has_replication()) at.state.set_replicates(true);
+  rules.set_tick(at.next_tick());
+  at.put(table::settings, keys::bucket(bucket_id), rules);
+}
+
 v1::CommandReply apply(context& at, const v1::SetBucketRules& command) {
   if (const auto code = at.owns(command.bucket_id()); code != status::OK) return reply(code);
   if (at.state.release() < release_of_versions) return reply(status::INVALID);
   if (at.sealed(command.bucket_id())) return reply(status::SEALED);
-  if (!events::Rules().ParseFromString(command.rules().notifications()))
+  if (!events::Rules().ParseFromString(command.rules().notifications()) ||
+      !replication::Rules().ParseFromString(command.rules().replication()))
     return reply(status::INVALID);
   auto rules = rules_of(at, command.bucket_id());
   const auto& given = command.rules();
   if (given.versioning() != v1::BucketRules::NEVER) rules.set_versioning(given.versioning());
   if (given.has_lock()) *rules.mutable_lock() = given.lock();
   if (given.has_notifications()) rules.set_notifications(given.notifications());
+  if (given.has_replication()) rules.set_replication(given.replication());
   const auto is_versioned = rules.versioning() != v1::BucketRules::NEVER;
   if (given.has_conversion() && rules.conversion() != v1::BucketRules::CONVERTED)
     rules.set_conversion(given.conversion());
   if ((is_versioned ? rules.conversion() != v1::BucketRules::UNCONVERTED
                     : !given.has_conversion() && !given.has_notifications()) ||
-      (rules.has_lock() && rules.versioning() != v1::BucketRules::ENABLED))
+      ((rules.has_lock() || !rules.replication().empty()) &&
+       rules.versioning() != v1::BucketRules::ENABLED) ||
+      (given.conversion() == v1::BucketRules::FROZEN &&
+       rules.standby().role() != v1::StandbyRule::NONE))
     return reply(status::BUCKET_STATE);
   const bool in_pieces = !at.next_key(command.bucket_id()).empty();
   if (in_pieces) begin_revision(rules);
-  rules.set_tick(at.next_tick());
-  at.put(table::settings, keys::bucket(command.bucket_id()), rules);
-  return reply(in_pieces ? status::IN_PIECES : status::OK, rules.tick());
+  store_rules(at, command.bucket_id(), std::move(rules));
+  return reply(in_pieces ? status::IN_PIECES : status::OK, at.state.tick());
 }
 
 status::Status answer(const context& at, const v1::GetBucketRules& query, v1::QueryReply& reply) {
@@ -157,8 +169,8 @@ static std::int64_t end_of_default(const v1::BucketRules::Lock& lock, std::int64
   return (later + days(lock.days()) + (now - today)).time_since_epoch().count();
 }
 
-static void retain_by_default(const context& at, const v1::BucketRules::Lock& lock,
-                              v1::ObjectRecord& record) {
+void retain_by_default(const context& at, const v1::BucketRules::Lock& lock,
+                       v1::ObjectRecord& record) {
   if (lock.mode() == v1::Retention::NONE || record.has_retention() || record.delete_marker())
     return;
   record.mutable_retention()->set_mode(lock.mode());
@@ -182,6 +194,9 @@ v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord rec
   record.clear_place();
   record.set_null_place(enabled && newest ? null_place_of(newest->record) : 0);
   retain_by_default(at, rules.lock(), record);
+  const auto is_due = at.running->cause().operation() != v1::Cause::LIFECYCLE &&
+                      is_replicated(rules, name.key, record);
+  record.set_replication(is_due ? v1::ObjectRecord::PENDING : v1::ObjectRecord::UNREPLICATED);
   const auto row = keys::version(name.bucket_id, name.key, tick);
   store_body(at, row, record);
   at.put(table::objects, row, record);

@@ -13,6 +13,9 @@ struct object_name {
 
 /// Of a bucket that was never given any: versioning NEVER, no lock.
 v1::BucketRules rules_of(const context& at, std::string_view bucket_id);
+void store_rules(context& at, std::string_view bucket_id, v1::BucketRules rules);
+void retain_by_default(const context& at, const v1::BucketRules::Lock& lock,
+                       v1::ObjectRecord& record);
 
 /// Also a delete marker.
 std::optional<current_object> find_newest(const context& at, object_name name);

@@ -18,6 +18,7 @@
 #include "actors/partition/raft/raft_core.hpp"
 #include "actors/partition/replica/replica_messages.hpp"
 #include "actors/partition/replica/state_keeper.hpp"
+#include "messages/replication/holds.hpp"
 #include "runtime/observe/notices.hpp"
 #include "runtime/storage/kv_store.hpp"
 
@@ -87,6 +88,7 @@ struct partition_replica_options {
   std::function<void(const leader_status_actor&, const announcer_status_actor&)> took_office;
   /// A leader calls it for new events, and at each heartbeat while some wait. It may be null.
   std::function<void(const partition_actor& replica, const std::string& target)> events_waiting;
+  std::shared_ptr<const replication::hold_board> holds;  ///< null: the cluster has no gates
   /// The queues that hear of changes; none by default.
   announcing_options announcing;
   /// Where what people should know of this replica is posted; null: nowhere.

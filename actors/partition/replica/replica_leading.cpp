@@ -2,6 +2,7 @@
 #include "actors/partition/replica/replica_turns.hpp"
 
 #include "messages/error.hpp"
+#include "messages/replication/rules.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <algorithm>
@@ -51,8 +52,24 @@ void replica_turns::wake_courier(bool repeats) {
       options_.events_waiting(partition_replica_actor(self_), one.target());
 }
 
+bool replica_turns::is_held(std::string_view bucket_id) const {
+  if (!options_.holds || options_.holds->is_clear() || bucket_id.empty()) return false;
+  if (const auto known = options_.holds->is_held(bucket_id)) return *known;
+  try {
+    return !machine_ || machine_->applied_term() != core_->term() ||
+           machine_->has_standby(bucket_id);
+  } catch (const store_error&) {
+    return true;
+  }
+}
+
+static caf::error standby_unheard() {
+  return make_error(ec::unavailable, "the standby may have taken over");
+}
+
 caf::result<v1::CommandReply> replica_turns::on_command(const v1::PartitionCommand& wish) {
   if (!leader_) return make_error(ec::not_leader, core_->leader());
+  if (is_held(replication::bucket_written_by(wish.command()))) return standby_unheard();
   if (full()) {
     // While another takes over, a router had better wait for it than give up.
     const auto moving = !core_->transfer_target().empty();
@@ -94,6 +111,7 @@ caf::result<v1::QueryReply> replica_turns::on_query(const v1::PartitionQuery& wi
     if (!reply) return make_error(reply.error());
     return std::move(*reply);
   }
+  if (core_->leads() && is_held(replication::bucket_read_by(wish))) return standby_unheard();
   const auto id = core_->read();
   if (!id) return make_error(id.error(), core_->leader());
   auto promise = self_->make_response_promise<v1::QueryReply>();

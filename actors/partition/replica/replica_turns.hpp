@@ -87,6 +87,7 @@ private:
 
   // replica_leading.cpp
   void follow_role();
+  bool is_held(std::string_view bucket_id) const;
   void wake_courier(bool repeats = false);
   void answer_applied(const raft::entry& e, std::vector<v1::CommandReply> replies);
   void answer_reads(const raft::ready& work);

@@ -6,8 +6,6 @@
 
 namespace dunlin::s3 {
 
-task<void> answer_unset(std::string_view code) { throw error(code); }
-
 task<void> answer_empty(context& c, std::string_view root) {
   xml_writer xml;
   xml.open_root(root);

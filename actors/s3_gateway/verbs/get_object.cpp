@@ -6,6 +6,7 @@
 #include "actors/s3_gateway/metadata.hpp"
 #include "actors/s3_gateway/object_lock.hpp"
 #include "actors/s3_gateway/object_read.hpp"
+#include "actors/s3_gateway/replication/verbs.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "runtime/observe/reached.hpp"
@@ -107,6 +108,7 @@ task<void> send_object(context& c, const v1::ObjectRecord& record, int whole_sta
     headers.push_back({"x-amz-storage-class", record.storage_class()});
   add_version_id(headers, c, record.version());
   add_encryption(headers, c, record.encryption());
+  add_replication_status(headers, record);
   if (!c.where.find("versionId")) add_expiry(headers, c, record);
   co_await add_tags_and_lock(c, record, headers);
   const auto range = wanted.range.value_or(byte_range{0, record.size()});

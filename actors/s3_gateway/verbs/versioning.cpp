@@ -80,6 +80,12 @@ task<void> put_versioning(context& c) {
   const auto status = trimmed(configuration.text_of("Status"));
   if (status != "Enabled" && status != "Suspended")
     throw malformed_xml("The Status must be Enabled or Suspended.");
+  if (status == "Suspended" && find_setting(c.bucket, v1::BucketSetting::REPLICATION)) {
+    const auto stored = co_await rules_of_bucket(c);
+    if (!stored.replication().empty())
+      throw error("InvalidBucketState",
+                  "The bucket has replication rules, which need versioning: delete them first.");
+  }
   // First, so that no bucket has versions without it.
   if (!find_setting(c.bucket, v1::BucketSetting::VERSIONS))
     co_await put_setting(c, v1::BucketSetting::VERSIONS, std::string());

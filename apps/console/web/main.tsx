@@ -17,6 +17,7 @@ import {Nodes} from "./pages/nodes";
 import {Overview} from "./pages/overview";
 import {Partitions} from "./pages/partitions";
 import {Regions} from "./pages/regions";
+import {Replication} from "./pages/replication";
 import {Requests} from "./pages/requests";
 import {Brand, SignIn} from "./pages/sign_in";
 import {Users} from "./pages/users";
@@ -29,7 +30,7 @@ const only = (condition: unknown, ...entries: Entry[]): Entry[] => condition ? e
 const sections = Object.entries(site.seed ? {Simulation: only(session.ticket, ["lab", "Lab", Lab])} : {
   Cluster: only(session.ticket, ["overview", "Overview", Overview], ["nodes", "Nodes", Nodes], ["partitions", "Partitions", Partitions],
     ["classes", "Storage classes", Classes], ["events", "Events", Events], ["caches", "Caches", Caches],
-    ["balance", "Balancing", Balance], ["files", "File service", Files], ["regions", "Regions", Regions]),
+    ["balance", "Balancing", Balance], ["files", "File service", Files], ["regions", "Regions", Regions], ["replication", "Replication", Replication]),
   Inspect: only(session.ticket, ["requests", "Requests", Requests], ["actors", "Actors", Actors], ...only(session.mayChange, ["log", "Log", Log])),
   Data: only(session.signer, ["buckets", "Buckets", Buckets], ["users", "Access", Users]),
 }).filter(([, entries]) => entries.length > 0);

@@ -1,0 +1,172 @@
+#include "actors/replication/intake.hpp"
+
+#include "actors/replication/cargo.hpp"
+#include "actors/replication/role_rights.hpp"
+#include "messages/classes/policy.hpp"
+#include "messages/files/protocol.hpp"
+#include "runtime/crypto/cipher.hpp"
+#include "runtime/side_by_side.hpp"
+
+namespace dunlin::replication {
+namespace {
+
+/// Each group is one command, whose answer a partition must be able to keep.
+constexpr std::size_t group_bytes_max = 96U << 10U, group_parcels_max = 500;
+
+task<Answer> write_pages(site& at, const v1::BucketRecord& bucket, const Call::Write& wish) {
+  if (wish.item().bucket_id() != bucket.id() || wish.bytes().empty())
+    throw setback{"the destination has been replaced"};
+  auto cluster = at.new_client();
+  cluster.placement = classes::placement_in(classes::policy_of(bucket), wish.storage_class());
+  auto opening = granted(cluster.open_write(wish.item()), "writing pages");
+  co_await opening;
+  for (std::size_t done = 0; done < wish.bytes().size(); done += at.options.page_bytes) {
+    auto writing = granted(cluster.write(std::make_shared<const std::string>(
+                               wish.bytes(), done, at.options.page_bytes)),
+                           "writing pages");
+    co_await writing;
+  }
+  auto finishing = granted(cluster.finish_write(), "writing pages");
+  Answer answer;
+  *answer.mutable_pages() = co_await finishing;
+  co_return answer;
+}
+
+/// Brings each parcel to the piece that has its key.
+class distribution {
+public:
+  distribution(site& at, const std::string& bucket_id, Call& call)
+      : shipment(call.has_land() ? *call.mutable_land() : *call.mutable_probe()),
+        at_(at),
+        call_(call) {
+    answer.set_bucket_id(bucket_id);
+    answer.mutable_outcomes()->Resize(shipment.parcels_size(), OTHER_PIECE);
+  }
+
+  task<Answer> run() {
+    if (shipment.mode() != Shipment::COMPARE) seal_keys();
+    for (auto groups = open_groups(); !groups.empty(); groups = open_groups()) {
+      auto sending =
+          coro::side_by_side(groups.size(), [&](std::size_t index) { return send(groups[index]); });
+      co_await sending;
+    }
+    co_return answer;
+  }
+
+  Shipment& shipment;
+  Answer answer;
+
+private:
+  void seal_keys() {
+    const auto& keys = at_.options.sealing_keys;
+    for (int index = 0; index < shipment.parcels_size(); ++index)
+      for (auto& entry : *shipment.mutable_parcels(index)->mutable_entries()) {
+        auto* sealed = sealed_encryption(entry);
+        if (!sealed) continue;
+        if (keys.empty() || sealed->wrapped_key().size() != crypto::key_bytes) {
+          answer.set_outcomes(index, NO_SEALING_KEY);
+          continue;
+        }
+        sealed->set_wrapped_key(crypto::wrap_key(keys[0], sealed->wrapped_key()));
+        sealed->set_sealed_by(crypto::name_of_key(keys[0]));
+      }
+  }
+
+  /// The map may be outdated, but the first parcel of each group always finds its piece.
+  std::vector<std::vector<int>> open_groups() const {
+    const auto cuts = at_.new_client().cuts_of(answer.bucket_id());
+    std::map<std::ptrdiff_t, std::vector<int>> by_piece;
+    for (int index = 0; index < shipment.parcels_size(); ++index)
+      if (answer.outcomes(index) == OTHER_PIECE)
+        by_piece[std::ranges::count_if(cuts, [&](const std::string& cut) {
+          return cut <= shipment.parcels(index).key();
+        })].push_back(index);
+    std::vector<std::vector<int>> groups;
+    for (const auto& [piece, all] : by_piece)
+      for (auto bytes = group_bytes_max + 1; const auto index : all) {
+        const auto size = shipment.parcels(index).ByteSizeLong();
+        bytes += size;
+        if (bytes > group_bytes_max || groups.back().size() == group_parcels_max) {
+          groups.emplace_back();
+          bytes = size;
+        }
+        groups.back().push_back(index);
+      }
+    return groups;
+  }
+
+  task<void> send(const std::vector<int>& group) {
+    PieceCommand command;
+    PieceQuery query;
+    command.set_session(call_.session());
+    auto& some = call_.has_land() ? *command.mutable_land() : *query.mutable_probe();
+    some.set_mode(shipment.mode());
+    for (const auto index : group)
+      *some.add_parcels() = shipment.parcels(index);
+    const auto& key = some.parcels(0).key();
+    auto sending = call_.has_land() ? at_.tell_piece(answer.bucket_id(), key, command)
+                                    : at_.ask_piece(answer.bucket_id(), key, query);
+    const auto reply = co_await sending;
+    for (int place = 0; const auto index : group)
+      answer.set_outcomes(index, reply.outcomes(place++));
+  }
+
+  site& at_;
+  const Call& call_;
+};
+
+void adapt_to(const v1::BucketRecord& bucket, Shipment& shipment) {
+  const auto policy = classes::policy_of(bucket);
+  for (auto& parcel : *shipment.mutable_parcels())
+    for (auto& entry : *parcel.mutable_entries()) {
+      if (!entry.has_version()) continue;
+      auto& version = *entry.mutable_version();
+      version.set_owner(bucket.owner());
+      version.clear_acl();
+      if (version.storage_class() == classes::tier_names[0] ||
+          !classes::has_tier(policy, version.storage_class()))
+        version.clear_storage_class();
+    }
+}
+
+}  // namespace
+
+task<Answer> take_for_standby(site& at, Call& call) {
+  const auto& id = call.pair().bucket_id();
+  if (!call.has_write()) {
+    distribution parcels(at, id, call);
+    co_return co_await parcels.run();
+  }
+  RootQuery query;
+  query.set_settings(id);
+  auto saved = co_await at.ask_root(query);
+  saved.mutable_settings()->mutable_bucket()->set_id(id);
+  co_return co_await write_pages(at, saved.settings().bucket(), call.write());
+}
+
+task<Answer> take_for_bucket(site& at, Call& call) {
+  const auto bucket = co_await at.find_bucket(call.bucket());
+  if (bucket.name().empty() || bucket.state() != v1::BucketRecord::ACTIVE ||
+      (!call.bucket_id().empty() && call.bucket_id() != bucket.id()))
+    throw setback{fmt::format("the bucket {:?} is not served in that region", call.bucket())};
+  if (files::is_file_bucket(bucket))
+    throw refusal(bucket.name() + " is a file bucket, which takes no copies of versions");
+  if (call.pinned() && !find_setting(bucket, v1::BucketSetting::PINNED))
+    throw refusal("the bucket is pinned, but " + bucket.name() + " is not");
+  if (call.has_write()) co_return co_await write_pages(at, bucket, call.write());
+  distribution parcels(at, bucket.id(), call);
+  if (parcels.shipment.mode() != Shipment::COMPARE) adapt_to(bucket, parcels.shipment);
+  if (parcels.shipment.mode() == Shipment::REPLICA) {
+    const auto rights = co_await role_rights::read(at, call.role());
+    const auto there = rights.in(bucket);
+    for (int index = 0; const auto& parcel : parcels.shipment.parcels()) {
+      for (const auto& entry : parcel.entries())
+        if (!there.may_write(parcel.key(), entry.version()))
+          parcels.answer.set_outcomes(index, DENIED);
+      ++index;
+    }
+  }
+  co_return co_await parcels.run();
+}
+
+}  // namespace dunlin::replication

@@ -1,0 +1,36 @@
+#include "actors/replication/job.hpp"
+
+#include "runtime/observe/log.hpp"
+
+namespace dunlin::replication {
+
+static task<void> run_repeatedly(job_ptr work, std::string lane,
+                                 std::function<task<milliseconds>()> step) {
+  constexpr milliseconds first_retry = 50ms, last_retry = 2s;
+  for (auto retry = first_retry; !work->is_stopped;) {
+    auto pause = retry;
+    try {
+      pause = co_await step();
+      retry = first_retry;
+      work->failures.erase(lane);
+    } catch (const setback& met) {
+      work->note_failure(lane, met.why);
+      retry = std::min(2 * retry, last_retry);
+    }
+    if (pause > 0ms) co_await work->at.pause(pause);
+  }
+}
+
+void job::repeat(const std::string& lane, std::function<task<milliseconds>()> step) {
+  at.work.start(run_repeatedly(shared_from_this(), lane, std::move(step)));
+}
+
+void job::note_failure(const std::string& lane, std::string why) {
+  if (is_stopped) return;
+  auto& known = failures.try_emplace(lane, failure{"", at.work.now()}).first->second;
+  if (known.why.empty())
+    log::info("replication.delayed", {{"bucket", pair.name()}, {"lane", lane}, {"reason", why}});
+  known.why = std::move(why);
+}
+
+}  // namespace dunlin::replication

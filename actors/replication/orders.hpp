@@ -1,0 +1,29 @@
+/// ORDERS: what operators ask of a replicator. Each step throws `setback`.
+#pragma once
+
+#include "actors/replication/job.hpp"
+
+namespace dunlin::replication {
+
+// orders.cpp
+task<ReplicationReport> carry_out(site& at, ReplicationOrder order);
+task<v1::BucketRecord> served_bucket(site& at, const std::string& name);
+void expect_upgraded(const site& at);
+
+// standby_orders.cpp
+/// If a deleted bucket of that name has left a pair behind, it returns that one.
+task<Pair> pair_named(site& at, const std::string& name);
+task<void> add_standby(site& at, const ReplicationOrder& order, ReplicationReport& report);
+task<void> drop_standby(site& at, const ReplicationOrder& order, ReplicationReport& report);
+task<void> switch_over(site& at, const ReplicationOrder& order, ReplicationReport& report);
+task<void> promote_standbys(site& at, const ReplicationOrder& order, ReplicationReport& report);
+
+// stranded.cpp
+task<void> list_stranded(site& at, const ReplicationOrder& order, ReplicationReport& report);
+
+// reports.cpp
+task<void> list_links(site& at, const ReplicationOrder& order, ReplicationReport& report);
+/// Shows the lag and the troubles of the node's jobs in its status and its metrics.
+void show_jobs(site& at, const std::map<std::string, job_ptr>& jobs);
+
+}  // namespace dunlin::replication

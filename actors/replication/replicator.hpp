@@ -1,0 +1,45 @@
+/// REPLICATOR: one on each node. It carries out orders about standbys. On an access node it also
+/// ships the changes of some buckets, and receives those of other regions (docs/decisions/0051).
+#pragma once
+
+#include "messages/envoy.hpp"
+#include "messages/replication/desk.hpp"
+#include "messages/replication/holds.hpp"
+#include "runtime/client/actor_client.hpp"
+#include "runtime/http/relay.hpp"
+#include "runtime/observe/metrics.hpp"
+#include "runtime/observe/notices.hpp"
+#include "runtime/s3_client/transport.hpp"
+
+namespace dunlin::replication {
+
+struct replicator_options {
+  std::shared_ptr<const cluster_io::setup> cluster;
+  /// These three are null in a cluster without gates.
+  envoy_actor envoy;
+  std::shared_ptr<const world_board> world;
+  std::shared_ptr<http::relay> calls;
+  std::shared_ptr<s3_client::transport> stores;
+  std::shared_ptr<hold_board> holds;
+  /// Returns the access nodes that are connected, including this one. They share the buckets.
+  std::function<std::vector<node_id>()> workers;
+  /// Returns the replicators of the other nodes that are connected.
+  std::function<std::map<node_id, fellow_actor>()> fellows;
+  std::function<bool()> is_upgraded;
+  std::vector<std::string> sealing_keys;
+  std::shared_ptr<const wall_clock> clock;
+  std::shared_ptr<metrics> counts;
+  std::shared_ptr<notices> board;
+  std::uint32_t page_bytes = 0;
+  std::uint64_t bytes_per_second = 0;
+};
+
+struct replicator_handles {
+  desk_actor desk;
+  fellow_actor fellow;
+  http::acceptor gate;
+};
+
+replicator_handles spawn_replicator(caf::actor_system& system, replicator_options options);
+
+}  // namespace dunlin::replication

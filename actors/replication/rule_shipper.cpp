@@ -1,0 +1,158 @@
+// Ships the versions that a bucket's replication rules cover. Each destination has its own pump.
+#include "actors/replication/foreign_store.hpp"
+#include "actors/replication/lane_pump.hpp"
+#include "actors/replication/role_rights.hpp"
+#include "messages/bucket_settings.hpp"
+
+namespace dunlin::replication {
+namespace {
+
+/// A PutBucketReplication marks the bucket first, and has set its rules or given up by then.
+constexpr milliseconds mark_kept_for = 2min;
+
+class rule_batch {
+public:
+  rule_batch(job_ptr work, std::string destination)
+      : job_(std::move(work)), at_(job_->at), destination_(std::move(destination)) {}
+
+  task<verdicts> deliver(PieceReply& fetched) {
+    rules_.ParseFromString(fetched.rules().replication());
+    source_ = co_await at_.find_bucket(job_->pair.name());
+    if (source_.id() != job_->pair.bucket_id() || source_.state() != v1::BucketRecord::ACTIVE)
+      throw setback{"the bucket is not served here"};
+    const auto role = co_await role_rights::read(at_, rules_.role());
+    verdicts said(fetched.parcels_size());
+    choose(fetched, role, said);
+    if (chosen_.empty()) co_return said;
+    auto sending = is_foreign() ? send_to_store(at_, source_.id(),
+                                                destination_.substr(store_prefix.size()), chosen_)
+                                : send_to_bucket();
+    const auto sent = co_await sending;
+    for (std::size_t index = 0; index < sent.size(); ++index)
+      said[places_[index]] = sent[index];
+    co_return said;
+  }
+
+private:
+  bool is_foreign() const { return destination_.starts_with(store_prefix); }
+  bool is_pinned() const { return find_setting(source_, v1::BucketSetting::PINNED) != nullptr; }
+
+  /// Only the oldest pending version of each key goes, so the destination gets them in order.
+  void choose(PieceReply& fetched, const role_rights& role, verdicts& said) {
+    v1::BucketRecord store;
+    store.set_name(destination_);
+    const auto here = role.in(source_), there = role.in(store);
+    const auto is_assumable = here.is_assumable();
+    for (int index = 0; index < fetched.parcels_size(); ++index) {
+      auto& parcel = *fetched.mutable_parcels(index);
+      parcel.mutable_entries()->DeleteSubrange(1, parcel.entries_size() - 1);
+      if (!parcel.entries(0).has_version()) continue;
+      const auto& version = parcel.entries(0).version();
+      const auto* rule = rule_for(rules_, destination_, parcel.key(), version);
+      if (!rule)
+        said[index] = {v1::ObjectRecord::ABANDONED, "no rule covers it any more"};
+      else if (!is_assumable)
+        said[index] = {v1::ObjectRecord::FAILED,
+                       "the role does not exist, or does not trust s3.amazonaws.com"};
+      else if (!here.may_read(parcel.key(), version))
+        said[index] = {v1::ObjectRecord::FAILED, "the role may not read it"};
+      else if (is_foreign() && (is_pinned() || !there.may_write(parcel.key(), version)))
+        said[index] = {
+            v1::ObjectRecord::FAILED,
+            is_pinned() ? "the bucket is pinned" : "the role may not replicate to the destination"};
+      if (!said[index].why.empty()) continue;
+      places_.push_back(index);
+      auto& sent = *chosen_.emplace_back(parcel).mutable_entries(0)->mutable_version();
+      if (is_foreign() || !rule->storage_class().empty())
+        sent.set_storage_class(rule->storage_class());
+    }
+  }
+
+  task<verdicts> send_to_bucket() {
+    const auto bucket = co_await at_.find_bucket(destination_);
+    const auto region = bucket.state() == v1::BucketRecord::ELSEWHERE ? bucket.region() : "";
+    if (bucket.name().empty() || (is_pinned() && !region.empty())) {
+      const verdict failed{v1::ObjectRecord::FAILED, bucket.name().empty()
+                                                         ? "the destination does not exist"
+                                                         : "the bucket is pinned"};
+      co_return verdicts(chosen_.size(), failed);
+    }
+    const cargo_route route{source_.id(), Shipment::REPLICA, [&](Call call) {
+                              job_->expect_running();
+                              call.set_bucket(destination_);
+                              call.set_role(rules_.role());
+                              call.set_pinned(is_pinned());
+                              return at_.call(region, std::move(call));
+                            }};
+    std::vector<std::string> keys;
+    for (const auto& one : chosen_)
+      keys.push_back(one.key());
+    co_return co_await send_versions(at_, route, chosen_, keys);
+  }
+
+  job_ptr job_;
+  site& at_;
+  std::string destination_;
+  Rules rules_;
+  v1::BucketRecord source_;
+  std::vector<Parcel> chosen_;
+  std::vector<int> places_;  ///< of the chosen parcels among the fetched ones
+};
+
+task<delivery> prepare_batch(job_ptr work, std::string destination) {
+  delivery made =
+      std::bind_front(&rule_batch::deliver, std::make_shared<rule_batch>(work, destination));
+  co_return made;
+}
+
+class rule_watch {
+public:
+  explicit rule_watch(job_ptr work) : job_(std::move(work)), at_(job_->at) {}
+
+  task<milliseconds> step() {
+    auto found = co_await at_.survey(job_->pair.bucket_id());
+    std::erase_if(found.lags, [](const auto& one) { return is_standby_lane(one.first); });
+    Rules rules;
+    rules.ParseFromString(found.rules.replication());
+    for (const auto& destination : destinations_of(rules))
+      found.lags.try_emplace(destination);
+    job_->lags = found.lags;
+    for (const auto& one : found.lags)
+      if (lanes_.insert(one.first).second)
+        start_pump(job_, one.first, std::bind_front(prepare_batch, job_, one.first));
+    // The next job has no pumps for the destinations that are gone.
+    if (lanes_.size() > found.lags.size()) job_->is_stopped = true;
+    if (rules.all().empty() && found.lags.empty()) co_await remove_mark();
+    co_return 1s;
+  }
+
+private:
+  task<void> remove_mark() {
+    const auto bucket = co_await at_.find_bucket(job_->pair.name());
+    if (std::exchange(bucket_tick_, bucket.tick()) != bucket.tick())
+      unchanged_since_ = at_.work.now();
+    if (at_.work.now() - unchanged_since_ < mark_kept_for) co_return;
+    v1::Command command;
+    auto& change = *command.mutable_change_bucket();
+    change.set_name(bucket.name());
+    change.set_id(job_->pair.bucket_id());
+    change.set_if_tick(bucket.tick());
+    change.add_unset(v1::BucketSetting::REPLICATION);
+    auto changing = at_.execute(cluster_io::to_root(), command);
+    co_await changing;
+  }
+
+  job_ptr job_;
+  site& at_;
+  std::set<std::string> lanes_;
+  std::uint64_t bucket_tick_ = 0;
+  milliseconds unchanged_since_ = at_.work.now();
+};
+
+}  // namespace
+
+void start_rule_job(const job_ptr& work) {
+  work->repeat("", [watch = std::make_shared<rule_watch>(work)] { return watch->step(); });
+}
+
+}  // namespace dunlin::replication

@@ -1,0 +1,280 @@
+#include "actors/replication/site.hpp"
+
+#include "actors/replication/receiver.hpp"
+#include "runtime/observe/log.hpp"
+#include "runtime/rpc/xdr.hpp"
+#include "runtime/topology/gates.hpp"
+
+namespace dunlin::replication {
+namespace {
+
+constexpr milliseconds gate_patience = 10s, fellow_patience = 1s, budget_burst = 250ms;
+constexpr long buffers_max = 32;
+
+template <class Inner, class Outer>
+Inner payload_of(const Outer& said) {
+  Inner reply;
+  if (said.status() != v1::CommandReply::OK || !reply.ParseFromString(said.payload()))
+    throw setback{fmt::format("partition {} answers {}", said.partition(),
+                              v1::CommandReply::Status_Name(said.status())),
+                  true, said.status()};
+  return reply;
+}
+
+void add_lag(Lag& sum, const Lag& more) {
+  sum.set_rows(sum.rows() + more.rows());
+  sum.set_bytes(sum.bytes() + more.bytes());
+  if (sum.oldest_ms() == 0 || more.oldest_ms() < sum.oldest_ms())
+    sum.set_oldest_ms(more.oldest_ms());
+}
+
+task<Answer> call_gate(site& at, const std::string& region, const Call& what) {
+  const auto known = co_await at.world();
+  const auto* whom = find_region(known->world(), region);
+  if (!has_joined(whom)) throw refusal(fmt::format("region {} is revoked or unknown", region));
+  auto body = what.SerializeAsString();
+  auto posting = at.work.outside<result<http::whole_answer>>([&](auto done) {
+    http::call_through(*at.options.calls, topology::gates_of(*whom, known.get()),
+                       {"POST", std::string(gate_target), {{"Host", "gate"}}}, std::move(body),
+                       gate_patience, done);
+  });
+  const auto said = co_await posting;
+  if (!said)
+    throw setback{fmt::format("region {} cannot be reached: {}", region, to_string(said.error()))};
+  if (said->head.status == 403)
+    throw refusal(fmt::format("region {} needs release {}", region, release_of_replication));
+  Answer answer;
+  if (said->head.status != 200 || !answer.ParseFromString(said->body))
+    throw setback{fmt::format("region {} answers HTTP {}", region, said->head.status)};
+  if (!answer.refusal().empty())
+    throw setback{fmt::format("region {} says: {}", region, answer.refusal()), answer.for_now()};
+  co_return answer;
+}
+
+}  // namespace
+
+Lag bucket_survey::standby_lag() const {
+  Lag sum;
+  for (const auto& [lane, one] : lags)
+    if (is_standby_lane(lane)) add_lag(sum, one);
+  return sum;
+}
+
+cluster_io::actor_client site::new_client() {
+  return {self_, options.cluster, "", [this] { work.tidy(); }};
+}
+
+std::uint64_t site::random_id() const {
+  return rpc::reader(options.cluster->random->bytes(8)).u64() | 1U;
+}
+
+task<void> site::pause(milliseconds span) {
+  auto sleeping = work.sleep(span);
+  co_await sleeping;
+}
+
+void site::later(milliseconds span, std::function<void()> step) {
+  if (span == 0ms)
+    self_->send(self_, errand_turn{std::move(step)});
+  else
+    self_->delayed_send(self_, span, errand_turn{std::move(step)});
+}
+
+task<void> alarm::sleep(milliseconds span) {
+  coro::async<bool> waiting([&](auto done) {
+    wake_ = done;
+    at_.later(has_rung_ ? 0ms : span, [done] { done(true); });
+  });
+  co_await waiting;
+  wake_ = nullptr;
+  has_rung_ = false;
+}
+
+void alarm::ring() {
+  if (!std::exchange(has_rung_, true) && wake_) at_.later(0ms, [done = wake_] { done(true); });
+}
+
+task<v1::QueryReply> site::ask(v1::Route to, v1::PartitionQuery query) {
+  auto cluster = new_client();
+  auto asking = granted(cluster.ask(std::move(to), std::move(query)), "reading metadata");
+  co_return co_await asking;
+}
+
+task<v1::CommandReply> site::execute(v1::Route to, v1::Command command) {
+  auto cluster = new_client();
+  auto asking = granted(cluster.execute(std::move(to), std::move(command)), "changing metadata");
+  co_return co_await asking;
+}
+
+task<v1::BucketRecord> site::find_bucket(std::string name) {
+  v1::PartitionQuery query;
+  query.mutable_get_bucket()->set_name(name);
+  auto asking = ask(cluster_io::to_root(), query);
+  const auto reply = co_await asking;
+  co_return reply.buckets().empty() ? v1::BucketRecord() : reply.buckets(0);
+}
+
+task<v1::UserRecord> site::find_user(std::string name) {
+  v1::PartitionQuery query;
+  query.mutable_get_user()->set_name(name);
+  auto asking = ask(cluster_io::to_root(), query);
+  const auto reply = co_await asking;
+  co_return reply.user();
+}
+
+task<Pair> site::find_pair(std::string bucket_id) {
+  RootQuery query;
+  query.set_pair(bucket_id);
+  const auto reply = co_await ask_root(query);
+  co_return reply.pairs().empty() ? Pair() : reply.pairs(0);
+}
+
+task<RootReply> site::ask_root(RootQuery query) {
+  auto asking = ask(cluster_io::to_root(), root_protocol.query("", "", query));
+  const auto said = co_await asking;
+  // A root partition of an earlier release has no such rows.
+  co_return said.status() == v1::CommandReply::INVALID ? RootReply() : payload_of<RootReply>(said);
+}
+
+task<RootReply> site::list_root() {
+  RootReply all;
+  RootQuery query;
+  query.set_list_after("");
+  do {
+    const auto page = co_await ask_root(query);
+    all.MergeFrom(page);
+    query.set_list_after(page.next_after());
+  } while (!query.list_after().empty());
+  co_return all;
+}
+
+task<RootReply> site::tell_root(RootCommand command) {
+  auto telling = execute(cluster_io::to_root(), root_protocol.command("", "", command));
+  const auto said = co_await telling;
+  if (said.status() == v1::CommandReply::AT_LIMIT)
+    throw refusal("the cluster has as many of these as it may have: see docs/limits.md");
+  co_return payload_of<RootReply>(said);
+}
+
+task<Pair> site::advance(Pair pair, Pair::Stage to) {
+  RootCommand command;
+  (*command.mutable_pair() = pair).set_stage(to);
+  const auto reply = co_await tell_root(command);
+  log::info("standby.stage_changed",
+            {{"bucket", pair.name()}, {"peer", pair.peer()}, {"stage", Pair::Stage_Name(to)}});
+  on_pair_changed();
+  co_return reply.pairs(0);
+}
+
+task<PieceReply> site::ask_piece(const std::string& bucket_id, const std::string& key,
+                                 const PieceQuery& query) {
+  auto asking = ask(cluster_io::to_bucket(bucket_id), piece_protocol.query(bucket_id, key, query));
+  const auto said = co_await asking;
+  co_return payload_of<PieceReply>(said);
+}
+
+task<PieceReply> site::tell_piece(const std::string& bucket_id, const std::string& key,
+                                  const PieceCommand& command) {
+  auto outer = piece_protocol.command(bucket_id, key, command);
+  if (command.has_land()) outer.mutable_module()->set_body_bytes(outer.module().payload().size());
+  auto telling = execute(cluster_io::to_bucket(bucket_id), std::move(outer));
+  const auto said = co_await telling;
+  co_return payload_of<PieceReply>(said);
+}
+
+task<bool> site::tell_pieces(const std::string& bucket_id, const PieceCommand& command,
+                             std::size_t steps_max) {
+  for (std::string key; steps_max > 0;) {
+    const auto reply = co_await tell_piece(bucket_id, key, command);
+    if (reply.more())
+      --steps_max;
+    else if (key = reply.next_key(); key.empty())
+      co_return true;
+  }
+  co_return false;
+}
+
+task<v1::StandbyRule> site::change_rules(const std::string& bucket_id,
+                                         const PieceCommand& command) {
+  const auto reply = co_await tell_piece(bucket_id, first_piece, command);
+  // The router answers this query only when it has shared the rules.
+  v1::PartitionQuery query;
+  query.mutable_get_bucket_rules()->set_bucket_id(bucket_id);
+  auto sharing = ask(cluster_io::to_bucket(bucket_id), query);
+  const auto shared = co_await sharing;
+  payload_of<PieceReply>(shared);
+  co_return reply.rules().standby();
+}
+
+task<bucket_survey> site::survey(std::string bucket_id) {
+  bucket_survey all;
+  PieceQuery query;
+  query.set_survey(true);
+  std::string key;
+  do {
+    const auto piece = co_await ask_piece(bucket_id, key, query);
+    if (all.pieces++ == 0) all.rules = piece.rules();
+    for (const auto& one : piece.lags())
+      add_lag(all.lags[one.lane()], one);
+    all.tick = std::max(all.tick, piece.tick());
+    all.time_ms = std::max(all.time_ms, piece.time_ms());
+    all.recovered = all.recovered || piece.recovered();
+    key = piece.next_key();
+  } while (!key.empty());
+  co_return all;
+}
+
+task<shared_world> site::world() {
+  if (!options.world)
+    throw refusal("this cluster has no gates to other regions: see docs/regions.md");
+  auto looking = urge_envoy(envoy_wish::kind::look);
+  if (!options.world->get()) co_await looking;
+  if (!options.world->get()) throw setback{"this cluster's root partition does not answer"};
+  co_return options.world->get();
+}
+
+task<void> site::urge_envoy(envoy_wish::kind what, v1::BucketRecord bucket) {
+  auto asking = work.request<envoy_answer>(options.envoy, 2s, envoy_wish{what, std::move(bucket)});
+  co_await asking;
+}
+
+task<Answer> site::call(std::string region, Call what) {
+  if (what.has_write() || what.has_land()) co_await spend(what.ByteSizeLong());
+  auto calling = region.empty() ? receive(*this, std::move(what)) : call_gate(*this, region, what);
+  co_return co_await calling;
+}
+
+task<Answer> site::call_peer(const Pair& pair, Call::Step step) {
+  Call what;
+  *what.mutable_pair() = pair;
+  what.set_step(step);
+  return call(pair.peer(), std::move(what));
+}
+
+task<std::map<node_id, NodeState>> site::ask_fellows() {
+  std::map<node_id, std::pair<fellow_actor, GetNodeState>> all;
+  for (const auto& [name, fellow] : options.fellows())
+    all[name].first = fellow;
+  auto asking = work.request_all<NodeState>(std::move(all), fellow_patience);
+  co_return co_await asking;
+}
+
+task<void> site::spend(std::uint64_t bytes) {
+  using std::chrono::microseconds;
+  budget_free_at_ = std::max<microseconds>(budget_free_at_, work.now() - budget_burst) +
+                    microseconds(bytes * 1'000'000 / options.bytes_per_second);
+  if (const auto wait = std::chrono::floor<milliseconds>(budget_free_at_) - work.now(); wait > 0ms)
+    co_await pause(wait);
+  options.counts
+      ->counter("dunlin_replication_sent_bytes_total",
+                "Bytes sent to standbys and to the destinations of rules.")
+      .add(static_cast<double>(bytes));
+}
+
+task<occupancy> site::take_buffer() {
+  while (buffers_.use_count() > buffers_max)
+    co_await pause(10ms);
+  co_return buffers_;
+}
+
+}  // namespace dunlin::replication

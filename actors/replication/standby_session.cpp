@@ -1,0 +1,104 @@
+#include "actors/replication/standby_session.hpp"
+
+#include "actors/replication/stages.hpp"
+#include "runtime/policy/read_document.hpp"
+
+namespace dunlin::replication {
+
+static v1::BucketRules rules_for_standby(const v1::BucketRules& all) {
+  v1::BucketRules some;
+  some.set_versioning(all.versioning());
+  if (all.has_lock()) *some.mutable_lock() = all.lock();
+  if (all.has_quota()) *some.mutable_quota()->mutable_limits() = all.quota().limits();
+  some.set_notifications(all.notifications());
+  some.set_replication(all.replication());
+  return some;
+}
+
+task<void> send_settings(site& at, const Pair& pair, const v1::BucketRecord& bucket,
+                         const v1::BucketRules& rules) {
+  Call call;
+  *call.mutable_pair() = pair;
+  auto& settings = *call.mutable_settings();
+  *settings.mutable_bucket() = bucket;
+  (*settings.mutable_rules() = rules_for_standby(rules)).set_tick(rules.tick());
+  const auto document = policy::read_bucket_document(bucket.policy(), bucket.name());
+  const auto names = document.read ? policy::users_named(*document.read) : std::set<std::string>();
+  for (const auto& name : names) {
+    const auto user = co_await at.find_user(name);
+    const auto is_meant = !user.name().empty() && user.born() <= bucket.policy_tick() &&
+                          std::ranges::count(bucket.reused_names(), name) == 0;
+    auto& principal = *settings.add_principals();
+    principal.set_name(name);
+    principal.set_created_ms(is_meant ? user.created_ms() : -1);
+  }
+  co_await at.call(pair.peer(), call);
+}
+
+task<void> standby_session::open() {
+  auto& at = job_->at;
+  for (auto pause = 2ms; openers_.use_count() > 1; pause = std::min(2 * pause, 200ms))
+    co_await at.pause(pause);
+  job_->expect_running();
+  if (session_ != 0) co_return;
+  const auto opening = openers_;
+  const auto standing = co_await greet_standby(at, job_->pair);
+  if (!standing.obstacle.empty()) throw setback{standing.obstacle};
+  Call what;
+  *what.mutable_pair() = job_->pair;
+  what.set_open(id_);
+  Answer answer;
+  do {
+    job_->expect_running();
+    answer = co_await at.call(job_->pair.peer(), what);
+  } while (answer.more());
+  session_ = answer.standby().session();
+  run_ = answer.standby().shipper_since();
+}
+
+task<cargo_route> standby_session::open_route() {
+  co_await open();
+  cargo_route route{job_->pair.bucket_id(), Shipment::STANDBY,
+                    std::bind_front(&standby_session::call, shared_from_this(), run_)};
+  co_return route;
+}
+
+task<Answer> standby_session::call(std::uint64_t run, Call what) {
+  co_await open();
+  if (run != run_) throw setback{"another node has shipped meanwhile"};
+  const auto used = session_;
+  *what.mutable_pair() = job_->pair;
+  what.set_session(used);
+  try {
+    auto calling = job_->at.call(job_->pair.peer(), std::move(what));
+    co_return co_await calling;
+  } catch (const setback&) {
+    if (session_ == used) session_ = 0;
+    throw;
+  }
+}
+
+bool standby_session::has_sent(const v1::BucketRules& rules) const {
+  return sent_rules_ == rules_for_standby(rules).SerializeAsString();
+}
+
+task<bool> standby_session::update_settings(v1::BucketRules rules) {
+  const auto bucket = co_await job_->at.find_bucket(job_->pair.name());
+  if (bucket.id() != job_->pair.bucket_id()) co_return false;
+  // A bucket that is being deleted may have lost its rules.
+  if (bucket.state() == v1::BucketRecord::ELSEWHERE || !rules.has_standby() ||
+      (bucket.tick() == sent_bucket_tick_ && has_sent(rules)))
+    co_return true;
+  co_await open();
+  try {
+    co_await send_settings(job_->at, job_->pair, bucket, rules);
+  } catch (const setback&) {
+    session_ = 0;
+    throw;
+  }
+  sent_bucket_tick_ = bucket.tick();
+  sent_rules_ = rules_for_standby(rules).SerializeAsString();
+  co_return true;
+}
+
+}  // namespace dunlin::replication

@@ -1,0 +1,106 @@
+#include "actors/s3_gateway/replication/verbs.hpp"
+
+#include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/bucket_write.hpp"
+#include "actors/s3_gateway/documents.hpp"
+#include "actors/s3_gateway/regions.hpp"
+#include "actors/s3_gateway/replication/configuration.hpp"
+#include "actors/s3_gateway/verbs.hpp"
+#include "messages/bucket_settings.hpp"
+
+namespace dunlin::s3 {
+
+static task<v1::QueryReply> ask_root_about(context& c, v1::PartitionQuery query) {
+  return ask(c, to_root(), std::move(query));
+}
+
+/// Neither owning the bucket nor its policy allows this, and the role's true ARN is judged.
+static task<void> expect_role_passed(context& c, const std::string& arn) {
+  v1::PartitionQuery query;
+  query.mutable_get_user()->set_name(policy::holder_of_arn(policy::holder::role, arn));
+  const auto found = co_await ask_root_about(c, query);
+  std::vector<permission> wanted(
+      1, {"iam:PassRole", found.has_user() ? policy::user_arn(found.user().name(),
+                                                              found.user().particulars().path())
+                                           : arn});
+  wanted[0].facts.push_back({"iam:passedtoservice", "s3.amazonaws.com"});
+  auto without_bucket = c;
+  without_bucket.what = &no_operation;
+  co_await expect_rights(without_bucket, wanted);
+  if (!found.has_user()) throw invalid_argument("Role", arn, "There is no such role.");
+}
+
+static task<void> expect_destination(context& c, const std::string& name) {
+  const auto is_store = name.starts_with(replication::store_prefix);
+  v1::PartitionQuery query;
+  query.mutable_get_bucket()->set_name(name);
+  if (replication::RootQuery store; is_store) {
+    store.set_store(name.substr(replication::store_prefix.size()));
+    query = replication::root_protocol.query("", "", store);
+  }
+  const auto found = co_await ask_root_about(c, query);
+  if (is_store ? found.payload().empty() : found.buckets().empty())
+    throw error("InvalidRequest", "Destination bucket must exist.");
+  if (name == c.bucket.name())
+    throw error("InvalidRequest", "The destination cannot be the bucket itself.");
+  if (find_setting(c.bucket, v1::BucketSetting::PINNED) &&
+      (is_store || !find_setting(found.buckets(0), v1::BucketSetting::PINNED)))
+    throw error(
+        "InvalidRequest",
+        "The bucket is pinned, so its destination must be a pinned bucket of the same region.");
+  if (is_store || found.buckets(0).state() == v1::BucketRecord::ELSEWHERE) co_return;
+  query.mutable_get_bucket_rules()->set_bucket_id(found.buckets(0).id());
+  auto asking = ask(c, to_bucket(found.buckets(0).id()), query);
+  const auto there = co_await asking;
+  if (there.rules().versioning() != v1::BucketRules::ENABLED)
+    throw error("InvalidRequest", "Destination bucket must have versioning enabled.");
+}
+
+task<void> get_replication(context& c) {
+  const auto stored = co_await rules_of_bucket(c);
+  replication::Rules rules;
+  if (stored.replication().empty() || !rules.ParseFromString(stored.replication()))
+    throw error("ReplicationConfigurationNotFoundError");
+  auto answering = answer_xml(c, replication_document(rules));
+  co_await answering;
+}
+
+task<void> put_replication(context& c) {
+  const auto configuration = co_await read_body_as(c, "ReplicationConfiguration");
+  const auto rules = read_replication(configuration);
+  co_await ask_home(c);
+  co_await expect_role_passed(c, rules.role());
+  const auto stored = co_await rules_of_bucket(c);
+  // Terraform tries again if it finds these very words.
+  if (stored.versioning() != v1::BucketRules::ENABLED)
+    throw error("InvalidRequest",
+                "Versioning must be 'Enabled' on the bucket to apply a replication configuration");
+  std::set<std::string> checked;
+  for (const auto& rule : rules.all())
+    if (checked.insert(rule.destination()).second)
+      co_await expect_destination(c, rule.destination());
+  // The replicators find the bucket by this mark, so it comes first.
+  co_await put_setting(c, v1::BucketSetting::REPLICATION, std::string());
+  v1::BucketRules wanted;
+  wanted.set_replication(rules.SerializeAsString());
+  co_await set_rules(c, c.bucket.id(), wanted);
+  co_await answer_status(c, 200);
+}
+
+task<void> delete_replication(context& c) {
+  const auto stored = co_await rules_of_bucket(c);
+  v1::BucketRules wanted;
+  wanted.set_replication("");
+  if (!stored.replication().empty()) co_await set_rules(c, c.bucket.id(), wanted);
+  co_await answer_status(c, 204);
+}
+
+void add_replication_status(std::vector<http::header>& to, const v1::ObjectRecord& version) {
+  const auto status = version.replication() == v1::ObjectRecord::ABANDONED
+                          ? v1::ObjectRecord::FAILED
+                          : version.replication();
+  if (status != v1::ObjectRecord::UNREPLICATED)
+    to.push_back({"x-amz-replication-status", v1::ObjectRecord::Replication_Name(status)});
+}
+
+}  // namespace dunlin::s3

@@ -1,0 +1,194 @@
+// dunlin standby, dunlin replication and dunlin bucket pin (docs/replication.md).
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+
+#include <iostream>
+#include <thread>
+
+#include "apps/assembly/proto_json.hpp"
+#include "apps/dunlin/load.hpp"
+#include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/store_words.hpp"
+#include "messages/replication/replication_orders.pb.h"
+#include "runtime/monotonic.hpp"
+
+namespace dunlin::commands {
+namespace {
+
+using replication::ReplicationOrder;
+using replication::ReplicationReport;
+
+struct replication_words {
+  CLI::App* command = nullptr;
+  std::shared_ptr<std::string> file;
+  ReplicationOrder order;
+  bool as_json = false;
+
+  replication_words& flag(const char* name, void (ReplicationOrder::*set)(bool),
+                          const char* about) {
+    command->add_flag_callback(
+        name, [this, set] { (order.*set)(true); }, about);
+    return *this;
+  }
+};
+
+std::string exact_time(std::int64_t time_ms) {
+  return fmt::format("{:%FT%T}.{:03}Z", fmt::gmtime(time_ms / 1000), time_ms % 1000);
+}
+
+void print_links(const ReplicationReport& report) {
+  std::size_t width = sizeof("BUCKET");
+  for (const auto& one : report.links())
+    width = std::max(width, one.bucket().size());
+  constexpr auto row = "{:<{}}  {:<12}  {:<11} {:>8} {:>12} {:>8}  {}\n";
+  std::cout << (report.links().empty()
+                    ? "no bucket has a standby or a replication rule: see docs/replication.md\n"
+                    : fmt::format(row, "BUCKET", width, "KIND", "STATE", "ROWS", "BYTES", "OLDEST",
+                                  "PEER"));
+  for (const auto& one : report.links()) {
+    std::cout << fmt::format(
+        row, one.bucket(), width, (one.synchronous() ? "sync " : "") + one.kind(), one.state(),
+        one.rows(), one.bytes(),
+        one.rows() > 0 ? fmt::format("{} s", one.oldest_age_ms() / 1000) : "-", one.peer());
+    if (one.complete_ms() > 0)
+      std::cout << "  complete up to " << exact_time(one.complete_ms()) << '\n';
+    if (!one.last_error().empty()) std::cout << "  last error: " << one.last_error() << '\n';
+  }
+  for (const auto& one : report.stores())
+    std::cout << "arn:aws:s3:::store:" << one.name() << " is " << one.url() << '\n';
+}
+
+void print_replication_page(const ReplicationOrder& order, const ReplicationReport& page) {
+  for (const auto& note : page.notes())
+    std::cout << note << '\n';
+  if (order.action() == ReplicationOrder::LIST && page.refusal().empty()) print_links(page);
+  for (const auto& one : page.stranded()) {
+    std::cout << fmt::format("{} {:<6} {:<16} {:>10} {:?}", exact_time(one.time_ms()), one.change(),
+                             one.version(), one.size(), one.key());
+    if (!one.salvaged_as().empty()) std::cout << fmt::format(" -> {:?}", one.salvaged_as());
+    std::cout << (one.error().empty() ? "" : " failed: ") << one.error() << '\n';
+  }
+}
+
+ReplicationReport give_replication_order(const topology::cluster& of, const std::string& token,
+                                         const ReplicationOrder& order) {
+  http::call call{"POST", "/v1/replication", token,
+                  boost::json::serialize(assembly::to_object(order))};
+  if (order.action() == ReplicationOrder::LIST) call = {"GET", "/v1/replication", token};
+  call.timeout = std::chrono::minutes(1);
+  for (const auto deadline = monotonic_now() + std::chrono::seconds(15);;
+       std::this_thread::sleep_for(std::chrono::milliseconds(250))) {
+    ReplicationReport page;
+    if (auto error = ask_any(of, call, page); !error.empty()) page.set_refusal(error);
+    if (!page.running() && (!page.for_now() || monotonic_now() > deadline)) return page;
+  }
+}
+
+int run_replication_order(const replication_words& words) {
+  auto cluster = load(*words.file);
+  if (!cluster) return called_wrongly;
+  const auto token = load_token(*cluster, *words.file);
+  auto order = words.order;
+  if (!token || (order.has_address() &&
+                 !take_store_keys(*order.mutable_address(), *order.mutable_secret_key())))
+    return failed;
+  // Only access nodes read pages, and are sure to have the sealing keys.
+  std::stable_partition(cluster->nodes.begin(), cluster->nodes.end(),
+                        [](const auto& one) { return one.roles.contains(topology::role::access); });
+  ReplicationReport all;
+  std::int64_t writes = 0, errors = 0;
+  do {
+    auto page = give_replication_order(*cluster, *token, order);
+    order.set_after(std::exchange(*page.mutable_next(), {}));
+    writes += page.stranded_size();
+    errors += std::ranges::count_if(page.stranded(),
+                                    [](const auto& one) { return !one.error().empty(); });
+    all.set_refusal(page.refusal());
+    if (words.as_json)
+      all.MergeFrom(page);
+    else
+      print_replication_page(order, page);
+  } while (!order.after().empty());
+  if (words.as_json) std::cout << boost::json::serialize(assembly::to_object(all)) << '\n';
+  if (!all.refusal().empty()) return complain(all.refusal());
+  if (!words.as_json && order.action() == ReplicationOrder::STRANDED)
+    std::cout << "stranded writes: " << writes << '\n';
+  if (!words.as_json && order.only_plan()) std::cout << "Nothing was changed.\n";
+  return errors == 0
+             ? done
+             : complain(fmt::format("{} of these writes could not be read or salvaged", errors));
+}
+
+replication_words& add_replication_command(CLI::App& parent, action& chosen, const char* name,
+                                           ReplicationOrder::Action what, const char* about) {
+  const auto words = std::make_shared<replication_words>();
+  auto& command = *(words->command = parent.add_subcommand(name, about));
+  words->order.set_action(what);
+  words->file = what == ReplicationOrder::LIST ? optional_file(command) : file_argument(command);
+  if (what >= ReplicationOrder::ADD_STORE)
+    command.add_option("NAME", *words->order.mutable_store(), "of the store")->required();
+  else if (what != ReplicationOrder::LIST && what != ReplicationOrder::RESUME)
+    command.add_option("BUCKET", *words->order.mutable_bucket(), "its name")->required();
+  command.add_flag("--json", words->as_json, "print one JSON object");
+  command.callback([&chosen, words] {
+    if (words->command->get_subcommands().empty())
+      chosen = [words] { return run_replication_order(*words); };
+  });
+  return *words;
+}
+
+void add_standby_commands(CLI::App& parent, action& chosen) {
+  const auto add = std::bind_front(add_replication_command, std::ref(parent), std::ref(chosen));
+  auto& adding = add(
+      "add", ReplicationOrder::ADD,
+      "Keep an exact copy of a bucket in another region, or change whether writes wait for it.");
+  adding.command->add_option("REGION", *adding.order.mutable_region(), "that keeps the copy")
+      ->required();
+  adding.flag("--sync", &ReplicationOrder::set_synchronous,
+              "acknowledge a write only when the standby has it");
+  add("remove", ReplicationOrder::REMOVE, "Delete a bucket's standby.")
+      .flag("--discard", &ReplicationOrder::set_discard,
+            "delete the standby or the stranded bucket in this region");
+  add("switch", ReplicationOrder::SWITCH,
+      "Hand a bucket of this region over to its standby. Nothing is lost.");
+  add("promote", ReplicationOrder::PROMOTE,
+      "Serve one standby of this region without asking its owner. Writes may be lost.")
+      .flag("--plan", &ReplicationOrder::set_only_plan, "only say up to which time it is complete");
+  auto& listing =
+      add("stranded", ReplicationOrder::STRANDED,
+          "List the writes that this region took, and that a promoted standby never got.");
+  listing.command->add_option("--salvage", *listing.order.mutable_salvage(),
+                              "copy them below this BUCKET/PREFIX");
+  add("resume", ReplicationOrder::RESUME,
+      "Serve buckets after a restart although their standbys cannot be asked.");
+}
+
+}  // namespace
+
+void add_replication(CLI::App& app, action& chosen) {
+  add_standby_commands(
+      *app.add_subcommand("standby",
+                          "Keep copies of buckets in other regions (docs/replication.md).")
+           ->require_subcommand(1),
+      chosen);
+  auto& list = *add_replication_command(
+                    app, chosen, "replication", ReplicationOrder::LIST,
+                    "Show the lag of standbys and replication rules (docs/replication.md).")
+                    .command;
+  auto& store = add_replication_command(list, chosen, "add-store", ReplicationOrder::ADD_STORE,
+                                        "Let rules write to another S3 store, with "
+                                        "DUNLIN_STORE_ACCESS_KEY and DUNLIN_STORE_SECRET_KEY.");
+  take_store_address(*store.command, *store.order.mutable_address(),
+                     [&store] { store.order.set_insecure(true); });
+  add_replication_command(list, chosen, "remove-store", ReplicationOrder::REMOVE_STORE,
+                          "Forget a store that no rule names.");
+  auto& bucket = *app.get_subcommand("bucket");
+  add_replication_command(
+      bucket, chosen, "pin", ReplicationOrder::PIN,
+      "Refuse every standby, rule and store that would take a bucket's data out of its region.");
+  add_replication_command(bucket, chosen, "unpin", ReplicationOrder::UNPIN,
+                          "Allow standbys, rules and stores outside the region again.");
+}
+
+}  // namespace dunlin::commands

@@ -1,0 +1,44 @@
+/// REPLICATION RULES: what partitions, gateways and replicators must judge alike. No CAF.
+#pragma once
+
+#include "messages/module_call.hpp"
+#include "messages/releases.hpp"
+#include "messages/replication/shipping.pb.h"
+
+#include <set>
+
+namespace dunlin::replication {
+
+inline constexpr module_protocol<PieceCommand, PieceQuery, PieceReply> piece_protocol{
+    6, release_of_replication};
+inline constexpr module_protocol<RootCommand, RootQuery, RootReply> root_protocol{
+    7, release_of_replication};
+
+/// A lane is the queue of a bucket's changes for one destination. A standby has these three: for
+/// objects, for the rows of files, and for the shards whose rows it has staged but not applied.
+/// The lane of a rule is named after its destination.
+inline constexpr const char *object_lane = "#objects", *file_lane = "#files",
+                            *staged_lane = "#staged";
+inline bool is_standby_lane(std::string_view lane) { return lane.starts_with('#'); }
+
+inline constexpr std::string_view store_prefix = "store:";
+
+inline bool is_owner(Pair::Stage stage) { return stage >= Pair::MARKING && stage <= Pair::ALONE; }
+inline bool is_shipping(Pair::Stage stage) {
+  return stage >= Pair::COPYING && stage <= Pair::PAUSED;
+}
+
+/// Returns the matching rule of the highest priority, or null if the version does not go there.
+const Rule* rule_for(const Rules& rules, std::string_view destination, std::string_view key,
+                     const v1::ObjectRecord& version);
+std::set<std::string> destinations_of(const Rules& rules);
+
+/// These return the id of the bucket whose data a client changes or reads, or nothing. The upkeep
+/// of pages does not count, because a standby needs it too.
+std::string_view bucket_written_by(const v1::Command& command);
+std::string_view bucket_read_by(const v1::PartitionQuery& query);
+
+/// Returns the item under which the pages of the entry are written.
+v1::Item owner_of(const std::string& bucket_id, const std::string& key, const Entry& entry);
+
+}  // namespace dunlin::replication
