@@ -9,6 +9,7 @@
 #include "messages/classes/protocol.hpp"
 #include "messages/events/rules.hpp"
 #include "messages/files/protocol.hpp"
+#include "messages/replication/rules.hpp"
 #include "messages/set_id.hpp"
 #include "tests/modules/fixture.hpp"
 
@@ -111,6 +112,27 @@ void add_notification_rule(guest_cluster& cluster) {
   cluster.run(1, command);
 }
 
+/// The root partition has no pair, so nothing ships the pending rows or applies the staged ones.
+void add_standby_rows(guest_cluster& cluster) {
+  replication::PieceCommand copy, stage, own;
+  copy.mutable_impose()->set_revision(1);
+  copy.mutable_impose()->set_role(v1::StandbyRule::COPY);
+  stage.set_session(1);
+  for (const auto* key : {"a", "z"}) {
+    auto& parcel = *stage.mutable_land()->add_parcels();
+    parcel.set_key(key);
+    parcel.add_entries()->set_kind(replication::FILE_ROW);
+    parcel.mutable_entries(0)->set_id(std::string(1, files::inode_table));
+  }
+  own.mutable_impose()->set_revision(2);
+  own.mutable_impose()->set_role(v1::StandbyRule::OWNER);
+  for (const auto& command : {copy, stage, own})
+    cluster.run(1, replication::piece_protocol.command(cluster.id_of("work"), "", command));
+  replication::RootCommand store;
+  store.mutable_store()->mutable_at()->set_url("https://store.test/bucket");
+  cluster.run(0, replication::root_protocol.command("", "", store));
+}
+
 /// Gives every table rows, on both sides of the key "m". Returns pages that no row names.
 v1::Layout fill(guest_cluster& cluster) {
   const auto send = [&](const char* method, const std::string& path, const std::string& query = {},
@@ -126,6 +148,7 @@ v1::Layout fill(guest_cluster& cluster) {
   send("PUT", "/work", "versioning=",
        "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
   add_notification_rule(cluster);
+  add_standby_rows(cluster);
   v1::Layout orphans;
   for (const std::string key : {"a", "z"}) {
     for (const auto& body : {page_text, page_text, std::string("small")})

@@ -89,6 +89,7 @@ class Restores(TwoRegions):
         said = self.must("restore", region.file, self.folder / region.region)
         self.assertEqual([name for name in self.keys if f'allows "{name}" nothing' in said], ["before", "after"])
         self.expect_rights()
+        return said
 
     def test_q20_a_region_and_then_the_home_are_restored_with_the_rights_of_their_users(self):
         self.destroy(self.west)
@@ -105,6 +106,17 @@ class Restores(TwoRegions):
         self.assertEqual(self.read(self.east, "after", "far"), "far")
         for region in self.east, self.west:
             region.wait_verdict("ok")
+
+    def test_a_restore_leaves_a_bucket_to_the_standby_that_has_taken_over(self):
+        make_in_west(self.s3, "guarded")
+        self.must("standby", "add", self.west.file, "guarded", EAST, "--sync")
+        self.must("backup", "create", self.west.file, self.folder / WEST)
+        self.s3.put_object(Bucket="guarded", Key="later", Body=b"than the backup")
+        self.destroy(self.west)
+        self.must("region", "promote", self.east.file, "--lost", WEST)
+        self.assertIn("guarded needs no restore", self.restore(self.west, self.east))
+        self.assertEqual(self.client(self.west).get_object(Bucket="guarded", Key="later")["Body"].read(), b"than the backup")
+        self.must("standby", "add", self.east.file, "guarded", WEST)
 
     def test_a_following_region_restores_one_bucket(self):
         self.s3.delete_object(Bucket="far", Key="k")

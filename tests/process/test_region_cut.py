@@ -25,7 +25,7 @@ ROUND_S = 20  # new keys, so that no history of one key gets too long to be judg
 NODES = ("n1", "n2", "n3")
 
 
-class Cut(unittest.TestCase):
+class RegionsInNamespaces(unittest.TestCase):
     def setUp(self):
         self.network = namespaces.Network(f"{side}-{node}" for side in ("e", "w") for node in NODES)
         self.regions = {EAST: self.start(EAST, "e"), WEST: self.start(WEST, "w")}
@@ -51,6 +51,8 @@ class Cut(unittest.TestCase):
                 change(f"e-{a}", f"w-{b}")
                 change(f"w-{b}", f"e-{a}")
 
+
+class Cut(RegionsInNamespaces):
     def ask(self, region, method, bucket):
         client = S3Client(*self.doors[f"{region} {random.choice(NODES)}"], self.env, 15)
         try:

@@ -133,7 +133,7 @@ TEST(Promotion, MistakesChangeNothing) {
       {east, "still answers"}, {west, "itself"}, {south, "the home is"}, {"mars", "no region"}};
   for (const auto& [lost, why] : refusals)
     EXPECT_THAT(world.order("w1", "promote", lost).refusal(), HasSubstr(why));
-  EXPECT_THAT(world.order("n1", "promote", west).refusal(), HasSubstr("home already"));
+  EXPECT_THAT(world.order("n1", "promote", west).refusal(), HasSubstr("still answers"));
   EXPECT_THAT(world.order("n1", "readmit", "mars").refusal(), HasSubstr("invite it"));
   EXPECT_THAT(world.order("n1", "authorities").refusal(), HasSubstr("shut out"));
   EXPECT_EQ(world.order("n1", "list").term(), 0U);

@@ -6,7 +6,8 @@ dunlin_library(trials NODE COLD
     files/chain_races.cpp files/file_storms.cpp files/file_checks.cpp files/file_model.cpp files/file_races.cpp files/file_workload.cpp files/virtual_mount.cpp files/reader_crowd.cpp
     class_checks.cpp classes/class_orders.cpp classes/class_scenes.cpp classes/class_workload.cpp classes/class_world.cpp
     events/event_ledger.cpp events/event_workload.cpp
-  LINK dunlin::local_files dunlin::backup dunlin::relay dunlin::testkit ALONE directed_trials.cpp)
+    regions/proxy_reader.cpp regions/region_trial.cpp regions/site_clients.cpp regions/standby_world.cpp
+  LINK dunlin::local_files dunlin::metadata_proxy dunlin::backup dunlin::relay dunlin::testkit ALONE directed_trials.cpp)
 set_target_properties(dunlin_trials PROPERTIES UNITY_BUILD_BATCH_SIZE 10)
 
-dunlin_library(local_files COLD SOURCES files/local_files.cpp LINK dunlin::event_module dunlin::class_module dunlin::file_module dunlin::nfs_client dunlin::nfs_core dunlin::piece_walk dunlin::storage)
+dunlin_library(local_files COLD SOURCES files/local_files.cpp LINK dunlin::replication_module dunlin::event_module dunlin::class_module dunlin::file_module dunlin::nfs_client dunlin::nfs_core dunlin::piece_walk dunlin::storage)

@@ -29,6 +29,7 @@
 #include "tests/trials/quota_workload.hpp"
 #include "tests/trials/race_workload.hpp"
 #include "tests/trials/recovery_check.hpp"
+#include "tests/trials/regions/region_trial.hpp"
 #include "tests/trials/rest_checks.hpp"
 #include "tests/trials/state_checks.hpp"
 #include "tests/trials/ticket_workload.hpp"
@@ -68,6 +69,7 @@ constexpr auto time_to_move = 240s;
 constexpr std::uint64_t rests_every = 13;
 /// One of so many seeds ends with the loss of a majority.
 constexpr std::uint64_t recovers_every = 7;
+constexpr std::uint64_t regions_every = 8;
 
 /// After these others may lead, and who led may not know.
 bool unseats_leaders(fault what) {
@@ -92,6 +94,10 @@ findings directed_findings(std::uint64_t seed) {
   run_file_races(seed, found);
   run_class_scene(seed, found);
   run_event_scene(seed, found);
+  if (seed % regions_every == 0)
+    for (const auto& line : run_region_trial({.seed = seed}).failures)
+      found.add(line.substr(0, line.find(':')),
+                "with --regions," + line.substr(line.find(':') + 1));
   return found;
 }
 
@@ -501,6 +507,7 @@ private:
 }  // namespace
 
 trial_report run_trial(const trial_options& what) {
+  if (what.regions) return run_region_trial(what);
   trial one(what);
   try {
     one.run();

@@ -16,6 +16,8 @@ os.environ.setdefault("DUNLIN_BINARY", DUNLIN)
 sys.path.insert(0, ROOT)
 from tests.support.world import WEST, World  # noqa: E402
 
+from .standbys import measure_standbys  # noqa: E402
+
 ROUNDS, LOOK_UPS, BUCKETS = 3, 20, 500
 LARGE = 8 << 20
 
@@ -136,4 +138,5 @@ def run(seconds):
             stop(proxy)
     finally:
         world.close()
+    measure_standbys(seconds, add)
     return figures

@@ -18,7 +18,8 @@ USER_PAGES = {"buckets": ("buckets", "kept"), "folder": ("buckets?bucket=kept", 
               "versions": ("buckets?bucket=kept&show=Versions", "note"), "settings": ("buckets?bucket=kept&show=Settings", "Versioning"),
               "users": ("users", "root")}
 OPERATOR_PAGES = {"overview": "Nodes and leaders", "nodes": "certificate until", "partitions": "0x0000000000000000", "caches": "cluster_map",
-                  "balance": "All settings in use", "files": "Sessions", "regions": "not connected", "requests": "Refresh",
+                  "balance": "All settings in use", "files": "Sessions", "regions": "not connected", "replication": "No bucket has",
+                  "requests": "Refresh",
                   "actors?name=partition/0": "term:", "log": "node.started"}
 
 

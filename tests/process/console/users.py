@@ -197,3 +197,13 @@ class Regions(Served):
         self.assertEqual(self.stored("far", "letter"), b"across the gate")
         page.go(place(bucket="far", object="letter"))
         page.see("across the gate")
+
+    def test_a_standby_shows_and_can_be_switched(self):
+        self.s3.create_bucket(Bucket="copied")
+        self.assertEqual(dunlin("standby", "add", self.cluster.file, "copied", WEST).returncode, 0)
+        self.sign_in()
+        page.go("replication")
+        page.see("serving")
+        self.check_looks("replication")
+        page.act("Switch")
+        page.see("standing by")

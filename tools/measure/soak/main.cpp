@@ -25,7 +25,7 @@ struct wishes {
   unsigned jobs = 1;
   std::uint64_t failures_max = 0;
   std::string trace_file, json_file;
-  bool quiet = false;
+  bool quiet = false, regions = false;
   soak::seed_limits limits;
 };
 
@@ -38,6 +38,7 @@ wishes read_wishes(CLI::App& app, int argc, char** argv) {
   app.add_option("--failures", read.failures_max, "ends after so many failed seeds; 0: never");
   app.add_option("--trace", read.trace_file, "writes every event into this file; with --seed");
   app.add_option("--json", read.json_file, "writes the summary into this file");
+  app.add_flag("--regions", read.regions, "runs only the trial with two regions");
   app.add_flag("--quiet", read.quiet, "says nothing but what failed");
   app.add_option("--cpu-limit", read.limits.cpu_seconds, "CPU seconds after which a seed hangs");
   app.parse(argc, argv);
@@ -65,7 +66,8 @@ public:
     while (wants_more() || !open_.empty()) {
       while (wants_more() && open_.size() < what_.jobs)
         open_.emplace_back(
-            testkit::trial_options{.seed = next_++, .trace = !what_.trace_file.empty()},
+            testkit::trial_options{
+                .seed = next_++, .trace = !what_.trace_file.empty(), .regions = what_.regions},
             what_.limits);
       wait();
     }

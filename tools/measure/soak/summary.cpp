@@ -109,7 +109,7 @@ boost::json::object summary::json(double clock_seconds) const {
   boost::json::array failures, seeds;
   for (const auto& report : failed_) {
     auto one = to_json(report);
-    one["replay"] = replay_command(report.seed);
+    one["replay"] = replay_command(report);
     failures.push_back(one);
   }
   for (const auto& one : seeds_)
@@ -136,10 +136,11 @@ boost::json::object summary::json(double clock_seconds) const {
           {"each", seeds}};
 }
 
-std::string replay_command(std::uint64_t seed) {
+std::string replay_command(const testkit::trial_report& report) {
   const char* bug = std::getenv("DUNLIN_BUG");
-  return fmt::format("{}dunlin-soak --seed {} --trace trace.txt",
-                     bug ? fmt::format("DUNLIN_BUG={} ", bug) : "", seed);
+  return fmt::format("{}dunlin-soak {}--seed {} --trace trace.txt",
+                     bug ? fmt::format("DUNLIN_BUG={} ", bug) : "",
+                     report.knobs.contains("trial") ? "--regions " : "", report.seed);
 }
 
 std::string story_of(const testkit::trial_report& report) {
@@ -148,8 +149,7 @@ std::string story_of(const testkit::trial_report& report) {
     knobs.push_back(name + " = " + value);
   return fmt::format("seed {}\n", report.seed) + section("wrong", report.failures) +
          section("knobs", knobs) + section("faults", report.story) +
-         section("last events", report.trace) +
-         section("replay with", {replay_command(report.seed)});
+         section("last events", report.trace) + section("replay with", {replay_command(report)});
 }
 
 }  // namespace dunlin::soak

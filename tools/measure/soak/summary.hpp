@@ -47,7 +47,7 @@ private:
 };
 
 /// The command that runs the failed seed again, with all its events in a file.
-std::string replay_command(std::uint64_t seed);
+std::string replay_command(const testkit::trial_report& report);
 
 /// A failed seed: checkers, knobs, faults, last events, and how to replay it.
 std::string story_of(const testkit::trial_report& report);
