@@ -97,11 +97,12 @@ int run_replication_order(const replication_words& words) {
   std::stable_partition(cluster->nodes.begin(), cluster->nodes.end(),
                         [](const auto& one) { return one.roles.contains(topology::role::access); });
   ReplicationReport all;
-  std::int64_t writes = 0, errors = 0;
+  std::int64_t writes = 0, errors = 0, notes = 0;
   do {
     auto page = give_replication_order(*cluster, *token, order);
     order.set_after(std::exchange(*page.mutable_next(), {}));
     writes += page.stranded_size();
+    notes += page.notes_size();
     errors += std::ranges::count_if(page.stranded(),
                                     [](const auto& one) { return !one.error().empty(); });
     all.set_refusal(page.refusal());
@@ -115,9 +116,11 @@ int run_replication_order(const replication_words& words) {
   if (!words.as_json && order.action() == ReplicationOrder::STRANDED)
     std::cout << "stranded writes: " << writes << '\n';
   if (!words.as_json && order.only_plan()) std::cout << "Nothing was changed.\n";
-  return errors == 0
-             ? done
-             : complain(fmt::format("{} of these writes could not be read or salvaged", errors));
+  if (errors > 0)
+    return complain(fmt::format("{} of these writes could not be read or salvaged", errors));
+  if (notes > 0 && !order.salvage().empty())
+    return complain("the listed writes are salvaged, but the list may be incomplete");
+  return done;
 }
 
 replication_words& add_replication_command(CLI::App& parent, action& chosen, const char* name,

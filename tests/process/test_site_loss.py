@@ -39,9 +39,9 @@ class SiteLoss(RegionsInNamespaces):
             self.must("standby", "add", self.east, bucket, WEST, *["--sync"] * waits)
         self.await_standbys(self.east)
 
-    def must(self, *words):
+    def must(self, *words, code=0):
         done = dunlin(*words)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout
 
     def await_standbys(self, file):
@@ -141,7 +141,8 @@ class SiteLoss(RegionsInNamespaces):
     def fail_back(self, missing):
         self.must("region", "readmit", self.west, EAST)
         for bucket in BUCKETS:
-            print("\n".join(self.must("standby", "stranded", self.east, bucket, "--salvage", f"photos/stranded/{bucket}/").splitlines()[-2:]))
+            is_partial = "are not listed" in self.must("standby", "stranded", self.east, bucket)
+            self.must("standby", "stranded", self.east, bucket, "--salvage", f"photos/stranded/{bucket}/", code=int(is_partial))
             self.must("standby", "remove", self.east, bucket, "--discard")
             self.must("standby", "add", self.west, bucket, EAST)
         self.await_standbys(self.west)
