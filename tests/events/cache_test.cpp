@@ -83,7 +83,9 @@ TEST(Feed, Q17_ItNamesChangesWithTicksAndOrdinalsAndNeverAValue) {
   std::vector<boost::json::object> updates, news;
   event_world world("[[feed]]\ntarget = 'hook'\ntypes = 'object'\n");
   enable_versioning(world, "data");
-  world.s3("PUT", "first");
+  // Each queue node learns the bucket's name from the first change that passes through it.
+  for (int change = 0; change < 30; ++change, world.time().run_for(100ms))
+    world.s3("PUT", "first");
   world.time().run_for(2s);
   world.ledger.on_other = [&](const outlets::message& what) {
     EXPECT_EQ(what.topic, "dunlin.cache.object");
@@ -96,10 +98,10 @@ TEST(Feed, Q17_ItNamesChangesWithTicksAndOrdinalsAndNeverAValue) {
   EXPECT_THAT(
       updates,
       ElementsAre(boost::json::parse(fmt::format(
-          R"({{"type": "object", "partition": 1, "covered": [[2, 2]], "updates": [{{"tick": {}, "bucket": "data", "key": "a+b"}}]}})",
+          R"({{"type": "object", "partition": 1, "covered": [[31, 31]], "updates": [{{"tick": {}, "bucket": "data", "key": "a+b"}}]}})",
           tick))));
   ASSERT_FALSE(news.empty());
-  EXPECT_EQ(news.back().at("partitions").at(0).at("last"), 2);
+  EXPECT_EQ(news.back().at("partitions").at(0).at("last"), 31);
   EXPECT_THAT(world.wall_ms() - news.back().at("as_of_ms").as_int64(),
               testing::AllOf(testing::Gt(0), testing::Lt(2000)));
   world.split("data", "m");

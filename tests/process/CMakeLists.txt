@@ -13,7 +13,7 @@ if(TARGET dunlin)
   # These use the fixed ports of a released cluster or of laptop.toml.
   set_tests_properties(process.archives process.backup process.first_object process.folders process.released_data
     process.released_growth process.upgrade PROPERTIES RESOURCE_LOCK fixed_ports COST 200)
-  set_tests_properties(process.released_data PROPERTIES TIMEOUT 600)  # it starts each released cluster twice
+  set_tests_properties(process.released_data PROPERTIES TIMEOUT 900)  # it starts each released cluster twice
   set_tests_properties(process.console PROPERTIES TIMEOUT 700)  # it stores 100,000 keys
   set_tests_properties(process.events PROPERTIES TIMEOUT 700)  # it starts RabbitMQ four times
 

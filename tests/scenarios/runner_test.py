@@ -205,7 +205,7 @@ class BadScripts(InFolder):
 
     def test_every_verb_refuses_arguments_that_it_does_not_take(self):
         verbs = set(re.findall(r"^(\w+)[({]", self.ends(1, "help()"), re.M)) - {"print", "expect"}
-        self.ends(0, "".join(f'expect(select(2, pcall({verb}, 1, 2, 3, 4)):find "too many arguments", "{verb}")\n' for verb in verbs))
+        self.ends(0, "".join(f'expect(select(2, pcall({verb}, 1, 2, 3, 4, 5)):find "too many arguments", "{verb}")\n' for verb in verbs))
 
     def test_a_watch_of_a_healthy_cluster_shows_no_error(self):
         said = self.ends(0, 'watch "*/leader"; sleep "30s"; expect(true)', "answer ReplicaStatus", on=LAPTOP)

@@ -16,10 +16,9 @@ from tests.support.cluster import content, dunlin, free_ports
 
 USER_PAGES = {"buckets": ("buckets", "kept"), "folder": ("buckets?bucket=kept", "note"), "object": ("buckets?bucket=kept&object=note", "still here"),
               "versions": ("buckets?bucket=kept&show=Versions", "note"), "settings": ("buckets?bucket=kept&show=Settings", "Versioning"),
-              "users": ("users", "root")}
+              "users": ("users", "root"), "replication": ("replication", "No bucket has")}
 OPERATOR_PAGES = {"overview": "Nodes and leaders", "nodes": "certificate until", "partitions": "0x0000000000000000", "caches": "cluster_map",
-                  "balance": "All settings in use", "files": "Sessions", "regions": "not connected", "replication": "No bucket has",
-                  "requests": "Refresh",
+                  "balance": "All settings in use", "files": "Sessions", "regions": "not connected", "requests": "Refresh",
                   "actors?name=partition/0": "term:", "log": "node.started"}
 
 

@@ -223,7 +223,8 @@ virtual_cluster::answer standby_world::must(const std::string& region, const std
   for (int attempt = 1;; ++attempt, time().run_for(500ms)) {
     auto said = s3(region, method, target, body, headers);
     if (said.status / 100 == 2) return said;
-    if (said.status != 503 || attempt == 6)
+    // A kept connection to a node that has restarted since gives no answer.
+    if ((said.status != 503 && said.status != 0) || attempt == 6)
       throw std::runtime_error{
           fmt::format("{} {} is answered with {} {}", method, target, said.status, said.body)};
   }
