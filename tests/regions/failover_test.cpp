@@ -1,7 +1,10 @@
 // Standbys after the loss of a region (docs/disaster-recovery.md).
+#include "actors/partition/machine/pending_rows.hpp"
+#include "runtime/observe/reached.hpp"
 #include "tests/regions/sites.hpp"
 #include "tests/trials/files/virtual_mount.hpp"
 #include "tests/trials/regions/region_trial.hpp"
+#include "tests/trials/regions/site_clients.hpp"
 
 namespace dunlin::testkit {
 
@@ -101,6 +104,33 @@ TEST(Failover, AnUnfinishedCopyDoesNotTakeOver) {
       world.order_region(west, "promote", east).consequences(),
       ElementsAre(testing::_, HasSubstr("first copy is unfinished"), HasSubstr("backup: data.")));
   EXPECT_EQ(world.s3(west, "GET", "/data/slow").status, 503);
+}
+
+TEST(Failover, ACutThatComesTooLateIsNotApplied) {
+  sites world(3);
+  create_file_bucket(world, "tree");
+  world.split(east, "tree", "/80");
+  world.add_standby("tree");
+  const auto id = world.id_of("tree");
+  site_clients clients(world);
+  clients.hurry(1h);
+  clients.mount();
+  for (const auto& node : world.nodes_of(east))
+    world.network().slow(node, 25ms);
+  const auto missed = [] { return reached_places()["replication.cut_missed"]; };
+  const auto wanted = missed() + 2;
+  for (int step = 0; step < 600 && missed() < wanted; ++step) {
+    world.time().run_for(200ms);
+    if (const auto rows = world.rows_in(west); rows.of(machine::staged_table).empty()) {
+      EXPECT_THAT(check_files(rows, id), IsEmpty());
+    }
+  }
+  EXPECT_GE(missed(), wanted);
+  clients.stop();
+  ASSERT_TRUE(world.time().run_until([&] { return clients.finished(); }, 60s));
+  world.time().run_for(30s);
+  world.await_shipped(east);
+  EXPECT_THAT(world.differences("tree"), IsEmpty());
 }
 
 TEST(Failover, TheTrialOfTwoRegionsPassesAndRepeatsItself) {
