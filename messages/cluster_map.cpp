@@ -241,6 +241,7 @@ v1::ClusterMap changed(v1::ClusterMap before, const v1::ChangeLayout& by) {
   take_news(*map.mutable_partitions(), news.partitions(), by.ended_partitions());
   take_news(*map.mutable_members(), news.members(), by.forgotten_members());
   if (news.has_classes()) *map.mutable_classes() = news.classes();
+  *map.mutable_pools() = news.pools();
   std::vector<std::uint32_t> ended;
   for (const auto& one : map.replica_sets())
     if (class_state(map, one.id()) == v1::StorageClass::REMOVED) ended.push_back(one.id());

@@ -1,5 +1,7 @@
 #include "messages/releases.hpp"
 
+#include "messages/account.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -134,7 +136,38 @@ static bool came_with_replication(const v1::Command& command) {
   }
 }
 
+bool is_of_a_tenant(const v1::DirectoryItem& item) {
+  return item.user().has_tenant() || accounts::is_tenants(item.user().name()) ||
+         accounts::is_tenants(item.policy().name()) || accounts::is_tenants(item.policy().user()) ||
+         accounts::is_tenants(item.bucket().owner());
+}
+
+static bool came_with_tenants(const v1::Command& command) {
+  const auto has_plan = [](const auto& settings) {
+    return std::ranges::count(settings, v1::BucketSetting::PRICED_BY_CALLS,
+                              &v1::BucketSetting::kind) > 0;
+  };
+  const auto& map = command.change_layout().changed();
+  const auto& bucket = command.revival().bucket();
+  switch (command.body_case()) {
+    case v1::Command::kChangeTenant: return true;
+    case v1::Command::kChangeBucket: return has_plan(command.change_bucket().set());
+    case v1::Command::kChangeLayout:
+      return !map.pools().empty() || std::ranges::any_of(map.members(), [](const v1::Member& one) {
+        return !one.pool().empty();
+      });
+    case v1::Command::kRevival:
+      return is_of_a_tenant(command.revival().identity()) || accounts::is_tenants(bucket.owner()) ||
+             has_plan(bucket.settings());
+    case v1::Command::kWorld:
+      return std::ranges::any_of(command.world().copy().items(), is_of_a_tenant) ||
+             std::ranges::any_of(command.world().take_over().items(), is_of_a_tenant);
+    default: return false;
+  }
+}
+
 std::uint32_t release_needed(const v1::Command& command) {
+  if (came_with_tenants(command)) return release_of_tenants;
   if (came_with_replication(command)) return release_of_replication;
   if (command.set_bucket_rules().rules().has_notifications() ||
       command.piece().rules().has_notifications())

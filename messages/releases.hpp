@@ -30,6 +30,10 @@ inline constexpr std::uint32_t release_of_classes = 14;
 inline constexpr std::uint32_t release_of_events = 15;  ///< also partial cache values
 inline constexpr std::uint32_t release_of_promotions = 15;
 inline constexpr std::uint32_t release_of_replication = 16;
+inline constexpr std::uint32_t release_of_tenants = 17;  ///< also pools
+
+/// Returns whether a release before 17 would take the item for one of the default account.
+bool is_of_a_tenant(const v1::DirectoryItem& item);
 
 /// A partition that has not agreed to this release must not be given the command.
 std::uint32_t release_needed(const v1::Command& command);

@@ -81,16 +81,18 @@ private:
 
 struct envoy_wish {
   enum class kind : std::uint8_t {
-    look,      ///< at the cluster's own root partition
-    catch_up,  ///< until the copy has all that the home had when this was asked
-    claim,     ///< the name of a row that is CLAIMING, which then is ACTIVE or gone
-    release,   ///< the name of a bucket that is gone
+    look,           ///< at the cluster's own root partition
+    catch_up,       ///< until the copy has all that the home had when this was asked
+    claim,          ///< the name of a row that is CLAIMING, which then is ACTIVE or gone
+    release,        ///< the name of a bucket that is gone
+    check_tenants,  ///< whether all other regions know tenants
   };
   kind what = kind::look;
   v1::BucketRecord bucket{};
 };
 struct envoy_answer {
-  bool granted = true;  ///< of a claim
+  bool granted = true;         ///< of a claim
+  std::string older_region{};  ///< the first that does not confirm that it knows tenants
 };
 
 /// What an entrance adds to a request that it forwards. Only gates believe them.
@@ -98,6 +100,7 @@ namespace forwarded {
 inline constexpr std::string_view prefix = "x-dunlin-via-";
 inline constexpr std::string_view peer = "x-dunlin-via-peer";
 inline constexpr std::string_view secure = "x-dunlin-via-secure";
+inline constexpr std::string_view endpoint = "x-dunlin-via-endpoint";
 inline constexpr std::string_view id = "x-dunlin-via-id";
 inline constexpr std::string_view bucket_of_host = "x-dunlin-via-bucket";
 inline constexpr std::string_view copy_read = "x-dunlin-via-copy";  ///< v1::CopyRead in base64

@@ -8,7 +8,7 @@ foreach(headers dunlin_test_headers dunlin_lean_test_headers dunlin_node_test_he
   target_link_libraries(${headers} PRIVATE GTest::gtest GTest::gmock)
 endforeach()
 add_subdirectory(unit)
-foreach(folder cluster files classes events regions modules fuzz simulation scenarios process)
+foreach(folder cluster files classes events regions tenants modules fuzz simulation scenarios process)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

@@ -52,6 +52,7 @@ public:
     inner_->write(std::move(body), std::move(done));
   }
   void cut() override { inner_->cut(); }
+  void step_aside() override { place_->leave(); }
 
 private:
   sent leaving_after_last(const buffer& piece, sent done) {

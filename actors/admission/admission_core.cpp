@@ -49,6 +49,7 @@ void admission_core::on_load(time now, std::vector<balance::resource_sample> mea
   if (std::exchange(sampled_, true) || open == 0) meter_.on_sample(now, latest_);
   sampled_connections_ = static_cast<std::uint32_t>(open);
   refusals_.forget_before(now);
+  tuner_.on_sample(settings_.accept, meter_.level());
 }
 
 void admission_core::on_accounts(time now, accounts open, std::uint64_t direct_requests,
@@ -94,6 +95,7 @@ admission_core::answer admission_core::on_offer(time now, const offer& wish, occ
   answer made;
   made.weighed = weigh(now, wish, here);
   made.verdict = balance::decide(settings_.accept, made.weighed);
+  tuner_.on_verdict(settings_.accept, made.weighed, made.verdict);
   if (!made.verdict.accepted) return made;
   // Beyond twice the node nobody is believed.
   if (std::isfinite(wish.demand)) made.demand = std::clamp(wish.demand, 0.0, 2 * capacity());
@@ -108,7 +110,8 @@ balance::offer admission_core::first_attempt(time now, occupancy here) const {
           .fleet_level = fleet_level(now),
           .starting = !meter_.started(),
           .draining = draining_,
-          .full = here.full};
+          .full = here.full,
+          .adjustment = adjustment()};
 }
 
 /// The very line that was given away; or a client that comes back anew, unless others of its

@@ -9,6 +9,7 @@
 #include "runtime/balance/acceptance.hpp"
 #include "runtime/balance/declared_meter.hpp"
 #include "runtime/balance/load_meter.hpp"
+#include "runtime/balance/threshold_tuner.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -88,6 +89,10 @@ public:
   /// Returns everything that the verdict on this offer depends on.
   balance::offer weigh(time now, const offer& wish, occupancy here) const;
   answer on_offer(time now, const offer& wish, occupancy here);
+  /// For a refusal that has not come from on_offer().
+  void on_refused(const answer& said) {
+    tuner_.on_verdict(settings_.accept, said.weighed, said.verdict);
+  }
   void on_never_came(time accepted_at, double credit) { meter_.on_never_came(accepted_at, credit); }
   void on_ended(std::uint64_t connection, time accepted_at, double credit);
   /// From now on it takes nobody.
@@ -109,6 +114,7 @@ public:
   /// Adjusted, in unit nodes.
   double capacity() const { return self_.capacity * (1 - settings_.load.failure_overhead); }
   double demand(std::uint64_t connection) const { return demands_.demand(connection); }
+  double adjustment() const { return tuner_.adjustment(); }
   bool draining() const { return draining_; }
   const balance::load_meter& meter() const { return meter_; }
   const peer_table& peers() const { return peers_; }
@@ -122,6 +128,7 @@ private:
   balance::settings settings_;
   balance::load_meter meter_;
   balance::declared_meter declared_;
+  balance::threshold_tuner tuner_;
   peer_table peers_;
   demand_book demands_;
   rebalancer balancing_;

@@ -145,6 +145,7 @@ void end_drain(self_pointer self) {
   auto& state = self->state;
   if (!state.drained.empty()) finish_drain(self, state.options.legs->taken());
   state.core->end_drain();
+  state.for_connections->drain_deadline = time::max();
   log::info("admission.drain_ended", {{"node", state.options.self}});
   tell_peers(self);
 }

@@ -51,12 +51,14 @@ v1::OfferReply conclude(self_pointer self, const v1::OfferConnection& offer,
   const auto at = now(self);
   if (said.verdict.accepted)
     said = state.core->on_offer(at, for_the_core(state, offer), occupancy(state));
+  else
+    state.core->on_refused(said);
   count(self, offer, said.verdict);
   v1::OfferReply reply;
   reply.set_accepted(said.verdict.accepted);
   reply.set_reason(static_cast<v1::OfferReply::Reason>(said.verdict.why));
   if (said.verdict.accepted) take(self, offer, said, at, reply);
-  record_offer(self, offer, said.weighed.loads, said.weighed.fleet_level, reply);
+  record_offer(self, offer, said.weighed, reply);
   for (const auto& one : state.core->digest(at, occupancy(state)))
     *reply.add_digest() = to_message(one, at);
   return reply;

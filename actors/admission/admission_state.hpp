@@ -78,8 +78,8 @@ v1::NodeLevel to_message(const peer_level& of, time now);
 v1::AdmissionStatus status(self_pointer self);
 void record_settings(self_pointer self);
 void record_load(self_pointer self);
-void record_offer(self_pointer self, const v1::OfferConnection& asked, const balance::uses& loads,
-                  double fleet_level, const v1::OfferReply& said);
+void record_offer(self_pointer self, const v1::OfferConnection& asked,
+                  const balance::offer& weighed, const v1::OfferReply& said);
 void record_leg(self_pointer self, std::uint64_t connection, const expected_leg& agreed,
                 bool ended);
 void count_offer(self_pointer self, bool accepted);

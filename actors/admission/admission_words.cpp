@@ -82,7 +82,8 @@ v1::AdmissionStatus status(self_pointer self) {
     *made.add_peers() = to_message(peer, at);
   add(*made.mutable_resources(), state.core->meter().loads());
   made.set_fleet_level(state.core->fleet_level(now(self)));
-  for (const auto limit : balance::limits_of(state.options.settings.accept, made.fleet_level()))
+  for (const auto limit : balance::limits_of(state.options.settings.accept, made.fleet_level(),
+                                             state.core->adjustment()))
     made.add_limits(limit);
   add_figures(state.figures, made);
   made.set_strangers(state.options.legs->sum().strangers);
@@ -119,8 +120,8 @@ void record_load(self_pointer self) {
   state.options.recorder->record(made);
 }
 
-void record_offer(self_pointer self, const v1::OfferConnection& asked, const balance::uses& loads,
-                  double fleet_level, const v1::OfferReply& said) {
+void record_offer(self_pointer self, const v1::OfferConnection& asked,
+                  const balance::offer& weighed, const v1::OfferReply& said) {
   const auto& options = self->state.options;
   if (!options.recorder) return;
   auto made = record_of(self);
@@ -129,8 +130,9 @@ void record_offer(self_pointer self, const v1::OfferConnection& asked, const bal
   offer.set_line(asked.line());
   offer.set_attempt(asked.attempt());
   offer.set_last_resort(asked.last_resort());
-  add(*offer.mutable_resources(), loads);
-  offer.set_fleet_level(fleet_level);
+  add(*offer.mutable_resources(), weighed.loads);
+  offer.set_fleet_level(weighed.fleet_level);
+  offer.set_adjustment(weighed.adjustment);
   offer.set_accepted(said.accepted());
   offer.set_reason(said.reason());
   offer.set_connection(said.connection());

@@ -1,5 +1,6 @@
 #include "actors/file_manager/order_steps.hpp"
 
+#include "messages/account.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/policy/network.hpp"
 
@@ -51,6 +52,18 @@ task<void> choose_class(const order_options& options, const std::string& name,
   setting.set_value(order.policy().SerializeAsString());
 }
 
+task<std::string> owner_for(cluster_client& cluster, const std::string& tenant) {
+  if (tenant.empty() || tenant == "default" || tenant == accounts::default_id)
+    co_return accounts::root_of(accounts::default_id);
+  v1::PartitionQuery query;
+  query.mutable_get_access_key()->set_access_key(accounts::row_of(tenant));
+  auto asking = answered(cluster.ask(cluster_io::to_root(), query));
+  const auto found = co_await asking;
+  demand(found.has_user() && found.user().tenant().state() != v1::Tenant::DELETED,
+         fmt::format("there is no tenant {:?}: see dunlin tenant list", tenant));
+  co_return accounts::root_of(found.user().tenant().account());
+}
+
 task<void> create_bucket(cluster_client& cluster, const order_options& options,
                          const BucketOrder& order, BucketReport& report) {
   demand(options.is_bucket_name(order.bucket()),
@@ -61,7 +74,8 @@ task<void> create_bucket(cluster_client& cluster, const order_options& options,
   auto& wish = *command.mutable_create_bucket();
   wish.set_name(order.bucket());
   wish.set_id(options.random->bytes(16));
-  wish.set_owner("root");
+  const auto owner = co_await owner_for(cluster, order.tenant());
+  wish.set_owner(owner);
   wish.set_region(options.region);
   if (order.has_files()) {
     *wish.add_settings() = as_setting(wanted_settings(options, order));

@@ -45,7 +45,7 @@ void write_holder(s3::xml_writer& xml, std::string_view element, const v1::UserR
 }
 
 void write_key(s3::xml_writer& xml, const v1::AccessKeyRecord& key) {
-  xml.text("UserName", key.user());
+  xml.text("UserName", policy::plain_name(key.user()));
   xml.text("AccessKeyId", key.access_key());
   xml.text("Status", key.revoked() ? "Inactive" : "Active");
   xml.text("CreateDate", s3::iso_time(key.created_ms()));
@@ -84,7 +84,10 @@ task<void> write_holders(call& at, policy::holder kind, holder_filter wanted) {
   const auto page = read_page(at);
   std::map<std::string, v1::UserRecord> found;
   std::vector<std::string> names;
-  auto after = std::max(page.after, policy::stored_name(kind, ""));
+  auto after = std::max(page.after, policy::stored_name(kind, "", at.account));
+  const auto is_in_range = [&](const std::string& name) {
+    return name == policy::stored_name(kind, policy::plain_name(name), at.account);
+  };
   for (bool more = true; more;) {
     v1::PartitionQuery query;
     query.mutable_list_users()->set_after(after);
@@ -92,12 +95,12 @@ task<void> write_holders(call& at, policy::holder kind, holder_filter wanted) {
     const auto reply = co_await ask_root(at, std::move(query));
     s3::expect_ok(reply.status());
     for (const auto& one : reply.users()) {
-      if (policy::kind_of(one.name()) != kind || !wanted(one)) continue;
+      if (!is_in_range(one.name()) || !wanted(one)) continue;
       found[one.name()] = one;
       names.push_back(one.name());
     }
     after = reply.next_after();
-    more = reply.truncated() && names.size() <= page.items_max && policy::kind_of(after) == kind;
+    more = reply.truncated() && names.size() <= page.items_max && is_in_range(after);
   }
   write_names(at, names, std::string(title_of(kind)) + "s",
               [&](const std::string& name) { write_holder(at.xml, "member", found[name]); });

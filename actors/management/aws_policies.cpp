@@ -34,8 +34,8 @@ std::span<const v1::PolicyRecord> aws_policies() {
 
 const v1::PolicyRecord* aws_policy(std::string_view stored) {
   const auto all = aws_policies();
-  const auto found =
-      std::ranges::find_if(all, [&](const auto& one) { return one.name() == stored; });
+  const auto found = std::ranges::find_if(
+      all, [&](const auto& one) { return one.name() == accounts::local_name(stored); });
   return found == all.end() ? nullptr : &*found;
 }
 

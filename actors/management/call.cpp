@@ -139,7 +139,7 @@ std::string spoken(std::string_view stored) {
 
 std::string holder_name(const call& at, policy::holder kind) {
   const auto most = kind == policy::holder::group ? group_name_bytes_max : user_name_bytes_max;
-  return policy::stored_name(kind, checked_name(at, name_parameter(kind), most));
+  return policy::stored_name(kind, checked_name(at, name_parameter(kind), most), at.account);
 }
 
 std::string user_name(const call& at, bool or_self) {
@@ -152,15 +152,21 @@ std::string policy_name(const call& at) {
   return checked_name(at, "PolicyName", policy_name_bytes_max);
 }
 
-std::string policy_named_by(const std::string& arn) {
-  auto name = policy::policy_of_arn(arn);
-  if (!policy::valid_name(name, policy_name_bytes_max) && !aws_policy(name))
+std::string new_policy_name(const call& at) {
+  return accounts::qualified(at.account, policy_name(at));
+}
+
+std::string policy_named_by(const call& at, const std::string& arn) {
+  auto name = policy::policy_of_arn(arn, at.account);
+  if (!policy::valid_name(accounts::local_name(name), policy_name_bytes_max) && !aws_policy(name))
     throw error("NoSuchEntity", "Policy " + arn + " does not exist; ARNs of policies are " +
-                                    policy::policy_arn("NAME"));
+                                    policy::policy_arn(accounts::qualified(at.account, "NAME")));
   return name;
 }
 
-std::string policy_of_arn(const call& at) { return policy_named_by(text(at, "PolicyArn", 2048)); }
+std::string policy_of_arn(const call& at) {
+  return policy_named_by(at, text(at, "PolicyArn", 2048));
+}
 
 std::string own_policy_of_arn(const call& at) {
   auto name = policy_of_arn(at);

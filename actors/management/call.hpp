@@ -28,6 +28,8 @@ struct call {
   std::vector<s3::parameter> parameters{};
   s3::xml_writer xml{};                        ///< open at the action's result
   policy::holder kind = policy::holder::user;  ///< of whom the action is about
+  std::string
+      account{};  ///< in which names are looked up: the caller's, or that of a role that is granted
 
   const std::string* find(std::string_view name) const;
 };
@@ -54,8 +56,10 @@ std::string holder_name(const call& at, policy::holder kind);
 /// That of call::kind; without UserName the user who asks, where `or_self`.
 std::string user_name(const call& at, bool or_self = false);
 std::string policy_name(const call& at);
-/// The stored name. Throws NoSuchEntity for an ARN that is none of this cluster's policies.
-std::string policy_named_by(const std::string& arn);
+/// The stored name of a managed policy that is being created.
+std::string new_policy_name(const call& at);
+/// The stored name. Throws NoSuchEntity for an ARN that is none of this account's policies.
+std::string policy_named_by(const call& at, const std::string& arn);
 /// Of PolicyArn. The second throws AccessDenied for a policy of AWS.
 std::string policy_of_arn(const call& at);
 std::string own_policy_of_arn(const call& at);

@@ -46,7 +46,7 @@ task<void> create_access_key(call& at) {
   create.set_secret(new_secret(at.c.world));
   const auto secret = create.secret();
   // Lost, it has no use: whoever gave it a secret is gone. Its name lets an operator delete it.
-  auto what = "access key " + create.access_key() + " of user " + name;
+  auto what = "access key " + create.access_key() + " of " + spoken(name);
   auto items = keys_of(user);
   items.push_back({cached::user, create.access_key()});
   const auto reply = co_await change(at, std::move(command), std::move(items), std::move(what));
@@ -62,7 +62,7 @@ task<void> list_access_keys(call& at) {
   std::vector<std::string> names;
   for (const auto& key : found.access_keys())
     names.push_back(key.access_key());
-  at.xml.text("UserName", name);
+  at.xml.text("UserName", policy::plain_name(name));
   write_names(at, names, "AccessKeyMetadata", [&](const std::string& wanted) {
     for (const auto& key : found.access_keys()) {
       if (key.access_key() != wanted) continue;
@@ -86,7 +86,7 @@ task<void> update_access_key(call& at) {
   set.set_access_key(key);
   set.set_revoked(status == "Inactive");
   auto items = keys_of(user);
-  auto what = "access key " + key + " of user " + name + " is " + status;
+  auto what = "access key " + key + " of " + spoken(name) + " is " + status;
   co_await change(at, std::move(command), std::move(items), std::move(what));
 }
 
@@ -98,7 +98,7 @@ task<void> delete_access_key(call& at) {
   command.mutable_delete_access_key()->set_user(name);
   command.mutable_delete_access_key()->set_access_key(key);
   auto items = keys_of(user);
-  auto what = "delete access key " + key + " of user " + name;
+  auto what = "delete access key " + key + " of " + spoken(name);
   co_await change(at, std::move(command), std::move(items), std::move(what));
 }
 

@@ -6,6 +6,7 @@
 #include "actors/s3_gateway/ending.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/sign_in.hpp"
+#include "actors/s3_gateway/tenancy.hpp"
 #include "runtime/policy/arn.hpp"
 
 #include <algorithm>
@@ -71,10 +72,13 @@ task<v1::Particulars> particulars_of(call& at, std::string name, bool of_policy)
 /// The ARN that the action is about, and what conditions may ask of it.
 task<s3::permission> subject_of(call& at, about what) {
   s3::permission out;
-  if (what == about::holders) out.resource = policy::user_arn(policy::stored_name(at.kind, ""));
-  if (what == about::policies) out.resource = policy::policy_arn("");
+  if (what == about::holders)
+    out.resource = policy::user_arn(policy::stored_name(at.kind, "", at.account));
+  if (what == about::policies)
+    out.resource = policy::policy_arn(accounts::qualified(at.account, ""));
   if (what == about::new_holder) out.resource = policy::user_arn(user_name(at), new_path(at));
-  if (what == about::new_policy) out.resource = policy::policy_arn(policy_name(at), new_path(at));
+  if (what == about::new_policy)
+    out.resource = policy::policy_arn(new_policy_name(at), new_path(at));
   if (!out.resource.empty()) co_return out;
   const bool of_policy = what == about::policy;
   const auto name = of_policy ? policy_of_arn(at) : user_name(at, what != about::holder);
@@ -147,7 +151,9 @@ task<void> serve(s3::context& c) {
     c.proof = s3::read_iam_claim(c.request(), c.where, s3::regions_taken(c), c.world.now_ms(), body,
                                  at_service.name);
     co_await s3::prove(c);
+    co_await s3::await_turn(c);
   }
+  at.account = c.account();
   // Sessions are stored nowhere, so any region makes them, also one that is cut off.
   if (&at_service == &of_iam && s3::has_a_home(c)) throw s3::elsewhere(c.regions->world().home());
   const auto& chosen = action_of(at, at_service);

@@ -16,7 +16,7 @@ bool is_listed(const call& at, const v1::PolicyRecord& policy) {
   const auto* usage = at.find("PolicyUsageFilter");
   if (usage && *usage == "PermissionsBoundary") return false;
   const auto* scope = at.find("Scope");
-  const bool of_aws = policy.name().starts_with(policy::of_aws);
+  const bool of_aws = accounts::local_name(policy.name()).starts_with(policy::of_aws);
   if (scope && *scope != "All" && (*scope == "AWS") != of_aws) return false;
   // AWS's own show among the others only while they are in use.
   const bool unused_too = !flag(at, "OnlyAttached") && (!of_aws || (scope && *scope == "AWS"));
@@ -28,7 +28,7 @@ bool is_listed(const call& at, const v1::PolicyRecord& policy) {
 task<std::map<std::string, v1::PolicyRecord>> policies_after(call& at, std::string after,
                                                              std::size_t most) {
   std::map<std::string, v1::PolicyRecord> found;
-  const auto first = after;
+  const auto first = after = std::max(after, accounts::qualified(at.account, ""));
   for (bool more = true; more;) {
     v1::PartitionQuery query;
     query.mutable_list_policies()->set_after(after);
@@ -36,19 +36,26 @@ task<std::map<std::string, v1::PolicyRecord>> policies_after(call& at, std::stri
     const auto reply = co_await ask_root(at, std::move(query));
     s3::expect_ok(reply.status());
     for (const auto& policy : reply.policies())
-      if (is_listed(at, policy)) found[policy.name()] = policy;
+      if (accounts::of(policy.name()) == at.account && is_listed(at, policy))
+        found[policy.name()] = policy;
     more = reply.truncated() && found.size() <= most;
     after = reply.next_after();
+    if (accounts::of(after) == at.account) continue;
+    // The policies of all tenants lie between the default account's own and its policies of AWS.
+    more = more && at.account == accounts::default_id;
+    after = policy::of_aws;
   }
   for (const auto& policy : aws_policies())
-    if (policy.name() > first && is_listed(at, policy)) found.emplace(policy.name(), policy);
+    if (auto name = accounts::qualified(at.account, policy.name());
+        name > first && is_listed(at, policy))
+      found.emplace(std::move(name), policy);
   co_return found;
 }
 
 }  // namespace
 
 task<void> create_policy(call& at) {
-  const auto name = policy_name(at);
+  const auto name = new_policy_name(at);
   v1::Command command;
   auto& put = *command.mutable_put_policy();
   put.set_name(name);
@@ -58,7 +65,7 @@ task<void> create_policy(call& at) {
   if (auto given = new_particulars(at)) *put.mutable_particulars() = std::move(*given);
   std::vector<cached_item_name> items;
   items.push_back({cached::policy, name});
-  auto what = "policy " + name;
+  auto what = "policy " + std::string(policy::plain_name(name));
   const auto reply = co_await change(at, std::move(command), std::move(items), std::move(what));
   write_policy(at.xml, "Policy", reply.policy());
 }
@@ -84,7 +91,7 @@ task<void> delete_policy(call& at) {
   command.mutable_delete_policy()->set_name(name);
   std::vector<cached_item_name> items;
   items.push_back({cached::policy, name});
-  auto what = "delete policy " + name;
+  auto what = "delete policy " + std::string(policy::plain_name(name));
   co_await change(at, std::move(command), std::move(items), std::move(what));
 }
 

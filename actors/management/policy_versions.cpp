@@ -28,7 +28,7 @@ task<v1::PolicyRecord> replace_document(call& at, std::string name, std::string 
   put.set_must(v1::PutPolicy::REPLACE);
   std::vector<cached_item_name> items;
   items.push_back({cached::policy, name});
-  auto what = "policy " + name;
+  auto what = "policy " + std::string(policy::plain_name(name));
   const auto reply = co_await change(at, std::move(command), std::move(items), std::move(what));
   co_return reply.policy();
 }
@@ -54,7 +54,7 @@ v1::ChangePolicy unchanged(const v1::PolicyRecord& policy) {
 task<v1::PolicyRecord> change_policy(call& at, v1::ChangePolicy wanted) {
   std::vector<cached_item_name> items;
   items.push_back({cached::policy, wanted.name()});
-  auto what = "policy " + wanted.name();
+  auto what = "policy " + std::string(policy::plain_name(wanted.name()));
   v1::Command command;
   *command.mutable_change_policy() = std::move(wanted);
   const auto reply = co_await change(at, std::move(command), std::move(items), std::move(what));

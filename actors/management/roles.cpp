@@ -18,7 +18,7 @@ task<void> describe_role(call& at, v1::Particulars& role) {
   const auto* name = at.find("PolicyDocument") ? "PolicyDocument" : "AssumeRolePolicyDocument";
   if (!at.find(name)) co_return;
   role.set_trust(policy_document(at, name, policy::read_trust_document));
-  const auto trust = policy::read_trust_document(role.trust());
+  const auto trust = policy::read_trust_document_of(user_name(at), role.trust());
   auto stranger = co_await s3::unknown_principal(at.c, *trust.read);
   if (!stranger.empty()) throw error("MalformedPolicyDocument", std::move(stranger));
 }

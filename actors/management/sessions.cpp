@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/session.hpp"
+#include "actors/s3_gateway/tenancy.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "runtime/oidc/verifier.hpp"
 #include "runtime/policy/read_document.hpp"
@@ -33,10 +34,12 @@ void write_credentials(call& at, v1::Session session, const v1::AccessKeyRecord&
   at.xml.close();
 }
 
-/// The role's trust names the user; or it names the account, and the user's policies allow it.
-task<void> expect_trusted(call& at, const v1::UserRecord& role, s3::permission wanted) {
-  const auto trust = policy::read_trust_document(role.particulars().trust());
+/// The role's trust names the user; or it names the account, and the user's policies allow it. A
+/// user of another account always needs both.
+task<bool> is_trusted(call& at, const v1::UserRecord& role, s3::permission wanted) {
+  const auto trust = policy::read_trust_document_of(role.name(), role.particulars().trust());
   auto who = s3::asker_of(at.c, role.trust_tick());
+  who.foreign = accounts::of(role.name()) != at.c.account();
   // Of a copy, trust_tick is the home's.
   if (const auto& user = at.c.signed_in.record->user().user(); user.has_home_born())
     who.newer = user.home_born() > role.trust_tick();
@@ -44,10 +47,11 @@ task<void> expect_trusted(call& at, const v1::UserRecord& role, s3::permission w
   if (trust.read)
     said = policy::judge(*trust.read,
                          {who, wanted.action, wanted.resource, s3::facts_of(at.c, wanted.facts)});
-  if (said == policy::verdict::silent || said == policy::verdict::denied)
-    throw s3::denied(at.c, wanted);
+  if (said == policy::verdict::silent || said == policy::verdict::denied) co_return false;
   std::vector<s3::permission> one(1, std::move(wanted));
-  co_await s3::expect_rights(at.c, std::move(one), said == policy::verdict::allowed);
+  const auto may =
+      co_await s3::may_each(at.c, std::move(one), said == policy::verdict::allowed && !who.foreign);
+  co_return static_cast<bool>(may.front());
 }
 
 task<void> limit_session(call& at, v1::Session& session) {
@@ -58,7 +62,7 @@ task<void> limit_session(call& at, v1::Session& session) {
   if (session.policy().size() > session_policy_bytes_max || arns.size() > session_policies_max)
     throw error("PackedPolicyTooLarge", "A session takes 2048 bytes of Policy, and 10 PolicyArns.");
   for (const auto& arn : arns) {
-    const auto name = policy_named_by(arn);
+    const auto name = policy_named_by(at, arn);
     co_await store_if_of_aws(at, name);
     co_await get_policy(at, std::string(), name);
     session.add_managed_policies(name);
@@ -81,6 +85,10 @@ task<v1::QueryReply> find_role(call& at, s3::permission& wanted) {
   v1::PartitionQuery query;
   query.mutable_get_user()->set_name(policy::holder_of_arn(policy::holder::role, wanted.resource));
   auto found = co_await ask_root(at, std::move(query));
+  const std::string account(accounts::of(found.user().name()));
+  const auto tenant = co_await s3::active_tenant(at.c, account);
+  if (!tenant || !s3::is_reachable(at.c, account)) found.Clear();
+  wanted.facts.push_back({"aws:resourceaccount", account});
   if (!found.access_keys().empty())
     wanted.resource = policy::user_arn(found.user().name(), found.user().particulars().path());
   co_return found;
@@ -88,6 +96,7 @@ task<v1::QueryReply> find_role(call& at, s3::permission& wanted) {
 
 task<void> grant_role(call& at, const v1::QueryReply& found) {
   const auto& role = found.user();
+  at.account = accounts::of(role.name());
   v1::Session session;
   session.set_name(*at.find("RoleSessionName"));
   const bool chained = policy::kind_of(at.c.user) == policy::holder::role;
@@ -124,9 +133,9 @@ task<oidc::verdict> verified_identity(call& at) {
 }  // namespace
 
 task<void> get_caller_identity(call& at) {
-  at.xml.text("Arn", at.c.root_user ? policy::root_arn() : s3::caller_arn(at.c));
+  at.xml.text("Arn", at.c.root_user ? policy::root_arn(at.account) : s3::caller_arn(at.c));
   at.xml.text("UserId", s3::caller_id(at.c));
-  at.xml.text("Account", policy::account);
+  at.xml.text("Account", at.account);
   co_return;
 }
 
@@ -142,10 +151,12 @@ task<void> get_session_token(call& at) {
 task<void> assume_role(call& at) {
   auto wanted = role_wish(at, "sts:AssumeRole");
   if (const auto* id = at.find("ExternalId")) wanted.facts.push_back({"sts:externalid", *id});
+  // Nobody learns which roles there are, or their paths.
+  auto refusal = s3::denied(at.c, wanted);
   const auto found = co_await find_role(at, wanted);
-  // Nobody learns which roles there are.
-  if (found.access_keys().empty()) throw s3::denied(at.c, wanted);
-  co_await expect_trusted(at, found.user(), std::move(wanted));
+  auto may = !found.access_keys().empty();
+  if (may) may = co_await is_trusted(at, found.user(), std::move(wanted));
+  if (!may) throw std::move(refusal);
   co_await grant_role(at, found);
 }
 
@@ -157,7 +168,8 @@ task<void> assume_role_with_web_identity(call& at) {
     if (const auto key = s3::lower(claim); key == claim || !identity.claims.contains(key))
       wanted.facts.push_back({s3::lower(identity.provider) + ":" + key, value});
   const auto found = co_await find_role(at, wanted);
-  const auto trust = policy::read_trust_document(found.user().particulars().trust());
+  const auto trust =
+      policy::read_trust_document_of(found.user().name(), found.user().particulars().trust());
   const policy::question asked(policy::asker{.name = "", .provider = identity.provider},
                                wanted.action, wanted.resource, s3::facts_of(at.c, wanted.facts));
   if (found.access_keys().empty() || !trust.read ||

@@ -1,5 +1,7 @@
 #include "actors/nfs_gateway/compound.hpp"
 
+#include "actors/nfs_gateway/tenancy.hpp"
+#include "messages/bucket_settings.hpp"
 #include "messages/cache_types.hpp"
 #include "runtime/files/chain.hpp"
 
@@ -16,8 +18,11 @@ constexpr milliseconds volume_reuse{10};
 
 /// Returns null if the client may not use the bucket.
 volume_ptr volume_for(const compound& c, const v1::BucketRecord& bucket) {
+  if (accounts::of(bucket.owner()) != c.account()) return nullptr;
   auto made = std::make_shared<volume>(
-      volume{bucket.name(), bucket.id(), settings_of(bucket), classes::policy_of(bucket)});
+      volume{bucket.name(), bucket.id(), settings_of(bucket), classes::policy_of(bucket),
+             std::string(c.account()),
+             find_setting(bucket, v1::BucketSetting::PRICED_BY_CALLS) != nullptr});
   return admits(made->settings, c.request.peer) ? made : nullptr;
 }
 
@@ -25,7 +30,8 @@ volume_ptr reuse_volume(compound& c, const std::string& name, const std::string&
   const auto found = c.node.volumes.find(name);
   if (found == c.node.volumes.end()) return nullptr;
   auto& recent = found->second;
-  if (c.node.now() >= recent.until || id != recent.is->id) return nullptr;
+  if (c.node.now() >= recent.until || id != recent.is->id || recent.is->account != c.account())
+    return nullptr;
   if (recent.admitted_peer != c.request.peer && !admits(recent.is->settings, c.request.peer))
     return nullptr;
   recent.admitted_peer = c.request.peer;
@@ -93,6 +99,7 @@ task<Reply> call_about(compound& c, const file_ref& about, Message& message) {
 task<volume_ptr> find_volume(compound& c, std::string name, std::string id, Error missing) {
   constexpr std::size_t bucket_name_bytes_max = 63;
   require(!name.empty() && name.size() <= bucket_name_bytes_max, missing);
+  if (!c.tenant) co_await enter_tenant(c);
   if (auto recent = reuse_volume(c, name, id)) co_return recent;
   const auto asked_at = c.node.now();
   // A cache alone never causes a refusal.
@@ -100,6 +107,7 @@ task<volume_ptr> find_volume(compound& c, std::string name, std::string id, Erro
     auto looking = answered(c.cluster.look_up(cached::bucket, name, confirmed));
     const auto said = co_await looking;
     const auto exists = said.record && is_served(said.record->bucket()) &&
+                        accounts::of(said.record->bucket().owner()) == c.account() &&
                         (id.empty() || id == said.record->bucket().id());
     if (auto found = exists ? volume_for(c, said.record->bucket()) : nullptr) {
       if (c.node.volumes.size() == recent_volumes_max) c.node.volumes.clear();
@@ -112,6 +120,7 @@ task<volume_ptr> find_volume(compound& c, std::string name, std::string id, Erro
 }
 
 task<std::vector<volume_ptr>> list_volumes(compound& c) {
+  if (!c.tenant) co_await enter_tenant(c);
   const auto buckets = co_await list_file_buckets(c.cluster);
   std::vector<volume_ptr> all;
   for (const auto& bucket : buckets)

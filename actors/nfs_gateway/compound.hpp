@@ -43,7 +43,13 @@ struct compound {
   std::string replay{};       ///< the kept reply, which answers the whole request
   std::string error_value{};  ///< follows the status of a failed operation
   std::optional<file_ref> current{}, saved{};
+  tenants::tenant_ptr tenant{};  ///< null until the request has named an export
+  std::unique_ptr<tenants::turn> turn{};
+  std::vector<tenants::metered_call> calls{};  ///< recorded if the request is answered
+  bool is_repeated = false;
 
+  /// NFS has no credentials that name a tenant, so the address decides.
+  std::string_view account() const { return accounts::of(request.endpoint); }
   file_ref& file() {
     require(current.has_value(), ERR_NOFILEHANDLE);
     return *current;

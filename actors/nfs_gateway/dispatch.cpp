@@ -1,5 +1,6 @@
 // Runs the operations of a compound.
 #include "actors/nfs_gateway/operations.hpp"
+#include "actors/nfs_gateway/tenancy.hpp"
 
 #include <algorithm>
 
@@ -122,6 +123,7 @@ task<Error> run_patiently(compound& c, const operation& what) {
   int unreadable = 0;
   for (auto pause = retry_pause_min;; pause = std::min(2 * pause, retry_pause_max)) {
     try {
+      if (c.turn && (what.code == op::write || what.code == op::copy)) co_await require_space(c);
       co_await what.run(c);
       co_return judge_reply_size(c);
     } catch (const refusal& why) {
@@ -157,7 +159,10 @@ task<Error> run_operation(compound& c) {
   if (is_legal) outcome = judge_position(c, what);
   if (outcome == OK) outcome = co_await run_patiently(c, what);
   count(c.node, what, outcome);
-  if (outcome == OK) co_return OK;
+  if (outcome == OK) {
+    note_call(c, code, what.name, start + 4);
+    co_return OK;
+  }
   c.summary.status = outcome;
   c.tail = nullptr;
   c.out.bytes.resize(start);
@@ -167,6 +172,13 @@ task<Error> run_operation(compound& c) {
 }
 
 }  // namespace
+
+std::map<std::uint32_t, std::string> operation_names() {
+  std::map<std::uint32_t, std::string> all;
+  for (const auto& one : operation_table)
+    all[one.code] = one.name;
+  return all;
+}
 
 task<void> run_compound(compound& c) {
   const auto tag = c.in.opaque(tag_bytes_max);
@@ -186,6 +198,10 @@ task<void> run_compound(compound& c) {
            c.out.bytes.size() <= c.session->record.channel().cached_bytes())
     c.node.sessions.keep_reply(c.session->slots[c.slot], c.stamp.sequence(),
                                std::string_view(c.out.bytes).substr(start));
+  if (const auto pause = record_calls(c); pause > 0ms) {
+    auto pausing = c.node.sleep(pause);
+    co_await pausing;
+  }
 }
 
 }  // namespace dunlin::nfs

@@ -9,6 +9,7 @@
 #include "runtime/files/batcher.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/rpc/service.hpp"
+#include "runtime/tenancy/lookup.hpp"
 
 #include <tuple>
 
@@ -29,6 +30,7 @@ struct gateway_options {
   std::shared_ptr<notices> board{};
   std::string keytab{};  ///< empty: no Kerberos
   std::map<std::string, std::vector<std::uint32_t>> principals{};
+  std::shared_ptr<tenants::board> tenants{};  ///< null: nothing is queued or recorded
 };
 
 struct gss_context;
@@ -45,6 +47,8 @@ struct gateway {
   std::function<coro::async<bool>(milliseconds)> sleep;
   /// Lets the requests run that have arrived meanwhile. Without it nothing is batched.
   std::function<coro::async<bool>()> yield{};
+  /// Wraps a step so that any thread can have it run on the gateway's. `options.tenants` needs it.
+  std::function<std::function<void()>(std::function<void()>)> from_outside{};
 
   session_table sessions{};
   std::size_t open_requests = 0;
@@ -55,7 +59,7 @@ struct gateway {
   std::map<std::string, recent_volume> volumes{};
   /// Until then, the gateway assumes that the file cache is in validated mode.
   milliseconds validates_until{};
-  /// Bucket ids by the tag that stateids carry.
+  /// Bucket ids by account and by the tag that stateids carry.
   std::map<std::string, std::string> buckets_by_tag{};
   /// The writers that wait for each running fold, by bucket, inode and cell.
   std::map<std::tuple<std::string, std::uint64_t, std::uint64_t>,
@@ -84,6 +88,9 @@ task<void> report_usage(gateway& node, cluster_client& cluster);
 
 /// Rewrites a run from `gateway::fragments`, slowly.
 task<void> consolidate_run(gateway& node, cluster_client& cluster, consolidator::run run);
+
+/// Returns the operations that the gateway implements, by code.
+std::map<std::uint32_t, std::string> operation_names();
 
 /// Returns how many bytes the call wants to read, if it is a plain READ.
 std::size_t bytes_to_read(std::string_view record);

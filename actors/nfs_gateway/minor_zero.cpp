@@ -1,6 +1,7 @@
 // NFSv4.0 (RFC 7530), which has no sessions. Each client gets one that it never sees, for its
 // lease. Its id has 32 bits, so that a stateid can contain it.
 #include "actors/nfs_gateway/operations.hpp"
+#include "actors/nfs_gateway/tenancy.hpp"
 #include "messages/bucket_hash.hpp"
 
 namespace dunlin::nfs {
@@ -70,6 +71,7 @@ task<void> ops::setclientid(compound& c) {
 task<void> ops::setclientid_confirm(compound& c) {
   const auto client = c.in.u64();
   require(c.in.u64() == ~client && client <= UINT32_MAX, ERR_STALE_CLIENTID);
+  co_await require_own_client(c, client, ERR_STALE_CLIENTID);
   SessionCommand command;
   *command.mutable_create()->mutable_session() = hidden_session(c, client);
   command.mutable_create()->set_sequence(1);

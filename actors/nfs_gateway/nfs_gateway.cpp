@@ -22,7 +22,10 @@ public:
         cluster_(std::move(cluster)),
         node_{std::move(options), [this] { return work_->now(); },
               [this](milliseconds span) { return work_->sleep(span); },
-              [this] { return after_waiting_mail(); }} {}
+              [this] { return after_waiting_mail(); },
+              [this](const std::function<void()>& step) {
+                return [me = gateway_shell(this), step] { caf::anon_send(me, errand_turn{step}); };
+              }} {}
 
   const char* name() const override { return "nfs_gateway"; }
 

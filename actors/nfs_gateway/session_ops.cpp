@@ -1,5 +1,6 @@
 // Client ids, sessions, slots and leases.
 #include "actors/nfs_gateway/operations.hpp"
+#include "actors/nfs_gateway/tenancy.hpp"
 #include "runtime/observe/reached.hpp"
 
 namespace dunlin::nfs {
@@ -62,12 +63,22 @@ task<SessionReply> change_sessions(compound& c, const SessionCommand& command) {
   co_return reply;
 }
 
+session_table::entry find_own(compound& c, const SessionId& id) {
+  auto session = c.node.sessions.find(id);
+  return session && session->account == c.account() ? session : nullptr;
+}
+
+session_table::entry keep_session(compound& c, const Session& record, milliseconds now) {
+  auto session = c.node.sessions.put(record, now, c.request.connection);
+  session->account = c.account();
+  return session;
+}
+
 /// Makes this node the responsible one, and renews the lease (B12).
 task<session_table::entry> adopt(compound& c, const SessionId& id, milliseconds now) {
-  if (!c.node.sessions.find(id)) {
+  if (!find_own(c, id)) {
     // A made-up id costs no log entry.
-    const auto is_unknown = co_await is_gone(c.cluster, id.client());
-    require(!is_unknown, ERR_BADSESSION);
+    co_await require_own_client(c, id.client(), ERR_BADSESSION);
     DUNLIN_REACHED("nfs.session_adopted");
   }
   SessionCommand command;
@@ -75,7 +86,7 @@ task<session_table::entry> adopt(compound& c, const SessionId& id, milliseconds 
   const auto reply = co_await call(c.cluster, command);
   if (reply.error() != OK) c.node.sessions.erase(id);
   require(reply.error() == OK, reply.error());
-  co_return c.node.sessions.put(reply.session(), now, c.request.connection);
+  co_return keep_session(c, reply.session(), now);
 }
 
 }  // namespace
@@ -90,7 +101,7 @@ Session served_here(const compound& c, const SessionId& id) {
 
 task<session_table::entry> renewed_session(compound& c, const SessionId& id) {
   const auto now = c.node.now();
-  auto session = c.node.sessions.find(id);
+  auto session = find_own(c, id);
   // The partition keeps a lease a third longer than promised, so a newer renewal is not urgent.
   if (!session || session->connection < c.request.connection ||
       now - session->renewed_at > c.node.options.lease / 3)
@@ -103,6 +114,9 @@ task<SessionReply> register_client(compound& c, SessionCommand& command) {
   require(!exports.empty(), ERR_ACCESS);
   auto& wish = *command.mutable_exchange()->mutable_client();
   wish.set_uid(c.credential.uid());
+  // The machines of two tenants may have the same name.
+  require(!accounts::is_tenants(wish.owner()), ERR_INVAL);
+  wish.set_owner(accounts::qualified(c.account(), wish.owner()));
   wish.set_address(c.request.peer);
   wish.set_lease_ms(c.node.options.lease.count());
   auto reply = co_await call(c.cluster, command);
@@ -133,7 +147,9 @@ task<void> ops::exchange_id(compound& c) {
   const auto& known = reply.clients(0);
   c.out.u64(known.id()).u32(known.sequence() + 1);
   c.out.u32(without_pnfs | (known.confirmed() ? confirmed : 0)).u32(protection);
-  c.out.u64(0).opaque(server.cluster).opaque(server.cluster).u32(0);
+  // A client must not share one session between the addresses of two tenants.
+  const auto identity = accounts::qualified(c.account(), server.cluster);
+  c.out.u64(0).opaque(identity).opaque(identity).u32(0);
 }
 
 task<void> ops::create_session(compound& c) {
@@ -152,11 +168,11 @@ task<void> ops::create_session(compound& c) {
   require(std::min(fore.request_bytes(), fore.reply_bytes()) >= message_bytes_min, ERR_TOOSMALL);
   *wish.mutable_session() = served_here(c, id);
   *wish.mutable_session()->mutable_channel() = fore;
+  co_await require_own_client(c, id.client(), ERR_STALE_CLIENTID);
   const auto now = c.node.now();
   const auto reply = co_await change_sessions(c, command);
   const auto& made = reply.session();
-  if (made.id().number() == id.number())
-    c.node.sessions.put(made, now, c.request.connection)->was_created_here = true;
+  if (made.id().number() == id.number()) keep_session(c, made, now)->was_created_here = true;
   for (const auto& former : reply.replaced())
     c.node.sessions.erase(former);
   write_session_id(c.out, made.id()).u32(wish.sequence()).u32(0);
@@ -191,6 +207,7 @@ task<void> ops::sequence(compound& c) {
   slot.sequence = number;
   session->used_at = now;
   c.replay = slot.reply;
+  c.is_repeated = is == order::repeated;
   c.session = session;
   c.client = id.client();
   c.stamp.set_session(session->record.tick());
@@ -230,6 +247,7 @@ task<void> ops::destroy_session(compound& c) {
   SessionCommand command;
   const auto& id = *command.mutable_destroy_session() = read_session_id(c.in);
   require(c.position + 1 == c.operations || c.node.sessions.find(id) != c.session, ERR_NOT_ONLY_OP);
+  co_await require_own_client(c, id.client(), ERR_BADSESSION);
   co_await change_sessions(c, command);
   c.node.sessions.erase(id);
 }
@@ -237,6 +255,7 @@ task<void> ops::destroy_session(compound& c) {
 task<void> ops::destroy_clientid(compound& c) {
   SessionCommand command;
   command.set_destroy_client(c.in.u64());
+  co_await require_own_client(c, command.destroy_client(), ERR_STALE_CLIENTID);
   co_await change_sessions(c, command);
 }
 

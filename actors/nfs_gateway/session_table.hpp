@@ -27,6 +27,7 @@ struct served_session {
   files::Session record;
   std::vector<slot> slots;
   bool was_created_here = false;
+  std::string account;           ///< through whose addresses it may be used
   bool has_reclaimed = false;    ///< false: the root partition knows
   std::uint64_t connection = 0;  ///< the newest one that has used it
   milliseconds renewed_at{};     ///< when the last confirmed renewal was sent

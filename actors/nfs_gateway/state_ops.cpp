@@ -98,13 +98,14 @@ task<Error> visit_state(compound& c, bool frees) {
   }
   auto& known = c.node.buckets_by_tag;
   auto outcome = ERR_BAD_STATEID;
-  if (known.contains(tag)) outcome = co_await try_state(c, known.at(tag), state, frees);
+  const auto key = accounts::qualified(c.account(), tag);
+  if (known.contains(key)) outcome = co_await try_state(c, known.at(key), state, frees);
   if (outcome != ERR_BAD_STATEID) co_return outcome;
   const auto volumes = co_await list_volumes(c);
   for (const auto& one : volumes) {
     if (one->tag() != tag || outcome != ERR_BAD_STATEID) continue;
     if (known.size() >= known_tags_max) known.clear();
-    known[tag] = one->id;
+    known[key] = one->id;
     outcome = co_await try_state(c, one->id, state, frees);
   }
   co_return outcome;

@@ -12,6 +12,8 @@ struct volume {
   std::string name, id;
   files::FileSettings settings;
   v1::ProtectionPolicy policy{};
+  std::string account{};
+  bool is_priced_by_calls = false;
 
   /// Each stateid begins with this, because some operations name a state without a file.
   std::string tag() const { return id.substr(0, 4); }

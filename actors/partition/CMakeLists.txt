@@ -10,6 +10,7 @@ add_subdirectory(files)
 add_subdirectory(classes)
 add_subdirectory(events)
 add_subdirectory(replication)
+add_subdirectory(usage)
 
 dunlin_library(announcer_core
   SOURCES announcer/announcer_core.cpp announcer/change_memory.cpp announcer/gathered_updates.cpp announcer/queue_selection.cpp

@@ -1,6 +1,8 @@
 // What the home answers to other regions. Who calls is who its certificate says, at each call anew:
 // a revocation holds on connections that are open, too.
 #include "actors/region/embassy.hpp"
+#include "messages/account.hpp"
+#include "messages/releases.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 
@@ -14,6 +16,19 @@ constexpr std::chrono::milliseconds change_look_interval{100};
 setback no_invitation() {
   return cannot(
       "there is no such invitation: it is used, older than a day, or replaced by another");
+}
+
+void expect_no_tenants(const v1::DirectoryPage& page) {
+  if (std::ranges::any_of(page.items(), is_of_a_tenant))
+    throw cannot("the home has tenants: upgrade all nodes of this region to release 17");
+}
+
+task<void> expect_no_tenants(embassy& at) {
+  v1::WorldQuery query;
+  query.mutable_page_from()->set_listing(v1::DirectoryItem::USER);
+  query.mutable_page_from()->set_after(std::string(accounts::row_mark));
+  const auto found = co_await at.ask(query);
+  expect_no_tenants(found.page());
 }
 
 task<v1::GateReply> check_newcomer(embassy& at, const v1::WorldState& state,
@@ -109,6 +124,7 @@ task<v1::GateReply> decide(embassy& at, std::string authority, v1::GateCall call
   if (caller && call.has_news()) co_return co_await answer_news(at, *caller, call.news());
   if (!state.has_world() || is_away_from_home(state)) co_return point_to_home(state, authority);
   if (call.has_check()) co_return co_await check_newcomer(at, state, authority, call.check());
+  if (call.has_join() && !call.knows_tenants()) co_await expect_no_tenants(at);
   if (call.has_join()) co_return co_await admit_newcomer(at, authority, call.join());
   if (!has_joined(caller))
     throw cannot(caller ? "this region has been revoked"
@@ -131,8 +147,12 @@ task<void> answer_call(embassy& at, http::exchange_ptr exchange) {
     v1::GateCall call;
     if (!body || !call.ParseFromString(*body) || call.body_case() == v1::GateCall::BODY_NOT_SET)
       throw cannot("the call is not understood");
+    const auto knows_tenants = call.knows_tenants();
     reply = co_await decide(at, exchange->request().authority, std::move(call));
+    if (!knows_tenants) expect_no_tenants(reply.page());
+    reply.set_knows_tenants(at.options.all_know_tenants());
   } catch (const setback& met) {
+    reply.Clear();
     reply.set_refusal(met.sentence);
   }
   http::answer_whole(exchange, 200, {},

@@ -78,6 +78,7 @@ coro::async<result<http::whole_answer>> embassy::post(const v1::Region& whom,
 }
 
 task<v1::GateReply> embassy::call(v1::Region whom, v1::GateCall what) {
+  what.set_knows_tenants(options.connected_know_tenants());
   auto posting = post(whom, what);
   const auto answer = co_await posting;
   const auto region = "region " + whom.name();

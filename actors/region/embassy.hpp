@@ -76,6 +76,8 @@ task<void> answer_call(embassy& at, http::exchange_ptr exchange);
 /// answer. Never ends.
 task<void> keep_probing(embassy& at);
 std::vector<v1::Region> other_joined_regions(const v1::WorldState& state);
+/// Returns the first region that does not confirm that all its nodes know tenants.
+task<std::string> region_without_tenants(embassy& at);
 /// Throws unless the region's root partition has confirmed release 15.
 void expect_terms_known(const std::string& region, std::uint32_t release);
 

@@ -30,6 +30,8 @@ struct envoy_options {
   std::shared_ptr<random_source> random;
   /// Older nodes would take other regions' buckets for their own.
   std::function<bool()> all_know_regions;
+  /// Older nodes would take a tenant for the default account. The second ignores absent nodes.
+  std::function<bool()> all_know_tenants, connected_know_tenants;
 };
 
 /// Whether this node's replica leads the root partition.

@@ -21,6 +21,7 @@ public:
     request_.peer = text(forwarded::peer);
     request_.secure = text(forwarded::secure) == "true";
     request_.id = text(forwarded::id);
+    request_.endpoint = text(forwarded::endpoint);
     request_.bucket_of_host = text(forwarded::bucket_of_host);
     std::erase_if(request_.headers, [](const http::header& one) {
       return one.name.starts_with(forwarded::prefix) && one.name != forwarded::copy_read;

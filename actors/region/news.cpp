@@ -77,6 +77,16 @@ std::vector<v1::Region> other_joined_regions(const v1::WorldState& state) {
   return all;
 }
 
+task<std::string> region_without_tenants(embassy& at) {
+  const auto state = co_await at.look();
+  const auto others = other_joined_regions(state);
+  for (const auto& one : others) {
+    const auto reply = co_await at.exchange_news(one);
+    if (!reply || !reply->knows_tenants()) co_return one.name();
+  }
+  co_return std::string();
+}
+
 void expect_terms_known(const std::string& region, std::uint32_t release) {
   if (release < release_of_promotions)
     throw cannot(

@@ -1,5 +1,6 @@
 // What operators want of their region: `dunlin region`.
 #include "actors/region/embassy.hpp"
+#include "messages/releases.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/topology/values.hpp"
@@ -71,8 +72,12 @@ task<void> join(embassy& at, const v1::RegionOrder& order, v1::RegionReport& to)
     v1::GateCall wish;
     *wish.mutable_check() = who;
     auto items = co_await own_items(at, place);
+    const auto has_tenants = std::ranges::any_of(items.all(), is_of_a_tenant);
     *wish.mutable_check()->mutable_items() = std::move(items);
     const auto reply = co_await at.call(invitation.home(), std::move(wish));
+    if (has_tenants && !reply.knows_tenants())
+      throw cannot(
+          "this cluster has tenants: upgrade all nodes of the home to release 17, and start them");
     to.mutable_clashes()->MergeFrom(reply.clashes());
   }
   if (!to.clashes().empty())

@@ -36,19 +36,28 @@ role_rights role_rights::in(const v1::BucketRecord& bucket) const {
   made.bucket_ = bucket.name();
   made.is_newer_ = role_.born() > bucket.policy_tick() ||
                    std::ranges::count(bucket.reused_names(), role_.name()) > 0;
-  if (!bucket.policy().empty())
-    made.grounds_.policies.push_back(
-        document_or_denial(policy::read_bucket_document(bucket.policy(), bucket.name())));
+  const auto& account = made.bucket_account_ = accounts::of(bucket.owner());
+  made.is_foreign_ = account != accounts::of(role_.name());
+  if (bucket.policy().empty()) return made;
+  auto document =
+      *document_or_denial(policy::read_bucket_document(bucket.policy(), bucket.name(), account));
+  // A role of another account must be named, or its account.
+  for (auto& one : document.statements)
+    one.everybody_is_local = one.allows;
+  (made.is_foreign_ ? made.grounds_.foreign : made.grounds_.policies)
+      .push_back(std::make_shared<const policy::document>(std::move(document)));
   return made;
 }
 
 policy::question role_rights::question(policy::asker who, std::string_view action,
                                        std::string resource,
                                        const v1::ObjectRecord& version) const {
-  const std::string account(policy::account);
+  const std::string account(accounts::of(role_.name()));
   std::map<std::string, std::string, std::less<>> known{{"aws:securetransport", "true"},
                                                         {"aws:principalarn", arn_},
-                                                        {"aws:principalaccount", account}};
+                                                        {"aws:principalaccount", account},
+                                                        {"aws:resourceaccount", bucket_account_},
+                                                        {"s3:resourceaccount", bucket_account_}};
   if (!who.provider.empty())
     known = {{"aws:sourceaccount", account}, {"aws:sourcearn", policy::bucket_arn(bucket_)}};
   for (const auto& tag : version.tags())
@@ -70,8 +79,9 @@ bool role_rights::is_assumable() const {
 bool role_rights::may(std::string_view action, const std::string& key,
                       const v1::ObjectRecord& version) const {
   return !role_.name().empty() &&
-         policy::may(grounds_, question({role_.name(), "s3-replication", false, is_newer_}, action,
-                                        policy::object_arn(bucket_, key), version));
+         policy::may(grounds_,
+                     question({role_.name(), "s3-replication", false, is_newer_, "", is_foreign_},
+                              action, policy::object_arn(bucket_, key), version));
 }
 
 bool role_rights::may_read(const std::string& key, const v1::ObjectRecord& version) const {

@@ -26,7 +26,8 @@ private:
   v1::UserRecord role_;
   std::string arn_, bucket_;
   policy::grounds grounds_;
-  bool is_newer_ = false;  ///< than the bucket's policy
+  bool is_newer_ = false, is_foreign_ = false;
+  std::string bucket_account_;  ///< than the bucket's policy
 };
 
 }  // namespace dunlin::replication

@@ -22,7 +22,8 @@ task<void> send_settings(site& at, const Pair& pair, const v1::BucketRecord& buc
   auto& settings = *call.mutable_settings();
   *settings.mutable_bucket() = bucket;
   (*settings.mutable_rules() = rules_for_standby(rules)).set_tick(rules.tick());
-  const auto document = policy::read_bucket_document(bucket.policy(), bucket.name());
+  const auto document =
+      policy::read_bucket_document(bucket.policy(), bucket.name(), accounts::of(bucket.owner()));
   const auto names = document.read ? policy::users_named(*document.read) : std::set<std::string>();
   for (const auto& name : names) {
     const auto user = co_await at.find_user(name);

@@ -21,7 +21,7 @@ bool needs_tags(const context& c, const gathered& on, const std::vector<permissi
     return std::ranges::any_of(all, [](const auto& one) { return one->asks_object_tags; });
   };
   if (c.judged || c.where.key.empty()) return false;
-  if (!asks(on.grounds.policies) && !asks(on.grounds.denials) &&
+  if (!asks(on.grounds.policies) && !asks(on.grounds.denials) && !asks(on.grounds.foreign) &&
       !(on.grounds.limits && asks(*on.grounds.limits)))
     return false;
   return std::ranges::any_of(wanted, [](const permission& one) {
@@ -57,7 +57,7 @@ task<judgement> judge_each(context& c, const std::vector<permission>& wanted, bo
 }
 
 task<bool> began_the_upload(context& c) {
-  if (c.anonymous() || c.root_user) co_return false;
+  if (c.anonymous() || c.root_user || c.is_foreign()) co_return false;
   std::optional<std::string> id;
   try {
     id = read_upload_id(c.where);
@@ -73,8 +73,9 @@ task<bool> began_the_upload(context& c) {
 
 policy::asker asker_of(const context& c, std::uint64_t policy_tick) {
   if (c.anonymous()) return {};
-  return {c.user, c.session ? c.session->name() : std::string(), c.root_user,
-          c.signed_in.record->user().user().born() > policy_tick};
+  return {c.user,      c.session ? c.session->name() : std::string(),
+          c.root_user, c.signed_in.record->user().user().born() > policy_tick,
+          "",          c.is_foreign()};
 }
 
 permission permission_for(std::string_view action, const target& where) {
@@ -131,7 +132,7 @@ task<bool> may_as_known(context& c, permission wanted) {
 task<void> authorize(context& c) {
   c.judged.reset();
   if (c.what->rights == rights_check::by_verb) co_return;
-  if (c.what->rights == rights_check::spares_root && c.root_user) co_return;
+  if (c.what->rights == rights_check::spares_root && c.root_user && !c.is_foreign()) co_return;
   auto wanted = permissions_of(c);
   bool own = false;
   if (c.what->rights == rights_check::or_who_began) {
@@ -168,7 +169,7 @@ task<failure> hiding_absence(context& c, failure met) {
 }
 
 failure denied(const context& c, const permission& wanted) {
-  if (c.anonymous()) return error("AccessDenied");
+  if (c.anonymous() || c.is_foreign()) return error("AccessDenied");
   return error("AccessDenied", "User: " + caller_arn(c) +
                                    " is not authorized to perform: " + std::string(wanted.action) +
                                    " on resource: \"" + wanted.resource + "\"");

@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/events/verbs.hpp"
 #include "actors/s3_gateway/older_form.hpp"
 #include "actors/s3_gateway/regions.hpp"
+#include "actors/s3_gateway/tenancy.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/releases.hpp"
 #include "runtime/client/standby_wait.hpp"
@@ -95,6 +96,7 @@ std::optional<failure> refusal_of(const context& c, const cache_answer& said) {
     return missing;
   }
   const auto& bucket = said.record->bucket();
+  if (!is_reachable(c, accounts::of(bucket.owner()))) return error("AccessDenied");
   if (bucket.state() == v1::BucketRecord::ELSEWHERE) return elsewhere(bucket.region());
   if (bucket.state() == v1::BucketRecord::CLAIMING)
     return error("ServiceUnavailable",
@@ -104,7 +106,8 @@ std::optional<failure> refusal_of(const context& c, const cache_answer& said) {
                  "The bucket is frozen: another region has one of the same name.");
   const auto& owner = bucket.owner();
   const auto* expected = find_header(c.request(), "x-amz-expected-bucket-owner");
-  if (expected && *expected != owner && *expected != policy::account) return error("AccessDenied");
+  if (expected && *expected != owner && *expected != accounts::of(owner))
+    return error("AccessDenied");
   return {};
 }
 

@@ -20,10 +20,6 @@ class Map;
 
 namespace dunlin::s3 {
 
-/// Buckets belong to the account, which is to say its root user. Those that the first release has
-/// made belong to their makers.
-inline constexpr std::string_view account_owner = "root";
-
 struct context {
   services& world;
   host_reading host{};
@@ -35,7 +31,8 @@ struct context {
   std::optional<v1::Session> session{};  ///< of temporary keys
   std::string secret{};                  ///< that has signed
   std::string user{};                    ///< or role, as it is stored
-  bool root_user = false;
+  bool root_user = false;                ///< of its own account
+  tenants::tenant_ptr tenant{};          ///< of the caller; null: it is anonymous
   const operation* what = &no_operation;
   v1::BucketRecord bucket{};  ///< of verbs on a bucket or object
   bool bucket_sure = false;   ///< its leader said so since the request came
@@ -52,6 +49,13 @@ struct context {
   std::shared_ptr<const files::Map> file_map{};
 
   bool anonymous() const { return !signed_in.record; }
+  std::string_view account() const { return accounts::of(user); }
+  /// Buckets belong to an account's root user, and those of the first release to their makers.
+  std::string_view bucket_account() const { return accounts::of(bucket.owner()); }
+  /// Returns whether the caller has signed as a member of another account than the bucket's.
+  bool is_foreign() const {
+    return !anonymous() && what->on_a_bucket() && account() != bucket_account();
+  }
   const http::request& request() const { return meant ? *meant : world.request(); }
   bool head_only() const { return world.request().method == "HEAD"; }
 };

@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/grounds.hpp"
 
 #include "actors/s3_gateway/sign_in.hpp"
+#include "actors/s3_gateway/tenancy.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/cache_types.hpp"
 #include "runtime/observe/planted.hpp"
@@ -45,7 +46,7 @@ public:
     if (session.policy().empty() && session.managed_policies().empty()) co_return;
     auto& limits = to_.grounds.limits.emplace();
     for (const auto& name : session.managed_policies())
-      co_await add_policy(name, limits);
+      if (accounts::of(name) == c_.account()) co_await add_policy(name, limits);
     if (session.policy().empty()) co_return;
     // By its text: a user can make up tokens of its own, under any name.
     limits.push_back(c_.world.documents().get(std::string(of_sessions) + session.policy(), 0, [&] {
@@ -74,11 +75,18 @@ private:
   gathered& to_;
 };
 
-/// In a policy that the first release has stored, "*" means every user.
+/// In a policy that the first release has stored, "*" means every user of the account.
 bool is_open_without_a_key(context& c) {
   if (!c.bucket.policy_for_anybody()) return false;
   const auto block = setting_of<v1::PublicAccessBlock>(c.bucket, v1::BucketSetting::PUBLIC_ACCESS);
   return !(block && block->restrict_buckets() && policy::is_public(*bucket_document(c)));
+}
+
+std::vector<policy::document_ptr>& place_of_bucket_policy(context& c, policy::grounds& in) {
+  if (c.anonymous()) return is_open_without_a_key(c) ? in.policies : in.denials;
+  if (!c.is_foreign()) return in.policies;
+  return !policy::allows_everybody(*bucket_document(c)) || is_open_without_a_key(c) ? in.foreign
+                                                                                    : in.denials;
 }
 
 }  // namespace
@@ -87,7 +95,8 @@ policy::document_ptr bucket_document(context& c) {
   const auto place = std::string(of_buckets) + c.bucket.name();
   const auto tick = planted(bug::bucket_policy_kept_by_name) ? 0 : c.bucket.tick();
   return c.world.documents().get(place, tick, [&c] {
-    return to_document(policy::read_bucket_document(c.bucket.policy(), c.bucket.name()));
+    return to_document(
+        policy::read_bucket_document(c.bucket.policy(), c.bucket.name(), c.bucket_account()));
   });
 }
 
@@ -102,10 +111,9 @@ task<gathered> gather(context& c, bool sure) {
   if (c.what->on_a_bucket()) {
     out.sure = out.sure && c.bucket_sure;
     out.grounds.owner = !c.anonymous() && c.bucket.owner() == c.user;
-    if (!c.bucket.policy().empty()) {
-      const bool may_allow = !c.anonymous() || is_open_without_a_key(c);
-      (may_allow ? out.grounds.policies : out.grounds.denials).push_back(bucket_document(c));
-    }
+    if (c.anonymous() || c.is_foreign()) co_await tenant_of_bucket(c);
+    if (!c.bucket.policy().empty())
+      place_of_bucket_policy(c, out.grounds).push_back(bucket_document(c));
   }
   if (c.anonymous()) co_return out;
   const auto held = c.signed_in.record;

@@ -10,8 +10,10 @@
 #include "actors/s3_gateway/one_reading.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/sign_in.hpp"
+#include "actors/s3_gateway/tenancy.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/website/endpoint.hpp"
+#include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <optional>
@@ -71,8 +73,10 @@ task<void> make_sure_before_body(context& c) {
 task<void> serve_on_bucket(context& c) {
   const bool sure = c.what->bucket == bucket_source::leader;
   co_await find_bucket(c, sure);
+  if (c.anonymous()) co_await await_turn(c);
   if (may_refuse_acl(c)) co_await confirm_bucket(c);
   co_await authorize(c);
+  if (c.what->adds_bytes()) co_await expect_space(c);
   co_await make_sure_before_body(c);
   auto running = run_on_bucket(c);
   auto met = co_await failure_of(std::move(running));
@@ -104,6 +108,7 @@ task<void> serve(context& c) {
     co_return;
   }
   co_await authenticate(c);
+  if (!c.anonymous()) co_await await_turn(c);
   if (control) c.where = control_target(c.where);
   if (c.anonymous() && c.where.bucket.empty()) throw error("AccessDenied");
   c.what = &read_operation(c);
@@ -168,8 +173,14 @@ task<outcome> handle(services& world) {
   context c{world};
   auto served = serve(c);
   auto met = co_await failure_of(std::move(served));
+  // The bucket's region records what is forwarded or redirected.
+  const auto is_passed_on = met && is_elsewhere(*met) && !planted(bug::forwarded_counted_twice);
+  auto usage = is_passed_on ? std::nullopt : call_to_record(c, met);
   if (met) met = co_await pass_on(c, std::move(met));
-  if (!met) co_return outcome{0, {}, false, c.what};
+  if (!met) {
+    outcome done{0, {}, false, c.what, {}, std::move(usage)};
+    co_return done;
+  }
   add_subject(c, *met);
   auto said = c.host.website
                   ? website_error(*met, c.request())
@@ -180,6 +191,7 @@ task<outcome> handle(services& world) {
   if (!c.where.bucket.empty() && met->code != "NoSuchBucket" && !is_elsewhere(*met))
     headers.push_back({"x-amz-bucket-region", world.options().region});
   auto out = co_await end_failed(c, *met, std::move(said));
+  out.usage = std::move(usage);
   co_return out;
 }
 

@@ -13,6 +13,7 @@ struct outcome {
   bool cut = false;  ///< failed after the head had gone out
   const operation* what = &no_operation;
   std::string cause{};  ///< the name of the header or parameter that was refused, if one was
+  std::optional<tenants::metered_call> usage{};  ///< none: it is not recorded
 };
 
 /// Authenticates, guards, runs the verb, answers errors. Never throws.

@@ -75,6 +75,10 @@ struct operation {
   bool describes_object() const {
     return action == "s3:PutObject" && !contains(selectors, "uploadId");
   }
+  /// A form is left out, because its verb learns only from the body who has sent it.
+  bool adds_bytes() const {
+    return action == "s3:PutObject" && on == scope::object && body != body_kind::part_list;
+  }
   bool on_a_bucket() const { return bucket != bucket_source::nobody; }
 };
 

@@ -41,10 +41,11 @@ values of_the_caller(const context& c, std::string_view key) {
   if (c.anonymous()) return key == "aws:principaltype" ? values{"Anonymous"} : values();
   const auto& user = c.signed_in.record->user().user();
   const bool role = policy::kind_of(c.user) == policy::holder::role;
-  if (key == "aws:username" && !role) return {c.user};
+  if (key == "aws:username" && !role) return {std::string(policy::plain_name(c.user))};
   if (key == "aws:principalarn")
-    return {c.root_user ? policy::root_arn() : policy::user_arn(c.user, user.particulars().path())};
-  if (key == "aws:principalaccount") return {std::string(policy::account)};
+    return {c.root_user ? policy::root_arn(c.account())
+                        : policy::user_arn(c.user, user.particulars().path())};
+  if (key == "aws:principalaccount") return {std::string(c.account())};
   if (key == "aws:principaltype") return {c.root_user ? "Account" : role ? "AssumedRole" : "User"};
   if (key == "aws:principalisawsservice" || key == "aws:viaawsservice") return {"false"};
   if (key == "aws:multifactorauthpresent" && c.session) return {"false"};
@@ -84,13 +85,17 @@ further_facts of_new_object(const context& c) try {
   return {};
 }
 
+values account_of_resource(const context& c) {
+  return {std::string(c.what->on_a_bucket() ? c.bucket_account() : c.account())};
+}
+
 values of_s3(const context& c, std::string_view key) {
   const auto name = key.substr(3);
   if (name == "prefix" || name == "delimiter" || name == "max-keys")
     return contains(c.what->parameters, name) ? value_if(c.where.find(name)) : values();
   if (name == "versionid") return value_if(c.where.find("versionId"));
   if (name == "authtype" || name.starts_with("signature")) return of_the_signature(c, key);
-  if (name == "resourceaccount") return {std::string(policy::account)};
+  if (name == "resourceaccount") return account_of_resource(c);
   if (name == "x-amz-content-sha256") return {c.proof.payload_hash};
   if (name == "if-none-match") return of_if_none_match(c.request());
   if (name == "x-amz-object-ownership" && c.what->name != "CreateBucket") return {};
@@ -114,7 +119,9 @@ values of_request(const context& c, std::string_view key) {
   if (key == "aws:referer") return header_if(sent, "referer");
   if (key == "aws:useragent") return header_if(sent, "user-agent");
   if (key == "aws:requestedregion") return {c.world.options().region};
-  if (key == "aws:resourceaccount") return {std::string(policy::account)};
+  if (key == "aws:resourceaccount") return account_of_resource(c);
+  if (key == "aws:sourcevpce" && !sent.endpoint.empty())
+    return {std::string(accounts::local_name(sent.endpoint))};
   return of_the_caller(c, key);
 }
 

@@ -24,6 +24,8 @@ constexpr std::size_t hop_path_bytes_max = 200;
 using client_setup = std::shared_ptr<const cluster_io::setup>;
 
 constexpr std::chrono::seconds envoy_timeout{15}, target_timeout{15};
+/// Clients that ignore Retry-After would otherwise keep the node busy with refusals.
+constexpr std::chrono::milliseconds refusal_pause{500};
 
 client_setup setup_of(const s3_gateway_options& options, const s3_gateway_parts& parts) {
   cluster_io::setup made{options.protocol.host_id,
@@ -86,13 +88,14 @@ public:
     return answer{[this, head = std::move(head), body = std::move(body)](answer::resume done) {
       status_ = head.status;
       answered_after_ = self_->clock().now() - began_;
+      const auto pause = pace_sent(body);
       // Nothing is left to do, and to hear that it has left would wake a worker once more.
       if (body && body->size() == head.content_length && body->size() <= long_piece_bytes) {
         exchange_->respond(head, body, [kept = exchange_](const result<void>&) {});
         return done(result<void>());
       }
       on_left_ = std::move(done);
-      exchange_->respond(head, body, left());
+      after(pause, [this, head, body] { exchange_->respond(head, body, left()); });
     }};
   }
 
@@ -100,8 +103,34 @@ public:
     using answer = s3::async<result<void>>;
     return answer{[this, bytes = std::move(bytes)](answer::resume done) {
       on_left_ = std::move(done);
-      exchange_->write(bytes, left());
+      after(pace_sent(bytes), [this, bytes] { exchange_->write(bytes, left()); });
     }};
+  }
+
+  s3::async<bool> take_turn(const tenants::tenant_ptr& of, tenants::traffic kind) override {
+    return s3::async<bool>{[this, of, kind](const s3::async<bool>::resume& done) {
+      turn_.emplace(*options().tenants, of, kind, [me = s3_request_actor(self_), done] {
+        caf::anon_send(me, errand_turn{[done] { done(true); }});
+      });
+      if (turn_->verdict() == tenants::admission::runs) return done(true);
+      const auto waits = turn_->verdict() == tenants::admission::waits;
+      parts_->numbers
+          ->counter("dunlin_tenant_held_requests_total",
+                    "S3 and IAM requests that an account's share or limit has held back.",
+                    {{"outcome", waits ? "delayed" : "refused"}})
+          .add();
+      if (waits) return;
+      exchange_->step_aside();
+      after(refusal_pause, [done] { done(false); });
+    }};
+  }
+
+  /// Of an answer that was cut only the bytes count.
+  void record(tenants::metered_call call, bool was_cut) const {
+    call.count = was_cut ? 0 : 1;
+    call.bytes_in = bytes_in_;
+    call.bytes_out = bytes_out_;
+    options().tenants->usage.add(now_ms(), call);
   }
 
   s3::async<result<bool>> test_target(const std::string& target,
@@ -168,19 +197,18 @@ public:
     if (!done) return;
     // Hashing takes milliseconds a megabyte.
     if (arrived.bytes.size() >= long_piece_bytes) scheduling::others_may_go_on();
-    if (arrived.code)
-      done(*arrived.code);
-    else
-      done(std::move(arrived.bytes));
+    if (arrived.code) return done(*arrived.code);
+    bytes_in_ += arrived.bytes.size();
+    const auto pause = pace(arrived.bytes.size());
+    after(pause, [done, bytes = std::move(arrived.bytes)]() mutable { done(std::move(bytes)); });
   }
 
   void on_left(const bytes_left& left) {
     const auto done = std::exchange(on_left_, nullptr);
     if (!done) return;
-    if (left.code)
-      done(*left.code);
-    else
-      done(result<void>());
+    if (!left.code) return done(result<void>());
+    bytes_out_ -= last_piece_bytes_;
+    done(*left.code);
   }
 
   /// Without the query, which may hold a signature.
@@ -200,6 +228,22 @@ public:
   std::optional<caf::timespan> answered_after() const { return answered_after_; }
 
 private:
+  template <class Step>
+  void after(std::chrono::milliseconds pause, Step step) {
+    if (pause.count() == 0) return step();
+    self_->delayed_send(self_, pause, errand_turn{std::move(step)});
+  }
+
+  std::chrono::milliseconds pace(std::size_t bytes) {
+    return turn_ ? turn_->pace(bytes) : std::chrono::milliseconds();
+  }
+
+  std::chrono::milliseconds pace_sent(const buffer& piece) {
+    last_piece_bytes_ = piece ? piece->size() : 0;
+    bytes_out_ += last_piece_bytes_;
+    return pace(last_piece_bytes_);
+  }
+
   std::function<void(result<void>)> left() {
     s3_request_actor me(self_);
     return [me](result<void> sent) {
@@ -219,6 +263,8 @@ private:
   std::function<void(result<std::string>)> on_body_;
   std::function<void(result<void>)> on_left_;
   std::function<void(http::relayed)> on_relayed_;
+  std::optional<tenants::turn> turn_;
+  std::uint64_t bytes_in_ = 0, bytes_out_ = 0, last_piece_bytes_ = 0;
   int status_ = 0;
   caf::actor_clock::time_point began_ = self_->clock().now();
   std::optional<caf::timespan> answered_after_;
@@ -254,6 +300,7 @@ void report(const s3_request_state& state, const s3::outcome& out) {
   const auto& request = state.world->request();
   const int status = out.status ? out.status : state.world->status();
   count(state, status, *out.what);
+  if (out.usage) state.world->record(*out.usage, out.cut);
   state.world->add_own_hop(out.what->name, status);
   if (out.code.empty()) return;
   // Misses and failed conditions are ordinary answers; other refusals deserve a line (checklist).
@@ -297,6 +344,10 @@ s3_request_actor::behavior_type s3_request(self_pointer self, http::exchange_ptr
       },
       [self](const bytes_left& left) {
         self->state.world->on_left(left);
+        end_if_done(self);
+      },
+      [self](const errand_turn& turn) {
+        turn.go_on();
         end_if_done(self);
       },
       [self](const http::relayed& outcome) {

@@ -10,6 +10,7 @@
 #include "messages/partition.hpp"
 #include "messages/storage.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/errands.hpp"
 #include "runtime/http/exchange.hpp"
 #include "runtime/map_board.hpp"
 #include "runtime/observe/hop_log.hpp"
@@ -40,7 +41,9 @@ struct bytes_left {
 
 using s3_request_actor = caf::typed_actor<caf::reacts_to<body_arrived>, caf::reacts_to<bytes_left>,
                                           // INTERNAL: of forward().
-                                          caf::reacts_to<http::relayed>>;
+                                          caf::reacts_to<http::relayed>,
+                                          // INTERNAL: the end of a wait.
+                                          caf::reacts_to<errand_turn>>;
 
 struct s3_gateway_options {
   s3::options protocol;

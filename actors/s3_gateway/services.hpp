@@ -14,6 +14,7 @@
 #include "runtime/client/cluster.hpp"
 #include "runtime/http/relay.hpp"
 #include "runtime/policy/document_shelf.hpp"
+#include "runtime/tenancy/lookup.hpp"
 #include "runtime/tickets/tickets.hpp"
 
 #include <cstdint>
@@ -55,7 +56,8 @@ struct options {
   std::chrono::milliseconds lifecycle_day = std::chrono::days(1);
   std::shared_ptr<oidc::verifier> web_identities{};  ///< null: the topology names no provider
   /// Returns whether the operator lets the bucket send events to the target. Null: there are none.
-  std::function<bool(const std::string& target, const std::string& bucket)> may_notify{};
+  std::function<bool(const std::string& target, const v1::BucketRecord& bucket)> may_notify{};
+  std::shared_ptr<tenants::board> tenants{};  ///< null: nothing is queued or recorded
 };
 
 class services : public virtual cluster_io::cluster_client {
@@ -71,6 +73,11 @@ public:
   virtual async<result<void>> respond(http::response head, buffer body) = 0;
   virtual async<result<void>> write_body(buffer bytes) = 0;
   virtual void cut() = 0;
+
+  /// Waits until the request may run within the tenant's share and limits. False: it is refused.
+  virtual async<bool> take_turn(const tenants::tenant_ptr&, tenants::traffic) {
+    return ready(true);
+  }
 
   /// Sends a test event, and returns whether the target has taken it.
   virtual async<result<bool>> test_target(const std::string& /*target*/,

@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/remote_source.hpp"
 #include "actors/s3_gateway/session.hpp"
 #include "actors/s3_gateway/sigv2.hpp"
+#include "actors/s3_gateway/tenancy.hpp"
 #include "messages/cache_types.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/planted.hpp"
@@ -65,7 +66,9 @@ std::optional<failure> sign_in(context& c, const cache_answer& said) {
   const auto& [user, key] = std::tie(said.record->user().user(), said.record->user().key());
   // The key of a role signs nothing itself; it seals sessions.
   const bool of_role = c.session && policy::kind_of(key.user()) == policy::holder::role;
-  if ((key.revoked() && !of_role) || key.secret().empty()) return unknown_key(c);
+  if ((key.revoked() && !of_role) || key.secret().empty() ||
+      !is_reachable(c, accounts::of(key.user())))
+    return unknown_key(c);
   try {
     auto secret = c.session
                       ? open_session(*c.session, c.proof.token, key.secret(), c.world.now_ms())
@@ -109,6 +112,9 @@ task<void> prove(context& c) {
     refused = sign_in(c, said);
   }
   if (refused) throw std::move(*refused);
+  auto finding = active_tenant(c, std::string(c.account()));
+  c.tenant = co_await finding;
+  if (!c.tenant) throw error("AccessDenied", "Your account is suspended.");
 }
 
 task<void> authenticate(context& c) {

@@ -96,11 +96,16 @@ private:
 
   void admit(v1::Member wanted) {
     auto* known = find(wanted.name());
-    wanted.set_state(known != nullptr ? known->state() : v1::Member::SERVING);
+    wanted.set_state(known != nullptr        ? known->state()
+                     : wanted.pool().empty() ? v1::Member::SERVING
+                                             : v1::Member::DRAINED);
     wanted.set_lost(known != nullptr && known->lost());
     wanted.set_given_up(known != nullptr && known->given_up());
     if (known == nullptr) {
-      tell("+ node {} takes {}", wanted.name(), duties_of(wanted));
+      if (wanted.pool().empty())
+        tell("+ node {} takes {}", wanted.name(), duties_of(wanted));
+      else
+        tell("+ node {} is a spare of pool {}", wanted.name(), wanted.pool());
       *draft_.add_members() = std::move(wanted);
       return;
     }
@@ -112,6 +117,8 @@ private:
     if (wanted.zone() != known->zone() || !same_names(wanted.labels(), known->labels()))
       tell("* node {} has zone {:?} and labels [{}]", wanted.name(), wanted.zone(),
            fmt::join(wanted.labels(), ", "));
+    if (wanted.pool() != known->pool())
+      tell("* node {} has pool {:?}", wanted.name(), wanted.pool());
     if (wanted.weight() != known->weight())
       tell("* node {} has weight {}, no longer {}", wanted.name(), wanted.weight(),
            known->weight());
@@ -209,6 +216,10 @@ v1::ClusterMap draft_of(v1::ClusterMap map, const std::vector<v1::Member>& of_fi
     for (const auto& name : *holders)
       if (maps::find_member(map, name) == nullptr) map.add_members()->set_name(name);
   for (auto& one : *map.mutable_members()) {
+    if (!one.pool().empty() && !databases.contains(one.name()) && !storages.contains(one.name())) {
+      one.set_state(v1::Member::DRAINED);
+      continue;
+    }
     one.set_database(databases.contains(one.name()));
     one.set_storage(storages.contains(one.name()));
   }

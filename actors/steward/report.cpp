@@ -48,7 +48,11 @@ private:
     one.set_lost(is.lost());
     const auto* holds = said_.of(is.name());
     one.set_answers(holds != nullptr);
-    if (holds != nullptr) one.set_release(holds->release());
+    one.set_pool(is.pool());
+    if (holds != nullptr) {
+      one.set_release(holds->release());
+      one.set_connections(holds->connections());
+    }
     plan_ += fmt::format("{} {} {}\n", is.name(), one.state(), is.about());
   }
 
@@ -162,7 +166,9 @@ private:
 }  // namespace
 
 v1::LayoutReport report_of(const v1::ClusterMap& draft, const survey& said, std::uint64_t budget) {
-  return reporter{draft, said}.report(std::max<std::uint64_t>(budget, 1));
+  auto report = reporter{draft, said}.report(std::max<std::uint64_t>(budget, 1));
+  *report.mutable_pools() = draft.pools();
+  return report;
 }
 
 }  // namespace dunlin::steward

@@ -1,6 +1,8 @@
 #include "actors/steward/rounds.hpp"
 
 #include "actors/steward/class_plan.hpp"
+#include "messages/pool_words.hpp"
+#include "messages/releases.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -19,7 +21,8 @@ void tell_of_members(const v1::ClusterMap& before, const v1::ClusterMap& after) 
     if (was == nullptr) continue;
     if (one.lost() && !was->lost()) log::warn("steward.node_lost", {{"member", one.name()}});
     if (was->lost() && !one.lost()) log::info("steward.node_returned", {{"member", one.name()}});
-    if (one.state() != was->state()) log::info("steward.node_removed", {{"member", one.name()}});
+    if (one.state() != was->state() && one.state() == v1::Member::REMOVED)
+      log::info("steward.node_removed", {{"member", one.name()}});
   }
 }
 
@@ -36,6 +39,7 @@ void rounds::take_office(bool held) {
   silent_since_.clear();
   ranges_ = range_watch{at_.options.ranges};
   loads_ = {};
+  pools_ = {at_.options.pools.begin(), at_.options.pools.end()};
   at_.options.board->withdraw("declared classes");
   if (!held) return show({});
   wake();
@@ -85,6 +89,7 @@ coro::task<bool> rounds::one_round() {
   removals_.observe(at_.work.now(), draft, said);
   take_steps(draft, said, late);
   ranges_.observe(at_.work.now(), map, said);
+  const auto decisions = tend_pools(draft, said);
   const auto for_room =
       make_room(draft, said, at_.options.free_min,
                 fills_.observe(at_.work.now(), said, at_.options.budget, is_moving(map)));
@@ -92,7 +97,9 @@ coro::task<bool> rounds::one_round() {
   if (auto change = loads_.observe(at_.work.now(), draft, said, ranges_))
     at_.work.start(pass_lead(std::move(*change)));
   if (at_.in_office) show(report_of(draft, said, at_.options.budget));
-  if (draft.SerializeAsString() == as_it_is.SerializeAsString())
+  // Nodes get no map that is as founded, and must learn that there are tenants.
+  const auto must_spread = map.with_tenants() && maps::is_as_founded(map);
+  if (!must_spread && draft.SerializeAsString() == as_it_is.SerializeAsString())
     co_return awaits_class || is_moving(map) ||
         (!maps::is_as_founded(map) && said.oldest_epoch() < map.epoch());
   const auto written = co_await at_.write_map(map, draft);
@@ -100,8 +107,44 @@ coro::task<bool> rounds::one_round() {
   tell_of_members(as_it_is, draft);
   for (const auto& one : for_room)
     log::info("steward.making_room", {{"what", one}});
+  for (const auto& one : decisions)
+    log::info("steward.pool_decided", {{"what", one}});
   if (!begun.empty()) log::info("steward.handover_began", {{"what", begun}});
   co_return true;
+}
+
+std::vector<std::string> rounds::tend_pools(v1::ClusterMap& draft, const survey& said) {
+  auto& stored = *draft.mutable_pools();
+  const auto is_gone = [&](const v1::PoolState& one) {
+    return std::ranges::count(pools_, one.name(), &pool_watch::name) == 0;
+  };
+  stored.erase(std::remove_if(stored.begin(), stored.end(), is_gone), stored.end());
+  if (pools_.empty() || said.release(draft.root()) < release_of_tenants) return {};
+  pool_facts facts{at_.work.now(), at_.options.clock->now_ms(), at_.options.access_nodes()};
+  for (const auto& one : draft.partitions())
+    if (const auto rate = ranges_.rate(one.id()))
+      facts.metadata_rate = facts.metadata_rate.value_or(0) + *rate;
+  std::vector<std::string> all;
+  for (auto& pool : pools_)
+    if (const auto made = pool.observe(facts, draft, said))
+      all.push_back(sentence_of(pool.name(), *made));
+  return all;
+}
+
+void rounds::show_pools(const v1::LayoutReport& report) const {
+  std::vector<std::string> open;
+  std::map<metrics::labels, double> nodes;
+  for (const auto& pool : report.pools()) {
+    if (pool.has_open()) open.push_back(sentence_of(pool.name(), pool.open()));
+    for (const auto& one : report.members())
+      for (const auto* state : {"serving", "drained"})
+        nodes[{{"pool", pool.name()}, {"state", state}}] +=
+            one.pool() == pool.name() && one.state() == state ? 1 : 0;
+  }
+  post_or_withdraw(*at_.options.board, "pools", notices::weight::warning,
+                   fmt::format("{}", fmt::join(open, "; ")));
+  at_.options.counts->replace_gauges(
+      "dunlin_pool_nodes", "Nodes of a pool that serve, or are drained and spare.", nodes);
 }
 
 bool rounds::add_classes(v1::ClusterMap& draft, const survey& said) const {
@@ -175,6 +218,7 @@ coro::task<void> rounds::see_through(v1::Handover handover) {
 }
 
 void rounds::show(const v1::LayoutReport& report) const {
+  show_pools(report);
   std::vector<std::string> moves;
   if (report.sets_to_move() + report.partitions_to_move() > 0)
     moves.push_back(

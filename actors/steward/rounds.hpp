@@ -6,6 +6,7 @@
 #include "actors/steward/class_plan.hpp"
 #include "actors/steward/fill_watch.hpp"
 #include "actors/steward/load_plan.hpp"
+#include "actors/steward/pool_plan.hpp"
 
 #include <chrono>
 #include <map>
@@ -34,6 +35,9 @@ private:
   coro::task<void> see_through(v1::Handover handover);
   /// Returns whether a class of the file is expected to fit in a moment.
   bool add_classes(v1::ClusterMap& draft, const survey& said) const;
+  /// Returns the new decisions, for people.
+  std::vector<std::string> tend_pools(v1::ClusterMap& draft, const survey& said);
+  void show_pools(const v1::LayoutReport& report) const;
   void set_alarm(time wait);
   void show(const v1::LayoutReport& report) const;
 
@@ -41,6 +45,7 @@ private:
   range_watch ranges_;
   load_watch loads_;
   fill_watch fills_;
+  std::vector<pool_watch> pools_;
   removal_watch removals_;
   std::map<node_id, time> silent_since_;
   std::uint64_t alarm_ = 0;  // the newest; the others do nothing

@@ -8,10 +8,12 @@
 #include "messages/discovery.hpp"
 #include "messages/layout.hpp"
 #include "messages/partition.hpp"
+#include "runtime/clock.hpp"
 #include "runtime/errands.hpp"
 #include "runtime/map_board.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/observe/notices.hpp"
+#include "runtime/topology/topology.hpp"
 
 #include <caf/actor_system.hpp>
 
@@ -41,8 +43,11 @@ struct steward_options {
   std::uint64_t budget = 0;                 ///< bytes a second that a node takes in
   double free_min = 0;                      ///< of a node's room for pages; 0: any will do
   steward::range_watch::limits ranges;
-  std::vector<v1::ClassChange> classes;   ///< of the topology file
-  std::uint32_t page_bytes = 256u << 10;  ///< of rows in one entry of a taker's log
+  std::vector<v1::ClassChange> classes;        ///< of the topology file
+  std::uint32_t page_bytes = 256u << 10;       ///< of rows in one entry of a taker's log
+  std::vector<topology::pool_settings> pools;  ///< they need the next two
+  std::function<std::set<node_id>()> access_nodes;
+  std::shared_ptr<const wall_clock> clock;
   std::chrono::milliseconds rest_interval{10'000};
   std::chrono::milliseconds busy_interval{300};
 };

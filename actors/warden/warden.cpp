@@ -14,8 +14,8 @@ namespace {
 
 using warden_shell = warden_actor::extend<caf::reacts_to<errand_turn>>;
 
-/// Twice this is less than a steward waits.
-constexpr std::chrono::milliseconds role_timeout{700};
+/// Twice this, and twice the next, is less than a steward waits.
+constexpr std::chrono::milliseconds role_timeout{700}, load_timeout{250};
 
 struct warden_state {
   warden_options options;
@@ -37,10 +37,29 @@ void follow(warden_state& state, const v1::ClusterMap& map) {
     log::warn("node.map_not_followed", {{"reason", to_string(done.error())}});
 }
 
+coro::task<void> add_load(warden_state& state, v1::Holdings& to) {
+  if (state.options.admission) {
+    auto asking = state.work->request<v1::AdmissionStatus>(state.options.admission, load_timeout,
+                                                           v1::GetAdmissionStatus{});
+    const auto said = co_await asking;
+    if (said) to.set_level(said->own().level());
+    // Nobody may take a node that is too busy to answer for an idle one.
+    to.set_connections(said ? said->own().connections() : 1);
+  }
+  if (!state.options.balancer) co_return;
+  auto asking = state.work->request<v1::BalancerStatus>(state.options.balancer, load_timeout,
+                                                        v1::GetBalancerStatus{});
+  const auto said = co_await asking;
+  if (!said) co_return;
+  to.set_failed_connects(said->failed());
+  to.set_misses_target(said->more_access_nodes_needed());
+}
+
 coro::task<void> tell_holdings(warden_state& state, caf::typed_response_promise<v1::Holdings> to) {
   auto all = state.options.fixed;
   all.set_epoch(state.followed);
   all.set_free_bytes(state.options.free_bytes());
+  co_await add_load(state, all);
   if (state.options.carrier) {
     auto asking =
         state.work->request<v1::Holdings>(state.options.carrier, role_timeout, v1::Survey{});

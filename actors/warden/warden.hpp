@@ -2,6 +2,7 @@
 /// the disk, so production runs it detached.
 #pragma once
 
+#include "messages/balance.hpp"
 #include "messages/layout.hpp"
 #include "messages/partition.hpp"
 #include "runtime/map_board.hpp"
@@ -22,7 +23,9 @@ struct warden_options {
   std::function<std::map<partition_id, partition_actor>()> replicas;
   std::function<void(const v1::Lead&)> pass_lead;
   std::function<std::uint64_t()> free_bytes;
-  carrier_actor carrier;  ///< null: no pages are stored here
+  carrier_actor carrier;      ///< null: no pages are stored here
+  admission_actor admission;  ///< null unless there are pools, as the next
+  balancer_actor balancer;
   bool detached = true;
 };
 

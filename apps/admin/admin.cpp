@@ -22,6 +22,7 @@
 #include "messages/files/manager.hpp"
 #include "messages/replication/desk.hpp"
 #include "messages/spot.hpp"
+#include "messages/tenants/desk.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 
@@ -164,7 +165,8 @@ node_status to_status(const v1::NodeStatus& from, node_status fixed) {
   status.roster = {roster.epoch(),
                    {roster.holders().begin(), roster.holders().end()},
                    {roster.removed().begin(), roster.removed().end()},
-                   {roster.partitions().begin(), roster.partitions().end()}};
+                   {roster.partitions().begin(), roster.partitions().end()},
+                   {roster.spares().begin(), roster.spares().end()}};
   return status;
 }
 
@@ -391,6 +393,15 @@ std::vector<admin_route>& admin_routes() {
       route<replication::ReplicationOrder, replication::ReplicationReport, replication::desk_actor>(
           "GET", "/v1/replication", reading, "replicator",
           "Lists standbys and replication rules with their lag."),
+      route<tenants::TenantOrder, tenants::TenantReport, tenants::desk_actor>(
+          "POST", "/v1/tenants", admin, "tenant manager",
+          "Creates, changes and deletes tenants, and sets prices."),
+      {"GET", "/tenants/", reading,
+       "Lists the tenants as a `TenantReport`. Append its `next` for another page.", show_tenants},
+      {"GET", "/usage/", reading,
+       "Returns the usage of `TENANT/FROM/TO/NEXT` as a `TenantReport`. A dash stands for a "
+       "default.",
+       show_tenants},
       {"GET", "/protection/", reading,
        "Compares the data of `BUCKET` with its policy, as a `ClassReport`. `BUCKET/NEXT` is "
        "another page.",

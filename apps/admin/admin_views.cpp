@@ -2,6 +2,7 @@
 
 #include "apps/assembly/proto_json.hpp"
 #include "messages/files/manager.hpp"
+#include "messages/tenants/desk.hpp"
 #include "runtime/observe/hop_log.hpp"
 #include "runtime/observe/log_tail.hpp"
 
@@ -158,6 +159,20 @@ void show_bucket_view(const admin_call& call) {
   order.set_bucket(rest.substr(0, slash));
   if (slash != std::string::npos) order.set_after(rest.substr(slash + 1));
   ask_file_manager(call, order);
+}
+
+void show_tenants(const admin_call& call) {
+  const auto manager = call.options.roles.find<tenants::desk_actor>("tenant manager");
+  if (!manager) return refuse(call.exchange, 503, "this node is still starting");
+  tenants::TenantOrder order;
+  std::istringstream rest(rest_of_path(call));
+  if (call.path.starts_with("/usage")) {
+    order.set_action(tenants::TenantOrder::USAGE);
+    for (auto* part : {order.mutable_tenant(), order.mutable_from(), order.mutable_to()})
+      if (std::getline(rest, *part, '/') && *part == "-") part->clear();
+  }
+  std::getline(rest, *order.mutable_after());
+  relay_order<tenants::TenantReport>(call.system, manager, call.exchange, order);
 }
 
 void show_protection(const admin_call& call) {

@@ -12,5 +12,7 @@ void show_log(const admin_call& call);
 void show_nfs_clients(const admin_call& call);
 void show_bucket_view(const admin_call& call);
 void show_protection(const admin_call& call);
+/// Serves /tenants/ and /usage/.
+void show_tenants(const admin_call& call);
 
 }  // namespace dunlin::assembly

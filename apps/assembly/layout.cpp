@@ -124,7 +124,7 @@ layout make_layout(const topology::cluster& of) {
   for (const auto& node : of.partition_nodes(0))
     made.add_root_nodes(node);
   for (const auto& node : of.nodes_with(role::database))
-    made.add_database_nodes(node);
+    if (of.find(node)->pool.empty()) made.add_database_nodes(node);
   return made;
 }
 

@@ -145,6 +145,8 @@ public:
 
   void stop() override {
     if (std::exchange(stopped_, true)) return;
+    for (const auto& hook : hooks(&role_description::stop))
+      hook.run(parts_);
     of_.folder->close();
     joins_->open(nullptr);
     maps_->open(nullptr);
@@ -288,6 +290,7 @@ result<std::unique_ptr<node>> node::start(caf::actor_system& system, const topol
   const auto map = std::make_shared<map_board>();
   linking.release_min = [map] {
     const auto newest = map->get();
+    if (newest && newest->with_tenants()) return release_of_tenants;
     return newest && newest->has_classes() ? release_of_classes : 0;
   };
   auto joins = std::make_shared<join_desk>();

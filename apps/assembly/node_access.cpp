@@ -29,6 +29,9 @@ s3::endpoint_names names_of(const topology::cluster& cluster) {
     for (const auto& at : {node.s3, node.balancer, node.leg})
       if (at) add(*at);
   }
+  for (const auto& one : cluster.options.endpoints)
+    for (const auto& [node, at] : one.s3)
+      add(at);
   return out;
 }
 
@@ -54,11 +57,14 @@ s3_gateway_options gateway_options(const node_context& of) {
     return map->get() || links->all_peers_run(release_of_small_bodies) ? bytes : 0;
   };
   options.protocol.may_notify = [all = file.targets](const std::string& name,
-                                                     const std::string& bucket) {
+                                                     const v1::BucketRecord& bucket) {
     const auto target = std::ranges::find(all, name, &topology::event_target::name);
-    return target != all.end() &&
+    const auto is_its_account = [&](const std::string& one) {
+      return one == "*" || one == accounts::of(bucket.owner());
+    };
+    return target != all.end() && std::ranges::any_of(target->accounts, is_its_account) &&
            std::ranges::any_of(target->buckets, [&](const std::string& pattern) {
-             return policy::wildcard(pattern).matches(bucket);
+             return policy::wildcard(pattern).matches(bucket.name());
            });
   };
   options.protocol.forwards_at_once = file.among_regions.forwards_at_once;
@@ -78,7 +84,8 @@ s3_gateway_options gateway_options(const node_context& of) {
 
 /// Of one of the services that answer at the S3 listener.
 request_starter start_requests(const node_context& of, const cache_part& caches,
-                               std::uint64_t service, s3_gateway_parts parts) {
+                               const role_handles& offered, std::uint64_t service,
+                               s3_gateway_parts parts) {
   parts.name = std::string(services::name_of(service));
   const auto& own = caches.of(service);
   for (const auto& [type, cache] : own)
@@ -86,7 +93,9 @@ request_starter start_requests(const node_context& of, const cache_part& caches,
   for (const auto& [other, theirs] : caches.services)
     for (const auto& [type, cache] : theirs)
       if (&theirs != &own) parts.beside.emplace(type, cache);
-  return s3_request_starter(gateway_options(of), std::move(parts));
+  auto options = gateway_options(of);
+  options.protocol.tenants = offered.find<std::shared_ptr<tenants::board>>("tenant board");
+  return s3_request_starter(std::move(options), std::move(parts));
 }
 
 }  // namespace
@@ -137,16 +146,17 @@ access_part start_access(const node_context& of, const partition_router_actor& r
   access_node_options access;
   access.gate = made.gate =
       std::make_shared<request_gate>(of.cluster.options.requests_max, refuse_s3_request);
-  access.start = [s3 = start_requests(of, caches, services::s3, std::move(parts)),
-                  iam = start_requests(of, caches, services::management, std::move(managing)),
-                  names = names_of(of.cluster), actors = of.actors, open = of.connections,
-                  book = of.ports.book](caf::local_actor& parent, http::exchange_ptr exchange) {
-    show_request(*actors, *open, book.get(), exchange->request());
-    const bool manages =
-        iam::is_management_request(exchange->request()) &&
-        !s3::read_host(s3::header_text(exchange->request(), "host"), names).website;
-    return (manages ? iam : s3)(parent, std::move(exchange));
-  };
+  access.start =
+      [s3 = start_requests(of, caches, offered, services::s3, std::move(parts)),
+       iam = start_requests(of, caches, offered, services::management, std::move(managing)),
+       names = names_of(of.cluster), actors = of.actors, open = of.connections,
+       book = of.ports.book](caf::local_actor& parent, http::exchange_ptr exchange) {
+        show_request(*actors, *open, book.get(), exchange->request());
+        const bool manages =
+            iam::is_management_request(exchange->request()) &&
+            !s3::read_host(s3::header_text(exchange->request(), "host"), names).website;
+        return (manages ? iam : s3)(parent, std::move(exchange));
+      };
   access.refuse = refuse_s3_request;
   made.entry = of.system.spawn(access_node, std::move(access));
   return made;

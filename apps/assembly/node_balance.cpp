@@ -19,6 +19,13 @@ bool takes_legs(const topology::node& node) {
   return node.roles.contains(role::access) && node.leg;
 }
 
+std::vector<topology::node> without_spares(const node_context& of,
+                                           std::vector<topology::node> all) {
+  std::erase_if(all,
+                [&](const auto& one) { return !one.pool.empty() && of.nodes->is_spare(one.name); });
+  return all;
+}
+
 std::vector<access_place> places_of(const std::vector<topology::node>& nodes) {
   std::vector<access_place> all;
   for (const auto& node : nodes)
@@ -59,7 +66,7 @@ admission_shell start_admission(const node_context& of,
   options.incarnation = of.incarnation;
   options.capacity = of.self.capacity;
   options.legs_max = of.cluster.options.connections_max;
-  options.peers = peers_of(of.self, of.nodes->all());
+  options.peers = peers_of(of.self, without_spares(of, of.nodes->all()));
   options.settings = of.cluster.options.balance;
   options.load = of.ports.load;
   options.legs = of.ports.book;
@@ -89,7 +96,7 @@ void start_balancer(const node_context& of, balance_part& made) {
   balancer_options options;
   options.node = of.self.name;
   options.rack = of.self.rack;
-  options.access_nodes = places_of(of.nodes->all());
+  options.access_nodes = places_of(without_spares(of, of.nodes->all()));
   options.settings = of.cluster.options.balance;
   options.lines = made.lines;
   options.hops = of.hops;
@@ -138,8 +145,17 @@ balance_source_actor start_source(const node_context& of, const map_source& map,
 }  // namespace
 
 void balance_part::use(const node_context& of, const std::vector<topology::node>& all) const {
-  if (admission) caf::anon_send(admission, use_access_peers{peers_of(of.self, all)});
-  if (balancer) caf::anon_send(balancer, balancer_places{places_of(all)});
+  if (admission)
+    caf::anon_send(admission, use_access_peers{peers_of(of.self, without_spares(of, all))});
+  if (balancer) caf::anon_send(balancer, balancer_places{places_of(without_spares(of, all))});
+}
+
+void balance_part::follow_pool(const node_context& of) {
+  constexpr std::chrono::hours drain_time{1};
+  const auto was_spare = std::exchange(is_spare, of.nodes->is_spare(of.self.name));
+  if (!admission || was_spare == is_spare) return;
+  is_spare ? caf::anon_send(admission, drain_legs{drain_time})
+           : caf::anon_send(admission, take_legs_again{});
 }
 
 balance_part start_balance(const node_context& of, const map_source& map) {
@@ -150,6 +166,7 @@ balance_part start_balance(const node_context& of, const map_source& map) {
   if (!made.admission && !made.balancer) return made;
   made.source = start_source(of, map, made);
   source->set(made.source);
+  made.follow_pool(of);
   return made;
 }
 

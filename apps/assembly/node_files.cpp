@@ -14,7 +14,8 @@ namespace dunlin::assembly {
 static node_id node_without_files(const links::node_links& links, const node_roster& nodes) {
   std::set<node_id> older;
   for (const auto& peer : links.peers())
-    if (peer.release < release_of_spread_files && !nodes.is_removed(peer.node))
+    if (peer.release < release_of_spread_files && !nodes.is_removed(peer.node) &&
+        !nodes.is_spare(peer.node))
       older.insert(peer.node);
   for (const auto& one : nodes.all())
     if (one.roles.contains(topology::role::access) && older.contains(one.name)) return one.name;
@@ -48,7 +49,7 @@ result<void> keep_nfs_gateway(node_state& node) {
   if (!node.has(topology::role::access) || (!of.ports.book && !of.ports.nfs)) return {};
   const auto& set = of.cluster.options;
   auto cluster = std::make_shared<cluster_io::setup>(*node.client_setup());
-  for (const auto type : {cached::bucket, cached::file})
+  for (const auto type : {cached::bucket, cached::file, cached::user})
     cluster->caches.emplace(type, node.caches.of(services::s3, type));
   if (node.storage.at_hand) cluster->at_hand = std::bind_front(range_at_hand, node.storage.at_hand);
   try {
@@ -57,19 +58,21 @@ result<void> keep_nfs_gateway(node_state& node) {
     log::error("node.keytab_not_read", {{"reason", why.reason}});
     return ec::invalid_argument;
   }
-  auto gateway = nfs::spawn_gateway(of.system,
-                                    {.node = of.self.name,
-                                     .incarnation = of.incarnation,
-                                     .cluster = "dunlin/" + set.region + "/" + set.name,
-                                     .lease = set.nfs.lease,
-                                     .small_bytes = set.small_bytes,
-                                     .clock = of.ports.clock,
-                                     .random = of.ports.random,
-                                     .counts = of.ports.counts,
-                                     .board = of.board,
-                                     .keytab = set.nfs.keytab,
-                                     .principals = set.nfs.principals},
-                                    cluster);
+  auto gateway = nfs::spawn_gateway(
+      of.system,
+      {.node = of.self.name,
+       .incarnation = of.incarnation,
+       .cluster = "dunlin/" + set.region + "/" + set.name,
+       .lease = set.nfs.lease,
+       .small_bytes = set.small_bytes,
+       .clock = of.ports.clock,
+       .random = of.ports.random,
+       .counts = of.ports.counts,
+       .board = of.board,
+       .keytab = set.nfs.keytab,
+       .principals = set.nfs.principals,
+       .tenants = node.offered.find<std::shared_ptr<tenants::board>>("tenant board")},
+      cluster);
   node.keep("nfs gateway", gateway.actor);
   node.nfs =
       std::make_shared<rpc::server>(rpc::server_options{set.nfs.connections_max, of.ports.counts,

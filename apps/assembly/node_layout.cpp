@@ -47,6 +47,19 @@ std::vector<partition_id> node_context::partition_ids() const {
   return all;
 }
 
+std::function<node_id()> node_context::node_older_than(std::uint32_t release,
+                                                       bool only_connected) const {
+  if (release_played(*this) < release) return [name = self.name] { return name; };
+  return [peers = links, roster = nodes, release, only_connected] {
+    for (const auto& one : peers->peers())
+      if (one.release < release &&
+          (one.connected ||
+           !(only_connected || roster->is_removed(one.node) || roster->is_spare(one.node))))
+        return one.node;
+    return node_id();
+  };
+}
+
 void link_with(const node_context& of, const topology::node& peer) {
   if (peer.name == of.self.name) return;
   if (of.ports.learn) of.ports.learn(peer);
@@ -113,11 +126,22 @@ steward_shell start_steward(const node_context& of, const partition_router_actor
   if (file.lost_after.count() > 0)
     options.rest_interval =
         std::clamp(file.lost_after / 4, options.busy_interval, options.rest_interval);
+  options.pools = file.pools;
+  options.clock = of.ports.clock;
+  options.access_nodes = [nodes = of.nodes] {
+    std::set<node_id> all;
+    for (const auto& one : nodes->all())
+      if (one.leg) all.insert(one.name);
+    return all;
+  };
+  for (const auto& pool : file.pools)
+    options.rest_interval =
+        std::min(options.rest_interval, std::max(pool.grow_after / 4, options.busy_interval));
   return spawn_steward(of.system, std::move(options));
 }
 
 warden_actor start_warden(const node_context& of, const database_part& database,
-                          const storage_part& storage,
+                          const storage_part& storage, const balance_part& balance,
                           std::function<result<void>(const layout&)> follow) {
   if (release_played(of) < release_of_moves) return {};
   warden_options options;
@@ -146,6 +170,10 @@ warden_actor start_warden(const node_context& of, const database_part& database,
     return space && space->free_bytes > kept ? space->free_bytes - kept : 0;
   };
   options.carrier = storage.carrier;
+  if (!of.cluster.options.pools.empty()) {
+    options.admission = balance.admission;
+    options.balancer = balance.balancer;
+  }
   options.detached = of.options.own_threads;
   auto warden = spawn_warden(of.system, std::move(options));
   of.links->serve("warden", 0, warden);
@@ -160,7 +188,11 @@ std::function<std::optional<v1::Roster>()> roster_teller(const node_context& of)
     auto roster = roster_of_holders(*map);
     roster.set_epoch(map->epoch());
     for (const auto& one : map->members())
-      if (one.state() == v1::Member::REMOVED) roster.add_removed(one.name());
+      if (one.state() == v1::Member::REMOVED)
+        roster.add_removed(one.name());
+      else if (one.state() == v1::Member::DRAINED && !one.pool().empty() &&
+               !maps::has(roster.holders(), one.name()))
+        roster.add_spares(one.name());
     for (const auto& one : map->partitions())
       if (!maps::is_empty(maps::range_of(one))) roster.add_partitions(one.id());
     return roster;

@@ -21,7 +21,7 @@ void link_with(const node_context& of, const topology::node& peer);
 steward_shell start_steward(const node_context& of, const partition_router_actor& router,
                             const discovery_actor& discovery);
 warden_actor start_warden(const node_context& of, const database_part& database,
-                          const storage_part& storage,
+                          const storage_part& storage, const balance_part& balance,
                           std::function<result<void>(const layout&)> follow);
 
 /// For the node's status.

@@ -64,6 +64,11 @@ struct node_context {
   std::shared_ptr<connection_table> connections;
   std::shared_ptr<replication::hold_board> holds = std::make_shared<replication::hold_board>();
 
+  /// Makes a function that names a node which has not been heard to run the release, if there is
+  /// one. Removed nodes and stopped spares do not count, nor with `only_connected` any other absent
+  /// node.
+  std::function<node_id()> node_older_than(std::uint32_t release,
+                                           bool only_connected = false) const;
   /// The root partition's id and all others, as far as the node knows them.
   std::vector<partition_id> partition_ids() const;
 
@@ -177,6 +182,9 @@ struct balance_part {
   std::shared_ptr<proxy::line_listener> lines;  ///< of the balancer's clients
   /// Other nodes than before: whoever places connections uses them from now on.
   void use(const node_context& of, const std::vector<topology::node>& all) const;
+  /// A spare gives its connections to other nodes, and takes none until it is in use again.
+  void follow_pool(const node_context& of);
+  bool is_spare = false;
 };
 balance_part start_balance(const node_context& of, const map_source& map);
 /// The balancer's listener; the last step, when all roles are there.

@@ -55,9 +55,12 @@ region_part start_region(const node_context& of, const partition_router_actor& r
   options.board = of.board;
   options.clock = of.ports.clock;
   options.random = of.ports.random;
-  options.all_know_regions = [links = of.links] {
-    return links->all_peers_run(release_of_regions);
+  const auto all_run = [&](std::uint32_t release, bool only_connected) {
+    return [older = of.node_older_than(release, only_connected)] { return older().empty(); };
   };
+  options.all_know_regions = all_run(release_of_regions, false);
+  options.all_know_tenants = all_run(release_of_tenants, false);
+  options.connected_know_tenants = all_run(release_of_tenants, true);
   auto world = options.world;
   return {std::move(world), spawn_envoy(of.system, std::move(options))};
 }

@@ -17,22 +17,22 @@ result<void> keep_replicator(node_state& node) {
     return all;
   };
   const auto made = replication::spawn_replicator(
-      of.system,
-      {.cluster = cluster,
-       .envoy = node.region.envoy,
-       .world = node.region.world,
-       .calls = of.ports.calls,
-       .stores = of.ports.stores,
-       .holds = of.holds,
-       .workers = connected_access_nodes(of),
-       .fellows = fellows,
-       .is_upgraded = [links = of.links] { return links->all_peers_run(release_of_replication); },
-       .sealing_keys = of.options.sealing_keys,
-       .clock = of.ports.clock,
-       .counts = of.ports.counts,
-       .board = of.board,
-       .page_bytes = of.cluster.options.page_bytes,
-       .bytes_per_second = of.cluster.options.among_regions.replication_per_second});
+      of.system, {.cluster = cluster,
+                  .envoy = node.region.envoy,
+                  .world = node.region.world,
+                  .calls = of.ports.calls,
+                  .stores = of.ports.stores,
+                  .holds = of.holds,
+                  .workers = connected_access_nodes(of),
+                  .fellows = fellows,
+                  .is_upgraded = [older = of.node_older_than(
+                                      release_of_replication)] { return older().empty(); },
+                  .sealing_keys = of.options.sealing_keys,
+                  .clock = of.ports.clock,
+                  .counts = of.ports.counts,
+                  .board = of.board,
+                  .page_bytes = of.cluster.options.page_bytes,
+                  .bytes_per_second = of.cluster.options.among_regions.replication_per_second});
   node.keep_and_offer("replicator", made.desk);
   node.offer("shipments", made.gate);
   of.links->serve("replicator", 0, made.fellow);

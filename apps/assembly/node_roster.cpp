@@ -26,6 +26,13 @@ bool node_roster::is_removed(const node_id& name) const {
   return removed_.contains(name);
 }
 
+bool node_roster::is_spare(const node_id& name) const {
+  const auto lock = std::scoped_lock{guard_};
+  if (mapped_.contains(name) && !resting_.contains(name)) return false;
+  const auto found = std::ranges::find(nodes_, name, &topology::node::name);
+  return found != nodes_.end() && !found->pool.empty();
+}
+
 std::vector<node_id> node_roster::queues() const {
   const auto lock = std::scoped_lock{guard_};
   std::vector<node_id> serving, resting;
@@ -68,6 +75,7 @@ std::vector<topology::node> node_roster::follow(const v1::ClusterMap& map) {
       *known = news.emplace_back(*said);
     known->rack = member.rack();
     known->zone = member.zone();
+    known->pool = member.pool();
     known->labels.assign(member.labels().begin(), member.labels().end());
     known->weight = member.weight();
   }

@@ -22,6 +22,8 @@ public:
   std::vector<topology::node> all() const;
   std::optional<topology::node> find(const node_id& name) const;
   bool is_removed(const node_id& name) const;
+  /// Whether it belongs to a pool and is not in use. It may then be switched off.
+  bool is_spare(const node_id& name) const;
   /// That are in service.
   std::vector<node_id> queues() const;
 

@@ -117,6 +117,7 @@ std::string to_json(const node_status& status) {
       {"roster", json::object{{"epoch", status.roster.epoch},
                               {"holders", list(status.roster.holders)},
                               {"removed", list(status.roster.removed)},
+                              {"spares", list(status.roster.spares)},
                               {"partitions", json::array(status.roster.partitions.begin(),
                                                          status.roster.partitions.end())}}},
       {"sealing_keys",
@@ -164,6 +165,7 @@ result<node_status> parse_node_status(std::string_view text) {
     const json_reader said{*roster};
     said.read("epoch", status.roster.epoch);
     said.read("holders", status.roster.holders);
+    said.read("spares", status.roster.spares);
     said.read("removed", status.roster.removed);
     said.each("partitions", [&](const json::value& one) {
       status.roster.partitions.push_back(one.to_number<partition_id>(error));

@@ -73,6 +73,7 @@ struct roster_status {
   std::vector<node_id> holders;  ///< of replicas or copies
   std::vector<node_id> removed;
   std::vector<partition_id> partitions;  ///< that own buckets
+  std::vector<node_id> spares{};         ///< unused nodes of pools
 };
 
 struct node_status {

@@ -117,6 +117,7 @@ v1::Member to_member(const topology::node& node) {
   made.set_storage(node.roles.contains(topology::role::storage));
   made.set_rack(node.rack);
   made.set_zone(node.zone);
+  made.set_pool(node.pool);
   made.mutable_labels()->Assign(node.labels.begin(), node.labels.end());
   if (!node.control.loopback()) made.set_host(node.control.host);
   made.set_weight(node.weight);
@@ -145,6 +146,7 @@ result<topology::node> parse_node(std::string_view text) {
   if (made.roles.contains(topology::role::access)) words.number("capacity", made.capacity);
   if (words.keys.contains("rack")) made.rack = words.keys["rack"];
   made.zone = words.keys["zone"];
+  made.pool = words.keys["pool"];
   std::istringstream labels(words.keys["labels"]);
   for (std::string label; labels >> label;)
     made.labels.push_back(label);

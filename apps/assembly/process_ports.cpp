@@ -3,6 +3,7 @@
 #include "actors/admission/process_load.hpp"
 #include "actors/admission/record_files.hpp"
 #include "apps/assembly/leg_port.hpp"
+#include "messages/account.hpp"
 #include "runtime/crypto/bundle_watch.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/disk/timed_disk.hpp"
@@ -92,11 +93,32 @@ void open_legs(process_ports& made, const topology::cluster& of, const topology:
   made.recorder = std::make_shared<record_files>(std::move(records));
 }
 
+/// Returns this node's addresses for single tenants.
+result<std::vector<sockets::labelled_address>> tenant_addresses(const topology::settings& set,
+                                                                const topology::node& self,
+                                                                bool of_nfs) {
+  std::vector<sockets::labelled_address> all;
+  for (const auto& one : set.endpoints) {
+    const auto& addresses = of_nfs ? one.nfs : one.s3;
+    if (!addresses.contains(self.name)) continue;
+    all.push_back({to_socket(addresses.at(self.name)), accounts::qualified(one.account, one.name)});
+    if (one.certificate.empty()) continue;
+    const auto tls = of_nfs ? rpc::server_tls(one.certificate, one.key)
+                            : sockets::server_context(one.certificate, one.key);
+    if (!tls) return failed("node.endpoint_certificate_not_read", one.certificate, tls.error());
+    all.back().tls = *tls;
+  }
+  return all;
+}
+
 result<void> open_s3(process_ports& made, const topology::cluster& of, const topology::node& self) {
   if (!self.s3 && !self.leg) return {};
   http::server_options options;
   options.direct = self.s3.has_value();
   if (self.s3) options.listen = to_socket(*self.s3);
+  const auto further = tenant_addresses(of.options, self, false);
+  if (!further) return further.error();
+  if (!self.balancer) options.endpoints = *further;
   options.host_id = self.name;
   options.traffic = made.direct = std::make_shared<http::client_traffic>();
   if (self.leg) {
@@ -137,8 +159,11 @@ result<void> open_balancer(process_ports& made, const topology::cluster& of,
   }
   auto tls = leg_tls(of, made.bundle);
   if (!tls) return failed("node.bundle_not_read", self.name, tls.error());
+  const auto further = tenant_addresses(of.options, self, false);
+  if (!further) return further.error();
   made.line_threads = std::make_shared<sockets::io_threads>(threads_of_lines());
-  made.clients = std::make_unique<sockets::socket_port>(made.line_threads, shown, nullptr);
+  made.clients =
+      std::make_unique<sockets::socket_port>(made.line_threads, shown, nullptr, nullptr, *further);
   made.legs = std::make_unique<leg_port>(made.line_threads, std::move(*tls));
   return {};
 }
@@ -172,16 +197,19 @@ result<void> open_pages(process_ports& made, const topology::cluster& of,
   return {};
 }
 
-result<void> open_nfs(process_ports& made, const topology::nfs_settings& set,
+result<void> open_nfs(process_ports& made, const topology::settings& all,
                       const topology::node& self) {
   if (!self.nfs) return {};
+  const auto further = tenant_addresses(all, self, true);
+  if (!further) return further.error();
+  const auto& set = all.nfs;
   const auto tls =
       set.certificate.empty() ? sockets::tls_context() : rpc::server_tls(set.certificate, set.key);
   if (!tls) return failed("node.nfs_certificate_not_read", set.certificate, tls.error());
   made.nfs_threads =
       self.balancer ? made.line_threads : std::make_shared<sockets::io_threads>(threads_of_lines());
   made.nfs = std::make_unique<sockets::socket_port>(made.nfs_threads, *tls, nullptr,
-                                                    rpc::answer_tls_probe);
+                                                    rpc::answer_tls_probe, *further);
   return {};
 }
 
@@ -250,7 +278,7 @@ result<process_ports> open_process_ports(const topology::cluster& of, const topo
   made.faulty_bulk = faults::make_faulty_bulk(*made.bulk, *made.faults);
   if (auto done = open_s3(made, of, self); !done) return done.error();
   if (auto done = open_balancer(made, of, self); !done) return done.error();
-  if (auto done = open_nfs(made, of.options.nfs, self); !done) return done.error();
+  if (auto done = open_nfs(made, of.options, self); !done) return done.error();
   if (auto done = open_gates(made, of, self); !done) return done.error();
   if (auto done = open_pages(made, of, self); !done) return done.error();
   return made;

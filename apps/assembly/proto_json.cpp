@@ -115,8 +115,9 @@ json::object to_object(const Message& from) {
     const auto& field = *type.field(i);
     auto& value = made[field.name()];
     // For these, a field that is left out differs from zero.
-    if ((type.name() == "ProtectionPolicy" || type.name() == "Promise") && field.has_presence() &&
-        !from.GetReflection()->HasField(from, &field))
+    if ((type.name() == "ProtectionPolicy" || type.name() == "Promise" ||
+         type.name() == "TenantOrder") &&
+        field.has_presence() && !from.GetReflection()->HasField(from, &field))
       continue;
     if (!field.is_repeated()) {
       value = value_of(from, field);

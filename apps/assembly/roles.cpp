@@ -5,6 +5,7 @@
 #include "apps/assembly/node_files.hpp"
 #include "apps/assembly/node_folder.hpp"
 #include "apps/assembly/node_replication.hpp"
+#include "apps/assembly/node_tenants.hpp"
 #include "apps/assembly/seed.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/files/manager.hpp"
@@ -86,7 +87,7 @@ result<void> start_manager(node_state& node) {
   options.peers = [links = node.of.links, nodes = node.of.nodes] {
     std::vector<v1::PeerStatus> all;
     for (const auto& peer : links->peers()) {
-      if (nodes->is_removed(peer.node)) continue;
+      if (nodes->is_removed(peer.node) || (!peer.connected && nodes->is_spare(peer.node))) continue;
       auto& one = all.emplace_back();
       one.set_node(peer.node);
       one.set_connected(peer.connected);
@@ -258,12 +259,15 @@ result<void> keep_balance(node_state& node) {
 }
 
 result<void> keep_warden(node_state& node) {
-  node.keep("warden", start_warden(node.of, node.database, node.storage, node.on_map));
+  node.keep("warden",
+            start_warden(node.of, node.database, node.storage, node.balance, node.on_map));
   return {};
 }
 
 result<void> tell_balance(node_state& node, const map_change& change) {
-  if (change.has_other_nodes) node.balance.use(node.of, node.of.nodes->all());
+  if (change.has_other_nodes || !change.map.pools().empty())
+    node.balance.use(node.of, node.of.nodes->all());
+  node.balance.follow_pool(node.of);
   return {};
 }
 
@@ -323,6 +327,11 @@ std::vector<role_description>& all_roles() {
        .listen = {[](node_state& node) { return listen(node.of, node.door); }, 2}},
       {.name = "page server", .start = keep_page_server},
       {.name = "store link", .start = keep_store_link},
+      {.name = "tenants",
+       .start = keep_tenant_manager,
+       .drain = {deliver_usage},
+       .on_map = {follow_tenants},
+       .stop = {save_usage}},
       {.name = "access",
        .enabled_by = role::access,
        .start = keep_access,

@@ -88,7 +88,8 @@ struct role_description {
   role_hook<result<void>(node_state&)> listen{};  ///< runs when all roles have started
   role_hook<void(node_state&)> drain{};           ///< runs when the node begins to stop
   role_hook<result<void>(node_state&, const map_change&)>
-      on_map{};  ///< runs on the warden's thread
+      on_map{};                         ///< runs on the warden's thread
+  role_hook<void(node_state&)> stop{};  ///< runs before the actors are ended
 };
 
 /// Returns the roles in the order in which they start.

@@ -4,6 +4,7 @@
 #include "apps/backup/file_buckets.hpp"
 #include "apps/backup/reviver.hpp"
 #include "apps/backup/shared_directory.hpp"
+#include "messages/account.hpp"
 #include "messages/bucket_settings.hpp"
 #include "runtime/crypto/hash.hpp"
 
@@ -245,7 +246,12 @@ private:
   bool revive_at_root(v1::Command& command, const std::string& doing) {
     command.mutable_revival()->set_above_tick(source_.saved.root_tick());
     const auto said = order(in_, routed(to_partition(0), command), doing,
-                            {status::ALREADY_EXISTS, status::BUCKET_STATE});
+                            {status::ALREADY_EXISTS, status::BUCKET_STATE, status::NO_SUCH_KEY});
+    if (said == status::NO_SUCH_KEY)
+      throw std::runtime_error{
+          fmt::format("{0}: it belongs to the tenant {1}, which this cluster lacks or has deleted: "
+                      "see dunlin tenant create --account",
+                      doing, accounts::of(command.revival().bucket().owner()))};
     if (said == status::BUCKET_STATE)
       throw std::runtime_error{"the cluster has joined a home meanwhile: repeat the command"};
     return said == status::OK;

@@ -73,7 +73,8 @@ void shared_directory::keep_rights(v1::BucketRecord& bucket) const {
         bucket.name(), bucket.owner()));
     bucket.set_owner("root");
   }
-  const auto document = policy::read_bucket_document(bucket.policy(), bucket.name());
+  const auto document =
+      policy::read_bucket_document(bucket.policy(), bucket.name(), accounts::of(bucket.owner()));
   if (!document.read) return;
   const auto saved_tick = bucket.policy_tick();
   bucket.set_policy_tick(read_root(in_).tick());

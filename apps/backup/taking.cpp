@@ -5,6 +5,7 @@
 #include "apps/backup/crew.hpp"
 #include "apps/backup/file_buckets.hpp"
 #include "apps/backup/moment.hpp"
+#include "messages/account.hpp"
 #include "runtime/crypto/hash.hpp"
 
 #include <fmt/format.h>
@@ -163,8 +164,8 @@ private:
       *item.mutable_user() = record_in<v1::UserRecord>(row);
       const auto& own = keys[item.user().name()];
       item.mutable_keys()->Assign(own.begin(), own.end());
-      // Its keys belong to a cluster, not to its data.
-      if (!item.user().root()) add(std::move(item));
+      // The keys of the default account's root user belong to a cluster, not to its data.
+      if (!item.user().root() || accounts::is_tenants(item.user().name())) add(std::move(item));
     });
     for (const auto where : moment_.module_tables(0))
       moment_.each_row(0, where, {},

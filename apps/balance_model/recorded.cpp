@@ -40,6 +40,7 @@ void check(const v1::BalanceRecord& record, const balance::acceptance& by, decis
   what.last_resort = said.last_resort();
   what.loads = uses_of(said.resources());
   what.fleet_level = said.fleet_level();
+  what.adjustment = said.adjustment();
   const auto verdict = balance::decide_by_load(by, what);
   if (verdict.accepted == said.accepted() && static_cast<int>(verdict.why) == said.reason()) return;
   ++to.mismatches;

@@ -179,7 +179,7 @@ void judge(cluster_view& view, const std::string& full_disks,
   std::vector<std::string> absent, unfit, leaderless;
   auto serves = false, balances = false, takes_legs = false;
   for (const auto& node : view.nodes) {
-    if (node.state == "removed") continue;
+    if (node.state == "removed" || node.state == "spare") continue;
     if (node.state == "down")
       absent.push_back(node.name);
     else if (node.state != "ready")
@@ -254,8 +254,9 @@ cluster_view view_of(const topology::cluster& of, const std::vector<node_answer>
   view.partitions = view_partitions(of, answers, view.nodes);
   const auto roster = newest_roster(answers);
   for (auto& node : view.nodes)
-    if (std::ranges::count(roster.removed, node.name) > 0) {
-      node.state = "removed";
+    if (const auto is_removed = std::ranges::count(roster.removed, node.name) > 0;
+        is_removed || (node.state == "down" && std::ranges::count(roster.spares, node.name) > 0)) {
+      node.state = is_removed ? "removed" : "spare";
       node.error.clear();
       node.doubt.reset();
     }

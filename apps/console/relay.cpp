@@ -17,14 +17,14 @@ constexpr std::size_t answer_bytes_max = 512U << 10U;
 
 /// Backups, recovery, faults and raw messages stay with the command line.
 bool is_offered(const AdminCall& call) {
-  static const std::set<std::string> changes{"/balance",   "/cache",         "/layout",
-                                             "/quota",     "/v1/buckets",    "/v1/classes",
-                                             "/v1/events", "/v1/replication"};
+  static const std::set<std::string> changes{"/balance",   "/cache",          "/layout",
+                                             "/quota",     "/v1/buckets",     "/v1/classes",
+                                             "/v1/events", "/v1/replication", "/v1/tenants"};
   static const std::set<std::string> views{
-      "/actors",      "/balance",        "/coherence",         "/layout",
-      "/log",         "/nfs-clients",    "/nfs-locks",         "/region",
-      "/requests",    "/status",         "/traffic",           "/v1",
-      "/file-graphs", "/file-proposals", "/file-transactions", "/protection"};
+      "/actors",      "/balance",   "/coherence",   "/layout",         "/log",
+      "/nfs-clients", "/nfs-locks", "/region",      "/requests",       "/status",
+      "/traffic",     "/v1",        "/file-graphs", "/file-proposals", "/file-transactions",
+      "/protection",  "/tenants",   "/usage"};
   if (call.method() == "POST") return changes.contains(call.path());
   return call.method() == "GET" && views.contains(call.path().substr(0, call.path().find('/', 1)));
 }

@@ -27,7 +27,7 @@ constexpr std::chrono::milliseconds bucket_retry_pause{250};
 struct bucket_words {
   std::shared_ptr<std::string> file;
   BucketOrder::Action action{};
-  std::string bucket, transaction, automatic, class_name;
+  std::string bucket, transaction, automatic, class_name, tenant;
   std::vector<std::string> clients, security;
   std::uint32_t partitions = 1, patches = 0, leaf_entries = 0, threshold = 0;
   bool tls = false, only_plan = false, apply = false;
@@ -42,6 +42,7 @@ struct bucket_words {
     made.set_only_plan(only_plan);
     made.set_apply(apply);
     made.set_class_name(class_name);
+    made.set_tenant(tenant);
     if (!automatic.empty())
       made.set_automatic(automatic == "on" ? BucketOrder::ON : BucketOrder::OFF);
     if (!files) return made;
@@ -67,8 +68,9 @@ BucketReport give_bucket_order(const topology::cluster& of, const std::string& t
   call.bearer_token = token;
   call.timeout = std::chrono::minutes(1);
   auto fields = assembly::to_object(order);
-  // A node of release 13 refuses this field, even if it is empty.
+  // Nodes of earlier releases refuse these fields, even if they are empty.
   if (order.class_name().empty()) fields.erase("class_name");
+  if (order.tenant().empty()) fields.erase("tenant");
   call.body = boost::json::serialize(fields);
   for (int attempt = 1;; ++attempt) {
     BucketReport report;
@@ -209,8 +211,10 @@ void add_bucket(CLI::App& app, action& chosen) {
       command.add_option("BUCKET", words->bucket, "its name")->required();
     if (what == BucketOrder::CREATE || what == BucketOrder::EXPORT || what == BucketOrder::CONVERT)
       take_export_words(command, *words);
-    if (what == BucketOrder::CREATE)
+    if (what == BucketOrder::CREATE) {
       command.add_option("--class", words->class_name, "its storage class (docs/durability.md)");
+      command.add_option("--tenant", words->tenant, "its owner (docs/tenants.md)");
+    }
     if (what == BucketOrder::TUNE) take_tuning_words(command, *words);
     if (what == BucketOrder::TRANSACTIONS)
       command.add_option("ID", words->transaction, "from an error or the log");

@@ -42,6 +42,9 @@ void add_bucket(CLI::App& app, action& chosen);
 void add_classes(CLI::App& app, action& chosen);  ///< class, store, policy
 void add_events(CLI::App& app, action& chosen);
 void add_replication(CLI::App& app, action& chosen);  ///< after add_bucket()
+void add_tenant(CLI::App& app, action& chosen);
+void add_usage(CLI::App& app, action& chosen);
+void add_pool(CLI::App& app, action& chosen);
 void add_console(CLI::App& app, action& chosen);
 void add_apply(CLI::App& app, action& chosen);
 void add_moves(CLI::App& app, action& chosen);

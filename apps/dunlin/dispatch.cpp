@@ -38,6 +38,9 @@ int dispatch(int argc, char** argv, node_runner run,
   add_classes(app, chosen);
   add_events(app, chosen);
   add_replication(app, chosen);
+  add_tenant(app, chosen);
+  add_usage(app, chosen);
+  add_pool(app, chosen);
   add_console(app, chosen);
   add_apply(app, chosen);
   add_moves(app, chosen);

@@ -24,7 +24,7 @@ std::vector<command_group> command_groups() {
       {"Use", {"console", "bucket", "region", "members", "register", "proxy", "get", "put", "ls"}},
       {"Operate",
        {"apply", "moves", "disks", "partition", "backup", "restore", "restart", "upgrade", "renew",
-        "admin", "cache", "coherence", "balance", "events"}},
+        "admin", "cache", "coherence", "balance", "events", "pool", "tenant", "usage"}},
       {"Protect", {"class", "store", "policy", "standby", "replication"}},
       {"Troubleshoot", {"explain", "recover"}},
       {"Develop", {"shell", "run", "faults"}}};

@@ -17,7 +17,7 @@ std::vector<std::string> outages_of(const topology::cluster& of, const cluster_v
   std::vector<std::string> all;
   const auto with = [&](std::string_view role) {
     return std::ranges::count_if(now.nodes, [&](const node_view& one) {
-      return one.state != "removed" && has_role(one, role);
+      return one.state != "removed" && one.state != "spare" && has_role(one, role);
     });
   };
   if (of.options.partition_replicas < 3)
@@ -67,7 +67,7 @@ rollout plan_rollout(const topology::cluster& of, const cluster_view& now,
   // Partitions take new commands once their voters know them: then all others have to.
   for (const auto votes : {false, true})
     for (const auto& node : now.nodes)
-      if (node.state != "removed" && has_role(node, "database") == votes &&
+      if (node.state != "removed" && node.state != "spare" && has_role(node, "database") == votes &&
           (version.empty() || node.version != version))
         plan.order.push_back(node.name);
   if (!version.empty()) plan.objections = later_releases(now, version);

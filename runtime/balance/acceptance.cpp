@@ -24,9 +24,10 @@ const resource_use* find(const uses& all, resource of) {
   return found == all.end() ? nullptr : &*found;
 }
 
-double limit_of(const acceptance& by, const step& row, double fleet_level) {
-  if (by.against == scale::literal) return row.threshold;
-  return std::min(std::max(fleet_level, by.fleet_floor) * row.threshold, by.ceiling);
+double limit_of(const acceptance& by, const step& row, double fleet_level, double adjustment) {
+  const auto threshold = row.threshold * (1 + adjustment);
+  if (by.against == scale::literal) return std::min(threshold, std::max(row.threshold, by.ceiling));
+  return std::min(std::max(fleet_level, by.fleet_floor) * threshold, by.ceiling);
 }
 
 }  // namespace
@@ -82,7 +83,7 @@ verdict decide_by_load(const acceptance& by, const offer& what) {
   }
   if (by.steps.empty()) return made;
   const auto& row = by.steps[std::min<std::size_t>(attempt, by.steps.size()) - 1];
-  made.limit = limit_of(by, row, what.fleet_level);
+  made.limit = limit_of(by, row, what.fleet_level, what.adjustment);
   made.accepted = holds(row.when, what.loads, made.limit);
   if (!made.accepted) made.why = refusal::over_threshold;
   return made;
@@ -103,10 +104,10 @@ verdict decide(const acceptance& by, const offer& what) {
   return made;
 }
 
-std::vector<double> limits_of(const acceptance& by, double fleet_level) {
+std::vector<double> limits_of(const acceptance& by, double fleet_level, double adjustment) {
   std::vector<double> made;
   for (const auto& row : by.steps)
-    made.push_back(limit_of(by, row, fleet_level));
+    made.push_back(limit_of(by, row, fleet_level, adjustment));
   if (by.last_resort) made.push_back(by.last_resort_cap);
   return made;
 }

@@ -38,7 +38,8 @@ struct offer {
   bool starting = false;  ///< nothing is known of the load yet
   bool draining = false;
   bool full = false;
-  bool cooling = false;  ///< was given away here a short while ago
+  bool cooling = false;   ///< was given away here a short while ago
+  double adjustment = 0;  ///< the thresholds are higher by this fraction
 };
 
 /// In the order of OfferReply.Reason.
@@ -66,6 +67,6 @@ verdict decide(const acceptance& by, const offer& what);
 verdict decide_by_load(const acceptance& by, const offer& what);
 
 /// What attempt 1, 2, … may meet, in parts of adjusted capacity.
-std::vector<double> limits_of(const acceptance& by, double fleet_level);
+std::vector<double> limits_of(const acceptance& by, double fleet_level, double adjustment = 0);
 
 }  // namespace dunlin::balance

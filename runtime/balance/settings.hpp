@@ -57,6 +57,7 @@ struct acceptance {
   bool last_resort = true;    ///< after the steps' attempts; false is the strict variant
   double last_resort_cap = 1.25;
   std::uint32_t attempts_max = 64;  ///< greater attempt counts are absurd: clamped and counted
+  bool adaptive = false;            ///< each node adjusts its thresholds (threshold_tuner.hpp)
   bool operator==(const acceptance&) const = default;
 };
 

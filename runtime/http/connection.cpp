@@ -213,6 +213,7 @@ connection::task connection::begin_request(std::size_t head_bytes) {
   auto& request = made->parsed;
   request.peer = peer_;
   request.secure = secure_;
+  request.endpoint = stream_->label;
   request.authority = authority_;
   request.id = host_->request_id();
   body_ = make_body_reader(*made, request.content_length);

@@ -69,6 +69,7 @@ asio::awaitable<bool> connection_leg::shake_hands() {
   account_.count_in(received_.view().size());
   if (!header.what.source.empty()) peer_ = header.what.source;
   secure_ = header.what.secure;
+  stream_->label = header.what.endpoint;
   if (header.what.is_rpc) {
     pass_to_rpc(header.what.source, header.what.secure);
     co_return false;

@@ -31,6 +31,9 @@ struct request {
   /// The region through which the client has come; empty: it has come here. Set by gates alone.
   std::string entrance{};
   std::string bucket_of_host{};  ///< as that entrance has read the Host
+  /// The tenant's endpoint at which the client has connected, as a stored name
+  /// (messages/account.hpp).
+  std::string endpoint{};
 
   /// Value of the first header of that name, case-insensitive; null if absent.
   const std::string* find(std::string_view name) const;
@@ -67,6 +70,9 @@ public:
 
   /// Ends the connection: after a failure in mid-body, wrong bytes must not look like right ones.
   virtual void cut() = 0;
+
+  /// The request only waits for its refusal, so it no longer counts among those in flight.
+  virtual void step_aside() {}
 };
 
 using exchange_ptr = std::shared_ptr<exchange>;

@@ -43,7 +43,9 @@ result<std::unique_ptr<server>> make_server(server_options options, random_sourc
   }
   auto threads = std::make_shared<io_threads>(options.threads);
   entry_ports ports;
-  if (options.direct) ports.clients = std::make_shared<socket_port>(threads, tls, nullptr);
+  if (options.direct)
+    ports.clients =
+        std::make_shared<socket_port>(threads, tls, nullptr, nullptr, options.endpoints);
   if (options.legs) ports.legs = std::make_shared<socket_port>(threads, options.legs->tls, nullptr);
   auto entry = make_entry(std::move(options), std::move(ports), random, counts);
   return std::unique_ptr<server>(

@@ -14,6 +14,7 @@
 #include "runtime/http/leg.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/sockets/endpoint.hpp"
+#include "runtime/sockets/labelled_address.hpp"
 #include "runtime/sockets/tls_context.hpp"
 
 #include <chrono>
@@ -65,8 +66,9 @@ struct server_options {
   error_renderer render_error = render_s3_error;
   std::string host_id;  ///< x-amz-id-2 of every answer: which node has given it; empty: none
   std::optional<leg_options> legs;
-  std::shared_ptr<client_traffic> traffic;        ///< of those at `listen`; null: nobody asks
-  std::function<std::chrono::nanoseconds()> now;  ///< for throttled legs; null: the machine's
+  std::shared_ptr<client_traffic> traffic;           ///< of those at `listen`; null: nobody asks
+  std::function<std::chrono::nanoseconds()> now;     ///< for throttled legs; null: the machine's
+  std::vector<sockets::labelled_address> endpoints;  ///< besides `listen`
 };
 
 class server : public entry {

@@ -112,6 +112,12 @@ constexpr auto names = std::to_array<std::string_view>({
     "files_shipped_without_cut",
     "restart_not_held",
     "standby_not_awaited",
+    "root_crosses_accounts",
+    "own_allow_suffices",
+    "bucket_allow_suffices",
+    "usage_retried_as_new",
+    "forwarded_counted_twice",
+    "pool_brake_ignored",
 });
 
 bug chosen() {

@@ -110,6 +110,12 @@ enum class bug : std::uint8_t {
   files_shipped_without_cut,
   restart_not_held,
   standby_not_awaited,
+  root_crosses_accounts,
+  own_allow_suffices,
+  bucket_allow_suffices,
+  usage_retried_as_new,
+  forwarded_counted_twice,
+  pool_brake_ignored,
 };
 
 #ifdef DUNLIN_PLANTED

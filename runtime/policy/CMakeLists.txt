@@ -1,6 +1,6 @@
 dunlin_library(policy LEAN
   SOURCES arn.cpp document.cpp document_shelf.cpp read_document.cpp wildcard.cpp
     condition.cpp iso_time.cpp network.cpp variables.cpp vocabulary.cpp
-  LINK dunlin::vocabulary fmt::fmt)
+  LINK dunlin::vocabulary dunlin::planted fmt::fmt)
 # Only read_document.cpp sees JSON.
 target_link_libraries(dunlin_policy PRIVATE Boost::json)

@@ -30,32 +30,37 @@ std::string_view word_of(holder kind) {
   return kind == holder::user ? "user" : kind == holder::group ? "group" : "role";
 }
 
-std::string stored_name(holder kind, std::string_view name) {
-  return kind == holder::user ? std::string(name) : fmt::format("~{}:{}", word_of(kind), name);
+std::string stored_name(holder kind, std::string_view name, std::string_view of) {
+  return accounts::qualified(
+      of, kind == holder::user ? std::string(name) : fmt::format("~{}:{}", word_of(kind), name));
 }
 
 holder kind_of(std::string_view stored) {
-  if (stored.starts_with("~role:")) return holder::role;
-  return stored.starts_with("~group:") ? holder::group : holder::user;
+  const auto local = accounts::local_name(stored);
+  if (local.starts_with("~role:")) return holder::role;
+  return local.starts_with("~group:") ? holder::group : holder::user;
 }
 
 std::string_view plain_name(std::string_view stored) {
-  return stored.starts_with('~') ? stored.substr(stored.find(':') + 1) : stored;
+  const auto local = accounts::local_name(stored);
+  return local.starts_with('~') ? local.substr(local.find(':') + 1) : local;
 }
 
 std::string user_arn(std::string_view stored, std::string_view path) {
-  return iam_arn(account, word_of(kind_of(stored)), path, plain_name(stored));
+  return iam_arn(accounts::of(stored), word_of(kind_of(stored)), path, plain_name(stored));
 }
 
 std::string policy_arn(std::string_view stored, std::string_view path) {
-  return iam_arn(stored.starts_with(of_aws) ? "aws" : account, "policy", path, plain_name(stored));
+  const auto is_of_aws = accounts::local_name(stored).starts_with(of_aws);
+  return iam_arn(is_of_aws ? "aws" : accounts::of(stored), "policy", path, plain_name(stored));
 }
 
 std::string session_arn(std::string_view role, std::string_view session) {
-  return fmt::format("arn:aws:sts::{}:assumed-role/{}/{}", account, plain_name(role), session);
+  return fmt::format("arn:aws:sts::{}:assumed-role/{}/{}", accounts::of(role), plain_name(role),
+                     session);
 }
 
-std::string root_arn() { return fmt::format("arn:aws:iam::{}:root", account); }
+std::string root_arn(std::string_view of) { return fmt::format("arn:aws:iam::{}:root", of); }
 std::string bucket_arn(std::string_view bucket) {
   return std::string("arn:aws:s3:::").append(bucket);
 }
@@ -67,15 +72,15 @@ std::string object_arn(std::string_view bucket, std::string_view key) {
   return out;
 }
 
-std::string policy_of_arn(std::string_view arn) {
+std::string policy_of_arn(std::string_view arn, std::string_view in) {
   const auto [name, of] = name_in(arn, "policy");
-  if (of == "aws") return std::string(of_aws).append(name);
-  return std::string(is_account(of) ? name : std::string_view());
+  if (of == "aws") return accounts::qualified(in, std::string(of_aws).append(name));
+  return account_named(of) == in ? accounts::qualified(in, name) : std::string();
 }
 
 std::string holder_of_arn(holder kind, std::string_view arn) {
   const auto [name, of] = name_in(arn, word_of(kind));
-  return is_account(of) ? stored_name(kind, name) : std::string();
+  return account_named(of).empty() ? std::string() : stored_name(kind, name, account_named(of));
 }
 
 bool valid_name(std::string_view name, std::size_t size_max) {

@@ -2,6 +2,7 @@
 /// (docs/decisions/0012).
 #pragma once
 
+#include "messages/account.hpp"
 #include "runtime/policy/variables.hpp"
 #include "runtime/policy/wildcard.hpp"
 
@@ -14,17 +15,22 @@
 
 namespace dunlin::policy {
 
-/// Of everything in a cluster. Tools insist on twelve digits.
-inline constexpr std::string_view account = "000000000000";
+/// Of everything that belongs to no tenant. Tools insist on twelve digits.
+inline constexpr std::string_view account = accounts::default_id;
 /// What the first release called it; means the same wherever it is read.
 inline constexpr std::string_view first_account = "dunlin";
-inline bool is_account(std::string_view text) { return text == account || text == first_account; }
+/// Returns the id that an ARN's account stands for, or an empty text.
+inline std::string_view account_named(std::string_view text) {
+  if (text == first_account) return account;
+  return accounts::is_id(text) ? text : std::string_view();
+}
 
 /// Who can have policies. All are kept in one table: a user under its name, the others behind all
-/// users, as "~group:NAME" and "~role:NAME".
+/// users, as "~group:NAME" and "~role:NAME". Those of a tenant follow its prefix
+/// (messages/account.hpp).
 enum class holder : std::uint8_t { user, group, role };
 std::string_view word_of(holder kind);
-std::string stored_name(holder kind, std::string_view name);
+std::string stored_name(holder kind, std::string_view name, std::string_view of = account);
 holder kind_of(std::string_view stored);
 std::string_view plain_name(std::string_view stored);
 
@@ -35,12 +41,13 @@ inline constexpr std::string_view of_aws = "~aws:";
 std::string user_arn(std::string_view stored, std::string_view path = {});
 std::string policy_arn(std::string_view stored, std::string_view path = {});
 std::string session_arn(std::string_view role, std::string_view session);
-std::string root_arn();
+std::string root_arn(std::string_view of = account);
 std::string bucket_arn(std::string_view bucket);
 std::string object_arn(std::string_view bucket, std::string_view key);
 
-/// The stored name in an ARN of this account; empty: it is no such thing.
-std::string policy_of_arn(std::string_view arn);
+/// Returns the stored name of a policy of this account or of AWS; empty: it is no such thing.
+std::string policy_of_arn(std::string_view arn, std::string_view in = account);
+/// Returns the stored name in any account.
 std::string holder_of_arn(holder kind, std::string_view arn);
 
 /// 1 to `size_max` of the characters that IAM allows in the names of users and policies.

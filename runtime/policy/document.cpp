@@ -1,6 +1,7 @@
 #include "runtime/policy/document.hpp"
 
 #include "messages/vocabulary.hpp"
+#include "runtime/observe/planted.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -17,11 +18,16 @@ question::question(asker who, std::string_view action, std::string resource, fac
 
 arn_parts question::resource() const { return *split_arn(resource_); }
 
+static bool names_account(const statement& in, const asker& who) {
+  return !who.name.empty() && std::ranges::count(in.accounts, accounts::of(who.name)) > 0;
+}
+
 static bool is_named(const statement& in, const asker& who) {
-  // A role that trusts "*" trusts the users of the cluster, not everybody who has a token.
+  // A role that trusts "*" trusts the users of its account, not everybody who has a token.
   if (!who.provider.empty())
     return (in.everybody && !in.allows) || std::ranges::count(in.providers, who.provider) > 0;
-  if (in.everybody || (in.whole_account && who.root)) return true;
+  if (in.everybody && !(in.everybody_is_local && who.foreign)) return true;
+  if (who.root && names_account(in, who)) return true;
   // The heir to a name gets no favour, and escapes no denial.
   if (who.name.empty() || (who.newer && (in.allows || in.other_principals))) return false;
   return std::ranges::any_of(in.users, [&](const std::string& one) {
@@ -43,7 +49,7 @@ static bool is_about(const statement& in, const question& asked) {
 
 verdict statement::judge(const question& asked) const {
   const bool itself = is_named(*this, asked.who()) != other_principals;
-  const bool by_account = whole_account && !other_principals && !asked.who().name.empty();
+  const bool by_account = !other_principals && names_account(*this, asked.who());
   if ((!itself && !by_account) || !is_about(*this, asked)) return verdict::silent;
   if (!allows) return verdict::denied;
   return itself ? verdict::allowed : verdict::left_to_account;
@@ -107,12 +113,19 @@ static verdict judge(const std::vector<document_ptr>& all, const question& asked
 }
 
 bool forbids(const grounds& on, const question& asked) {
-  return judge(on.policies, asked) == verdict::denied ||
+  const auto own = judge(on.policies, asked);
+  if (asked.who().foreign && !on.root && own != verdict::allowed &&
+      !planted(bug::bucket_allow_suffices))
+    return true;
+  return own == verdict::denied || judge(on.foreign, asked) == verdict::denied ||
          judge(on.denials, asked) == verdict::denied ||
          (on.limits && judge(*on.limits, asked) != verdict::allowed);
 }
 
 bool may(const grounds& on, const question& asked) {
+  if (asked.who().foreign &&
+      !planted(on.root ? bug::root_crosses_accounts : bug::own_allow_suffices))
+    return !forbids(on, asked) && judge(on.foreign, asked) != verdict::silent;
   const auto said = judge(on.policies, asked);
   if (said == verdict::denied || judge(on.denials, asked) == verdict::denied) return false;
   if (on.limits && judge(*on.limits, asked) != verdict::allowed) return false;

@@ -21,6 +21,7 @@ struct asker {
   /// Was made after the policy of the bucket or role: who is named there was another.
   bool newer = false;
   std::string provider{};  ///< a web identity's issuer without the scheme, or "service:NAME"
+  bool foreign = false;    ///< belongs to another account than the bucket or role
 };
 
 /// Somebody wants to do something.
@@ -60,7 +61,8 @@ struct statement {
   std::vector<condition> conditions;
   /// Policies of buckets and roles: whom it is about. Those of users are about that user.
   bool everybody = true;
-  bool whole_account = false;
+  bool everybody_is_local = false;  ///< "*" then leaves out the users of other accounts
+  std::vector<std::string> accounts;
   std::vector<std::string> users;      ///< stored names; of a session, "/" and its name follow
   bool other_principals = false;       ///< NotPrincipal
   std::vector<std::string> providers;  ///< Federated and Service, as in asker::provider
@@ -95,17 +97,19 @@ document_ptr closed_document();
 struct grounds {
   bool root = false;                   ///< the root user asks
   bool owner = false;                  ///< the owner of the bucket that it is about asks
-  std::vector<document_ptr> policies;  ///< of the user and of the bucket, in any order
+  std::vector<document_ptr> policies;  ///< of the user, and of a bucket of its own account
   /// Of a session that was given policies: what none of them allows it may not.
   std::optional<std::vector<document_ptr>> limits{};
   std::vector<document_ptr> denials{};  ///< policies of which only the Deny statements count
+  std::vector<document_ptr> foreign{};  ///< of a bucket of another account
 };
 
-/// Whether a denial or a session's limits rule it out, whatever else may grant it.
+/// Whether a denial or a session's limits rule it out, whatever an ACL may grant. For a foreign
+/// caller, so does the lack of an Allow in its own account.
 bool forbids(const grounds& on, const question& asked);
 
 /// An explicit denial anywhere wins; else the root user may, the owner may, and whoever is allowed
-/// to by any of the policies.
+/// to by any of the policies. A foreign caller needs an Allow in both accounts.
 bool may(const grounds& on, const question& asked);
 
 }  // namespace dunlin::policy

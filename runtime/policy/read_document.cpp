@@ -24,6 +24,7 @@ constexpr std::size_t user_name_bytes_max = 64;
 struct subject {
   enum { user, bucket, role } kind = user;
   std::string_view bucket_name{};
+  std::string_view account = policy::account;
   bool variables = false;  ///< its Version has them
 };
 
@@ -150,6 +151,12 @@ void check_members(const json::object& in, std::initializer_list<std::string_vie
   }
 }
 
+/// Any tenant can give its users any value of these keys, so they identify nobody across accounts.
+bool is_local_key(const std::string& key) {
+  return key == "aws:username" || key == "aws:principaltype" ||
+         key.starts_with("aws:principaltag/");
+}
+
 /// Reads one statement.
 class statement_reader {
 public:
@@ -178,6 +185,9 @@ public:
     else
       out_.resources.emplace_back();
     read_conditions();
+    out_.everybody_is_local =
+        out_.allows &&
+        (of_.kind == subject::role || (bucket_ && std::ranges::any_of(out_.keys(), is_local_key)));
     return std::move(out_);
   }
 
@@ -278,10 +288,12 @@ private:
     if (resource.find("${") < resource.size() - parts->resource.size())
       wrong("{} \"{}\": a policy variable may stand after the fifth colon only.", what, resource);
     if (service == "iam" &&
-        (!fits(region, "") ||
-         !(fits(of_account, account) || fits(of_account, first_account) || of_account == "aws")))
-      wrong("{} \"{}\": the account is \"{}\", without a region: \"arn:aws:iam::{}:user/*\".", what,
-            resource, account, account);
+        (!fits(region, "") || !(fits(of_account, account) || fits(of_account, first_account) ||
+                                of_account == "aws" || accounts::is_id(of_account))))
+      wrong(
+          "{} \"{}\": the account has twelve digits, and there is no region: "
+          "\"arn:aws:iam::{}:user/*\".",
+          what, resource, account);
     if (bucket_ && !fits(parts->resource.substr(0, parts->resource.find('/')), *bucket_))
       wrong(
           "{} \"{}\" is neither this bucket nor in it: write \"arn:aws:s3:::{}\" or "
@@ -332,18 +344,23 @@ private:
   }
 
   void add_provider(std::string_view who) {
-    const auto prefix = fmt::format("arn:aws:iam::{}:oidc-provider/", account);
+    const auto prefix = fmt::format("arn:aws:iam::{}:oidc-provider/", of_.account);
     if (who.starts_with(prefix)) who.remove_prefix(prefix.size());
     out_.providers.emplace_back(who.substr(0, who.find_last_not_of('/') + 1));
   }
 
   void add_principal(std::string_view who, std::string_view what) {
     const auto arn = split_arn(who);
+    // Before there were tenants, twelve digits could only be the name of a user.
+    if (accounts::is_id(who) && who != account && of_.account == account)
+      out_.users.emplace_back(who);
     if (who == "*")
       out_.everybody = true;
-    else if (who == account || (arn && who.starts_with("arn:aws:iam::") &&
-                                is_account(arn->head[4]) && arn->resource == "root"))
-      out_.whole_account = true;
+    else if (accounts::is_id(who))
+      out_.accounts.emplace_back(who);
+    else if (arn && who.starts_with("arn:aws:iam::") && !account_named(arn->head[4]).empty() &&
+             arn->resource == "root")
+      out_.accounts.emplace_back(account_named(arn->head[4]));
     else if (auto name = principal_named(who); !name.empty())
       out_.users.push_back(std::move(name));
     else
@@ -351,19 +368,20 @@ private:
             what, who, user_arn("NAME"));
   }
 
-  static std::string principal_named(std::string_view who) {
+  std::string principal_named(std::string_view who) const {
     if (!who.starts_with("arn:"))
-      return std::string(valid_name(who, user_name_bytes_max) ? who : "");
+      return valid_name(who, user_name_bytes_max) ? accounts::qualified(of_.account, who) : "";
     for (const auto kind : {holder::user, holder::role})
       if (auto name = holder_of_arn(kind, who); !name.empty()) return name;
-    const auto sessions = fmt::format("arn:aws:sts::{}:assumed-role/", account);
-    if (!who.starts_with(sessions)) return {};
+    const auto in = split_arn(who).value_or(arn_parts()).head[4];
+    const auto sessions = fmt::format("arn:aws:sts::{}:assumed-role/", in);
+    if (!accounts::is_id(in) || !who.starts_with(sessions)) return {};
     who.remove_prefix(sessions.size());
     const auto slash = who.find('/');
     if (slash == who.npos || !valid_name(who.substr(0, slash), user_name_bytes_max) ||
         !valid_name(who.substr(slash + 1), user_name_bytes_max))
       return {};
-    return stored_name(holder::role, who);
+    return stored_name(holder::role, who, in);
   }
 
   const json::object& from_;
@@ -421,12 +439,16 @@ reading read_user_document(std::string_view text) {
   return read(text, {subject::user}, user_document_bytes_max);
 }
 
-reading read_bucket_document(std::string_view text, std::string_view bucket) {
-  return read(text, {subject::bucket, bucket}, bucket_document_bytes_max);
+reading read_bucket_document(std::string_view text, std::string_view bucket, std::string_view of) {
+  return read(text, {subject::bucket, bucket, of}, bucket_document_bytes_max);
 }
 
 reading read_trust_document(std::string_view text) {
   return read(text, {subject::role}, user_document_bytes_max);
+}
+
+reading read_trust_document_of(std::string_view stored_role, std::string_view text) {
+  return read(text, {subject::role, {}, accounts::of(stored_role)}, user_document_bytes_max);
 }
 
 std::string within(std::size_t bytes_max, std::string text) {

@@ -23,10 +23,13 @@ struct reading {
 reading read_user_document(std::string_view json);
 
 /// Of a bucket: with a Principal; every resource is the bucket or in it, every action one of S3.
-reading read_bucket_document(std::string_view json, std::string_view bucket);
+/// A principal without an ARN is a user of the account `of`.
+reading read_bucket_document(std::string_view json, std::string_view bucket,
+                             std::string_view of = account);
 
 /// Of a role, on who may assume it: with a Principal, without a Resource.
 reading read_trust_document(std::string_view json);
+reading read_trust_document_of(std::string_view stored_role, std::string_view json);
 
 /// White space does not count towards the limits of a document: one that is too long with it is
 /// kept without.

@@ -48,7 +48,7 @@ constexpr auto other_features = std::to_array<std::string_view>(
 constexpr std::string_view keys_of_aws =
     "CurrentTime EpochTime MultiFactorAuthPresent PrincipalAccount PrincipalArn "
     "PrincipalIsAWSService PrincipalTag/ PrincipalType Referer RequestedRegion ResourceAccount "
-    "SecureTransport SourceIp TokenIssueTime UserAgent ViaAWSService userid username ";
+    "SecureTransport SourceIp SourceVpce TokenIssueTime UserAgent ViaAWSService userid username ";
 constexpr std::string_view keys_of_s3 =
     "ExistingObjectTag/ "
     "ObjectCreationOperation RequestObjectTag/ RequestObjectTagKeys ResourceAccount VersionId "
@@ -69,7 +69,7 @@ constexpr std::string_view keys_without_value =
     "aws:MultiFactorAuthAge aws:PrincipalOrgID aws:PrincipalOrgPaths aws:PrincipalServiceName "
     "aws:PrincipalServiceNamesList aws:ResourceOrgID aws:ResourceOrgPaths aws:SourceAccount "
     "aws:SourceArn aws:SourceIdentity aws:SourceOrgID aws:SourceOrgPaths aws:SourceOwner "
-    "aws:SourceVpc aws:SourceVpce aws:VpcSourceIp s3:AccessPointNetworkOrigin "
+    "aws:SourceVpc aws:VpcSourceIp s3:AccessPointNetworkOrigin "
     "s3:DataAccessPointAccount s3:DataAccessPointArn iam:AWSServiceName iam:PassedToService ";
 
 template <class Fits>

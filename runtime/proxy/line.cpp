@@ -67,7 +67,8 @@ void line::place(std::string_view heard, bool again) {
   pending_ = heard;
   tracker_.from_client(pending_);
   phase_ = phase::waiting;
-  host_->events.first_bytes(number_, {client_->peer_address(), client_->secure(), again, is_rpc()});
+  host_->events.first_bytes(
+      number_, {client_->peer_address(), client_->secure(), again, is_rpc(), client_->label});
 }
 
 void line::start_refused() {

@@ -19,6 +19,7 @@ struct line_client {
   bool secure = false;
   bool again = false;  ///< it had a leg, which was lost while nothing was open
   bool is_rpc = false;
+  std::string endpoint{};
 };
 
 /// A leg that was attached has ended.

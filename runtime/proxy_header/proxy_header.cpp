@@ -29,6 +29,7 @@ constexpr unsigned char tlv_crc32c = 0x03;
 constexpr unsigned char tlv_ssl = 0x20;
 constexpr unsigned char tlv_token = 0xe0;
 constexpr unsigned char tlv_connection = 0xe1;
+constexpr unsigned char tlv_endpoint = 0xe2;
 
 constexpr std::size_t tlv_head_bytes = 3;
 constexpr std::size_t ssl_bytes_min = 5;  // flags, then the outcome of verification
@@ -147,6 +148,7 @@ bool take_tlv(header& into, unsigned char type, std::string_view value, std::str
               std::size_t at) {
   switch (type) {
     case tlv_alpn: into.is_rpc = value == rpc_protocol; return true;
+    case tlv_endpoint: into.endpoint = value; return value.size() <= endpoint_bytes_max;
     case tlv_crc32c: return value.size() == 4 && sum_is_right(whole, at);
     case tlv_token:
       if (value.empty() || value.size() > token_bytes_max || !into.token.empty()) return false;
@@ -192,6 +194,7 @@ std::string encode(const header& what) {
   }
   // What clients show is not asked for, so the verification has the outcome of nothing: not zero.
   if (what.secure) append_tlv(rest, tlv_ssl, std::string_view("\x01\0\0\0\x01", ssl_bytes_min));
+  if (!what.endpoint.empty()) append_tlv(rest, tlv_endpoint, what.endpoint);
   if (what.is_rpc) append_tlv(rest, tlv_alpn, rpc_protocol);
   append_tlv(rest, tlv_crc32c, std::string_view("\0\0\0\0", 4));
   std::string whole{signature};

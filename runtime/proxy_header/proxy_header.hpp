@@ -17,6 +17,7 @@ namespace dunlin::proxy {
 
 inline constexpr std::size_t header_bytes_max = 512;
 inline constexpr std::size_t token_bytes_max = 64;
+inline constexpr std::size_t endpoint_bytes_max = 128;
 
 struct header {
   bool local = false;       ///< the sender speaks for itself: nothing below is known
@@ -26,6 +27,7 @@ struct header {
   std::optional<std::uint64_t> connection;  ///< TLV 0xE1
   bool secure = false;                      ///< the client's TLS ended at the sender (PP2_TYPE_SSL)
   bool is_rpc = false;                      ///< the client speaks NFS, not HTTP (PP2_TYPE_ALPN)
+  std::string endpoint{};  ///< TLV 0xE2; the label of the address that the client has dialled
   bool operator==(const header&) const = default;
 };
 

@@ -115,7 +115,7 @@ void connection::begin_call() {
                         self.end_call(reserved, std::move(said));
                       });
                   },
-                  is_secure_});
+                  is_secure_, stream_->label});
 }
 
 void connection::end_call(std::size_t reserved, reply said) {

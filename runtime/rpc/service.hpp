@@ -24,7 +24,8 @@ struct call {
   /// Must be called once, on any thread. An empty reply closes the connection, which is the only
   /// way to make an NFSv4 client repeat a call.
   std::function<void(reply)> respond{};
-  bool secure = false;  ///< the client speaks TLS
+  bool secure = false;     ///< the client speaks TLS
+  std::string endpoint{};  ///< as in http::request
 };
 
 /// Both functions are called on the threads of connections.

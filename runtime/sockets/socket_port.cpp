@@ -1,5 +1,6 @@
 #include "runtime/sockets/socket_port.hpp"
 
+#include "runtime/observe/log.hpp"
 #include "runtime/sockets/byte_stream.hpp"
 
 #include <utility>
@@ -7,22 +8,38 @@
 namespace dunlin::sockets {
 
 socket_port::socket_port(std::shared_ptr<io_threads> threads, tls_context server,
-                         tls_context client, tls_prelude prelude)
+                         tls_context client, tls_prelude prelude,
+                         std::vector<labelled_address> further)
     : threads_(std::move(threads)),
       server_(std::move(server)),
       client_(std::move(client)),
-      prelude_(prelude) {}
+      prelude_(prelude),
+      further_(std::move(further)) {}
 
 socket_port::~socket_port() { stop_listening(); }
 
 result<std::uint16_t> socket_port::listen(const endpoint& where, bool wildcard,
                                           std::function<void(stream_ptr)> handler) {
-  auto bound = bind_listener(threads_->context(), where, wildcard);
+  for (const auto& one : std::exchange(further_, {}))
+    if (const auto bound = listen_at(one, wildcard, handler); !bound) {
+      log::error("node.endpoint_not_listening", {{"host", one.where.host},
+                                                 {"port", one.where.port},
+                                                 {"reason", to_string(bound.error())}});
+      return bound;
+    }
+  return listen_at({where, ""}, wildcard, std::move(handler));
+}
+
+result<std::uint16_t> socket_port::listen_at(const labelled_address& at, bool wildcard,
+                                             std::function<void(stream_ptr)> handler) {
+  auto bound = bind_listener(threads_->context(), at.where, wildcard);
   if (!bound) return bound.error();
   // The listener lives on those threads, so it holds what it needs of the port, not the port.
-  auto accepted = [threads = std::weak_ptr(threads_), tls = server_, prelude = prelude_,
+  auto accepted = [threads = std::weak_ptr(threads_), tls = at.tls ? at.tls : server_,
+                   label = at.label, prelude = prelude_,
                    handler = std::move(handler)](tcp::socket socket) {
     auto made = std::make_shared<byte_stream>(std::move(socket), tls, prelude);
+    made->label = label;
     if (auto alive = threads.lock()) alive->track(made);
     handler(std::move(made));
   };

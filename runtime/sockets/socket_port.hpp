@@ -2,6 +2,7 @@
 #pragma once
 
 #include "runtime/sockets/io_threads.hpp"
+#include "runtime/sockets/labelled_address.hpp"
 #include "runtime/sockets/stream_port.hpp"
 #include "runtime/sockets/tls_context.hpp"
 
@@ -15,8 +16,9 @@ namespace dunlin::sockets {
 class socket_port final : public stream_port {
 public:
   /// `server` for connections that come, `client` for those that are dialled; null: plain.
+  /// The first listen() also listens at the `further` addresses.
   socket_port(std::shared_ptr<io_threads> threads, tls_context server, tls_context client,
-              tls_prelude prelude = nullptr);
+              tls_prelude prelude = nullptr, std::vector<labelled_address> further = {});
   ~socket_port() override;
 
   result<std::uint16_t> listen(const endpoint& where, bool wildcard,
@@ -26,10 +28,14 @@ public:
                                            std::chrono::milliseconds within) override;
 
 private:
+  result<std::uint16_t> listen_at(const labelled_address& at, bool wildcard,
+                                  std::function<void(stream_ptr)> handler);
+
   const std::shared_ptr<io_threads> threads_;
   const tls_context server_;
   const tls_context client_;
   const tls_prelude prelude_;
+  std::vector<labelled_address> further_;
   std::mutex guard_;
   std::vector<std::shared_ptr<listener>> listeners_;
 };

@@ -26,6 +26,9 @@ namespace asio = boost::asio;
 
 class stream : public closable {
 public:
+  /// Of the labelled address that has accepted it. A leg gets that of its client's connection.
+  std::string label;
+
   /// What an operation came to; `error` is ec::timed_out if the deadline ended it, else ec::closed.
   struct outcome {
     std::optional<ec> error;

@@ -43,6 +43,7 @@ void keys(By& by, Of& of) {
   by.flag("last_resort", of.last_resort);
   by.real("last_resort_cap", of.last_resort_cap);
   by.count("attempts_max", of.attempts_max);
+  by.flag("adaptive", of.adaptive);
 }
 
 template <class By, some<balance::load> Of>

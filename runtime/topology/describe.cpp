@@ -2,6 +2,8 @@
 
 #include "messages/bucket_hash.hpp"
 #include "runtime/topology/balance_change.hpp"
+#include "runtime/topology/pool_keys.hpp"
+#include "runtime/topology/tenant_keys.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
@@ -41,6 +43,8 @@ void describe_balance(const settings& what, words& into) {
   for (std::string line; std::getline(lines, line);)
     if (const auto equals = line.find(" = "); equals != line.npos)
       into["balance." + line.substr(0, equals)] = line.substr(equals + 3);
+  // A node before release 17 would seem to differ from every file.
+  if (!what.balance.accept.adaptive) into.erase("balance.accept.adaptive");
 }
 
 }  // namespace
@@ -57,6 +61,8 @@ static void describe_events(const settings& what, words& into) {
         fmt::format("{} (details {:04x}), topic {}, buckets [{}], {} beyond {}", one.origin,
                     bucket_hash(hidden) & 0xFFFFU, one.topic, fmt::join(one.buckets, " "),
                     one.drops ? "drop" : "refuse", show_size(one.backlog_max));
+    if (one.accounts != event_target().accounts)
+      into["target." + one.name] += fmt::format(", accounts [{}]", fmt::join(one.accounts, " "));
   }
   for (const auto& one : what.feeds)
     into["feed." + one.target] +=
@@ -110,6 +116,8 @@ words described(const settings& what) {
   if (what.oversubscription)
     into["objects.oversubscription"] = fmt::format("{}", *what.oversubscription);
   describe_events(what, into);
+  describe_tenant_keys(what, into);
+  describe_pools(what, into);
   for (const auto& one : what.classes)
     into["class." + one.name] = one.copies > 0 ? fmt::format("{} copies", one.copies)
                                                : fmt::format("{}+{}", one.data, one.parity);
@@ -151,6 +159,7 @@ words described(const node& what) {
              {"bulk", what.bulk.text()},
              {"admin", what.admin.text()},
              {"rack", what.rack}};
+  if (!what.pool.empty()) into["pool"] = what.pool;
   if (!what.zone.empty()) into["zone"] = what.zone;
   if (!what.labels.empty()) into["labels"] = fmt::format("{}", fmt::join(what.labels, " "));
   if (what.s3) into["s3"] = what.s3->text();

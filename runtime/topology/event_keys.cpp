@@ -1,5 +1,6 @@
 #include "runtime/topology/event_keys.hpp"
 
+#include "messages/account.hpp"
 #include "messages/cache_types.hpp"
 
 #include <curl/curl.h>
@@ -139,6 +140,11 @@ event_target read_target(table_reader& from, const std::string& folder) {
   to.sasl_mechanism =
       read_choice(from, "sasl_mechanism", {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"});
   from.texts("buckets", to.buckets);
+  from.texts("accounts", to.accounts);
+  if (!std::ranges::all_of(
+          to.accounts, [](const std::string& one) { return one == "*" || accounts::is_id(one); }))
+    from.refuse("accounts", "has an entry that is no account id",
+                R"(give twelve digits each, or "*")");
   from.size("backlog_max", to.backlog_max, 1U << 10U, std::uint64_t{4} << 30U);
   to.drops = read_choice(from, "when_full", {"refuse", "drop"}) == "drop";
   if (has_url) check_security(from, to);

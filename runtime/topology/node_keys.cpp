@@ -44,6 +44,7 @@ public:
     read_peer_group();
     if (from_.text("rack", node_.value.rack) && node_.value.rack.empty())
       from_.refuse("rack", "is empty", "name the rack, or leave the key out");
+    if (from_.text("pool", node_.value.pool)) node_.places["pool"] = from_.where("pool");
     read_labels();
     read_folder();
     read_disks();

@@ -14,7 +14,7 @@ using seats = std::vector<std::uint32_t>;  ///< by place in the list of nodes wi
 std::vector<const node*> of_role(const std::vector<node>& nodes, role wanted) {
   std::vector<const node*> found;
   for (const auto& n : nodes)
-    if (n.roles.contains(wanted)) found.push_back(&n);
+    if (n.roles.contains(wanted) && n.pool.empty()) found.push_back(&n);
   return found;
 }
 

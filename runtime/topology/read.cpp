@@ -7,7 +7,9 @@
 #include "runtime/topology/event_keys.hpp"
 #include "runtime/topology/identity_keys.hpp"
 #include "runtime/topology/node_keys.hpp"
+#include "runtime/topology/pool_keys.hpp"
 #include "runtime/topology/table_reader.hpp"
+#include "runtime/topology/tenant_keys.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -50,6 +52,8 @@ public:
     discovery_section();
     region_section();
     nodes();
+    read_tenant_keys(root_, folder_of_file().string(), into_, mistakes_);
+    read_pools(root_, into_, mistakes_);
     root_.finish();
   }
 
@@ -436,7 +440,8 @@ known_keys list_known_keys() {
   draft file;
   file.value.file = "keys.toml";
   const auto root = parse(
-      "[[oidc]]\n[[class]]\n[[target]]\n[[feed]]\n[[node]]\nroles = ['storage']\ndisks = [{folder "
+      "[[oidc]]\n[[class]]\n[[target]]\n[[feed]]\n[[endpoint]]\n[[pool]]\n[[node]]\nroles = "
+      "['storage']\ndisks = [{folder "
       "= 'disk'}]",
       file.value.file, file, ignored);
   file_reader{*root, file, ignored}.read();

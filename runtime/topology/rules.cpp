@@ -98,10 +98,11 @@ void unique_folders(const draft& file, report& mistakes) {
   }
 }
 
+/// The nodes of pools do not count, because they may be switched off.
 std::size_t count(const draft& file, role wanted) {
-  return static_cast<std::size_t>(
-      std::count_if(file.nodes.begin(), file.nodes.end(),
-                    [&](const draft_node& n) { return n.value.roles.contains(wanted); }));
+  return static_cast<std::size_t>(std::count_if(
+      file.nodes.begin(), file.nodes.end(),
+      [&](const draft_node& n) { return n.value.roles.contains(wanted) && n.value.pool.empty(); }));
 }
 
 void door(const draft& file, const std::string& plane, const endpoint& where, place here,

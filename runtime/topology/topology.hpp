@@ -61,6 +61,7 @@ struct node {
   std::optional<endpoint> console{};  ///< access nodes only: browsers
   std::string zone{};
   std::vector<std::string> labels{};  ///< by which storage classes choose nodes
+  std::string pool{};                 ///< not empty: it begins as a spare of this pool
 };
 
 /// Of the near caches of one type (docs/decisions/0011).
@@ -163,6 +164,7 @@ struct event_target {
   std::vector<std::string> buckets{};  ///< patterns of the buckets that may name it
   std::uint64_t backlog_max = 64U << 20U;
   bool drops = false;
+  std::vector<std::string> accounts{"000000000000"};  ///< whose buckets may name it; "*": all
 };
 
 /// Publishes the cache updates of some types to a target.
@@ -170,6 +172,31 @@ struct cache_feed {
   std::string target;
   std::vector<std::string> types{};  ///< ascending
   std::string topic_prefix{};
+};
+
+/// Addresses that serve one tenant alone (docs/tenants.md).
+struct tenant_endpoint {
+  std::string name, account;
+  std::map<node_id, endpoint> s3{}, nfs{};
+  std::string certificate{}, key{};  ///< PEM files; absolute; empty: those of [s3] and [nfs]
+};
+
+struct tenant_settings {
+  std::uint32_t concurrency = 16;  ///< requests that run at once on a node while accounts compete
+  std::chrono::milliseconds space_interval = std::chrono::hours(1);
+  std::uint32_t usage_days = 100;
+};
+
+/// Spare nodes of one role (docs/pools.md).
+struct pool_settings {
+  std::string name;
+  role kind = role::access;
+  bool acts = false;      ///< false: it only advises
+  std::uint32_t min = 0;  ///< of its nodes that stay in use
+  double grow_above = 0.7, shrink_below = 0.25;
+  std::chrono::milliseconds grow_after = std::chrono::minutes(1);
+  std::chrono::milliseconds shrink_after = std::chrono::minutes(30);
+  std::uint32_t node_rate = 10'000;  ///< requests each second that fully load a database node
 };
 
 struct settings {
@@ -231,6 +258,9 @@ struct settings {
   std::optional<double> oversubscription;    ///< how far quotas may exceed the capacity
   std::vector<event_target> targets;
   std::vector<cache_feed> feeds;
+  tenant_settings tenants;
+  std::vector<tenant_endpoint> endpoints;
+  std::vector<pool_settings> pools;
 };
 
 struct cluster {

@@ -11,6 +11,7 @@
 #include "messages/files/protocol.hpp"
 #include "messages/replication/rules.hpp"
 #include "messages/set_id.hpp"
+#include "messages/tenants/protocol.hpp"
 #include "tests/modules/fixture.hpp"
 
 namespace dunlin::modules_test {
@@ -177,7 +178,9 @@ v1::Layout fill(guest_cluster& cluster) {
   policy.mutable_put_policy()->set_document("{}");
   note.mutable_revival()->mutable_row()->set_table(static_cast<std::uint32_t>(root_notes));
   note.mutable_revival()->mutable_row()->mutable_record()->set_payload("note");
-  for (const auto& command : {user, access, policy, note})
+  tenants::UsageCommand usage;
+  usage.mutable_add()->mutable_by()->set_sequence(1);
+  for (const auto& command : {user, access, policy, note, tenants::protocol.command("", "", usage)})
     EXPECT_EQ(cluster.run(0, command)->status(), status::OK);
   return orphans;
 }

@@ -1,7 +1,7 @@
 # The real binary from a topology file on loopback, with the S3 clients people use. Each starts a cluster of its own.
 if(TARGET dunlin)
   foreach(name first_object clients topology_edits replaced_disks released_data hosts kill_a_node restart_and_drain coherence roles balance access full_disk bad_input operators trial overload shell discovery regions region_cut moves released_growth backup renewal upgrade machines
-      folders honest_status archives guards alerts compatibility operations console web_identity classes events disasters site_loss replication)
+      folders honest_status archives guards alerts compatibility operations console web_identity classes events disasters site_loss replication tenants pools)
     add_test(NAME process.${name}
       COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py -v)
     set_tests_properties(process.${name} PROPERTIES LABELS process TIMEOUT 400 COST 60 SKIP_RETURN_CODE 77

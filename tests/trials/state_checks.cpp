@@ -5,6 +5,7 @@
 #include "actors/partition/machine/key_codec.hpp"
 #include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/page_run.hpp"
+#include "messages/account.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/files/protocol.hpp"
 #include "messages/page_id.hpp"
@@ -421,15 +422,19 @@ private:
   }
 
   void check_counts() {
-    const auto& policies = rows_.of(table::policies);
-    const auto managed = std::count_if(policies.begin(), policies.end(), [](const auto& one) {
-      return one.first.find('/') == std::string::npos;
-    });
-    expect_count("users", rows_.of(table::users).size());
-    expect_count("policies", static_cast<std::size_t>(managed));
+    std::map<std::string, std::size_t> counts{{"policies", 0}};
+    for (const auto& [name, row] : rows_.of(table::users))
+      ++counts[name.starts_with(accounts::row_mark)
+                   ? "tenants"
+                   : accounts::qualified(accounts::of(name), "users")];
+    for (const auto& [name, row] : rows_.of(table::policies))
+      if (name.find('/') == std::string::npos)
+        ++counts[accounts::qualified(accounts::of(name), "policies")];
+    for (const auto& [what, rows] : counts)
+      expect_count(what, rows);
   }
 
-  void expect_count(const char* what, std::size_t rows) {
+  void expect_count(const std::string& what, std::size_t rows) {
     const auto found = rows_.of(table::meta).find(what);
     if (found != rows_.of(table::meta).end() && keys::read_number(found->second) != rows)
       fail("there are {} {}, counted are {}", rows, what, keys::read_number(found->second));

@@ -32,6 +32,7 @@
 #include "tests/trials/regions/region_trial.hpp"
 #include "tests/trials/rest_checks.hpp"
 #include "tests/trials/state_checks.hpp"
+#include "tests/trials/tenants/tenant_trial.hpp"
 #include "tests/trials/ticket_workload.hpp"
 #include "tests/trials/user_workload.hpp"
 #include "tests/trials/version_workload.hpp"
@@ -94,10 +95,13 @@ findings directed_findings(std::uint64_t seed) {
   run_file_races(seed, found);
   run_class_scene(seed, found);
   run_event_scene(seed, found);
-  if (seed % regions_every == 0)
-    for (const auto& line : run_region_trial({.seed = seed}).failures)
+  const auto add = [&](const trial_report& of) {
+    for (const auto& line : of.failures)
       found.add(line.substr(0, line.find(':')),
-                "with --regions," + line.substr(line.find(':') + 1));
+                "with --" + of.knobs.at("trial") + "," + line.substr(line.find(':') + 1));
+  };
+  if (seed % regions_every == 0) add(run_region_trial({.seed = seed}));
+  if (seed % regions_every == regions_every / 2) add(run_tenant_trial({.seed = seed}));
   return found;
 }
 
@@ -508,6 +512,7 @@ private:
 
 trial_report run_trial(const trial_options& what) {
   if (what.regions) return run_region_trial(what);
+  if (what.tenants) return run_tenant_trial(what);
   trial one(what);
   try {
     one.run();

@@ -16,6 +16,7 @@ struct trial_options {
   bool trace = false;
   /// Runs only the trial with two regions, which the full mix has in every eighth seed.
   bool regions = false;
+  bool tenants = false;  ///< the same for the trial with tenants and a pool
 };
 
 struct trial_report {

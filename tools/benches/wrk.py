@@ -1,5 +1,5 @@
 """Load by wrk, with requests that were made and signed before the clock starts. A request is (method, path); each PUT has
-`size` bytes. Without `env` nothing is signed."""
+`size` bytes. Without `env` nothing is signed. A request may have an `env` of its own as a third member."""
 import contextlib
 import http.client
 import subprocess
@@ -44,8 +44,8 @@ def headers_of(url, env, method, path, payload):
 def drive(url, env, requests, size, connections, seconds, pause_ms=0):
     payload = b"x" * size
     adds = []
-    for method, path in requests:
-        headers = headers_of(url, env, method, path, payload)
+    for method, path, *own_env in requests:
+        headers = headers_of(url, own_env[0] if own_env else env, method, path, payload)
         listed = ", ".join(f'["{name}"]={value!r}' for name, value in headers.items() if name.lower() != "content-length")
         adds.append(f'  table.insert(requests, wrk.format("{method}", "{path}", {{{listed}}}, {"body" if method == "PUT" else "nil"}))')
     with tempfile.NamedTemporaryFile("w", suffix=".lua", encoding="utf-8") as script:

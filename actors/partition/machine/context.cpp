@@ -44,28 +44,33 @@ status::Status context::at_limit() const {
   return state.release() >= release_of_versions ? status::AT_LIMIT : status::TOO_MANY_OPEN;
 }
 
-static std::string_view row_of(counted what) {
-  return what == counted::users ? "users" : "policies";
+static std::string counter_row(counted what, std::string_view name) {
+  if (name.starts_with(accounts::row_mark)) return "tenants";
+  return accounts::qualified(accounts::of(name), what == counted::users ? "users" : "policies");
 }
 
-std::uint64_t context::count(counted what) const {
-  if (const auto held = store.get(table::meta, row_of(what))) return keys::read_number(*held);
+std::uint64_t context::count(std::string_view row) const {
+  if (const auto held = store.get(table::meta, row)) return keys::read_number(*held);
   // What the seed wrote is not counted yet: entries make the same rows in every release.
   std::uint64_t found = 0;
-  if (what == counted::users)
-    store.scan(table::users, {}, [&](auto, auto) { return ++found < counted_max; });
+  if (row == "users")
+    store.scan(table::users, {}, [&](auto name, auto) {
+      return counter_row(counted::users, name) == row && ++found < counted_max;
+    });
   return found;
 }
 
-bool context::count_one_more(counted what) {
-  const auto held = count(what);
-  if (held >= counted_max) return false;
-  store.put(table::meta, row_of(what), keys::number(held + 1));
+bool context::count_one_more(counted what, std::string_view name) {
+  const auto row = counter_row(what, name);
+  const auto held = count(row);
+  if (held >= (row == "tenants" ? tenants_max : counted_max)) return false;
+  store.put(table::meta, row, keys::number(held + 1));
   return true;
 }
 
-void context::count_one_less(counted what) {
-  store.put(table::meta, row_of(what), keys::number(count(what) - 1));
+void context::count_one_less(counted what, std::string_view name) {
+  const auto row = counter_row(what, name);
+  store.put(table::meta, row, keys::number(count(row) - 1));
 }
 
 void context::bury(const v1::Item& item, const v1::Layout& layout) {
@@ -111,7 +116,7 @@ bool is_name(std::string_view text) {
 }
 
 bool is_short_name(std::string_view text) {
-  return is_name(text) && text.size() <= short_name_bytes_max &&
+  return is_name(text) && accounts::local_name(text).size() <= short_name_bytes_max &&
          text.find('/') == std::string_view::npos;
 }
 

@@ -4,6 +4,7 @@
 
 #include "actors/partition/machine/key_census.hpp"
 #include "actors/partition/machine/key_codec.hpp"
+#include "messages/account.hpp"
 #include "messages/dunlin/v1/stored.pb.h"
 #include "runtime/storage/kv_store.hpp"
 
@@ -32,7 +33,9 @@ inline constexpr std::uint64_t part_rows_per_command = 20'000;  ///< moved to ga
 
 /// What is bounded in number and counted in table::meta.
 enum class counted : std::uint8_t { users, policies };
-inline constexpr std::uint64_t counted_max = 10'000;  ///< of each; policies: managed ones
+inline constexpr std::uint64_t counted_max =
+    10'000;  ///< of each in one account; policies: managed ones
+inline constexpr std::uint64_t tenants_max = 100'000;  ///< with the deleted ones
 
 /// A change that has replaced only this part of the version `base_tick` (Q11).
 struct partial_change {
@@ -92,8 +95,8 @@ struct context {
   status::Status at_limit() const;
 
   /// False, and not counted: there are as many as there may be.
-  bool count_one_more(counted what);
-  void count_one_less(counted what);
+  bool count_one_more(counted what, std::string_view name);
+  void count_one_less(counted what, std::string_view name);
 
   /// Moves pages that nothing refers to any more to garbage (decision 18). Nothing for no pages.
   void bury(const v1::Item& item, const v1::Layout& layout);
@@ -119,7 +122,7 @@ struct context {
   }
 
 private:
-  std::uint64_t count(counted what) const;
+  std::uint64_t count(std::string_view row) const;
   std::uint64_t next_ordinal(std::string_view type, std::uint64_t step = 1);
   void collapse_outbox();
 };
@@ -133,8 +136,13 @@ bool small_enough(const google::protobuf::MessageLite& record, std::size_t apart
 
 /// Printable ASCII without blanks, 1 to 256 bytes.
 bool is_name(std::string_view text);
-/// A name of at most 128 bytes without a slash.
+/// A name of at most 128 bytes after a tenant's prefix, without a slash.
 bool is_short_name(std::string_view text);
+
+/// The root user of the default account belongs to a cluster, whereas that of a tenant is data.
+inline bool is_cluster_root(const v1::UserRecord& user) {
+  return user.root() && !accounts::is_tenants(user.name());
+}
 
 /// Key of the partition's rows about a bucket and key in announcements: bucket id, then key.
 std::string object_item(std::string_view bucket_id, std::string_view key);

@@ -15,8 +15,19 @@ inline bool is_served(const v1::BucketRecord& bucket) {
 
 inline bool changes_identities(const v1::Command& command) {
   return command.body_case() >= v1::Command::kCreateUser &&
-         command.body_case() <= v1::Command::kJoinGroup;
+         command.body_case() <= v1::Command::kChangeTenant;
 }
+
+// tenants.cpp
+v1::CommandReply apply(context& at, const v1::ChangeTenant& command);
+/// Such a bucket must never pass to the default account.
+bool lacks_its_tenant(const context& at, const v1::BucketRecord& bucket);
+
+// root.cpp
+void note_tenants_in_map(context& at);
+
+// users.cpp
+bool owns_buckets(const context& at, std::string_view user);
 
 // world.cpp
 v1::CommandReply apply(context& at, const v1::WorldCommand& command);

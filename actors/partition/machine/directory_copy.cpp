@@ -47,9 +47,9 @@ void copy_user(context& at, const copied_item& item) {
   auto same = held && held->has_home_born() && held->home_born() == user.born();
   for (const auto& region : world.world().regions())
     if (held && !held->has_home_born() && region.name() == world.self())
-      same = user.root() || user.born() == region.admitted_tick();
+      same = is_cluster_root(user) || user.born() == region.admitted_tick();
   // Two homes that did not hear each other may have used the same tick.
-  if (same && !user.root() && at.state.release() >= release_of_promotions)
+  if (same && !is_cluster_root(user) && at.state.release() >= release_of_promotions)
     same = held->created_ms() == user.created_ms();
   user.set_home_born(user.born());
   user.set_born(same ? held->born() : at.state.tick() + 1);
@@ -60,10 +60,10 @@ void copy_policy(context& at, const copied_item& item) {
   const auto held = find_policy(at, item.key());
   const bool managed = item.key().find('/') == std::string::npos;
   if (auto policy = item.policy(); item.has_policy()) {
-    if (!held && managed) at.count_one_more(counted::policies);
+    if (!held && managed) at.count_one_more(counted::policies, item.key());
     store_policy(at, policy);
   } else if (held) {
-    if (managed) at.count_one_less(counted::policies);
+    if (managed) at.count_one_less(counted::policies, item.key());
     erase_policy(at, item.key());
   }
 }

@@ -116,7 +116,7 @@ bool is_sound_name(const v1::BucketRecord& bucket) {
 void take_over_user(context& at, const v1::Region& from, const directory_item& item) {
   auto user = item.user();
   std::vector<v1::AccessKeyRecord> all;
-  if (user.root()) {
+  if (is_cluster_root(user)) {
     const auto own = find_user_named(at, user.name());
     if (!own || !own->root()) return;
     user = *own;
@@ -137,7 +137,7 @@ void take_over_policy(context& at, const v1::Region& from, v1::PolicyRecord poli
   const auto user = find_user_named(at, policy.user());
   if (user && user->born() != from.admitted_tick()) return;
   if (find_policy(at, keys::policy(policy.user(), policy.name()))) return;
-  if (policy.user().empty()) at.count_one_more(counted::policies);
+  if (policy.user().empty()) at.count_one_more(counted::policies, policy.name());
   store_policy(at, policy);
 }
 
@@ -193,7 +193,8 @@ std::vector<std::string> clashes_of(const context& at, const v1::DirectoryItem& 
     const auto held = find_policy(at, item.policy().name());
     if (held) all.push_back("policy " + held->name());
   }
-  if (item.has_user() && !item.user().root() && has_user_in_any_case(at, item.user().name()))
+  if (item.has_user() && !is_cluster_root(item.user()) &&
+      has_user_in_any_case(at, item.user().name()))
     all.push_back("user " + item.user().name());
   for (const auto& key : item.keys()) {
     const auto held = find_user(at, key.access_key());
@@ -214,7 +215,7 @@ v1::CommandReply take_over(context& at, const v1::Region& from,
     } else if (item.has_policy() && is_short_name(item.policy().name())) {
       take_over_policy(at, from, item.policy());
     } else if (item.has_user() && is_short_name(item.user().name()) &&
-               (item.user().root() || !has_user_in_any_case(at, item.user().name()))) {
+               (is_cluster_root(item.user()) || !has_user_in_any_case(at, item.user().name()))) {
       take_over_user(at, from, item);
     }
   }
@@ -235,6 +236,7 @@ v1::CommandReply claim(context& at, const v1::BucketRecord& bucket) {
     yield_bucket(at, *held, bucket);
     return reply(status::OK);
   }
+  if (!held && lacks_its_tenant(at, bucket)) return reply(status::BUCKET_ALREADY_EXISTS);
   if (!held) store_elsewhere(at, bucket);
   const bool granted = !held || (held->id() == bucket.id() && held->region() == bucket.region());
   return reply(granted ? status::OK : status::BUCKET_ALREADY_EXISTS);

@@ -91,6 +91,7 @@ static v1::CommandReply dispatch(context& at, const v1::Command& command) {
     case v1::Command::kChangeUser: return apply(at, command.change_user());
     case v1::Command::kChangePolicy: return apply(at, command.change_policy());
     case v1::Command::kJoinGroup: return apply(at, command.join_group());
+    case v1::Command::kChangeTenant: return apply(at, command.change_tenant());
     case v1::Command::kSetBucketRules: return apply(at, command.set_bucket_rules());
     case v1::Command::kChangeObject: return apply(at, command.change_object());
     case v1::Command::kRemoveVersions: return apply(at, command.remove_versions());

@@ -37,7 +37,7 @@ class undo_log;
 /// in pieces; 9: history, loads; 10: cluster facts, bound pages, versions restored below newer
 /// ones; 11: ACLs, websites, five more checksums, modules; 12: file buckets; 13: files across
 /// partitions; 14: storage classes; 15: events; 16: replication.
-inline constexpr std::uint32_t newest_release = 16;
+inline constexpr std::uint32_t newest_release = 17;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);

@@ -67,7 +67,7 @@ static bool well_formed(const v1::PutPolicy& command) {
 /// A policy that is not there yet: OK if its place has room, and then taken.
 static status::Status make_room(context& at, std::optional<v1::UserRecord>& user,
                                 const std::string& name) {
-  if (!user) return at.count_one_more(counted::policies) ? status::OK : at.at_limit();
+  if (!user) return at.count_one_more(counted::policies, name) ? status::OK : at.at_limit();
   if (user->root()) return status::INVALID;  // nothing is denied to it, and all is allowed
   if (user->inline_policies_size() >= policies_of_user_max) return at.at_limit();
   insert(*user->mutable_inline_policies(), name);
@@ -114,7 +114,7 @@ v1::CommandReply apply(context& at, const v1::DeletePolicy& command) {
   if (!policy) return reply(status::NO_SUCH_KEY, at.state.tick());
   if (policy->attachments() > 0) return reply(status::IN_USE, at.state.tick());
   if (policy->user().empty()) {
-    at.count_one_less(counted::policies);
+    at.count_one_less(counted::policies, policy->name());
   } else if (auto user = find_user_named(at, policy->user())) {
     erase(*user->mutable_inline_policies(), policy->name());
     store_user(at, *user);

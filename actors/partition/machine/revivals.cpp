@@ -81,6 +81,7 @@ v1::CommandReply revive(context& at, v1::BucketRecord bucket) {
     return reply(status::INVALID);
   if (const auto held = find_bucket(at, bucket.name()))
     return reply(held->id() == bucket.id() ? status::OK : status::BUCKET_ALREADY_EXISTS);
+  if (lacks_its_tenant(at, bucket)) return reply(status::NO_SUCH_KEY);
   if (!find_user_named(at, bucket.owner())) bucket.set_owner("root");
   bucket.set_state(v1::BucketRecord::ACTIVE);
   bucket.clear_deleting_ms();
@@ -93,7 +94,8 @@ v1::CommandReply revive(context& at, v1::PolicyRecord policy) {
   if (!is_short_name(policy.name()) || !small_enough(policy)) return reply(status::INVALID);
   if (find_policy(at, keys::policy(policy.user(), policy.name())))
     return reply(status::ALREADY_EXISTS);
-  if (policy.user().empty() && !at.count_one_more(counted::policies)) return reply(at.at_limit());
+  if (policy.user().empty() && !at.count_one_more(counted::policies, policy.name()))
+    return reply(at.at_limit());
   return reply(status::OK, store_policy(at, policy));
 }
 
@@ -102,7 +104,7 @@ v1::CommandReply revive(context& at, const v1::DirectoryItem& item) {
   const auto is_free = [&](const v1::AccessKeyRecord& key) {
     return is_name(key.access_key()) && !find_user(at, key.access_key());
   };
-  if (!is_short_name(item.user().name()) || item.user().root() || !small_enough(item))
+  if (!is_short_name(item.user().name()) || is_cluster_root(item.user()) || !small_enough(item))
     return reply(status::INVALID);
   if (find_user_named(at, item.user().name())) return reply(status::ALREADY_EXISTS);
   if (!std::ranges::all_of(item.keys(), is_free)) return reply(status::IN_USE);

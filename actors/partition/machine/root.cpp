@@ -45,6 +45,21 @@ static bool well_formed(const context& at, const v1::SeedCluster& command) {
          small_enough(command.root_user()) && small_enough(command.root_key());
 }
 
+static v1::CommandReply store_map(context& at, v1::ClusterMap& map) {
+  map.set_tick(at.next_tick());
+  at.put(table::settings, cluster_map_row, map);
+  at.announce(map.tick(), cached::cluster_map, cached::cluster_map_key);
+  return reply(status::OK, map.tick());
+}
+
+void note_tenants_in_map(context& at) {
+  auto map = find_cluster_map(at);
+  if (!map || map->with_tenants()) return;
+  map->set_with_tenants(true);
+  map->set_epoch(map->epoch() + 1);
+  store_map(at, *map);
+}
+
 v1::CommandReply apply(context& at, const v1::SeedCluster& command) {
   if (!at.root()) return reply(status::WRONG_PARTITION);
   if (!well_formed(at, command)) return reply(status::INVALID);
@@ -59,10 +74,7 @@ v1::CommandReply apply(context& at, const v1::SeedCluster& command) {
   at.announce(key.tick(), cached::user, key.access_key());
   auto map = command.map();
   if (map.epoch() == 0) map.set_epoch(1);
-  map.set_tick(at.next_tick());
-  at.put(table::settings, cluster_map_row, map);
-  at.announce(map.tick(), cached::cluster_map, cached::cluster_map_key);
-  return reply(status::OK, map.tick());
+  return store_map(at, map);
 }
 
 v1::CommandReply apply(context& at, const v1::SetBalance& command) {
@@ -75,10 +87,7 @@ v1::CommandReply apply(context& at, const v1::SetBalance& command) {
   map->set_balance_version(command.expected_version() + 1);
   if (!fits(at, *map)) return reply(status::INVALID);
   map->set_epoch(map->epoch() + 1);
-  map->set_tick(at.next_tick());
-  at.put(table::settings, cluster_map_row, *map);
-  at.announce(map->tick(), cached::cluster_map, cached::cluster_map_key);
-  return reply(status::OK, map->tick());
+  return store_map(at, *map);
 }
 
 /// Each key has one partition.
@@ -104,10 +113,7 @@ v1::CommandReply apply(context& at, const v1::ChangeLayout& command) {
   auto map = maps::changed(std::move(*before), command);
   if (!covers_all_hashes(map) || !has_nodes_for_all(map) || !fits(at, map))
     return reply(status::INVALID);
-  map.set_tick(at.next_tick());
-  at.put(table::settings, cluster_map_row, map);
-  at.announce(map.tick(), cached::cluster_map, cached::cluster_map_key);
-  return reply(status::OK, map.tick());
+  return store_map(at, map);
 }
 
 std::optional<v1::BucketRecord> find_bucket(const context& at, std::string_view name) {

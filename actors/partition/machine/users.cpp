@@ -93,6 +93,7 @@ static void announce_key(context& at, v1::AccessKeyRecord key) {
 
 std::uint64_t store_user(context& at, v1::UserRecord& user) {
   complete_index(at);
+  if (accounts::is_tenants(user.name()) || user.has_tenant()) note_tenants_in_map(at);
   user.set_tick(at.next_tick());
   at.put(table::users, user.name(), user);
   for (auto& key : keys_of(at, user.name()))
@@ -132,7 +133,7 @@ static std::uint64_t erase_key(context& at, const v1::AccessKeyRecord& key) {
 
 void replace_user(context& at, v1::UserRecord user, const std::vector<v1::AccessKeyRecord>& all) {
   complete_index(at);
-  if (!find_user_named(at, user.name())) at.count_one_more(counted::users);
+  if (!find_user_named(at, user.name())) at.count_one_more(counted::users, user.name());
   for (const auto& held : keys_of(at, user.name()))
     if (std::ranges::none_of(all, [&](auto& one) { return one.access_key() == held.access_key(); }))
       erase_key(at, held);
@@ -150,7 +151,7 @@ void remove_user(context& at, const std::string& name) {
   if (!find_user_named(at, name)) return;
   for (const auto& key : keys_of(at, name))
     erase_key(at, key);
-  at.count_one_less(counted::users);
+  at.count_one_less(counted::users, name);
   at.store.erase(table::users, name);
 }
 
@@ -162,7 +163,8 @@ v1::CommandReply apply(context& at, const v1::CreateUser& command) {
   const bool dated = at.state.release() >= release_of_versions;
   if (find_user_named(at, command.name()) || (dated && has_user_in_any_case(at, command.name())))
     return reply(status::ALREADY_EXISTS, at.state.tick());
-  if (!at.count_one_more(counted::users)) return reply(at.at_limit(), at.state.tick());
+  if (!at.count_one_more(counted::users, command.name()))
+    return reply(at.at_limit(), at.state.tick());
   v1::UserRecord user;
   user.set_name(command.name());
   user.set_display_name(command.display_name());
@@ -174,7 +176,7 @@ v1::CommandReply apply(context& at, const v1::CreateUser& command) {
   return reply(status::OK, store_user(at, user));
 }
 
-static bool owns_buckets(const context& at, std::string_view user) {
+bool owns_buckets(const context& at, std::string_view user) {
   bool found = false;
   each(at.store, table::bucket_owners, keys::owner(user), [&](auto, auto) {
     found = true;
@@ -196,7 +198,7 @@ v1::CommandReply apply(context& at, const v1::DeleteUser& command) {
     return reply(status::IN_USE, at.state.tick());
   if (only_its_own) erase_key(at, all_keys.front());
   at.store.erase(table::users, user->name());
-  at.count_one_less(counted::users);
+  at.count_one_less(counted::users, user->name());
   note_change(at, v1::DirectoryItem::USER, user->name());
   // No cache holds a user that has no key, so nobody need hear of it.
   return reply(status::OK, at.next_tick());

@@ -42,7 +42,8 @@ status::Status serve_bucket(context& at, const Pair& pair, std::optional<v1::Buc
   bucket.set_region(world->self());
   bucket.set_term(pair.term());
   if (held) erase_bucket(at, *held);
-  if (!find_user_named(at, bucket.owner())) bucket.set_owner("root");
+  if (!accounts::is_tenants(bucket.owner()) && !find_user_named(at, bucket.owner()))
+    bucket.set_owner("root");
   at.store.put(table::bucket_owners, keys::owned_bucket(bucket.owner(), bucket.name()), {});
   store_bucket(at, bucket);
   at.store.erase(pair_table, settings_mark + pair.bucket_id());

@@ -28,13 +28,20 @@ constexpr auto grant_headers = std::to_array<std::string_view>(
 /// Clients keep these ids, so the formula never changes. The anonymous id is that of AWS.
 std::string canonical_id(const std::string& owner) {
   if (owner == anonymous_owner) return "65a011a29cdf8ec533ec3d1ccaae921c";
-  return crypto::hex(crypto::sha256::of("dunlin owner " + owner));
+  auto id = crypto::hex(crypto::sha256::of("dunlin owner " + owner));
+  // A tenant's id begins with its account, so that a grant to it needs no lookup.
+  if (accounts::is_tenants(owner)) id.replace(0, accounts::default_id.size(), accounts::of(owner));
+  return id;
 }
 
 /// Earlier releases showed the name as the id.
 std::string owner_with_id(std::string_view id, const acl_owners& owners) {
   for (const auto& one : {owners.resource, owners.bucket, owners.account, anonymous_owner})
     if (id == one || id == canonical_id(one)) return one;
+  for (const auto account : {accounts::default_id, id.substr(0, accounts::default_id.size())})
+    if (auto root = accounts::root_of(account);
+        accounts::is_id(account) && id == canonical_id(root))
+      return root;
   throw invalid_argument("CanonicalUser/ID", id,
                          "No account has this id. Give rights to a user by a policy.");
 }
@@ -105,7 +112,8 @@ void read_grant(v1::Acl& to, const xml_element& in, const acl_owners& owners) {
 
 void write_identity(xml_writer& xml, const std::string& owner) {
   xml.text("ID", canonical_id(owner));
-  if (owner != anonymous_owner) xml.text("DisplayName", owner);
+  if (owner != anonymous_owner)
+    xml.text("DisplayName", accounts::is_tenants(owner) ? accounts::of(owner) : owner);
 }
 
 }  // namespace
@@ -122,11 +130,14 @@ void write_owner(xml_writer& xml, std::string_view element, const std::string& n
   xml.close();
 }
 
-void write_initiator(xml_writer& xml, const std::string& user) {
-  if (user.empty() || user == "root") return write_owner(xml, "Initiator", user);
+void write_initiator(xml_writer& xml, const std::string& user, const std::string& caller) {
+  if (user.empty()) return write_owner(xml, "Initiator", user);
+  if (const auto root = accounts::root_of(accounts::of(user));
+      user == root || accounts::of(user) != accounts::of(caller))
+    return write_owner(xml, "Initiator", root);
   xml.open("Initiator");
   xml.text("ID", policy::user_arn(user));
-  xml.text("DisplayName", user);
+  xml.text("DisplayName", accounts::local_name(user));
   xml.close();
 }
 
@@ -149,11 +160,11 @@ bool is_public(const v1::Acl& acl) {
   });
 }
 
-bool grants_publicly(const v1::Acl& acl, v1::Acl::Permission wanted, bool signed_in) {
+bool is_granted(const v1::Acl& acl, v1::Acl::Permission wanted, const std::string& grantee) {
   return std::ranges::any_of(acl.grants(), [&](const v1::Acl::Grant& one) {
-    const bool named = one.group() == v1::Acl::ALL_USERS ||
-                       (signed_in ? one.group() == v1::Acl::AUTHENTICATED_USERS
-                                  : one.grantee() == anonymous_owner);
+    const bool named =
+        one.group() == v1::Acl::ALL_USERS ||
+        (grantee.empty() ? one.group() == v1::Acl::AUTHENTICATED_USERS : one.grantee() == grantee);
     return named && (one.permission() == wanted || one.permission() == v1::Acl::FULL_CONTROL);
   });
 }

@@ -18,8 +18,9 @@ std::optional<v1::BucketAcls::Ownership> ownership_named(std::string_view name);
 
 /// Writes an element with the owner's canonical id and name.
 void write_owner(xml_writer& xml, std::string_view element, const std::string& name);
-/// Identifies an IAM user by its ARN, and the root user by its canonical id.
-void write_initiator(xml_writer& xml, const std::string& user);
+/// Identifies an IAM user by its ARN, and the root user by its canonical id. A caller of another
+/// account sees only the canonical id of the user's account.
+void write_initiator(xml_writer& xml, const std::string& user, const std::string& caller);
 
 /// The owners that an ACL can name.
 struct acl_owners {
@@ -30,9 +31,10 @@ v1::Acl private_acl(const std::string& owner);
 /// Whether `owner` owns the resource and has the only grant, FULL_CONTROL.
 bool is_private(const v1::Acl& acl, std::string_view owner);
 bool is_public(const v1::Acl& acl);
-/// Whether a caller has the permission as a member of a group, or as the anonymous owner. A grant
-/// to the account gives its users nothing: their policies decide.
-bool grants_publicly(const v1::Acl& acl, v1::Acl::Permission wanted, bool signed_in);
+/// Whether a caller has the permission. `grantee` is the anonymous owner, or the root user of
+/// another account. It is empty for a user of the bucket's account, which only AuthenticatedUsers
+/// stands for: a grant to that account gives its users nothing, because their policies decide.
+bool is_granted(const v1::Acl& acl, v1::Acl::Permission wanted, const std::string& grantee);
 
 /// Whether the headers ask for grants beyond those to the owners.
 bool asks_for_grants(const http::request& request);

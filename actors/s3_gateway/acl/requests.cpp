@@ -10,7 +10,7 @@ static bool blocks_public_acls(const v1::BucketRecord& bucket) {
 }
 
 acl_owners owners_for(const context& c, const std::string& resource_owner) {
-  return {resource_owner, c.bucket.owner(), std::string(account_owner)};
+  return {resource_owner, c.bucket.owner(), accounts::root_of(c.bucket_account())};
 }
 
 void expect_permitted(const context& c, const v1::Acl& acl) {

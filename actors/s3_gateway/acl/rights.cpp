@@ -39,6 +39,15 @@ bool ignores_public_acls(const v1::BucketRecord& bucket) {
   return block && block->ignore_acls() && !planted(bug::public_acl_not_ignored);
 }
 
+bool acl_grants(const context& c, const v1::Acl& acl, v1::Acl::Permission wanted) {
+  if (!c.is_foreign()) return is_granted(acl, wanted, c.anonymous() ? anonymous_owner : "");
+  v1::Acl counted;
+  for (const auto& one : acl.grants())
+    if (one.group() == v1::Acl::NO_GROUP || !ignores_public_acls(c.bucket))
+      *counted.add_grants() = one;
+  return is_granted(counted, wanted, accounts::root_of(c.account()));
+}
+
 /// An anonymous writer creates objects, and replaces or deletes only anonymous ones. It takes no
 /// part in multipart uploads, because it could not be kept out of those of others.
 task<bool> may_write_anonymously(context& c) {
@@ -61,11 +70,11 @@ task<bool> acls_allow(context& c, const permission& wanted, bool sure) {
   const auto* row = std::ranges::find(granted_actions, first_acl ? "s3:PutObject" : wanted.action,
                                       &granted_action::action);
   const auto acls = acls_of(c.bucket);
-  if (row == granted_actions.end() || !acls || ignores_public_acls(c.bucket)) co_return false;
-  const bool signed_in = !c.anonymous();
+  if (row == granted_actions.end() || !acls || (!c.is_foreign() && ignores_public_acls(c.bucket)))
+    co_return false;
   if (row->by_acl_of == scope::bucket) {
-    bool may = grants_publicly(acls->acl(), row->permission, signed_in);
-    if (may && !signed_in && row->permission == v1::Acl::WRITE)
+    bool may = acl_grants(c, acls->acl(), row->permission);
+    if (may && c.anonymous() && row->permission == v1::Acl::WRITE)
       may = co_await may_write_anonymously(c);
     co_return may;
   }
@@ -73,8 +82,8 @@ task<bool> acls_allow(context& c, const permission& wanted, bool sure) {
   const bool confirmed = sure || !c.what->serves_cached_object;
   if (!c.judged) co_await pin_object(c, confirmed);
   // A caller who may list the bucket may also learn that the object is missing.
-  if (!c.judged->record) co_return grants_publicly(acls->acl(), v1::Acl::READ, signed_in);
-  co_return grants_publicly(c.judged->record->object().acl(), row->permission, signed_in);
+  if (!c.judged->record) co_return acl_grants(c, acls->acl(), v1::Acl::READ);
+  co_return acl_grants(c, c.judged->record->object().acl(), row->permission);
 }
 
 void protect_others_objects(const context& c, v1::Precondition& wanted) {

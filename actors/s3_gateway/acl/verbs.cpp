@@ -122,8 +122,8 @@ task<void> put_ownership(context& c) {
   auto change = change_of_ownership(c, *mode);
   change.add_unset(v1::BucketSetting::NO_OWNERSHIP_CONTROLS);
   // This ends the rights of a user who created the bucket under the first release.
-  if (c.root_user && mode == v1::BucketAcls::BucketOwnerEnforced)
-    change.set_owner(std::string(account_owner));
+  if (c.root_user && !c.is_foreign() && mode == v1::BucketAcls::BucketOwnerEnforced)
+    change.set_owner(c.user);
   co_await change_bucket(c, std::move(change));
   co_await answer_status(c, 200);
 }

@@ -41,14 +41,15 @@ void read_key_filter(const xml_element& filter, events::Rule& rule) {
   }
 }
 
-events::Rule read_notification_rule(const xml_element& element, const std::string& region) {
+events::Rule read_notification_rule(const xml_element& element, const std::string& region,
+                                    std::string_view account) {
   events::Rule rule;
   rule.set_is_topic(element.name == "TopicConfiguration");
   const auto* destination = rule.is_topic() ? "Topic" : "Queue";
   expect_children(element, {"Id", destination, "Filter"}, {"Event"});
   rule.set_arn(std::string(trimmed(child_of(element, destination).text)));
   for (const auto* service : {"sqs", "sns"})
-    if (const auto begin = fmt::format("arn:aws:{}:{}:{}:", service, region, policy::account);
+    if (const auto begin = fmt::format("arn:aws:{}:{}:{}:", service, region, account);
         rule.arn().starts_with(begin))
       rule.set_target(rule.arn().substr(begin.size()));
   for (const auto& one : element.children) {
@@ -85,7 +86,8 @@ void write_key_filter(xml_writer& xml, const events::Rule& rule) {
 
 }  // namespace
 
-events::Rules read_notifications(const xml_element& configuration, const std::string& region) {
+events::Rules read_notifications(const xml_element& configuration, const std::string& region,
+                                 std::string_view account) {
   if (configuration.child("CloudFunctionConfiguration") ||
       configuration.child("EventBridgeConfiguration"))
     throw error("NotImplemented",
@@ -93,7 +95,7 @@ events::Rules read_notifications(const xml_element& configuration, const std::st
   expect_children(configuration, {}, {"QueueConfiguration", "TopicConfiguration"});
   events::Rules rules;
   for (const auto& element : configuration.children) {
-    auto rule = read_notification_rule(element, region);
+    auto rule = read_notification_rule(element, region, account);
     for (const auto& other : rules.all()) {
       if (other.id() == rule.id())
         throw invalid_argument("Id", rule.id(), "Two configurations have the same Id.");

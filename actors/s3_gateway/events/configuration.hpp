@@ -8,7 +8,8 @@ namespace dunlin::s3 {
 
 /// Throws MalformedXML, InvalidArgument or NotImplemented. A rule whose ARN is not of the region
 /// has no target.
-events::Rules read_notifications(const xml_element& configuration, const std::string& region);
+events::Rules read_notifications(const xml_element& configuration, const std::string& region,
+                                 std::string_view account);
 std::string notification_document(const events::Rules& rules);
 
 }  // namespace dunlin::s3

@@ -2,6 +2,7 @@
 
 #include "actors/s3_gateway/documents.hpp"
 #include "actors/s3_gateway/events/configuration.hpp"
+#include "actors/s3_gateway/tenancy.hpp"
 #include "actors/s3_gateway/trusted_proxies.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 
@@ -27,9 +28,9 @@ task<void> get_notifications(context& c) {
 task<void> put_notifications(context& c) {
   const auto configuration = co_await read_body_as(c, "NotificationConfiguration");
   const auto& set = c.world.options();
-  auto rules = read_notifications(configuration, set.region);
+  auto rules = read_notifications(configuration, set.region, c.bucket_account());
   for (const auto& rule : rules.all())
-    if (!set.may_notify || !set.may_notify(rule.target(), c.bucket.name()))
+    if (!set.may_notify || !set.may_notify(rule.target(), c.bucket))
       throw unusable_destination(rule, "The operator has defined no such target for this bucket.");
   const auto is_tested = lower(header_text(c.request(), skip_validation)) != "true";
   std::set<std::string> tested;
@@ -41,7 +42,7 @@ task<void> put_notifications(context& c) {
       throw unusable_destination(rule, "The target did not take the test event.");
   }
   rules.set_bucket(c.bucket.name());
-  rules.set_owner(c.bucket.owner());
+  rules.set_owner(shown_user(c.bucket.owner(), accounts::default_id));
   v1::BucketRules wanted;
   wanted.set_notifications(rules.all().empty() ? "" : rules.SerializeAsString());
   auto storing = set_rules(c, c.bucket.id(), std::move(wanted));
@@ -54,8 +55,8 @@ void note_cause(context& c) {
   if (c.what->name == "PostObject") cause.set_operation(v1::Cause::POST);
   if (c.what->name == "CopyObject") cause.set_operation(v1::Cause::COPY);
   if (c.what->name == "DeleteObjectTagging") cause.set_operation(v1::Cause::DELETE_TAGS);
-  cause.set_principal(c.anonymous() ? "Anonymous" : c.user);
-  cause.set_address(address_of(c.request().peer));
+  cause.set_principal(c.anonymous() ? "Anonymous" : shown_user(c.user, c.bucket_account()));
+  if (!c.is_foreign()) cause.set_address(address_of(c.request().peer));
 }
 
 }  // namespace dunlin::s3

@@ -76,7 +76,7 @@ void read_replica_destination(const xml_element& in, replica_rule& rule) {
                 rule.storage_class()))
     throw malformed_xml("The StorageClass is unknown.");
   rule.set_account(std::string(trimmed(in.text_of("Account"))));
-  if (!rule.account().empty() && !policy::is_account(rule.account()))
+  if (!rule.account().empty() && policy::account_named(rule.account()).empty())
     throw invalid_argument("Account", rule.account(), "There is no such account.");
 }
 

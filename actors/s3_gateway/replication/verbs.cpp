@@ -18,6 +18,9 @@ static task<v1::QueryReply> ask_root_about(context& c, v1::PartitionQuery query)
 static task<void> expect_role_passed(context& c, const std::string& arn) {
   v1::PartitionQuery query;
   query.mutable_get_user()->set_name(policy::holder_of_arn(policy::holder::role, arn));
+  if (c.is_foreign() || accounts::of(query.get_user().name()) != c.account())
+    throw invalid_argument("Role", arn,
+                           "The role, the bucket and the caller must belong to one account.");
   const auto found = co_await ask_root_about(c, query);
   std::vector<permission> wanted(
       1, {"iam:PassRole", found.has_user() ? policy::user_arn(found.user().name(),
@@ -30,7 +33,8 @@ static task<void> expect_role_passed(context& c, const std::string& arn) {
   if (!found.has_user()) throw invalid_argument("Role", arn, "There is no such role.");
 }
 
-static task<void> expect_destination(context& c, const std::string& name) {
+static task<void> expect_destination(context& c, const std::string& name,
+                                     const std::string& account) {
   const auto is_store = name.starts_with(replication::store_prefix);
   v1::PartitionQuery query;
   query.mutable_get_bucket()->set_name(name);
@@ -39,16 +43,22 @@ static task<void> expect_destination(context& c, const std::string& name) {
     query = replication::root_protocol.query("", "", store);
   }
   const auto found = co_await ask_root_about(c, query);
-  if (is_store ? found.payload().empty() : found.buckets().empty())
+  // The operator's stores have the operator's keys.
+  if (is_store ? found.payload().empty() || accounts::is_tenants(c.user) : found.buckets().empty())
     throw error("InvalidRequest", "Destination bucket must exist.");
   if (name == c.bucket.name())
     throw error("InvalidRequest", "The destination cannot be the bucket itself.");
+  const auto is_outside = is_store || accounts::of(found.buckets(0).owner()) != c.account();
+  // A closer comparison would let the caller find out who owns a bucket.
+  if (!account.empty() && !is_store &&
+      (policy::account_named(account) == c.account()) == is_outside)
+    throw invalid_argument("Account", account, "The destination does not belong to this account.");
   if (find_setting(c.bucket, v1::BucketSetting::PINNED) &&
-      (is_store || !find_setting(found.buckets(0), v1::BucketSetting::PINNED)))
+      (is_outside || !find_setting(found.buckets(0), v1::BucketSetting::PINNED)))
     throw error(
         "InvalidRequest",
         "The bucket is pinned, so its destination must be a pinned bucket of the same region.");
-  if (is_store || found.buckets(0).state() == v1::BucketRecord::ELSEWHERE) co_return;
+  if (is_outside || found.buckets(0).state() == v1::BucketRecord::ELSEWHERE) co_return;
   query.mutable_get_bucket_rules()->set_bucket_id(found.buckets(0).id());
   auto asking = ask(c, to_bucket(found.buckets(0).id()), query);
   const auto there = co_await asking;
@@ -78,7 +88,7 @@ task<void> put_replication(context& c) {
   std::set<std::string> checked;
   for (const auto& rule : rules.all())
     if (checked.insert(rule.destination()).second)
-      co_await expect_destination(c, rule.destination());
+      co_await expect_destination(c, rule.destination(), rule.account());
   // The replicators find the bucket by this mark, so it comes first.
   co_await put_setting(c, v1::BucketSetting::REPLICATION, std::string());
   v1::BucketRules wanted;

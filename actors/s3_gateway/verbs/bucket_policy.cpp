@@ -20,7 +20,7 @@ constexpr std::uint64_t body_bytes_max = 256 * 1024;  // with white space
 /// What cannot be decided by is not stored; and who stores it should not lock itself out by
 /// mistake, unless it is the root user, who never is.
 policy::document read_document(const context& c, const std::string& text) {
-  auto got = policy::read_bucket_document(text, c.bucket.name());
+  auto got = policy::read_bucket_document(text, c.bucket.name(), c.bucket_account());
   if (!got.read) throw error("MalformedPolicy", got.mistake);
   if (auto why = policy::never_matches(*got.read); !why.empty())
     throw error("MalformedPolicy", why);

@@ -91,6 +91,19 @@ task<bool> win_name(context& c, v1::BucketRecord bucket) {
   co_return true;
 }
 
+void expect_own(const context& c, const v1::BucketRecord& bucket) {
+  if (accounts::of(bucket.owner()) != c.account()) throw error("BucketAlreadyExists");
+}
+
+/// Another region has won the name a moment ago, perhaps for another account.
+task<void> expect_own_winner(context& c) {
+  c.home_heard.reset();
+  co_await expect_home(c);
+  const auto winner = co_await confirm(c, cached::bucket, c.where.bucket);
+  if (!winner.record) throw error("OperationAborted");
+  expect_own(c, winner.record->bucket());
+}
+
 }  // namespace
 
 task<void> create_bucket(context& c) {
@@ -113,7 +126,7 @@ task<void> create_bucket(context& c) {
   auto& body = *command.mutable_create_bucket();
   body.set_name(c.where.bucket);
   body.set_id(c.world.random_bytes(bucket_id_bytes));
-  body.set_owner(std::string(account_owner));
+  body.set_owner(accounts::root_of(c.account()));
   body.set_region(region);
   if (!tags.tags().empty()) co_await add_tags(c, tags, body);
   if (wants_lock(c.request())) co_await add_lock(c, body);
@@ -121,11 +134,13 @@ task<void> create_bucket(context& c) {
   const bool plain = body.settings().empty() && !asks_for_grants(c.request());
   co_await add_acls(c, body);
   const auto reply = co_await execute_on_bucket(c, std::move(command));
+  if (reply.has_bucket()) expect_own(c, reply.bucket());
   const auto state = reply.bucket().state();
   bool taken = state == v1::BucketRecord::ELSEWHERE || state == v1::BucketRecord::DISPUTED;
   if (state == v1::BucketRecord::CLAIMING) {
     const bool won = co_await win_name(c, reply.bucket());
     taken = !won;
+    if (taken) co_await expect_own_winner(c);
   }
   if (taken) throw error("BucketAlreadyOwnedByYou", "Another region has a bucket of this name.");
   // One of an earlier release belongs to its maker.

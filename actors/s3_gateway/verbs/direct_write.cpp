@@ -31,6 +31,7 @@ const v1::ReplicaSetRecord* choose_set(context& c, const v1::ClusterMap& map) {
   const auto& direct = *c.world.options().direct;
   const v1::ReplicaSetRecord* best = nullptr;
   std::int64_t most = std::max<std::int64_t>(map.write_quorum(), 1) - 1;
+  if (is_metered(c)) return nullptr;
   // Clients can write only plain copies.
   if (map.classes().default_id() != 0 || find_setting(c.bucket, v1::BucketSetting::PROTECTION))
     return nullptr;

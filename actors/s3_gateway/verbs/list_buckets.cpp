@@ -36,13 +36,15 @@ task<void> list_buckets(context& c) {
   co_await ask_home(c);                                     // else as last known
   xml_writer xml;
   xml.open_root("ListAllMyBucketsResult");
-  write_owner(xml, "Owner", std::string(account_owner));
+  write_owner(xml, "Owner", accounts::root_of(c.account()));
   xml.open("Buckets");
   bool more = true;
   std::uint64_t listed = 0;
   while (more && listed < limit) {
     v1::PartitionQuery query;
     auto& body = *query.mutable_list_buckets();
+    // The buckets of the first release have several owners.
+    if (accounts::is_tenants(c.user)) body.set_owner(accounts::root_of(c.account()));
     body.set_after(after);
     body.set_items_max(page_items);
     auto route = to_root();
@@ -55,7 +57,8 @@ task<void> list_buckets(context& c) {
         break;
       }
       after = bucket.name();
-      if (!bucket.name().starts_with(prefix) || bucket.state() == v1::BucketRecord::CLAIMING)
+      if (!bucket.name().starts_with(prefix) || bucket.state() == v1::BucketRecord::CLAIMING ||
+          accounts::of(bucket.owner()) != c.account())
         continue;
       if (!region.empty() && region_of(c, bucket) != region) continue;
       write_bucket(xml, bucket, region_of(c, bucket));

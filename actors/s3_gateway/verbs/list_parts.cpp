@@ -21,7 +21,7 @@ std::string document_of(const context& c, const v1::QueryReply& reply, std::uint
   if (url) xml.text("EncodingType", "url");
   xml.text("Key", shown(c.where.key, url));
   xml.text("UploadId", c.where.value("uploadId"));
-  write_initiator(xml, reply.upload().owner());
+  write_initiator(xml, reply.upload().owner(), c.user);
   write_owner(xml, "Owner", c.bucket.owner());
   xml.text("StorageClass", classes::tier_text(reply.upload().storage_class()));
   write_checksum_kind(xml, reply.upload().checksum());

@@ -12,13 +12,12 @@ namespace dunlin::s3 {
 
 namespace {
 
-void write_upload(xml_writer& xml, const v1::ListedUpload& upload, const std::string& owner,
-                  bool url) {
+void write_upload(xml_writer& xml, const v1::ListedUpload& upload, const context& c, bool url) {
   xml.open("Upload");
   xml.text("Key", shown(upload.key(), url));
   xml.text("UploadId", show_upload_id(upload.record().upload_id()));
-  write_initiator(xml, upload.record().owner());
-  write_owner(xml, "Owner", owner);
+  write_initiator(xml, upload.record().owner(), c.user);
+  write_owner(xml, "Owner", c.bucket.owner());
   write_checksum_kind(xml, upload.record().checksum());
   xml.text("StorageClass", classes::tier_text(upload.record().storage_class()));
   xml.text("Initiated", iso_time(upload.record().initiated_ms()));
@@ -43,7 +42,7 @@ std::string document_of(const context& c, const v1::QueryReply& reply, std::uint
   xml.number("MaxUploads", items_max);
   xml.boolean("IsTruncated", reply.truncated());
   for (const auto& upload : reply.uploads())
-    write_upload(xml, upload, c.bucket.owner(), url);
+    write_upload(xml, upload, c, url);
   write_prefixes(xml, reply.common_prefixes(), url);
   xml.close();
   return xml.take();

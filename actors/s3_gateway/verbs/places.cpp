@@ -1,5 +1,6 @@
 // The directory for who goes straight to storage nodes, in its three tiers (O1,
 // docs/decisions/0030): the regions, a bucket's partition and replica sets, an object's pages.
+#include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/direct.hpp"
 #include "actors/s3_gateway/metadata.hpp"
 #include "actors/s3_gateway/object_read.hpp"
@@ -22,8 +23,9 @@ task<void> get_world_map(context& c) {
       if (has_joined(&one))
         regions.push_back(boost::json::object{{"name", one.name()}, {"endpoint", one.endpoint()}});
   const auto& find_endpoints = c.world.options().endpoints;
-  const auto endpoints =
-      find_endpoints && !c.anonymous() ? find_endpoints() : std::vector<std::string>{};
+  const auto endpoints = find_endpoints && !c.anonymous() && c.request().endpoint.empty()
+                             ? find_endpoints()
+                             : std::vector<std::string>{};
   return answer_json(c, {{"region", c.world.options().region},
                          {"endpoints", boost::json::array(endpoints.begin(), endpoints.end())},
                          {"regions", std::move(regions)}});
@@ -45,6 +47,8 @@ static boost::json::object describe_bucket(const context& c, const v1::ClusterMa
 
 task<void> get_bucket_place(context& c) {
   if (c.anonymous()) throw error("AccessDenied");
+  std::vector<permission> wanted(1, permission_for("s3:GetBucketLocation", c.where));
+  if (c.is_foreign()) co_await expect_rights(c, std::move(wanted));
   const auto map = co_await cluster_map(c);
   auto answering = answer_json(c, describe_bucket(c, map));
   co_await answering;
@@ -58,6 +62,7 @@ static boost::json::object describe_object(const context& c, const v1::ObjectRec
                           {"modified_ms", record.modified_ms()}};
   const auto& direct = c.world.options().direct;
   const bool readable =
+      !is_metered(c) &&
       std::ranges::none_of(record.layout().runs(), classes::class_of, &v1::PageRun::replica_set) &&
       !record.has_encryption() && !lacks_its_body(record) &&
       (record.has_body() || record.size() == 0 || (direct && !record.layout().runs().empty()));

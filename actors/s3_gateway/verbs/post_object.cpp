@@ -7,6 +7,7 @@
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/sign_in.hpp"
 #include "actors/s3_gateway/store.hpp"
+#include "actors/s3_gateway/tenancy.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "runtime/http/text.hpp"
 
@@ -178,6 +179,7 @@ task<void> post_object(context& c) {
   if (may_refuse_acl(c)) co_await confirm_bucket(c);
   auto wanted = permissions_of(c);
   co_await expect_rights(c, std::move(wanted));
+  co_await expect_space(c);
   file.digests.expect_md5(c.request());
   file.digests.expect_checksum(c.request());
   file.digests.take_trailer(std::nullopt);

@@ -89,6 +89,8 @@ export async function iam(Action: string, values: Fields = {}, options: Options 
   return (await call("POST", "/", {service: "iam", body, headers, ...options})).xml;
 }
 
+export const ownAccount = async (): Promise<string> => text(await iam("GetCallerIdentity", {Version: "2011-06-15"}, {service: "sts"}), "Account");
+
 /** The token replaces the signature. */
 export async function assumeRole(role: string, RoleSessionName: string, WebIdentityToken: string): Promise<Document | null> {
   const body = queryText({Action: "AssumeRoleWithWebIdentity", RoleArn: `arn:aws:iam::000000000000:role/${role}`, RoleSessionName, WebIdentityToken});

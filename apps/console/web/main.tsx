@@ -16,10 +16,13 @@ import {Log} from "./pages/log";
 import {Nodes} from "./pages/nodes";
 import {Overview} from "./pages/overview";
 import {Partitions} from "./pages/partitions";
+import {Pools} from "./pages/pools";
 import {Regions} from "./pages/regions";
 import {Replication} from "./pages/replication";
 import {Requests} from "./pages/requests";
 import {Brand, SignIn} from "./pages/sign_in";
+import {Tenants} from "./pages/tenants";
+import {Usage} from "./pages/usage";
 import {Users} from "./pages/users";
 import {Transfers} from "./parts/transfers";
 import {replaceSession, session, site} from "./session";
@@ -28,9 +31,10 @@ type Entry = [path: string, label: string, page: (place: Place) => VNode];
 
 const only = (condition: unknown, ...entries: Entry[]): Entry[] => condition ? entries : [];
 const sections = Object.entries(site.seed ? {Simulation: only(session.ticket, ["lab", "Lab", Lab])} : {
-  Cluster: only(session.ticket, ["overview", "Overview", Overview], ["nodes", "Nodes", Nodes], ["partitions", "Partitions", Partitions],
+  Cluster: only(session.ticket, ["overview", "Overview", Overview], ["nodes", "Nodes", Nodes], ["pools", "Pools", Pools], ["partitions", "Partitions", Partitions],
     ["classes", "Storage classes", Classes], ["events", "Events", Events], ["caches", "Caches", Caches],
     ["balance", "Balancing", Balance], ["files", "File service", Files], ["regions", "Regions", Regions], ["replication", "Replication", Replication]),
+  Customers: only(session.ticket, ["tenants", "Tenants", Tenants], ["usage", "Usage", Usage]),
   Inspect: only(session.ticket, ["requests", "Requests", Requests], ["actors", "Actors", Actors], ...only(session.mayChange, ["log", "Log", Log])),
   Data: only(session.signer, ["buckets", "Buckets", Buckets], ["users", "Access", Users]),
 }).filter(([, entries]) => entries.length > 0);

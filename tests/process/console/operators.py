@@ -13,13 +13,14 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tests.process.console.fixtures import Served, page, scratch
 from tests.support.cluster import content, dunlin, free_ports
+from tests.support.s3_client import S3Client
 
 USER_PAGES = {"buckets": ("buckets", "kept"), "folder": ("buckets?bucket=kept", "note"), "object": ("buckets?bucket=kept&object=note", "still here"),
               "versions": ("buckets?bucket=kept&show=Versions", "note"), "settings": ("buckets?bucket=kept&show=Settings", "Versioning"),
               "users": ("users", "root"), "replication": ("replication", "No bucket has")}
 OPERATOR_PAGES = {"overview": "Nodes and leaders", "nodes": "certificate until", "partitions": "0x0000000000000000", "caches": "cluster_map",
                   "balance": "All settings in use", "files": "Sessions", "regions": "not connected", "requests": "Refresh",
-                  "actors?name=partition/0": "term:", "log": "node.started"}
+                  "actors?name=partition/0": "term:", "log": "node.started", "pools": "No node belongs"}
 
 
 class Operators(Served):
@@ -139,6 +140,28 @@ class Operators(Served):
         self.assertEqual(self.ask("GET", "/pass", **listing).status, 404)
         for wrong in {"Pass-Target": "/a b"}, {"Pass-Method": "CONNECT"}, {"Pass-Header-X-Forwarded-For": "10.0.0.1"}:
             self.assertEqual(self.ask("POST", "/pass", **listing | wrong).status, 400)
+
+
+class Customers(Served):
+    nodes = 1
+
+    def test_F15_a_tenant_is_created_and_its_usage_shows(self):
+        self.sign_in()
+        page.go("tenants")
+        keys = dict(re.findall(r"(AWS_\w+)=(\S+)", page.act("Create tenant", name="acme")))
+        client = S3Client("127.0.0.1", self.cluster.ports["n1"]["s3"], {**self.cluster.environment(), **keys})
+        self.addCleanup(client.close)
+        self.assertEqual([client.request("PUT", "/billed").status, client.request("PUT", "/billed/a", body=bytes(3072)).status], [200, 200])
+        page.see("acme")
+        page.act("Suspend")
+        page.see("suspended")
+        self.check_looks("tenants")
+        self.assertEqual(client.request("GET", "/billed/a").status, 403)
+        page.go("usage")
+        page.act("Choose", tenant="acme")
+        page.see("billed")
+        self.assertRegex(page.text(), r"billed\s+space\s+1\s+3(.0)? KiB")
+        self.check_looks("usage")
 
 
 class Degraded(Served):

@@ -93,7 +93,9 @@ nfs::gateway& local_files::gateway() {
 }
 
 std::string local_files::serve(const std::string& record) {
-  const auto said = at_once(nfs::serve(gateway(), *this, {record, peer})).reply;
+  const auto said =
+      at_once(nfs::serve(gateway(), *this, {.record = record, .peer = peer, .endpoint = endpoint}))
+          .reply;
   return said.tail ? said.head + *said.tail : said.head;
 }
 
@@ -145,12 +147,17 @@ auto local_files::ask(v1::Route to, v1::PartitionQuery query) -> answer<v1::Quer
 }
 
 auto local_files::look_up(std::string_view type, std::string key, bool) -> answer<cache_answer> {
-  if (type != cached::bucket) return given<cache_answer>(ec::unavailable);
   v1::PartitionQuery query;
+  const auto record = std::make_shared<v1::CachedRecord>();
+  if (type == cached::user) {
+    query.mutable_get_access_key()->set_access_key(key);
+    const auto& user = *record->mutable_user()->mutable_user() = root_.answer(query).user();
+    return given<cache_answer>(cache_answer{.record = user.name().empty() ? nullptr : record});
+  }
+  if (type != cached::bucket) return given<cache_answer>(ec::unavailable);
   query.mutable_get_bucket()->set_name(key);
   const auto found = root_.answer(query);
   if (found.buckets().empty()) return given<cache_answer>(cache_answer{});
-  const auto record = std::make_shared<v1::CachedRecord>();
   *record->mutable_bucket() = found.buckets(0);
   return given<cache_answer>(cache_answer{.record = record});
 }

@@ -75,7 +75,7 @@ public:
   memory_store root_rows, &bucket_rows = pieces.front().rows;
   std::shared_ptr<metrics> counts = std::make_shared<metrics>();
   node_id node = "a1";
-  std::string peer = "127.0.0.1:700", last_call;
+  std::string peer = "127.0.0.1:700", last_call, endpoint;
   std::chrono::milliseconds now{1};
   bool has_leaders = true;
   /// Runs once, before the next command is applied.

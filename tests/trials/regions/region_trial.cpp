@@ -359,7 +359,7 @@ private:
 }  // namespace
 
 trial_report run_region_trial(const trial_options& what) {
-  trial_report report{.seed = what.seed, .knobs = {{"trial", "two regions"}}};
+  trial_report report{.seed = what.seed, .knobs = {{"trial", "regions"}}};
   findings found;
   auto before = reached_places();
   try {

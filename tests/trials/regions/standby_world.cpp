@@ -2,11 +2,10 @@
 
 #include "actors/partition/machine/replication_watch.hpp"
 #include "messages/files/protocol.hpp"
-#include "runtime/ask.hpp"
 #include "tests/trials/files/file_checks.hpp"
+#include "tests/trials/role_orders.hpp"
 
 #include <fmt/format.h>
-#include <caf/event_based_actor.hpp>
 
 namespace dunlin::testkit {
 namespace {
@@ -51,29 +50,6 @@ knobs site_knobs(int nodes, const std::string& region_keys) {
   shape.tuning.sweep_interval = 10s;
   shape.tuning.orphan_age = 20s;
   return shape;
-}
-
-template <class Report, class Role, class Order>
-void order_role(virtual_cluster& in, const Role& role, const Order& order, Report silence,
-                std::function<void(const Report&)> done) {
-  const auto tell = [&in, done](const Report& report) {
-    in.time().events().after(0s, [done, report] { done(report); });
-  };
-  silence.set_refusal("no answer");
-  if (!role) return tell(silence);
-  in.time().system().spawn([=](caf::event_based_actor* self) {
-    dunlin::ask(self, role, 50s, order, tell, [=](const caf::error&) { tell(silence); });
-  });
-}
-
-template <class Value>
-Value wait_for_callback(virtual_cluster& in,
-                        const std::function<void(std::function<void(const Value&)>)>& begin) {
-  const auto heard = std::make_shared<std::optional<Value>>();
-  begin([heard](const Value& value) { *heard = value; });
-  if (!in.time().run_until([&] { return heard->has_value(); }, 120s))
-    throw std::runtime_error{"a call has no answer"};
-  return **heard;
 }
 
 std::string comparable_row(table where, const std::string& value) {

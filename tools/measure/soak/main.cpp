@@ -25,7 +25,7 @@ struct wishes {
   unsigned jobs = 1;
   std::uint64_t failures_max = 0;
   std::string trace_file, json_file;
-  bool quiet = false, regions = false;
+  bool quiet = false, regions = false, tenants = false;
   soak::seed_limits limits;
 };
 
@@ -39,6 +39,8 @@ wishes read_wishes(CLI::App& app, int argc, char** argv) {
   app.add_option("--trace", read.trace_file, "writes every event into this file; with --seed");
   app.add_option("--json", read.json_file, "writes the summary into this file");
   app.add_flag("--regions", read.regions, "runs only the trial with two regions");
+  app.add_flag("--tenants", read.tenants, "runs only the trial with tenants and a pool")
+      ->excludes("--regions");
   app.add_flag("--quiet", read.quiet, "says nothing but what failed");
   app.add_option("--cpu-limit", read.limits.cpu_seconds, "CPU seconds after which a seed hangs");
   app.parse(argc, argv);
@@ -65,10 +67,11 @@ public:
   soak::summary run() {
     while (wants_more() || !open_.empty()) {
       while (wants_more() && open_.size() < what_.jobs)
-        open_.emplace_back(
-            testkit::trial_options{
-                .seed = next_++, .trace = !what_.trace_file.empty(), .regions = what_.regions},
-            what_.limits);
+        open_.emplace_back(testkit::trial_options{.seed = next_++,
+                                                  .trace = !what_.trace_file.empty(),
+                                                  .regions = what_.regions,
+                                                  .tenants = what_.tenants},
+                           what_.limits);
       wait();
     }
     return std::move(sum_);

@@ -138,9 +138,9 @@ boost::json::object summary::json(double clock_seconds) const {
 
 std::string replay_command(const testkit::trial_report& report) {
   const char* bug = std::getenv("DUNLIN_BUG");
-  return fmt::format("{}dunlin-soak {}--seed {} --trace trace.txt",
-                     bug ? fmt::format("DUNLIN_BUG={} ", bug) : "",
-                     report.knobs.contains("trial") ? "--regions " : "", report.seed);
+  return fmt::format(
+      "{}dunlin-soak {}--seed {} --trace trace.txt", bug ? fmt::format("DUNLIN_BUG={} ", bug) : "",
+      report.knobs.contains("trial") ? "--" + report.knobs.at("trial") + " " : "", report.seed);
 }
 
 std::string story_of(const testkit::trial_report& report) {

@@ -27,7 +27,7 @@ function NodeTile({node, cluster: {view, reports}, chosen, choose}: MapProps & {
 }
 
 export function Summary({cluster, ...choice}: MapProps): VNode {
-  const {health, partitions, backup_age_s} = cluster.view, nodes = cluster.view.nodes.filter(one => one.state !== "removed");
+  const {health, partitions, backup_age_s} = cluster.view, nodes = cluster.view.nodes.filter(one => !["removed", "spare"].includes(one.state));
   return <>
     <Notice tone={toneOf(health.verdict)}><b>{verdicts[health.verdict]}</b> ({visible(health.reason)}).</Notice>
     <div class="figures">

@@ -1,5 +1,5 @@
 import type {VNode} from "preact";
-import {all, iam, text} from "../aws";
+import {all, iam, ownAccount, text} from "../aws";
 import {link, when} from "../format";
 import {useLoaded, type Place} from "../hooks";
 import {Action, type Field} from "../parts/action";
@@ -13,15 +13,18 @@ const kinds: {plural: string, kind: string, more?: Record<string, Field>}[] = [
   {plural: "Users", kind: "User"},
   {plural: "Groups", kind: "Group"},
   {plural: "Roles", kind: "Role", more: {AssumeRolePolicyDocument: {
-    label: "Who may assume it", lines: 12, value: documentOf({Action: "sts:AssumeRole", Principal: {AWS: "arn:aws:iam::000000000000:root"}})}}},
+    label: "Who may assume it", lines: 12, value: documentOf({Action: "sts:AssumeRole", Principal: {AWS: "arn:aws:iam::ACCOUNT:root"}})}}},
   {plural: "Policies", kind: "Policy", more: {PolicyDocument: {
     label: "Document", lines: 12, value: documentOf({Action: "s3:GetObject", Resource: "arn:aws:s3:::BUCKET/*"})}}},
 ];
 
 function Directory({of: {plural, kind, more}, after}: {of: typeof kinds[number], after?: string}): VNode {
   const page = useLoaded(() => iam(`List${plural}`, {...after && {Marker: after}}));
-  return <Card title={plural} actions={
-    <Action label={`Create ${kind.toLowerCase()}`} fields={{[`${kind}Name`]: {label: "Name"}, ...more}} run={values => iam(`Create${kind}`, values)}/>}>
+  // A new role must trust the caller's own account, which is not known to the session.
+  const account = useLoaded(async () => kind === "Role" ? await ownAccount() : "").data;
+  const fields = Object.fromEntries(Object.entries(more ?? {}).map(([name, one]) => [name, {...one, value: one.value?.replace("ACCOUNT", account ?? "")}]));
+  return <Card title={plural} actions={account !== undefined &&
+    <Action label={`Create ${kind.toLowerCase()}`} fields={{[`${kind}Name`]: {label: "Name"}, ...fields}} run={values => iam(`Create${kind}`, values)}/>}>
     <Show of={page}>{xml => <>
       <Table rows={all(xml, `${plural} > member`).map(one => ({name: text(one, `${kind}Name`), arn: text(one, "Arn"), made: text(one, "CreateDate")}))}
         id={one => one.arn} columns={{

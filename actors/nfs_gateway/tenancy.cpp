@@ -1,0 +1,68 @@
+#include "actors/nfs_gateway/tenancy.hpp"
+
+namespace dunlin::nfs {
+
+/// These only tie the other operations of a compound together.
+static constexpr std::uint32_t unrecorded_operations[]{op::sequence, op::putfh, op::getfh,
+                                                       op::savefh, op::restorefh};
+static constexpr std::uint32_t writing_operations[]{
+    op::write,   op::create, op::link,       op::remove,   op::rename,
+    op::setattr, op::copy,   op::deallocate, op::setxattr, op::removexattr};
+
+task<void> enter_tenant(compound& c) {
+  auto* board = c.node.options.tenants.get();
+  auto finding = tenants::find_tenant(c.cluster, board, std::string(c.account()));
+  const auto found = co_await finding;
+  if (!found) throw unanswered{found.error()};
+  require(tenants::is_active(*found), ERR_ACCESS);
+  c.tenant = *found;
+  if (!board || !board->is_in_use()) co_return;
+  coro::async<bool> waiting([&](auto done) {
+    c.turn = std::make_unique<tenants::turn>(*board, c.tenant, tenants::traffic::nfs,
+                                             c.node.from_outside([done] { done(true); }));
+    if (c.turn->verdict() == tenants::admission::runs) done(true);
+  });
+  co_await waiting;
+}
+
+task<void> require_space(compound& c) {
+  auto asking = tenants::is_out_of_space(c.cluster, c.node.options.tenants.get(), c.tenant);
+  const auto is_full = co_await asking;
+  if (!is_full) throw unanswered{is_full.error()};
+  require(!*is_full, ERR_DQUOT);
+}
+
+task<void> require_own_client(compound& c, std::uint64_t client, Error missing) {
+  SessionQuery query;
+  query.set_find(client);
+  const auto found = co_await call(c.cluster, query);
+  require(!found.clients().empty() && accounts::of(found.clients(0).owner()) == c.account(),
+          missing);
+}
+
+void note_call(compound& c, std::uint32_t code, std::string_view name, std::size_t result) {
+  if (!c.turn || !c.current || !c.current->in ||
+      std::ranges::count(unrecorded_operations, code) > 0)
+    return;
+  const auto& in = *c.current->in;
+  c.calls.push_back({in.account, in.name, in.is_priced_by_calls, "nfs", name,
+                     std::ranges::count(writing_operations, code) > 0});
+  rpc::reader said(std::string_view(c.out.bytes).substr(result));
+  if (code == op::write) c.calls.back().bytes_in = said.u32();
+  if (code != op::read) return;
+  said.flag();  // whether the file ends
+  c.calls.back().bytes_out = said.u32();
+}
+
+milliseconds record_calls(compound& c) {
+  std::uint64_t bytes = 0;
+  for (auto& one : c.calls) {
+    // A repeated request runs again if its reply was too long to be kept. Its data are sent again.
+    if (c.is_repeated) one.count = 0;
+    c.node.options.tenants->usage.add(c.node.options.clock->now_ms(), one);
+    bytes += one.bytes_in + one.bytes_out;
+  }
+  return c.turn ? c.turn->pace(bytes) : milliseconds();
+}
+
+}  // namespace dunlin::nfs

@@ -1,0 +1,1 @@
+dunlin_library(usage_module SOURCES module.cpp LINK dunlin::partition_machine dunlin::usage_protocol fmt::fmt)

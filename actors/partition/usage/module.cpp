@@ -1,0 +1,230 @@
+#include "actors/partition/usage/module.hpp"
+
+#include <fmt/format.h>
+
+namespace dunlin::tenants {
+namespace {
+
+using namespace machine;
+
+constexpr std::uint32_t weighed_rows_max = 2000;
+constexpr auto erased_row = "erased";
+
+std::string day_row(std::uint32_t day, std::string_view account = {}) {
+  return fmt::format("day/{:010}/{}", day, account);
+}
+std::string space_row(std::string_view account, std::string_view bucket = {}) {
+  return fmt::format("space/{}/{}", account, bucket);
+}
+
+template <class Record>
+Record read_row(const module_reader& rows, const std::string& suffix) {
+  return context::parse<Record>(
+      rows.get(usage_table, suffix).value_or(v1::ModuleRecord()).payload());
+}
+
+/// The operations are a fixed set, so no row can outgrow its limit.
+void write_row(module_writer& rows, const std::string& suffix,
+               const google::protobuf::Message& value) {
+  v1::ModuleRecord record;
+  record.set_payload(value.SerializeAsString());
+  static_cast<void>(rows.put(usage_table, suffix, record));
+}
+
+template <class Record, class Visit>
+void each_row(const module_reader& rows, const std::string& prefix, const std::string& from,
+              const Visit& visit) {
+  rows.scan(usage_table, std::max(prefix, from),
+            [&](std::string_view suffix, const v1::ModuleRecord& record) {
+              return suffix.starts_with(prefix) &&
+                     visit(std::string(suffix), context::parse<Record>(record.payload()));
+            });
+}
+
+void add_to_day(module_writer& rows, DayUsage more) {
+  if (more.day() < read_row<UsageReply>(rows, erased_row).erased_before()) return;
+  const auto suffix =
+      day_row(more.day(), more.account()) + more.bucket() + (more.by_calls() ? " calls" : "");
+  const auto held = read_row<DayUsage>(rows, suffix);
+  more.set_byte_hours(more.byte_hours() + held.byte_hours());
+  for (auto& all = *more.mutable_calls(); const auto& one : held.calls()) {
+    const auto sum = std::ranges::find(all, one.operation(), &Calls::operation);
+    if (sum == all.end()) {
+      *all.Add() = one;
+      continue;
+    }
+    sum->set_count(sum->count() + one.count());
+    sum->set_bytes_in(sum->bytes_in() + one.bytes_in());
+    sum->set_bytes_out(sum->bytes_out() + one.bytes_out());
+  }
+  write_row(rows, suffix, more);
+}
+
+void add_batch(module_writer& rows, const UsageBatch& batch) {
+  const auto& by = batch.by();
+  const auto suffix =
+      fmt::format("recorder/{}/{:016}/{:016x}", by.node(), by.started_ms(), by.life());
+  if (by.sequence() <= read_row<Recorder>(rows, suffix).sequence()) return;
+  write_row(rows, suffix, by);
+  for (const auto& one : batch.rows())
+    add_to_day(rows, one);
+}
+
+/// The time between two samples counts with the smaller one. Of a longer gap, only a day counts.
+void add_interval(module_writer& rows, const std::string& account, const SpaceSample& was,
+                  const SpaceSample& is) {
+  const auto bytes = std::min(was.bytes(), is.bytes());
+  DayUsage more;
+  more.set_account(account);
+  more.set_bucket(is.bucket());
+  more.set_by_calls(was.by_calls());
+  for (auto from = std::max(was.time_ms(), is.time_ms() - day_ms);
+       bytes > 0 && from < is.time_ms();) {
+    more.set_day(day_of(from));
+    const auto span = std::min(is.time_ms(), (more.day() + 1) * day_ms) - from;
+    more.set_byte_hours((bytes / hour_ms * span) + (bytes % hour_ms * span / hour_ms));
+    add_to_day(rows, more);
+    from += span;
+  }
+}
+
+void add_samples(module_writer& rows, const UsageCommand::Space& all) {
+  std::map<std::string, SpaceSample> former;
+  each_row<SpaceSample>(rows, space_row(all.account()), space_row(all.account(), all.after() + ' '),
+                        [&](const std::string&, const SpaceSample& one) {
+                          return (all.last().empty() || one.bucket() <= all.last()) &&
+                                 former.emplace(one.bucket(), one).second;
+                        });
+  for (auto one : all.samples()) {
+    const auto was = former[one.bucket()];
+    former.erase(one.bucket());
+    one.set_time_ms(std::max(rows.now_ms(), was.time_ms()));
+    if (was.bucket_id() == one.bucket_id()) add_interval(rows, all.account(), was, one);
+    write_row(rows, space_row(all.account(), one.bucket()), one);
+  }
+  for (const auto& gone : former)
+    rows.erase(usage_table, space_row(all.account(), gone.first));
+}
+
+/// Ages count from the newest days that have rows, so a clock that jumps ahead erases next to
+/// nothing.
+std::uint32_t first_day_kept(const module_reader& rows, std::uint32_t keep_days) {
+  std::vector<std::uint32_t> days;
+  for (auto more = true; std::exchange(more, false);)
+    each_row<DayUsage>(rows, "day/", day_row(days.empty() ? 0 : days.back() + 1),
+                       [&](const std::string&, const DayUsage& one) {
+                         days.push_back(one.day());
+                         more = true;
+                         return false;
+                       });
+  return days.size() > keep_days ? days[days.size() - keep_days - 1] + 1 : 0;
+}
+
+status::Status erase_old_rows(module_writer& rows, std::uint32_t keep_days) {
+  UsageReply mark;
+  mark.set_erased_before(first_day_kept(rows, keep_days));
+  if (mark.erased_before() == 0) return status::OK;
+  std::vector<std::string> old;
+  each_row<Recorder>(rows, "recorder/", "", [&](const std::string& suffix, const Recorder& one) {
+    if (day_of(one.sealed_ms()) < mark.erased_before()) old.push_back(suffix);
+    return old.size() < items_max;
+  });
+  each_row<DayUsage>(rows, "day/", "", [&](const std::string& suffix, const DayUsage& one) {
+    const auto goes = one.day() < mark.erased_before() && old.size() < items_max;
+    if (goes) old.push_back(suffix);
+    return goes;
+  });
+  write_row(rows, erased_row, mark);
+  for (const auto& suffix : old)
+    rows.erase(usage_table, suffix);
+  return old.size() < items_max ? status::OK : status::TOO_MUCH_AT_ONCE;
+}
+
+status::Status change_usage(module_writer& rows, const UsageCommand& command, UsageReply&) {
+  if (!rows.partition().root()) return status::INVALID;
+  if (command.has_add()) add_batch(rows, command.add());
+  if (command.has_space()) add_samples(rows, command.space());
+  return command.keep_days() > 0 ? erase_old_rows(rows, command.keep_days()) : status::OK;
+}
+
+void list_days(const module_reader& rows, const UsageQuery::Days& wanted, UsageReply& reply) {
+  reply = read_row<UsageReply>(rows, erased_row);
+  std::size_t lines = 0;
+  for (auto from = std::max(day_row(wanted.first()), wanted.from()); !from.empty();)
+    each_row<DayUsage>(
+        rows, "day/", std::exchange(from, ""), [&](const std::string& suffix, DayUsage one) {
+          if (one.day() > wanted.last()) return false;
+          if (!wanted.account().empty() && one.account() != wanted.account()) {
+            from =
+                day_row(one.day() + (one.account() > wanted.account() ? 1 : 0), wanted.account());
+          } else if (lines >= items_max) {
+            reply.set_next(suffix);
+          } else {
+            lines += 1 + one.calls().size();
+            *reply.add_rows() = std::move(one);
+          }
+          return from.empty() && reply.next().empty();
+        });
+}
+
+/// Sums what a quota would count, for the bucket's keys from the call's key to the partition's end.
+void weigh_bucket(const module_reader& rows, const v1::RowPlace& from, UsageReply& reply) {
+  const auto& at = rows.partition();
+  reply.set_next(at.next_key(rows.bucket_id()));
+  const auto first = keys::object_key(rows.bucket_id(), rows.key());
+  const auto end = reply.next().empty() ? keys::after_prefix(keys::bucket(rows.bucket_id()))
+                                        : keys::object_key(rows.bucket_id(), reply.next());
+  auto left = weighed_rows_max;
+  for (const auto& spec : catalog()) {
+    if (!spec.count || spec.number() < from.table() || reply.has_unweighed()) continue;
+    at.store.scan(spec.id, spec.number() == from.table() ? std::max(first, from.key()) : first,
+                  [&](std::string_view row, std::string_view value) {
+                    if (row >= end) return false;
+                    if (left-- > 0) {
+                      reply.set_bytes(reply.bytes() + spec.count(value).bytes);
+                      return true;
+                    }
+                    reply.mutable_unweighed()->set_table(spec.number());
+                    reply.mutable_unweighed()->set_key(std::string(row));
+                    return false;
+                  });
+  }
+}
+
+status::Status find_usage(const module_reader& rows, const UsageQuery& query, UsageReply& reply) {
+  if (query.has_weigh() == rows.partition().root()) return status::INVALID;
+  if (query.has_weigh()) weigh_bucket(rows, query.weigh(), reply);
+  if (query.has_days()) list_days(rows, query.days(), reply);
+  if (query.has_space_of())
+    each_row<SpaceSample>(rows, space_row(query.space_of()), "",
+                          [&](const std::string&, const SpaceSample& one) {
+                            reply.set_bytes(reply.bytes() + one.bytes());
+                            reply.set_buckets(reply.buckets() + 1);
+                            return true;
+                          });
+  if (query.has_recorders_from())
+    each_row<Recorder>(rows, "recorder/", query.recorders_from(),
+                       [&](const std::string& suffix, Recorder one) {
+                         if (reply.recorders_size() == items_max)
+                           reply.set_next(suffix);
+                         else
+                           *reply.add_recorders() = std::move(one);
+                         return reply.next().empty();
+                       });
+  return status::OK;
+}
+
+}  // namespace
+
+module_spec usage_commands() {
+  module_spec made{
+      protocol,
+      {{usage_table, "usage", since_release{protocol.release}, placed::in_root, in_backups::yes,
+        compared::yes, keeps_bucket::no, pages_of::nothing, not_weighed, not_in_quota}},
+      change_usage,
+      find_usage};
+  made.outlives_buckets = true;  // a bucket is weighed from the empty key on
+  return made;
+}
+
+}  // namespace dunlin::tenants

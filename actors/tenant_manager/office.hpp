@@ -1,0 +1,69 @@
+/// The calls that all tasks of a tenant manager share. They fail by throwing `refusal`.
+#pragma once
+
+#include "actors/tenant_manager/tenant_manager.hpp"
+#include "runtime/errands.hpp"
+#include "runtime/tenancy/lookup.hpp"
+
+#include <fmt/format.h>
+
+namespace dunlin::tenants {
+
+using coro::task;
+using manager_shell = desk_actor::extend_with<peer_actor>::extend<caf::reacts_to<errand_turn>,
+                                                                  caf::reacts_to<caf::update_atom>>;
+
+struct refusal {
+  std::string why;
+  bool for_now = false;
+};
+
+class office {
+public:
+  office(manager_shell::pointer self, manager_options given)
+      : options(std::move(given)), work(self), self_(self) {}
+
+  task<v1::QueryReply> ask_root(const v1::PartitionQuery& query) {
+    return ask(cluster_io::to_root(), query);
+  }
+  task<v1::CommandReply::Status> tell_root(v1::Command command);
+  /// Asks the root partition, or else the bucket's.
+  task<UsageReply> ask_usage(const UsageQuery& query) { return ask_usage(query, "", ""); }
+  task<UsageReply> ask_usage(const UsageQuery& query, std::string bucket_id, std::string key);
+  task<void> change_usage(const UsageCommand& command);
+
+  /// Takes a name or an account id. The default account has no stored row, so its tick is 0.
+  task<std::optional<v1::UserRecord>> find_row(std::string tenant);
+  task<v1::UserRecord> row_of(std::string tenant);
+  /// Returns one page, and moves `after` on. That is empty before the first page and after the
+  /// last.
+  task<std::vector<v1::Tenant>> list_tenants(std::string& after);
+  task<bool> has_tenants();
+
+  const manager_options options;
+  errands<manager_shell> work;
+
+private:
+  cluster_io::actor_client new_client() {
+    return {self_, options.cluster, "", [this] { work.tidy(); }};
+  }
+  task<v1::QueryReply> ask(v1::Route to, v1::PartitionQuery query);
+
+  manager_shell::pointer self_;
+};
+
+// orders.cpp
+task<TenantReport> carry_out(office& at, const TenantOrder& order);
+/// An empty text means `otherwise`.
+std::uint32_t day_given(const std::string& text, std::uint32_t otherwise);
+
+// usage_report.cpp
+task<void> report_usage(office& at, const TenantOrder& order, TenantReport& report);
+
+// space.cpp
+/// Stores a sample of each bucket that the account has in this region.
+task<void> measure_space(office& at, const std::string& account);
+/// Never ends.
+task<void> keep_measuring(office& at);
+
+}  // namespace dunlin::tenants

@@ -1,0 +1,2 @@
+dunlin_protocol(usage)
+dunlin_protocol(tenant_orders)
