@@ -22,6 +22,7 @@ class Isolation : public Tenants {
 protected:
   virtual_cluster::answer run(const s3::operation& what, const credentials& who,
                               const std::string& bucket, const std::string& source) {
+    world.time().run_for(100ms);  // a node limits the refusals in each second
     std::set<std::string> query;
     for (const auto name : what.selectors)
       query.insert(fmt::format("{}={}", name,

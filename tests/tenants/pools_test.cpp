@@ -62,7 +62,7 @@ TEST_F(Pool, F1EachRoleGrowsUnderLastingLoadAndShrinksAfterLongLowUse) {
     EXPECT_THAT(run(1h, 2), IsEmpty());
     EXPECT_THAT(run(1h, 2.4),
                 ElementsAre(testing::AllOf(HasSubstr("took s1"),
-                                           HasSubstr("is 0.80, and has been above 0.7 for 1m"))));
+                                           HasSubstr("is 0.80, and has been above 0.7 for 60s"))));
     EXPECT_THAT(run(29min, 0.5), IsEmpty());
     EXPECT_THAT(run(2h, 0.5), ElementsAre(HasSubstr("released s1")));
   }

@@ -31,8 +31,8 @@ local_files::local_files(std::uint32_t partitions, std::uint64_t seed)
     state.set_partition(1 + index);
     state.set_release(newest_release);
     auto& own = *state.mutable_ranges()->mutable_own();
-    own.set_first(bucket_hash(bucket_id));
-    own.set_last(bucket_hash(bucket_id));
+    own.set_first(index == 0 ? 0 : bucket_hash(bucket_id));
+    own.set_last(index + 1 == partitions ? UINT64_MAX : bucket_hash(bucket_id));
     if (index > 0) own.set_from(bucket_id + cuts_.back());
     if (index + 1 < partitions)
       own.set_until(bucket_id + cuts_.emplace_back(files::shard_key(

@@ -37,8 +37,13 @@ public:
     check_space();
     if (crossed_ == 0 || refused_ == 0)
       found_.add("thin", "no request has crossed accounts, or none was refused");
-    for (const auto* node : {"n1", "w1"})
-      found_.add_all("state", check_rows(served_rows(*world_.state(node, 0))));
+    for (const auto* node : {"n1", "w1"}) {
+      auto rows = served_rows(*world_.state(node, 0));
+      // The checker does not know the rows of regions.
+      std::erase_if(rows.tables[table::settings],
+                    [](const auto& row) { return row.first != "cluster_map"; });
+      found_.add_all("state", check_rows(rows));
+    }
     found_.add_all("log", world_.error_lines());
     report_.history = world_.history();
     report_.operations = world_.requests();
