@@ -53,10 +53,14 @@ void note_restore(surroundings& in, const std::string& bucket, std::int64_t take
   note_facts(in, facts);
 }
 
-std::string id_of_active_bucket(surroundings& in, const std::string& name) {
+std::string id_of_active_bucket(surroundings& in, const v1::SavedBucket& saved) {
+  const auto& name = saved.record().name();
   const auto there = bucket_now(in, name);
   if (!there || there->state() != v1::BucketRecord::ACTIVE)
     throw std::runtime_error{"the cluster has no bucket " + name + ": create it first"};
+  if (accounts::of(there->owner()) != accounts::of(saved.record().owner()))
+    throw std::runtime_error{fmt::format(
+        "the name {0} now belongs to another account: restore with --bucket {0} --as NAME", name)};
   expect_objects(*there);
   return there->id();
 }
@@ -176,7 +180,7 @@ public:
 
   void restore_anew(const v1::SavedBucket& bucket, const object_wish& wish) {
     expect_objects(bucket.record());
-    const reviver by{in_, source_.from, bucket, id_of_active_bucket(in_, wish.bucket)};
+    const reviver by{in_, source_.from, bucket, id_of_active_bucket(in_, bucket)};
     if (auto* meter = in_.meter())
       each_version(source_.from, bucket, wish.key,
                    [&](const v1::SavedVersion& one, bool is_newest) {
@@ -489,7 +493,7 @@ restored restore_object(surroundings& in, const restore_source& source, const ob
                     wish.bucket, wish.key)};
   if (!has_sealing_key(source, *version))
     throw std::runtime_error{fmt::format("{:?} cannot be restored: {}", wish.key, missing_key)};
-  write_anew({in, source.from, bucket, id_of_active_bucket(in, wish.bucket)}, *version, wish.as);
+  write_anew({in, source.from, bucket, id_of_active_bucket(in, bucket)}, *version, wish.as);
   return {.versions = 1, .bytes = version->record().size()};
 }
 

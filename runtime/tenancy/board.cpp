@@ -39,7 +39,9 @@ void board::close() {
 
 bool board::on_time() {
   std::unique_lock held{guard_};
-  const auto released = queue_.on_time(now());
+  const auto at = now();
+  queue_.on_time(at);
+  const auto released = queue_.release(at);
   const auto has_more = is_ticking_ = queue_.has_waiting();
   start(std::move(held), released);
   return has_more;
@@ -84,18 +86,20 @@ turn::turn(board& on, tenant_ptr of, traffic kind, std::function<void()> go_on)
       on.queue_.arrive(at, ticket_, {key_, tenant_->weight(), kind != traffic::nfs, at + delay});
   if (limits && verdict_ != admission::refused) limits->requests.take(1);
   if (verdict_ == admission::waits && on.is_closed_) verdict_ = admission::runs;
-  if (verdict_ != admission::waits) return;
-  on.waiting_.emplace(ticket_, std::move(go_on));
-  if (std::exchange(on.is_ticking_, true)) return;
-  held.unlock();
-  on.wake();
+  if (verdict_ == admission::waits) on.waiting_.emplace(ticket_, std::move(go_on));
+  const auto released = on.queue_.release(at);
+  const auto needs_ticks = on.queue_.has_waiting() && !std::exchange(on.is_ticking_, true);
+  on.start(std::move(held), released);
+  if (needs_ticks) on.wake();
 }
 
 turn::~turn() {
   if (verdict_ == admission::refused) return;
   std::unique_lock held{board_.guard_};
   const auto unused = board_.waiting_.extract(ticket_);  // it is destroyed without the lock
-  const auto released = board_.queue_.leave(board_.now(), ticket_);
+  const auto at = board_.now();
+  board_.queue_.leave(at, ticket_);
+  const auto released = board_.queue_.release(at);
   board_.start(std::move(held), released);
 }
 

@@ -7,6 +7,7 @@ namespace dunlin::tenants {
 
 /// A longer request mostly waits for its client, so it goes on without keeping others waiting.
 static constexpr milliseconds turn_max{100};
+static constexpr milliseconds hold_max{5};
 static constexpr milliseconds share_idle_after{1000};
 static constexpr std::uint64_t share_min = 2;
 
@@ -16,6 +17,7 @@ admission fair_queue::arrive(milliseconds now, ticket number, const arrival& req
   weights_ -= std::exchange(own.weight, std::max(request.weight, 1U));
   weights_ += own.weight;
   own.seen = now;
+  end_held_turns(own, own.held.empty() ? 0 : 1);
   if (request.holds_place) {
     if (places_taken_ >= places_ && own.places * weights_ >= places_ * own.weight)
       return admission::refused;
@@ -36,23 +38,26 @@ admission fair_queue::arrive(milliseconds now, ticket number, const arrival& req
   return admission::waits;
 }
 
-std::vector<fair_queue::ticket> fair_queue::leave(milliseconds now, ticket number) {
+void fair_queue::leave(milliseconds now, ticket number) {
   auto request = open_.extract(number).mapped();
-  end_turn(request);
+  if (request.is_running && !request.of->waiting.empty())
+    request.of->held.push_back(now);
+  else
+    end_turn(request);
   stop_waiting(*request.of, number);
   --request.of->open;
   if (request.holds_place) {
     --request.of->places;
     --places_taken_;
   }
-  return release(now);
 }
 
-std::vector<fair_queue::ticket> fair_queue::on_time(milliseconds now) {
+void fair_queue::on_time(milliseconds now) {
   forget_idle(now);
   for (auto& [number, request] : open_)
     if (now - request.since >= turn_max) end_turn(request);
-  return release(now);
+  for (auto* one : backlogged_)
+    end_held_turns(*one, std::ranges::upper_bound(one->held, now - hold_max) - one->held.begin());
 }
 
 void fair_queue::forget_idle(milliseconds now) {
@@ -83,8 +88,16 @@ void fair_queue::end_turn(open_request& request) {
   --running_;
 }
 
+void fair_queue::end_held_turns(share& one, std::ptrdiff_t count) {
+  one.held.erase(one.held.begin(), one.held.begin() + count);
+  one.running -= count;
+  running_ -= count;
+}
+
 void fair_queue::stop_waiting(share& one, ticket number) {
-  if (one.waiting.erase(number) > 0 && one.waiting.empty()) std::erase(backlogged_, &one);
+  if (one.waiting.erase(number) == 0 || !one.waiting.empty()) return;
+  std::erase(backlogged_, &one);
+  end_held_turns(one, std::ssize(one.held));
 }
 
 std::vector<fair_queue::ticket> fair_queue::release(milliseconds now) {

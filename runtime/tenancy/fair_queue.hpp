@@ -31,9 +31,10 @@ public:
       : concurrency_(concurrency), places_(places) {}
 
   admission arrive(milliseconds now, ticket number, const arrival& request);
-  /// These two return the waiting requests that may run now.
-  std::vector<ticket> leave(milliseconds now, ticket number);
-  std::vector<ticket> on_time(milliseconds now);
+  void leave(milliseconds now, ticket number);
+  void on_time(milliseconds now);
+  /// Returns the waiting requests that may run now. It must follow each of the three calls above.
+  std::vector<ticket> release(milliseconds now);
   bool has_waiting() const { return !backlogged_.empty(); }
 
 private:
@@ -41,6 +42,10 @@ private:
     std::uint64_t weight = 0, running = 0, open = 0, places = 0;
     milliseconds seen{};
     std::set<ticket> waiting;
+    /// When requests ended whose turns still count as running. While an account has a backlog, a
+    /// turn lasts until its next request arrives. The backlog would otherwise move to the sockets,
+    /// where all accounts wait in one line.
+    std::vector<milliseconds> held;
   };
   struct open_request {
     share* of;
@@ -53,8 +58,8 @@ private:
   bool has_room(const share& one) const;
   void begin_turn(milliseconds now, open_request& request);
   void end_turn(open_request& request);
+  void end_held_turns(share& one, std::ptrdiff_t count);
   void stop_waiting(share& one, ticket number);
-  std::vector<ticket> release(milliseconds now);
 
   std::uint64_t concurrency_, places_;
   std::uint64_t weights_ = 0, running_ = 0, places_taken_ = 0;

@@ -25,8 +25,9 @@ TEST(FairQueue, BusyAccountsGetTurnsByWeightHoweverManyRequestsTheySend) {
   for (int i = 0; i < 4000; ++i, running.pop_front()) {
     const auto key = keys[running.front()];
     ++served[key];
-    std::ranges::copy(queue.leave({}, running.front()), std::back_inserter(running));
+    queue.leave({}, running.front());
     send(key);
+    std::ranges::copy(queue.release({}), std::back_inserter(running));
   }
   EXPECT_NEAR(served["heavy"], 3000, 30);
 }
@@ -39,9 +40,25 @@ TEST(FairQueue, AnAccountAloneNeverWaitsButLeavesPlacesForOthers) {
   EXPECT_EQ(queue.arrive({}, 101, {"other"}), admission::runs);
   EXPECT_EQ(queue.arrive({}, 102, {"other"}), admission::runs);
   EXPECT_EQ(queue.arrive({}, 103, {"other"}), admission::waits);
-  EXPECT_THAT(queue.on_time(99ms), testing::IsEmpty());
-  EXPECT_THAT(queue.on_time(100ms), testing::ElementsAre(103))
+  queue.on_time(99ms);
+  EXPECT_THAT(queue.release(99ms), testing::IsEmpty());
+  queue.on_time(100ms);
+  EXPECT_THAT(queue.release(100ms), testing::ElementsAre(103))
       << "slow requests give up their turns";
+}
+
+TEST(FairQueue, ABacklogDrainsOnlyAsFastAsItsClientsReturnOrTimePasses) {
+  fair_queue queue(2, 100);
+  queue.arrive({}, 0, {"other"});
+  for (fair_queue::ticket number = 1; number <= 5; ++number)
+    queue.arrive({}, number, {"flood"});
+  queue.leave({}, 1);
+  queue.leave({}, 2);
+  EXPECT_THAT(queue.release({}), testing::IsEmpty());
+  queue.arrive(1ms, 6, {"flood"});
+  EXPECT_THAT(queue.release(1ms), testing::ElementsAre(3));
+  queue.on_time(5ms);
+  EXPECT_THAT(queue.release(5ms), testing::ElementsAre(4));
 }
 
 class Limits : public Tenants {

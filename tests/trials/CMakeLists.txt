@@ -11,4 +11,4 @@ dunlin_library(trials NODE COLD
   LINK dunlin::local_files dunlin::metadata_proxy dunlin::backup dunlin::relay dunlin::testkit ALONE directed_trials.cpp)
 set_target_properties(dunlin_trials PROPERTIES UNITY_BUILD_BATCH_SIZE 10)
 
-dunlin_library(local_files COLD SOURCES files/local_files.cpp LINK dunlin::replication_module dunlin::event_module dunlin::class_module dunlin::file_module dunlin::nfs_client dunlin::nfs_core dunlin::piece_walk dunlin::storage)
+dunlin_library(local_files COLD SOURCES files/local_files.cpp LINK dunlin::usage_module dunlin::replication_module dunlin::event_module dunlin::class_module dunlin::file_module dunlin::nfs_client dunlin::nfs_core dunlin::piece_walk dunlin::storage)

@@ -76,6 +76,6 @@ def run(seconds: int, before: str | None = None) -> list[dict]:
             pairs = [list(pool.map(lambda one: drive(one[0], None, one[1], SIZE, CONNECTIONS, seconds), loads)) for _ in range(ROUNDS + 1)]
         recorded = sum(line["requests"] for line in order(cluster, action="USAGE", tenant="t7")["lines"])
         assert recorded >= sum(pair[0].requests for pair in pairs) // TENANTS - len(pairs), "the requests were not recorded"
-        ours, base = ([pair[column].per_second for pair in pairs[1:]] for column in range(2))
-        return [median_ratio(f"GET of 1,000 tenants over {'the earlier program' if before else 'one account'}", ours, base, 0.95),
-                *beside_a_flood(url, owners, "GET", seconds), *beside_a_flood(url, owners, "PUT", seconds)]
+        floods = [*beside_a_flood(url, owners, "GET", seconds), *beside_a_flood(url, owners, "PUT", seconds)]
+    ours, base = ([pair[column].per_second for pair in pairs[1:]] for column in range(2))
+    return [median_ratio(f"GET of 1,000 tenants over {'the earlier program' if before else 'one account'}", ours, base, 0.95), *floods]

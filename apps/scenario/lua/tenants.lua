@@ -30,7 +30,9 @@ D.verb("create_tenant(NAME [, LIMITS])", "Creates a tenant, and returns the key 
   return {account = report.tenants[1].tenant.account, access_key = report.access_key, secret_key = report.secret_key}
 end)
 
-D.verb("set_tenant(NAME, LIMITS)", "Changes weight, requests_per_second, bytes_per_second or space_bytes.", function(name, limits) change("SET", name, limits) end)
+D.verb("set_tenant(NAME, LIMITS)", "Changes weight, requests_per_second, bytes_per_second or space_bytes.", function(name, limits)
+  change("SET", name, limits)
+end)
 D.verb("suspend_tenant(NAME)", "Refuses the tenant's keys, and all requests for its buckets.", function(name) change("SUSPEND", name) end)
 D.verb("resume_tenant(NAME)", "Ends a suspension.", function(name) change("RESUME", name) end)
 D.verb("delete_tenant(NAME)", "Deletes a tenant that has no buckets.", function(name) change("DELETE", name) end)
@@ -39,7 +41,7 @@ D.verb("tenants([REGION])", "Lists the accounts, each with its .tenant, .used_by
   return all_pages({action = "LIST"}, "tenants", region)
 end)
 
-D.verb("usage([TENANT [, REGION]])", "Lists this month's usage, each line with its bucket, item, requests, bytes_in and bytes_out.", function(tenant, region)
+D.verb("usage([TENANT [, REGION]])", "Lists this month's usage in lines of bucket, item, requests, bytes_in and bytes_out.", function(tenant, region)
   return all_pages({action = "USAGE", tenant = tenant and D.check(tenant, "string", "a tenant's name")}, "lines", region)
 end)
 
