@@ -1,10 +1,14 @@
 // Who comes in at a gate, and as whom.
 #include "actors/region/embassy.hpp"
+#include "runtime/http/repeated.hpp"
 #include "runtime/http/server.hpp"
 
 namespace dunlin {
 
 namespace {
+
+// An entrance removes such headers, so no client can mark its own requests.
+static_assert(http::repeated_header.starts_with(forwarded::prefix));
 
 /// The request as its client has sent it to the entrance.
 class forwarded_exchange final : public http::exchange {
@@ -24,7 +28,8 @@ public:
     request_.endpoint = text(forwarded::endpoint);
     request_.bucket_of_host = text(forwarded::bucket_of_host);
     std::erase_if(request_.headers, [](const http::header& one) {
-      return one.name.starts_with(forwarded::prefix) && one.name != forwarded::copy_read;
+      return one.name.starts_with(forwarded::prefix) && one.name != forwarded::copy_read &&
+             one.name != http::repeated_header;
     });
   }
 

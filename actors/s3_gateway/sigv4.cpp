@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <unordered_map>
 
 namespace dunlin::s3 {
 
@@ -195,18 +194,11 @@ std::string scope_of(const claim& claimed) {
   return claimed.date + "/" + claimed.region + "/" + claimed.service + "/aws4_request";
 }
 
-/// A key changes once a day, and deriving it takes eight hashes, so each thread keeps the recent
-/// ones.
 std::string signing_key(const claim& claimed, std::string_view secret) {
-  constexpr std::size_t keys_max = 4096;
-  thread_local std::unordered_map<std::string, std::string> known;
-  auto name = scope_of(claimed).append(secret);
-  if (const auto found = known.find(name); found != known.end()) return found->second;
-  if (known.size() == keys_max) known.clear();
   auto key = crypto::hmac_sha256("AWS4" + std::string(secret), claimed.date);
   key = crypto::hmac_sha256(key, claimed.region);
   key = crypto::hmac_sha256(key, claimed.service);
-  return known[std::move(name)] = crypto::hmac_sha256(key, "aws4_request");
+  return crypto::hmac_sha256(key, "aws4_request");
 }
 
 std::string authorization_of(const http::request& request, const target& where) {

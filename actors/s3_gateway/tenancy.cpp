@@ -2,6 +2,8 @@
 
 #include "actors/s3_gateway/remote_source.hpp"
 #include "messages/bucket_settings.hpp"
+#include "runtime/http/repeated.hpp"
+#include "runtime/observe/reached.hpp"
 
 namespace dunlin::s3 {
 
@@ -59,6 +61,11 @@ std::optional<tenants::metered_call> call_to_record(const context& c,
   const auto is_own = c.tenant && account == c.account();
   // A stranger must not be able to run up a bill with requests that are refused.
   if (met && !c.answered && (met->status >= 500 || !is_own)) return {};
+  if (!c.world.request().entrance.empty() &&
+      find_header(c.world.request(), http::repeated_header)) {
+    DUNLIN_REACHED("gateway.repeated_read_not_recorded");
+    return {};
+  }
   return tenants::metered_call{
       std::string(account),
       c.bucket.name(),

@@ -1,7 +1,5 @@
 #include "actors/tenant_manager/journal.hpp"
 
-#include "runtime/observe/planted.hpp"
-
 namespace dunlin::tenants {
 
 static constexpr std::size_t batch_rows_max = 100, unsent_bytes_max = 8U << 20U;
@@ -39,8 +37,6 @@ bool journal::seal() {
 std::optional<UsageBatch> journal::oldest() {
   const std::scoped_lock held{guard_};
   if (unsent_.batches().empty()) return {};
-  if (planted(bug::usage_retried_as_new))
-    unsent_.mutable_batches(0)->mutable_by()->set_life(with_.random->next());
   return unsent_.batches(0);
 }
 

@@ -1,6 +1,7 @@
 #include "actors/tenant_manager/tenant_manager.hpp"
 
 #include "actors/tenant_manager/office.hpp"
+#include "runtime/observe/planted.hpp"
 
 namespace dunlin::tenants {
 namespace {
@@ -75,6 +76,8 @@ private:
            batch = with.unsent->oldest()) {
         UsageCommand command;
         *command.mutable_add() = *batch;
+        if (static std::uint64_t sent = 0; planted(bug::usage_retried_as_new))
+          command.mutable_add()->mutable_by()->set_life(++sent);
         co_await at_->change_usage(command);
         with.unsent->on_delivered(batch->by());
         with.counts

@@ -1,6 +1,7 @@
 #include "runtime/http/stream_relay.hpp"
 
 #include "runtime/http/relay_lane.hpp"
+#include "runtime/http/repeated.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -124,11 +125,13 @@ private:
     failed_.insert(key);
     for (const auto& other : resting)
       other->close();
-    const auto& head = trip->order.head;
+    auto& head = trip->order.head;
     const bool harmless =
         (head.method == "GET" || head.method == "HEAD") && head.content_length == 0;
-    if (outcome.status == 0 && harmless && outcome.failure == ec::peer_lost)
+    if (outcome.status == 0 && harmless && outcome.failure == ec::peer_lost) {
+      head.headers.push_back({std::string(repeated_header), "true"});
       return set_off(trip, ec::peer_lost);
+    }
     finish(trip, outcome);
   }
 

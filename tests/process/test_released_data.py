@@ -1,5 +1,6 @@
 """Clusters that released versions have stored (tests/released) open with this build, whole; they take writes, and are whole
 again after a restart."""
+import json
 import os
 import subprocess
 import sys
@@ -25,6 +26,11 @@ class Opening(unittest.TestCase):
         done = subprocess.run([sys.executable, os.path.join(RELEASED, "compare.py"), f"{folder}/found.json"],
                               env=self.environment(file), capture_output=True, text=True, timeout=120, check=False)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        with open(f"{folder}/found.json", encoding="utf-8") as found:
+            tenant = json.load(found).get("tenant")
+        if tenant:
+            put = next(line for line in tenant["usage"] if line["item"] == "s3:PutObject")
+            self.assertIn(put, json.loads(dunlin("usage", file, "--from", put["day"], "--to", put["day"], "--json").stdout)["lines"])
 
     def open(self, release):
         folder = tempfile.mkdtemp(prefix="dunlin-released-")

@@ -1,4 +1,5 @@
 // Tenants from their creation to their deletion.
+#include "runtime/observe/reached.hpp"
 #include "tests/tenants/fixture.hpp"
 #include "tests/trials/tenants/tenant_trial.hpp"
 
@@ -79,6 +80,28 @@ TEST(TenantRelease, TheFirstTenantNeedsEveryRegion) {
   world.add_customer("one");
   world.lose(second_site);
   EXPECT_EQ(world.ask_tenants(tenant_order(TenantOrder::CREATE, "two")).refusal(), "");
+}
+
+TEST(Forwarding, F15AReadThatTheEntranceRepeatsIsRecordedOnce) {
+  tenant_world world(1, 3, "");
+  const auto one = world.add_customer("one", second_site);
+  // A client cannot avoid its bill by marking its own requests as repeated.
+  const auto marked =
+      world.as(one.root, second_site, "GET", "/of-one/data", "", {{"x-dunlin-via-again", "true"}});
+  EXPECT_EQ(marked.status, 200);
+  EXPECT_EQ(world.recorded_requests()["of-one s3:GetObject"], 1);
+  const auto before = reached_places().at("gateway.repeated_read_not_recorded");
+  // The connections break at each stage of a read in turn.
+  for (int step = 0; step < 40; ++step) {
+    const auto recorded = world.recorded_requests()["of-one s3:GetObject"];
+    world.send_as(one.root, "n1", "GET", "/of-one/data", "", "", [](const auto&) {}, {});
+    world.time().run_for(step * 100us);
+    for (const auto& node : world.nodes_of(second_site))
+      world.network().break_wires("n1", node);
+    world.time().run_for(500ms);
+    EXPECT_LE(world.recorded_requests()["of-one s3:GetObject"], recorded + 1) << step;
+  }
+  EXPECT_GT(reached_places().at("gateway.repeated_read_not_recorded"), before);
 }
 
 TEST(TenantTrial, F14F15TwoSeedsPass) {

@@ -61,6 +61,11 @@ private:
     std::string region;
   };
 
+  /// Each read that an entrance has sent again may be missing from the records.
+  static std::uint64_t repeated_reads() {
+    return reached_places().at("gateway.repeated_read_not_recorded");
+  }
+
   std::size_t pick(std::size_t among) { return random_() % among; }
   node_id any_node() { return world_.nodes_of(pick(2) == 0 ? first_site : second_site)[pick(3)]; }
 
@@ -163,6 +168,8 @@ private:
   }
 
   void check_usage() {
+    world_.time().run_for(6s);  // a link whose handshake met the last fault is back by then
+    std::uint64_t missing = 0;
     auto recorded = world_.recorded_requests();
     for (const auto& one : recorded)
       if (!one.first.ends_with("PutBucketPolicy")) sent_[one.first];
@@ -174,7 +181,9 @@ private:
       const auto least =
                      count.answered_at.size() - (count.region == crashed_region_ ? may_be_lost : 0),
                  most = count.answered_at.size() + count.unknown;
-      if (const auto is = recorded[name] - before_[name]; is < least || is > most)
+      const auto is = recorded[name] - before_[name];
+      missing += least - std::min(is, least);
+      if (is > most || (is < least && missing > repeated_reads() - repeated_before_))
         found_.add("usage", fmt::format("{:?} is recorded {} times, but the clients count {} to {}",
                                         name, is, least, most));
     }
@@ -203,7 +212,7 @@ private:
   std::map<std::string, std::uint64_t> before_;
   std::string crashed_region_;
   std::chrono::nanoseconds crashed_at_{};
-  std::uint64_t crossed_ = 0, refused_ = 0;
+  std::uint64_t crossed_ = 0, refused_ = 0, repeated_before_ = repeated_reads();
   tenant_world world_;  // the last, because open requests call back while it ends
 };
 
