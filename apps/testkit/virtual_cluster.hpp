@@ -210,6 +210,7 @@ public:
     std::string body;
     std::vector<http::header> headers;
     std::chrono::nanoseconds last_try = std::chrono::hours(1);  ///< its length at most
+    int tries = 1;  ///< The client repeats a GET or HEAD that fails.
   };
   using on_answer = std::function<void(const answer&)>;
   void send(const node_id& through, const std::string& method, const std::string& path,

@@ -131,7 +131,7 @@ void virtual_cluster::submit(const node_id& through, simulation::sim_request req
         [this, heard, begins, through,
          before = stood_still(through)](const simulation::client_answer& came) {
           const auto paused = stood_still(through) - before;
-          heard({came.status, came.body, came.headers, came.took - begins - paused});
+          heard({came.status, came.body, came.headers, came.took - begins - paused, came.tries});
         },
         begins);
   auto soon = [this](std::function<void()> what) { time_.events().after({}, std::move(what)); };

@@ -5,6 +5,8 @@
 #include "messages/module_call.hpp"
 #include "messages/releases.hpp"
 
+#include <optional>
+
 namespace dunlin::classes {
 
 inline constexpr module_protocol<PageCommand, PageQuery, PageReply> protocol{4, release_of_classes};

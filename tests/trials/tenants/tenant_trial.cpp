@@ -157,6 +157,7 @@ private:
     world_.send_as(
         who, any_node(), what.method, "/" + target.bucket + what.key, "", what.body,
         [=, this, &count](const auto& said) {
+          if (is_recorded && said.tries > 1) count.unknown += said.tries - 1;
           if (said.status == 0 || said.status >= 500)
             return void(count.unknown += is_recorded ? 1 : 0);
           if (may ? said.status / 100 != 2 : said.status != 403)
