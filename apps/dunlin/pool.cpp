@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <CLI/CLI.hpp>
 
+#include <csignal>
 #include <iostream>
 #include <thread>
 
