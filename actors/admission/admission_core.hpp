@@ -89,7 +89,7 @@ public:
   /// Returns everything that the verdict on this offer depends on.
   balance::offer weigh(time now, const offer& wish, occupancy here) const;
   answer on_offer(time now, const offer& wish, occupancy here);
-  /// For a refusal that has not come from on_offer().
+  /// Records a refusal that has not come from on_offer().
   void on_refused(const answer& said) {
     tuner_.on_verdict(settings_.accept, said.weighed, said.verdict);
   }

@@ -19,7 +19,7 @@ static task<bool> is_stored(context& c, std::string name) {
   co_return reply.has_user();
 }
 
-/// Of another account only the root user is looked up, so that nobody can probe for its users.
+/// Returns only the root user for another account, so that nobody can probe for its users.
 static std::set<std::string> names_to_find(const context& c, const policy::document& in) {
   std::set<std::string> all;
   for (const auto& name : policy::users_named(in))

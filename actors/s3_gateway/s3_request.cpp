@@ -125,7 +125,7 @@ public:
     }};
   }
 
-  /// Of an answer that was cut only the bytes count.
+  /// An interrupted answer adds its bytes, but does not count as a request.
   void record(tenants::metered_call call, bool was_cut) const {
     call.count = was_cut ? 0 : 1;
     call.bytes_in = bytes_in_;

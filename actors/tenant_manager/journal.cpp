@@ -29,7 +29,7 @@ bool journal::seal() {
   const std::scoped_lock held{guard_};
   if (own_.stopped() || unsent_.ByteSizeLong() >= unsent_bytes_max) return false;
   add_metered();
-  // By this first batch, reports learn that the previous run has ended.
+  // This first batch tells reports that the previous run has ended.
   if (own_.sequence() == 0) add_batch();
   return true;
 }

@@ -1,4 +1,4 @@
-// What `dunlin tenant` asks for.
+// This file carries out the orders of `dunlin tenant`.
 #include "actors/tenant_manager/billing.hpp"
 #include "actors/tenant_manager/office.hpp"
 #include "runtime/crypto/hash.hpp"

@@ -1,4 +1,4 @@
-/// What `dunlin tenant` and `dunlin usage` share.
+/// `dunlin tenant` and `dunlin usage` share these functions.
 #pragma once
 
 #include "apps/dunlin/poll.hpp"
@@ -6,7 +6,7 @@
 
 namespace dunlin::commands {
 
-/// Repeats what is refused only for now. If no node can be asked, that is the report's refusal.
+/// Retries after a temporary refusal. If no node answers, the report's refusal says so.
 tenants::TenantReport ask_about_tenants(const topology::cluster& of, http::call call);
 
 std::string show_money(std::uint64_t micros);

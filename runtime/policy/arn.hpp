@@ -15,7 +15,7 @@
 
 namespace dunlin::policy {
 
-/// Of everything that belongs to no tenant. Tools insist on twelve digits.
+/// This account owns everything that belongs to no tenant. Tools insist on twelve digits.
 inline constexpr std::string_view account = accounts::default_id;
 /// What the first release called it; means the same wherever it is read.
 inline constexpr std::string_view first_account = "dunlin";

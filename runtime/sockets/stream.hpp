@@ -26,7 +26,7 @@ namespace asio = boost::asio;
 
 class stream : public closable {
 public:
-  /// Of the labelled address that has accepted it. A leg gets that of its client's connection.
+  /// The address that accepted this stream sets the label. A leg inherits its client's label.
   std::string label;
 
   /// What an operation came to; `error` is ec::timed_out if the deadline ended it, else ec::closed.

@@ -31,7 +31,7 @@ public:
 
   void give_tenants(const node_id& through, const TenantOrder& what,
                     const std::function<void(const TenantReport&)>& done);
-  /// Repeats for a while what is refused only for now.
+  /// Tries up to ten times while the refusal is temporary.
   TenantReport ask_tenants(const TenantOrder& what, const std::string& region = first_site);
   TenantReport must_tenants(const TenantOrder& what, const std::string& region = first_site);
   /// Returns the recorded requests of both regions, by "BUCKET OPERATION".
