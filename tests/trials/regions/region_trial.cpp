@@ -3,11 +3,11 @@
 #include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/pending_rows.hpp"
 #include "apps/testkit/faults/chaos.hpp"
-#include "runtime/observe/reached.hpp"
 #include "tests/trials/findings.hpp"
 #include "tests/trials/regions/proxy_reader.hpp"
 #include "tests/trials/regions/site_clients.hpp"
 #include "tests/trials/register_workload.hpp"
+#include "tests/trials/separate_trial.hpp"
 
 #include <fmt/format.h>
 
@@ -359,24 +359,16 @@ private:
 }  // namespace
 
 trial_report run_region_trial(const trial_options& what) {
-  trial_report report{.seed = what.seed, .knobs = {{"trial", "regions"}}};
-  findings found;
-  auto before = reached_places();
-  try {
-    standby_world world(what.seed, 3);
-    if (what.trace)
-      world.on_event([&report](std::string line) { report.trace.push_back(std::move(line)); });
-    region_trial(world, found, report).run();
-    report.history = world.history();
-    report.operations = world.requests();
-    report.virtual_seconds = std::chrono::duration<double>(world.time().now()).count();
-  } catch (const std::exception& problem) {
-    found.add("regions", problem.what());
-  }
-  report.failures = found.all();
-  for (const auto& [name, times] : reached_places())
-    report.reached[name] = times - before[name];
-  return report;
+  return run_separate_trial(
+      what.seed, "regions", "regions", [&](findings& found, trial_report& report) {
+        standby_world world(what.seed, 3);
+        if (what.trace)
+          world.on_event([&report](std::string line) { report.trace.push_back(std::move(line)); });
+        region_trial(world, found, report).run();
+        report.history = world.history();
+        report.operations = world.requests();
+        report.virtual_seconds = std::chrono::duration<double>(world.time().now()).count();
+      });
 }
 
 }  // namespace dunlin::testkit

@@ -2,6 +2,7 @@
 
 #include "apps/testkit/faults/chaos.hpp"
 #include "runtime/observe/reached.hpp"
+#include "tests/trials/separate_trial.hpp"
 #include "tests/trials/tenants/tenant_world.hpp"
 
 #include <fmt/format.h>
@@ -220,19 +221,11 @@ private:
 }  // namespace
 
 trial_report run_tenant_trial(const trial_options& what) {
-  trial_report report{.seed = what.seed, .knobs = {{"trial", "tenants"}}};
-  findings found;
-  auto before = reached_places();
-  try {
-    tenant_trial(what, found, report).run();
-    run_pool_scene(what.seed, found);
-  } catch (const std::exception& problem) {
-    found.add("progress", problem.what());
-  }
-  report.failures = found.all();
-  for (const auto& [name, times] : reached_places())
-    report.reached[name] = times - before[name];
-  return report;
+  return run_separate_trial(what.seed, "tenants", "progress",
+                            [&](findings& found, trial_report& report) {
+                              tenant_trial(what, found, report).run();
+                              run_pool_scene(what.seed, found);
+                            });
 }
 
 }  // namespace dunlin::testkit
