@@ -2,7 +2,9 @@
 
 #include "runtime/observe/reached.hpp"
 #include "tests/trials/findings.hpp"
-#include "tests/trials/trial.hpp"
+#include "tests/trials/trial_report.hpp"
+
+#include <functional>
 
 namespace dunlin::testkit {
 
