@@ -136,6 +136,7 @@ static void perform(self_pointer self, const core::send_page& wish) {
   message.transfer.head.set_ticket(attempt.tickets[wish.replica]);
   message.transfer.head.set_operation(v1::OpenTransfer::WRITE);
   message.transfer.head.set_page(page_at(attempt.first_page, wish.index));
+  message.transfer.head.set_crc32c(wish.crc32c);
   message.transfer.body = wish.bytes;
   const auto answer = [self, attempt = wish.attempt, replica = wish.replica, index = wish.index,
                        to = message.node, began = now(self)](result<void> outcome) {

@@ -1,4 +1,5 @@
 #include "actors/coordinator/write_core.hpp"
+#include "runtime/disk/crc32c.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
@@ -150,10 +151,15 @@ bool write_core::quorum_possible() const {
                      [&](const auto& entry) { return possible(entry.second); });
 }
 
-buffer write_core::bytes_for(page& which, std::size_t replica) const {
-  if (code_.data == 0) return which.bytes;
+write_core::send_page write_core::page_for(std::size_t replica, std::uint64_t index) {
+  auto& which = pages_.at(index);
+  if (code_.data == 0) {
+    if (!which.crc32c) which.crc32c = crc32c(*which.bytes);
+    return {attempt_, replica, index, which.bytes, *which.crc32c};
+  }
   if (which.fragments.empty()) which.fragments = code_.encode(*which.bytes);
-  return which.fragments[replica];
+  const auto& fragment = which.fragments[replica];
+  return {attempt_, replica, index, fragment, crc32c(*fragment)};
 }
 
 void write_core::feed(effects& out, std::size_t which) {
@@ -170,7 +176,7 @@ void write_core::feed(effects& out, std::size_t which) {
     }
     replica.queue.erase(replica.queue.begin());
     replica.in_flight.emplace(index, replica.ticket_number);
-    out.push_back(send_page{attempt_, which, index, bytes_for(pages_.at(index), which)});
+    out.emplace_back(page_for(which, index));
   }
 }
 

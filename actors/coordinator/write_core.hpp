@@ -45,6 +45,7 @@ public:
     std::size_t replica = 0;
     std::uint64_t index = 0;
     buffer bytes;
+    std::uint32_t crc32c = 0;
   };
   struct take_more {};   ///< answer the bytes that wait
   struct arm_grace {};   ///< call on_grace() a moment later
@@ -100,6 +101,7 @@ private:
     buffer bytes;
     std::set<std::size_t> durable_at;
     std::vector<buffer> fragments;
+    std::optional<std::uint32_t> crc32c;  // is computed once for all copies
   };
   struct replica_state {
     bool alive = true;
@@ -117,7 +119,7 @@ private:
   };
 
   void cut_page(buffer bytes);
-  buffer bytes_for(page& which, std::size_t replica) const;
+  send_page page_for(std::size_t replica, std::uint64_t index);
   void feed(effects& out, std::size_t replica);
   void drop(std::size_t replica, ec why);
   void drop_laggards();

@@ -2,29 +2,17 @@
 
 #include "runtime/crypto/crc_joiner.hpp"
 
-#include <array>
+// Without its assembly, crcutil needs no library at run time.
+#define CRCUTIL_USE_ASM 0
+#include <crcutil/generic_crc.h>
 
 namespace dunlin::crypto {
 
-// Each table look-up waits for the one before it. Four independent CRCs, one for each quarter,
-// overlap those waits.
+// ISA-L has this polynomial only from 2.31 on, and Debian 12 has 2.30.
 std::uint64_t crc64(std::string_view data, std::uint64_t before) {
-  std::array<crc64_nvme, 4> lanes;
-  const auto quarter = data.size() / lanes.size();
-  for (std::size_t at = 0; at < quarter; ++at) {
-#pragma GCC unroll 4
-    for (std::size_t lane = 0; lane < 4; ++lane)
-      lanes[lane].process_byte(static_cast<unsigned char>(data[lane * quarter + at]));
-  }
-  crc_joiner whole(crc64_nvme_polynomial);
-  whole.append(before, 0);
-  for (const auto& lane : lanes)
-    whole.append(lane.checksum(), quarter);
-  data.remove_prefix(quarter * lanes.size());
-  crc64_nvme rest;
-  rest.process_bytes(data.data(), data.size());
-  whole.append(rest.checksum(), data.size());
-  return whole.crc();
+  using word = crcutil::uint64;
+  static const crcutil::GenericCrc<word, word, word, 4> tables{crc64_nvme_polynomial, 64, true};
+  return tables.CrcDefault(data.data(), data.size(), before);
 }
 
 }  // namespace dunlin::crypto

@@ -76,7 +76,8 @@ page_link_service::behavior_type page_link(self_pointer self, node_id self_node,
         const auto local = wish.node == state.self_node;
         if (local && !state.local) return make_error(ec::unavailable, "no storage role here");
         auto transfer = wish.transfer;
-        if (transfer.head.operation() == v1::OpenTransfer::WRITE)
+        // Writers of large objects bring the checksum, because all pages of a node pass this actor.
+        if (transfer.head.operation() == v1::OpenTransfer::WRITE && transfer.head.crc32c() == 0)
           transfer.head.set_crc32c(crc32c(view(transfer.body)));
         auto promise = self->make_response_promise<page_answer>();
         state.open.emplace(++state.calls, promise);

@@ -4,6 +4,8 @@
 #include "runtime/crypto/crc64.hpp"
 #include "tests/unit/s3_gateway/bucket_fixture.hpp"
 
+#include <boost/crc.hpp>
+
 namespace dunlin::s3::test {
 
 namespace {
@@ -39,10 +41,10 @@ TEST_F(ExactAnswers, AnObjectWithoutAChecksumGetsCrc64) {
             root.put("/bucket/k", first + "b").header("x-amz-checksum-crc64nvme"));
 }
 
-TEST(Crc64, FourLanesGiveWhatOneGivesAtEveryLength) {
-  crypto::crc64_nvme plain;
+TEST(Crc64, AgreesWithBoostAtEveryLength) {
+  boost::crc_optimal<64, 0xad93d23594c93659, UINT64_MAX, UINT64_MAX, true, true> plain;
   std::uint64_t crc = 0;
-  for (std::string piece; piece.size() < 70; piece += static_cast<char>(piece.size() * 37)) {
+  for (std::string piece; piece.size() < 300; piece += static_cast<char>(piece.size() * 37)) {
     plain.process_bytes(piece.data(), piece.size());
     crc = crypto::crc64(piece, crc);
     EXPECT_EQ(crc, plain.checksum());
