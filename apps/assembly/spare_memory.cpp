@@ -10,7 +10,7 @@
 namespace dunlin::assembly {
 
 void spare_memory::look() {
-  constexpr std::chrono::seconds idle{3};  // a twentieth of a processor
+  constexpr std::chrono::seconds idle{6};  // a tenth of a processor
   const std::chrono::seconds used{std::clock() / CLOCKS_PER_SEC};
   if (used - used_ < idle && MallocExtension_ReleaseFreeMemory != nullptr)
     MallocExtension_ReleaseFreeMemory();

@@ -88,6 +88,8 @@ public:
   /// A step of giving that back to the disk, which has it after the next commit and checkpoint.
   /// False: there is nothing to do.
   virtual bool shrink() { return false; }
+  /// Frees its caches, because the owner expects to be idle.
+  virtual void release_memory() {}
 
   /// Null: this kind of store has none.
   virtual std::unique_ptr<store_background> background() { return nullptr; }

@@ -16,26 +16,23 @@ constexpr std::uint32_t rest_pages = 256;
 
 sqlite_background::sqlite_background(disk& storage, std::shared_ptr<sqlite_shared> shared,
                                      std::string path, const sqlite_options& config)
-    : storage_(storage),
-      shared_(std::move(shared)),
-      path_(std::move(path)),
-      config_(config),
-      connection_(storage, shared_) {
-  connection_.open(path_, false, cache_bytes);
-  connection_.number("PRAGMA schema_version");  // finds the log: a checkpoint alone would not
-}
+    : storage_(storage), shared_(std::move(shared)), path_(std::move(path)), config_(config) {}
 
+// The connection lasts for one checkpoint: a node has many partitions, and few checkpoints.
 void sqlite_background::checkpoint() {
+  sqlite_connection connection(storage_, shared_);
+  connection.open(path_, false, cache_bytes);
+  connection.number("PRAGMA schema_version");  // finds the log: a checkpoint alone would not
   // What the log holds when it is synced is durable, wherever it is moved afterwards.
-  connection_.sync_log();
+  connection.sync_log();
   const auto copied = shared_->copies > 0;
-  move_pages();
+  move_pages(connection);
   if (!copied && shared_->copies == 0) shared_->pages_for_copies = 0;
 }
 
-void sqlite_background::move_pages() {
+void sqlite_background::move_pages(sqlite_connection& connection) {
   for (int pass = 0; pass < passes_max; ++pass) {
-    const auto moved = connection_.move_pages();
+    const auto moved = connection.move_pages();
     if (!moved) return;  // the owner itself is at it
     shared_->moved_pages = moved->done;
     const auto pages = shared_->log_pages.load();
@@ -43,14 +40,13 @@ void sqlite_background::move_pages() {
     if (pages - moved->done > rest_pages) continue;
     if (pages <= config_.log_pages_wanted) return;
     // What was moved is not synced yet, because the log still has it. Here nobody waits for it.
-    connection_.sync_database();
+    connection.sync_database();
     shared_->finish_wanted = true;
     return;
   }
 }
 
 std::unique_ptr<store_copy> sqlite_background::copy_to(const std::string& path) {
-  connection_.check_usable();
   return std::make_unique<sqlite_copy>(storage_, shared_, path_, path, config_);
 }
 

@@ -15,13 +15,12 @@ public:
   std::unique_ptr<store_copy> copy_to(const std::string& path) override;
 
 private:
-  void move_pages();
+  void move_pages(sqlite_connection& connection);
 
   disk& storage_;
   std::shared_ptr<sqlite_shared> shared_;
   std::string path_;
   sqlite_options config_;
-  sqlite_connection connection_;
 };
 
 }  // namespace dunlin

@@ -5,19 +5,12 @@
 
 namespace dunlin {
 
-/// SQLite counts its memory under one mutex for all databases of the process; nobody asks.
-static void count_no_memory() {
-  static const int configured = sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
-  (void)configured;  // a process that used SQLite before only keeps counting
-}
-
 sqlite_connection::sqlite_connection(disk& storage, std::shared_ptr<sqlite_shared> shared)
     : shared_(std::move(shared)), vfs_(storage, shared_) {}
 
 sqlite_connection::~sqlite_connection() { sqlite3_close(db_); }
 
 void sqlite_connection::open(const std::string& path, bool make, std::uint64_t cache_bytes) {
-  count_no_memory();
   // NOMUTEX: a connection belongs to one thread at a time.
   const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | (make ? SQLITE_OPEN_CREATE : 0);
   need(sqlite3_open_v2(path.c_str(), &db_, flags, vfs_.name()));
@@ -89,6 +82,11 @@ void sqlite_connection::sync(int which) {
   need(sqlite3_file_control(db_, "main", which, &target));
   if (target == nullptr || target->pMethods == nullptr) return;
   need(target->pMethods->xSync(target, SQLITE_SYNC_NORMAL));
+}
+
+void sqlite_connection::release_memory() {
+  sqlite3_db_release_memory(db_);
+  vfs_.release_memory();
 }
 
 void sqlite_connection::sync_log() { sync(SQLITE_FCNTL_JOURNAL_POINTER); }

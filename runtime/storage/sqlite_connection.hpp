@@ -49,6 +49,9 @@ public:
   void sync_log();
   void sync_database();
 
+  /// Frees the page cache and the log's write buffer.
+  void release_memory();
+
   struct moved {
     std::uint32_t pages = 0;  ///< in the log
     std::uint32_t done = 0;   ///< of them in the database; all: it is synced, the log starts over

@@ -19,6 +19,8 @@ public:
   /// Whether every commit that has ended was written.
   bool is_written() const { return gathered_.empty() || !ends_commit_; }
 
+  void release_memory() { gathered_.shrink_to_fit(); }
+
   result<std::string> pread(std::uint64_t offset, std::size_t size) override;
   result<std::size_t> pread(std::uint64_t offset, char* target, std::size_t size) override;
   result<void> pwrite(std::uint64_t offset, std::string_view data) override;

@@ -275,6 +275,7 @@ result<std::unique_ptr<sqlite_store>> sqlite_store::open(disk& storage, const st
       dunlin::log::error("storage.refused_database", {{"file", path}, {"reason", error.what()}});
     return error.code();
   }
+  state->connection.release_memory();  // A node opens all its partitions at once.
   return std::unique_ptr<sqlite_store>(new sqlite_store(std::move(state)));
 }
 
@@ -350,6 +351,12 @@ bool sqlite_store::shrink() {
   state_->connection.run("PRAGMA incremental_vacuum(" + std::to_string(state_->shrink_pages()) +
                          ")");
   return true;
+}
+
+void sqlite_store::release_memory() {
+  if (state_->in_transaction) return;
+  state_->statements = {};
+  state_->connection.release_memory();
 }
 
 std::unique_ptr<store_background> sqlite_store::background() {

@@ -65,6 +65,7 @@ public:
   std::uint64_t spare_bytes() override;
   /// A database that was made before release 4 cannot.
   bool shrink() override;
+  void release_memory() override;
   std::unique_ptr<store_background> background() override;
 
 private:

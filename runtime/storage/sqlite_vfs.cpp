@@ -227,8 +227,22 @@ const sqlite3_io_methods vfs_calls::methods = {2,
                                                nullptr,
                                                nullptr};
 
+/// Must come before any other call of SQLite. A process that has used it before keeps its settings.
+static void configure_sqlite() {
+  static const bool configured = [] {
+    // SQLite counts its memory under one mutex for all databases of the process; nobody asks.
+    sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+    // By default each connection reserves pages and small blocks that it never gives back.
+    sqlite3_config(SQLITE_CONFIG_PAGECACHE, nullptr, 0, 0);
+    sqlite3_config(SQLITE_CONFIG_LOOKASIDE, 0, 0);
+    return true;
+  }();
+  (void)configured;
+}
+
 sqlite_vfs::sqlite_vfs(disk& storage, std::shared_ptr<sqlite_shared> shared)
     : disk_(storage), shared_(std::move(shared)) {
+  configure_sqlite();
   static std::atomic<std::uint64_t> next{1};
   name_ = "dunlin-" + std::to_string(next++);
   vfs_.iVersion = 1;
@@ -248,6 +262,10 @@ sqlite_vfs::sqlite_vfs(disk& storage, std::shared_ptr<sqlite_shared> shared)
 }
 
 sqlite_vfs::~sqlite_vfs() { sqlite3_vfs_unregister(&vfs_); }
+
+void sqlite_vfs::release_memory() {
+  if (log_ != nullptr) log_->release_memory();
+}
 
 int sqlite_vfs::fail(ec code, int sqlite_code) {
   last_error_ = code;

@@ -29,6 +29,7 @@ public:
   /// What the disk last answered that was no success; SQLite's own codes do not tell closed from
   /// broken.
   std::optional<ec> last_error() const { return last_error_; }
+  void release_memory();
 
 private:
   friend struct vfs_calls;
