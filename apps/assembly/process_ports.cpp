@@ -34,6 +34,12 @@ std::map<node_id, sockets::endpoint> addresses(const topology::cluster& of,
   return all;
 }
 
+/// Each kind of socket gets a thread for every second processor, because its bytes are copied and
+/// encrypted there.
+int socket_threads() {
+  return static_cast<int>(std::clamp(std::thread::hardware_concurrency() / 2, 1u, 8u));
+}
+
 /// What nodes show each other on legs; null: legs are plain.
 result<sockets::tls_context> leg_tls(const topology::cluster& of, const crypto::bundle& own) {
   if (of.options.plain_transport) return sockets::tls_context{};
@@ -72,6 +78,7 @@ result<void> open_links(process_ports& made, const topology::cluster& of,
   bulk.listen = to_socket(self.bulk);
   bulk.peers = addresses(of, &topology::node::bulk);
   bulk.identity = tls;
+  bulk.threads = socket_threads();
   auto transfers = links::make_tls_bulk(bulk, *made.counts);
   if (!transfers) return failed("node.bulk_not_made", self.bulk.text(), transfers.error());
   made.bulk = std::move(*transfers);
@@ -120,6 +127,7 @@ result<void> open_s3(process_ports& made, const topology::cluster& of, const top
   if (!further) return further.error();
   if (!self.balancer) options.endpoints = *further;
   options.host_id = self.name;
+  options.threads = socket_threads();
   options.traffic = made.direct = std::make_shared<http::client_traffic>();
   if (self.leg) {
     open_legs(made, of, self);
@@ -143,11 +151,6 @@ result<void> open_s3(process_ports& made, const topology::cluster& of, const top
   return {};
 }
 
-/// Bytes of clients are copied here: a thread for every second processor, and few of them.
-int threads_of_lines() {
-  return static_cast<int>(std::clamp(std::thread::hardware_concurrency() / 2, 1u, 4u));
-}
-
 result<void> open_balancer(process_ports& made, const topology::cluster& of,
                            const topology::node& self) {
   if (!self.balancer) return {};
@@ -161,7 +164,7 @@ result<void> open_balancer(process_ports& made, const topology::cluster& of,
   if (!tls) return failed("node.bundle_not_read", self.name, tls.error());
   const auto further = tenant_addresses(of.options, self, false);
   if (!further) return further.error();
-  made.line_threads = std::make_shared<sockets::io_threads>(threads_of_lines());
+  made.line_threads = std::make_shared<sockets::io_threads>(socket_threads());
   made.clients =
       std::make_unique<sockets::socket_port>(made.line_threads, shown, nullptr, nullptr, *further);
   made.legs = std::make_unique<leg_port>(made.line_threads, std::move(*tls));
@@ -207,7 +210,7 @@ result<void> open_nfs(process_ports& made, const topology::settings& all,
       set.certificate.empty() ? sockets::tls_context() : rpc::server_tls(set.certificate, set.key);
   if (!tls) return failed("node.nfs_certificate_not_read", set.certificate, tls.error());
   made.nfs_threads =
-      self.balancer ? made.line_threads : std::make_shared<sockets::io_threads>(threads_of_lines());
+      self.balancer ? made.line_threads : std::make_shared<sockets::io_threads>(socket_threads());
   made.nfs = std::make_unique<sockets::socket_port>(made.nfs_threads, *tls, nullptr,
                                                     rpc::answer_tls_probe, *further);
   return {};
