@@ -83,16 +83,35 @@ coro::task<v1::ClusterMap> bureau::read_map() {
 coro::task<survey> bureau::survey_all(v1::ClusterMap map) {
   auto nodes = options.peers();
   nodes[options.self].release = release_of_moves;
-  std::map<node_id, std::pair<warden_actor, v1::Survey>> questions;
+  steps_.follow(map);
+  std::map<node_id, std::pair<warden_actor, v1::Survey>> questions, repeated;
   for (const auto& [name, peer] : nodes) {
     auto warden = peer.release >= release_of_moves ? options.warden_at(name) : warden_actor{};
     if (!warden) continue;
     auto& [to, question] = questions[name];
     to = std::move(warden);
-    if (!maps::is_as_founded(map) && epochs_[name] < map.epoch()) *question.mutable_map() = map;
+    if (maps::is_as_founded(map) || epochs_[name] >= map.epoch()) continue;
+    const auto steps = steps_.between(epochs_[name], map);
+    question.mutable_changes()->Assign(steps.begin(), steps.end());
+    if (steps.empty())
+      *question.mutable_map() = map;
+    else
+      repeated[name].first = to;
   }
   auto asking = work.request_all<v1::Holdings>(std::move(questions), survey_timeout);
   auto answers = co_await asking;
+  // A warden cannot use the changes after a restart, or if it runs an earlier release.
+  std::erase_if(repeated, [&](const auto& one) {
+    return !answers.contains(one.first) || answers.at(one.first).epoch() >= map.epoch();
+  });
+  for (auto& [name, question] : repeated)
+    *question.second.mutable_map() = map;
+  if (!repeated.empty()) {
+    auto asking_again = work.request_all<v1::Holdings>(std::move(repeated), survey_timeout);
+    auto more = co_await asking_again;
+    for (auto& [name, said] : more)
+      answers[name] = std::move(said);
+  }
   for (const auto& [name, said] : answers)
     epochs_[name] = said.epoch();
   co_return survey{std::move(answers)};

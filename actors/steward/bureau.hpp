@@ -1,6 +1,7 @@
 /// BUREAU: what the tasks of one steward share. Internal to the steward.
 #pragma once
 
+#include "actors/steward/map_steps.hpp"
 #include "actors/steward/plan.hpp"
 #include "actors/steward/steward.hpp"
 
@@ -43,6 +44,7 @@ public:
 
 private:
   std::map<node_id, std::uint64_t> epochs_;  // that wardens have said last
+  map_steps steps_;
 };
 
 /// An operator's order; what cannot be done is said in the report.

@@ -2,6 +2,7 @@
 
 #include "runtime/errands.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/observe/reached.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -20,6 +21,7 @@ constexpr std::chrono::milliseconds role_timeout{700}, load_timeout{250};
 struct warden_state {
   warden_options options;
   std::uint64_t followed = 0;  ///< epoch
+  bool has_whole_map = false;  ///< the map that a node keeps on its disk lacks some fields
   std::string hindrance;
   std::optional<errands<warden_shell>> work;
   static inline const char* name = "warden";
@@ -30,11 +32,24 @@ void follow(warden_state& state, const v1::ClusterMap& map) {
   const auto done = state.options.follow(map);
   if (done) {
     state.followed = map.epoch();
+    state.has_whole_map = true;
     return state.hindrance.clear();
   }
   const auto why = "it cannot apply the new cluster map: " + std::string(to_string(done.error()));
   if (std::exchange(state.hindrance, why) != why)
     log::warn("node.map_not_followed", {{"reason", to_string(done.error())}});
+}
+
+void follow_changes(warden_state& state, const v1::Survey& wish) {
+  if (wish.changes().empty() || !state.has_whole_map) return;
+  auto map = *state.options.map->get();
+  for (const auto& step : wish.changes()) {
+    if (step.changed().epoch() != map.epoch() + 1) continue;
+    DUNLIN_REACHED("warden.map_changed_by_steps");
+    map = maps::changed(std::move(map), step);
+    map.set_tick(step.changed().tick());
+  }
+  follow(state, map);
 }
 
 coro::task<void> add_load(warden_state& state, v1::Holdings& to) {
@@ -89,6 +104,7 @@ warden_shell::behavior_type warden(warden_shell::stateful_pointer<warden_state> 
       [self](const v1::Survey& wish) {
         auto promise = self->make_response_promise<v1::Holdings>();
         follow(self->state, wish.map());
+        follow_changes(self->state, wish);
         if (wish.has_lead()) self->state.options.pass_lead(wish.lead());
         self->state.work->start(tell_holdings(self->state, promise));
         self->state.work->tidy();
