@@ -65,6 +65,12 @@ struct cache_proven {
   std::uint64_t base_tick = 0;
 };
 
+/// Repeats the last cache_proven of each of these partitions for a later time.
+struct cache_proven_again {
+  std::shared_ptr<const std::vector<partition_id>> partitions;
+  std::chrono::milliseconds at{};
+};
+
 // ---- from operators ----
 
 /// What is given is changed, at once (Q6).
@@ -94,6 +100,7 @@ using near_cache_actor = caf::typed_actor<
     caf::replies_to<cache_written>::with<accepted>,
     // Of the service's cache subscriber.
     caf::reacts_to<cache_changes>, caf::reacts_to<cache_dropped>, caf::reacts_to<cache_proven>,
+    caf::reacts_to<cache_proven_again>,
     // Error: invalid_argument, nothing is changed.
     caf::replies_to<set_cache>::with<accepted>, caf::replies_to<drop_cache>::with<accepted>>;
 
@@ -107,5 +114,6 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::cache_written)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::cache_changes)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::cache_dropped)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::cache_proven)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::cache_proven_again)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::set_cache)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::drop_cache)

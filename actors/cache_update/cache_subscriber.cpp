@@ -70,6 +70,7 @@ void perform(self_pointer self, const core::acknowledge& what) {
     one.set_last(run.last);
   }
   message.set_stamp(what.stamp);
+  message.set_steady_version(what.steady_version);
   options.acknowledge(what.queue, message);
 }
 
@@ -130,6 +131,27 @@ void perform(self_pointer self, const core::proven& what) {
   tell_caches(self, what.type, cache_proven{what.partition, what.at, what.base_tick});
 }
 
+/// Enters the proof into `proven`, which takes too long to be done for each.
+void enter_proof(self_pointer self, const core::proven_again& what) {
+  for (auto& [place, at] : self->state.proven)
+    if (std::ranges::binary_search(*what.partitions, place.second)) at = std::max(at, what.at);
+}
+
+void perform(self_pointer self, const core::proven_again& what) {
+  static const auto only_root = std::make_shared<const std::vector<partition_id>>(1, 0);
+  auto& last = self->state.proven_again[what.queue];
+  if (last.partitions && (last.partitions != what.partitions || last.at > what.at))
+    enter_proof(self, last);
+  last = what;
+  for (const auto& [type, cache] : self->state.options.caches) {
+    if (!cached::is_announced(type)) continue;
+    if (cached::lives_in(type, 1))
+      self->send(cache, cache_proven_again{what.partitions, what.at});
+    else if (what.partitions->front() == 0)
+      self->send(cache, cache_proven_again{only_root, what.at});
+  }
+}
+
 // ---- turns ----
 
 void arm(self_pointer self) {
@@ -183,6 +205,8 @@ v1::SubscriberStatus status(self_pointer self) {
   add("queues", state.options.queues.size());
   add("tracked", state.core->tracked());
   add("holes", state.core->holes());
+  for (const auto& [queue, last] : state.proven_again)
+    enter_proof(self, last);
   // Of each type, in the partition where it is longest ago.
   std::map<std::string_view, core::time> oldest;
   for (const auto& [place, at] : state.proven) {

@@ -70,6 +70,8 @@ struct cache_subscriber_state {
   performer<subscription_core::effect> effects;
   /// When it was last known that all changes of the type in the partition had been heard.
   std::map<std::pair<std::string, partition_id>, subscription_core::time> proven;
+  /// The newest proof of each queue's steady set. `proven` may not include it yet.
+  std::map<node_id, subscription_core::proven_again> proven_again;
   wake_timer timer;
   static inline const char* name = "cache_subscriber";
 };

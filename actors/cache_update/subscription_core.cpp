@@ -63,6 +63,7 @@ subscription_core::effects subscription_core::on_peer_up(time now, const node_id
 subscription_core::effects subscription_core::on_grid(time now, const std::vector<node_id>& queues,
                                                       const std::set<partition_id>& partitions) {
   std::erase_if(sessions_, [&](auto& one) { return std::ranges::count(queues, one.first) == 0; });
+  std::erase_if(steady_, [&](auto& one) { return !sessions_.contains(one.first); });
   for (const auto& queue : queues)
     sessions_.try_emplace(queue, limits_, now);
   for (const auto id : std::exchange(partitions_, partitions))
@@ -140,17 +141,40 @@ subscription_core::effects subscription_core::on_news(time now, const cache_upda
   if (!with) return out;
   if (with->on_news(now, said)) ++count_.missed;
   for (const auto& one : said.partitions)
-    learn(now, one, said.echo, out);
+    learn(now, one, true_at(now, said.echo, one.age_ms), out);
+  if (said.steady.version != 0) learn_steady(now, said, out);
   ask_and_say(now, out);
   return out;
 }
 
-void subscription_core::learn(time now, const cache_update::partition_news& said,
-                              std::uint64_t echo, effects& out) {
-  type_coverage::claim claim{0, said.tick, std::nullopt};
+std::optional<subscription_core::time> subscription_core::true_at(time now, std::uint64_t echo,
+                                                                  std::uint32_t age_ms) const {
   // Only a stamp of this life can have been echoed.
   const auto stamp = time{static_cast<time::rep>(std::min(echo, ordinal_limit))};
-  if (echo > 0 && stamp >= born_ && stamp <= now) claim.true_at = stamp - time{said.age_ms};
+  if (echo == 0 || stamp < born_ || stamp > now) return std::nullopt;
+  return stamp - time{age_ms};
+}
+
+void subscription_core::learn_steady(time now, const cache_update::news& said, effects& out) {
+  auto& set = steady_[said.queue];
+  const auto has_version = set.version(said.queue_incarnation) == said.steady.version;
+  if (said.steady.is_listed && !has_version) {
+    set = {said.queue_incarnation, said.steady.version};
+    for (const auto& one : said.partitions)
+      if (one.is_steady) set.add(one);
+  }
+  if (said.steady.is_listed || !has_version) return;
+  set.remove(said.steady.left);
+  const auto at = true_at(now, said.echo, said.steady.age_ms);
+  set.settle([&](const cache_update::partition_news& one) { return learn(now, one, at, out); });
+  if (at && !set.settled()->empty()) out.push_back(proven_again{said.queue, set.settled(), *at});
+}
+
+/// Returns whether the news have proved every type.
+bool subscription_core::learn(time now, const cache_update::partition_news& said,
+                              std::optional<time> true_at, effects& out) {
+  type_coverage::claim claim{0, said.tick, true_at};
+  std::size_t proved = 0;
   for (const auto& type : types_) {
     const auto last = std::find_if(said.last.begin(), said.last.end(),
                                    [&](const auto& one) { return one.first == type; });
@@ -166,7 +190,9 @@ void subscription_core::learn(time now, const cache_update::partition_news& said
     if (at->second.learn(limits_, now, claim))
       out.push_back(drop{type, said.partition, at->second.base_tick(), reason::base});
     settle(*at, out);
+    if (true_at && claim.ordinal <= at->second.through()) ++proved;
   }
+  return proved == types_.size();
 }
 
 bool subscription_core::fit_for_base(time now, const type_coverage::claim& said) const {
@@ -218,7 +244,8 @@ void subscription_core::ask_and_say(time now, effects& out) {
     if (!with.ack_due(now)) continue;
     ++count_.acks;
     out.push_back(acknowledge{queue, with.incarnation(), with.received().through(),
-                              with.received().beyond(), static_cast<std::uint64_t>(now.count())});
+                              with.received().beyond(), static_cast<std::uint64_t>(now.count()),
+                              steady_[queue].version(with.incarnation())});
   }
 }
 

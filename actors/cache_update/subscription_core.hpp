@@ -7,6 +7,7 @@
 #pragma once
 
 #include "actors/cache_update/queue_session.hpp"
+#include "actors/cache_update/steady_set.hpp"
 #include "actors/cache_update/subscription_options.hpp"
 #include "actors/cache_update/subscription_words.hpp"
 #include "actors/cache_update/type_coverage.hpp"
@@ -41,6 +42,7 @@ public:
     std::uint64_t received_through;
     std::vector<ordinal_run> beyond;
     std::uint64_t stamp;
+    std::uint64_t steady_version;
   };
   /// In the order in which they came; caches keep the greater tick.
   struct apply {
@@ -68,7 +70,13 @@ public:
     time at;
     std::uint64_t base_tick;
   };
-  using effect = std::variant<subscribe, acknowledge, apply, drop, proven>;
+  /// Repeats the last `proven` of every type in these partitions for a later time.
+  struct proven_again {
+    node_id queue;
+    cache_update::partition_list partitions;
+    time at;
+  };
+  using effect = std::variant<subscribe, acknowledge, apply, drop, proven, proven_again>;
   using effects = std::vector<effect>;
 
   struct figures {
@@ -118,7 +126,10 @@ private:
   coverage_entry* track(partition_id partition, const std::string& type);
   bool sensible(const cache_update::type_changes& part) const;
   void take(time now, cache_update::type_changes part, effects& out);
-  void learn(time now, const cache_update::partition_news& said, std::uint64_t echo, effects& out);
+  std::optional<time> true_at(time now, std::uint64_t echo, std::uint32_t age_ms) const;
+  bool learn(time now, const cache_update::partition_news& said, std::optional<time> true_at,
+             effects& out);
+  void learn_steady(time now, const cache_update::news& said, effects& out);
   bool fit_for_base(time now, const cache_update::type_coverage::claim& said) const;
   void settle(coverage_entry& of, effects& out);
   void ask_and_say(time now, effects& out);
@@ -130,6 +141,7 @@ private:
   std::optional<time> all_know_us_;  ///< since when every queue has
   random_source& random_;
   std::map<node_id, cache_update::queue_session> sessions_;
+  std::map<node_id, cache_update::steady_set> steady_;  ///< by queue
   std::map<place, cache_update::type_coverage> coverage_;
   std::set<place> holes_;
   std::set<partition_id> partitions_, ended_;  ///< as on_grid() has said

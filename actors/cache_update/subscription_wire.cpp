@@ -50,11 +50,16 @@ news from_wire(const v1::QueueNews& message) {
            message.echo(),
            {}};
   for (const auto& one : message.partitions()) {
-    partition_news words{one.partition(), one.tick(), one.age_ms(), {}};
+    partition_news words{one.partition(), one.tick(), one.age_ms(), {}, one.steady()};
     for (const auto& last : one.last())
       words.last.emplace_back(last.type(), last.ordinal());
     out.partitions.push_back(std::move(words));
   }
+  const auto& steady = message.steady();
+  out.steady = {steady.version(),
+                steady.listed(),
+                steady.age_ms(),
+                {steady.left().begin(), steady.left().end()}};
   return out;
 }
 

@@ -53,6 +53,15 @@ struct partition_news {
   std::uint64_t tick = 0;
   std::uint32_t age_ms = 0;
   std::vector<std::pair<std::string, std::uint64_t>> last;  ///< type, ordinal
+  bool is_steady = false;
+};
+
+/// A SteadyNews. Version 0: the queue has none.
+struct steady_news {
+  std::uint64_t version = 0;
+  bool is_listed = false;
+  std::uint32_t age_ms = 0;
+  std::vector<partition_id> left;
 };
 
 /// A QueueNews.
@@ -62,6 +71,7 @@ struct news {
   std::uint64_t last_sequence = 0, first_kept = 0, idle_through = 0;
   std::uint64_t echo = 0;
   std::vector<partition_news> partitions;
+  steady_news steady{};
 };
 
 }  // namespace dunlin::cache_update

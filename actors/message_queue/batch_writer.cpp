@@ -48,6 +48,20 @@ std::string partition_words(const aged_news& of, const std::vector<std::string>&
     put_number(last, 2, ordinal);
     put_bytes(out, 4, last);
   }
+  put_number(out, 5, of.is_steady ? 1 : 0);
+  return out;
+}
+
+std::string steady_words(const steady_news& of, bool is_listed) {
+  std::string out;
+  put_number(out, 1, of.version);
+  put_number(out, 2, is_listed ? 1 : 0);
+  if (is_listed) return out;
+  put_number(out, 3, of.age_ms);
+  std::string left;
+  for (const auto partition : of.left)
+    put_varint(left, partition);
+  put_name(out, 4, left);
   return out;
 }
 
@@ -94,14 +108,15 @@ std::string batch_writer::finish(std::uint64_t after, std::uint64_t sequence) &&
 
 std::string write_news(const node_id& queue, std::uint64_t incarnation, std::uint64_t last_sequence,
                        std::uint64_t idle_through, const std::vector<std::string>& types,
-                       const std::vector<aged_news>& partitions) {
+                       const news_view& news, bool lists_steady) {
   std::string out;
   put_name(out, 1, queue);
   put_number(out, 2, incarnation);
   put_number(out, 3, last_sequence);
   put_number(out, 7, idle_through);
-  for (const auto& one : partitions)
-    put_bytes(out, 6, partition_words(one, types));
+  for (const auto& one : news.partitions)
+    if (lists_steady || !one.is_steady) put_bytes(out, 6, partition_words(one, types));
+  if (news.steady.version != 0) put_bytes(out, 8, steady_words(news.steady, lists_steady));
   return out;
 }
 

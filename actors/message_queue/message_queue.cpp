@@ -162,11 +162,53 @@ void ask_for_news(self_pointer self, partition_id id) {
       });
 }
 
+/// Partitions that the holder confirms no longer are asked one by one again.
+void take_resting(self_pointer self, const node_id& name, core::time asked,
+                  const rest::Resting& said) {
+  auto& state = self->state;
+  const auto holder = state.holders.find(name);
+  if (holder == state.holders.end()) return;
+  std::vector<partition_id> confirmed, woken;
+  for (int i = 0; i < std::min(said.partitions_size(), said.ticks_size()); ++i)
+    if (state.core->confirm(asked, said.partitions(i), said.ticks(i)))
+      confirmed.push_back(said.partitions(i));
+  std::ranges::sort(confirmed);
+  std::ranges::set_difference(holder->second.resting, confirmed, std::back_inserter(woken));
+  holder->second = {false, std::move(confirmed)};
+  for (const auto id : woken)
+    if (std::ranges::count(state.options.partitions, id) > 0) ask_for_news(self, id);
+  perform_all(self, state.core->on_confirmed(now(self)));
+}
+
+void ask_for_resting(self_pointer self, const node_id& name, const rest::merger_actor& merger) {
+  if (std::exchange(self->state.holders[name].is_asked, true)) return;
+  const auto asked = now(self);
+  ask(
+      self, merger, self->state.options.news_timeout, rest::GetResting{},
+      [self, name, asked](const rest::Resting& said) { take_resting(self, name, asked, said); },
+      [self, name, asked](const caf::error&) { take_resting(self, name, asked, {}); });
+}
+
 void perform(self_pointer self, const core::ask_news&) {
+  auto& state = self->state;
   // Nobody would hear them.
-  if (self->state.core->subscribers() == 0) return;
-  for (const auto id : self->state.options.partitions)
-    ask_for_news(self, id);
+  if (state.core->subscribers() == 0) return;
+  std::vector<partition_id> resting;
+  for (const auto& [name, holder] : state.holders)
+    if (!holder.is_asked)
+      resting.insert(resting.end(), holder.resting.begin(), holder.resting.end());
+  std::ranges::sort(resting);
+  for (const auto id : state.options.partitions)
+    if (!std::ranges::binary_search(resting, id)) ask_for_news(self, id);
+  for (const auto& [name, merger] : state.options.holders)
+    ask_for_resting(self, name, merger);
+}
+
+void follow_partitions(self_pointer self, const queue_partitions& now) {
+  auto& state = self->state;
+  state.options.partitions = now.all;
+  state.options.holders = now.holders;
+  std::erase_if(state.holders, [&](const auto& one) { return !now.holders.contains(one.first); });
 }
 
 // ---- turns ----
@@ -230,7 +272,7 @@ message_queue_shell::behavior_type message_queue(self_pointer self, message_queu
       [self](const log_stored& done) { on_stored(self, done.token); },
       [self](const log_refused& no) { on_refused(self, no.token); },
       [self](const queue_peer_lost& news) { self->state.core->on_peer_lost(news.node); },
-      [self](const queue_partitions& now) { self->state.options.partitions = now.all; },
+      [self](const queue_partitions& now) { follow_partitions(self, now); },
       [self](const v1::GetQueueStatus&) {
         return queue_status(*self->state.core, self->state.options.incarnation, now(self));
       },

@@ -9,6 +9,7 @@
 #include "messages/log.hpp"
 #include "messages/message_queue.hpp"
 #include "messages/partition.hpp"
+#include "messages/rest/merger.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/performer.hpp"
 #include "runtime/wake_timer.hpp"
@@ -32,6 +33,8 @@ struct message_queue_options {
   std::uint64_t incarnation = 1;  ///< of the node's life
   queue::options limits;
   std::vector<partition_id> partitions;  ///< whose news are asked for
+  /// The nodes that hold them. Each answers for all partitions that rest under it.
+  std::map<node_id, rest::merger_actor> holders;
   std::chrono::milliseconds news_timeout{1000};
 
   /// What open_spool() found.
@@ -64,6 +67,7 @@ struct queue_peer_lost {
 /// Whose news are asked for from now on.
 struct queue_partitions {
   std::vector<partition_id> all;
+  std::map<node_id, rest::merger_actor> holders;
 };
 
 /// What is spawned; it converts to message_queue_actor, log_client_actor and queue_status_actor.
@@ -101,6 +105,11 @@ struct message_queue_state {
   std::uint64_t last_position = 0;
 
   std::set<partition_id> asking;  ///< questions for news that are open
+  struct holder {
+    bool is_asked = false;
+    std::vector<partition_id> resting;  ///< ascending; as its last answer has confirmed them
+  };
+  std::map<node_id, holder> holders;
   wake_timer timer;
 };
 

@@ -1,6 +1,9 @@
 #include "actors/message_queue/news_board.hpp"
 
+#include "runtime/observe/planted.hpp"
+
 #include <algorithm>
+#include <utility>
 
 namespace dunlin::queue {
 
@@ -13,6 +16,11 @@ bool sensible(const options& limits, const partition_news& news) {
   });
 }
 
+/// A member that misses more than one round would make the proof of all others old.
+bool is_fresh(const options& limits, time now, time asked) {
+  return now - asked <= limits.news_interval + 2 * limits.news_gather;
+}
+
 }  // namespace
 
 std::uint32_t age_ms(time now, time asked) {
@@ -20,33 +28,83 @@ std::uint32_t age_ms(time now, time asked) {
   return static_cast<std::uint32_t>(std::min<time::rep>(age + age / 1000 + 1, 1u << 31));
 }
 
+void news_board::ask(time now) {
+  round_ = now;
+  unanswered_ = static_cast<std::size_t>(
+      std::ranges::count_if(entries_, [&](const auto& one) { return one.second.asked < now; }));
+}
+
+void news_board::renew(entry& one, time asked) {
+  if (one.asked < round_ && asked >= round_) --unanswered_;
+  one.asked = std::max(one.asked, asked);
+}
+
 bool news_board::put(const options& limits, time now, time asked, partition_news news) {
   if (asked > now || !sensible(limits, news)) return false;
   const auto found = entries_.find(news.partition);
   if (found != entries_.end()) {
-    if (asked <= found->second.asked) return false;
-    found->second = {asked, std::move(news)};
+    auto& one = found->second;
+    const auto is_same = news == one.news;
+    // The leader's node may have confirmed the older news in the same millisecond.
+    if (asked < one.asked || (asked == one.asked && news.tick <= one.news.tick)) return is_same;
+    renew(one, asked);
+    if (is_same) return true;
+    if (!planted(bug::changed_partition_stays_steady)) leave_steady_set(one);
+    one.news = std::move(news);
+    one.changed = now;
     return true;
   }
   if (entries_.size() >= limits.partitions_max) return false;
   const auto partition = news.partition;
-  entries_.emplace(partition, entry{asked, std::move(news)});
+  entries_.emplace(partition, entry{asked, std::move(news), now});
+  if (asked < round_) ++unanswered_;
   return true;
 }
 
-bool news_board::complete() const {
-  return std::all_of(entries_.begin(), entries_.end(),
-                     [&](const auto& one) { return one.second.asked >= round_; });
+bool news_board::confirm(time asked, partition_id partition, std::uint64_t tick) {
+  const auto found = entries_.find(partition);
+  if (found == entries_.end() || found->second.news.tick != tick) return false;
+  renew(found->second, asked);
+  return true;
 }
 
-std::vector<aged_news> news_board::look(const options& limits, time now) {
-  std::erase_if(entries_,
-                [&](const auto& one) { return now - one.second.asked > limits.news_age_max; });
-  std::vector<aged_news> out;
-  out.reserve(entries_.size());
-  for (const auto& [partition, one] : entries_)
-    out.push_back({&one.news, age_ms(now, one.asked)});
-  return out;
+void news_board::leave_steady_set(entry& one) {
+  if (std::exchange(one.is_steady, false)) steady_.left.push_back(one.news.partition);
+}
+
+// A new version is sent in full to every subscriber, so it must save enough.
+void news_board::renew_steady_set(const options& limits, time now) {
+  if (now - renewed_ < limits.steady_renewal) return;
+  std::vector<entry*> joining;
+  for (auto& [partition, one] : entries_)
+    if (!one.is_steady && now - one.changed >= limits.steady_after &&
+        is_fresh(limits, now, one.asked))
+      joining.push_back(&one);
+  const auto are_many = 8 * joining.size() >= entries_.size();
+  if (joining.empty() || (!are_many && now - renewed_ < limits.steady_renewal_max)) return;
+  for (auto* one : joining)
+    one->is_steady = true;
+  steady_ = {steady_.version + 1, 0, {}};
+  renewed_ = now;
+}
+
+news_view news_board::look(const options& limits, time now) {
+  for (auto at = entries_.begin(); at != entries_.end();) {
+    auto& one = at->second;
+    const auto is_too_old = now - one.asked > limits.news_age_max;
+    if (is_too_old || !is_fresh(limits, now, one.asked)) leave_steady_set(one);
+    if (is_too_old && one.asked < round_) --unanswered_;
+    at = is_too_old ? entries_.erase(at) : std::next(at);
+  }
+  renew_steady_set(limits, now);
+  news_view view{{}, steady_};
+  view.partitions.reserve(entries_.size());
+  for (const auto& [partition, one] : entries_) {
+    const auto age = age_ms(now, one.asked);
+    view.partitions.push_back({&one.news, age, one.is_steady});
+    if (one.is_steady) view.steady.age_ms = std::max(view.steady.age_ms, age);
+  }
+  return view;
 }
 
 }  // namespace dunlin::queue

@@ -127,9 +127,11 @@ queue_core::effects queue_core::on_ack(time now, const queue::acknowledgement& s
   effects out;
   at->who->cursor.acknowledge(limits_, now, said);
   at->who->stamp = std::max(at->who->stamp, said.stamp);
+  at->who->steady_version = said.steady_version;
   fill(now, *at->set, said.who, *at->who, out);
   if (std::exchange(at->who->wants_news, false) && !news_.empty())
-    send_news_of(now, *at->set, {address(*at->set, said.who, *at->who)}, out);
+    send_news_of(*at->set, news_.look(limits_, now), {address(*at->set, said.who, *at->who)}, true,
+                 out);
   return out;
 }
 

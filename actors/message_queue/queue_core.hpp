@@ -113,6 +113,12 @@ public:
   void on_peer_lost(const node_id& node);
   /// `asked`: when the question left.
   effects on_news(time now, time asked, queue::partition_news news);
+  /// The partition still had this tick after `asked`. False: the queue has no news of that tick.
+  /// on_confirmed() must follow the last call.
+  bool confirm(time asked, partition_id partition, std::uint64_t tick) {
+    return news_.confirm(asked, partition, tick);
+  }
+  effects on_confirmed(time now);
 
   effects on_timer(time now);
   /// When on_timer() has work.
@@ -150,7 +156,8 @@ private:
                                                 const queue::subscription& wish) const;
 
   void send_news_to_all(time now, effects& out);
-  void send_news_of(time now, queue::type_set& set, std::vector<news_recipient> to, effects& out);
+  void send_news_of(const queue::type_set& set, const queue::news_view& news,
+                    std::vector<news_recipient> to, bool lists_steady, effects& out);
   news_recipient address(const queue::type_set& set, const queue::subscriber_key& who,
                          const queue::subscriber& of) const;
   void scan(time now, effects& out);

@@ -9,6 +9,10 @@ namespace dunlin {
 
 queue_core::effects queue_core::on_news(time now, time asked, queue::partition_news news) {
   if (!news_.put(limits_, now, asked, std::move(news))) ++count_.refused;
+  return on_confirmed(now);
+}
+
+queue_core::effects queue_core::on_confirmed(time now) {
   effects out;
   if (tell_at_ && news_.complete()) send_news_to_all(now, out);
   return out;
@@ -27,13 +31,16 @@ void queue_core::news_timer(time now, effects& out) {
 
 void queue_core::send_news_to_all(time now, effects& out) {
   tell_at_.reset();
+  const auto news = news_.look(limits_, now);
   for (auto& [types, set] : sets_) {
-    std::vector<news_recipient> to;
+    std::vector<news_recipient> with_set, without_set;
     for (auto& [who, member] : set.members) {
       member.wants_news = false;
-      to.push_back(address(set, who, member));
+      const auto has_set = news.steady.version != 0 && member.steady_version == news.steady.version;
+      (has_set ? with_set : without_set).push_back(address(set, who, member));
     }
-    send_news_of(now, set, std::move(to), out);
+    send_news_of(set, news, std::move(without_set), true, out);
+    send_news_of(set, news, std::move(with_set), false, out);
   }
 }
 
@@ -44,13 +51,13 @@ queue_core::news_recipient queue_core::address(const queue::type_set& set,
   return {who, lost + 1, of.stamp};
 }
 
-void queue_core::send_news_of(time now, queue::type_set& set, std::vector<news_recipient> to,
-                              effects& out) {
+void queue_core::send_news_of(const queue::type_set& set, const queue::news_view& news,
+                              std::vector<news_recipient> to, bool lists_steady, effects& out) {
   if (to.empty()) return;
   count_.news += to.size();
   const auto idle = set.idle_through(spool_.last());
-  auto words = queue::write_news(self_, incarnation_, set.ring.last(), idle, set.types,
-                                 news_.look(limits_, now));
+  auto words =
+      queue::write_news(self_, incarnation_, set.ring.last(), idle, set.types, news, lists_steady);
   out.push_back(send_news{std::make_shared<const std::string>(std::move(words)), std::move(to)});
 }
 

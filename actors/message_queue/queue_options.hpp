@@ -46,8 +46,11 @@ struct options {
   ms housekeeping_interval{1000};
 
   ms news_interval{250};
-  ms news_gather{30};      ///< after asking; sooner when all have answered
-  ms news_age_max{10000};  ///< older ones prove nothing that matters
+  ms news_gather{30};            ///< after asking; sooner when all have answered
+  ms news_age_max{10000};        ///< older ones prove nothing that matters
+  ms steady_after{2000};         ///< without a change: a partition may join the steady set
+  ms steady_renewal{2000};       ///< at least so long between two versions of that set
+  ms steady_renewal_max{60000};  ///< for so long a few partitions may wait to join it
   std::size_t partitions_max = 4096;
   std::size_t news_types_max = 64;  ///< of one partition
 };

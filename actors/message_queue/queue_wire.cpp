@@ -41,9 +41,13 @@ subscription from_wire(const v1::Subscribe& message) {
 }
 
 acknowledgement from_wire(const v1::BatchAck& message) {
-  return {{message.node(), message.service()}, message.incarnation(),
-          message.queue_incarnation(),         message.received_through(),
-          runs_of(message.beyond()),           message.stamp()};
+  return {{message.node(), message.service()},
+          message.incarnation(),
+          message.queue_incarnation(),
+          message.received_through(),
+          runs_of(message.beyond()),
+          message.stamp(),
+          message.steady_version()};
 }
 
 partition_news from_wire(const v1::PartitionNews& message) {

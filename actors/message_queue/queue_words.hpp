@@ -70,6 +70,7 @@ struct acknowledgement {
   std::uint64_t received_through = 0;
   std::vector<ordinal_run> beyond;
   std::uint64_t stamp = 0;
+  std::uint64_t steady_version = 0;
 };
 
 /// What a leader said of its partition.
@@ -77,6 +78,7 @@ struct partition_news {
   partition_id partition = 0;
   std::uint64_t tick = 0;
   std::vector<std::pair<std::string, std::uint64_t>> last;  ///< type, ordinal
+  bool operator==(const partition_news&) const = default;
 };
 
 /// About what encoded updates of one type need in a message.

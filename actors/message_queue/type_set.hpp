@@ -19,6 +19,7 @@ struct subscriber {
   std::uint64_t stamp = 0;  ///< newest that has come
   bool wants_news = true;   ///< it has said its first stamp and waits
   subscriber_cursor cursor;
+  std::uint64_t steady_version = 0;  ///< that it holds
 };
 
 struct type_set {

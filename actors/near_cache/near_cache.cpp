@@ -331,6 +331,10 @@ near_cache_shell::behavior_type near_cache(self_pointer self, near_cache_options
         self->state.list.allowed = true;
         start_listing(self);
       },
+      [self](const cache_proven_again& what) {
+        self->state.core->on_proven_again(now(self), *what.partitions, what.at);
+        start_listing(self);
+      },
       [self](const set_cache& wish) -> caf::result<accepted> {
         if (!set(self, wish)) return make_error(ec::invalid_argument, "a negative duration");
         return accepted{};

@@ -118,6 +118,8 @@ public:
   effects on_drop(time now, partition_id partition, std::uint64_t base, cache_death why);
   effects on_drop_all(time now, cache_death why);
   void on_proven(time now, partition_id partition, const proof& what);
+  /// Moves the proof of each partition that has one to `when`.
+  void on_proven_again(time now, const std::vector<partition_id>& partitions, time when);
 
   // ---- the rest ----
   /// Keys that a full mirror is to hold, as a listing named them; nothing happens on demand.

@@ -184,6 +184,19 @@ void near_cache_core::on_proven(time now, partition_id partition, const proof& w
   state.newest = std::max(state.newest, what.newest);
 }
 
+void near_cache_core::on_proven_again(time now, const std::vector<partition_id>& partitions,
+                                      time when) {
+  // Both are in ascending order.
+  auto known = partitions_.begin();
+  for (const auto partition : partitions) {
+    while (known != partitions_.end() && known->first < partition)
+      ++known;
+    if (known == partitions_.end()) return;
+    auto& proven = known->second.proven;
+    if (known->first == partition && proven) proven = std::max(*proven, std::min(now, when));
+  }
+}
+
 // ---- the owner ----
 
 near_cache_core::effects near_cache_core::mirror(time now, const std::vector<std::string>& keys) {

@@ -1,6 +1,7 @@
 // Message queues and near caches: who announces to whom, who hears, within which bounds.
 #include "actors/events/batch_carrier.hpp"
 #include "apps/assembly/node_parts.hpp"
+#include "apps/assembly/node_rest.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/services.hpp"
 
@@ -168,7 +169,9 @@ message_queue_shell start_queue(const node_context& of, const partition_router_a
   options.self = of.self.name;
   options.incarnation = of.incarnation;
   options.limits = queue_limits(of);
-  options.partitions = of.partition_ids();
+  auto [partitions, holders] = partitions_for_queue(of);
+  options.partitions = std::move(partitions);
+  options.holders = std::move(holders);
   options.spool = std::move(log.spool);
   options.append = [writer = log.writer](const log_client_actor& from, std::uint64_t token,
                                          std::vector<wal::entry> entries) {

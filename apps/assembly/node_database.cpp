@@ -155,6 +155,7 @@ result<partition_replica_actor> start_replica(const node_context& of, const layo
   if (log.log) options.recovered = log.log->take_recovered(seat);
   options.writer = log.writer;
   options.keeper = made.keeper;
+  options.rest = made.rest;
   const auto mark = read_mark(of.ports.storage, mark_of(state_file(seat)));
   if (!mark) return mark.error();
   options.installed = *mark;

@@ -101,7 +101,7 @@ steward_shell start_steward(const node_context& of, const partition_router_actor
   options.peers = [links = of.links] {
     std::map<node_id, steward_options::peer> all;
     for (const auto& peer : links->peers())
-      if (peer.connected) all[peer.node] = {peer.release, peer.incarnation};
+      if (peer.connected) all[peer.node] = {peer.release, peer.incarnation, peer.idle};
     return all;
   };
   options.members = [nodes = of.nodes] {

@@ -69,6 +69,10 @@ struct node_context {
   /// node.
   std::function<node_id()> node_older_than(std::uint32_t release,
                                            bool only_connected = false) const;
+  /// Whether a test has the node imitate an earlier release.
+  bool plays_earlier_release() const {
+    return options.tuning.release.value_or(newest_release) < newest_release;
+  }
   /// The root partition's id and all others, as far as the node knows them.
   std::vector<partition_id> partition_ids() const;
 
@@ -110,6 +114,7 @@ using leader_listener =
 /// Partition replicas on the node's log.
 struct database_part {
   state_keeper_actor keeper;
+  std::shared_ptr<rest::rest_board> rest;  ///< null: its partitions never rest
   leader_listener leader_known;
   std::function<void(partition_id, const partition_actor&, const std::string& target)>
       events_waiting;

@@ -5,6 +5,7 @@
 #include "apps/assembly/node_files.hpp"
 #include "apps/assembly/node_folder.hpp"
 #include "apps/assembly/node_replication.hpp"
+#include "apps/assembly/node_rest.hpp"
 #include "apps/assembly/node_tenants.hpp"
 #include "apps/assembly/seed.hpp"
 #include "messages/cache_types.hpp"
@@ -92,6 +93,7 @@ result<void> start_manager(node_state& node) {
       one.set_node(peer.node);
       one.set_connected(peer.connected);
       one.set_error(peer.last_error);
+      one.set_idle(peer.idle);
     }
     return all;
   };
@@ -272,7 +274,7 @@ result<void> tell_balance(node_state& node, const map_change& change) {
 }
 
 result<void> tell_queue(node_state& node, const map_change&) {
-  caf::anon_send(node.queue, queue_partitions{node.of.partition_ids()});
+  caf::anon_send(node.queue, partitions_for_queue(node.of));
   return {};
 }
 
@@ -312,6 +314,7 @@ std::vector<role_description>& all_roles() {
       {.name = "events", .start = keep_event_roles},
       {.name = "page link", .start = keep_page_link},
       {.name = "log", .start = keep_log},
+      {.name = "heartbeat merger", .enabled_by = role::database, .start = keep_heartbeat_merger},
       {.name = "database",
        .enabled_by = role::database,
        .start = keep_database,

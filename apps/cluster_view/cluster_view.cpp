@@ -62,6 +62,7 @@ partition_view view_partition(const assembly::replica_status& said,
                                           said.last_hash, said.until_key);
   view.term = said.term;
   view.release = said.release;
+  view.resting = said.resting;
   view.replicas = said.members;
   // Followers name a leader that died until they miss it: a leader is one who can be asked.
   // One that is leaving may be out of the file already.
@@ -297,6 +298,7 @@ std::string to_json(const cluster_view& view) {
                                       {"leader", or_null(partition.leader)},
                                       {"term", partition.term},
                                       {"release", partition.release},
+                                      {"resting", partition.resting},
                                       {"replicas", array(partition.replicas)}});
   return json::serialize(json::object{
       {"cluster", view.cluster},
@@ -331,7 +333,7 @@ std::string to_text(const cluster_view& view) {
   for (const auto& partition : view.partitions)
     text += fmt::format("{:<10} {:<12} {:>6}  {:<24} {}\n", partition.id,
                         partition.leader.value_or("-"), partition.term, list(partition.replicas),
-                        partition.range);
+                        partition.range + (partition.resting ? " (resting)" : ""));
   return text;
 }
 

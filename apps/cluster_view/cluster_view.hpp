@@ -37,6 +37,7 @@ struct partition_view {
   std::uint64_t term = 0;
   std::vector<node_id> replicas;
   std::uint32_t release = 0;  ///< whose commands it takes
+  bool resting = false;
 };
 
 enum class verdict : std::uint8_t { ok, degraded, down };

@@ -133,10 +133,23 @@ static void trim_outbox(self_pointer self) {
   send_round(self, 0, std::make_shared<const std::string>(new_batch(self).SerializeAsString()));
 }
 
+/// The duties of an idle leader wait for the next look.
+static void skip_look(state_t& state) {
+  const auto span = state.options.look_interval;
+  state.expire_next += span;
+  state.group.ask_next += span;
+  state.group.comparing.postpone(span);
+}
+
 static void look(self_pointer self) {
   auto& state = self->state;
   const auto& options = state.options;
-  self->delayed_send(self, options.look_interval, caf::tick_atom_v);
+  const auto stretch = options.stretch ? options.stretch() : 1;
+  // Idle leaders look at the same moment, so that one wake-up of a thread serves them all.
+  const auto early = stretch > 1 ? now(self) % options.look_interval : leader_desk::time{};
+  self->delayed_send(self, options.look_interval - early, caf::tick_atom_v);
+  if (++state.looks_skipped < stretch) return skip_look(state);
+  state.looks_skipped = 0;
   fail(state, state.desk.expire(now(self) - options.answer_timeout), ec::overloaded, {});
   trim_outbox(self);
   duties::look(self, [self] { flush(self); });

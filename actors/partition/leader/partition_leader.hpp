@@ -21,6 +21,7 @@
 #include <caf/typed_response_promise.hpp>
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -56,6 +57,8 @@ struct leader_options {
   std::shared_ptr<notices> board;                ///< null: nowhere
   std::chrono::milliseconds ask_interval{5000};  ///< what the group's replicas know and show
   comparison_limits comparing;
+  /// While the partition is idle, only one look in so many does anything. Null: every look does.
+  std::function<int()> stretch;
 };
 
 /// What the leader knows of its group.
@@ -89,6 +92,7 @@ struct partition_leader_state {
   std::uint64_t announced_through = 0;  ///< goes along with every batch
   std::uint64_t announced_told = 0;     ///< by the newest batch
   leader_desk::time trim_next{};
+  int looks_skipped = 0;
   leader_group group;
 };
 

@@ -30,6 +30,9 @@ public:
   std::optional<v1::CompareStates> next(time now);
   /// It was not proposed, or did not take effect.
   void again(time now);
+  void postpone(time span) {
+    if (next_) *next_ += span;
+  }
 
   /// The leader has applied it and got this.
   void on_own(const node_id& self, const v1::StateDigest& got, time now);

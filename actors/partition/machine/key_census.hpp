@@ -17,6 +17,7 @@ public:
   void note(std::string_view row, const v1::ObjectRecord& record);
   /// Reads the next rows. It starts again when an example has been deleted, or `range` has changed.
   void step(kv_store& store, const v1::HashRange& range);
+  bool is_complete() const { return !next_row_ && !again_; }
   /// Maps the name of each key to the row of one version that needs it.
   const std::map<std::string, std::string>& examples() const { return examples_; }
 

@@ -257,8 +257,9 @@ void partition_machine::describe(v1::ReplicaStatus& to) const {
     to.add_sealing_keys(name);
 }
 
-void partition_machine::count_sealing_keys() {
+bool partition_machine::count_sealing_keys() {
   context_->sealing_keys.step(context_->store, context_->own_range());
+  return !context_->sealing_keys.is_complete();
 }
 
 std::uint64_t partition_machine::applied() const { return context_->state.applied_index(); }

@@ -129,7 +129,8 @@ public:
   /// Adds what a leader asks its group for: releases, time and the newest comparisons.
   void describe(v1::ReplicaStatus& to) const;
   /// Takes a bounded step in finding the sealing keys that objects need, which describe() reports.
-  void count_sealing_keys();
+  /// Returns whether it needs another call.
+  bool count_sealing_keys();
   bool has_standby(std::string_view bucket_id) const;
   partition_id id() const;
   v1::HashRange range() const;

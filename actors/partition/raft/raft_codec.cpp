@@ -98,6 +98,7 @@ v1::RaftMessage encode(const message& from, partition_id partition) {
   to.set_promise_us(from.promise.count());
   to.set_regrouped(from.regrouped);
   to.set_acknowledged(from.acknowledged);
+  to.set_rest(from.rest);
   if (from.snapshot) encode(*from.snapshot, *to.mutable_snapshot());
   to.mutable_entries()->Reserve(static_cast<int>(from.entries.size()));
   for (const auto& e : from.entries) {
@@ -133,6 +134,7 @@ std::optional<message> decode(const v1::RaftMessage& from) {
   to.promise = lease_time{from.promise_us()};
   to.regrouped = from.regrouped();
   to.acknowledged = from.acknowledged();
+  to.rest = from.rest();
   if (from.has_snapshot()) to.snapshot = decode(from.snapshot());
   to.entries.reserve(static_cast<std::size_t>(from.entries_size()));
   for (const auto& e : from.entries()) {

@@ -46,6 +46,7 @@ void raft_core::reset_election_timer() {
 
 void raft_core::tick() {
   ++election_elapsed_;
+  agreed_to_rest_ = false;
   if (leads()) return tick_leader();
   if (election_elapsed_ >= election_timeout_ && !is_promised()) return campaign(false);
   if (role_ == role::pre_candidate && election_elapsed_ % config_.heartbeat_ticks == 0)
@@ -67,6 +68,7 @@ void raft_core::tick_leader() {
   }
   accept_newcomer();
   follow_order();
+  count_quiet_tick();
   // Answers that were too few may do for other voters, and none of them will be news again.
   confirm_reads();
   if (++heartbeat_elapsed_ < config_.heartbeat_ticks) return;
@@ -97,6 +99,7 @@ bool raft_core::is_plausible(const message& m) const {
 }
 
 void raft_core::step(message incoming) {
+  agreed_to_rest_ = false;
   if (!is_plausible(incoming)) return;
   if (incoming.term > hard_.term && !admit_higher_term(incoming)) return;
   if (incoming.term < hard_.term) return answer_stale(incoming);

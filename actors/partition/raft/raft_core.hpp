@@ -57,6 +57,16 @@ public:
   /// Nobody else can have been elected by now.
   bool has_lease() const;
 
+  // ---- rest (docs/decisions/0054) ----
+
+  /// Whether the owner could take over the heartbeats or the election timer now.
+  void let_rest(bool yes) { lets_rest_ = yes; }
+  /// If this is true, the owner may stop ticking. Until wake() it may then only call read(), and
+  /// that only under a lease.
+  bool may_rest() const;
+  void take_leases(const rest_account& account);
+  void wake(const rest_account& account);
+
   void on_stored(std::uint64_t token);
   void on_applied(index_t index);
 
@@ -250,6 +260,11 @@ private:
   bool is_promised() const;
   void take_promise(const message& reply, progress& peer) const;
 
+  // raft_rest.cpp
+  void count_quiet_tick();
+  bool offers_rest() const;
+  bool agrees_to_rest(const message& heartbeat) const;
+
   // raft_reads.cpp
   bool may_read() const;
   bool round_is_due() const { return !gathering_.empty() && round_.empty() && may_read(); }
@@ -283,6 +298,8 @@ private:
   lease_time promised_until_{};
   std::uint64_t ordered_ = 0;
   std::vector<node_id> ordered_voters_;
+  bool lets_rest_ = false;
+  bool agreed_to_rest_ = false;  // as a follower, in answer to the newest message
 
   // Leader only.
   std::map<node_id, progress> peers_;
@@ -294,6 +311,8 @@ private:
   bool timeout_now_sent_ = false;
   bool lets_newcomers_in_ = true;
   bool asks_for_lease_ = false;
+  index_t quiet_index_ = 0;  // the log has ended here for so many ticks
+  int quiet_ticks_ = 0;
   term_t handed_over_in_ = 0;  // the newest term in which it told another to campaign
   std::uint64_t read_id_ = 0;
   std::uint64_t read_context_ = 0;  // of the newest round

@@ -17,6 +17,10 @@ constexpr int rate_ratio_max = 2;
 
 }  // namespace
 
+lease_time promise_given(lease_time wanted) { return std::min(wanted, promise_max); }
+
+lease_time promise_relied_on(lease_time given) { return promise_given(given) / rate_ratio_max; }
+
 // No promise leaves before a term is stored.
 void raft_core::keep_former_promise() {
   if (config_.clock && hard_.term > 0 && !is_alone())
@@ -30,7 +34,7 @@ void raft_core::ask_for_lease(message& heartbeat) const {
 void raft_core::promise_lease(const message& heartbeat, message& reply) {
   if (heartbeat.lease_from <= lease_time{} || !config_.clock) return;
   reply.lease_from = heartbeat.lease_from;
-  reply.promise = std::min(config_.promise, promise_max);
+  reply.promise = promise_given(config_.promise);
   promised_until_ = std::max(promised_until_, config_.clock() + reply.promise);
 }
 
@@ -39,7 +43,7 @@ bool raft_core::is_promised() const { return config_.clock && config_.clock() < 
 // Counted from when the heartbeat left: nobody knows how long it and its answer were under way.
 void raft_core::take_promise(const message& reply, progress& peer) const {
   if (reply.promise <= lease_time{} || !config_.clock || reply.lease_from > config_.clock()) return;
-  const auto holds = std::min(reply.promise, promise_max) / rate_ratio_max;
+  const auto holds = promise_relied_on(reply.promise);
   peer.lease_until = std::max(peer.lease_until, reply.lease_from + holds);
 }
 

@@ -43,6 +43,7 @@ public:
   bool was_active = true;          ///< … in the one before
   std::uint64_t read_context = 0;  ///< newest ReadIndex round that it confirmed
   lease_time lease_until{};        ///< its promise holds so long, by the leader's clock
+  bool rests = false;              ///< its newest answer agreed to rest
 
 private:
   void become(mode next_mode, index_t next);

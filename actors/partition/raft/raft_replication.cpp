@@ -82,6 +82,7 @@ void raft_core::answer_append(const message& m, index_t matched) {
   auto reply = make(message_kind::append_reply, m.from);
   reply.read_context = m.read_context;
   promise_lease(m, reply);
+  reply.rest = agreed_to_rest_ = agrees_to_rest(m);
   // A heartbeat is answered at once, since reads wait for it: with what is durable now.
   if (m.entries.empty()) matched = std::min(matched, log_.stored());
   reply.log_index = matched;
@@ -97,6 +98,7 @@ void raft_core::on_append_reply(const message& m) {
   auto& peer = found->second;
   if (m.log_index > log_.last_index()) return;
   peer.active = true;
+  peer.rests = m.rest;
   take_promise(m, peer);
   if (m.read_context <= read_context_ && m.read_context > peer.read_context) {
     peer.read_context = m.read_context;
@@ -196,6 +198,7 @@ void raft_core::send_heartbeat(const node_id& name, const progress& peer) {
   beat.life_of_receiver = peer.life;
   beat.acknowledged = peer.match();
   beat.read_context = round_.empty() ? 0 : read_context_;
+  beat.rest = offers_rest();
   ask_for_lease(beat);
   send(std::move(beat));
 }

@@ -106,6 +106,20 @@ struct message {
   snapshot_ptr snapshot;  ///< snapshot: what is offered; null in all others
   bool regrouped = false;
   index_t acknowledged = 0;  ///< heartbeats: what `life_of_receiver` has reported as durable
+  bool rest = false;         ///< a heartbeat offers to rest, and its answer agrees
+};
+
+/// Returns how long a replica promises to help no other to lead, if its options say `wanted`.
+lease_time promise_given(lease_time wanted);
+/// Returns the part of a promise on which a leader relies, since clocks run at different rates.
+lease_time promise_relied_on(lease_time given);
+
+/// What a node has done for a replica while it rested.
+struct rest_account {
+  int silent_ticks = 0;                  ///< follower: since its leader was last heard
+  lease_time promised_until{};           ///< follower
+  std::map<node_id, lease_time> leases;  ///< leader: until when each follower's promise holds
+  std::vector<node_id> unheard;          ///< leader: the followers that have stopped answering
 };
 
 enum class role : std::uint8_t { follower, pre_candidate, candidate, leader };

@@ -40,6 +40,7 @@ partition_replica_actor::behavior_type partition_replica(replica_turns::self_poi
       [&it](const replica_duty& duty) { it.on_duty(duty); },
       [&it](const retire&) { it.on_retire(); },
       [&it](const v1::ForceVoters& order) { it.on_force(order); },
+      [&it](const rest_call& call) { it.on_rest_call(call); },
       [&it](caf::tick_atom) { it.on_tick(); },
   };
 }

@@ -27,6 +27,10 @@
 
 namespace dunlin {
 
+namespace rest {
+class rest_board;
+}
+
 struct partition_replica_options {
   partition_id id = 0;
   /// Its number in the node's log and at the keeper; none: the partition's.
@@ -49,6 +53,7 @@ struct partition_replica_options {
   std::chrono::milliseconds heartbeat{100};
   std::chrono::milliseconds election{1000};
   bool read_lease = true;
+  std::shared_ptr<rest::rest_board> rest;  ///< of the node; null: the replica never rests
   /// All small bodies are verified once in so long, if there are not too many; 0: never.
   std::chrono::milliseconds scrub_interval{0};
   std::size_t commit_entries_max = 512;
@@ -100,6 +105,17 @@ struct partition_replica_options {
   /// Sees the core after every step and what it wants done; for the simulation's checkers.
   std::function<void(const raft::raft_core&, const raft::ready&)> observer;
 };
+
+inline int election_ticks(std::chrono::milliseconds heartbeat, std::chrono::milliseconds election) {
+  return std::max(2, static_cast<int>(election / heartbeat));
+}
+
+/// For so long after a heartbeat a follower helps no other to lead. The first of the ticks before
+/// an election may come at once.
+inline raft::lease_time lease_promise(std::chrono::milliseconds heartbeat,
+                                      std::chrono::milliseconds election) {
+  return (election_ticks(heartbeat, election) - 1) * heartbeat;
+}
 
 class replica_turns;  // partition_replica.cpp
 

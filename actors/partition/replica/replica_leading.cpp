@@ -1,6 +1,7 @@
 // What a replica does for clients while it leads: it keeps a leader, proposes and answers.
 #include "actors/partition/replica/replica_turns.hpp"
 
+#include "actors/partition/rest/rest_board.hpp"
 #include "messages/error.hpp"
 #include "messages/replication/rules.hpp"
 #include "runtime/observe/log.hpp"
@@ -36,6 +37,8 @@ void replica_turns::follow_role() {
   options.self = options_.self;
   options.peers = peers_of(led_voters_ = core_->voters());
   options.board = options_.board;
+  if (options_.rest)
+    options.stretch = [board = options_.rest, id = options_.id] { return board->stretch(id); };
   if (options_.compare_interval.count() > 0) options.comparing.interval = options_.compare_interval;
   options.comparing.bytes_max =
       std::min<std::size_t>(options.comparing.bytes_max, options_.entry_bytes_max / 2);
@@ -69,6 +72,7 @@ static caf::error standby_unheard() {
 
 caf::result<v1::CommandReply> replica_turns::on_command(const v1::PartitionCommand& wish) {
   if (!leader_) return make_error(ec::not_leader, core_->leader());
+  wake();
   if (is_held(replication::bucket_written_by(wish.command()))) return standby_unheard();
   if (full()) {
     // While another takes over, a router had better wait for it than give up.
@@ -89,6 +93,7 @@ void replica_turns::on_propose(const propose_round& wish) {
   };
   if (wish.term != core_->term()) return refuse(ec::not_leader);
   if (!wish.only_for.empty() && !is_read_only_by(wish.only_for)) return refuse(ec::unavailable);
+  wake();
   const auto at = core_->propose(wish.batch);
   if (!at) return refuse(at.error());
   proposals_[at->index] = {at->term, wish.round};
@@ -106,12 +111,17 @@ void replica_turns::answer_applied(const raft::entry& e, std::vector<v1::Command
 }
 
 caf::result<v1::QueryReply> replica_turns::on_query(const v1::PartitionQuery& wish) {
+  const turn_mark mark{*turns_};
   if (wish.has_get_body()) {
     auto reply = look_up(wish);
     if (!reply) return make_error(reply.error());
     return std::move(*reply);
   }
   if (core_->leads() && is_held(replication::bucket_read_by(wish))) return standby_unheard();
+  if (resting_ && core_->leads() && !core_->has_lease()) {
+    core_->take_leases(options_.rest->account(options_.id));
+    if (!core_->has_lease()) wake();
+  }
   const auto id = core_->read();
   if (!id) return make_error(id.error(), core_->leader());
   auto promise = self_->make_response_promise<v1::QueryReply>();

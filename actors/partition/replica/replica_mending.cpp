@@ -49,7 +49,7 @@ struct body_search {
 
 void replica_turns::scrub_bodies() try {
   if (!machine_) return;
-  machine_->count_sealing_keys();
+  counts_keys_ = machine_->count_sealing_keys();
   if (!lost_bodies_.empty()) tell_of_lost_bodies();
   if (stopped_ || options_.scrub_interval.count() == 0) return;
   if (machine_->agreed_release() < release_of_small_bodies) return;
@@ -62,6 +62,7 @@ void replica_turns::scrub_bodies() try {
   for (const auto& row : found.damaged)
     mend(row, [this](bool settled) {
       if (!settled) scrub_next_ = std::min(scrub_next_, now() + scrub_again_after);
+      tick_while_needed();
     });
 } catch (const store_error& error) {
   stop("scrub", error.code(), error.what());
@@ -97,6 +98,7 @@ void replica_turns::note_if_lost(const std::string& row) {
   log::error("partition.body_lost", {{"partition", options_.id},
                                      {"key", keys::read_tail(row).value_or(keys::tail{}).key}});
   if (lost_bodies_.size() < lost_bodies_max) lost_bodies_.insert(row);
+  tick_while_needed();
 }
 
 // Until each has been written again or deleted.
@@ -160,6 +162,7 @@ bool replica_turns::take_body(const std::string& row, const v1::QueryReply& said
   ++uncommitted_entries_;
   mends_ = mends::waiting;
   bytes_since_checkpoint_ = options_.checkpoint_bytes;
+  tick_while_needed();
   return true;
 } catch (const store_error& error) {
   stop("mend", error.code(), error.what());

@@ -50,23 +50,26 @@ struct replica_duty {
 };
 /// The partition has left this node: the replica ends, and its log and state go.
 struct retire {};
+/// From the node's rest board.
+struct rest_call {
+  bool wakes = false;  ///< false: the replica has rested for long, and may free its caches
+};
 /// To the leader: the other voters' replicas from now on.
 struct voters_changed {
   std::map<node_id, partition_actor> peers;
 };
 
 /// The replica as the actors of its own node see it.
-using partition_replica_actor =
-    partition_actor::extend<caf::reacts_to<log_stored>, caf::reacts_to<log_refused>,
-                            caf::reacts_to<log_share>, caf::reacts_to<propose_round>,
-                            caf::reacts_to<rows_announced>, caf::reacts_to<state_checkpointed>,
-                            caf::reacts_to<state_copied>, caf::reacts_to<state_fetched>,
-                            caf::reacts_to<state_installed>,
-                            // Best effort; nothing to do for one that does not lead.
-                            caf::reacts_to<step_aside>, caf::reacts_to<replica_duty>,
-                            caf::reacts_to<retire>, caf::reacts_to<v1::ForceVoters>,
-                            // INTERNAL: a heartbeat interval has passed.
-                            caf::reacts_to<caf::tick_atom>>;
+using partition_replica_actor = partition_actor::extend<
+    caf::reacts_to<log_stored>, caf::reacts_to<log_refused>, caf::reacts_to<log_share>,
+    caf::reacts_to<propose_round>, caf::reacts_to<rows_announced>,
+    caf::reacts_to<state_checkpointed>, caf::reacts_to<state_copied>, caf::reacts_to<state_fetched>,
+    caf::reacts_to<state_installed>,
+    // Best effort; nothing to do for one that does not lead.
+    caf::reacts_to<step_aside>, caf::reacts_to<replica_duty>, caf::reacts_to<retire>,
+    caf::reacts_to<v1::ForceVoters>, caf::reacts_to<rest_call>,
+    // INTERNAL: a heartbeat interval has passed.
+    caf::reacts_to<caf::tick_atom>>;
 
 }  // namespace dunlin
 
@@ -78,4 +81,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::rows_announced)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::step_aside)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::replica_duty)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::retire)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::rest_call)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::voters_changed)

@@ -84,6 +84,10 @@ bool replica_turns::is_of_earlier_stay(const node_id& name, const v1::ReplicaSta
 }
 
 void replica_turns::on_duty(const replica_duty& duty) {
+  // Each new map brings a duty, but few of them concern this partition.
+  if (duty.order != duty_.order || duty.ordered != duty_.ordered || duty.coming != duty_.coming ||
+      duty.queues != options_.announcing.queues)
+    wake();
   if (duty.order != duty_.order) comers_.clear();
   duty_ = duty;
   if (duty.queues == options_.announcing.queues) return;
@@ -101,6 +105,7 @@ void replica_turns::on_duty(const replica_duty& duty) {
 // A crash may leave some of it: the next start of the node finds a seat that is not the map's.
 void replica_turns::on_retire() {
   retiring_ = true;
+  wake();
   if (installing_) return;  // the keeper is replacing the state
   DUNLIN_REACHED("partition.retired");
   log::info("partition.retired", {{"partition", options_.id}});
@@ -128,7 +133,9 @@ void replica_turns::describe_for_steward(v1::ReplicaStatus& to) try {
   to.set_last_hash(range.last());
   to.set_from(range.from());
   to.set_until(range.until());
-  to.set_bytes(options_.store->used_bytes());
+  const auto bytes = resting_bytes_ ? *resting_bytes_ : options_.store->used_bytes();
+  if (!ticking_) resting_bytes_ = bytes;
+  to.set_bytes(bytes);
 } catch (const store_error& error) {
   stop("status", error.code(), error.what());
 }

@@ -47,6 +47,7 @@ bool replica_turns::begin_where_log_and_state_agree(raft::restored& from) {
 // ---- the log ----
 
 void replica_turns::on_share(const log_share& share) {
+  const turn_mark mark{*turns_};
   log_share_ = share;
   cut_log(false);
 }

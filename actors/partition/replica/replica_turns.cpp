@@ -19,6 +19,8 @@ static constexpr std::uint32_t release_of_lives = 1;
 replica_turns::replica_turns(self_pointer self, partition_replica_options options)
     : self_{self}, options_{std::move(options)}, changes_{{}, now_us()} {}
 
+replica_turns::~replica_turns() { leave_rest_board(); }
+
 std::chrono::milliseconds replica_turns::now() const {
   return std::chrono::duration_cast<std::chrono::milliseconds>(
       self_->clock().now().time_since_epoch());
@@ -41,11 +43,10 @@ void replica_turns::start() try {
   config.life = options_.life;
   config.founding = options_.founding;
   config.codec = raft::stored_configurations();
-  config.election_ticks = std::max(2, static_cast<int>(options_.election / options_.heartbeat));
+  config.election_ticks = election_ticks(options_.heartbeat, options_.election);
   if (options_.clock->since_boot())
     config.clock = [clock = options_.clock] { return clock->since_boot().value(); };
-  // The first of the ticks before an election may come at once.
-  config.promise = (config.election_ticks - 1) * options_.heartbeat;
+  config.promise = lease_promise(options_.heartbeat, options_.election);
   // What comes in one message is stored under one token: a log with little room takes it piecemeal.
   config.append_bytes_max = options_.entry_bytes_max;
   if (options_.inflight_bytes_max > 0) config.inflight_bytes_max = options_.inflight_bytes_max;
@@ -74,6 +75,7 @@ void replica_turns::stop(const char* step, ec reason, const std::string& detail)
 
 void replica_turns::end(const caf::error& reason) {
   if (std::exchange(stopped_, true)) return;
+  leave_rest_board();
   reads_.fail_all(make_error(ec::stopping));
   if (leader_) self_->send(leader_, leadership_lost{});
   stop_announcing();
@@ -82,6 +84,7 @@ void replica_turns::end(const caf::error& reason) {
 
 // Aligned, so that all groups of a node beat together and their messages share frames.
 void replica_turns::arm_tick() {
+  if (std::exchange(ticking_, true)) return;
   const auto period = options_.heartbeat;
   const auto wait = period - now() % period;
   self_->delayed_send(self_, wait, caf::tick_atom_v);
@@ -91,6 +94,9 @@ void replica_turns::on_message(const v1::RaftMessage& incoming) {
   if (incoming.partition() != options_.id) return;
   auto decoded = raft::decode(incoming);
   if (!decoded) return;
+  // The offer to rest may have been repeated before the first answer arrived.
+  if (resting_ && core_->leads() && decoded->rest && decoded->term == core_->term()) return;
+  wake();
   if (!decoded->regrouped) tell_of_stranger(decoded->from);
   if (core_->proves_loss(*decoded)) {
     const auto evidence =
@@ -99,11 +105,14 @@ void replica_turns::on_message(const v1::RaftMessage& incoming) {
     if (options_.went_back) options_.went_back(evidence);
     return stop("log", ec::stale, evidence);
   }
+  if (decoded->rest) core_->let_rest(is_fit_to_rest());
   core_->step(std::move(*decoded));
   turn();
+  rest_if_agreed();
 }
 
 void replica_turns::on_force(const v1::ForceVoters& order) {
+  wake();
   const auto next = raft::configuration_of(order.configuration());
   if (!next || !core_->force_voters(*next, order.term(), {order.last_term(), order.last_index()}))
     return;
@@ -136,19 +145,10 @@ void replica_turns::on_stored(const log_stored& done) {
 }
 
 void replica_turns::on_tick() {
-  arm_tick();
+  const turn_mark mark{*turns_};
+  ticking_ = false;
   if (retiring_ && !installing_) return on_retire();
-  watch_disk();
-  if (installing_) DUNLIN_REACHED("partition.tick_without_a_state");
-  core_->let_newcomers_in(machine_ && machine_->agreed_release() >= release_of_lives);
-  core_->let_lease(options_.read_lease && machine_ &&
-                   machine_->agreed_release() >= release_of_leases);
-  follow_order();
-  // Who cannot store a vote had better not ask for any: the others would wait for it.
-  if (core_->leads() || !disk_.is_silent()) core_->tick();
-  // A leader that steps down for want of a quorum may have nothing else to do.
-  if (options_.observer && !core_->has_ready()) options_.observer(*core_, {});
-  if (now() - room_looked_for_ >= options_.room_interval) look_for_room();
+  if (!resting_) tick_core();
   cut_log(false);
   follow_snapshots();
   turn();
@@ -157,9 +157,28 @@ void replica_turns::on_tick() {
   if (!stopped_) verify_bodies();
   if (!stopped_) give_back_room();
   if (!stopped_) commit();
+  rest_if_agreed();
+  tick_while_needed();
+}
+
+void replica_turns::tick_core() {
+  arm_tick();
+  watch_disk();
+  if (installing_) DUNLIN_REACHED("partition.tick_without_a_state");
+  core_->let_newcomers_in(machine_ && machine_->agreed_release() >= release_of_lives);
+  core_->let_lease(options_.read_lease && machine_ &&
+                   machine_->agreed_release() >= release_of_leases);
+  core_->let_rest(is_fit_to_rest());
+  follow_order();
+  // Who cannot store a vote had better not ask for any: the others would wait for it.
+  if (core_->leads() || !disk_.is_silent()) core_->tick();
+  // A leader that steps down for want of a quorum may have nothing else to do.
+  if (options_.observer && !core_->has_ready()) options_.observer(*core_, {});
+  if (now() - room_looked_for_ >= options_.room_interval) look_for_room();
 }
 
 void replica_turns::on_step_aside(const node_id& successor) {
+  if (core_->leads()) wake();
   core_->step_aside(successor);
   turn();
 }
@@ -208,7 +227,9 @@ void replica_turns::tell_leader() {
 }
 
 v1::ReplicaStatus replica_turns::status() {
+  const turn_mark mark{*turns_};
   v1::ReplicaStatus now;
+  now.set_resting(resting_);
   now.set_partition(options_.id);
   switch (core_->current_role()) {
     case raft::role::leader: now.set_role("leader"); break;

@@ -10,6 +10,7 @@
 #include "actors/partition/replica/unstored_steps.hpp"
 #include "actors/partition/replica/waiting_reads.hpp"
 
+#include <atomic>
 #include <map>
 #include <set>
 #include <string>
@@ -21,6 +22,7 @@ public:
   using self_pointer = partition_replica_actor::stateful_pointer<partition_replica_state>;
 
   replica_turns(self_pointer self, partition_replica_options options);
+  ~replica_turns();
 
   /// Ends the actor if its store is broken, or does not belong to its log.
   void start();
@@ -40,6 +42,8 @@ public:
   caf::result<v1::CommandReply> on_command(const v1::PartitionCommand& wish);
   caf::result<v1::QueryReply> on_query(const v1::PartitionQuery& wish);
   void on_propose(const propose_round& wish);
+  // replica_resting.cpp
+  void on_rest_call(const rest_call& call);
   // replica_disk.cpp
   void on_refused(const log_refused& no);
   // replica_announcing.cpp
@@ -59,7 +63,20 @@ private:
     std::uint64_t round;
   };
 
+  /// Shows the rest board that the replica is in a turn which may wait for the disk.
+  class turn_mark {
+  public:
+    explicit turn_mark(std::atomic<std::uint32_t>& turns) : turns_{turns} { ++turns_; }
+    ~turn_mark() { ++turns_; }
+    turn_mark(const turn_mark&) = delete;
+    turn_mark& operator=(const turn_mark&) = delete;
+
+  private:
+    std::atomic<std::uint32_t>& turns_;
+  };
+
   void turn();
+  void tick_core();
   void perform(raft::ready work);
   void store(raft::ready& work);
   void tell_of_stranger(const node_id& from);
@@ -92,6 +109,15 @@ private:
   void answer_applied(const raft::entry& e, std::vector<v1::CommandReply> replies);
   void answer_reads(const raft::ready& work);
   void answer(waiting_reads::read& one);
+
+  // replica_resting.cpp
+  bool is_fit_to_rest() const;
+  void rest_if_agreed();
+  /// Must come before any input to the core, except a read under a lease.
+  void wake();
+  void leave_rest_board();
+  bool has_chores() const;
+  void tick_while_needed();
 
   // replica_mending.cpp
   void scrub_bodies();
@@ -152,6 +178,15 @@ private:
   std::map<node_id, std::shared_ptr<comer>> comers_;
   bool stopped_ = false;
   bool retiring_ = false;
+
+  bool resting_ = false;
+  bool ticking_ = false;  // a tick is armed
+  bool counts_keys_ = true;
+  std::shared_ptr<std::atomic<std::uint32_t>> turns_ =
+      std::make_shared<std::atomic<std::uint32_t>>(0);
+  std::optional<std::uint64_t> resting_bytes_;  // of the store, once it has no chores left
+  std::uint64_t requests_before_rest_ = 0;
+  std::chrono::milliseconds scrub_alarm_{};
 
   partition_leader_actor leader_;  // of led_term_; null: this replica does not lead
   raft::term_t led_term_ = 0;

@@ -6,7 +6,7 @@ export interface NodeView {
   name: string, state: string, version: string, roles: string[], warnings: string[], troubles: string[],
   used_bytes?: number, free_bytes?: number, certificate_ends?: string,
 }
-export interface PartitionView {id: number, range: string, leader: string | null, term: number, replicas: string[]}
+export interface PartitionView {id: number, range: string, leader: string | null, term: number, replicas: string[], resting: boolean}
 interface NodeStatus {
   uptime_s: number,
   peers: {node: string, connected: boolean}[],

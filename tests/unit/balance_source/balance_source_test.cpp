@@ -54,6 +54,7 @@ near_cache_actor::behavior_type paper_cache(near_cache_actor::pointer, paper_map
       [](const cache_changes&) {},
       [](const cache_dropped&) {},
       [](const cache_proven&) {},
+      [](const cache_proven_again&) {},
       [](const set_cache&) { return accepted{}; },
       [](const drop_cache&) { return accepted{}; },
   };

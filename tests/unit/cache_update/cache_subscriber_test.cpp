@@ -61,6 +61,7 @@ near_cache_actor::behavior_type fake_cache(near_cache_actor::pointer, heard* int
         into->all.push_back("proven");
         into->proofs.push_back(what);
       },
+      [=](const cache_proven_again&) { into->all.push_back("proven again"); },
       [](const set_cache&) { return accepted(); },
       [](const drop_cache&) { return accepted(); },
   };

@@ -94,11 +94,13 @@ void subscriber_node::perform(subscription_core::effects all) {
         put.set_last(run.last);
       }
       words.set_stamp(ack->stamp);
+      words.set_steady_version(ack->steady_version);
       ports_.ack(ack->queue, std::move(words));
     }
     if (const auto* what = std::get_if<subscription_core::apply>(&one)) judge(*what);
     if (const auto* what = std::get_if<subscription_core::drop>(&one)) judge(*what);
     if (const auto* what = std::get_if<subscription_core::proven>(&one)) judge(*what);
+    if (const auto* what = std::get_if<subscription_core::proven_again>(&one)) judge(*what);
   }
   arm();
 }
@@ -141,9 +143,25 @@ void subscriber_node::judge(const subscription_core::proven& what) {
   auto& cache = caches_[{what.partition, what.type}];
   if (!cache.based) ports_.wrong("something was proved before the base was known");
   if (what.base_tick != cache.base_tick) ports_.wrong("a proof upon another base");
+  if (what.at < cache.proven_alone) ports_.wrong("a proof that goes back");
+  cache.proven_alone = what.at;
+  check_proof(what);
+}
+
+void subscriber_node::judge(const subscription_core::proven_again& what) {
+  for (const auto partition : *what.partitions)
+    for (const auto& type : types) {
+      ++repeated_proofs;
+      const auto& cache = caches_[{partition, type}];
+      if (!cache.proven) ports_.wrong("a proof was repeated that was never given");
+      check_proof({type, partition, what.at, cache.base_tick});
+    }
+}
+
+void subscriber_node::check_proof(const subscription_core::proven& what) {
+  auto& cache = caches_[{what.partition, what.type}];
   if (what.at > now()) ports_.wrong("a proof of the future");
-  if (cache.proven && what.at < *cache.proven) ports_.wrong("a proof that goes back");
-  cache.proven = what.at;
+  cache.proven = std::max(cache.proven.value_or(what.at), what.at);
   const auto* all = ports_.history(what.partition, what.type);
   if (!all) return;
   // THE THEOREM: what was committed before the proven time has been applied or dropped.

@@ -49,7 +49,7 @@ public:
   const node_id name;
   const std::vector<std::string> types;
   node_clock clock;
-  std::uint64_t frames = 0, proofs = 0, applied = 0;
+  std::uint64_t frames = 0, proofs = 0, repeated_proofs = 0, applied = 0;
   std::vector<ms> delays;  ///< of applied changes, since their commits
 
 private:
@@ -58,7 +58,8 @@ private:
     std::uint64_t base_tick = 0;
     bool based = false;
     std::optional<ms> proven;
-    std::size_t satisfied = 0;  ///< so many of the history, from its begin, are settled for good
+    ms proven_alone = ms::min();  ///< not as a member of a steady set
+    std::size_t satisfied = 0;    ///< so many of the history, from its begin, are settled for good
   };
   bool settled(const held& cache, const committed& change) const;
   void perform(subscription_core::effects all);
@@ -66,6 +67,8 @@ private:
   void judge(const subscription_core::drop& what);
   void note_delay(const subscription_core::apply& what, std::uint64_t tick);
   void judge(const subscription_core::proven& what);
+  void judge(const subscription_core::proven_again& what);
+  void check_proof(const subscription_core::proven& what);
   bool wants(const std::string& type) const;
   void arm();
   ms now() const { return clock.read(time_.now()); }

@@ -87,5 +87,25 @@ TEST(Grid, EveryChangeIsHeardOrDroppedAndNoProofIsEverWrongUnderFaults) {
     std::cout << "  " << what << ": " << times << "\n";
 }
 
+TEST(Grid, NoProofIsWrongWhilePartitionsJoinAndLeaveTheSteadySet) {
+  std::uint64_t repeated = 0;
+  for (std::uint64_t seed = 1; seed <= 25; ++seed) {
+    auto calm = drawn(seed);
+    calm.partitions += 4;
+    calm.commit_pause = 2000ms;
+    calm.queue_limits.steady_after = calm.queue_limits.steady_renewal = 500ms;
+    grid_world world{seed, calm};
+    world.rage(60s);
+    world.calm();
+    world.run(8s);
+    world.stop_commits();
+    world.run(1500ms);
+    ASSERT_EQ(world.judge(600ms), "") << "seed " << seed;
+    for (const auto& one : world.subscribers)
+      repeated += one->repeated_proofs;
+  }
+  EXPECT_GT(repeated, 25'000U);
+}
+
 }  // namespace
 }  // namespace dunlin::grid

@@ -115,5 +115,55 @@ TEST_F(News, TellWhoHasEverythingThatItHasTheRowsOfOthersToo) {
   EXPECT_EQ(words.idle_through(), last);
 }
 
+/// A hundred partitions have had the tick 5 for long, and "a" knows the steady set.
+class SteadyNews : public News {
+protected:
+  SteadyNews() {
+    subscribe("a", {"bucket"});
+    for (partition_id id = 0; id < 100; ++id)
+      q->on_news(now, now, {id, 5, {{"bucket", 1}}});
+    for (int i = 0; i < 12; ++i)
+      listed = round();
+    q->on_ack(now, {{"a", 0}, 1, life, 0, {}, 1, listed.steady().version()});
+  }
+
+  /// The leaders' nodes confirm all partitions from `first` on.
+  v1::QueueNews round(partition_id first = 0) {
+    now += limits.news_interval - limits.news_gather;
+    q->on_timer(now);
+    for (auto id = first; id < 100; ++id)
+      q->confirm(now, id, 5);
+    return read(only<core::send_news>(pass(limits.news_gather)).at(0));
+  }
+
+  v1::QueueNews listed;
+};
+
+TEST_F(SteadyNews, AreListedUntilTheSubscriberHasThemAndThenTakeAFewBytes) {
+  EXPECT_TRUE(listed.steady().listed());
+  EXPECT_EQ(listed.partitions_size(), 100);
+  const auto words = round();
+  EXPECT_EQ(words.steady().version(), listed.steady().version());
+  EXPECT_EQ(words.steady().age_ms(), limits.news_gather.count() + 1);
+  EXPECT_LT(words.ByteSizeLong(), 32U);
+}
+
+TEST_F(SteadyNews, NameAPartitionThatHasChanged) {
+  q->on_news(now, now, {7, 6, {{"bucket", 2}}});
+  EXPECT_FALSE(q->confirm(now, 7, 5));
+  const auto words = round();
+  EXPECT_THAT(words.steady().left(), testing::ElementsAre(7));
+  ASSERT_EQ(words.partitions_size(), 1);
+  EXPECT_EQ(words.partitions(0).tick(), 6U);
+}
+
+TEST_F(SteadyNews, DoNotAgeWithOnePartitionWhoseLeaderIsSilent) {
+  round(1);
+  const auto words = round(1);
+  EXPECT_THAT(words.steady().left(), testing::ElementsAre(0));
+  EXPECT_EQ(words.steady().age_ms(), limits.news_gather.count() + 1);
+  EXPECT_GT(words.partitions(0).age_ms(), 500U);
+}
+
 }  // namespace
 }  // namespace dunlin

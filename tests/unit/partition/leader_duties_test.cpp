@@ -73,6 +73,7 @@ partition_replica_actor::behavior_type own_replica(partition_replica_actor::poin
       [](const state_fetched&) {},
       [](const replica_duty&) {},
       [](const retire&) {},
+      [](const rest_call&) {},
       [](const v1::ForceVoters&) {},
       [](const state_installed&) {},
       [](caf::tick_atom) {},

@@ -37,6 +37,7 @@ partition_replica_actor::behavior_type fake_replica(partition_replica_actor::poi
       [](const state_fetched&) {},
       [](const replica_duty&) {},
       [](const retire&) {},
+      [](const rest_call&) {},
       [](const v1::ForceVoters&) {},
       [](const state_installed&) {},
       [](caf::tick_atom) {},

@@ -32,6 +32,7 @@ export function Partitions(): VNode {
         "Partition": one => one.id,
         "Leader": one => one.leader ?? <Badge tone="bad">none</Badge>,
         "Term": one => one.term,
+        "State": one => <Badge tone="quiet">{one.resting ? "resting" : "awake"}</Badge>,
         "Replicas": one => <Replicas of={one} cluster={cluster}/>,
         "Range": one => <code><Text of={one.range}/></code>,
         "": ({id}) => id > 0 && <div class="row">{["Split", "Merge"].map(label => <Order label={label} title={`${label} partition ${id}`}
