@@ -52,6 +52,14 @@ void perform(daemon_pointer self, const discovery_core::changed& news) {
   self->state.options.on_change(one);
 }
 
+void perform(daemon_pointer self, const discovery_core::heard& news) {
+  self->state.options.on_heard(news);
+}
+
+void perform(daemon_pointer self, const discovery_core::watch& out) {
+  self->state.options.on_watch(out.neighbours);
+}
+
 void perform_each(daemon_pointer self, const discovery_core::effects& all) {
   auto& state = self->state;
   for (const auto& one : all)
@@ -91,12 +99,13 @@ caf::result<v1::Members> change(daemon_pointer self, const std::string& key,
 discovery_shell::behavior_type discovery_daemon(daemon_pointer self, discovery_options options) {
   auto& state = self->state;
   state.started = clock_of(self);
-  state.core.emplace(options.self, options.life, options.founders, options.seed, state.started);
+  state.core.emplace(options.self, options.life, options.founders, options.seed, state.started,
+                     options.times);
   state.sent = &options.counts->counter("dunlin_discovery_sent_bytes_total",
                                         "Bytes of gossip sent, excluding link framing.");
   if (!options.joins_through.empty()) state.knock_at = clock_of(self);
   state.options = std::move(options);
-  perform_each(self, {});
+  perform_each(self, state.core->start());
   return {
       [self](const v1::Gossip& message) {
         if (const auto said = discovery::to_gossip(message, clock_of(self)))
@@ -124,6 +133,8 @@ discovery_shell::behavior_type discovery_daemon(daemon_pointer self, discovery_o
         const auto now = clock_of(self);
         if (link.peer == self->state.options.joins_through)
           self->state.knock_at = link.up ? std::nullopt : std::optional{now + knock_interval};
+        if (link.was_idle)
+          return perform_each(self, core.on_link_not_opened(now, link.peer, !link.silent));
         perform_each(self, link.up ? core.on_link_up(now, link.peer)
                                    : core.on_link_down(now, link.peer, !link.silent));
       },

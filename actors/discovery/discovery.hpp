@@ -19,6 +19,9 @@ struct discovery_options {
   std::uint64_t seed = 0;
   std::function<void(const node_id& to, const v1::Gossip&)> tell;
   std::function<void(const discovery::member&)> on_change;
+  std::function<void(const discovery::discovery_core::heard&)> on_heard;
+  std::function<void(const std::vector<node_id>& neighbours)> on_watch;
+  discovery::timings times;
   /// Of a node that joins: the one that it asks to be let in, as long as they have no link.
   node_id joins_through;
   std::function<void()> knock;
@@ -29,6 +32,7 @@ struct discovery_link {
   node_id peer;
   bool up = false;
   bool silent = false;
+  bool was_idle = false;
 };
 /// The node is about to stop.
 struct discovery_leave {};

@@ -1,5 +1,7 @@
 #include "actors/discovery/discovery_core.hpp"
 
+#include "actors/discovery/neighbours.hpp"
+
 #include <algorithm>
 #include <bit>
 #include <tuple>
@@ -17,6 +19,8 @@ constexpr int life_shift = 20;
 constexpr std::uint64_t claim_version_max = 1ull << 62;
 constexpr std::size_t accusers_max = 4;
 constexpr std::size_t rumours_at_once = 64, rumour_rounds_max = 5;
+/// Each round reaches all neighbours, so the second only makes up for a link that has just broken.
+constexpr std::size_t neighbour_rounds = 2;
 constexpr std::size_t word_bytes_max = 256, about_bytes_max = 2048, functions_max = 16;
 constexpr time sweep_interval = 250ms;
 constexpr time late = 1s;
@@ -69,7 +73,9 @@ discovery_core::discovery_core(member self, std::uint64_t life,
       gossip_at_{now},
       reconcile_at_{now + time(random_() % times.reconcile_interval.count())},
       sweep_at_{now},
-      next_target_{random_()} {
+      next_target_{random_()},
+      next_unheard_{next_target_},
+      formed_at_{now + times.forming_pause} {
   self.version = life << life_shift;
   self.state = health::alive;
   self.since = now;
@@ -78,7 +84,8 @@ discovery_core::discovery_core(member self, std::uint64_t life,
     view_.put(std::move(self));
   else
     believe(std::move(self));
-  out_.clear();
+  choose_neighbours();
+  std::erase_if(out_, [](const effect& one) { return !std::holds_alternative<watch>(one); });
 }
 
 // ---- turns ----
@@ -100,12 +107,14 @@ void discovery_core::wake_up(time now) {
 
 discovery_core::effects discovery_core::done() {
   if (!rumours_.empty() && now_ >= gossip_at_) spread();
+  if (neighbours_at_ && now_ >= *neighbours_at_) choose_neighbours();
   return std::exchange(out_, {});
 }
 
 time discovery_core::next_wake() const {
   auto next = std::min(probe_at_, reconcile_at_);
   if (!rumours_.empty()) next = std::min(next, gossip_at_);
+  if (neighbours_at_) next = std::min(next, *neighbours_at_);
   if (view_.leases() > 0) next = std::min(next, sweep_at_);
   for (const auto& [target, one] : probes_)
     next = std::min(next, one.due);
@@ -125,7 +134,7 @@ discovery_core::effects discovery_core::on_time(time now) {
     const auto half = times_.reconcile_interval / 2;
     reconcile_at_ = now + half + time(random_() % times_.reconcile_interval.count());
     // The failed ones too: two sides of a cut may each have given the other up.
-    reconcile(view_.node(random_() % view_.nodes()).key);
+    reconcile(contact(random_()).key);
   }
   return done();
 }
@@ -170,6 +179,18 @@ discovery_core::effects discovery_core::on_link_down(time now, const node_id& pe
   return done();
 }
 
+// The peer's neighbours watch it. If each helper that fails to reach it asked helpers of its own,
+// the whole cluster would dial a dead node.
+discovery_core::effects discovery_core::on_link_not_opened(time now, const node_id& peer,
+                                                           bool closed) {
+  wake_up(now);
+  unlinked_[peer] = closed;
+  for (auto& [sequence, one] : favours_)
+    if (one.target == peer) one.due = now;
+  look_at_probes();
+  return done();
+}
+
 discovery_core::effects discovery_core::leave(time now) {
   wake_up(now);
   auto last = self();
@@ -192,8 +213,18 @@ void discovery_core::believe(member one) {
   if (one.state == health::suspected) suspects_.emplace(one.key, now_);
   if (!held || held->version != one.version) renewals_.erase(one.key);
   // Enough rounds for all to hear, though most that are told know it already.
-  rumours_[one.key] = std::clamp<std::size_t>(std::bit_width(view_.nodes()), 2, rumour_rounds_max);
+  const auto rounds = std::clamp<std::size_t>(std::bit_width(view_.nodes()), 2, rumour_rounds_max);
+  rumours_[one.key] = is_sparse() ? neighbour_rounds : rounds;
   if (shows) out_.emplace_back(changed{one});
+  const auto is_news =
+      !held || held->state != one.state || held->version >> life_shift != one.version >> life_shift;
+  if (held && held->state == health::unheard && one.state != health::unheard)
+    formed_at_ = now_ + times_.forming_pause;
+  if (is_news && one.is_node() && one.key != name_) {
+    out_.emplace_back(heard{one.key, one.state, one.version >> life_shift, one.release});
+    if (!neighbours_at_ && view_.nodes() >= times_.mesh_nodes_max)
+      neighbours_at_ = now_ + times_.neighbours_delay;
+  }
   view_.put(std::move(one));
 }
 
@@ -244,12 +275,36 @@ void discovery_core::tell(const node_id& to, std::vector<member> all) {
   if (!all.empty()) out_.emplace_back(send{to, {.members = std::move(all)}});
 }
 
+bool discovery_core::is_neighbour(const node_id& node) const {
+  return !is_sparse() || std::ranges::binary_search(neighbours_, node);
+}
+
+const member& discovery_core::contact(std::size_t index) const {
+  index %= contacts();
+  return is_sparse() ? *view_.find(neighbours_[index]) : view_.node(index);
+}
+
+// A cluster that has been large stays sparse, as its links do.
+void discovery_core::choose_neighbours() {
+  neighbours_at_.reset();
+  if (!is_sparse() && view_.nodes() <= times_.mesh_nodes_max) return;
+  if (now_ < formed_at_) {
+    neighbours_at_ = formed_at_;
+    if (is_sparse()) return;
+  }
+  auto next = neighbours_of(view_, name_);
+  if (next == neighbours_) return;
+  neighbours_ = std::move(next);
+  out_.emplace_back(watch{neighbours_});
+}
+
 /// Each at most once, of those that may answer.
 std::vector<node_id> discovery_core::some_nodes(std::size_t count, const node_id& but) {
   std::vector<node_id> all;
-  const auto nodes = view_.nodes();
+  const auto nodes = contacts();
+  count = std::min(count, nodes);
   const auto take = [&](std::size_t index) {
-    const auto& one = view_.node(index % nodes);
+    const auto& one = contact(index);
     if (one.key != name_ && one.key != but && !one.is_gone() && one.state != health::unheard &&
         !unlinked_.contains(one.key) && std::ranges::count(all, one.key) == 0)
       all.push_back(one.key);
@@ -264,7 +319,8 @@ std::vector<node_id> discovery_core::some_nodes(std::size_t count, const node_id
 
 void discovery_core::spread() {
   gossip_at_ = now_ + times_.gossip_interval;
-  const auto listeners = some_nodes(std::max<std::size_t>(3, std::bit_width(view_.nodes()) / 2));
+  const auto listeners = some_nodes(
+      is_sparse() ? contacts() : std::max<std::size_t>(3, std::bit_width(view_.nodes()) / 2));
   std::vector<std::pair<std::size_t, std::string>> freshest;
   for (const auto& [key, left] : rumours_)
     freshest.emplace_back(left, key);
@@ -341,6 +397,7 @@ void discovery_core::sweep() {
     renewals_.erase(key);
     probes_.erase(key);
   }
+  if (!forgotten.empty()) choose_neighbours();
 }
 
 result<discovery_core::effects> discovery_core::add_lease(time now, const std::string& id,

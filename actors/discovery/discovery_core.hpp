@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <random>
+#include <utility>
 #include <variant>
 
 namespace dunlin::discovery {
@@ -21,6 +22,12 @@ struct timings {
   time suspicion_closed{2000};  ///< in place of the minimum, where a connection was closed
   time reconcile_interval{15000};
   time forget_after{3'600'000};
+  /// In a cluster of more nodes, a daemon talks only to its neighbours.
+  std::size_t mesh_nodes_max = 16;
+  time neighbours_delay{1000};  ///< after a change: its rumour first uses the links that are open
+  /// Each new link costs a TLS handshake, and a busy cluster must not answer its load with more.
+  time forming_pause{3000};         ///< without a first word from any node: the cluster has formed
+  time favour_dial_interval{5000};  ///< a helper dials one further node in this time
 };
 
 inline constexpr std::size_t nodes_max = 16'384;
@@ -47,16 +54,31 @@ public:
   struct changed {
     member now;
   };
-  using effect = std::variant<send, changed>;
+  /// A node has another life or state.
+  struct heard {
+    node_id node;
+    health state;
+    std::uint64_t life;
+    std::uint32_t release;
+  };
+  /// The links to these nodes must stay open.
+  struct watch {
+    std::vector<node_id> neighbours;
+  };
+  using effect = std::variant<send, changed, heard, watch>;
   using effects = std::vector<effect>;
 
   /// `life` is greater at every start of the node.
   discovery_core(member self, std::uint64_t life, std::shared_ptr<const roster> founders,
                  std::uint64_t seed, time now, timings times = {});
 
+  /// Returns the first neighbours.
+  effects start() { return std::exchange(out_, {}); }
   effects on_gossip(time now, const node_id& from, const gossip& said);
   effects on_link_up(time now, const node_id& peer);
   effects on_link_down(time now, const node_id& peer, bool closed);
+  /// A link that was idle could not be opened.
+  effects on_link_not_opened(time now, const node_id& peer, bool closed);
   effects on_time(time now);
   time next_wake() const;
   /// The node is about to stop: that is no failure.
@@ -98,11 +120,19 @@ private:
   void answer_comparison(const node_id& from, const gossip& said);
   void answer_differences(const node_id& from, const gossip& said);
   std::vector<node_id> some_nodes(std::size_t count, const node_id& but = {});
+  bool is_sparse() const { return !neighbours_.empty(); }
+  bool is_neighbour(const node_id& node) const;
+  void choose_neighbours();
+  /// The nodes with which this daemon talks: all of them, or its neighbours.
+  std::size_t contacts() const { return is_sparse() ? neighbours_.size() : view_.nodes(); }
+  const member& contact(std::size_t index) const;
   void sweep();
   void look_at_lease(const member& one);
 
   // discovery_core_probes.cpp: failure detection
   void probe_next();
+  void ping_unheard();
+  bool may_dial_as_favour(const node_id& target);
   void begin_probe(const node_id& target);
   void ping(const node_id& target, std::uint64_t sequence);
   void ask_helpers(const node_id& target);
@@ -121,7 +151,12 @@ private:
   int doubt_ = 0;
   int young_comparisons_ = 3;
   std::uint64_t sequence_ = 0;
-  std::size_t next_target_ = 0;
+  std::size_t next_target_ = 0, next_unheard_ = 0;
+  time formed_at_;  // until then no node is probed or replaced because it is late
+  time favour_dial_at_{};
+  node_id favour_dialed_;
+  std::vector<node_id> neighbours_;  // ascending; none in a small cluster
+  std::optional<time> neighbours_at_;
   std::map<std::string, std::size_t> rumours_;  // how often each is still to be told
   std::map<std::string, time> suspects_;        // since when, as heard here
   std::map<std::string, time> renewals_;        // of leases that this daemon looks after

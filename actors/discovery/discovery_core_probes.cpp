@@ -10,6 +10,8 @@ namespace {
 constexpr std::size_t helpers = 3;
 constexpr std::size_t confirmations_max = 3;
 constexpr std::size_t favours_max = 256;
+/// In each probe interval.
+constexpr std::size_t unheard_looks = 64, unheard_pings = 2;
 constexpr int doubt_max = 7;
 
 }  // namespace
@@ -20,11 +22,26 @@ void discovery_core::probe_next() {
   if (self().state == health::left) return;
   // The rumour of a refutation may pass this daemon by.
   for (const auto& [key, since] : suspects_)
-    if (view_.find(key)->is_node() && !unlinked_.contains(key)) ping(key, 0);
-  for (std::size_t passed = 0; passed < view_.nodes(); ++passed) {
-    const auto& one = view_.node(next_target_++ % view_.nodes());
+    if (view_.find(key)->is_node() && is_neighbour(key) && !unlinked_.contains(key)) ping(key, 0);
+  if (is_sparse() && now_ < formed_at_) return;
+  if (is_sparse()) ping_unheard();
+  for (std::size_t passed = 0; passed < contacts(); ++passed) {
+    const auto& one = contact(next_target_++);
     if (one.key == name_ || one.is_gone() || one.state == health::unheard) continue;
     return begin_probe(node_id(one.key));
+  }
+}
+
+/// Such a node may run a release without discovery, which waits to be dialled. Or all its
+/// neighbours are down.
+void discovery_core::ping_unheard() {
+  const auto looked_at = std::min(view_.nodes(), unheard_looks);
+  std::size_t pinged = 0;
+  for (std::size_t passed = 0; passed < looked_at && pinged < unheard_pings; ++passed) {
+    const auto& one = view_.node(next_unheard_++ % view_.nodes());
+    if (one.state != health::unheard) continue;
+    ping(one.key, 0);
+    ++pinged;
   }
 }
 
@@ -56,8 +73,17 @@ void discovery_core::ask_helpers(const node_id& target) {
     out_.emplace_back(send{helper, {gossip::kind::ping_for_me, open.sequence, target}});
 }
 
+bool discovery_core::may_dial_as_favour(const node_id& target) {
+  if (is_neighbour(target) || target == favour_dialed_) return true;
+  if (now_ < favour_dial_at_) return false;
+  favour_dial_at_ = now_ + times_.favour_dial_interval;
+  favour_dialed_ = target;
+  return true;
+}
+
 void discovery_core::do_favour(const node_id& asker, const gossip& said) {
-  if (unlinked_.contains(said.target) || !view_.find(said.target) || favours_.size() >= favours_max)
+  if (unlinked_.contains(said.target) || !view_.find(said.target) ||
+      favours_.size() >= favours_max || !may_dial_as_favour(said.target))
     return void(out_.emplace_back(send{asker, {gossip::kind::no_ack, said.sequence, said.target}}));
   // Sooner than the asker gives up: it must know that the helper, at least, has heard it.
   favours_[++sequence_] = {asker, said.target, said.sequence, now_ + times_.probe_timeout * 4 / 5};

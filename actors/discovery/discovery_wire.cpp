@@ -33,6 +33,7 @@ void write_member(v1::GossipMember& to, const member& one, time now) {
   to.set_lease_ms(static_cast<std::uint64_t>(one.lease.count()));
   to.set_duty(static_cast<std::uint32_t>(one.duty));
   to.set_duty_version(one.duty_version);
+  to.set_release(one.release);
 }
 
 member read_member(const v1::GossipMember& from, time now) {
@@ -47,6 +48,7 @@ member read_member(const v1::GossipMember& from, time now) {
   one.lease = span_of(from.lease_ms());
   one.duty = static_cast<duty>(from.duty());
   one.duty_version = from.duty_version();
+  one.release = from.release();
   return one;
 }
 

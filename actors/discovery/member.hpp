@@ -34,6 +34,7 @@ struct member {
   time lease{};
   discovery::duty duty = duty::in_service;
   std::uint64_t duty_version = 0;
+  std::uint32_t release = 0;  ///< of a node that opens links on demand
 
   bool is_node() const { return key.find('/') == std::string::npos; }
   bool is_gone() const { return state >= health::failed; }

@@ -16,10 +16,19 @@ static std::uint64_t hash_of(const member& one) {
 
 std::size_t shelf_of(const std::string& key) { return XXH64(key.data(), key.size(), 0) % shelves; }
 
+std::uint64_t position_of(const std::string& key, std::size_t ring) {
+  return XXH64(key.data(), key.size(), ring + 1);
+}
+
 roster::roster(std::vector<member> nodes) : all{std::move(nodes)} {
   std::ranges::sort(all, {}, &member::key);
   for (const auto& one : all)
     sums[shelf_of(one.key)] += hash_of(one);
+  for (std::size_t ring = 0; ring < rings_max; ++ring) {
+    for (std::size_t node = 0; node < all.size(); ++node)
+      rings[ring].push_back({position_of(all[node].key, ring), node});
+    std::ranges::sort(rings[ring]);
+  }
 }
 
 member_table::member_table(std::shared_ptr<const roster> founders)

@@ -14,11 +14,21 @@ inline constexpr std::size_t shelves = 16;
 using digests = std::array<std::uint64_t, shelves>;
 std::size_t shelf_of(const std::string& key);
 
+/// All nodes stand on each of several rings, in the order of a hash of their names.
+struct ring_place {
+  std::uint64_t position;
+  std::size_t node;  ///< for member_table::node()
+  auto operator<=>(const ring_place&) const = default;
+};
+inline constexpr std::size_t rings_max = 7;
+std::uint64_t position_of(const std::string& key, std::size_t ring);
+
 /// The nodes that a daemon begins with. It never changes, so daemons of one process can share it.
 struct roster {
   explicit roster(std::vector<member> nodes);
   std::vector<member> all;  ///< by key
   digests sums{};
+  std::array<std::vector<ring_place>, rings_max> rings;  ///< each ascending
 };
 
 class member_table {
@@ -36,6 +46,7 @@ public:
 
   std::size_t nodes() const { return founders_->all.size() + joined_.size(); }
   const member& node(std::size_t index) const;
+  const roster& founders() const { return *founders_; }
   std::size_t leases() const { return leases_; }
   const digests& sums() const { return sums_; }
   /// Those that are not as the roster has them.

@@ -27,12 +27,13 @@ coro::task<void> herald::go_round() {
 }
 
 // A peer is asked before it is sent the map: nearly all have it from the steward in office.
+// No idle link is opened for this: each peer that gets the map passes it on in turn.
 coro::task<void> herald::tell_those_behind() {
   const auto wanted = since_epoch_;
   const auto peers = at_.options.peers();
   std::map<node_id, std::pair<warden_actor, v1::Survey>> questions;
   for (const auto& [name, peer] : peers)
-    if (peer.release >= release_of_moves && told_[name] != peer.life)
+    if (!peer.is_idle && peer.release >= release_of_moves && told_[name] != peer.life)
       if (auto warden = at_.options.warden_at(name)) questions[name].first = std::move(warden);
   auto asking = at_.work.request_all<v1::Holdings>(questions, survey_timeout);
   const auto answers = co_await asking;

@@ -31,6 +31,7 @@ struct steward_options {
   struct peer {
     std::uint32_t release = 0;
     std::uint64_t life = 0;
+    bool is_idle = false;  ///< a message would have to open its link
   };
   std::function<std::map<node_id, peer>()> peers;  ///< those that are connected
   std::shared_ptr<const map_board> map;

@@ -116,7 +116,7 @@ node_status to_status(const v1::NodeStatus& from, node_status fixed) {
   status.incarnation = from.incarnation();
   status.uptime_s = from.uptime_s();
   for (const auto& peer : from.peers())
-    status.peers.push_back({peer.node(), peer.connected(), peer.error()});
+    status.peers.push_back({peer.node(), peer.connected(), peer.error(), peer.idle()});
   for (const auto& replica : from.replicas()) {
     auto& one = status.partitions.emplace_back();
     one.id = replica.partition();
@@ -127,6 +127,7 @@ node_status to_status(const v1::NodeStatus& from, node_status fixed) {
     one.applied = replica.applied();
     one.known_commit = replica.known_commit();
     one.learner = replica.learner();
+    one.resting = replica.resting();
     one.release = replica.agreed_release();
     one.members.assign(replica.members().begin(), replica.members().end());
     for (const auto& key : replica.sealing_keys())

@@ -262,6 +262,12 @@ links::link_options link_options_of(const topology::cluster& of, const node_id& 
   return options;
 }
 
+void let_links_idle(links::link_options& options, const node_tuning& tuning) {
+  const auto tuned = tuning.mesh_nodes_max;
+  options.mesh_nodes_max = tuned > 0 ? tuned : discovery::timings{}.mesh_nodes_max;
+  if (tuning.link_idle_after.count() > 0) options.idle_after = tuning.link_idle_after;
+}
+
 }  // namespace
 
 result<std::unique_ptr<node>> node::start(caf::actor_system& system, const topology::cluster& of,
@@ -287,6 +293,7 @@ result<std::unique_ptr<node>> node::start(caf::actor_system& system, const topol
   auto linking = link_options_of(of, name, *incarnation, hops);
   linking.release = options.tuning.release.value_or(newest_release);
   linking.folder = *folder;
+  if (linking.release >= newest_release) let_links_idle(linking, options.tuning);
   const auto map = std::make_shared<map_board>();
   linking.release_min = [map] {
     const auto newest = map->get();

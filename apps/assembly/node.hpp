@@ -119,6 +119,8 @@ struct node_tuning {
   std::chrono::milliseconds compare_interval{0};  ///< between comparisons of replicas' rows
   std::chrono::milliseconds ready_interval{0};    ///< between looks whether the node is ready
   std::chrono::milliseconds survey_interval{0};   ///< of a steward, while nothing moves
+  std::size_t mesh_nodes_max = 0;                 ///< a larger cluster opens links on demand
+  std::chrono::milliseconds link_idle_after{0};   ///< without traffic: such a link is closed
   /// The newest release whose commands the node's replicas know: those of others refuse them.
   std::optional<std::uint32_t> release;
 };

@@ -34,6 +34,17 @@ std::vector<access_place> places_of(const std::vector<topology::node>& nodes) {
   return all;
 }
 
+/// A balancer moves the clients of an access node as soon as its link fails.
+std::vector<access_place> watched_places(const node_context& of,
+                                         const std::vector<topology::node>& nodes) {
+  auto all = places_of(without_spares(of, nodes));
+  std::set<node_id> names;
+  for (const auto& one : all)
+    names.insert(one.node);
+  of.links->keep_open("balancer", names);
+  return all;
+}
+
 /// Levels are exchanged within a group, and connections given away.
 std::vector<node_id> peers_of(const topology::node& self,
                               const std::vector<topology::node>& nodes) {
@@ -96,7 +107,7 @@ void start_balancer(const node_context& of, balance_part& made) {
   balancer_options options;
   options.node = of.self.name;
   options.rack = of.self.rack;
-  options.access_nodes = places_of(without_spares(of, of.nodes->all()));
+  options.access_nodes = watched_places(of, of.nodes->all());
   options.settings = of.cluster.options.balance;
   options.lines = made.lines;
   options.hops = of.hops;
@@ -147,7 +158,7 @@ balance_source_actor start_source(const node_context& of, const map_source& map,
 void balance_part::use(const node_context& of, const std::vector<topology::node>& all) const {
   if (admission)
     caf::anon_send(admission, use_access_peers{peers_of(of.self, without_spares(of, all))});
-  if (balancer) caf::anon_send(balancer, balancer_places{places_of(without_spares(of, all))});
+  if (balancer) caf::anon_send(balancer, balancer_places{watched_places(of, all)});
 }
 
 void balance_part::follow_pool(const node_context& of) {

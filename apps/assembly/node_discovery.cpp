@@ -22,6 +22,13 @@ static discovery::member member_of(const topology::cluster& in, const topology::
   return made;
 }
 
+/// A suspected node may still answer.
+static links::peer_report::health health_of(discovery::health state) {
+  using health = links::peer_report::health;
+  if (state == discovery::health::unheard) return health::unheard;
+  return state >= discovery::health::failed ? health::gone : health::alive;
+}
+
 discovery_shell start_discovery(const node_context& of, joiner join) {
   discovery_options options;
   options.self = member_of(of.cluster, of.self);
@@ -48,10 +55,20 @@ discovery_shell start_discovery(const node_context& of, joiner join) {
     if (open && !one.about.empty() && one.state == discovery::health::alive)
       join(one.key, one.about);
   };
+  options.times.mesh_nodes_max = of.links->mesh_nodes_max().value_or(SIZE_MAX);
+  if (of.links->mesh_nodes_max())
+    options.self.release = of.options.tuning.release.value_or(newest_release);
+  options.on_heard = [links = of.links](const discovery::discovery_core::heard& one) {
+    links->report(one.node, {health_of(one.state), one.life, one.release});
+  };
+  options.on_watch = [links = of.links](const std::vector<node_id>& neighbours) {
+    links->keep_open("discovery", {neighbours.begin(), neighbours.end()});
+  };
+  if (of.self.seed) of.links->keep_open("seed", {options.joins_through});
   auto daemon = spawn_discovery(of.system, std::move(options));
   of.links->serve("discovery", 0, discovery_actor(daemon));
   of.links->on_peer([daemon](const links::peer_event& event) {
-    caf::anon_send(daemon, discovery_link{event.node, event.up, event.silent});
+    caf::anon_send(daemon, discovery_link{event.node, event.up, event.silent, event.was_idle});
   });
   return daemon;
 }

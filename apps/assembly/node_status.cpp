@@ -27,6 +27,7 @@ json::object to_object(const replica_status& replica) {
       {"first_hash", replica.first_hash},
       {"last_hash", replica.last_hash}};
   if (!replica.from_key.empty()) made["from_key"] = replica.from_key;
+  if (replica.resting) made["resting"] = true;
   if (!replica.until_key.empty()) made["until_key"] = replica.until_key;
   if (!replica.sealing_keys.empty()) made["sealing_keys"] = list(replica.sealing_keys);
   if (!replica.facts.founding.empty()) made["founding"] = replica.facts.founding;
@@ -41,6 +42,7 @@ peer_status read_peer(const json::value& value) {
   from.read("node", peer.node);
   from.read("connected", peer.connected);
   from.read("error", peer.error);
+  from.read("idle", peer.idle);
   return peer;
 }
 
@@ -55,6 +57,7 @@ replica_status read_replica(const json::value& value) {
   from.read("applied", replica.applied);
   from.read("known_commit", replica.known_commit);
   from.read("learner", replica.learner);
+  from.read("resting", replica.resting);
   from.read("release", replica.release);
   from.read("members", replica.members);
   from.read("first_hash", replica.first_hash);
@@ -73,8 +76,10 @@ replica_status read_replica(const json::value& value) {
 std::string to_json(const node_status& status) {
   json::array peers, partitions;
   for (const auto& peer : status.peers)
-    peers.push_back(
-        json::object{{"node", peer.node}, {"connected", peer.connected}, {"error", peer.error}});
+    peers.push_back(json::object{{"node", peer.node},
+                                 {"connected", peer.connected},
+                                 {"error", peer.error},
+                                 {"idle", peer.idle}});
   for (const auto& replica : status.partitions)
     partitions.push_back(to_object(replica));
   json::array doubts;

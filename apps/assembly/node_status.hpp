@@ -21,6 +21,7 @@ struct peer_status {
   node_id node;
   bool connected = false;
   std::string error;  ///< why not; empty if connected
+  bool idle = false;  ///< the link is closed until it is needed
 };
 
 /// As v1::ClusterFacts.
@@ -46,6 +47,7 @@ struct replica_status {
   std::string from_key, until_key;  ///< where it begins or ends within a bucket; quoted, for people
   std::vector<std::string> sealing_keys;  ///< the names of those that its objects need
   cluster_facts facts;                    ///< only the root partition has them
+  bool resting = false;
 };
 
 /// What the node's discovery daemon says of one that is not plainly well, or not in service.

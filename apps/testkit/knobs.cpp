@@ -410,6 +410,12 @@ void draw_targets(drawer& from, std::string& topology) {
   topology.insert(topology.find("[objects]"), tables);
 }
 
+/// One cluster in three behaves as a large one does, and closes idle links soon.
+void draw_links(drawer& from, knobs& to) {
+  to.tuning.mesh_nodes_max = from.one_of<std::size_t>("mesh nodes", {16, 2});
+  to.tuning.link_idle_after = from.one_of<std::chrono::milliseconds>("link idle after", {1s, 3s});
+}
+
 /// Each node that takes clients also takes NFS clients.
 void add_nfs(std::string& topology) {
   for (int number = 1; number <= nodes_of(topology); ++number) {
@@ -455,6 +461,7 @@ knobs draw_knobs(std::uint64_t seed) {
   drawn.topology.insert(drawn.topology.find("[objects]"),
                         draw_cache(from, "file", {"validated", "bounded"}, 250ms));
   draw_targets(from, drawn.topology);
+  draw_links(from, drawn);
   drawn.told = std::move(from.told);
   return drawn;
 }

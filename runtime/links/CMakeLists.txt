@@ -1,5 +1,5 @@
-dunlin_library(link_core LEAN SOURCES link_core.cpp LINK dunlin::vocabulary)
-dunlin_library(links SOURCES frames.cpp link.cpp link_table.cpp links.cpp note_lane.cpp reception.cpp
+dunlin_library(link_core LEAN SOURCES link_core.cpp link_core_idle.cpp LINK dunlin::vocabulary)
+dunlin_library(links SOURCES frames.cpp link.cpp link_directory.cpp link_table.cpp links.cpp note_lane.cpp reception.cpp
   LINK dunlin::link_core dunlin::messages dunlin::observe dunlin::scheduling ALONE reception.cpp)
 
 dunlin_library(tls_wire LEAN SOURCES doorkeeper.cpp tls_wire.cpp

@@ -19,6 +19,7 @@ buffer encode(const greeting& words) {
   hello.set_wire_max(words.wire_max);
   hello.set_release(words.release);
   hello.set_folder(words.folder);
+  hello.set_on_demand(words.on_demand);
   hello.set_nonce(words.nonce);
   hello.set_certificate(words.certificate);
   return encode(frame);
@@ -30,8 +31,9 @@ buffer encode_proof(std::string signature) {
   return encode(frame);
 }
 
-buffer encode_ping(std::uint64_t sequence, const std::string& folder) {
+buffer encode_ping(std::uint64_t sequence, const std::string& folder, bool idle) {
   v1::LinkFrame frame;
+  frame.mutable_ping()->set_idle(idle);
   frame.mutable_ping()->set_folder(folder);
   frame.mutable_ping()->set_sequence(sequence);
   return encode(frame);
@@ -43,8 +45,9 @@ buffer encode_pong(std::uint64_t sequence) {
   return encode(frame);
 }
 
-buffer encode_goodbye(ec reason, const std::string& detail) {
+buffer encode_goodbye(ec reason, const std::string& detail, bool idle) {
   v1::LinkFrame frame;
+  frame.mutable_goodbye()->set_idle(idle);
   auto& failure = *frame.mutable_goodbye()->mutable_reason();
   failure.set_code(static_cast<std::uint32_t>(reason));
   failure.set_detail(detail);
@@ -52,9 +55,9 @@ buffer encode_goodbye(ec reason, const std::string& detail) {
 }
 
 greeting to_greeting(const v1::Hello& hello) {
-  return {hello.cluster(),     hello.node(),     hello.incarnation(),
-          hello.wire_min(),    hello.wire_max(), hello.nonce(),
-          hello.certificate(), hello.release(),  hello.folder()};
+  return {hello.cluster(),  hello.node(),     hello.incarnation(), hello.wire_min(),
+          hello.wire_max(), hello.nonce(),    hello.certificate(), hello.release(),
+          hello.folder(),   hello.on_demand()};
 }
 
 ec to_ec(std::uint32_t code) {

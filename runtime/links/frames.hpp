@@ -13,9 +13,9 @@ inline constexpr std::size_t hello_bytes_max = 64u << 10;
 buffer encode(const v1::LinkFrame& frame);
 buffer encode(const greeting& words);
 buffer encode_proof(std::string signature);
-buffer encode_ping(std::uint64_t sequence, const std::string& folder = {});
+buffer encode_ping(std::uint64_t sequence, const std::string& folder = {}, bool idle = false);
 buffer encode_pong(std::uint64_t sequence);
-buffer encode_goodbye(ec reason, const std::string& detail);
+buffer encode_goodbye(ec reason, const std::string& detail, bool idle = false);
 
 greeting to_greeting(const v1::Hello& hello);
 

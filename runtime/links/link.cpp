@@ -26,7 +26,8 @@ bool send_frame(self_pointer self, std::uint64_t wire, buffer frame) {
 void set_status(self_pointer self) {
   const auto& core = *self->state.core;
   self->state.shared->table->set_status({self->state.peer, core.live().has_value(),
-                                         core.incarnation(), core.last_error(), core.release()});
+                                         core.incarnation(), core.last_error(), core.release(),
+                                         core.is_idle()});
 }
 
 void fail(self_pointer self, std::uint64_t call, ec reason, const std::string& detail) {
@@ -37,21 +38,52 @@ void fail(self_pointer self, std::uint64_t call, ec reason, const std::string& d
   self->state.calls.erase(found);
 }
 
+void send_or_hold(self_pointer self, link_state::held_frame frame) {
+  auto& state = self->state;
+  const auto size = frame.bytes->size();
+  if (state.core->holds() && state.held_bytes + size <= state.shared->options.held_bytes_max) {
+    state.held_bytes += size;
+    return state.held.push_back(std::move(frame));
+  }
+  const auto live = state.core->holds() ? std::nullopt : state.core->live();
+  if (live && send_frame(self, *live, std::move(frame.bytes))) return;
+  // The unsent bytes are at their bound (a wire that is gone has failed its calls already). Nothing
+  // of the frame has left, so a retry is safe.
+  state.figures->dropped.add();
+  for (const auto call : frame.calls)
+    if (state.core->close_call(call))
+      fail(self, call, ec::overloaded, "the link to " + state.peer + " is full");
+}
+
+void release_held(self_pointer self) {
+  self->state.held_bytes = 0;
+  for (auto& frame : std::exchange(self->state.held, {}))
+    send_or_hold(self, std::move(frame));
+}
+
 void flush(self_pointer self) {
   auto& state = self->state;
   if (state.outbox_bytes == 0) return;
   auto frame = encode(state.outbox);
   state.outbox.Clear();
   state.outbox_bytes = 0;
-  const auto calls = std::exchange(state.outbox_calls, {});
-  const auto live = state.core->live();
-  if (live && send_frame(self, *live, std::move(frame))) return;
-  // The unsent bytes are at their bound (a wire that is gone has failed its calls already). Nothing
-  // of the frame has left, so a retry is safe.
-  state.figures->dropped.add();
-  for (const auto call : calls)
-    if (state.core->close_call(call))
-      fail(self, call, ec::overloaded, "the link to " + state.peer + " is full");
+  send_or_hold(self, {std::move(frame), std::exchange(state.outbox_calls, {})});
+}
+
+void arm_tick(self_pointer self) {
+  auto& state = self->state;
+  if (state.tick_armed || !state.core->needs_ticks()) return;
+  state.tick_armed = true;
+  self->delayed_send(self, state.shared->options.tick, tick_atom::value);
+}
+
+/// What passed beside this actor counts, too.
+void note_traffic(self_pointer self) {
+  auto& core = *self->state.core;
+  const auto [sent, heard] = self->state.lane->take_traffic();
+  if (sent) core.on_sent(now(self));
+  if (heard && core.live()) core.on_received(now(self), *core.live());
+  if (sent || heard) core.on_used(now(self));
 }
 
 /// Adds to the frame of this turn: messages of one burst share a frame and a system call.
@@ -96,11 +128,11 @@ void perform(self_pointer self, const link_core::send_proof& out) {
 }
 
 void perform(self_pointer self, const link_core::send_ping& out) {
-  send_frame(self, out.wire, encode_ping(out.sequence, out.folder));
+  send_frame(self, out.wire, encode_ping(out.sequence, out.folder, out.idle));
 }
 
 void perform(self_pointer self, const link_core::send_goodbye& out) {
-  send_frame(self, out.wire, encode_goodbye(out.reason, out.detail));
+  send_frame(self, out.wire, encode_goodbye(out.reason, out.detail, out.idle));
 }
 
 void perform(self_pointer self, const link_core::close& out) {
@@ -112,6 +144,7 @@ void perform(self_pointer self, const link_core::close& out) {
 
 void perform(self_pointer self, const link_core::up& news) {
   log::info("link.connected", {{"peer", self->state.peer}, {"incarnation", news.incarnation}});
+  release_held(self);
   self->state.figures->ups.add();
   self->state.figures->connected.set(1);
   self->state.lane->open(news.wire, self->state.wires[news.wire]);
@@ -120,7 +153,9 @@ void perform(self_pointer self, const link_core::up& news) {
 }
 
 void perform(self_pointer self, const link_core::lost& news) {
-  const auto severity = news.reason == ec::stopping ? log::level::info : log::level::warn;
+  // Nodes start at different times, so a first dial often fails.
+  const auto is_usual = news.reason == ec::stopping || (news.was_idle && news.incarnation == 0);
+  const auto severity = is_usual ? log::level::info : log::level::warn;
   log::write(severity, "link.lost",
              {{"peer", self->state.peer},
               {"incarnation", news.incarnation},
@@ -128,9 +163,28 @@ void perform(self_pointer self, const link_core::lost& news) {
               {"detail", news.detail}});
   self->state.lane->close();
   self->state.figures->connected.set(0);
+  // The calls of these frames have failed, so they must not leave by a wire that replaces this one.
+  if (!self->state.held.empty()) self->state.figures->dropped.add();
+  self->state.held.clear();
+  self->state.outbox.Clear();
+  self->state.outbox_calls.clear();
+  self->state.held_bytes = self->state.outbox_bytes = 0;
   set_status(self);
   self->state.shared->table->tell(
-      {self->state.peer, news.incarnation, false, news.reason == ec::timed_out});
+      {self->state.peer, news.incarnation, false, news.reason == ec::timed_out, news.was_idle});
+}
+
+void perform(self_pointer self, const link_core::hold&) {
+  self->state.lane->close();
+  if (!self->state.core->is_idle()) return;
+  log::info("link.closed_as_idle", {{"peer", self->state.peer}});
+  self->state.figures->connected.set(0);
+  set_status(self);
+}
+
+void perform(self_pointer self, const link_core::resume& out) {
+  release_held(self);
+  self->state.lane->open(out.wire, self->state.wires[out.wire]);
 }
 
 void perform(self_pointer self, const link_core::fail_call& out) {
@@ -213,12 +267,23 @@ void take_answer(self_pointer self, v1::Envelope& envelope) {
 void take_envelope(self_pointer self, std::uint64_t wire, v1::Envelope& envelope) {
   // Nothing is believed on a wire that has not passed its greeting, or is passed by a newer one.
   if (self->state.core->live() != wire) return self->state.figures->dropped.add();
+  self->state.core->on_used(now(self));
   if (envelope.is_reply())
     take_answer(self, envelope);
   else if (envelope.call() == 0)
     self->state.lane->deliver(envelope, self->context());
   else
     ask_role(self, wire, envelope);
+}
+
+void take_ping(self_pointer self, std::uint64_t wire, const v1::Ping& ping) {
+  auto& core = *self->state.core;
+  if (ping.idle()) {
+    note_traffic(self);
+    perform_all(self, core.on_idle_proposed(now(self), wire));
+  }
+  if (core.live() == wire) send_frame(self, wire, encode_pong(ping.sequence()));
+  perform_all(self, core.on_folder(now(self), wire, ping.folder()));
 }
 
 void take_words(self_pointer self, const wire_words& words) {
@@ -234,11 +299,11 @@ void take_words(self_pointer self, const wire_words& words) {
       return perform_all(self, core.on_hello(now(self), wire, to_greeting(frame.hello())));
     case v1::LinkFrame::kProof:
       return perform_all(self, core.on_proof(now(self), wire, frame.proof().signature()));
-    case v1::LinkFrame::kPing:
-      if (core.live() == wire) send_frame(self, wire, encode_pong(frame.ping().sequence()));
-      return perform_all(self, core.on_folder(now(self), wire, frame.ping().folder()));
-    case v1::LinkFrame::kPong: return;  // it was heard, which is all a ping asks
+    case v1::LinkFrame::kPing: return take_ping(self, wire, frame.ping());
+    case v1::LinkFrame::kPong:
+      return perform_all(self, core.on_pong(now(self), wire, frame.pong().sequence()));
     case v1::LinkFrame::kGoodbye:
+      if (frame.goodbye().idle()) return perform_all(self, core.on_idle_agreed(now(self), wire));
       perform_all(self, core.on_goodbye(now(self), wire, to_ec(frame.goodbye().reason().code()),
                                         frame.goodbye().reason().detail()));
       return set_status(self);
@@ -260,6 +325,7 @@ void make_call(self_pointer self, outgoing_call& message) {
   state.figures->calls.add();
   if (message.payload.size() > frame_bytes_max / 2)
     return promise.deliver(make_error(ec::invalid_argument, "larger than a frame may be"));
+  perform_all(self, state.core->on_demand(now(self)));
   const auto call = state.core->open_call(now(self));
   if (!call) {
     state.figures->calls_failed.add();
@@ -275,7 +341,8 @@ void make_call(self_pointer self, outgoing_call& message) {
 
 void send_note(self_pointer self, outgoing_note& message) {
   auto& state = self->state;
-  if (!state.core->live() || message.payload.size() > frame_bytes_max / 2)
+  perform_all(self, state.core->on_demand(now(self)));
+  if ((!state.core->live() && !state.core->holds()) || message.payload.size() > frame_bytes_max / 2)
     return state.figures->dropped.add();
   post(self, to_envelope(state.peer, std::move(message), 0, {}));
 }
@@ -300,14 +367,6 @@ void take_greeted(self_pointer self, const wire_greeted& made) {
                                            to_greeting(made.hello)));
 }
 
-/// What passed beside this actor counts, too.
-void note_traffic(self_pointer self) {
-  auto& core = *self->state.core;
-  const auto [sent, heard] = self->state.lane->take_traffic();
-  if (sent) core.on_sent(now(self));
-  if (heard && core.live()) core.on_received(now(self), *core.live());
-}
-
 void end(self_pointer self, caf::error reason) {
   flush(self);
   perform_all(self, self->state.core->stop());
@@ -320,24 +379,28 @@ void end(self_pointer self, caf::error reason) {
 }  // namespace
 
 link_actor::behavior_type link(self_pointer self, std::shared_ptr<link_context> shared,
-                               node_id peer) {
-  self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); });
+                               node_id peer, std::shared_ptr<note_lane> lane) {
+  self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); },
+                            [self] { arm_tick(self); });
   auto& state = self->state;
   state.core = std::make_unique<link_core>(shared->options, peer, shared->own, shared->random);
-  state.lane = shared->lanes.find(peer);
+  state.lane = std::move(lane);
   state.figures = &state.lane->figures();
   state.peer = std::move(peer);
   state.shared = std::move(shared);
-  set_status(self);
   self->set_exit_handler([self](caf::exit_msg& order) { end(self, std::move(order.reason)); });
-  perform_all(self, state.core->start(now(self)));
-  self->delayed_send(self, state.shared->options.tick, tick_atom::value);
+  perform_all(self, state.core->start(now(self), state.shared->table->policy_for(state.peer)));
+  set_status(self);
   return {
       [self](outgoing_call& message) {
         make_call(self, message);
         return caf::delegated<call_answer>{};  // its promise answers
       },
       [self](outgoing_note& message) { send_note(self, message); },
+      [self](policy_atom) {
+        const auto policy = self->state.shared->table->policy_for(self->state.peer);
+        perform_all(self, self->state.core->on_policy(now(self), policy));
+      },
       [self](const wire_dialed& made) { take_dialed(self, made); },
       [self](const wire_greeted& made) { take_greeted(self, made); },
       [self](const wire_frame& raw) {
@@ -353,7 +416,7 @@ link_actor::behavior_type link(self_pointer self, std::shared_ptr<link_context> 
         set_status(self);
       },
       [self](tick_atom) {
-        self->delayed_send(self, self->state.shared->options.tick, tick_atom::value);
+        self->state.tick_armed = false;
         note_traffic(self);
         perform_all(self, self->state.core->on_tick(now(self)));
       },

@@ -3,6 +3,7 @@
 
 #include "runtime/links/frames.hpp"
 #include "runtime/links/link_core.hpp"
+#include "runtime/links/link_directory.hpp"
 #include "runtime/links/link_messages.hpp"
 #include "runtime/links/link_table.hpp"
 #include "runtime/links/note_lane.hpp"
@@ -13,30 +14,9 @@
 #include <atomic>
 #include <map>
 #include <memory>
-#include <mutex>
-#include <shared_mutex>
 #include <vector>
 
 namespace dunlin::links {
-
-/// The lanes of all peers. Thread safe; one that is there stays.
-class lane_table {
-public:
-  void add(const node_id& peer, std::shared_ptr<note_lane> lane) {
-    const auto lock = std::unique_lock{guard_};
-    lanes_[peer] = std::move(lane);
-  }
-  /// Null: no such peer.
-  std::shared_ptr<note_lane> find(const node_id& peer) const {
-    const auto lock = std::shared_lock{guard_};
-    const auto found = lanes_.find(peer);
-    return found == lanes_.end() ? nullptr : found->second;
-  }
-
-private:
-  mutable std::shared_mutex guard_;
-  std::map<node_id, std::shared_ptr<note_lane>> lanes_;
-};
 
 /// What all link actors of a node share. The references outlive them.
 struct link_context {
@@ -46,7 +26,7 @@ struct link_context {
   random_source& random;
   metrics& figures;
   std::shared_ptr<link_table> table;
-  lane_table lanes{};  ///< each made before its peer's link
+  link_directory links{};
   std::atomic<std::uint64_t> last_wire{0};
 };
 
@@ -68,11 +48,20 @@ struct link_state {
   std::size_t outbox_bytes = 0;
   std::vector<std::uint64_t> outbox_calls;
   bool flush_armed = false;
+  bool tick_armed = false;
+
+  struct held_frame {
+    buffer bytes;
+    std::vector<std::uint64_t> calls;
+  };
+  std::vector<held_frame> held;  ///< while the link opens, or is about to close
+  std::size_t held_bytes = 0;
 
   static inline const char* name = "link";
 };
 
 link_actor::behavior_type link(link_actor::stateful_pointer<link_state> self,
-                               std::shared_ptr<link_context> shared, node_id peer);
+                               std::shared_ptr<link_context> shared, node_id peer,
+                               std::shared_ptr<note_lane> lane);
 
 }  // namespace dunlin::links

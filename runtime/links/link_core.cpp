@@ -44,7 +44,9 @@ link_core::link_core(link_options options, node_id peer, crypto::identity& ident
                      random_source& random)
     : options_{std::move(options)}, peer_{std::move(peer)}, identity_{identity}, random_{random} {}
 
-link_core::effects link_core::start(time now) {
+link_core::effects link_core::start(time now, const link_policy& policy) {
+  policy_ = policy;
+  idle_ = policy.sparse;
   dial_at_ = now;
   return dial_if_due(now);
 }
@@ -57,8 +59,14 @@ link_core::effects link_core::on_tick(time now) {
     DUNLIN_REACHED("link.peer_silent");
     append(out, drop_live(now, ec::timed_out, "nothing heard", true));
   }
+  if (opening_since_ && now - *opening_since_ >= options_.dead_after) {
+    last_error_ = "cannot connect: " + std::string(to_string(ec::timed_out));
+    append(out, fail_to_open(ec::timed_out));
+  }
+  append(out, propose_idle(now));
   const auto revision = options_.folder ? options_.folder->revision() : 0;
-  if (live_ && (now - last_sent_ >= options_.ping_after || revision != folder_told_)) {
+  const auto ping_after = policy_.sparse ? options_.sparse_ping_after : options_.ping_after;
+  if (live_ && (now - last_sent_ >= ping_after || revision != folder_told_)) {
     last_sent_ = now;
     const auto is_news = std::exchange(folder_told_, revision) != revision;
     out.push_back(send_ping{*live_, ++pings_, is_news ? options_.folder->greeting_for(peer_) : ""});
@@ -68,7 +76,9 @@ link_core::effects link_core::on_tick(time now) {
 }
 
 link_core::effects link_core::dial_if_due(time now) {
-  if (stopped_ || !dials() || live_ || now < dial_at_ || !candidates_.empty()) return {};
+  if (stopped_ || live_ || now < dial_at_ || !candidates_.empty()) return {};
+  if (!may_dial() || !wants_wire()) return {};
+  demanded_ = false;
   if (dialing_) ++failures_;  // only dial_given_up_after leads here
   dialing_ = true;
   dial_at_ = now + dial_given_up_after;
@@ -101,7 +111,7 @@ link_core::effects link_core::on_dial_failed(time now, std::uint64_t attempt, ec
   if (attempt != attempt_ || !dialing_) return {};
   last_error_ = "cannot connect: " + std::string(to_string(reason));
   plan_dial(now);
-  return {};
+  return candidates_.empty() ? fail_to_open(reason) : effects{};
 }
 
 link_core::effects link_core::on_greeted(time now, wire_id wire, std::string transport_certificate,
@@ -109,9 +119,17 @@ link_core::effects link_core::on_greeted(time now, wire_id wire, std::string tra
   if (stopped_) return {close{wire}};
   auto side = candidate{
       false, now + options_.hello_deadline, std::move(transport_certificate), make_greeting(), {}};
-  if (dials()) return refuse(now, wire, {ec::refused, "the smaller name dials"});
+  if (dials() && (!words.on_demand || options_.mesh_nodes_max == 0))
+    return refuse(now, wire, {ec::refused, "the smaller name dials"});
   if (auto why = judge(side, words)) return refuse(now, wire, std::move(*why));
   effects out;
+  if (dials() && dials_already()) {
+    DUNLIN_REACHED("link.dials_crossed");
+    out.emplace_back(send_goodbye{wire, ec::already_exists, "the dials have crossed"});
+    out.emplace_back(close{wire});
+    return out;
+  }
+  if (!dials()) out = give_up_own_dial();
   // A peer that greets again and again gives up its older attempts.
   if (candidates_.size() >= candidates_max) {
     out.push_back(close{candidates_.begin()->first});
@@ -177,7 +195,8 @@ greeting link_core::make_greeting() {
           random_.bytes(nonce_bytes),
           identity_.certificate(),
           options_.release,
-          options_.folder ? options_.folder->greeting_for(peer_) : ""};
+          options_.folder ? options_.folder->greeting_for(peer_) : "",
+          options_.mesh_nodes_max > 0};
 }
 
 std::optional<link_core::refused> link_core::judge(const candidate& wire,
@@ -198,9 +217,11 @@ std::optional<link_core::refused> link_core::judge(const candidate& wire,
 
 link_core::effects link_core::refuse(time now, wire_id wire, refused why) {
   // A stranger's wire changes neither our dialing nor what is told of a link that is well.
-  if (candidates_.erase(wire) == 1 && dials()) plan_dial(now);
+  const auto side = candidates_.extract(wire);
+  const auto was_dialed = !side.empty() && side.mapped().dialed;
+  if (was_dialed) plan_dial(now);
   if (!live_) last_error_ = "refused: " + why.detail;
-  effects out;
+  auto out = was_dialed ? fail_to_open(why.reason) : effects{};
   out.emplace_back(send_goodbye{wire, why.reason, why.detail});
   out.emplace_back(close{wire});
   out.emplace_back(std::move(why));
@@ -218,6 +239,7 @@ link_core::effects link_core::prove(wire_id wire, const candidate& side, bool by
 link_core::effects link_core::promote(time now, wire_id wire) {
   const auto life = candidates_[wire].theirs->incarnation;
   release_ = candidates_[wire].theirs->release;
+  peer_on_demand_ = candidates_[wire].theirs->on_demand;
   candidates_.erase(wire);
   // The newest wire wins: its peer would not have made it if the older one were alive to it.
   effects out;
@@ -228,7 +250,9 @@ link_core::effects link_core::promote(time now, wire_id wire) {
   live_ = wire;
   incarnation_ = life;
   folder_told_ = 0;
-  last_received_ = last_sent_ = up_since_ = now;
+  last_received_ = last_sent_ = last_used_ = up_since_ = now;
+  idle_ = demanded_ = dialing_ = false;
+  opening_since_.reset();
   last_error_.clear();
   out.push_back(up{wire, life});
   return out;
@@ -240,6 +264,7 @@ link_core::effects link_core::drop_live(time now, ec reason, const std::string& 
   if (say_goodbye) out.push_back(send_goodbye{*live_, reason, detail});
   out.push_back(close{*live_});
   live_.reset();
+  closing_.reset();
   last_error_ = detail;
   if (!calls_.empty()) DUNLIN_REACHED("link.calls_failed_with_wire");
   for (const auto& [call, deadline] : calls_)
@@ -255,10 +280,20 @@ link_core::effects link_core::on_goodbye(time now, wire_id wire, ec reason,
                                          const std::string& detail) {
   const auto text = "the peer said: " + detail.substr(0, 200);
   if (live_ == wire) return drop_live(now, reason, text, false);
-  if (candidates_.erase(wire) == 0) return {};
-  last_error_ = text;
+  return end_candidate(now, wire, reason, text);
+}
+
+link_core::effects link_core::end_candidate(time now, wire_id wire, ec reason,
+                                            const std::string& detail) {
+  const auto side = candidates_.extract(wire);
+  if (side.empty()) return {};
+  if (!live_) last_error_ = detail;
   plan_dial(now);
-  return {close{wire}};
+  // If the dials have crossed, the peer's own wire is on its way.
+  const auto has_failed = side.mapped().dialed && reason != ec::already_exists;
+  auto out = has_failed ? fail_to_open(reason) : effects{};
+  out.emplace_back(close{wire});
+  return out;
 }
 
 link_core::effects link_core::on_garbage(time now, wire_id wire) {
@@ -274,16 +309,15 @@ link_core::effects link_core::on_garbage(time now, wire_id wire) {
 link_core::effects link_core::on_closed(time now, wire_id wire, ec reason) {
   const auto text = "connection lost: " + std::string(to_string(reason));
   if (live_ == wire) return drop_live(now, reason, text, false);
-  if (candidates_.erase(wire) == 0) return {};
-  last_error_ = text;
-  plan_dial(now);
-  return {close{wire}};
+  return end_candidate(now, wire, reason, text);
 }
 
 link_core::effects link_core::stop() {
   stopped_ = true;
   effects out;
   if (live_) out = drop_live({}, ec::stopping, "the node stops", true);
+  for (const auto& [call, deadline] : std::exchange(calls_, {}))
+    out.push_back(fail_call{call, ec::unavailable, "the node stops"});
   for (const auto& [wire, side] : candidates_)
     out.push_back(close{wire});
   candidates_.clear();
@@ -297,7 +331,7 @@ void link_core::on_received(time now, wire_id wire) {
 std::optional<link_core::wire_id> link_core::live() const { return live_; }
 
 result<link_core::call_id> link_core::open_call(time now) {
-  if (!live_) return ec::unavailable;
+  if (!live_ && !holds()) return ec::unavailable;
   if (calls_.size() >= options_.calls_max) return ec::overloaded;
   calls_.emplace(++last_call_, now + options_.call_deadline);
   return last_call_;

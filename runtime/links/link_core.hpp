@@ -1,12 +1,16 @@
 /// LINK CORE: one peer's link as a state machine (decisions 3, 20): when to dial, who the other
 /// side is, whether it lives, which calls are in flight. Knows no actor, no Protobuf, no clock:
 /// time is an argument, answers are effects.
+///
+/// A link is *live*, *down* or *idle*. An idle link has no wire although nothing has failed: a
+/// message opens it, and is held until it is live or down (link_core_idle.cpp).
 #pragma once
 
 #include "messages/vocabulary.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/crypto/identity.hpp"
 #include "runtime/links/link_options.hpp"
+#include "runtime/links/link_policy.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -30,6 +34,7 @@ struct greeting {
   std::string certificate;
   std::uint32_t release = 0;
   std::string folder{};
+  bool on_demand = false;
 };
 
 /// What a proof signs: both sides' words, and who of them dialed.
@@ -56,11 +61,13 @@ public:
     wire_id wire;
     std::uint64_t sequence;
     std::string folder{};
+    bool idle = false;  ///< proposes to close the link
   };
   struct send_goodbye {
     wire_id wire;
     ec reason;
     std::string detail;
+    bool idle = false;  ///< agrees to that
   };
   struct close {
     wire_id wire;
@@ -73,6 +80,13 @@ public:
     std::uint64_t incarnation;
     ec reason;
     std::string detail;
+    bool was_idle = false;  ///< it could not be opened
+  };
+  /// The link is idle or about to be: messages are held from now on.
+  struct hold {};
+  /// The peer has declined to close the link: what was held is sent.
+  struct resume {
+    wire_id wire;
   };
   struct fail_call {
     call_id call;
@@ -84,16 +98,19 @@ public:
     std::string detail;
   };  ///< a greeting that failed; for log and metrics
   using effect = std::variant<dial, send_hello, send_proof, send_ping, send_goodbye, close, up,
-                              lost, fail_call, refused>;
+                              lost, hold, resume, fail_call, refused>;
   using effects = std::vector<effect>;
 
   /// `identity` and `random` outlive the core.
   link_core(link_options options, node_id peer, crypto::identity& identity, random_source& random);
 
-  /// Of a pair, the smaller name dials.
+  /// Of a pair, the smaller name dials. In a sparse cluster both may, and its wire wins.
   bool dials() const { return options_.self < peer_; }
 
-  effects start(time now);
+  effects start(time now, const link_policy& policy = {});
+  effects on_policy(time now, const link_policy& policy);
+  /// False: nothing is due until another input, so the ticks may stop.
+  bool needs_ticks() const;
   effects on_tick(time now);
 
   /// The dial's wire, or why there is none. The shell has started the wire.
@@ -108,6 +125,12 @@ public:
   effects on_goodbye(time now, wire_id wire, ec reason, const std::string& detail);
   /// A ping has brought news of the peer's folder.
   effects on_folder(time now, wire_id wire, const std::string& words);
+  /// The peer proposes to close the link. No effects: this side declines, and answers with a pong.
+  effects on_idle_proposed(time now, wire_id wire);
+  effects on_idle_agreed(time now, wire_id wire);
+  effects on_pong(time now, wire_id wire, std::uint64_t sequence);
+  /// A role has a message for the peer.
+  effects on_demand(time now);
   effects on_garbage(time now, wire_id wire);
   effects on_closed(time now, wire_id wire, ec reason);
   effects stop();
@@ -115,11 +138,18 @@ public:
   /// Something arrived on, or left by, the wire.
   void on_received(time now, wire_id wire);
   void on_sent(time now) { last_sent_ = now; }
+  /// It was a message of a role.
+  void on_used(time now) { last_used_ = now; }
+
+  bool is_idle() const { return idle_; }
+  /// Whether messages wait for the link instead of being sent or refused.
+  bool holds() const { return closing_ || (idle_ && opening_since_); }
 
   /// The wire that passed its greeting; envelopes travel on no other.
   std::optional<wire_id> live() const;
 
-  /// A new call in flight; unavailable without a live wire, overloaded at the bound.
+  /// A new call in flight; unavailable unless the link is live or holds it, overloaded at the
+  /// bound.
   result<call_id> open_call(time now);
   /// False: unknown, so answered, failed or never made: the reply is dropped.
   bool close_call(call_id call) { return calls_.erase(call) == 1; }
@@ -153,6 +183,19 @@ private:
   effects dial_if_due(time now);
   void expire_candidates(time now, effects& out);
   void expire_calls(time now, effects& out);
+  effects end_candidate(time now, wire_id wire, ec reason, const std::string& detail);
+
+  // link_core_idle.cpp
+  bool is_earlier_release() const;
+  bool stands() const;
+  bool may_dial() const;
+  bool wants_wire() const;
+  bool is_unused(time now, time span) const;
+  bool dials_already() const;
+  effects give_up_own_dial();
+  effects propose_idle(time now);
+  effects become_idle(time now);
+  effects fail_to_open(ec reason);
 
   link_options options_;
   node_id peer_;
@@ -168,6 +211,14 @@ private:
   std::uint64_t folder_told_ = 0;  ///< the revision that was last sent on the live wire
   std::string last_error_ = "not connected yet";
   bool stopped_ = false;
+
+  link_policy policy_;
+  bool peer_on_demand_ = false;  ///< as its newest greeting has said
+  bool idle_ = false;
+  bool demanded_ = false;                 ///< a message has asked for a dial
+  std::optional<time> opening_since_;     ///< messages are held for an idle link
+  std::optional<std::uint64_t> closing_;  ///< the ping that first proposed to close the link
+  time last_used_{};
 
   bool dialing_ = false;
   std::uint64_t attempt_ = 0;

@@ -63,6 +63,7 @@ struct wire_closed {
 };
 
 using tick_atom = caf::atom_constant<caf::atom("tick")>;
+using policy_atom = caf::atom_constant<caf::atom("policy")>;
 using flush_atom = caf::atom_constant<caf::atom("flush")>;
 
 /// LINK: all traffic with one peer.
@@ -70,8 +71,10 @@ using link_actor = caf::typed_actor<
     // Answered to its sender as the role itself would. Errors: unavailable (not connected),
     // overloaded, peer_lost and timed_out (outcome unknown), and whatever the remote role answers.
     caf::replies_to<outgoing_call>::with<call_answer>,
-    // Dropped and counted when the peer is not connected.
+    // Dropped and counted when the link is down.
     caf::reacts_to<outgoing_note>,
+    // The link table has another policy for this peer.
+    caf::reacts_to<policy_atom>,
     // INTERNAL: from the wires.
     caf::reacts_to<wire_dialed>, caf::reacts_to<wire_greeted>, caf::reacts_to<wire_frame>,
     caf::reacts_to<wire_words>, caf::reacts_to<wire_closed>,

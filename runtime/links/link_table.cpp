@@ -1,6 +1,7 @@
 #include "runtime/links/link_table.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace dunlin::links {
 
@@ -29,24 +30,84 @@ caf::strong_actor_ptr link_table::stub(const stub_key& key,
   return slot;
 }
 
+bool link_table::add_peer(const node_id& peer) {
+  const auto lock = std::scoped_lock{guard_};
+  return peers_.try_emplace(peer, known_peer{{peer, false, 0, "not started"}, {}}).second;
+}
+
+bool link_table::knows(const node_id& peer) const {
+  const auto lock = std::scoped_lock{guard_};
+  return peers_.contains(peer);
+}
+
+std::size_t link_table::peer_count() const {
+  const auto lock = std::scoped_lock{guard_};
+  return peers_.size();
+}
+
+void link_table::make_sparse() {
+  const auto lock = std::scoped_lock{guard_};
+  sparse_ = true;
+}
+
+link_policy link_table::policy_for(const node_id& peer) const {
+  const auto lock = std::scoped_lock{guard_};
+  const auto keeps = [&](const auto& one) { return one.second.contains(peer); };
+  return {sparse_, std::ranges::any_of(kept_, keeps), peers_.at(peer).report};
+}
+
+bool link_table::set_report(const node_id& peer, const peer_report& report) {
+  const auto lock = std::scoped_lock{guard_};
+  const auto found = peers_.find(peer);
+  return found != peers_.end() && std::exchange(found->second.report, report) != report;
+}
+
+std::set<node_id> link_table::set_kept(const std::string& role, std::set<node_id> peers) {
+  const auto lock = std::scoped_lock{guard_};
+  return std::exchange(kept_[role], std::move(peers));
+}
+
 void link_table::set_status(peer_status status) {
   const auto lock = std::scoped_lock{guard_};
   auto& slot = peers_[status.node];
-  slot = std::move(status);
+  slot.status = std::move(status);
+  slot.has_link = true;
+}
+
+peer_status link_table::status_of(const known_peer& peer) const {
+  auto status = peer.status;
+  if (!sparse_ || status.connected) return status;
+  if (peer.report.incarnation > status.incarnation) {
+    status.incarnation = peer.report.incarnation;
+    status.release = peer.report.release;
+  }
+  status.idle = status.idle || !peer.has_link;
+  if (!status.idle) return status;
+  using health = peer_report::health;
+  // An earlier release must be greeted first: it does not say in its gossip which one it is.
+  status.connected = peer.report.state == health::alive && status.release > 0;
+  status.last_error = status.connected                    ? ""
+                      : peer.report.state == health::gone ? "discovery reports it as gone"
+                                                          : "not connected yet";
+  return status;
 }
 
 std::vector<peer_status> link_table::peers() const {
   const auto lock = std::scoped_lock{guard_};
   std::vector<peer_status> all;
-  for (const auto& [name, status] : peers_)
-    all.push_back(status);
+  all.reserve(peers_.size());
+  for (const auto& [name, peer] : peers_)
+    all.push_back(status_of(peer));
   return all;
 }
 
 bool link_table::all_peers_run(std::uint32_t release) const {
   const auto lock = std::scoped_lock{guard_};
-  return std::ranges::all_of(peers_,
-                             [&](const auto& one) { return one.second.release >= release; });
+  return std::ranges::all_of(peers_, [&](const auto& one) {
+    const auto& [status, report, has_link] = one.second;
+    const auto is_reported = sparse_ && report.incarnation > status.incarnation;
+    return (is_reported ? report.release : status.release) >= release;
+  });
 }
 
 void link_table::watch(peer_watcher watcher) {

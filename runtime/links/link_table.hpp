@@ -3,12 +3,14 @@
 #pragma once
 
 #include "runtime/links/dispatch.hpp"
+#include "runtime/links/link_policy.hpp"
 
 #include <caf/actor.hpp>
 
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <tuple>
 #include <vector>
 
@@ -20,6 +22,8 @@ struct peer_status {
   std::uint64_t incarnation = 0;  ///< of the newest life that was greeted
   std::string last_error;         ///< why it is not connected, for people
   std::uint32_t release = 0;      ///< of that life; 0: none was greeted, or it did not say
+  /// The link is closed although nothing has failed. The rest is then as discovery reports it.
+  bool idle = false;
 };
 
 /// A peer came (its life was greeted) or went (its calls in flight have failed).
@@ -27,7 +31,8 @@ struct peer_event {
   node_id node;
   std::uint64_t incarnation = 0;
   bool up = false;
-  bool silent = false;  ///< it went because nothing was heard; else its end was closed
+  bool silent = false;    ///< it went because nothing was heard; else its end was closed
+  bool was_idle = false;  ///< its link was idle, and could not be opened
 };
 using peer_watcher = std::function<void(const peer_event&)>;
 
@@ -44,6 +49,18 @@ public:
   caf::strong_actor_ptr stub(const stub_key& key,
                              const std::function<caf::strong_actor_ptr()>& make);
 
+  /// Returns false if the peer is known already.
+  bool add_peer(const node_id& peer);
+  bool knows(const node_id& peer) const;
+  std::size_t peer_count() const;
+  /// From now on links are opened on demand.
+  void make_sparse();
+  link_policy policy_for(const node_id& peer) const;
+  /// Returns whether that is news.
+  bool set_report(const node_id& peer, const peer_report& report);
+  /// Replaces the peers that `role` watches. Returns those that it watched before.
+  std::set<node_id> set_kept(const std::string& role, std::set<node_id> peers);
+
   void set_status(peer_status status);
   std::vector<peer_status> peers() const;
   bool all_peers_run(std::uint32_t release) const;
@@ -56,11 +73,20 @@ public:
   std::vector<caf::strong_actor_ptr> stop(const node_id& self);
 
 private:
+  struct known_peer {
+    peer_status status;
+    peer_report report;
+    bool has_link = false;  ///< its link has set the status
+  };
+  peer_status status_of(const known_peer& peer) const;
+
   mutable std::mutex guard_;
   bool stopped_ = false;
+  bool sparse_ = false;
+  std::map<std::string, std::set<node_id>> kept_;
   std::map<role_key, std::shared_ptr<const served_role>> roles_;
   std::map<stub_key, caf::strong_actor_ptr> stubs_;
-  std::map<node_id, peer_status> peers_;
+  std::map<node_id, known_peer> peers_;
   std::vector<peer_watcher> watchers_;
 };
 

@@ -8,10 +8,10 @@ namespace dunlin::links {
 
 struct node_links::inside {
   std::shared_ptr<link_context> shared;
+  std::atomic<bool> sparse = false;
+  std::atomic<bool> started = false;
   mutable std::mutex guard;  // of what follows
-  std::map<node_id, link_actor> links;
   reception_actor reception;
-  bool started = false;
   bool stopped = false;
 };
 
@@ -23,29 +23,50 @@ node_links::node_links(caf::actor_system& system, link_options options, wire_por
       inside_{std::make_unique<inside>()} {
   inside_->shared =
       std::make_shared<link_context>(options_, port, identity, random, metrics, table_);
-  for (const auto& peer : options_.peers)
-    inside_->links[peer] = make_link(peer);
-  inside_->reception = system_.spawn(reception, inside_->shared, inside_->links);
+  for (const auto& peer : options_.peers) {
+    DUNLIN_ASSERT(peer != options_.self);
+    table_->add_peer(peer);
+  }
+  follow_size();
+  if (!inside_->sparse)
+    for (const auto& peer : options_.peers)
+      link_to(peer);
+  inside_->reception = system_.spawn(reception, inside_->shared);
 }
 
 node_links::~node_links() { stop(); }
 
-link_actor node_links::make_link(const node_id& peer) {
-  DUNLIN_ASSERT(peer != options_.self);
-  auto& shared = *inside_->shared;
-  shared.lanes.add(peer, std::make_shared<note_lane>(options_.self, peer, table_,
-                                                     shared.port.takes_turns(), shared.figures));
-  table_->set_status({peer, false, 0, "not started"});
-  // Lazy: it dials at its first turn, which start() gives it.
-  return system_.spawn<caf::lazy_init>(link, inside_->shared, peer);
+void node_links::follow_size() {
+  const auto most = options_.mesh_nodes_max;
+  if (most == 0 || table_->peer_count() < most || inside_->sparse.exchange(true)) return;
+  table_->make_sparse();
+  for (const auto& link : inside_->shared->links.all())
+    tell_policy(link);
+}
+
+void node_links::tell_policy(const link_actor& link) const {
+  if (link && inside_->started) caf::anon_send(link, policy_atom::value);
 }
 
 void node_links::add_peer(const node_id& peer) {
-  const auto lock = std::scoped_lock{inside_->guard};
-  if (inside_->stopped || inside_->links.contains(peer)) return;
-  const auto made = inside_->links[peer] = make_link(peer);
-  caf::anon_send(inside_->reception, peer_added{peer, made});
-  if (inside_->started) caf::anon_send(made, flush_atom::value);
+  DUNLIN_ASSERT(peer != options_.self);
+  if (!table_->add_peer(peer)) return;
+  follow_size();
+  if (!inside_->sparse || table_->policy_for(peer).kept) tell_policy(link_to(peer));
+}
+
+void node_links::keep_open(const std::string& role, const std::set<node_id>& peers) {
+  const auto before = table_->set_kept(role, peers);
+  for (const auto& peer : before)
+    if (!peers.contains(peer)) tell_policy(inside_->shared->links.find(peer).link);
+  for (const auto& peer : peers)
+    if (!before.contains(peer)) tell_policy(link_to(peer));
+}
+
+void node_links::report(const node_id& peer, const peer_report& said) {
+  if (!table_->set_report(peer, said)) return;
+  const auto needs_link = said.state == peer_report::health::alive && said.release == 0;
+  tell_policy(needs_link ? link_to(peer) : inside_->shared->links.find(peer).link);
 }
 
 void node_links::knock(const node_id& at, const std::string& about) {
@@ -70,8 +91,8 @@ result<void> node_links::start() {
   });
   if (!listening) return listening;
   inside_->started = true;
-  for (const auto& [peer, link] : inside_->links)
-    caf::anon_send(link, flush_atom::value);
+  for (const auto& link : inside_->shared->links.all())
+    tell_policy(link);
   return {};
 }
 
@@ -79,13 +100,12 @@ void node_links::stop() {
   const auto stubs = table_->stop(self());
   const auto lock = std::scoped_lock{inside_->guard};
   inside_->stopped = true;
-  for (const auto& [peer, link] : inside_->links)
+  for (const auto& link : inside_->shared->links.stop())
     caf::anon_send_exit(link, caf::exit_reason::user_shutdown);
   // Stubs of peers end after their link, so that what it still answers is delivered.
   for (const auto& stub : stubs)
     caf::anon_send_exit(caf::actor_cast<caf::actor>(stub), caf::exit_reason::user_shutdown);
   if (inside_->reception) caf::anon_send_exit(inside_->reception, caf::exit_reason::user_shutdown);
-  inside_->links.clear();
   inside_->reception = nullptr;
 }
 
@@ -95,8 +115,10 @@ void node_links::withdraw(const std::string& role, std::uint64_t instance) {
 
 void node_links::tell_peer(const node_id& node, const std::string& role, std::uint64_t instance,
                            std::string_view message, const buffer& bytes) const {
-  if (const auto lane = inside_->shared->lanes.find(node))
-    lane->tell(role, instance, message, bytes);
+  const auto peer = inside_->shared->links.open(system_, inside_->shared, node);
+  if (!peer || peer.lane->tell(role, instance, message, bytes)) return;
+  if (!inside_->sparse) return peer.lane->figures().dropped.add();
+  caf::anon_send(peer.link, outgoing_note{{role, instance, message, *bytes, {}}});
 }
 
 void node_links::on_peer(peer_watcher watcher) { table_->watch(std::move(watcher)); }
@@ -104,9 +126,7 @@ void node_links::on_peer(peer_watcher watcher) { table_->watch(std::move(watcher
 std::vector<peer_status> node_links::peers() const { return table_->peers(); }
 
 link_actor node_links::link_to(const node_id& node) const {
-  const auto lock = std::scoped_lock{inside_->guard};
-  const auto found = inside_->links.find(node);
-  return found == inside_->links.end() ? link_actor{} : found->second;
+  return inside_->shared->links.open(system_, inside_->shared, node).link;
 }
 
 }  // namespace dunlin::links

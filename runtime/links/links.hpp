@@ -17,6 +17,8 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,6 +46,12 @@ public:
   /// port must know its address. One that is known already stays as it is.
   void add_peer(const node_id& peer);
 
+  /// The links to these peers stay open even without traffic, so that `on_peer` tells at once when
+  /// one fails. They replace the peers that `role` has named before.
+  void keep_open(const std::string& role, const std::set<node_id>& peers);
+  /// Takes what discovery says of a peer. It stands for the state of a link that is idle.
+  void report(const node_id& peer, const peer_report& said);
+
   /// Tells a peer that does not know this node yet `about` it, on a connection for that alone.
   /// Nothing is answered: if it is let in, their link comes up.
   void knock(const node_id& at, const std::string& about);
@@ -61,8 +69,9 @@ public:
   void withdraw(const std::string& role, std::uint64_t instance);
 
   /// The role on `node`: what is served here for one's own name, else a stub. Stubs never die; a
-  /// call to a peer that is not connected fails with unavailable at once, one whose peer goes with
+  /// call to a peer whose link is down fails with unavailable at once, one whose peer goes with
   /// peer_lost, each within its deadline. One-way messages to such peers are dropped and counted.
+  /// A message opens a link that is idle.
   /// Null for a node that is no peer, and after stop().
   template <class Role>
   Role at(const node_id& node, const std::string& role, std::uint64_t instance = 0) {
@@ -97,6 +106,10 @@ public:
   void on_peer(peer_watcher watcher);
 
   const node_id& self() const { return options_.self; }
+  /// None: this node never opens links on demand.
+  std::optional<std::size_t> mesh_nodes_max() const {
+    return options_.mesh_nodes_max > 0 ? std::optional{options_.mesh_nodes_max} : std::nullopt;
+  }
   std::vector<peer_status> peers() const;
   /// This release or a later one, as each said when it was last greeted.
   bool all_peers_run(std::uint32_t release) const { return table_->all_peers_run(release); }
@@ -136,7 +149,8 @@ private:
   }
 
   link_actor link_to(const node_id& node) const;
-  link_actor make_link(const node_id& peer);
+  void follow_size();
+  void tell_policy(const link_actor& link) const;
   void tell_peer(const node_id& node, const std::string& role, std::uint64_t instance,
                  std::string_view message, const buffer& bytes) const;
 

@@ -91,7 +91,7 @@ std::string_view note_lane::address_of(const std::string& role, std::uint64_t in
   return known;
 }
 
-void note_lane::tell(const std::string& role, std::uint64_t instance, std::string_view message,
+bool note_lane::tell(const std::string& role, std::uint64_t instance, std::string_view message,
                      const buffer& bytes) {
   wire_ptr wire;
   buffer head;
@@ -100,9 +100,14 @@ void note_lane::tell(const std::string& role, std::uint64_t instance, std::strin
     wire = wire_;
     if (wire) head = encode_head(address_of(role, instance, message), bytes->size());
   }
-  if (!wire || !wire->send(std::move(head), bytes)) return figures_.dropped.add();
+  if (!wire) return false;
+  if (!wire->send(std::move(head), bytes)) {
+    figures_.dropped.add();
+    return true;
+  }
   sent_.store(true, std::memory_order_relaxed);
   figures_.frames_sent.add();
+  return true;
 }
 
 template <class Message>

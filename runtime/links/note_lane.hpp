@@ -50,8 +50,9 @@ public:
 
   // ---- from any thread ----
 
-  /// `bytes` are the message itself; dropped and counted when the peer is not connected, or full.
-  void tell(const std::string& role, std::uint64_t instance, std::string_view message,
+  /// `bytes` are the message itself; dropped and counted when the wire is full. False: the lane is
+  /// closed, and the caller still has the message.
+  bool tell(const std::string& role, std::uint64_t instance, std::string_view message,
             const buffer& bytes);
 
   // ---- from the wire's thread ----

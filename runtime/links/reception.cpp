@@ -105,19 +105,18 @@ void greet(self_pointer self, const wire_frame& first) {
   if (read && frame.has_knock()) return hear_knock(self, first.wire_id, frame.knock());
   if (!read || !frame.has_hello())
     return refuse(self, first.wire_id, ec::bad_message, "the first frame is no hello");
-  const auto link = state.links.find(frame.hello().node());
-  if (link == state.links.end())
-    return refuse(self, first.wire_id, ec::refused, "no node of this cluster");
+  const auto peer = state.shared->links.open(self->system(), state.shared, frame.hello().node());
+  if (!peer) return refuse(self, first.wire_id, ec::refused, "no node of this cluster");
   auto guest = state.guests.extract(first.wire_id);
   guest.mapped().relay->hand_over(
-      link->second, state.shared->lanes.find(link->first),
+      peer.link, peer.lane,
       {first.wire_id, guest.mapped().wire, std::move(*frame.mutable_hello())});
 }
 
 void forget(self_pointer self, const wire_closed& news) {
   // Its hello and its end may have been queued together: the link must hear of the end too.
   if (self->state.guests.erase(news.wire_id) == 0)
-    for (const auto& [name, link] : self->state.links)
+    for (const auto& link : self->state.shared->links.all())
       self->send(link, news);
 }
 
@@ -127,13 +126,11 @@ std::string knock_text(const std::string& cluster, const v1::Knock& words) {
   return "dunlin knock\n" + cluster + "\n" + words.node() + "\n" + words.about();
 }
 
-reception_actor::behavior_type reception(self_pointer self, std::shared_ptr<link_context> shared,
-                                         std::map<node_id, link_actor> links) {
+reception_actor::behavior_type reception(self_pointer self, std::shared_ptr<link_context> shared) {
   auto& state = self->state;
   state.refused = &shared->figures.counter("dunlin_link_strangers_refused_total",
                                            "Accepted connections without a usable hello");
   state.shared = std::move(shared);
-  state.links = std::move(links);
   self->set_exit_handler([self](caf::exit_msg& order) {
     for (const auto& [id, guest] : self->state.guests)
       guest.wire->close();
@@ -143,7 +140,6 @@ reception_actor::behavior_type reception(self_pointer self, std::shared_ptr<link
   });
   return {
       [self](const wire_accepted& made) { accept(self, made.wire); },
-      [self](const peer_added& made) { self->state.links[made.peer] = made.link; },
       [self](const wire_to_knock& made) { knock(self, made); },
       [self](const wire_frame& first) { greet(self, first); },
       [self](const wire_closed& news) { forget(self, news); },

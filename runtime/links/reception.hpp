@@ -10,11 +10,6 @@ namespace dunlin::links {
 struct wire_accepted {
   wire_ptr wire;
 };
-/// A node that joined the cluster while this one ran.
-struct peer_added {
-  node_id peer;
-  link_actor link;
-};
 /// Dialled by this node, and kept until the other side has read the knock and closed it.
 struct wire_to_knock {
   wire_ptr wire;
@@ -27,10 +22,11 @@ struct wire_overdue {
   std::uint64_t wire_id = 0;
 };
 
-using reception_actor = caf::typed_actor<
-    caf::reacts_to<wire_accepted>, caf::reacts_to<peer_added>, caf::reacts_to<wire_to_knock>,
-    // INTERNAL: from the wires, and when a hello is overdue.
-    caf::reacts_to<wire_frame>, caf::reacts_to<wire_closed>, caf::reacts_to<wire_overdue>>;
+using reception_actor =
+    caf::typed_actor<caf::reacts_to<wire_accepted>, caf::reacts_to<wire_to_knock>,
+                     // INTERNAL: from the wires, and when a hello is overdue.
+                     caf::reacts_to<wire_frame>, caf::reacts_to<wire_closed>,
+                     caf::reacts_to<wire_overdue>>;
 
 class wire_relay;
 
@@ -40,7 +36,6 @@ struct reception_state {
     std::shared_ptr<wire_relay> relay;
   };
   std::shared_ptr<link_context> shared;
-  std::map<node_id, link_actor> links;
   std::map<std::uint64_t, guest> guests;
   wire_ptr knocking;
   counter* refused = nullptr;
@@ -48,12 +43,10 @@ struct reception_state {
 };
 
 reception_actor::behavior_type reception(reception_actor::stateful_pointer<reception_state> self,
-                                         std::shared_ptr<link_context> shared,
-                                         std::map<node_id, link_actor> links);
+                                         std::shared_ptr<link_context> shared);
 
 }  // namespace dunlin::links
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::links::wire_accepted)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::links::peer_added)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::links::wire_overdue)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::links::wire_to_knock)

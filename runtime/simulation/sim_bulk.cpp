@@ -17,6 +17,8 @@ void sim_network::exchange(const node_id& from, const node_id& to, links::bulk_m
                            std::function<void(result<links::bulk_message>)> done) {
   if (at(from).down) return;  // a ghost of the life that crashed
   ++counts_.exchanges;
+  if (meter_)
+    meter_(from, request.head.size() + (request.body ? request.body->size() : 0), nullptr);
   auto open = std::make_shared<exchange_state>();
   open->id = ++last_exchange_;
   open->from = from;

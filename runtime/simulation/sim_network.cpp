@@ -210,6 +210,7 @@ bool sim_network::send(const std::shared_ptr<connection>& line, int side, buffer
     return false;
   }
   ++counts_.frames_sent;
+  if (meter_) meter_(mine.name, frame->size(), frame);
   if (happens(faults_.broken_per_million)) {
     reset(line, true);
     return true;  // the sender cannot know yet

@@ -114,6 +114,10 @@ public:
     trace_ = std::move(sink);
   }
 
+  /// Sees every frame that is sent. For a page or another bulk message `frame` is null.
+  using meter = std::function<void(const node_id& from, std::size_t bytes, const buffer& frame)>;
+  void set_meter(meter sink) { meter_ = std::move(sink); }
+
   const network_counts& counts() const { return counts_; }
   /// Wires that both ends hold open.
   std::size_t open_wires() const;
@@ -166,6 +170,7 @@ private:
   network_options options_;
   network_faults faults_;
   network_counts counts_;
+  meter meter_;
   std::mt19937_64 random_;
   std::unordered_map<node_id, std::unique_ptr<node>> nodes_;  // looked up at every event
   std::set<std::pair<node_id, node_id>> cuts_;

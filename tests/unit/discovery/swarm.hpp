@@ -27,6 +27,10 @@ public:
   time now() const { return std::chrono::duration_cast<time>(loop_.now()); }
   discovery_core& core(const node_id& of) { return *daemons_.at(of).core; }
 
+  const std::vector<node_id>& watched_by(const node_id& of) const {
+    return daemons_.at(of).watched;
+  }
+
   void run_for(time span) { loop_.run_until(loop_.now() + span); }
   /// How long it took; none: longer than `limit`.
   template <class Done>
@@ -51,19 +55,22 @@ public:
     daemons_[who].core.emplace(member{who, 0, {}, {}, {}, false, {{"node", who}}}, life, founders_,
                                random_(), now());
     daemons_[who].armed.reset();
-    arm(who);
+    turn(who, [](auto& it) { return it.start(); });
   }
   void link(const node_id& a, const node_id& b) {
     turn(a, [=, this](auto& it) { return it.on_link_up(now(), b); });
     turn(b, [=, this](auto& it) { return it.on_link_up(now(), a); });
   }
-  /// `closed`: the others' links with it are, as after kill -9; else its power is off.
+  /// `closed`: the others' links with it are, as after kill -9; else its power is off. In a large
+  /// swarm only its neighbours have links with it.
   void kill(const node_id& who, bool closed) {
     daemons_.at(who).core.reset();
-    for (const auto& [other, one] : daemons_)
+    for (const auto& [other, one] : daemons_) {
+      if (!one.watched.empty() && std::ranges::count(one.watched, who) == 0) continue;
       loop_.after(closed ? 1ms : 3000ms, [=, this, at = other] {
         turn(at, [=, this](auto& it) { return it.on_link_down(now(), who, closed); });
       });
+    }
   }
   void pause(const node_id& who, time span) { daemons_.at(who).still_until = now() + span; }
   void lease(const node_id& at, const std::string& id, time ttl) {
@@ -97,6 +104,7 @@ private:
     std::optional<discovery_core> core;
     std::optional<time> armed;
     time still_until{};
+    std::vector<node_id> watched;
   };
 
   void arm(const node_id& of) {
@@ -112,6 +120,10 @@ private:
   }
   void perform(const node_id&, const discovery_core::changed& news) {
     ever[news.now.state].insert(news.now.key);
+  }
+  void perform(const node_id&, const discovery_core::heard&) {}
+  void perform(const node_id& at, const discovery_core::watch& now) {
+    daemons_.at(at).watched = now.neighbours;
   }
   void perform(const node_id& from, const discovery_core::send& out) {
     if (!daemons_.contains(out.to) || is_lost(from, out.to) || is_dropped(out.what) ||

@@ -1,4 +1,4 @@
-dunlin_test(test_links SOURCES link_core_test.cpp links_test.cpp local_roles_test.cpp tell_test.cpp
+dunlin_test(test_links SOURCES link_core_test.cpp links_test.cpp local_roles_test.cpp on_demand_test.cpp tell_test.cpp
   LINK dunlin::links dunlin::crypto dunlin::sim_network)
 
 dunlin_test(test_real_links SOURCES real_links_test.cpp LINK dunlin::links dunlin::tls_wire)
