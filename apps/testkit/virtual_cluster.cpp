@@ -293,8 +293,10 @@ void virtual_cluster::power_off(const node_id& name, bool silent) {
   if (machine.front) machine.front->stop();
   if (machine.page_entry) machine.page_entry->stop();
   machine.gates.stop();
-  // The disk goes first: what its actors still try to write is not written.
+  // The disk goes first: what its actors still try to write is not written, even to a file that
+  // they open anew.
   machine.disk->crash();
+  machine.disk->set_fault([](simulation::disk_call, const std::string&) { return ec::closed; });
   if (machine.node) machine.node->stop();
   machine.node.reset();
   machine.leads.clear();
@@ -303,6 +305,7 @@ void virtual_cluster::power_off(const node_id& name, bool silent) {
   // Turns that have begun end now.
   set_services();
   time_.settle();
+  set_disk_fault(machine);
   machine.front.reset();
   machine.page_entry.reset();
   machine.gates = {};

@@ -151,6 +151,7 @@ TEST_F(Sweep,
     EXPECT_TRUE((*kept)->starts_with("1 ") && (*kept)->ends_with(" 0\n")) << **kept;
     ASSERT_TRUE(assembly::write_whole_file(storage, notes, "1 1000000000 0\n"));
   });
+  expect_whole(10);  // The partition has then replayed its log.
   const auto lost = unnamed();
   ASSERT_GE(lost, 80u);
   cluster.time().run_for(2min);
