@@ -23,8 +23,18 @@ bool send_frame(self_pointer self, std::uint64_t wire, buffer frame) {
   return found->second->send(std::move(frame));
 }
 
+/// Alerts take a 0 for a failure, so an idle link counts as connected while its peer is alive.
+void set_gauge(self_pointer self) {
+  const auto& state = self->state;
+  const auto is_alive =
+      state.core->is_idle() &&
+      state.shared->table->policy_for(state.peer).report.state == peer_report::health::alive;
+  state.figures->connected.set(state.core->live() || is_alive ? 1 : 0);
+}
+
 void set_status(self_pointer self) {
   const auto& core = *self->state.core;
+  set_gauge(self);
   self->state.shared->table->set_status({self->state.peer, core.live().has_value(),
                                          core.incarnation(), core.last_error(), core.release(),
                                          core.is_idle()});
@@ -146,7 +156,6 @@ void perform(self_pointer self, const link_core::up& news) {
   log::info("link.connected", {{"peer", self->state.peer}, {"incarnation", news.incarnation}});
   release_held(self);
   self->state.figures->ups.add();
-  self->state.figures->connected.set(1);
   self->state.lane->open(news.wire, self->state.wires[news.wire]);
   set_status(self);
   self->state.shared->table->tell({self->state.peer, news.incarnation, true});
@@ -162,7 +171,6 @@ void perform(self_pointer self, const link_core::lost& news) {
               {"reason", to_string(news.reason)},
               {"detail", news.detail}});
   self->state.lane->close();
-  self->state.figures->connected.set(0);
   // The calls of these frames have failed, so they must not leave by a wire that replaces this one.
   if (!self->state.held.empty()) self->state.figures->dropped.add();
   self->state.held.clear();
@@ -178,7 +186,6 @@ void perform(self_pointer self, const link_core::hold&) {
   self->state.lane->close();
   if (!self->state.core->is_idle()) return;
   log::info("link.closed_as_idle", {{"peer", self->state.peer}});
-  self->state.figures->connected.set(0);
   set_status(self);
 }
 
@@ -400,6 +407,7 @@ link_actor::behavior_type link(self_pointer self, std::shared_ptr<link_context> 
       [self](policy_atom) {
         const auto policy = self->state.shared->table->policy_for(self->state.peer);
         perform_all(self, self->state.core->on_policy(now(self), policy));
+        set_gauge(self);
       },
       [self](const wire_dialed& made) { take_dialed(self, made); },
       [self](const wire_greeted& made) { take_greeted(self, made); },

@@ -43,7 +43,8 @@ link_figures::link_figures(metrics& m, const node_id& peer)
                         {{"peer", peer}})},
       frames_sent{
           m.counter("dunlin_link_frames_sent_total", "Frames to the peer", {{"peer", peer}})},
-      connected{m.gauge("dunlin_link_connected", "1: connected", {{"peer", peer}})} {}
+      connected{m.gauge("dunlin_link_connected", "1: connected, or idle while the peer is alive",
+                        {{"peer", peer}})} {}
 
 wire_words read_frame(std::uint64_t wire, const std::string& bytes) {
   auto frame = std::make_shared<v1::LinkFrame>();

@@ -18,6 +18,15 @@ std::size_t resting_replicas(virtual_cluster& cluster) {
   return count;
 }
 
+/// The regular comparison of replicas wakes a partition for a moment.
+bool all_come_to_rest(virtual_cluster& cluster) {
+  for (int look = 0; look < 20; ++look) {
+    cluster.time().run_for(500ms);
+    if (resting_replicas(cluster) == 3 * cluster.partitions().size()) return true;
+  }
+  return false;
+}
+
 /// Returns what all nodes together send in a second.
 std::size_t bytes_at_rest(virtual_cluster& cluster) {
   std::size_t sum = 0;
@@ -38,12 +47,13 @@ TEST(RestingPartitions, CostAFewBytesEachAndWakeOneByOne) {
   Coherence world{with_partitions(60)};
   auto& cluster = world.cluster;
   ASSERT_EQ(world.call("n1", "PUT", "/birds"), 200);
-  cluster.time().run_for(15s);
-  EXPECT_EQ(resting_replicas(cluster), 3 * 61U);
+  cluster.time().run_for(8s);
   EXPECT_LT(bytes_at_rest(cluster), 40'000U);
+  ASSERT_TRUE(all_come_to_rest(cluster));
   ASSERT_EQ(world.call("n2", "PUT", "/birds/dunlin"), 200);
   EXPECT_EQ(resting_replicas(cluster), 3 * 60U);
   cluster.time().run_for(5s);
+  ASSERT_TRUE(all_come_to_rest(cluster));
   EXPECT_EQ(world.call("n3", "GET", "/birds/dunlin"), 200);
   EXPECT_EQ(resting_replicas(cluster), 3 * 61U);
 }
@@ -53,7 +63,7 @@ TEST(RestingPartitions, KeepCachesProvenAndTheirChangesAreHeard) {
   ASSERT_EQ(world.call("n1", "PUT", "/birds"), 200);
   ASSERT_TRUE(world.holds("n2", "birds"));
   world.cluster.time().run_for(100s);  // three times the staleness bound
-  ASSERT_EQ(resting_replicas(world.cluster), 3 * 5U);
+  ASSERT_TRUE(all_come_to_rest(world.cluster));
   EXPECT_FALSE(world.asks("n2", "birds"));
   ASSERT_EQ(world.call("n1", "DELETE", "/birds"), 204);
   world.cluster.time().run_for(500ms);
@@ -63,16 +73,15 @@ TEST(RestingPartitions, KeepCachesProvenAndTheirChangesAreHeard) {
 TEST(RestingPartitions, ElectNewLeadersUnaskedWhenANodeFallsSilent) {
   Coherence world{with_partitions(12)};
   auto& cluster = world.cluster;
-  cluster.time().run_for(30s);
-  ASSERT_EQ(resting_replicas(cluster), 3 * 13U);
+  cluster.time().run_for(12s);
+  ASSERT_TRUE(all_come_to_rest(cluster));
   const auto lost = cluster.leader_of(0);
   cluster.crash(lost, true);
   cluster.time().run_for(3 * cluster.topology().options.election);
   for (const auto id : cluster.partitions())
     EXPECT_NE(cluster.leader_of(id), "") << "partition " << id;
   cluster.start(lost);
-  cluster.time().run_for(30s);
-  EXPECT_EQ(resting_replicas(cluster), 3 * 13U);
+  EXPECT_TRUE(all_come_to_rest(cluster));
   EXPECT_TRUE(cluster.violations().empty());
 }
 

@@ -81,6 +81,7 @@ TEST_F(LinksOnDemand, CloseWhenIdleAndNoRoleTakesThatForALoss) {
   EXPECT_EQ(answer("b", "a", 3s), "5");
   EXPECT_EQ(network.open_wires(), 0U);
   EXPECT_TRUE(connected("a", "b") && connected("b", "a"));
+  EXPECT_EQ(nodes["a"].figures->gauge("dunlin_link_connected", "", {{"peer", "b"}}).value(), 1);
   EXPECT_FALSE(has_lost_a_peer("a") || has_lost_a_peer("b"));
   EXPECT_EQ(answer("a", "b", 50ms), "5");
 }

@@ -43,7 +43,7 @@ protected:
   }
 
   raft::lease_time now = 1s;
-  board_options options{10, 900ms, [this] { return now; }};
+  board_options options{10, 800ms, [this] { return now; }};
   rest_board a{options}, b{options}, c{options};
   std::shared_ptr<std::atomic<std::uint32_t>> turns =
       std::make_shared<std::atomic<std::uint32_t>>(0);
@@ -70,8 +70,8 @@ TEST_F(RestBoard, HoldsALeaseForHalfOfWhatAMajorityHasPromised) {
   EXPECT_THAT(a.leased(), IsEmpty());
   cut = {"c"};
   tick();
-  EXPECT_EQ(b.account(1).promised_until, now + 900ms);
-  now += 449ms;
+  EXPECT_EQ(b.account(1).promised_until, now + 800ms);
+  now += 399ms;
   EXPECT_THAT(a.leased(), ElementsAre(std::pair{1U, 101U}, std::pair{2U, 102U}));
   now += 1ms;
   EXPECT_THAT(a.leased(), IsEmpty());

@@ -13,6 +13,8 @@ class MapSteps : public testing::Test {
 protected:
   MapSteps() {
     map.set_epoch(5);
+    map.mutable_root()->add_nodes("n1");
+    map.add_root_nodes("n1");
     map.add_members()->set_name("n1");
     for (partition_id id = 0; id < 1000; ++id) {
       auto& one = *map.add_partitions();
