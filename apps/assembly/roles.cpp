@@ -25,9 +25,13 @@ using topology::role;
 std::vector<node_id> root_nodes(const node_state& node) {
   // Without a layout: where the file would place it, unless racks or nodes have changed since.
   // And the others: a node that was founded with another file hears of its mistake from them.
+  // The router asks them all until it has a map, so they are few. If the root partition has moved
+  // elsewhere, a peer brings the map.
+  constexpr std::size_t asked_max = 16;
   auto all = node.of.founded ? voters_of(*node.of.founded, 0) : node.of.cluster.partition_nodes(0);
   for (const auto& one : node.of.nodes->all())
-    if (one.roles.contains(role::database) && !maps::has(all, one.name)) all.push_back(one.name);
+    if (all.size() < asked_max && one.roles.contains(role::database) && !maps::has(all, one.name))
+      all.push_back(one.name);
   return all;
 }
 

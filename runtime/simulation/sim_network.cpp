@@ -193,7 +193,8 @@ void sim_network::connect(const node_id& from, const node_id& to, std::uint64_t 
   line->ends[0].life = from_life;
   line->ends[1].name = to;
   line->ends[1].life = at(to).life;
-  std::erase_if(connections_, [](const auto& entry) { return entry.second.expired(); });
+  if (last_connection_ % 256 == 0)
+    std::erase_if(connections_, [](const auto& entry) { return entry.second.expired(); });
   connections_[++last_connection_] = line;
   const auto listener = at(to).listener;  // it may be replaced while it runs
   listener(std::make_shared<sim_wire>(*this, line, 1));

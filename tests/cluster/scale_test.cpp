@@ -85,14 +85,14 @@ TEST(RestingPartitions, ElectNewLeadersUnaskedWhenANodeFallsSilent) {
   EXPECT_TRUE(cluster.violations().empty());
 }
 
-/// The first three nodes store everything, and the others only serve S3.
-std::string many_nodes(int count) {
+/// The first three nodes have all roles, and the others only `role`.
+std::string many_nodes(int count, const std::string& role = "access") {
   auto text = three_nodes;
   for (int i = 4; i <= count; ++i)
     text += fmt::format(
-        "[[node]]\nname = 'n{0}'\nroles = ['access']\ncontrol = '127.0.1.{0}:1'\n"
-        "bulk = '127.0.1.{0}:2'\nadmin = '127.0.1.{0}:3'\ns3 = '127.0.1.{0}:4'\n",
-        i);
+        "[[node]]\nname = 'n{0}'\nroles = ['{1}']\ncontrol = '127.0.1.{0}:1'\n"
+        "bulk = '127.0.1.{0}:2'\nadmin = '127.0.1.{0}:3'\n{2}\n",
+        i, role, role == "access" ? fmt::format("s3 = '127.0.1.{}:4'", i) : "");
   return text;
 }
 
@@ -120,6 +120,11 @@ TEST(LargeCluster, KeepsFewLinksAndStillNoticesEachFailureAndReturn) {
   EXPECT_EQ(nodes_that_reach(cluster, "n20"), 29U);
   EXPECT_EQ(world.call("n20", "PUT", "/birds/dunlin"), 200);
   EXPECT_EQ(world.call("n29", "GET", "/birds/dunlin"), 200);
+}
+
+TEST(LargeCluster, DoesNotAskEveryDatabaseNodeForItsFirstMap) {
+  Coherence world{many_nodes(80, "database")};
+  EXPECT_LT(world.cluster.network().open_wires(), 80 * 79 / 4U);
 }
 
 }  // namespace
