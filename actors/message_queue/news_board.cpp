@@ -1,7 +1,5 @@
 #include "actors/message_queue/news_board.hpp"
 
-#include "runtime/observe/planted.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -49,7 +47,7 @@ bool news_board::put(const options& limits, time now, time asked, partition_news
     if (asked < one.asked || (asked == one.asked && news.tick <= one.news.tick)) return is_same;
     renew(one, asked);
     if (is_same) return true;
-    if (!planted(bug::changed_partition_stays_steady)) leave_steady_set(one);
+    leave_steady_set(one);
     one.news = std::move(news);
     one.changed = now;
     return true;

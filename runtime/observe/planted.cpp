@@ -118,9 +118,6 @@ constexpr auto names = std::to_array<std::string_view>({
     "usage_retried_as_new",
     "forwarded_counted_twice",
     "pool_brake_ignored",
-    "rest_promise_forgotten",
-    "resting_leader_unwatched",
-    "changed_partition_stays_steady",
 });
 
 bug chosen() {

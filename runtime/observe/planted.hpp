@@ -116,9 +116,6 @@ enum class bug : std::uint8_t {
   usage_retried_as_new,
   forwarded_counted_twice,
   pool_brake_ignored,
-  rest_promise_forgotten,
-  resting_leader_unwatched,
-  changed_partition_stays_steady,
 };
 
 #ifdef DUNLIN_PLANTED

@@ -1,7 +1,6 @@
 // Rest: a group without writes leaves its heartbeats and election timers to the owners of its
 // replicas (docs/decisions/0054).
 #include "actors/partition/raft/raft_core.hpp"
-#include "runtime/observe/planted.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -47,8 +46,7 @@ void raft_core::wake(const rest_account& account) {
   agreed_to_rest_ = false;
   quiet_ticks_ = 0;
   take_leases(account);
-  if (!planted(bug::rest_promise_forgotten))
-    promised_until_ = std::max(promised_until_, account.promised_until);
+  promised_until_ = std::max(promised_until_, account.promised_until);
   election_elapsed_ = account.silent_ticks;
   // A new check-quorum window begins, and the rest counts as the one before it.
   for (auto& [name, peer] : peers_) {

@@ -1,6 +1,5 @@
 #include "actors/partition/rest/rest_board.hpp"
 
-#include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
@@ -70,7 +69,7 @@ std::map<node_id, heartbeat> rest_board::tick() {
     // The follower counts the last tick itself, so it campaigns no later than one that never rests.
     if (one.silent_ticks < std::max(2, options_.election_ticks - 1)) continue;
     DUNLIN_REACHED("rest.leader_silent");
-    if (!planted(bug::resting_leader_unwatched)) wake(one);
+    wake(one);
   }
   return out;
 }
