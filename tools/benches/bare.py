@@ -46,7 +46,7 @@ def onto_disk(payload):
 
 
 def through_cipher(size):
-    said = subprocess.run(["openssl", "speed", "-mr", "-seconds", "1", "-bytes", str(TLS_RECORD_BYTES), "-evp", "aes-256-gcm"],
+    said = subprocess.run(["openssl", "speed", "-mr", "-seconds", "1", "-bytes", str(TLS_RECORD_BYTES), "-evp", "aes-128-gcm"],
                           capture_output=True, text=True, check=True).stdout
     return size / float(next(line for line in said.splitlines() if line.startswith("+F:")).rpartition(":")[2])
 

@@ -12,12 +12,12 @@ from functools import partial
 from pathlib import Path
 
 from .common import DUNLIN, Cluster, chosen, conditions, figure, guarded, install
-from .minio import Minio, install_minio
+from .minio import HOST_IN_NAMESPACE, Minio, install_minio, run_in_namespace
 from .trees import at_most
 from .wrk import drive, put_each
 
 SIZE, OBJECTS, ROUNDS, BUDGET = 8 << 20, 16, 3, 64 << 20
-PEER_HOST, PEER_PORTS = "192.0.2.1", list(range(21901, 21907))
+PEER_PORTS = list(range(21901, 21907))
 
 
 def order(cluster: Cluster, command: str, *words: str, **variables: str) -> None:
@@ -71,14 +71,11 @@ def beside_copies(seconds: int) -> list[dict]:
 
 
 def beside_minio(seconds: int) -> list[dict]:
-    """In a container, several MinIO processes refuse loopback addresses. So this part runs in a network namespace of its own."""
-    script = f'ip link set lo up && ip address add {PEER_HOST}/32 dev lo && exec "$@"'
-    return json.loads(subprocess.check_output(["unshare", "-rn", "sh", "-c", script, "sh", sys.executable, "-Bm", __name__, str(seconds)],
-                                              cwd=Path(__file__).parents[1]))
+    return run_in_namespace(__name__, seconds)
 
 
 def in_namespace(seconds: int) -> list[dict]:
-    with coded(plain=True) as cluster, Minio(PEER_PORTS, PEER_HOST) as peer:
+    with coded(plain=True) as cluster, Minio(PEER_PORTS, HOST_IN_NAMESPACE) as peer:
         rates = in_turns(partial(rate, cluster, "coded", "PUT", seconds), partial(rate, peer, "peer", "PUT", seconds))
     return [at_least("PUT over six MinIO processes, both without TLS", 1.0, *rates)]
 

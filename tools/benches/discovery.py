@@ -164,7 +164,7 @@ def of_fifty(kind, runs):
         with kind(50) as all_of:
             times.append(all_of.form(all_of.names) or PATIENCE_S)
             if run == runs - 1:
-                time.sleep(10)
+                time.sleep(45)  # until the links that only the start has needed are closed
                 gossip, sent, begun = all_of.gossip_bytes(), loopback_bytes(), time.monotonic()
                 time.sleep(10)
                 sent, seconds = loopback_bytes() - sent, time.monotonic() - begun
@@ -198,7 +198,7 @@ def run(_seconds, quick=False):
         times, sent, gossip = of_fifty(kind, formations if kind is Nodes else min(formations, 3))
         add(who + "50 started at once, formed", statistics.median(times), "s", aim(3), f"from the first process; median of {len(times)}")
         add(who + "50 started at once, not formed in 3 s", sum(one > 3 for one in times), "runs", aim(0), f"of {len(times)}; longest {max(times):.1f} s")
-        add(who + "all that one of 50 sends at rest", sent, "kB/s", aim(10), "on loopback, with headers, TLS and the pings of links")
+        add(who + "all that one of 50 sends at rest", sent, "kB/s", aim(2), "on loopback, with headers, TLS and the pings of links")
         if kind is Nodes:
             add("of that, gossip", gossip, "kB/s", None, "without frames")
     add("a join known by 10,000 simulated members", rounds_of_ten_thousand(), "rounds", (8,), "median of 3 seeds")

@@ -1,7 +1,9 @@
-"""MinIO from conda-forge on loopback: one process with one folder, or six with the code 4+2."""
+"""MinIO from conda-forge on loopback: one process with one folder, or several with six folders and the code 4+2."""
+import json
 import os
 import secrets
 import subprocess
+import sys
 import tempfile
 import time
 from pathlib import Path
@@ -10,6 +12,15 @@ from .common import ROOT, stop
 from .wrk import Failed, put_each
 
 PROGRAM = Path(ROOT, "build/minio/bin/minio")
+HOST_IN_NAMESPACE = "192.0.2.1"
+
+
+def run_in_namespace(module: str, *arguments: object) -> list[dict]:
+    """Returns the figures that the module prints. In a container, several MinIO processes refuse loopback addresses, so the
+    module gets a network namespace of its own, whose loopback interface has one more address."""
+    script = f'ip link set lo up && ip address add {HOST_IN_NAMESPACE}/32 dev lo && exec "$@"'
+    command = ["unshare", "-rn", "sh", "-c", script, "sh", sys.executable, "-Bm", module, *map(str, arguments)]
+    return json.loads(subprocess.check_output(command, cwd=Path(__file__).parents[1]))
 
 
 def install_minio() -> None:
@@ -34,7 +45,7 @@ class Minio:
         drives = [f"{home}/data"]
         if len(self.s3_ports) > 1:
             settings["MINIO_STORAGE_CLASS_STANDARD"] = "EC:2"
-            drives = [f"http://{self.host}:{port}{home}/{port}" for port in self.s3_ports]
+            drives = [f"http://{self.host}:{port}{home}/{port}-{folder}" for port in self.s3_ports for folder in range(6 // len(self.s3_ports))]
         self.daemons = [subprocess.Popen([PROGRAM, "server", "--quiet", "--address", f"{self.host}:{port}", *drives], env=settings,
                                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) for port in self.s3_ports]
 

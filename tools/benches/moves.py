@@ -13,6 +13,7 @@ from .wrk import put_each
 
 BUDGET = 64 << 20
 PIECES = 20
+IDLE_SECONDS = 60  # Each periodic duty of a node comes at least once.
 ROLES = '["database", "storage", "access", "queue"]'
 
 
@@ -134,11 +135,11 @@ def at_rest(partitions, seconds):
     """Of one node: the part of a core, and MiB."""
     with Cluster(21500, roles=ROLES, extra=f"[metadata]\npartitions = {partitions}") as cluster:
         put_each(cluster.endpoint, cluster.env, [f"/bucket{i}{key}" for i in range(20) for key in ("", "/key")], 0)
-        time.sleep(seconds)
         pids = [node["pid"] for node in cluster.status()["nodes"]]
+        time.sleep(70 + seconds)  # A node gives memory back after its first quiet minute.
         before = processor_seconds(pids)
-        time.sleep(2 * seconds)
-        cores = (processor_seconds(pids) - before) / (2 * seconds)
+        time.sleep(IDLE_SECONDS)
+        cores = (processor_seconds(pids) - before) / IDLE_SECONDS
         pages = 0
         for pid in pids:
             with open(f"/proc/{pid}/statm", encoding="ascii") as file:
@@ -147,9 +148,10 @@ def at_rest(partitions, seconds):
 
 
 def idle(seconds, _quick):
-    few, many = at_rest(3, seconds), at_rest(1000, seconds)
-    return [figure("processor time of 1,000 idle partitions / of 3", many[0] / few[0], "x", conditions=f"{many[0]:.2f} cores a node; {conditions()}"),
-            figure("memory of 1,000 idle partitions / of 3", many[1] / few[1], "x", conditions=f"{many[1]:.0f} MiB a node")]
+    few, (cores, mebibytes) = at_rest(3, seconds), at_rest(1000, seconds)
+    return [figure("processor time of a node with 1,000 idle partitions", cores, "cores", "<= 0.05", cores <= 0.05,
+                   f"{few[0]:.3f} with 3; {conditions()}"),
+            figure("memory of that node", mebibytes, "MiB", "<= 150", mebibytes <= 150, f"{few[1]:.0f} with 3")]
 
 
 def run(seconds, quick=False, only=None):

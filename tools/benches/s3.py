@@ -1,14 +1,15 @@
 """S3: signed GET, PUT, listing and a mix, beside nginx and Ceph's gateway. All servers are up at once and take turns, so that a
-machine whose speed drifts treats them alike; each figure is the median of its rounds."""
+machine whose speed drifts treats them alike; each figure is the median of its rounds. The connections of "dunlin" are spread over
+its three nodes, because clients do not know the leader. Every server is loaded by three processes of wrk."""
 import contextlib
 import os
 import statistics
 from typing import NamedTuple
 
-from . import bare, rgw, transfers
+from . import bare, rgw, stores, transfers
 from .common import chosen, Cluster, conditions, figure, install, processor_seconds, ratio, show, take_peak_mib
 from .nginx import Nginx
-from .wrk import Failed, drive, put_each
+from .wrk import Failed, drive_spread, put_each
 
 KIB, MIB = 1 << 10, 1 << 20
 SIZES = {"4KiB": (4 * KIB, 1000), "64KiB": (64 * KIB, 64), "8MiB": (8 * MIB, 4), "64MiB": (64 * MIB, 2)}  # bytes, keys
@@ -20,9 +21,12 @@ ROLES = '["database", "storage", "access", "queue"]'
 ONE_PARTITION = "[metadata]\npartitions = 1\n"
 BOUNDED = '[cache.object]\nmode = "bounded"\n'
 LARGER_BODIES = '[objects]\nsmall_bytes = "64KiB"\n'
+BARE_STEPS_TARGET = 0.7
 # Of the rate at 16 connections: (who, over whom) -> load -> size -> at least.
 TARGETS = {
-    ("dunlin", "nginx"): {"GET": {"4KiB": 0.4, "64KiB": 0.5, "8MiB": 0.9}, "PUT": {"4KiB": 1.0, "64KiB": 0.5, "8MiB": 0.3}},
+    ("dunlin", "nginx"): {"GET": {"4KiB": 0.6, "64KiB": 0.5, "8MiB": 0.9}, "PUT": {"4KiB": 1.0, "64KiB": 0.6, "8MiB": 0.3}},
+    ("dunlin, leader", "nginx"): {},
+    ("dunlin, follower", "dunlin, leader"): {"GET": {"4KiB": 0.8}},
     ("dunlin", "rgw"): {"GET": {"4KiB": 5, "8MiB": 1.5}, "PUT": {"4KiB": 2.5, "8MiB": 1.5}},
     ("dunlin, bounded", "nginx"): {"GET": {"4KiB": 0.5}},
     ("dunlin", "before"): {},
@@ -32,7 +36,7 @@ TARGETS = {
 
 class Server(NamedTuple):
     name: str
-    url: str
+    urls: list
     env: dict
     pids: list
     loads: tuple
@@ -63,31 +67,38 @@ def entries(cluster):
     return [(f"http://127.0.0.1:{cluster.s3_ports[at]}", cluster.env, pids) for at in (leads, leads - 1)]
 
 
+def all_entries(cluster: Cluster) -> tuple[list[str], dict, list[int]]:
+    """Returns the URLs of all nodes, the credentials and the processes. The node that leads the bucket's partition comes last."""
+    leader, env, pids = entries(cluster)[0]
+    return sorted((f"http://127.0.0.1:{port}" for port in cluster.s3_ports), key=lambda url: url == leader), env, pids
+
+
 def start_servers(stack, gateway, size, before):
     """New ones for each size: what one size has written is neither in the way of the next, nor freed under it."""
     def dunlin(port, extra="", **how):
-        return entries(stack.enter_context(Cluster(port, roles=ROLES, extra=ONE_PARTITION + extra, **how)))
+        return all_entries(stack.enter_context(Cluster(port, roles=ROLES, extra=ONE_PARTITION + extra, **how)))
     every = ("GET", "PUT", "list", "mixed")
-    leader, follower = dunlin(21000)
+    urls, *rest = dunlin(21000)
     nginx = stack.enter_context(Nginx(21200))
     if size < MIB:  # there the way to the leader counts; for large objects, encrypting them between nodes
-        variants = [Server("dunlin, follower", *follower, ("GET", "PUT")), Server("dunlin, bounded", *dunlin(21100, BOUNDED)[0], ("GET",))]
+        variants = [Server("dunlin, leader", [urls[2]] * 3, *rest, ("GET",)), Server("dunlin, follower", [urls[0]] * 3, *rest, ("GET",)),
+                    Server("dunlin, bounded", *dunlin(21100, BOUNDED), ("GET",))]
     else:
-        variants = [Server("dunlin, plain transport", *dunlin(21100, plain=True)[0], ("PUT",))]
+        variants = [Server("dunlin, plain transport", *dunlin(21100, plain=True), ("PUT",))]
     if size == 64 * KIB:
-        variants.append(Server("dunlin, beside its row", *dunlin(21300, LARGER_BODIES)[0], ("PUT",)))
+        variants.append(Server("dunlin, beside its row", *dunlin(21300, LARGER_BODIES), ("PUT",)))
         copying = stack.enter_context(Nginx(21210, sendfile=False))  # as whoever verifies the bytes must
-        variants.append(Server("nginx, copying", copying.endpoint, None, copying.pids, ("GET",)))
+        variants.append(Server("nginx, copying", [copying.endpoint] * 3, None, copying.pids, ("GET",)))
     if before:
-        variants.append(Server("before", *dunlin(21500, binary=before)[0], every))
-    return [Server("dunlin", *leader, every), *variants, Server("nginx", nginx.endpoint, None, nginx.pids, ("GET", "PUT", "mixed")),
-            Server("rgw", gateway.endpoint, gateway.env, gateway.pids, every)]
+        variants.append(Server("before", *dunlin(21500, binary=before), every))
+    return [Server("dunlin", urls, *rest, every), *variants, Server("nginx", [nginx.endpoint] * 3, None, nginx.pids, ("GET", "PUT", "mixed")),
+            Server("rgw", [gateway.endpoint] * 3, gateway.env, gateway.pids, every)]
 
 
 def take(server, requests, size, connections, seconds):
     take_peak_mib(server.pids)
     before = processor_seconds(server.pids)
-    rate = drive(server.url, server.env, requests, size, connections, seconds)
+    rate = drive_spread(server.urls, server.env, requests, size, connections, seconds)
     used = processor_seconds(server.pids) - before
     return Taken(rate.per_second, rate.p50_ms, rate.p99_ms, used * 1e6 / rate.requests, take_peak_mib(server.pids))
 
@@ -127,6 +138,9 @@ def limit_of_puts(size_name, results):
     rate = len(os.sched_getaffinity(0)) / sum(steps.values())
     title = f"PUT {size_name}: the bare steps"
     yield figure(title, rate, "req/s", conditions=", ".join(f"{name} {seconds * 1e3:.1f} ms" for name, seconds in steps.items()))
+    if isinstance(results["dunlin"], Taken):
+        share = results["dunlin"].per_second / rate
+        yield figure(f"PUT {size_name}: dunlin / the bare steps", share, "x", BARE_STEPS_TARGET, share >= BARE_STEPS_TARGET)
     if isinstance(results["rgw"], Taken):
         yield figure(f"{title} / rgw", ratio(rate, results["rgw"].per_second), "x")
 
@@ -138,7 +152,7 @@ def measure_size(size_name, gateway, seconds, quick, before):
         servers = start_servers(stack, gateway, size, before)
         for server in servers:
             if "GET" in server.loads:
-                put_each(server.url, server.env, paths, size)
+                put_each(server.urls[0], server.env, paths, size)
         for load, requests in loads_of(size_name, paths).items():
             for connections in (16,) if quick else CONNECTIONS:
                 needs = size * connections // IN_FLIGHT_A_SECOND.get(load, IN_FLIGHT_A_SECOND["GET"])
@@ -156,13 +170,16 @@ def measure(part, seconds, quick, before):
         with Cluster(21000, roles=ROLES, extra=ONE_PARTITION) as cluster:
             yield transfers.peak_memory(*entries(cluster)[0])
         return
+    if part == "stores":
+        yield from stores.run(seconds, 1 if quick else 3)
+        return
     with rgw.Rgw(21400) as gateway:
         put_each(gateway.endpoint, gateway.env, ["/bench"], 0)
         yield from measure_size(part, gateway, seconds, quick, before)
 
 
 def run(seconds, quick=False, only=None, before=None):
-    names = list(SIZES) if quick and not only else chosen(only, [*SIZES, "1GiB"])
+    names = list(SIZES) if quick and not only else chosen(only, [*SIZES, "1GiB", "stores"])
     install("nginx-light", "wrk", "openssl", "gcc", "libc6-dev", "python3-boto3", *rgw.PACKAGES)
     figures = []
     for name in names:

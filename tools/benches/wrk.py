@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import subprocess
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
 from .signing import signed_headers
@@ -41,20 +42,24 @@ def headers_of(url, env, method, path, payload):
     return signed_headers(env, method, url + path, payload if method == "PUT" else b"") if env else {}
 
 
-def drive(url, env, requests, size, connections, seconds, pause_ms=0):
+def write_script(url, env, requests, size, pause_ms=0):
     payload = b"x" * size
     adds = []
     for method, path, *own_env in requests:
         headers = headers_of(url, own_env[0] if own_env else env, method, path, payload)
         listed = ", ".join(f'["{name}"]={value!r}' for name, value in headers.items() if name.lower() != "content-length")
         adds.append(f'  table.insert(requests, wrk.format("{method}", "{path}", {{{listed}}}, {"body" if method == "PUT" else "nil"}))')
-    with tempfile.NamedTemporaryFile("w", suffix=".lua", encoding="utf-8") as script:
-        script.write(LUA.format(size=size, adds="\n".join(adds)))
-        if pause_ms:  # wrk waits whole milliseconds, so the pauses vary around their mean
-            script.write(f"function delay() return math.floor({pause_ms} + math.random()) end")
-        script.flush()
-        run = subprocess.run(["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "60s", "-s", script.name, url],
-                             capture_output=True, text=True, check=False)
+    script = tempfile.NamedTemporaryFile("w", suffix=".lua", encoding="utf-8")
+    script.write(LUA.format(size=size, adds="\n".join(adds)))
+    if pause_ms:  # wrk waits whole milliseconds, so the pauses vary around their mean
+        script.write(f"function delay() return math.floor({pause_ms} + math.random()) end")
+    script.flush()
+    return script
+
+
+def run_script(url, script, connections, seconds):
+    run = subprocess.run(["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "60s", "-s", script.name, url],
+                         capture_output=True, text=True, check=False)
     for line in run.stdout.splitlines():
         if line.startswith("RESULT"):
             count, microseconds, p50, p99, refused, broken = map(int, line.split()[1:])
@@ -62,6 +67,23 @@ def drive(url, env, requests, size, connections, seconds, pause_ms=0):
                 raise Failed(f"{count} requests, {refused} refused, {broken} broken")
             return Rate(count, count / (microseconds / 1e6), p50 / 1e3, p99 / 1e3)
     raise Failed((run.stderr or run.stdout).strip()[-120:])
+
+
+def drive(url, env, requests, size, connections, seconds, pause_ms=0):
+    with write_script(url, env, requests, size, pause_ms) as script:
+        return run_script(url, script, connections, seconds)
+
+
+def drive_spread(urls: list[str], env: dict | None, requests: list, size: int, connections: int, seconds: int) -> Rate:
+    """Divides the connections among the URLs; the first ones get the remainder. The latencies are those of the slowest URL."""
+    urls = urls[:connections]
+    shares = [len(range(at, connections, len(urls))) for at in range(len(urls))]
+    with contextlib.ExitStack() as stack, ThreadPoolExecutor(len(urls)) as pool:
+        # Each process starts at another key.
+        starts = [at * len(requests) // len(urls) for at in range(len(urls))]
+        scripts = [stack.enter_context(write_script(url, env, requests[at:] + requests[:at], size)) for url, at in zip(urls, starts)]
+        counts, rates, medians, tails = zip(*pool.map(run_script, urls, scripts, shares, [seconds] * len(urls)))
+    return Rate(sum(counts), sum(rates), max(medians), max(tails))
 
 
 def put_each(url, env, paths, size):

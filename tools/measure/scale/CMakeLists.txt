@@ -1,0 +1,8 @@
+# Counts the traffic of simulated clusters of many nodes (docs/scale.md).
+add_executable(dunlin-scale main.cpp)
+target_link_libraries(dunlin-scale PRIVATE dunlin::testkit CLI11::CLI11 Boost::json fmt::fmt)
+if(NOT DUNLIN_SANITIZE)
+  target_link_libraries(dunlin-scale PRIVATE PkgConfig::TCMALLOC)
+endif()
+target_compile_options(dunlin-scale PRIVATE $<$<CONFIG:Release>:-O1>)
+target_precompile_headers(dunlin-scale REUSE_FROM dunlin_node_headers)
