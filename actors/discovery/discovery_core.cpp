@@ -1,7 +1,5 @@
 #include "actors/discovery/discovery_core.hpp"
 
-#include "actors/discovery/neighbours.hpp"
-
 #include <algorithm>
 #include <bit>
 #include <tuple>
@@ -273,29 +271,6 @@ void discovery_core::learn(const node_id& from, member said) {
 
 void discovery_core::tell(const node_id& to, std::vector<member> all) {
   if (!all.empty()) out_.emplace_back(send{to, {.members = std::move(all)}});
-}
-
-bool discovery_core::is_neighbour(const node_id& node) const {
-  return !is_sparse() || std::ranges::binary_search(neighbours_, node);
-}
-
-const member& discovery_core::contact(std::size_t index) const {
-  index %= contacts();
-  return is_sparse() ? *view_.find(neighbours_[index]) : view_.node(index);
-}
-
-// A cluster that has been large stays sparse, as its links do.
-void discovery_core::choose_neighbours() {
-  neighbours_at_.reset();
-  if (!is_sparse() && view_.nodes() <= times_.mesh_nodes_max) return;
-  if (now_ < formed_at_) {
-    neighbours_at_ = formed_at_;
-    if (is_sparse()) return;
-  }
-  auto next = neighbours_of(view_, name_);
-  if (next == neighbours_) return;
-  neighbours_ = std::move(next);
-  out_.emplace_back(watch{neighbours_});
 }
 
 /// Each at most once, of those that may answer.
