@@ -131,7 +131,7 @@ void perform(self_pointer self, const core::proven& what) {
   tell_caches(self, what.type, cache_proven{what.partition, what.at, what.base_tick});
 }
 
-/// Enters the proof into `proven`, which takes too long to be done for each.
+/// Copies a proof into `proven`. This reads the whole table, so it is not done for every proof.
 void enter_proof(self_pointer self, const core::proven_again& what) {
   for (auto& [place, at] : self->state.proven)
     if (std::ranges::binary_search(*what.partitions, place.second)) at = std::max(at, what.at);

@@ -104,7 +104,7 @@ public:
   /// `identity` and `random` outlive the core.
   link_core(link_options options, node_id peer, crypto::identity& identity, random_source& random);
 
-  /// Of a pair, the smaller name dials. In a sparse cluster both may, and its wire wins.
+  /// The node with the smaller name dials. If both may dial and do, the wire of that node stays.
   bool dials() const { return options_.self < peer_; }
 
   effects start(time now, const link_policy& policy = {});
