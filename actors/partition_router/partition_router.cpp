@@ -108,18 +108,27 @@ void send_command(self_pointer self, const partition_actor& to, const core::send
       error_handler(self, out, step));
 }
 
+v1::QueryReply with_whole_map(self_pointer self, const map_copy::base& offered,
+                              v1::QueryReply reply) {
+  if (reply.has_cluster_map()) self->state.figures->whole_maps.add();
+  self->state.fetched.complete(offered, reply);
+  return reply;
+}
+
 void send_query(self_pointer self, const partition_actor& to, const core::send& out,
                 v1::PartitionQuery query) {
   query.set_partition(out.partition);
   if (query.has_list_objects() || query.has_list_uploads()) query.set_goes_on(true);
   const attempt_hop step{self, out, query.trace_id()};
+  const auto offered = self->state.fetched.offer(query);
   ask(
       self, to, out.timeout, std::move(query),
-      [self, step, task = out.task, attempt = out.attempt](const v1::QueryReply& reply) {
+      [self, step, offered, task = out.task, attempt = out.attempt](const v1::QueryReply& reply) {
         step.end(self);
         const auto found = self->state.tasks.find(task);
         if (found != self->state.tasks.end())
-          std::get<state_type::query_task>(found->second).reply = reply;
+          std::get<state_type::query_task>(found->second).reply =
+              with_whole_map(self, offered, reply);
         perform_all(self, self->state.core->on_reply(now(self), task, attempt, judge(reply)));
       },
       error_handler(self, out, step));
@@ -135,10 +144,12 @@ void fetch_map(self_pointer self, const partition_actor& to, const core::send& o
   v1::PartitionQuery query;
   query.set_partition(out.partition);
   query.mutable_get_cluster_map();
+  const auto offered = self->state.fetched.offer(query);
   ask(
       self, to, out.timeout, std::move(query),
-      [self, out, ordinal](const v1::QueryReply& reply) {
+      [self, out, ordinal, offered](const v1::QueryReply& said) {
         auto& state = self->state;
+        const auto reply = with_whole_map(self, offered, said);
         if (!reply.has_cluster_map())
           return perform_all(
               self, state.core->on_reply(now(self), out.task, out.attempt, core::verdict::no_map));
@@ -324,8 +335,10 @@ router_figures::router_figures(metrics& m)
     : attempts{m.counter("dunlin_partition_router_attempts_total", "Messages to partitions")},
       retries{m.counter("dunlin_partition_router_retries_total", "Attempts after the first")},
       failures{m.counter("dunlin_partition_router_failures_total", "Requests that failed")},
-      unknown_outcomes{m.counter("dunlin_partition_router_unknown_total",
-                                 "Requests whose outcome is unknown")} {}
+      unknown_outcomes{
+          m.counter("dunlin_partition_router_unknown_total", "Requests whose outcome is unknown")},
+      whole_maps{m.counter("dunlin_partition_router_whole_maps_total",
+                           "Cluster maps that arrived whole instead of as changes.")} {}
 
 partition_router_shell::behavior_type partition_router(self_pointer self,
                                                        partition_router_options options,

@@ -2,6 +2,7 @@
 /// Handle in messages/partition.hpp; decisions in partition_router_core.
 #pragma once
 
+#include "actors/partition_router/map_copy.hpp"
 #include "actors/partition_router/partition_router_core.hpp"
 #include "messages/partition.hpp"
 #include "runtime/clock.hpp"
@@ -34,7 +35,7 @@ struct partition_router_options {
 
 struct router_figures {
   explicit router_figures(metrics& figures);
-  counter &attempts, &retries, &failures, &unknown_outcomes;
+  counter &attempts, &retries, &failures, &unknown_outcomes, &whole_maps;
 };
 
 /// A replica on the router's own node knows of a leader.
@@ -77,6 +78,7 @@ struct partition_router_state {
   performer<partition_router_core::effect> effects;
   std::unique_ptr<router_figures> figures;
   std::optional<caf::message> map;  ///< newest: a v1::ClusterMap
+  map_copy fetched;
   std::uint64_t map_epoch = 0;
   std::uint64_t map_ordinal = 0;  ///< no map was announced after this one when it was asked for
   std::map<std::uint64_t, std::variant<command_task, query_task, map_task>> tasks;

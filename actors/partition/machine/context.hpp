@@ -4,6 +4,7 @@
 
 #include "actors/partition/machine/key_census.hpp"
 #include "actors/partition/machine/key_codec.hpp"
+#include "actors/partition/machine/recent_layouts.hpp"
 #include "messages/account.hpp"
 #include "messages/dunlin/v1/stored.pb.h"
 #include "runtime/storage/kv_store.hpp"
@@ -51,6 +52,7 @@ struct context {
   std::deque<v1::StateDigest> digests{};  ///< of the newest comparisons, without rows
   std::function<void(std::uint64_t tick, std::string_view type, std::string_view key)> heard{};
   key_census sealing_keys{};
+  recent_layouts layouts{};
   const v1::Command* running = &v1::Command::default_instance();  ///< with its envelope
   bool is_write_fenced = false;  ///< that command writes to a paused bucket or to a standby
 

@@ -6,6 +6,9 @@
 #include "messages/cluster_map.hpp"
 #include "messages/releases.hpp"
 
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -110,10 +113,13 @@ v1::CommandReply apply(context& at, const v1::ChangeLayout& command) {
   auto before = find_cluster_map(at);
   if (!before || before->epoch() + 1 != command.changed().epoch())
     return reply(status::PRECONDITION_FAILED, at.state.tick());
+  const auto tick_before = before->tick();
   auto map = maps::changed(std::move(*before), command);
   if (!covers_all_hashes(map) || !has_nodes_for_all(map) || !fits(at, map))
     return reply(status::INVALID);
-  return store_map(at, map);
+  auto done = store_map(at, map);
+  at.layouts.add(tick_before, command, map.tick());
+  return done;
 }
 
 std::optional<v1::BucketRecord> find_bucket(const context& at, std::string_view name) {
@@ -318,11 +324,28 @@ status::Status answer(const context& at, const v1::GetAccessKey& query, v1::Quer
   return status::OK;
 }
 
-status::Status answer(const context& at, const v1::GetClusterMap&, v1::QueryReply& reply) {
+/// Reads only the first field, because parsing a large map takes milliseconds.
+static std::uint64_t tick_of_map(const std::string& row) {
+  google::protobuf::io::ArrayInputStream bytes(row.data(), static_cast<int>(row.size()));
+  google::protobuf::io::CodedInputStream in(&bytes);
+  std::uint64_t tick = 0;
+  return in.ReadTag() == v1::ClusterMap::kTickFieldNumber << 3U && in.ReadVarint64(&tick) ? tick
+                                                                                          : 0;
+}
+
+status::Status answer(const context& at, const v1::GetClusterMap& query, v1::QueryReply& reply) {
   if (!at.root()) return status::WRONG_PARTITION;
-  auto map = find_cluster_map(at);
-  if (!map) return status::NO_SUCH_KEY;
-  *reply.mutable_cluster_map() = std::move(*map);
+  const auto row = at.store.get(table::settings, cluster_map_row);
+  if (!row) return status::NO_SUCH_KEY;
+  if (const auto known = query.known_tick(); known != 0) {
+    const auto current = tick_of_map(*row);
+    reply.set_unchanged(known == current);
+    for (auto& one : at.layouts.between(known, current))
+      *reply.add_map_changes() = std::move(one);
+    if (reply.ByteSizeLong() >= row->size()) reply.clear_map_changes();
+    if (reply.unchanged() || !reply.map_changes().empty()) return status::OK;
+  }
+  *reply.mutable_cluster_map() = context::parse<v1::ClusterMap>(*row);
   return status::OK;
 }
 
