@@ -2,6 +2,7 @@
 #include "runtime/observe/planted.hpp"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <tuple>
 #include <utility>
@@ -85,13 +86,14 @@ private:
     return found == places_.end() ? nullptr : &found->second;
   }
 
-  /// With how many of the group's others it would share a rack, and a host.
-  std::pair<int, int> nearness(const group& of, const node_id& instead_of, const place& one) {
-    std::pair<int, int> shared;
+  /// With how many of the group's others it would share a zone, a rack and a host.
+  std::array<int, 3> nearness(const group& of, const node_id& instead_of, const place& one) {
+    std::array<int, 3> shared{};
     for (const auto& name : of.nodes)
       if (const auto* other = name == instead_of ? nullptr : find(name)) {
-        shared.first += other->is.rack == one.rack ? 1 : 0;
-        shared.second += !one.host.empty() && other->is.host == one.host ? 1 : 0;
+        shared[0] += other->is.zone == one.zone ? 1 : 0;
+        shared[1] += other->is.rack == one.rack ? 1 : 0;
+        shared[2] += !one.host.empty() && other->is.host == one.host ? 1 : 0;
       }
     return shared;
   }

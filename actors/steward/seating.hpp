@@ -21,6 +21,7 @@ struct place {
   std::string host;  ///< empty: one of its own
   std::uint32_t weight = 1;
   std::optional<std::uint64_t> room{};  ///< none: not known
+  std::string zone{};                   ///< all nodes without one count as one zone
 };
 
 /// What a storage class demands of each of its groups (F2, F17).
@@ -48,7 +49,8 @@ void drop_vacancies(group& from);
 /// Nodes that are no places give their seats to places, where there is one with room.
 void fill_seats(std::vector<group>& groups, const std::vector<place>& places);
 
-/// The same; then groups are spread over racks and hosts, and places get seats by their weights.
+/// The same; then groups are spread over zones, racks and hosts, and places get seats by their
+/// weights.
 void even_out(std::vector<group>& groups, const std::vector<place>& places);
 
 /// Gives seats of one place to others, whose room is counted down, until they weigh so many bytes.

@@ -28,6 +28,7 @@ std::vector<place> places_of(const v1::ClusterMap& draft, const survey& said,
   for (const auto& one : draft.members()) {
     if (!takes(one)) continue;
     all.push_back({one.name(), one.rack(), one.host(), std::max(one.weight(), 1u)});
+    all.back().zone = one.zone();
     // Clients write on meanwhile.
     if (const auto* holds = said.of(one.name())) all.back().room = room(*holds) / 10 * 9;
   }

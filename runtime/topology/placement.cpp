@@ -18,30 +18,37 @@ std::vector<const node*> of_role(const std::vector<node>& nodes, role wanted) {
   return found;
 }
 
-/// The rack of each node, as a number: all that a placement depends on.
-seats racks_of(const std::vector<const node*>& nodes) {
-  std::map<std::string_view, std::uint32_t> numbers;
-  seats racks;
-  for (const auto* n : nodes)
-    racks.push_back(numbers.emplace(n->rack, numbers.size()).first->second);
-  return racks;
+/// The zone and the rack of each node, as numbers: all that a placement depends on.
+struct domains {
+  seats zones, racks;
+  bool operator==(const domains&) const = default;
+};
+
+domains domains_of(const std::vector<const node*>& nodes) {
+  std::map<std::string_view, std::uint32_t> zones, racks;
+  domains made;
+  for (const auto* n : nodes) {
+    made.zones.push_back(zones.emplace(n->zone, zones.size()).first->second);
+    made.racks.push_back(racks.emplace(n->rack, racks.size()).first->second);
+  }
+  return made;
 }
 
-/// Groups in the order of their numbers: each takes, `replicas` times, the node whose rack the
-/// group uses least, then the one that holds least so far; ties rotate with the group. The member
-/// that was first least often comes first, so that those who tend to lead, and to be read, are
-/// spread too.
+/// Groups in the order of their numbers: each takes, `replicas` times, the node whose zone and then
+/// whose rack the group uses least, then the one that holds least so far; ties rotate with the
+/// group. The member that was first least often comes first, so that those who tend to lead, and to
+/// be read, are spread too.
 class seating {
 public:
   seating() = default;
-  seating(seats racks, std::uint32_t replicas)
-      : racks_(std::move(racks)),
-        replicas_(std::min<std::size_t>(replicas, racks_.size())),
-        load_(racks_.size()),
-        first_(racks_.size()) {}
+  seating(domains where, std::uint32_t replicas)
+      : where_(std::move(where)),
+        replicas_(std::min<std::size_t>(replicas, size())),
+        load_(size()),
+        first_(size()) {}
 
-  bool is_of(const seats& racks, std::uint32_t replicas) const {
-    return replicas_ == std::min<std::size_t>(replicas, racks.size()) && racks_ == racks;
+  bool is_of(const domains& where, std::uint32_t replicas) const {
+    return replicas_ == std::min<std::size_t>(replicas, size()) && where_ == where;
   }
 
   const seats& group(std::uint32_t id) {
@@ -51,15 +58,18 @@ public:
   }
 
 private:
+  std::size_t size() const { return where_.racks.size(); }
+
   seats next() {
     seats group;
-    std::vector<bool> taken(racks_.size());
-    seats used(racks_.size());
+    std::vector<bool> taken(size());
+    domains used{seats(size()), seats(size())};
     while (group.size() < replicas_) {
       const auto pick = best(taken, used);
       taken[pick] = true;
       ++load_[pick];
-      ++used[racks_[pick]];
+      ++used.zones[where_.zones[pick]];
+      ++used.racks[where_.racks[pick]];
       group.push_back(pick);
     }
     const auto lead = std::min_element(group.begin(), group.end(),
@@ -70,18 +80,19 @@ private:
     return group;
   }
 
-  std::uint32_t best(const std::vector<bool>& taken, const seats& used) const {
-    const auto cost = [&](std::size_t i) { return std::pair{used[racks_[i]], load_[i]}; };
-    auto pick = racks_.size();
-    for (std::size_t i = 0; i < racks_.size(); ++i) {
-      const auto candidate = (groups_.size() + i) % racks_.size();
-      if (!taken[candidate] && (pick == racks_.size() || cost(candidate) < cost(pick)))
-        pick = candidate;
+  std::uint32_t best(const std::vector<bool>& taken, const domains& used) const {
+    const auto cost = [&](std::size_t i) {
+      return std::tuple{used.zones[where_.zones[i]], used.racks[where_.racks[i]], load_[i]};
+    };
+    auto pick = size();
+    for (std::size_t i = 0; i < size(); ++i) {
+      const auto candidate = (groups_.size() + i) % size();
+      if (!taken[candidate] && (pick == size() || cost(candidate) < cost(pick))) pick = candidate;
     }
     return static_cast<std::uint32_t>(pick);
   }
 
-  seats racks_;
+  domains where_;
   std::size_t replicas_ = 0;
   std::vector<std::uint64_t> load_, first_;
   std::vector<seats> groups_;
@@ -90,8 +101,8 @@ private:
 /// Whoever asks for one group soon asks for all: `last` keeps those that are placed already.
 std::vector<node_id> place(const std::vector<const node*>& nodes, std::uint32_t replicas,
                            std::uint32_t id, seating& last) {
-  auto racks = racks_of(nodes);
-  if (!last.is_of(racks, replicas)) last = seating{std::move(racks), replicas};
+  auto where = domains_of(nodes);
+  if (!last.is_of(where, replicas)) last = seating{std::move(where), replicas};
   std::vector<node_id> names;
   for (const auto index : last.group(id))
     names.push_back(nodes[index]->name);
