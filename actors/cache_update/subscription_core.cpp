@@ -176,6 +176,10 @@ bool subscription_core::learn(time now, const cache_update::partition_news& said
   type_coverage::claim claim{0, said.tick, true_at};
   std::size_t proved = 0;
   for (const auto& type : types_) {
+    if (limits_.lives_in != nullptr && !limits_.lives_in(type, said.partition)) {
+      ++proved;
+      continue;
+    }
     const auto last = std::find_if(said.last.begin(), said.last.end(),
                                    [&](const auto& one) { return one.first == type; });
     claim.ordinal = last == said.last.end() ? 0 : last->second;

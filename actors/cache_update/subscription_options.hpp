@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 namespace dunlin::cache_update {
 
@@ -26,6 +27,8 @@ struct options {
   std::size_t runs_max = 64;        ///< of ordinals or sequences past a hole
   std::size_t proofs_max = 4;       ///< of one type and partition, that wait for ordinals
   std::size_t tracked_max = 65536;  ///< types and partitions
+  /// Says whether a partition can hold items of a type; news of the others are skipped. Null: all.
+  bool (*lives_in)(std::string_view type, std::uint32_t partition) = nullptr;
 };
 
 }  // namespace dunlin::cache_update

@@ -91,8 +91,15 @@ near_cache_parameters parameters_of(const topology::cache_settings& from) {
   return made;
 }
 
+queue_choice choice_named(const std::string& selection) {
+  if (selection == "round_robin") return queue_choice::round_robin;
+  if (selection == "rendezvous") return queue_choice::rendezvous;
+  return selection == "nearest" ? queue_choice::nearest : queue_choice::random;
+}
+
 cache_update::options subscriber_limits(const topology::queue_settings& from) {
   cache_update::options limits;
+  limits.lives_in = cached::lives_in;
   limits.stamp_interval = std::max(from.news_interval / 2, std::chrono::milliseconds(1));
   limits.silence_max = std::max(limits.silence_max, 4 * from.news_interval);
   return limits;
@@ -266,6 +273,7 @@ announcing_options announcing_of(const node_context& of) {
   announcing_options options;
   options.queues = of.nodes->queues();
   options.find = queue_at(of);
+  options.choice = choice_named(of.cluster.options.queue.selection);
   options.counts = of.ports.counts;
   options.time_to_live_ms =
       static_cast<std::uint32_t>(of.cluster.options.queue.time_to_live.count());

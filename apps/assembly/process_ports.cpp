@@ -91,6 +91,7 @@ void open_legs(process_ports& made, const topology::cluster& of, const topology:
   process_load_options load;
   load.capacity = self.capacity;
   load.network_per_second = self.network_per_second;
+  load.disk_per_second = self.disk_per_second;
   load.sockets_max = of.options.connections_max;
   load.requests_max = of.options.requests_max;
   load.direct = made.direct;

@@ -404,6 +404,9 @@ void draw_targets(drawer& from, std::string& topology) {
   if (const auto queue = topology.find(section); queue != std::string::npos) {
     if (from.one_of<int>("queue carrier", {0, 1}) == 1)
       topology.insert(queue + section.size(), "carrier = 'broker'\n");
+    constexpr std::array selections{"random", "round_robin", "rendezvous", "nearest"};
+    const auto* selection = selections.at(from.one_of<int>("queue selection", {0, 0, 1, 2, 3}));
+    topology.insert(queue + section.size(), fmt::format("selection = '{}'\n", selection));
     if (from.one_of<int>("cache feed", {0, 1}) == 1)
       tables += "[[feed]]\ntarget = 'broker'\ntypes = ['object']\n";
   }

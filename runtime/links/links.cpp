@@ -23,6 +23,7 @@ node_links::node_links(caf::actor_system& system, link_options options, wire_por
       inside_{std::make_unique<inside>()} {
   inside_->shared =
       std::make_shared<link_context>(options_, port, identity, random, metrics, table_);
+  inside_->shared->options.peers.clear();  // Each link copies these options.
   for (const auto& peer : options_.peers) {
     DUNLIN_ASSERT(peer != options_.self);
     table_->add_peer(peer);

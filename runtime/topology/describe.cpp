@@ -103,6 +103,8 @@ words described(const settings& what) {
   // Only where it is set: nodes that do not know the key would seem to differ from every file.
   if (what.hops_kept != settings{}.hops_kept)
     into["admin.hops_kept"] = fmt::format("{}", what.hops_kept);
+  if (what.queue.selection != queue_settings{}.selection)
+    into["queue.selection"] = what.queue.selection;
   if (what.joins_by_seed) into["discovery.join"] = show(true);
   if (what.lost_after != settings{}.lost_after)
     into["cluster.lost_after"] = show_duration(what.lost_after);

@@ -39,6 +39,7 @@ public:
       node_.places["capacity"] = from_.where("capacity");
     from_.size("network_per_second", node_.value.network_per_second, 1u << 10,
                std::uint64_t(1) << 40);
+    from_.size("disk_per_second", node_.value.disk_per_second, 1u << 10, std::uint64_t(1) << 40);
     if (from_.number("weight", node_.value.weight, 1, 1000))
       node_.places["weight"] = from_.where("weight");
     read_peer_group();

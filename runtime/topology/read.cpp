@@ -204,6 +204,9 @@ private:
     from.duration("time_to_live", to.time_to_live, 1s, 10min);
     note(from, "queue", "news_interval",
          from.duration("news_interval", to.news_interval, 50ms, 10s));
+    if (from.text("selection", to.selection) && to.selection != "random" &&
+        to.selection != "round_robin" && to.selection != "rendezvous" && to.selection != "nearest")
+      from.refuse("selection", "is not known", "write random, round_robin, rendezvous or nearest");
     read_carrier(from, into_.value.options);
     from.finish();
   }

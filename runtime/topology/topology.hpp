@@ -60,8 +60,9 @@ struct node {
   std::optional<endpoint> nfs{};      ///< balancers and access nodes only: NFS clients
   std::optional<endpoint> console{};  ///< access nodes only: browsers
   std::string zone{};
-  std::vector<std::string> labels{};  ///< by which storage classes choose nodes
-  std::string pool{};                 ///< not empty: it begins as a spare of this pool
+  std::vector<std::string> labels{};         ///< by which storage classes choose nodes
+  std::string pool{};                        ///< not empty: it begins as a spare of this pool
+  std::uint64_t disk_per_second = 1u << 30;  ///< bytes that an access node may read and write
 };
 
 /// Of the near caches of one type (docs/decisions/0011).
@@ -86,7 +87,8 @@ struct queue_settings {
   std::uint32_t attempts = 3;                      ///< to tell a subscriber that is not heard
   std::chrono::milliseconds time_to_live{60'000};  ///< of a change in a queue
   std::chrono::milliseconds news_interval{250};    ///< leaders are asked so often what is newest
-  std::string carrier{};  ///< the target through which batches travel; empty: the links
+  std::string carrier{};             ///< the target through which batches travel; empty: the links
+  std::string selection = "random";  ///< how a leader chooses the queue for its changes (Q7)
 };
 
 /// What goes wrong on purpose, for trials.

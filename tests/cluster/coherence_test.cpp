@@ -30,6 +30,24 @@ TEST(CoherenceOfACluster, WhatOneNodeRemovesTheOthersHearOf) {
   }
 }
 
+TEST(CoherenceOfACluster, Q7TheFileSaysHowLeadersChooseTheirQueue) {
+  const auto switches_with = [](const std::string& selection) {
+    Coherence world{with_queues(3) + "[queue]\nselection = '" + selection + "'\n"};
+    const auto switches = [&] {
+      return world.cluster.counted(world.cluster.leader_of(0),
+                                   "dunlin_announcer_queue_changes_total");
+    };
+    const auto before = switches();
+    for (int i = 0; i < 10; ++i) {
+      EXPECT_EQ(world.call("n1", "PUT", "/bucket" + std::to_string(i)), 200);
+      world.cluster.time().run_for(100ms);
+    }
+    return switches() - before;
+  };
+  EXPECT_EQ(switches_with("nearest"), 0);
+  EXPECT_GE(switches_with("round_robin"), 10);
+}
+
 TEST(CoherenceOfACluster, WithoutQueuesEveryReaderAsksTheLeader) {
   Coherence world{with_queues(0)};
   ASSERT_EQ(world.call("n1", "PUT", "/work"), 200);

@@ -140,6 +140,7 @@ declared = true
 name = "n1"
 capacity = 1.5
 network_per_second = "64MiB"
+disk_per_second = "32MiB"
 roles = ["database", "storage", "access"]
 s3 = "127.0.0.1:7110"
 control = "127.0.0.1:7111"
@@ -153,4 +154,5 @@ admin = "127.0.0.1:7113"
   EXPECT_EQ(outcome.read->options.balance, expected);
   EXPECT_EQ(outcome.read->nodes[0].capacity, 1.5);
   EXPECT_EQ(outcome.read->nodes[0].network_per_second, 64u << 20);
+  EXPECT_EQ(outcome.read->nodes[0].disk_per_second, 32u << 20);
 }
