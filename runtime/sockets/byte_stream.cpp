@@ -102,7 +102,11 @@ byte_stream::outcome byte_stream::received(const boost::system::error_code& erro
   return done(error, bytes);
 }
 
-asio::awaitable<byte_stream::outcome> byte_stream::take_input() {
+/// The session has used up its input. The buffer is large only while long messages are read.
+asio::awaitable<byte_stream::outcome> byte_stream::take_input(std::size_t wanted) {
+  if (wanted >= long_step_bytes && input_.size() < long_step_bytes)
+    input_ = unfilled(long_step_bytes);
+  if (wanted <= record_bytes && input_.size() > record_bytes) unfilled(record_bytes).swap(input_);
   receiving_ = true;
   auto [error, bytes] = co_await socket_.async_read_some(
       asio::buffer(input_), asio::bind_cancellation_slot(stop_receiving_.slot(), outcome_of));
@@ -110,7 +114,7 @@ asio::awaitable<byte_stream::outcome> byte_stream::take_input() {
   at_end_ = false;  // an end without the session's own may be a cut
   if (!error) {
     const auto lock = std::scoped_lock{session_guard_};
-    session_->add_input(input_.data(), bytes);
+    session_->lend_input({input_.data(), bytes});
   }
   co_return outcome;
 }
@@ -126,7 +130,7 @@ asio::awaitable<byte_stream::outcome> byte_stream::read_some(asio::mutable_buffe
   while (into.size() > 0) {
     if (const auto got = decrypt(into)) co_return *got;
     if (interrupted_) co_return outcome{ec::timed_out, 0};
-    if (const auto taken = co_await take_input(); !taken) co_return taken;
+    if (const auto taken = co_await take_input(into.size()); !taken) co_return taken;
   }
   co_return outcome{};
 }
@@ -184,9 +188,6 @@ asio::awaitable<byte_stream::outcome> byte_stream::read(asio::mutable_buffer int
     auto [error, bytes] = co_await asio::async_read(socket_, into, outcome_of);
     co_return done(error, bytes);
   }
-  // Only nodes read so, and of few connections: those of clients stay small.
-  if (into.size() >= long_step_bytes && input_.size() < long_step_bytes)
-    input_ = unfilled(long_step_bytes);
   std::size_t bytes = 0;
   while (bytes < into.size()) {
     const auto some = co_await read_some(into + bytes);

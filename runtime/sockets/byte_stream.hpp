@@ -71,7 +71,7 @@ private:
   void arm(std::chrono::milliseconds time, bool closes);
   outcome done(const boost::system::error_code& error, std::size_t bytes) const;
   outcome received(const boost::system::error_code& error, std::size_t bytes);
-  asio::awaitable<outcome> take_input();
+  asio::awaitable<outcome> take_input(std::size_t wanted = 0);
   asio::awaitable<void> flush_and_end(std::shared_ptr<byte_stream> self);
   bool encrypt(const void* from, std::size_t size, bool at_once = false);
   asio::awaitable<outcome> write_encrypted(asio::const_buffer from);
@@ -93,7 +93,7 @@ private:
   bool receiving_ = false;
   bool interrupted_ = false;
   bool drained_ = false;  // the last read of passing bytes took all there was
-  std::string input_;     // with TLS
+  std::string input_;     // with TLS; the session reads from it
 
   // A reader on the strand and a writer elsewhere share the session, never while one of them waits.
   std::mutex session_guard_;  // of the session, once there is one

@@ -29,22 +29,37 @@ int take_record(BIO* output, const char* from, std::size_t size, std::size_t* ta
   return 1;
 }
 
+int give_input(BIO* input, char* to, std::size_t size, std::size_t* given) {
+  auto& unread = *static_cast<std::string_view*>(BIO_get_data(input));
+  *given = unread.copy(to, size);
+  unread.remove_prefix(*given);
+  BIO_clear_retry_flags(input);
+  if (*given == 0) BIO_set_retry_read(input);
+  return *given > 0 ? 1 : 0;
+}
+
 long control(BIO* /*output*/, int what, long /*number*/, void* /*other*/) {
   return what == BIO_CTRL_FLUSH ? 1 : 0;
 }
 
-/// Hands on what is written to it, instead of keeping it in memory as BIO_s_mem() does: long
-/// answers would be copied twice more.
-const BIO_METHOD* output_method() {
+/// Hands bytes on, instead of keeping them in memory as BIO_s_mem() does: long messages would be
+/// copied twice more.
+const BIO_METHOD* passing_method() {
   static const auto method = [] {
     auto made = std::unique_ptr<BIO_METHOD, decltype(&BIO_meth_free)>{
-        BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "session output"), &BIO_meth_free};
+        BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "session"), &BIO_meth_free};
     if (!made) throw std::bad_alloc{};
     BIO_meth_set_write_ex(made.get(), take_record);
+    BIO_meth_set_read_ex(made.get(), give_input);
     BIO_meth_set_ctrl(made.get(), control);
     return made;
   }();
   return method.get();
+}
+
+/// SSL_get_error() looks at the thread's errors. Clearing them costs more than looking.
+void forget_errors() {
+  if (ERR_peek_error() != 0) ERR_clear_error();
 }
 
 }  // namespace
@@ -53,9 +68,11 @@ void tls_session::free_ssl::operator()(SSL* one) const { SSL_free(one); }
 
 tls_session::tls_session(tls_context context, bool as_server)
     : context_(newest_of(std::move(context))), ssl_(SSL_new(context_->native_handle())) {
-  auto* input = BIO_new(BIO_s_mem());
-  auto* output = BIO_new(output_method());
+  auto* input = BIO_new(passing_method());
+  auto* output = BIO_new(passing_method());
   if (!ssl_ || input == nullptr || output == nullptr) throw std::bad_alloc{};
+  BIO_set_data(input, &input_);
+  BIO_set_init(input, 1);
   BIO_set_data(output, &output_);
   BIO_set_init(output, 1);
   SSL_set_bio(ssl_.get(), input, output);  // which owns them now
@@ -73,24 +90,35 @@ tls_session::tls_session(tls_context context, bool as_server)
 tls_session::state tls_session::state_after(int outcome) {
   if (outcome > 0) return state::done;
   const auto why = SSL_get_error(ssl_.get(), outcome);
-  return why == SSL_ERROR_WANT_READ ? state::wants_more : state::broken;
+  if (why != SSL_ERROR_WANT_READ) return state::broken;
+  if (!input_.empty()) add_input("", 0);  // Lent bytes are given back now.
+  return state::wants_more;
 }
 
 tls_session::state tls_session::handshake() {
-  ERR_clear_error();  // the thread's, which SSL_get_error looks at
+  forget_errors();
   return state_after(SSL_do_handshake(ssl_.get()));
 }
 
 tls_session::state tls_session::read(char* to, std::size_t size, std::size_t& bytes) {
-  ERR_clear_error();
   bytes = 0;
-  return state_after(SSL_read_ex(ssl_.get(), to, size, &bytes));
+  forget_errors();
+  // Each call of OpenSSL yields one record at most.
+  while (!is_broken_) {
+    std::size_t more = 0;
+    const auto outcome = state_after(SSL_read_ex(ssl_.get(), to + bytes, size - bytes, &more));
+    is_broken_ = outcome == state::broken;
+    bytes += more;
+    if (outcome != state::done || bytes == size || input_.empty()) break;
+  }
+  if (bytes > 0) return state::done;
+  return is_broken_ ? state::broken : state::wants_more;
 }
 
 bool tls_session::write(const void* from, std::size_t size, const sink& to) {
   if (to && !output_.kept.empty()) to(std::exchange(output_.kept, {}));
   if (size == 0) return true;
-  ERR_clear_error();
+  forget_errors();
   std::size_t bytes = 0;
   output_.sink = to ? &to : nullptr;
   const auto written = SSL_write_ex(ssl_.get(), from, size, &bytes);
@@ -99,7 +127,7 @@ bool tls_session::write(const void* from, std::size_t size, const sink& to) {
 }
 
 bool tls_session::readable() {
-  ERR_clear_error();
+  forget_errors();
   char byte = 0;
   return SSL_pending(ssl_.get()) > 0 || SSL_peek(ssl_.get(), &byte, 1) > 0;
 }
@@ -109,15 +137,18 @@ bool tls_session::peer_has_ended() const {
 }
 
 void tls_session::end() {
-  ERR_clear_error();
+  forget_errors();
   SSL_shutdown(ssl_.get());  // in mid-handshake it says nothing, and there is nothing to say
 }
 
 void tls_session::add_input(const char* from, std::size_t size) {
-  std::size_t bytes = 0;
-  // Memory takes all of it or there is none left.
-  if (BIO_write_ex(SSL_get_rbio(ssl_.get()), from, size, &bytes) != 1 || bytes != size)
-    throw std::bad_alloc{};
+  copied_input_ = std::string(input_).append(from, size);
+  input_ = copied_input_;
+}
+
+void tls_session::lend_input(std::string_view bytes) {
+  if (!input_.empty()) return add_input(bytes.data(), bytes.size());
+  input_ = bytes;
 }
 
 void tls_session::take_output(std::string& to) { to += std::exchange(output_.kept, {}); }

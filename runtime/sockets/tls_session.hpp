@@ -42,6 +42,8 @@ public:
 
   /// What came from the peer.
   void add_input(const char* from, std::size_t size);
+  /// The same without a copy. The bytes must stay until the session wants more.
+  void lend_input(std::string_view bytes);
   /// What has to go to the peer, in this order, is added to `to`.
   void take_output(std::string& to);
 
@@ -63,7 +65,10 @@ private:
     void operator()(SSL* one) const;
   };
   const tls_context context_;
-  output_state output_;  // its address is known to the session
+  output_state output_;     // its address is known to the session
+  std::string_view input_;  // what has not been read yet; its address is known, too
+  std::string copied_input_;
+  bool is_broken_ = false;  // for reading
   const std::unique_ptr<SSL, free_ssl> ssl_;
 };
 

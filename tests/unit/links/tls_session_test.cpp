@@ -74,6 +74,23 @@ TEST_F(TlsSession, TellsAStrangerThatItIsRefused) {
   EXPECT_EQ(shaken.server, state::broken);  // by the alert that left although the client broke
 }
 
+TEST_F(TlsSession, ReadsAllRecordsOfLentInputAndThenMeetsTheDamagedOne) {
+  auto client = session(of("n1"), false);
+  auto server = session(of("n2"), true);
+  ASSERT_EQ(shake(client, server).server, state::done);
+  for (const auto* word : {"one", "two", "bad"})
+    EXPECT_TRUE(client.write(word, 3));
+  std::string bytes, room(100, '.');
+  client.take_output(bytes);
+  bytes.back() ^= 1;
+  server.lend_input(bytes);
+  std::size_t size = 0;
+  EXPECT_EQ(server.read(room.data(), room.size(), size), state::done);
+  EXPECT_EQ(room.substr(0, size), "onetwo");
+  EXPECT_EQ(server.read(room.data(), room.size(), size), state::broken);
+  EXPECT_FALSE(server.peer_has_ended());
+}
+
 TEST_F(TlsSession, BreaksOnAByteThatWasChangedOnTheWay) {
   auto client = session(of("n1"), false);
   auto server = session(of("n2"), true);
