@@ -55,6 +55,13 @@ void connection::close_if_idle() {
   });
 }
 
+void connection::close_soon() {
+  stream_->close_soon();
+  asio::post(stream_->executor(), [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->end_pause();
+  });
+}
+
 bool connection::give_way(std::uint64_t rest) {
   if (!account_.give_way(rest)) return false;
   asio::post(stream_->executor(), [self = shared_from_this()] { self->leave(); });

@@ -65,7 +65,7 @@ public:
   /// if it had come too late. False: it is busy.
   bool give_way(std::uint64_t rest);
   /// Any thread: closes now.
-  virtual void close_soon() { stream_->close_soon(); }
+  void close_soon();
   /// Any thread: which rest of all (connection_host::next_rest) it is in, waiting for the first
   /// byte of a request; nullopt: busy, or about to close.
   std::optional<std::uint64_t> resting_since() const { return account_.resting_since(); }
@@ -88,13 +88,14 @@ protected:
   /// No further request will be read.
   virtual void on_last_request() {}
   virtual void on_closed() {}
-  /// After an answer. True: nothing is read until read_on().
-  virtual bool pause() { return false; }
+  /// For how long nothing is read after an answer.
+  virtual std::chrono::milliseconds pause_time() const { return pause_after_; }
   /// Asked between two requests; if so, give_back() says whether it has gone.
   virtual bool wanted_back() const { return false; }
   virtual boost::asio::awaitable<bool> give_back();
 
   void read_on() { spawn(&connection::serve); }
+  void end_pause();
   task linger();
   void close();
   /// Ends this connection before its first request, but leaves the stream open for a new owner.
@@ -134,6 +135,7 @@ private:
   task send(std::uint64_t serial, std::string head, buffer body, write_done done);
   boost::asio::awaitable<bool> send_slices(const std::string& head, std::string_view body);
   task end_request();
+  bool pause();
   boost::asio::awaitable<bool> drain_body();
   void respond_now(std::uint64_t serial, response head, buffer body, write_done done);
   bool must_close_after_answer() const;
@@ -152,6 +154,8 @@ private:
   bool closes_ = false;
   std::uint64_t unsent_ = 0;
   std::function<void()> after_continue_;
+  std::chrono::milliseconds pause_after_{0};
+  std::shared_ptr<connection> pausing_;  // itself, while it waits before it reads on
 
   bool lingers_ = false;
   bool closed_ = false;

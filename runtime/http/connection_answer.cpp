@@ -47,6 +47,7 @@ void connection::respond_now(std::uint64_t serial, response head, buffer body, w
     return;
   }
   responded_ = true;
+  pause_after_ = head.pause_after;
   closes_ = must_close_after_answer();
   if (closes_) on_last_request();
   without_body_ = without_body_ || bodiless(head.status);
@@ -118,6 +119,22 @@ connection::task connection::end_request() {
   body_.reset();
   if (pause()) co_return;
   co_await serve();
+}
+
+/// True: end_pause() goes on with the next request.
+bool connection::pause() {
+  const auto wait = pause_time();
+  // The timer of a closed stream would never come, and the connection would keep itself.
+  if (wait <= 0ms || host_->draining() || !stream_->open()) return false;
+  pausing_ = shared_from_this();  // no coroutine keeps it alive now
+  stream_->call_after(wait, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->end_pause();
+  });
+  return true;
+}
+
+void connection::end_pause() {
+  if (const auto self = std::exchange(pausing_, nullptr)) self->read_on();
 }
 
 connection::task connection::linger() {

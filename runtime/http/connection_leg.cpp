@@ -118,13 +118,6 @@ void connection_leg::on_closed() {
   if (leg_) options_.legs->book->closed(*leg_, counts());
 }
 
-void connection_leg::close_soon() {
-  stream_->close_soon();
-  asio::post(stream_->executor(), [weak = std::weak_ptr(shared())] {
-    if (const auto self = weak.lock()) self->end_pause();
-  });
-}
-
 // ---- out ----
 
 void connection_leg::hand_over(std::uint64_t forwarded, std::chrono::milliseconds within,
@@ -222,24 +215,14 @@ std::chrono::nanoseconds connection_leg::now() const {
   return options_.now ? options_.now() : std::chrono::steady_clock::now().time_since_epoch();
 }
 
-/// After an answer of a throttled leg; true: end_pause() goes on with the next request.
-bool connection_leg::pause() {
+/// A throttled leg pauses in proportion to the time that its request took.
+std::chrono::milliseconds connection_leg::pause_time() const {
   const double part = throttle_;
-  if (part <= 0 || !began_ || handing_ || host_->draining()) return false;
-  if (!stream_->open()) return false;  // its timer would never come, and it would keep itself
-  const auto busy = std::chrono::duration<double>(now() - *began_).count();
-  const auto wait = std::chrono::duration_cast<std::chrono::milliseconds>(
-      std::chrono::duration<double>(busy * part / (1 - part)));
-  if (wait.count() <= 0) return false;
-  pausing_ = shared();  // no coroutine keeps it alive now
-  stream_->call_after(std::min(wait, pause_max), [weak = std::weak_ptr(shared())] {
-    if (const auto self = weak.lock()) self->end_pause();
-  });
-  return true;
-}
-
-void connection_leg::end_pause() {
-  if (const auto self = std::exchange(pausing_, nullptr)) self->read_on();
+  if (handing_) return {};
+  if (part <= 0 || !began_) return connection::pause_time();
+  const auto busy = std::chrono::duration<double>(now() - *began_);
+  const auto wait = std::chrono::duration_cast<std::chrono::milliseconds>(busy * part / (1 - part));
+  return std::max(connection::pause_time(), std::min(wait, pause_max));
 }
 
 }  // namespace dunlin::http

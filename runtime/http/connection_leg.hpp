@@ -23,7 +23,7 @@ public:
   leg_counts counts() const override { return account_.counts(declared_); }
   void hand_over(std::uint64_t forwarded, std::chrono::milliseconds within,
                  std::function<void(result<std::string>)> done) override;
-  void close_soon() override;
+  void close_soon() override { connection::close_soon(); }
   void throttle(double part) override { throttle_ = std::clamp(part, 0.0, 0.95); }
 
 private:
@@ -37,7 +37,7 @@ private:
   void on_starving() override;
   void on_last_request() override { settle(ec::refused); }
   void on_closed() override;
-  bool pause() override;
+  std::chrono::milliseconds pause_time() const override;
   bool wanted_back() const override { return handing_.has_value(); }
   boost::asio::awaitable<bool> give_back() override;
 
@@ -51,14 +51,12 @@ private:
   std::uint64_t parsed_bytes() const;
   void settle(result<std::string> how);
   std::chrono::nanoseconds now() const;
-  void end_pause();
 
   std::optional<std::uint64_t> leg_;  // the access node's number of it, once it has shown its token
   std::optional<handing> handing_;    // to be given back
   std::atomic<double> declared_ = 0;
   std::atomic<double> throttle_ = 0;
   std::optional<std::chrono::nanoseconds> began_;  // the request, if it is throttled
-  std::shared_ptr<connection_leg> pausing_;        // itself, while it waits before it reads on
 };
 
 }  // namespace dunlin::http

@@ -5,6 +5,7 @@
 
 #include "messages/vocabulary.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -44,6 +45,8 @@ struct response {
   std::vector<header> headers;  ///< the entry adds Date, Server, Connection and Content-Length
   /// Bytes that will be written; a body may be shorter only if the connection is then cut.
   std::uint64_t content_length = 0;
+  /// The connection's next request is read only so long after this answer.
+  std::chrono::milliseconds pause_after{0};
 };
 
 /// One request and its answer. Thread safe; each `done` is called once, on a thread of the entry.

@@ -24,6 +24,24 @@ TEST_F(HttpServer, AnswersOneRequestAfterAnotherOnOneConnection) {
   EXPECT_NE(client.hear("PUT /two hello").find("Connection: keep-alive"), std::string::npos);
 }
 
+TEST_F(HttpServer, ReadsOnOnlyAfterThePauseThatAnAnswerAsksFor) {
+  std::atomic<int> requests = 0;
+  verb = [&](const http::exchange_ptr& asked) {
+    ++requests;
+    const auto& target = asked->request().target;
+    asked->respond({503, {}, target.size(), target == "/long" ? 3'600'000ms : 1ms}, bytes(target),
+                   [asked](result<void>) {});
+  };
+  start();
+  raw_socket paused{server->port()}, other{server->port()};
+  paused.say(get("/long") + get("/never"));
+  EXPECT_EQ(count(paused.hear("/long"), "HTTP/1.1 503"), 1U);
+  other.say(get("/short") + get("/next"));
+  EXPECT_EQ(count(other.hear("/next"), "HTTP/1.1 503"), 2U);
+  server->stop();
+  EXPECT_EQ(requests, 3);
+}
+
 TEST_F(HttpServer, SkipsEmptyLinesBetweenRequests) {
   start();
   raw_socket client{server->port()};
