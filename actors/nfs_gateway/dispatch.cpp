@@ -115,6 +115,16 @@ Error judge_reply_size(const compound& c) {
   return c.wants_cached && bytes > limits.cached_bytes() ? ERR_REP_TOO_BIG_TO_CACHE : OK;
 }
 
+/// Other errors are the client's fault, and do not count.
+void compare_with_goal(const compound& c, std::uint32_t code, milliseconds took, Error outcome) {
+  if (!c.node.options.goals || !c.current || !c.current->in) return;
+  if ((code != op::read && code != op::write) || (outcome != OK && outcome != ERR_IO)) return;
+  const auto& in = *c.current->in;
+  const auto writes = code == op::write;
+  const milliseconds limit{writes ? in.policy.write_goal_ms() : in.policy.read_goal_ms()};
+  if (limit > 0ms) c.node.options.goals->note({in.name, writes, limit}, took, outcome != OK);
+}
+
 /// Throws `unanswered` when the cluster has been silent for too long.
 task<Error> run_patiently(compound& c, const operation& what) {
   const auto arguments = c.in;
@@ -137,7 +147,10 @@ task<Error> run_patiently(compound& c, const operation& what) {
         co_return ERR_NOSPC;
       if (silence.why == ec::damaged || silence.why == ec::not_found) ++unreadable;
       if (unreadable == unreadable_attempts_max) co_return ERR_IO;
-      if (c.node.now() > deadline) throw;
+      if (c.node.now() > deadline) {
+        compare_with_goal(c, what.code, operation_patience, ERR_IO);
+        throw;
+      }
     }
     // A cached map may have named pages that are gone.
     if (c.session) c.session->informed_at = c.node.now();
@@ -157,7 +170,9 @@ task<Error> run_operation(compound& c) {
   c.out.u32(OK);
   if (code != op::sequence && code != op::putfh) c.summary.operations.append(" ").append(what.name);
   if (is_legal) outcome = judge_position(c, what);
+  const auto began = c.node.now();
   if (outcome == OK) outcome = co_await run_patiently(c, what);
+  compare_with_goal(c, code, c.node.now() - began, outcome);
   count(c.node, what, outcome);
   if (outcome == OK) {
     note_call(c, code, what.name, start + 4);

@@ -7,6 +7,7 @@
 #include "actors/nfs_gateway/session_table.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/files/batcher.hpp"
+#include "runtime/observe/goal_watch.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/rpc/service.hpp"
 #include "runtime/tenancy/lookup.hpp"
@@ -31,6 +32,7 @@ struct gateway_options {
   std::string keytab{};  ///< empty: no Kerberos
   std::map<std::string, std::vector<std::uint32_t>> principals{};
   std::shared_ptr<tenants::board> tenants{};  ///< null: nothing is queued or recorded
+  std::shared_ptr<goal_watch> goals{};        ///< may be null
 };
 
 struct gss_context;

@@ -13,6 +13,7 @@
 #include "actors/s3_gateway/tenancy.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/website/endpoint.hpp"
+#include "messages/classes/policy.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -167,6 +168,19 @@ refusal error_answer(const failure& what, const http::request& request,
   return {std::move(head), std::make_shared<const std::string>(std::move(body))};
 }
 
+/// Goals are about the data of objects. Requests that are refused as the client's fault do not
+/// count.
+std::optional<goal_watch::goal> goal_of(const context& c, const std::optional<failure>& met) {
+  if (met && met->status < 500) return {};
+  const auto name = c.what->name;
+  const auto writes = name == "PutObject" || name == "UploadPart";
+  if (!writes && name != "GetObject" && name != "HeadObject") return {};
+  const auto policy = classes::policy_of(c.bucket);
+  const goal_watch::time limit{writes ? policy.write_goal_ms() : policy.read_goal_ms()};
+  if (limit.count() == 0) return {};
+  return goal_watch::goal{c.bucket.name(), writes, limit};
+}
+
 }  // namespace
 
 task<outcome> handle(services& world) {
@@ -176,9 +190,10 @@ task<outcome> handle(services& world) {
   // The bucket's region records what is forwarded or redirected.
   const auto is_passed_on = met && is_elsewhere(*met) && !planted(bug::forwarded_counted_twice);
   auto usage = is_passed_on ? std::nullopt : call_to_record(c, met);
+  auto goal = goal_of(c, met);
   if (met) met = co_await pass_on(c, std::move(met));
   if (!met) {
-    outcome done{0, {}, false, c.what, {}, std::move(usage)};
+    outcome done{0, {}, false, c.what, {}, std::move(usage), std::move(goal)};
     co_return done;
   }
   add_subject(c, *met);
@@ -192,6 +207,7 @@ task<outcome> handle(services& world) {
     headers.push_back({"x-amz-bucket-region", world.options().region});
   auto out = co_await end_failed(c, *met, std::move(said));
   out.usage = std::move(usage);
+  out.goal = std::move(goal);
   co_return out;
 }
 

@@ -3,6 +3,7 @@
 
 #include "actors/s3_gateway/guard.hpp"
 #include "actors/s3_gateway/services.hpp"
+#include "runtime/observe/goal_watch.hpp"
 
 namespace dunlin::s3 {
 
@@ -14,6 +15,7 @@ struct outcome {
   const operation* what = &no_operation;
   std::string cause{};  ///< the name of the header or parameter that was refused, if one was
   std::optional<tenants::metered_call> usage{};  ///< none: it is not recorded
+  std::optional<goal_watch::goal> goal{};        ///< of its bucket, if one applies to it
 };
 
 /// Authenticates, guards, runs the verb, answers errors. Never throws.

@@ -26,6 +26,8 @@ using client_setup = std::shared_ptr<const cluster_io::setup>;
 constexpr std::chrono::seconds envoy_timeout{15}, target_timeout{15};
 /// Clients that ignore Retry-After would otherwise keep the node busy with refusals.
 constexpr std::chrono::milliseconds refusal_pause{500};
+/// The same for a full node. It refuses at once, and then leaves the connection alone for so long.
+constexpr std::chrono::milliseconds overload_pause{250};
 
 client_setup setup_of(const s3_gateway_options& options, const s3_gateway_parts& parts) {
   cluster_io::setup made{options.protocol.host_id,
@@ -199,6 +201,7 @@ public:
     if (arrived.bytes.size() >= long_piece_bytes) scheduling::others_may_go_on();
     if (arrived.code) return done(*arrived.code);
     bytes_in_ += arrived.bytes.size();
+    uploaded_after_ = self_->clock().now() - began_;
     const auto pause = pace(arrived.bytes.size());
     after(pause, [done, bytes = std::move(arrived.bytes)]() mutable { done(std::move(bytes)); });
   }
@@ -226,6 +229,10 @@ public:
   int status() const { return status_; }
   /// From the request's head to that of the answer; nothing if none was sent.
   std::optional<caf::timespan> answered_after() const { return answered_after_; }
+  /// The same without the upload, whose pace is the client's.
+  caf::timespan response_time() const {
+    return answered_after_.value_or(self_->clock().now() - began_) - uploaded_after_;
+  }
 
 private:
   template <class Step>
@@ -268,6 +275,7 @@ private:
   int status_ = 0;
   caf::actor_clock::time_point began_ = self_->clock().now();
   std::optional<caf::timespan> answered_after_;
+  caf::timespan uploaded_after_{};
 };
 
 /// Members are destroyed bottom up: the coroutine before the services it refers to.
@@ -301,6 +309,8 @@ void report(const s3_request_state& state, const s3::outcome& out) {
   const int status = out.status ? out.status : state.world->status();
   count(state, status, *out.what);
   if (out.usage) state.world->record(*out.usage, out.cut);
+  if (out.goal && state.parts->goals)
+    state.parts->goals->note(*out.goal, state.world->response_time(), status >= 500);
   state.world->add_own_hop(out.what->name, status);
   if (out.code.empty()) return;
   // Misses and failed conditions are ordinary answers; other refusals deserve a line (checklist).
@@ -338,8 +348,8 @@ s3_request_actor::behavior_type s3_request(self_pointer self, http::exchange_ptr
   state.running.start();
   end_if_done(self);
   return {
-      [self](const body_arrived& arrived) {
-        self->state.world->on_body(arrived);
+      [self](body_arrived& arrived) {
+        self->state.world->on_body(std::move(arrived));
         end_if_done(self);
       },
       [self](const bytes_left& left) {
@@ -372,6 +382,7 @@ request_starter s3_request_starter(s3_gateway_options options, s3_gateway_parts 
 
 void refuse_s3_request(const http::exchange_ptr& exchange) {
   auto refusal = s3::slow_down(exchange->request());
+  refusal.head.pause_after = overload_pause;
   // The exchange lives until its answer has left.
   exchange->respond(std::move(refusal.head), std::move(refusal.body),
                     [exchange](const result<void>&) {});

@@ -71,7 +71,8 @@ result<void> keep_nfs_gateway(node_state& node) {
        .board = of.board,
        .keytab = set.nfs.keytab,
        .principals = set.nfs.principals,
-       .tenants = node.offered.find<std::shared_ptr<tenants::board>>("tenant board")},
+       .tenants = node.offered.find<std::shared_ptr<tenants::board>>("tenant board"),
+       .goals = node.offered.find<std::shared_ptr<goal_watch>>("goal watch")},
       cluster);
   node.keep("nfs gateway", gateway.actor);
   node.nfs =

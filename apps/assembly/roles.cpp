@@ -11,6 +11,7 @@
 #include "messages/cache_types.hpp"
 #include "messages/files/manager.hpp"
 #include "messages/services.hpp"
+#include "runtime/observe/goal_watch.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <fmt/format.h>
@@ -77,8 +78,10 @@ result<void> start_manager(node_state& node) {
   options.incarnation = node.of.incarnation;
   options.warnings = node.of.options.warnings;
   const auto room = node.has(role::database) ? node.of.room : nullptr;
-  options.more_warnings = [loss = node.of.loss, board = node.of.board, room] {
+  const auto goals = node.offered.find<std::shared_ptr<goal_watch>>("goal watch");
+  options.more_warnings = [loss = node.of.loss, board = node.of.board, room, goals] {
     auto all = loss->warnings();
+    if (goals) std::ranges::move(goals->warnings(), std::back_inserter(all));
     if (auto full = room ? room->shortage() : std::string{}; !full.empty())
       all.push_back(std::move(full));
     for (auto& one : board->all(notices::weight::warning))
@@ -231,6 +234,10 @@ result<void> keep_page_server(node_state& node) {
 }
 
 result<void> keep_access(node_state& node) {
+  const auto now = [&clock = node.of.system.clock()] {
+    return std::chrono::duration_cast<goal_watch::time>(clock.now().time_since_epoch());
+  };
+  node.offer("goal watch", std::make_shared<goal_watch>(now, node.of.ports.counts));
   node.access = start_access(node.of, node.router, node.link, node.caches, node.storage,
                              node.region, node.offered);
   node.keep("coordinator", node.access.coordinator);

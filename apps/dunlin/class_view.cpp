@@ -65,6 +65,9 @@ std::string wishes_text(const ClassReport& report) {
     add("device", policy.device() == v1::Placement::SSD ? "ssd" : "hdd");
   if (policy.has_cache_ms())
     add("cache time", topology::show_duration(std::chrono::milliseconds(policy.cache_ms())));
+  for (const auto& [name, ms] :
+       {std::pair("read goal", policy.read_goal_ms()), {"write goal", policy.write_goal_ms()}})
+    if (ms > 0) add(name, "99 % within " + topology::show_duration(std::chrono::milliseconds(ms)));
   if (policy.spills()) add("spill", "writes go to the default class while a store fails");
   return text + weaker;
 }

@@ -164,6 +164,14 @@ void take_store(class_words& words) {
                      [&] { words.order.set_insecure(true); });
 }
 
+std::uint32_t goal_ms(const std::string& option, const std::string& text) {
+  if (text == "none") return 0;
+  const auto time = topology::parse_duration(text);
+  if (!time || time->count() < 1 || *time > std::chrono::hours(1))
+    throw CLI::ValidationError(option, "write a time from 1ms to 1h, or none");
+  return static_cast<std::uint32_t>(time->count());
+}
+
 void take_policy(class_words& words) {
   auto& policy = *words.order.mutable_policy();
   const auto map = [&policy](const std::string& storage_class, const std::string& name) {
@@ -200,6 +208,10 @@ void take_policy(class_words& words) {
                  if (!time) throw CLI::ValidationError("--cache-time", "write for example 200ms");
                  policy.set_cache_ms(time->count());
                });
+  words.option("--read-goal", "warn unless 99 % of reads are this quick, such as 50ms, or none",
+               [&](const auto& text) { policy.set_read_goal_ms(goal_ms("--read-goal", text)); });
+  words.option("--write-goal", "the same for writes",
+               [&](const auto& text) { policy.set_write_goal_ms(goal_ms("--write-goal", text)); });
   words
       .option("--device", "the kind of disk for its pages",
               [&](const auto& word) {

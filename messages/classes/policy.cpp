@@ -26,6 +26,8 @@ v1::ProtectionPolicy changed_policy(v1::ProtectionPolicy policy,
   for (const auto& [name, one] : tiers)
     if (!one.class_name().empty()) *policy.add_tiers() = one;
   if (policy.cache_ms() < 0) policy.clear_cache_ms();
+  if (policy.read_goal_ms() == 0) policy.clear_read_goal_ms();
+  if (policy.write_goal_ms() == 0) policy.clear_write_goal_ms();
   return policy;
 }
 

@@ -212,6 +212,40 @@ TEST(ClassPolicy, F3ACacheTimeOfZeroHidesNoChange) {
   EXPECT_TRUE(sees_a_change_at_once());
 }
 
+TEST(ClassPolicy, F3StatusWarnsWhileABucketMissesItsGoals) {
+  test_world world;
+  const auto warnings = [&] {
+    return fmt::format("{}", fmt::join(world.cluster.status("a1").warnings(), "\n"));
+  };
+  create_file_bucket(world.cluster, "home");
+  world.order(moving_to("data", "base", "read_goal_ms: 400 write_goal_ms: 400"));
+  world.order(moving_to("home", "base", "write_goal_ms: 400"));
+  world.cluster.time().run_for(3s);
+  virtual_mount mount(world.cluster, "client");
+  const auto root = await_in(world.cluster, mount.client.mount("home"));
+  const auto file = await_in(world.cluster, mount.client.open(root, "file"));
+  const auto work = [&] {
+    for (int i = 0; i < 5; ++i) {
+      world.put("key", 30'000);
+      EXPECT_EQ(world.s3("HEAD", "key").status, 200);
+      await_in(world.cluster, mount.client.write(file, 0, world.random_bytes(30'000)));
+    }
+  };
+  work();
+  EXPECT_THAT(warnings(), testing::Not(HasSubstr("goal")));
+  for (const auto* name : {"s1", "s2", "s3", "s4", "s5", "s6"})
+    world.cluster.slow_disk(name, 1s);
+  work();
+  EXPECT_THAT(warnings(), HasSubstr("bucket data misses its write goal: 5 of 10"));
+  EXPECT_THAT(warnings(), HasSubstr("bucket home misses its write goal: 5 of 10"));
+  EXPECT_THAT(warnings(), testing::Not(HasSubstr("read goal")));
+  EXPECT_EQ(world.cluster.counted("a1", "dunlin_goal_requests_total",
+                                  {{"kind", "read"}, {"outcome", "met"}}),
+            10);
+  world.cluster.time().run_for(121s);
+  EXPECT_THAT(warnings(), testing::Not(HasSubstr("goal")));
+}
+
 TEST(ClassPolicy, AClassOfTheFileIsTheDefaultAndEndsOnlyWhenItIsEmpty) {
   test_world world({.more = "[[class]]\nname = 'coded'\ncode = '4+2'\nsets = 2\ndefault = true\n"});
   world.await("the class", [&] { return world.cluster.layout().has_classes(); });

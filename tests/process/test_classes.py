@@ -172,6 +172,18 @@ class Classes(unittest.TestCase):
         self.wipe(STORAGE[:2])
         self.assertEqual(self.read_all(), {200})
 
+    def test_f3_a_missed_goal_is_a_warning(self):
+        self.fill("--write-goal", "1ms", "--read-goal", "1h")
+        self.assertRegex(self.run_ok("policy show", "objects"), "read goal +99 % within .*\n +write goal +99 % within 1ms")
+        for _ in range(5):
+            self.cluster.s3("n1").put_object(Bucket="objects", Key="late", Body=bytes(1 << 20))
+        said = self.run_ok("status")
+        self.assertIn("bucket objects misses its write goal", said)
+        self.assertNotIn("read goal", said)
+        self.assertIn("1ms to 1h", dunlin("policy", "set", self.cluster.file, "objects", "--read-goal", "soon").stderr)
+        self.run_ok("policy set", "objects", "--write-goal", "none")
+        self.assertNotIn("write goal", self.run_ok("policy show", "objects"))
+
     def test_f5_f22_quotas_are_bounded_and_a_factor_is_proposed(self):
         self.fill("--class", "coded")
         half = str(json.loads(self.run_ok("class list", "--json"))["classes"][1]["capacity"] // 2)

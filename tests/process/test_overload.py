@@ -43,7 +43,9 @@ class Overload(ClusterTest):
         story = f"peak {peak:.0f}/s, after {after:.0f}/s, flood {flood}"
 
         total = {name: sum(one[name] for one in flood["seconds"]) for name in flood["seconds"][0]}
-        self.assertGreater(total["slow_down"], total["stored"], story)
+        # A refused connection pauses, so part of the excess finds no free connection.
+        self.assertGreater(total["slow_down"], 10 * bound, story)
+        self.assertGreater(total["slow_down"] + total["no_connection"], total["stored"], story)
         self.assertEqual(total["without_retry_after"], 0, story)
         self.assertEqual(total["other"], 0, story)
         self.assertEqual(flood["unanswered"], 0, story)

@@ -24,6 +24,8 @@ classes::ClassOrder class_workload::any_move(const std::string& bucket) {
   auto order = moving_to(bucket, names.at(random_() % names.size()));
   order.mutable_policy()->set_page_bytes(random_() % 2 == 0 ? 0 : 64U << 10U);
   order.mutable_policy()->set_spills(random_() % 2 == 0);
+  order.mutable_policy()->set_read_goal_ms(order.policy().spills() ? 20 : 0);
+  order.mutable_policy()->set_write_goal_ms(order.policy().page_bytes() > 0 ? 50 : 0);
   // The checks of other seeds expect partitions to stay where they are.
   if (cluster_.shape().reshaped)
     order.mutable_policy()->set_metadata_copies(random_() % 5 == 0 ? 5 : 0);
