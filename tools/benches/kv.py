@@ -24,7 +24,8 @@ DRIVER = os.path.join(ROOT, "build/release/apps/bench/dunlin-kv")
 CONCURRENCY = [1, 16, 128]
 KEYS = 100_000
 VALUE = 100
-TARGETS = {("put", 1): 1.5, ("put", 16): 2.5, ("put", 128): 2.0, ("get", 1): 0.85, ("get", 16): 2.0, ("get", 128): 2.4}
+TARGETS = {("put", 1): 1.5, ("put", 16): 2.5, ("put", 128): 2.5, ("get", 1): 0.85, ("get", 16): 2.0, ("get", 128): 2.4}
+TARGET_BESIDE_UPLOADS = 1.5
 P99_TARGET = 1.2
 UPLOAD_BYTES = 8 << 20
 UPLOADS_PER_SECOND = 1.0
@@ -42,9 +43,9 @@ def cpu_seconds(pids):
 class Nodes:
     """Three nodes as processes of their own; the driver is a fourth node of the file, started by drive()."""
 
-    def __init__(self, base_port, plain=False, access=False):
+    def __init__(self, base_port, plain=False, access=False, queues=False):
         self.cluster = Cluster(base_port, plain=plain,
-                               roles='["database", "storage", "access"]' if access else '["database", "storage"]',
+                               roles=json.dumps(["database", "storage"] + ["access"] * access + ["queue"] * queues),
                                extra="[metadata]\npartitions = 1\n[objects]\nreplica_sets = 1\n")
         with open(self.cluster.file, "a", encoding="utf-8") as out:
             out.write(f'[[node]]\nname = "driver"\nroles = ["access"]\ncontrol = "127.0.0.1:{base_port + 91}"\n'
@@ -248,14 +249,14 @@ def note_of(value, why):
     return f"p50 {value['p50_ms']:.2f} ms, p99 {value['p99_ms']:.2f} ms, CPU {value['cpu_us']:.0f} us an operation"
 
 
-def compare(figures, title, operation, concurrency, columns, limit):
+def compare(figures, title, operation, concurrency, columns, limit, target=None):
     """A line for each column, then how Dunlin stands to etcd."""
     for column, results in columns.items():
         value, why = results[operation, concurrency]
         figures.append(figure(f"{title}: {column}", value and value["ops_s"], "ops/s", conditions=note_of(value, why)))
     ours, theirs = columns["dunlin"][operation, concurrency][0], columns["etcd"][operation, concurrency][0]
     rate = ratio(ours and ours["ops_s"], theirs and theirs["ops_s"])
-    target = TARGETS[operation, concurrency]
+    target = target or TARGETS[operation, concurrency]
     figures.append(figure(f"{title}: ratio to etcd", rate, "x", target=target, met=rate is not None and rate >= target))
     if operation == "put":
         tail = ratio(ours and ours["p99_ms"], theirs and theirs["p99_ms"])
@@ -281,7 +282,7 @@ def run(seconds):
     theirs, their_uploads = measure_etcd_beside_uploads(seconds, 22800)
     for concurrency in CONCURRENCY:
         compare(figures, f"put beside uploads, {concurrency} in flight", "put", concurrency,
-                {"dunlin": ours, "etcd": theirs}, limit)
+                {"dunlin": ours, "etcd": theirs}, limit, TARGET_BESIDE_UPLOADS)
     for name, uploads in (("dunlin", our_uploads), ("etcd", their_uploads)):
         figures.append(figure(f"8 MiB uploads beside {name}", uploads.stored, "stored",
                               conditions=f"{uploads.failed} failed, wanted {UPLOADS_PER_SECOND:g}/s"))

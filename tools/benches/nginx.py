@@ -10,8 +10,11 @@ CONFIG = """daemon off; master_process off; pid {folder}/pid; error_log {folder}
 events {{ worker_connections 512; }}
 http {{ access_log off; client_body_temp_path {folder}/body; sendfile {sendfile}; output_buffers 1 128k; client_max_body_size 0;
  client_body_buffer_size 64k; keepalive_requests 1000000;
- server {{ listen 127.0.0.1:{port}; root {folder}/files; location / {{ dav_methods PUT DELETE; create_full_put_path on; }} }} }}
+ proxy_temp_path {folder}/body; upstream behind {{ server 127.0.0.1:{behind}; keepalive 128; keepalive_requests 1000000; }}
+ server {{ listen 127.0.0.1:{port}; root {folder}/files; location / {{ {rules} }} }} }}
 """
+STORING = "dav_methods PUT DELETE; create_full_put_path on;"
+PASSING = 'proxy_pass http://behind; proxy_http_version 1.1; proxy_set_header Connection ""; proxy_buffer_size 128k; proxy_buffers 4 128k;'
 
 # nginx has no way to sync what it stores; this makes its rename wait for the disk, as a store must.
 SYNC_SHIM = r"""
@@ -31,7 +34,9 @@ int rename(const char* from, const char* to) {
 class Nginx:
     env = None
 
-    def __init__(self, port, sendfile=True):
+    def __init__(self, port, sendfile=True, behind=None):
+        """With `behind`, it passes every request on to the nginx at that port."""
+        self.behind = behind
         self.sendfile = "on" if sendfile else "off"
         self.port, self.endpoint = port, f"http://127.0.0.1:{port}"
 
@@ -43,6 +48,7 @@ class Nginx:
         config, shim = os.path.join(self.folder, "nginx.conf"), os.path.join(self.folder, "sync.so")
         with open(config, "w", encoding="utf-8") as out:
             out.write(CONFIG.format(folder=self.folder, port=self.port, sendfile=self.sendfile,
+                                    behind=self.behind or self.port, rules=PASSING if self.behind else STORING,
                                     user="user root;" if os.geteuid() == 0 else ""))
         subprocess.run(["gcc", "-shared", "-fPIC", "-O2", "-o", shim, "-x", "c", "-", "-ldl"], input=SYNC_SHIM, text=True, check=True)
         self.process = subprocess.Popen(["/usr/sbin/nginx", "-c", config, "-p", self.folder], env=dict(os.environ, LD_PRELOAD=shim),

@@ -131,7 +131,7 @@ def figures_of(seconds, peak, steady, loaded, during, after, changed):
         figure("peak goodput", peak, "stored/s", conditions=f"{NODES * BRIDGE // 2} in flight; {conditions()}"),
         figure("offered in overload", (total["sent"] + total["no_connection"]) / seconds, "/s",
                conditions=f"10 x peak; {total['no_connection']} found no free connection of {10 * NODES * BRIDGE}"),
-        figure("goodput in overload, ratio to peak", good, "x", target=0.7, met=good >= 0.7),
+        figure("goodput in overload, ratio to peak", good, "x", target=0.8, met=good >= 0.8),
         figure("goodput five seconds after, ratio to peak", again, "x", target=0.95, met=again >= 0.95),
         figure("resident memory in overload, ratio to steady", grown, "x", target=1.5, met=grown <= 1.5,
                conditions="worst node; steady " + ", ".join(f"{peak >> 20} MiB" for peak in steady.peaks.values())),

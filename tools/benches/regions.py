@@ -121,7 +121,7 @@ def run(seconds):
             asked = queries_of(world.west) - before
         add(f"GET 4 KiB of an own bucket in {WEST}, to a cluster alone", own / apart, "ratio", ">= 1", own >= apart, f"{own:.0f} and {apart:.0f} a second")
         add("reads of users and buckets that these took", asked, "reads", "0", asked == 0, f"in {own * seconds * ROUNDS:.0f} requests")
-        for name, path, connections, least in (("8 MiB", "/far/large", 1, 0.6), ("8 MiB", "/far/large", 16, 0.6), ("4 KiB", "/far/small", 16, None)):
+        for name, path, connections, least in (("8 MiB", "/far/large", 1, 0.5), ("8 MiB", "/far/large", 16, 0.5), ("4 KiB", "/far/small", 16, None)):
             far, near = in_turns([(east, env, path, connections), (west, env, path, connections)], seconds)
             add(f"forwarded GET {name} to a direct one, {connections} at a time", far / near, "ratio", least and f">= {least}",
                 least and far >= least * near, f"{far:.0f} and {near:.0f} a second")

@@ -31,6 +31,7 @@ TARGETS = {
     ("dunlin, bounded", "nginx"): {"GET": {"4KiB": 0.5}},
     ("dunlin", "before"): {},
     ("nginx, copying", "nginx"): {},
+    ("nginx, one hop", "nginx"): {},
 }
 
 
@@ -83,6 +84,10 @@ def start_servers(stack, gateway, size, before):
     if size < MIB:  # there the way to the leader counts; for large objects, encrypting them between nodes
         variants = [Server("dunlin, leader", [urls[2]] * 3, *rest, ("GET",)), Server("dunlin, follower", [urls[0]] * 3, *rest, ("GET",)),
                     Server("dunlin, bounded", *dunlin(21100, BOUNDED), ("GET",))]
+        # Two of three Dunlin nodes must ask the leader. This is what such a hop costs nginx.
+        proxies = [stack.enter_context(Nginx(port, behind=nginx.port)) for port in (21220, 21230)]
+        variants.append(Server("nginx, one hop", [one.endpoint for one in (*proxies, nginx)], None,
+                               [one.pids[0] for one in (*proxies, nginx)], ("GET",)))
     else:
         variants = [Server("dunlin, plain transport", *dunlin(21100, plain=True), ("PUT",))]
     if size == 64 * KIB:
@@ -140,9 +145,11 @@ def limit_of_puts(size_name, results):
     yield figure(title, rate, "req/s", conditions=", ".join(f"{name} {seconds * 1e3:.1f} ms" for name, seconds in steps.items()))
     if isinstance(results["dunlin"], Taken):
         share = results["dunlin"].per_second / rate
-        yield figure(f"PUT {size_name}: dunlin / the bare steps", share, "x", BARE_STEPS_TARGET, share >= BARE_STEPS_TARGET)
-    if isinstance(results["rgw"], Taken):
-        yield figure(f"{title} / rgw", ratio(rate, results["rgw"].per_second), "x")
+        target = BARE_STEPS_TARGET if size_name == "8MiB" else None
+        yield figure(f"PUT {size_name}: dunlin / the bare steps", share, "x", target, target and share >= target)
+    for peer in "nginx", "rgw":
+        if isinstance(results[peer], Taken):
+            yield figure(f"{title} / {peer}", ratio(rate, results[peer].per_second), "x")
 
 
 def measure_size(size_name, gateway, seconds, quick, before):
@@ -161,7 +168,7 @@ def measure_size(size_name, gateway, seconds, quick, before):
                 results = in_turns([one for one in servers if load in one.loads], 1 if quick else 3,
                                    lambda server: take(server, requests, size, connections, max(seconds, needs)))
                 yield from figures_of(load, size_name, connections, results)
-                if (load, size_name, connections) == ("PUT", "8MiB", 16):
+                if (load, connections) == ("PUT", 16) and size_name in ("64KiB", "8MiB"):
                     yield from limit_of_puts(size_name, results)
 
 

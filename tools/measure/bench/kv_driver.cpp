@@ -1,6 +1,7 @@
 // dunlin-kv FILE NODE: drives one partition over a peer link, as node NODE of the topology, and
 // prints its rate and latencies as one line of JSON. For tools/bench.
 
+#include "actors/partition/machine/partition_machine.hpp"
 #include "apps/assembly/incarnation.hpp"
 #include "apps/assembly/process_ports.hpp"
 #include "messages/error.hpp"
@@ -9,6 +10,7 @@
 #include "runtime/links/links.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/scheduling/frugal_scheduler.hpp"
+#include "tools/measure/bench/user_commands.hpp"
 
 #include <fmt/format.h>
 
@@ -30,11 +32,15 @@ using steady = std::chrono::steady_clock;
 namespace {
 
 struct load {
-  std::string operation = "put";  ///< fill, put or get
+  std::string operation = "put";  ///< fill, put, get or users
   std::uint32_t concurrency = 1;
   std::uint32_t seconds = 5;
   std::uint32_t keys = 100'000;
   std::uint32_t value_bytes = 100;
+  std::uint32_t first = 0;            ///< of the users, up to `keys`
+  std::vector<std::string> accounts;  ///< among which the users are divided
+
+  partition_id partition() const { return operation == "users" ? 0 : 1; }
 };
 
 struct outcome {
@@ -66,6 +72,8 @@ std::string key_of(std::uint64_t number) { return fmt::format("key-{:08}", numbe
 
 bool over(driver* self) {
   auto& state = self->state;
+  if (state.what.operation == "users")
+    return state.next_key >= bench::commands_per_user * (state.what.keys - state.what.first);
   return state.what.operation == "fill" ? state.next_key >= state.what.keys
                                         : steady::now() >= state.end;
 }
@@ -86,16 +94,24 @@ void failed(driver* self, const std::string& why) {
   go_on(self);
 }
 
+v1::Command next_command(driver_state& state) {
+  const auto& what = state.what;
+  if (what.operation == "users")
+    return bench::user_command(bench::commands_per_user * what.first + state.next_key++,
+                               what.accounts);
+  v1::Command command;
+  auto& wish = *command.mutable_put_object();
+  wish.set_bucket_id(bucket);
+  wish.set_key(key_of(what.operation == "fill" ? state.next_key++ : state.random() % what.keys));
+  wish.mutable_record()->set_etag(std::string(what.value_bytes, 'x'));
+  return command;
+}
+
 void put(driver* self) {
   auto& state = self->state;
-  const auto number =
-      state.what.operation == "fill" ? state.next_key++ : state.random() % state.what.keys;
   v1::PartitionCommand call;
-  call.set_partition(1);
-  auto& wish = *call.mutable_command()->mutable_put_object();
-  wish.set_bucket_id(bucket);
-  wish.set_key(key_of(number));
-  wish.mutable_record()->set_etag(std::string(state.what.value_bytes, 'x'));
+  call.set_partition(state.what.partition());
+  *call.mutable_command() = next_command(state);
   const auto asked = steady::now();
   ask(
       self, state.leader, std::chrono::seconds(10), call,
@@ -202,6 +218,7 @@ int run(const std::string& file, const node_id& name, const load& what) {
   options.cluster = cluster.options.name;
   options.self = name;
   options.incarnation = *incarnation;
+  options.release = newest_release;
   for (const auto& node : cluster.nodes)
     if (node.name != name) options.peers.push_back(node.name);
   links::node_links links{system,           options,        *ports->wires,
@@ -209,13 +226,13 @@ int run(const std::string& file, const node_id& name, const load& what) {
   if (!links.start()) return 1;
 
   std::vector<partition_actor> replicas;
-  for (const auto& node : cluster.partition_nodes(1))
-    replicas.push_back(links.at<partition_actor>(node, "partition", 1));
+  for (const auto& node : cluster.partition_nodes(what.partition()))
+    replicas.push_back(links.at<partition_actor>(node, "partition", what.partition()));
   std::promise<outcome> done;
   auto waiting = done.get_future();
   system.spawn(drive, what, replicas, &done);
   auto code = 1;
-  if (waiting.wait_for(std::chrono::seconds(what.seconds + 90)) == std::future_status::ready)
+  if (waiting.wait_for(std::chrono::seconds(what.seconds + 300)) == std::future_status::ready)
     code = print(waiting.get(), what);
   else
     fmt::print(stderr, "no answer: the partition has no leader, or the links do not connect\n");
@@ -231,13 +248,17 @@ int main(int argc, char** argv) {
   load what;
   app.add_option("FILE", file, "topology file")->required();
   app.add_option("NODE", name, "node of the file to speak as")->required();
-  app.add_option("--operation", what.operation, "fill, put or get")
-      ->check(CLI::IsMember({"fill", "put", "get"}));
+  app.add_option("--operation", what.operation,
+                 "fill, put, get, or users: create users with buckets")
+      ->check(CLI::IsMember({"fill", "put", "get", "users"}));
+  app.add_option("--first", what.first, "users: the first number; --keys is the end");
+  app.add_option("--accounts", what.accounts, "users: the ids of their tenants");
   app.add_option("--concurrency", what.concurrency, "requests in flight");
   app.add_option("--seconds", what.seconds, "length of a put or get run");
   app.add_option("--keys", what.keys, "keys that exist");
   app.add_option("--value", what.value_bytes, "bytes of a value");
   CLI11_PARSE(app, argc, argv);
+  if (what.accounts.empty()) what.accounts.emplace_back(accounts::default_id);
   log::set_level(log::level::error);
   return run(file, name, what);
 }

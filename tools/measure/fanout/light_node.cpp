@@ -66,9 +66,12 @@ std::unique_ptr<light_links> light_links::open(caf::actor_system& system,
   options.cluster = cluster.options.name;
   options.self = name;
   options.incarnation = made->incarnation_;
-  options.peers = std::move(peers);
+  options.peers = peers;
+  // The nodes of so large a cluster dial only on demand, so this one opens its links itself.
+  options.mesh_nodes_max = 1;
   made->links_ = std::make_unique<links::node_links>(
       system, options, *made->wires_, *made->identity_, *made->random_, *made->counts_);
+  made->links_->keep_open("bench", {peers.begin(), peers.end()});
   return made;
 }
 

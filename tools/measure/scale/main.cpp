@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <ctime>
 #include <stdexcept>
 
 namespace {
@@ -55,10 +56,13 @@ struct amount {
 struct tally {
   std::map<node_id, amount> by_node;
   std::map<std::string, amount> by_kind;
+  std::map<std::string, amount> of_first;  ///< by kind; that node has a queue
 
   void add(const node_id& from, const std::string& kind, std::size_t bytes) {
     by_node[from].add(bytes);
     by_kind[kind].add(bytes);
+    static const auto first = name_of(0);
+    if (from == first) of_first[kind].add(bytes);
   }
 
   void add_frame(const node_id& from, std::size_t bytes, const buffer& frame) {
@@ -86,7 +90,13 @@ struct tally {
     json::object kinds;
     for (const auto& [kind, one] : by_kind)
       kinds[kind] = shown(one, node_units);
-    return {{"mean", shown(sum, node_units)}, {"busiest", shown(most, units)}, {"kinds", kinds}};
+    json::object queue_kinds;
+    for (const auto& [kind, one] : of_first)
+      queue_kinds[kind] = shown(one, units);
+    return {{"mean", shown(sum, node_units)},
+            {"busiest", shown(most, units)},
+            {"kinds", kinds},
+            {"kinds_of_a_queue", queue_kinds}};
   }
 };
 
@@ -115,9 +125,12 @@ public:
 
   void form(std::chrono::seconds settling) {
     cluster_.start_all();
+    tell_progress("the nodes have started");
     expect(cluster_.wait_until_ready(60s), "the cluster did not become ready");
+    tell_progress("the cluster is ready");
     expect(cluster_.call(name_of(0), "PUT", "/bucket").status == 200, "no bucket was made");
     cluster_.time().run_for(settling);
+    tell_progress("the cluster has settled");
   }
 
   json::object at_rest(std::chrono::seconds span) {
@@ -162,6 +175,13 @@ public:
   }
 
 private:
+  /// A large cluster takes many minutes.
+  void tell_progress(std::string_view what) {
+    fmt::print(stderr, "{} CPU s, {} virtual s, {} connections: {}\n",
+               std::clock() / CLOCKS_PER_SEC, (cluster_.time().now() - began_) / 1s,
+               cluster_.network().open_wires(), what);
+  }
+
   template <class Act>
   tally count(std::chrono::seconds span, Act act) {
     const auto end = cluster_.time().now() + span;
@@ -169,6 +189,7 @@ private:
     act();
     expect(cluster_.time().now() <= end, "a step took longer than its time");
     cluster_.time().run_for(end - cluster_.time().now());
+    tell_progress("a step has been counted");
     return *std::exchange(counts_, std::nullopt);
   }
 
@@ -186,6 +207,7 @@ private:
   std::size_t nodes_;
   std::optional<tally> counts_;
   testkit::virtual_cluster cluster_;
+  std::chrono::nanoseconds began_ = cluster_.time().now();
 };
 
 }  // namespace
