@@ -9,9 +9,9 @@ from tests.support.cluster import ClusterTest, wait_for  # noqa: E402
 
 
 class Roles(ClusterTest):
-    nodes = 7
-    roles = {"n1": '["database"]', "n2": '["database", "storage"]', "n3": '["database", "storage"]', "n4": '["storage", "queue"]',
-             "n5": '["access"]', "n6": '["access"]', "n7": '["balancer"]'}
+    nodes = 8
+    roles = {"n1": '["database"]', "n2": '["database", "storage"]', "n3": '["database", "storage"]', "n4": '["queue"]',
+             "n5": '["access"]', "n6": '["access"]', "n7": '["balancer"]', "n8": '["storage"]'}
 
     def frames(self):
         return self.cluster.ask_admin("n4", "/coherence")["queue"]["figures"]["frames_total"]
@@ -58,7 +58,7 @@ class Roles(ClusterTest):
         one, other = self.cluster.s3("n5"), self.cluster.s3("n6")
         self.comes_and_goes("warm", one, other)
         self.cluster.kill("n4")
-        # The bound, and what a request takes on a busy machine. Bytes are written with what storage nodes are left.
+        # The bound, and what a request takes on a busy machine.
         self.assertLess(self.comes_and_goes("meanwhile", one, other), 3)
         self.cluster.wait_verdict("ok", 30)
         before = self.frames()
