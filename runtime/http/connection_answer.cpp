@@ -134,7 +134,10 @@ bool connection::pause() {
 }
 
 void connection::end_pause() {
-  if (const auto self = std::exchange(pausing_, nullptr)) self->read_on();
+  const auto self = std::exchange(pausing_, nullptr);
+  if (!self) return;
+  // A request that has arrived meanwhile must not begin on a connection that was cut.
+  stream_->open() ? read_on() : close();
 }
 
 connection::task connection::linger() {
