@@ -13,6 +13,7 @@ using seats = std::vector<std::uint32_t>;  ///< by place in the list of nodes wi
 
 std::vector<const node*> of_role(const std::vector<node>& nodes, role wanted) {
   std::vector<const node*> found;
+  found.reserve(nodes.size());
   for (const auto& n : nodes)
     if (n.roles.contains(wanted) && n.pool.empty()) found.push_back(&n);
   return found;
@@ -21,7 +22,6 @@ std::vector<const node*> of_role(const std::vector<node>& nodes, role wanted) {
 /// The zone and the rack of each node, as numbers: all that a placement depends on.
 struct domains {
   seats zones, racks;
-  bool operator==(const domains&) const = default;
 };
 
 domains domains_of(const std::vector<const node*>& nodes) {
@@ -41,14 +41,22 @@ domains domains_of(const std::vector<const node*>& nodes) {
 class seating {
 public:
   seating() = default;
-  seating(domains where, std::uint32_t replicas)
-      : where_(std::move(where)),
+  seating(const std::vector<const node*>& nodes, std::uint32_t replicas)
+      : where_(domains_of(nodes)),
         replicas_(std::min<std::size_t>(replicas, size())),
         load_(size()),
-        first_(size()) {}
+        first_(size()) {
+    for (const auto* n : nodes)
+      names_.emplace_back(n->zone, n->rack);
+  }
 
-  bool is_of(const domains& where, std::uint32_t replicas) const {
-    return replicas_ == std::min<std::size_t>(replicas, size()) && where_ == where;
+  /// This runs for every group, so it allocates nothing.
+  bool is_of(const std::vector<const node*>& nodes, std::uint32_t replicas) const {
+    const auto is_same = [](const auto& names, const node* n) {
+      return names.first == n->zone && names.second == n->rack;
+    };
+    return replicas_ == std::min<std::size_t>(replicas, size()) &&
+           std::ranges::equal(names_, nodes, is_same);
   }
 
   const seats& group(std::uint32_t id) {
@@ -92,6 +100,7 @@ private:
     return static_cast<std::uint32_t>(pick);
   }
 
+  std::vector<std::pair<std::string, std::string>> names_;  ///< of each zone and rack
   domains where_;
   std::size_t replicas_ = 0;
   std::vector<std::uint64_t> load_, first_;
@@ -101,8 +110,7 @@ private:
 /// Whoever asks for one group soon asks for all: `last` keeps those that are placed already.
 std::vector<node_id> place(const std::vector<const node*>& nodes, std::uint32_t replicas,
                            std::uint32_t id, seating& last) {
-  auto where = domains_of(nodes);
-  if (!last.is_of(where, replicas)) last = seating{std::move(where), replicas};
+  if (!last.is_of(nodes, replicas)) last = seating{nodes, replicas};
   std::vector<node_id> names;
   for (const auto index : last.group(id))
     names.push_back(nodes[index]->name);
