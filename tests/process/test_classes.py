@@ -173,10 +173,12 @@ class Classes(unittest.TestCase):
         self.assertEqual(self.read_all(), {200})
 
     def test_f3_a_missed_goal_is_a_warning(self):
-        self.fill("--write-goal", "1ms", "--read-goal", "1h")
+        self.run_ok("bucket create", "objects")
+        self.run_ok("policy set", "objects", "--write-goal", "1ms", "--read-goal", "1h")
         self.assertRegex(self.run_ok("policy show", "objects"), "read goal +99 % within .*\n +write goal +99 % within 1ms")
         for _ in range(5):
             self.cluster.s3("n1").put_object(Bucket="objects", Key="late", Body=bytes(1 << 20))
+            self.cluster.s3("n1").head_object(Bucket="objects", Key="late")
         said = self.run_ok("status")
         self.assertIn("bucket objects misses its write goal", said)
         self.assertNotIn("read goal", said)
