@@ -22,9 +22,15 @@ void expect_passed(std::uint64_t seed) {
 
 }  // namespace
 
-TEST(Trial, TheFullMixOfFaultsLosesNothingAcknowledged) {
+// All seeds in one test would come close to its timeout on a slow machine.
+TEST(Trial, TheFullMixOfFaultsLosesNothingAcknowledgedWithOddSeeds) {
   for (const auto seed : seeds(12))
-    expect_passed(seed);
+    if (seed % 2 == 1) expect_passed(seed);
+}
+
+TEST(Trial, TheFullMixOfFaultsLosesNothingAcknowledgedWithEvenSeeds) {
+  for (const auto seed : seeds(12))
+    if (seed % 2 == 0) expect_passed(seed);
 }
 
 TEST(Trial, TheSameSeedGivesTheSameEventsByteForByte) {
