@@ -58,6 +58,10 @@ function(dunlin_headers name)
     target_link_libraries(${name} PRIVATE dunlin::protocol caf::core)
     list(PREPEND ARG_HEADERS <caf/all.hpp> [["messages/v1.hpp"]])
   endif()
+  if(DUNLIN_CCACHE)
+    set_property(TARGET ${name} PROPERTY CXX_COMPILER_LAUNCHER
+      sh ${PROJECT_SOURCE_DIR}/tools/cmake/compile_header.sh ${CMAKE_CXX_COMPILER_LAUNCHER})
+  endif()
   target_precompile_headers(${name} PRIVATE <algorithm> <chrono> <deque> <functional> <map> <memory> <mutex> <optional>
     <random> <set> <string> <variant> <vector> <fmt/format.h> ${ARG_HEADERS})
 endfunction()

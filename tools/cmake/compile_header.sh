@@ -1,0 +1,11 @@
+#!/bin/sh
+# compile_header.sh COMMAND…: makes a precompiled header through ccache.
+set -eu
+
+# ccache would count the outdated result as an input, and no other checkout would find the new one in the cache.
+for word in "$@"; do
+  case $word in *.gch) rm -f -- "$word" ;; esac
+done
+# GCC recognizes a file with `#pragma once` in a precompiled header by its exact bytes. ccache must therefore compare
+# the files themselves: the preprocessor's output stays the same when only a comment changes.
+CCACHE_DEPEND=1 exec "$@"
