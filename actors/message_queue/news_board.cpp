@@ -87,13 +87,14 @@ void news_board::renew_steady_set(const options& limits, time now) {
 }
 
 news_view news_board::look(const options& limits, time now) {
-  for (auto at = entries_.begin(); at != entries_.end();) {
-    auto& one = at->second;
-    const auto is_too_old = now - one.asked > limits.news_age_max;
-    if (is_too_old || !is_fresh(limits, now, one.asked)) leave_steady_set(one);
-    if (is_too_old && one.asked < round_) --unanswered_;
-    at = is_too_old ? entries_.erase(at) : std::next(at);
+  const auto is_too_old = [&](const auto& one) {
+    return now - one.second.asked > limits.news_age_max;
+  };
+  for (auto& one : entries_) {
+    if (is_too_old(one) || !is_fresh(limits, now, one.second.asked)) leave_steady_set(one.second);
+    if (is_too_old(one) && one.second.asked < round_) --unanswered_;
   }
+  entries_.erase(std::remove_if(entries_.begin(), entries_.end(), is_too_old), entries_.end());
   renew_steady_set(limits, now);
   news_view view{{}, steady_};
   view.partitions.reserve(entries_.size());

@@ -7,7 +7,8 @@
 #include "actors/message_queue/queue_options.hpp"
 #include "actors/message_queue/queue_words.hpp"
 
-#include <map>
+#include <boost/container/flat_map.hpp>
+
 #include <vector>
 
 namespace dunlin::queue {
@@ -22,7 +23,8 @@ public:
   bool confirm(time asked, partition_id partition, std::uint64_t tick);
   /// All partitions that are known have answered the questions of this round.
   bool complete() const { return unanswered_ == 0; }
-  /// With ages as of now; what is too old to be of use is left out, and forgotten.
+  /// With ages as of now; what is too old to be of use is left out, and forgotten. The view is
+  /// valid until the board changes.
   news_view look(const options& limits, time now);
   bool empty() const { return entries_.empty(); }
 
@@ -38,7 +40,7 @@ private:
   void renew_steady_set(const options& limits, time now);
 
   time round_{};
-  std::map<partition_id, entry> entries_;
+  boost::container::flat_map<partition_id, entry> entries_;  ///< each round walks all of them
   std::size_t unanswered_ = 0;  ///< entries that were asked before this round
   steady_news steady_;
   time renewed_{};

@@ -7,7 +7,6 @@
 namespace dunlin {
 namespace {
 
-constexpr std::uint64_t cache_bytes = 64u << 10;  // pages pass through, none is wanted twice
 constexpr int passes_max = 4;
 // What the owner may find left to move: a few milliseconds.
 constexpr std::uint32_t rest_pages = 256;
@@ -21,7 +20,7 @@ sqlite_background::sqlite_background(disk& storage, std::shared_ptr<sqlite_share
 // The connection lasts for one checkpoint: a node has many partitions, and few checkpoints.
 void sqlite_background::checkpoint() {
   sqlite_connection connection(storage_, shared_);
-  connection.open(path_, false, cache_bytes);
+  connection.open(path_, false);
   connection.number("PRAGMA schema_version");  // finds the log: a checkpoint alone would not
   // What the log holds when it is synced is durable, wherever it is moved afterwards.
   connection.sync_log();

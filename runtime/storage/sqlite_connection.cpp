@@ -10,7 +10,7 @@ sqlite_connection::sqlite_connection(disk& storage, std::shared_ptr<sqlite_share
 
 sqlite_connection::~sqlite_connection() { sqlite3_close(db_); }
 
-void sqlite_connection::open(const std::string& path, bool make, std::uint64_t cache_bytes) {
+void sqlite_connection::open(const std::string& path, bool make) {
   // NOMUTEX: a connection belongs to one thread at a time.
   const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | (make ? SQLITE_OPEN_CREATE : 0);
   need(sqlite3_open_v2(path.c_str(), &db_, flags, vfs_.name()));
@@ -20,9 +20,12 @@ void sqlite_connection::open(const std::string& path, bool make, std::uint64_t c
   run("PRAGMA temp_store=MEMORY");
   run("PRAGMA mmap_size=0");
   run("PRAGMA secure_delete=OFF");  // Debian's default overwrites what is erased with zeros
-  run("PRAGMA cache_size=-" + std::to_string(std::max<std::uint64_t>(cache_bytes / 1024, 64)));
   run("PRAGMA cell_size_check=ON");
   run("PRAGMA wal_autocheckpoint=0");
+}
+
+void sqlite_connection::limit_cache(std::uint64_t bytes) {
+  run("PRAGMA cache_size=-" + std::to_string(std::max<std::uint64_t>(bytes / 1024, 64)));
 }
 
 ec sqlite_connection::code_of(int sqlite_code) const {
@@ -87,6 +90,11 @@ void sqlite_connection::sync(int which) {
 void sqlite_connection::release_memory() {
   sqlite3_db_release_memory(db_);
   vfs_.release_memory();
+}
+
+void sqlite_connection::forget_schema() {
+  // A failure only leaves the schema in memory.
+  sqlite3_exec(db_, "PRAGMA writable_schema=RESET", nullptr, nullptr, nullptr);
 }
 
 void sqlite_connection::sync_log() { sync(SQLITE_FCNTL_JOURNAL_POINTER); }

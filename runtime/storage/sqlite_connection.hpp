@@ -27,7 +27,9 @@ public:
   sqlite_connection& operator=(const sqlite_connection&) = delete;
 
   /// `make`: if it is missing.
-  void open(const std::string& path, bool make, std::uint64_t cache_bytes);
+  void open(const std::string& path, bool make);
+  /// Also parses the schema, which a connection that only moves pages does not need.
+  void limit_cache(std::uint64_t bytes);
 
   sqlite3* db() const { return db_; }
   sqlite_shared& shared() const { return *shared_; }
@@ -51,6 +53,8 @@ public:
 
   /// Frees the page cache and the log's write buffer.
   void release_memory();
+  /// Frees the parsed schema. The next statement reads it again.
+  void forget_schema();
 
   struct moved {
     std::uint32_t pages = 0;  ///< in the log

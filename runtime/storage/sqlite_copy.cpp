@@ -41,7 +41,8 @@ sqlite_copy::sqlite_copy(disk& storage, std::shared_ptr<sqlite_shared> shared,
 }
 
 void sqlite_copy::start(const std::string& from) {
-  source_->open(from, false, cache_bytes);
+  source_->open(from, false);
+  source_->limit_cache(cache_bytes);
   source_->run("BEGIN");
   // The first read fixes what the transaction sees.
   const auto pages = source_->number("PRAGMA page_count");
@@ -52,7 +53,8 @@ void sqlite_copy::start(const std::string& from) {
   auto made = storage_.open(path_, disk::mode::create);
   need(made, "make the file");
   made_ = std::move(*made);
-  target_->open(path_, false, cache_bytes);
+  target_->open(path_, false);
+  target_->limit_cache(cache_bytes);
   target_->run("PRAGMA journal_mode=OFF");  // half a copy is none: nothing is ever rolled back
   target_->run("PRAGMA synchronous=OFF");
   backup_.reset(sqlite3_backup_init(target_->db(), "main", source_->db(), "main"));

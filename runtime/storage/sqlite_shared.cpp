@@ -1,6 +1,8 @@
 #include "runtime/storage/sqlite_shared.hpp"
 
 #include <sqlite3.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <algorithm>
 
@@ -11,6 +13,7 @@ static_assert(SQLITE_SHM_NLOCK == 8);
 static constexpr int checkpoint_lock = 1;
 // From here on, held all at once: by whoever lets the log start over.
 static constexpr int restart_locks = 4;
+static constexpr std::size_t index_header_bytes = 136;
 
 bool sqlite_shared::lock_file(holder& who, int level) {
   const std::lock_guard held(mutex_);
@@ -50,9 +53,40 @@ void* sqlite_shared::region(std::size_t number, std::size_t bytes, bool make) {
   const std::lock_guard held(mutex_);
   if (number < regions_.size()) return regions_[number].get();
   if (!make) return nullptr;
+  region_bytes_ = bytes;
   while (regions_.size() <= number)
     regions_.push_back(std::make_unique<char[]>(bytes));
   return regions_[number].get();
+}
+
+/// Returns the whole pages of memory that lie behind the header in the first region.
+std::span<std::uint32_t> sqlite_shared::pages_after_header() {
+  static const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  void* first = regions_.front().get() + index_header_bytes;
+  auto bytes = region_bytes_ - index_header_bytes;
+  if (std::align(page, page, first, bytes) == nullptr) return {};
+  return {static_cast<std::uint32_t*>(first), bytes / page * page / sizeof(std::uint32_t)};
+}
+
+void sqlite_shared::pack_index() {
+  const std::lock_guard held(mutex_);
+  if (packed_ || regions_.size() != 1 || locks_ != decltype(locks_){}) return;
+  const auto words = pages_after_header();
+  const auto used = words.size() - static_cast<std::size_t>(std::ranges::count(words, 0U));
+  if (2 * used * sizeof(word) >= words.size_bytes()) return;
+  packed_.emplace().reserve(used);
+  for (std::uint32_t at = 0; at < words.size(); ++at)
+    if (words[at] != 0) packed_->push_back({at, words[at]});
+  // The pages read as zeros afterwards. If the call fails, they keep their contents.
+  ::madvise(words.data(), words.size_bytes(), MADV_DONTNEED);
+}
+
+void sqlite_shared::unpack_index() {
+  if (!packed_) return;
+  const auto words = pages_after_header();
+  for (const auto [at, value] : *packed_)
+    words[at] = value;
+  packed_.reset();
 }
 
 // SQLite up to 3.51.2 lets the log start over while a checkpoint begins: that one may have read how
@@ -72,6 +106,7 @@ bool sqlite_shared::meets_the_other(const holder& who, int first, int count) con
 bool sqlite_shared::lock(holder& who, int first, int count, bool exclusively) {
   DUNLIN_ASSERT(first >= 0 && count > 0 && first + count <= lock_count);
   const std::lock_guard held(mutex_);
+  unpack_index();
   if (exclusively && meets_the_other(who, first, count)) return false;
   for (int i = first; i < first + count; ++i) {
     const auto holders = locks_[static_cast<std::size_t>(i)];

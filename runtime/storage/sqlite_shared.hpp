@@ -16,6 +16,8 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -42,6 +44,10 @@ public:
   /// Region `number` of `bytes` bytes, zeros when it is new; null: not there, and not to be made.
   /// Stays where it is until the last connection has gone.
   void* region(std::size_t number, std::size_t bytes, bool make);
+
+  /// Returns most of the memory of a nearly empty index to the system, unless it is locked. The
+  /// next lock restores it: SQLite reads only the index's header without one.
+  void pack_index();
 
   /// `count` locks from `first` on, all or none. False: another connection is in the way.
   bool lock(holder& who, int first, int count, bool exclusively);
@@ -82,10 +88,19 @@ private:
   /// Whether it asks to move pages while the log starts over elsewhere, or the other way round.
   bool meets_the_other(const holder& who, int first, int count) const;
 
+  std::span<std::uint32_t> pages_after_header();
+  void unpack_index();
+
+  struct word {
+    std::uint32_t at, value;
+  };
+
   std::mutex mutex_;
   std::condition_variable checkpoint_ended_;
   std::vector<std::unique_ptr<char[]>> regions_;
-  std::array<int, lock_count> locks_{};  // holders; -1: one, exclusively
+  std::size_t region_bytes_ = 0;
+  std::optional<std::vector<word>> packed_;  // of pages_after_header(), the words that are not zero
+  std::array<int, lock_count> locks_{};      // holders; -1: one, exclusively
   int file_readers_ = 0;
   const holder* file_reserved_ = nullptr;
   const holder* file_pending_ = nullptr;            // no further reader may come

@@ -188,7 +188,8 @@ void sqlite_store::parts::learn_page_size() {
 }
 
 void sqlite_store::parts::setup() {
-  connection.open(file, true, options.cache_bytes);
+  connection.open(file, true);
+  connection.limit_cache(options.cache_bytes);
   connection.run(page_size_of_new);
   connection.run("PRAGMA journal_mode=WAL");
   connection.run("PRAGMA synchronous=NORMAL");
@@ -356,7 +357,9 @@ bool sqlite_store::shrink() {
 void sqlite_store::release_memory() {
   if (state_->in_transaction) return;
   state_->statements = {};
+  state_->connection.forget_schema();
   state_->connection.release_memory();
+  state_->shared->pack_index();
 }
 
 std::unique_ptr<store_background> sqlite_store::background() {

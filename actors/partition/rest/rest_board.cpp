@@ -32,10 +32,12 @@ raft::rest_account rest_board::account(partition_id partition) const {
 
 raft::rest_account rest_board::leave(partition_id partition) {
   const auto lock = std::scoped_lock{guard_};
-  const auto left = entries_.extract(partition);
-  DUNLIN_ASSERT(!left.empty());
-  leaders_ -= left.mapped().leads() ? 1 : 0;
-  return account_of(left.mapped());
+  const auto found = entries_.find(partition);
+  DUNLIN_ASSERT(found != entries_.end());
+  leaders_ -= found->second.leads() ? 1 : 0;
+  auto account = account_of(found->second);
+  entries_.erase(found);
+  return account;
 }
 
 int rest_board::stretch(partition_id partition) const {

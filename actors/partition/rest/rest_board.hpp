@@ -6,6 +6,8 @@
 
 #include "actors/partition/raft/raft_types.hpp"
 
+#include <boost/container/flat_map.hpp>
+
 #include <atomic>
 #include <functional>
 #include <map>
@@ -109,7 +111,7 @@ private:
 
   const board_options options_;
   mutable std::mutex guard_;
-  std::map<partition_id, entry> entries_;
+  boost::container::flat_map<partition_id, entry> entries_;  // Each heartbeat walks all of them.
   std::size_t leaders_ = 0;
 };
 

@@ -78,13 +78,13 @@ struct SqliteRestart : testing::Test {
   sqlite_connection owner{storage, shared}, background{storage, shared};
 
   SqliteRestart() {
-    owner.open("db", true, 1 << 20);
+    owner.open("db", true);
     owner.run("PRAGMA journal_mode=WAL");
     owner.run("CREATE TABLE t(a INTEGER PRIMARY KEY, b)");
     owner.run(
         "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n WHERE i<200) "
         "INSERT INTO t SELECT i, printf('%0600d', i) FROM n");
-    background.open("db", false, 64 << 10);
+    background.open("db", false);
     background.number("PRAGMA schema_version");
   }
 
@@ -96,7 +96,7 @@ struct SqliteRestart : testing::Test {
   /// By one who has nothing in memory.
   std::int64_t rows_with(int value) {
     sqlite_connection reader{storage, shared};
-    reader.open("db", false, 64 << 10);
+    reader.open("db", false);
     return reader.number("SELECT count(*) FROM t WHERE b=printf('%0600d', " +
                          std::to_string(value) + ")");
   }

@@ -163,7 +163,7 @@ TEST_F(SqliteStore, WantsACheckpointAfterSoMuchThatNoneHasMoved) {
 TEST_F(SqliteStore, KeepsTheSizeOfPageThatItWasMadeWith) {
   {
     sqlite_connection older(storage, std::make_shared<sqlite_shared>());
-    older.open("older.db", true, 1 << 20);
+    older.open("older.db", true);
     older.run("PRAGMA page_size=4096");
     older.run("PRAGMA journal_mode=WAL");
   }

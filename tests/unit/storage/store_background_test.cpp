@@ -84,6 +84,7 @@ private:
   }
 
   void turn(sqlite_store& store, store_background& background, std::unique_ptr<store_copy>& copy) {
+    if (draw(4) == 0) store.release_memory();
     const auto choice = draw(10);
     if (choice < 4) return write(store);
     if (choice < 5) return commit(store);

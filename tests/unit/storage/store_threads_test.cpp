@@ -80,6 +80,7 @@ TEST(SqliteThreads, TheOwnerWritesWhileOthersCheckpointAndCopy) {
   for (int commit = 1; commit <= 20000 || checkpoints < 3; ++commit) {
     write(*store, commit);
     committed = commit;
+    if (commit % 50 == 0) store->release_memory();
   }
   done = true;
   checkpointing.join();
