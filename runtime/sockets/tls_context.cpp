@@ -43,6 +43,8 @@ static result<tls_context> fixed_peer_context(const crypto::bundle& identity) {
   // No session is ever resumed; a ticket would lie unread in a pooled connection.
   SSL_CTX_set_num_tickets(native, 0);
   SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);
+  // Peers have the CA's certificate, and would only have to parse it once more.
+  SSL_CTX_set_mode(native, SSL_MODE_NO_AUTO_CHAIN);
   boost::system::error_code error;
   context->use_certificate(boost::asio::buffer(identity.certificate), ssl::context::pem, error);
   if (!error) context->use_private_key(boost::asio::buffer(identity.key), ssl::context::pem, error);
