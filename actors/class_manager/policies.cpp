@@ -129,6 +129,8 @@ task<void> mark_in_stores(office& at, const v1::BucketRecord& bucket,
 }
 
 task<void> set_policy(office& at, const ClassOrder& order) {
+  if (std::max(goal_in(order.policy(), false), goal_in(order.policy(), true)) > goal_max)
+    throw declined{"a performance goal may be at most 1 h"};
   auto bucket = co_await at.served_bucket(order.bucket());
   const auto policy = changed_policy(policy_of(bucket), order.policy());
   co_await submit_policy(at, bucket, policy, true);

@@ -1,6 +1,7 @@
 // Runs the operations of a compound.
 #include "actors/nfs_gateway/operations.hpp"
 #include "actors/nfs_gateway/tenancy.hpp"
+#include "messages/classes/policy.hpp"
 
 #include <algorithm>
 
@@ -121,7 +122,7 @@ void compare_with_goal(const compound& c, std::uint32_t code, milliseconds took,
   if ((code != op::read && code != op::write) || (outcome != OK && outcome != ERR_IO)) return;
   const auto& in = *c.current->in;
   const auto writes = code == op::write;
-  const milliseconds limit{writes ? in.policy.write_goal_ms() : in.policy.read_goal_ms()};
+  const auto limit = classes::goal_in(in.policy, writes);
   if (limit > 0ms) c.node.options.goals->note({in.name, writes, limit}, took, outcome != OK);
 }
 

@@ -175,8 +175,7 @@ std::optional<goal_watch::goal> goal_of(const context& c, const std::optional<fa
   const auto name = c.what->name;
   const auto writes = name == "PutObject" || name == "UploadPart";
   if (!writes && name != "GetObject" && name != "HeadObject") return {};
-  const auto policy = classes::policy_of(c.bucket);
-  const goal_watch::time limit{writes ? policy.write_goal_ms() : policy.read_goal_ms()};
+  const auto limit = classes::goal_in(classes::policy_of(c.bucket), writes);
   if (limit.count() == 0) return {};
   return goal_watch::goal{c.bucket.name(), writes, limit};
 }

@@ -10,6 +10,7 @@
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/poll.hpp"
 #include "apps/dunlin/store_words.hpp"
+#include "messages/classes/policy.hpp"
 #include "runtime/monotonic.hpp"
 #include "runtime/topology/class_rules.hpp"
 #include "runtime/topology/values.hpp"
@@ -167,7 +168,7 @@ void take_store(class_words& words) {
 std::uint32_t goal_ms(const std::string& option, const std::string& text) {
   if (text == "none") return 0;
   const auto time = topology::parse_duration(text);
-  if (!time || time->count() < 1 || *time > std::chrono::hours(1))
+  if (!time || time->count() < 1 || *time > classes::goal_max)
     throw CLI::ValidationError(option, "write a time from 1ms to 1h, or none");
   return static_cast<std::uint32_t>(time->count());
 }

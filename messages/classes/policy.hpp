@@ -18,6 +18,12 @@ inline std::string_view tier_text(std::string_view stored) {
   return stored.empty() ? tier_names[0] : stored;
 }
 
+inline constexpr std::chrono::hours goal_max{1};
+/// Returns the performance goal for writes or reads, or zero if the policy has none.
+inline std::chrono::milliseconds goal_in(const v1::ProtectionPolicy& policy, bool of_writes) {
+  return std::chrono::milliseconds(of_writes ? policy.write_goal_ms() : policy.read_goal_ms());
+}
+
 v1::ProtectionPolicy policy_of(const v1::BucketRecord& bucket);
 v1::ProtectionPolicy changed_policy(v1::ProtectionPolicy policy,
                                     const v1::ProtectionPolicy& change);

@@ -218,6 +218,7 @@ TEST(ClassPolicy, F3StatusWarnsWhileABucketMissesItsGoals) {
     return fmt::format("{}", fmt::join(world.cluster.status("a1").warnings(), "\n"));
   };
   create_file_bucket(world.cluster, "home");
+  EXPECT_THAT(world.refusal(moving_to("data", "base", "read_goal_ms: 3600001")), HasSubstr("1 h"));
   world.order(moving_to("data", "base", "read_goal_ms: 400 write_goal_ms: 400"));
   world.order(moving_to("home", "base", "write_goal_ms: 400"));
   world.cluster.time().run_for(3s);

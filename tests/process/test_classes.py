@@ -162,11 +162,13 @@ class Classes(unittest.TestCase):
 
     def test_a_backup_is_restored_into_the_class_of_the_same_name(self):
         self.fill("--class", "coded")
+        self.run_ok("policy set", "objects", "--write-goal", "900ms")
         archive = f"{self.cluster.folder}/archive"
         self.run_ok("backup create", archive)
         self.cluster.down()
         self.start()
         self.run_ok("restore", archive)
+        self.assertRegex(self.run_ok("policy show", "objects"), "write goal +99 % within 900ms")
         self.environment = self.cluster.environment()
         self.assertEqual(json.loads(self.run_ok("class list", "--json"))["classes"][0]["raw_bytes"], 0)
         self.wipe(STORAGE[:2])
