@@ -147,6 +147,12 @@ void virtual_cluster::give_order(const node_id& through, const v1::LayoutOrder& 
     tell(fmt::format("order {} {} {} through {}", v1::LayoutOrder::Action_Name(what.action()),
                      what.node(), what.partition(), through));
   time_.system().spawn([steward, what, done = std::move(done)](caf::event_based_actor* self) {
+    // A real operator's connection would break with the node.
+    self->monitor(steward);
+    self->set_down_handler([self, done](const caf::down_msg&) {
+      self->quit();
+      done(no_answer());
+    });
     self->request(steward, order_patience, what)
         .then([done](const v1::LayoutReport& report) { done(report); },
               [done](const caf::error&) { done(no_answer()); });

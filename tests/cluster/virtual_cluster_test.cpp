@@ -248,3 +248,25 @@ TEST(VirtualCluster, AFullDiskOnOneNodeRefusesNothing) {
     expect_all_well(cluster, work);
   }
 }
+
+TEST(VirtualCluster, AnOrderEndsWithTheNodeThatHasTakenIt) {
+  const auto seed = seeds(1).front();
+  SCOPED_TRACE("seed " + std::to_string(seed));
+  std::vector<std::string> refusals;
+  virtual_cluster cluster{seed, three_nodes};
+  cluster.start_all();
+  ASSERT_TRUE(cluster.wait_until_ready(15s));
+  const auto names = cluster.nodes();
+  cluster.pause(names[1]);
+  cluster.pause(names[2]);
+  cluster.give_order(names[0], {}, [&](const auto& said) { refusals.push_back(said.refusal()); });
+  cluster.time().run_for(100ms);
+  ASSERT_TRUE(refusals.empty());
+  cluster.crash(names[0]);
+  cluster.time().run_for(100ms);
+  EXPECT_EQ(refusals, std::vector<std::string>{"no answer"});
+  cluster.resume(names[1]);
+  cluster.resume(names[2]);
+  cluster.time().run_for(60s);
+  EXPECT_EQ(refusals.size(), 1u);
+}

@@ -285,10 +285,13 @@ void reshaper::finish_upgrade() {
 // With an old file such a node may know none of those who could tell it what to hold.
 void reshaper::give_file_to_empty_disks() {
   if (newcomers_ == 0) return;
-  for (const auto& name : cluster_.nodes()) {
-    if (!cluster_.runs(name) || cluster_.nodes_known_to(name).size() == cluster_.nodes().size())
-      continue;
-    cluster_.time().run_for(5s);  // one that has just started does not complain yet
+  auto outdated = cluster_.nodes();
+  std::erase_if(outdated, [this](const node_id& name) {
+    return !cluster_.runs(name) || cluster_.nodes_known_to(name).size() == cluster_.nodes().size();
+  });
+  if (outdated.empty()) return;
+  cluster_.time().run_for(5s);  // one that has just started does not complain yet
+  for (const auto& name : outdated) {
     const auto is_empty = [](const auto& text) { return text.starts_with("this disk is empty"); };
     if (const auto said = cluster_.status(name); std::ranges::none_of(said.troubles(), is_empty))
       continue;
