@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 namespace dunlin::testkit {
 
@@ -88,14 +89,29 @@ findings misplaced(virtual_cluster& cluster) {
   return wrong;
 }
 
+/// Returns how far the taker of a handover has copied, or nothing.
+std::string copied_so_far(virtual_cluster& cluster) {
+  const auto map = cluster.layout();
+  const auto* taker = maps::find_partition(map, map.handover().taker());
+  if (!map.has_handover() || taker == nullptr) return {};
+  const auto state = cluster.state(taker->nodes(0), taker->id());
+  return state ? testkit::state_of(*state).ranges().cursor().SerializeAsString() : "";
+}
+
 }  // namespace
 
+// With the smallest log segments a handover copies one row at a time, and takes many minutes.
 std::vector<std::string> check_layout(virtual_cluster& cluster, std::chrono::seconds limit) {
-  const auto end = cluster.time().now() + limit;
+  constexpr int extension_max = 5;
+  auto& time = cluster.time();
+  const auto latest = time.now() + (extension_max * limit);
+  auto end = time.now() + limit;
   auto wrong = misplaced(cluster);
-  while (!wrong.empty() && cluster.time().now() < end) {
-    cluster.time().run_for(std::chrono::seconds{1});
+  for (auto copied = copied_so_far(cluster); !wrong.empty() && time.now() < end;) {
+    time.run_for(std::chrono::seconds{1});
     wrong = misplaced(cluster);
+    const auto before = std::exchange(copied, copied_so_far(cluster));
+    if (!copied.empty() && copied != before) end = std::min(latest, time.now() + limit);
   }
   return wrong;
 }

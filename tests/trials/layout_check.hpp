@@ -10,7 +10,8 @@
 
 namespace dunlin::testkit {
 
-/// Lets things move for at most `limit`. What is wrong; empty is what a test wants.
+/// Lets things move for at most `limit`, or up to five times as long while a handover copies rows.
+/// Returns what is wrong.
 std::vector<std::string> check_layout(virtual_cluster& cluster, std::chrono::seconds limit);
 
 /// How many more actors than `at_first` the nodes and partitions that have come since may have.
