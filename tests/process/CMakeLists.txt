@@ -27,6 +27,10 @@ if(TARGET dunlin)
   endforeach()
   set_tests_properties(process.nfs.Failover PROPERTIES RUN_SERIAL TRUE)
 
+  add_test(NAME process.tools COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_tools.py -v)
+  set_tests_properties(process.tools PROPERTIES LABELS process
+    ENVIRONMENT "DUNLIN_BUILD=${PROJECT_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
+
   # Another project that finds Dunlin installed; the one that fetches it is built by tools/test.
   add_test(NAME process.library COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_library.py Library.test_installed -v)
   set_tests_properties(process.library PROPERTIES LABELS process TIMEOUT 170

@@ -31,6 +31,7 @@
 #include "tests/trials/recovery_check.hpp"
 #include "tests/trials/regions/region_trial.hpp"
 #include "tests/trials/rest_checks.hpp"
+#include "tests/trials/separate_trial.hpp"
 #include "tests/trials/state_checks.hpp"
 #include "tests/trials/tenants/tenant_trial.hpp"
 #include "tests/trials/ticket_workload.hpp"
@@ -89,12 +90,16 @@ bool unseats_leaders(fault what) {
 
 double told_at(const std::string& line) { return std::stod(line); }
 
-findings directed_findings(std::uint64_t seed) {
-  findings found;
+void run_scenes(std::uint64_t seed, findings& found) {
   run_directed_trial(seed, found);
   run_file_races(seed, found);
   run_class_scene(seed, found);
   run_event_scene(seed, found);
+}
+
+findings directed_findings(std::uint64_t seed) {
+  findings found;
+  run_scenes(seed, found);
   const auto add = [&](const trial_report& of) {
     for (const auto& line : of.failures)
       found.add(line.substr(0, line.find(':')),
@@ -513,6 +518,10 @@ private:
 trial_report run_trial(const trial_options& what) {
   if (what.regions) return run_region_trial(what);
   if (what.tenants) return run_tenant_trial(what);
+  if (what.scenes)
+    return run_separate_trial(
+        what.seed, "scenes", "exception",
+        [&](findings& found, trial_report&) { run_scenes(what.seed, found); });
   trial one(what);
   try {
     one.run();

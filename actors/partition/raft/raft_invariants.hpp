@@ -5,6 +5,8 @@
 
 #include "actors/partition/raft/raft_core.hpp"
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include <map>
 #include <string>
 #include <tuple>
@@ -80,9 +82,9 @@ private:
   };
   std::map<node_id, promise> promises_;  // newest: what a leader may count on, over all lives
   std::map<std::tuple<node_id, life_t, term_t>, index_t> acknowledged_;
-  std::map<std::pair<index_t, term_t>, link> links_;
+  boost::unordered_flat_map<std::pair<index_t, term_t>, link> links_;
   std::map<index_t, committed_entry> committed_;
-  std::map<index_t, std::pair<term_t, std::size_t>> applied_;
+  boost::unordered_flat_map<index_t, std::pair<term_t, std::size_t>> applied_;
   std::vector<std::string> violations_;
 };
 

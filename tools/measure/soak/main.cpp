@@ -1,4 +1,5 @@
 // dunlin-soak: trials of many seeds, each in a process of its own. docs/testing.md.
+#include "apps/testkit/knobs.hpp"
 #include "runtime/monotonic.hpp"
 #include "tools/measure/soak/report_json.hpp"
 #include "tools/measure/soak/summary.hpp"
@@ -9,6 +10,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>
@@ -25,9 +27,24 @@ struct wishes {
   unsigned jobs = 1;
   std::uint64_t failures_max = 0;
   std::string trace_file, json_file;
-  bool quiet = false, regions = false, tenants = false;
+  bool quiet = false, regions = false, tenants = false, scenes = false;
+  std::vector<std::string> knobs;  ///< NAME=VALUE
   soak::seed_limits limits;
 };
+
+/// Returns the first seed from `from` on that has all these knobs, unless there is none nearby.
+std::optional<std::uint64_t> seed_with(const std::vector<std::string>& knobs, std::uint64_t from) {
+  constexpr std::uint64_t skipped_max = 100'000;
+  for (auto seed = from; seed - from < skipped_max; ++seed) {
+    const auto drawn = testkit::draw_knobs(seed).told;
+    const auto has = [&](const std::string& wanted) {
+      const auto found = drawn.find(wanted.substr(0, wanted.find('=')));
+      return found != drawn.end() && wanted == found->first + '=' + found->second;
+    };
+    if (std::ranges::all_of(knobs, has)) return seed;
+  }
+  return std::nullopt;
+}
 
 wishes read_wishes(CLI::App& app, int argc, char** argv) {
   wishes read;
@@ -41,10 +58,16 @@ wishes read_wishes(CLI::App& app, int argc, char** argv) {
   app.add_flag("--regions", read.regions, "runs only the trial with two regions");
   app.add_flag("--tenants", read.tenants, "runs only the trial with tenants and a pool")
       ->excludes("--regions");
+  app.add_flag("--scenes", read.scenes, "runs only the short scripted scenes of each seed")
+      ->excludes("--regions", "--tenants");
+  app.add_option("--knob", read.knobs, "skips the seeds whose knob differs, such as 'reshaped=1'")
+      ->excludes("--regions", "--tenants", "--scenes", "--seed");
   app.add_flag("--quiet", read.quiet, "says nothing but what failed");
   app.add_option("--cpu-limit", read.limits.cpu_seconds, "CPU seconds after which a seed hangs");
   app.parse(argc, argv);
   if (read.seed) std::tie(read.first, read.count) = std::tuple{*read.seed, 1};
+  if (!seed_with(read.knobs, read.first))
+    throw CLI::ValidationError("--knob", "no seed has these knobs; a failed seed prints its own");
   return read;
 }
 
@@ -67,20 +90,27 @@ public:
   soak::summary run() {
     while (wants_more() || !open_.empty()) {
       while (wants_more() && open_.size() < what_.jobs)
-        open_.emplace_back(testkit::trial_options{.seed = next_++,
-                                                  .trace = !what_.trace_file.empty(),
-                                                  .regions = what_.regions,
-                                                  .tenants = what_.tenants},
-                           what_.limits);
+        start_next();
       wait();
     }
     return std::move(sum_);
   }
 
 private:
+  void start_next() {
+    next_ = seed_with(what_.knobs, next_).value_or(next_);
+    open_.emplace_back(testkit::trial_options{.seed = next_++,
+                                              .trace = !what_.trace_file.empty(),
+                                              .regions = what_.regions,
+                                              .tenants = what_.tenants,
+                                              .scenes = what_.scenes},
+                       what_.limits);
+    ++started_;
+  }
+
   bool wants_more() const {
     const auto enough = what_.failures_max > 0 && sum_.failed() >= what_.failures_max;
-    return next_ < what_.first + what_.count && !enough;
+    return started_ < what_.count && !enough;
   }
 
   void wait() {
@@ -118,6 +148,7 @@ private:
 
   const wishes& what_;
   std::uint64_t next_;
+  std::uint64_t started_ = 0;
   std::list<soak::seed_process> open_;
   soak::summary sum_;
 };
