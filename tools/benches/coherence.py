@@ -15,7 +15,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from . import fanout, gets
-from .common import chosen, DUNLIN, ROOT, conditions, figure, guarded, install, show, stop
+from .common import DUNLIN, ROOT, chosen, conditions, cpu_ns, figure, guarded, install, show, stop
 
 REPLAY = os.path.join(ROOT, "build/release/apps/replay/dunlin-replay")
 FLOOD_TEST = os.path.join(ROOT, "build/release/tests/cluster/test_cluster")
@@ -68,7 +68,7 @@ class Servers:
         shutil.rmtree(self.folder, ignore_errors=True)
 
     def cpu_seconds(self):
-        return sum(fanout.cpu_ns(process.pid) for process in self.processes) / 1e9
+        return sum(cpu_ns(process.pid) for process in self.processes) / 1e9
 
     def replay(self, *words, timeout=900):
         """Answers what dunlin-replay prints; 'why' is set where there is no run to be judged."""

@@ -227,6 +227,18 @@ def processor_seconds(pids):
     return ticks / os.sysconf("SC_CLK_TCK")
 
 
+def cpu_ns(pid):
+    """Of all threads, from the scheduler's own account."""
+    total = 0
+    for task in os.listdir(f"/proc/{pid}/task"):
+        try:
+            with open(f"/proc/{pid}/task/{task}/schedstat", encoding="ascii") as about:
+                total += int(about.read().split()[0])
+        except OSError:
+            pass
+    return total
+
+
 def take_peak_mib(pids):
     """Of the largest process, since the last call (proc(5), clear_refs)."""
     peaks = []

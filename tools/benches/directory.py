@@ -10,8 +10,7 @@ import subprocess
 import time
 from collections.abc import Iterator
 
-from .common import DUNLIN, await_listener, figure, show, stop
-from .fanout import cpu_ns
+from .common import DUNLIN, await_listener, cpu_ns, figure, show, stop
 from .kv import DRIVER, Nodes
 from .signing import signed_headers
 from .tenants import order

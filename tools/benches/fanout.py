@@ -8,21 +8,9 @@ import subprocess
 import tempfile
 import time
 
-from .common import DUNLIN, ROOT, conditions, counted, figure, guarded, install, stop
+from .common import DUNLIN, ROOT, conditions, counted, cpu_ns, figure, guarded, install, stop
 
 FANOUT = os.path.join(ROOT, "build/release/apps/fanout/dunlin-fanout")
-
-
-def cpu_ns(pid):
-    """Of all threads, from the scheduler's own account."""
-    total = 0
-    for task in os.listdir(f"/proc/{pid}/task"):
-        try:
-            with open(f"/proc/{pid}/task/{task}/schedstat", encoding="ascii") as about:
-                total += int(about.read().split()[0])
-        except OSError:
-            pass
-    return total
 
 
 class Obedient:

@@ -10,6 +10,7 @@ import time
 
 from . import wrk
 from .common import DUNLIN, ROOT, Cluster, conditions, counted, figure, install, show, stop
+from .nginx import Nginx
 from .signing import signed_headers
 
 os.environ.setdefault("DUNLIN_BINARY", DUNLIN)
@@ -98,7 +99,7 @@ def starts(url, env, path):
 
 
 def run(seconds):
-    install("wrk")
+    install("wrk", "nginx-light", "openssl", "gcc", "libc6-dev")
     figures = []
 
     def add(name, value, unit, target=None, met=None, how=""):
@@ -125,6 +126,11 @@ def run(seconds):
             far, near = in_turns([(east, env, path, connections), (west, env, path, connections)], seconds)
             add(f"forwarded GET {name} to a direct one, {connections} at a time", far / near, "ratio", least and f">= {least}",
                 least and far >= least * near, f"{far:.0f} and {near:.0f} a second")
+        # It copies the data, as a server that verifies them must.
+        with Nginx(22200, sendfile=False) as origin, Nginx(22210, behind=[origin]) as relay:
+            wrk.put_each(origin.endpoint, None, ["/large"], LARGE)
+            far, near = in_turns([(one.endpoint, None, "/large", 16) for one in (relay, origin)], seconds)
+        add("the same for nginx and 8 MiB, with TLS on the hop", far / near, "ratio", how=f"{far:.0f} and {near:.0f} a second")
         path = os.path.join(world.folder, "proxy.sock")
         proxy = subprocess.Popen([DUNLIN, "proxy", "--socket", path, "--object-life", "1m"], env={**os.environ, **env}, stdout=subprocess.PIPE)
         try:

@@ -32,6 +32,8 @@ TARGETS = {
     ("dunlin", "before"): {},
     ("nginx, copying", "nginx"): {},
     ("nginx, one hop", "nginx"): {},
+    ("nginx, always a hop", "nginx"): {},
+    ("nginx, three copies", "nginx"): {},
 }
 
 
@@ -84,16 +86,21 @@ def start_servers(stack, gateway, size, before):
     if size < MIB:  # there the way to the leader counts; for large objects, encrypting them between nodes
         variants = [Server("dunlin, leader", [urls[2]] * 3, *rest, ("GET",)), Server("dunlin, follower", [urls[0]] * 3, *rest, ("GET",)),
                     Server("dunlin, bounded", *dunlin(21100, BOUNDED), ("GET",))]
-        # Two of three Dunlin nodes must ask the leader. This is what such a hop costs nginx.
-        proxies = [stack.enter_context(Nginx(port, behind=nginx.port)) for port in (21220, 21230)]
+        # Two of three Dunlin nodes must ask the leader over TLS. This is what such a hop costs nginx.
+        proxies = [stack.enter_context(Nginx(port, behind=[nginx])) for port in (21220, 21230)]
         variants.append(Server("nginx, one hop", [one.endpoint for one in (*proxies, nginx)], None,
                                [one.pids[0] for one in (*proxies, nginx)], ("GET",)))
+        variants.append(Server("nginx, always a hop", [proxies[0].endpoint] * 3, None, proxies[0].pids + nginx.pids, ("GET",)))
     else:
         variants = [Server("dunlin, plain transport", *dunlin(21100, plain=True), ("PUT",))]
     if size == 64 * KIB:
         variants.append(Server("dunlin, beside its row", *dunlin(21300, LARGER_BODIES), ("PUT",)))
         copying = stack.enter_context(Nginx(21210, sendfile=False))  # as whoever verifies the bytes must
         variants.append(Server("nginx, copying", [copying.endpoint] * 3, None, copying.pids, ("GET",)))
+        # Like a Dunlin node, the entrance sends two copies with TLS. It computes no hash, and keeps no metadata.
+        copies = [stack.enter_context(Nginx(port)) for port in (21240, 21250, 21260)]
+        entrance = stack.enter_context(Nginx(21270, behind=copies, plain_first=True))
+        variants.append(Server("nginx, three copies", [entrance.endpoint] * 3, None, [one.pids[0] for one in (entrance, *copies)], ("PUT",)))
     if before:
         variants.append(Server("before", *dunlin(21500, binary=before), every))
     return [Server("dunlin", urls, *rest, every), *variants, Server("nginx", [nginx.endpoint] * 3, None, nginx.pids, ("GET", "PUT", "mixed")),
