@@ -15,6 +15,8 @@ void sqlite_connection::open(const std::string& path, bool make) {
   const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | (make ? SQLITE_OPEN_CREATE : 0);
   need(sqlite3_open_v2(path.c_str(), &db_, flags, vfs_.name()));
   sqlite3_extended_result_codes(db_, 1);
+  // Each connection would keep the modules of virtual tables, such as full-text search, in memory.
+  sqlite3_drop_modules(db_, nullptr);
   // Moving all pages when a store closes would only delay a restart: the next life reads the log.
   sqlite3_db_config(db_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
   run("PRAGMA temp_store=MEMORY");

@@ -57,7 +57,8 @@ struct sqlite_store::parts {
   sqlite_options options;
   std::shared_ptr<sqlite_shared> shared;
   sqlite_connection connection;
-  std::array<std::array<sqlite_statement, query_count>, tables_max> statements;
+  using statement_table = std::array<std::array<sqlite_statement, query_count>, tables_max>;
+  std::unique_ptr<statement_table> statements;  ///< null while the store is idle
   std::array<std::optional<bool>, tables_max>
       created;  ///< whether a module's table exists, once that is known
   bool in_transaction = false;
@@ -77,8 +78,9 @@ struct sqlite_store::parts {
   void bound_log();
   sqlite_statement& home_of(query what, table where) {
     const auto number = static_cast<std::size_t>(where);
-    DUNLIN_ASSERT(number < statements.size());
-    return statements[number][static_cast<std::size_t>(what)];
+    if (!statements) statements = std::make_unique<statement_table>();
+    DUNLIN_ASSERT(number < statements->size());
+    return (*statements)[number][static_cast<std::size_t>(what)];
   }
   bool has(table where) {
     const auto number = static_cast<int>(where);
@@ -356,7 +358,7 @@ bool sqlite_store::shrink() {
 
 void sqlite_store::release_memory() {
   if (state_->in_transaction) return;
-  state_->statements = {};
+  state_->statements.reset();
   state_->connection.forget_schema();
   state_->connection.release_memory();
   state_->shared->pack_index();
