@@ -217,6 +217,7 @@ public:
 
   /// It cannot go on, not even to let the cluster end: what threw may throw again.
   void give_up(const std::string& checker, const std::string& text) {
+    found_.add_all("raft", cluster_->violations());  // They may be the cause.
     found_.add(checker, text);
     ends_ = false;
   }
