@@ -1,7 +1,7 @@
 // Folders that go back in time, and recovery after the loss of a majority.
 #include "apps/testkit/virtual_cluster.hpp"
 #include "tests/cluster/topologies.hpp"
-#include "tests/trials/directed_trials.hpp"
+#include "tests/trials/directed/directed_trials.hpp"
 #include "tests/trials/recovery_check.hpp"
 
 #include <gmock/gmock.h>

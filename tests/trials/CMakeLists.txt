@@ -2,13 +2,14 @@
 dunlin_library(trials NODE COLD
   SOURCES backup_workload.cpp brake_check.cpp bucket_policy_workload.cpp bucket_workload.cpp cache_checks.cpp client_workload.cpp clock_check.cpp copy_watch.cpp hang_check.cpp layout_check.cpp line_checks.cpp lookup_workload.cpp
     object_workload.cpp page_ledger.cpp quiet_checks.cpp race_workload.cpp register_workload.cpp rest_checks.cpp state_checks.cpp trial.cpp user_workload.cpp
-    piece_workload.cpp quota_check.cpp quota_workload.cpp ticket_workload.cpp version_workload.cpp directed_trials.cpp recovery_check.cpp
+    piece_workload.cpp quota_check.cpp quota_workload.cpp ticket_workload.cpp version_workload.cpp recovery_check.cpp
     files/chain_races.cpp files/file_storms.cpp files/file_checks.cpp files/file_model.cpp files/file_races.cpp files/file_workload.cpp files/virtual_mount.cpp files/reader_crowd.cpp
     class_checks.cpp classes/class_orders.cpp classes/class_scenes.cpp classes/class_workload.cpp classes/class_world.cpp
     events/event_ledger.cpp events/event_workload.cpp
     regions/proxy_reader.cpp regions/region_trial.cpp regions/site_clients.cpp regions/standby_world.cpp
-    tenants/pool_scene.cpp tenants/tenant_trial.cpp tenants/tenant_world.cpp
-  LINK dunlin::local_files dunlin::metadata_proxy dunlin::backup dunlin::relay dunlin::testkit ALONE directed_trials.cpp)
+    tenants/pool_scene.cpp tenants/tenant_trial.cpp tenants/tenant_world.cpp scenes.cpp
+    directed/cache_scripts.cpp directed/directed_trials.cpp directed/page_scripts.cpp directed/partition_scripts.cpp directed/steps.cpp
+  LINK dunlin::local_files dunlin::metadata_proxy dunlin::backup dunlin::relay dunlin::testkit)
 set_target_properties(dunlin_trials PROPERTIES UNITY_BUILD_BATCH_SIZE 10)
 
 dunlin_library(local_files COLD SOURCES files/local_files.cpp LINK dunlin::usage_module dunlin::replication_module dunlin::event_module dunlin::class_module dunlin::file_module dunlin::nfs_client dunlin::nfs_core dunlin::piece_walk dunlin::storage)

@@ -26,9 +26,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// The buckets of other workloads come and go.
-constexpr std::array restored_buckets{"kept", "mix", "files"};
-
 constexpr auto doomed_path = "/doomed/object";
 constexpr std::size_t doomed_bytes = 140'000;  // too many for a row
 
@@ -145,8 +142,9 @@ void virtual_surroundings::heed() {
   if (cluster_.time().now() > end_) throw std::runtime_error{"broken off"};
 }
 
-backup_workload::backup_workload(virtual_cluster& cluster)
+backup_workload::backup_workload(virtual_cluster& cluster, std::vector<std::string> restored)
     : virtual_surroundings{cluster},
+      to_restore_{std::move(restored)},
       shelf_{backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(1), "archive")},
       archive_{backup::archive::open_or_make(*shelf_, {}, *this)} {}
 
@@ -193,7 +191,7 @@ void backup_workload::work(std::chrono::seconds span, bool damaged) try {
   allow(span);
   if (!saved_) return take();
   // The later, the more has changed and moved.
-  if (restored_.size() == restored_buckets.size()) return take_past();
+  if (restored_.size() == to_restore_.size()) return take_past();
   restore();
 } catch (const std::runtime_error& problem) {
   broken_off_ = problem.what();
@@ -227,6 +225,7 @@ void backup_workload::keep_history() {
   // Partitions agree to their release soon after they are founded.
   allow(60s);
   backup::moment{*this}.keep_history(1h);
+  keeps_history_ = true;
 }
 
 // Each partition goes by its own clock: nothing changed there from the peek until it went on.
@@ -265,7 +264,7 @@ std::set<std::int64_t> backup_workload::times_set() {
 }
 
 void backup_workload::take_past() try {
-  if (!cluster().shape().keeps_history || past_.empty() || past_taken_) return;
+  if (!keeps_history_ || past_.empty() || past_taken_) return;
   if (past_ms_ > now_ms()) return;  // a clock was ahead, and nobody may name a time to come
   // The first archive has the pages already, and would not ask whether the cluster has.
   const auto shelf = backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(2), "past");
@@ -294,7 +293,7 @@ void backup_workload::restore() {
   std::set<std::string> sealing_keys;
   for (const auto& bucket : saved_->buckets())
     sealing_keys.insert(bucket.sealed_by().begin(), bucket.sealed_by().end());
-  for (const std::string name : restored_buckets) {
+  for (const auto& name : to_restore_) {
     if (restored_.contains(name)) continue;
     const auto done =
         backup::restore_bucket(*this, {archive_, *saved_, sealing_keys}, name, name + "-again");
@@ -305,13 +304,13 @@ void backup_workload::restore() {
 
 void backup_workload::finish() {
   damaged_ = false;
-  for (auto turn = 0; turn < 4 && restored_.size() < restored_buckets.size(); ++turn)
+  for (auto turn = 0; turn < 4 && restored_.size() < to_restore_.size(); ++turn)
     work(200s);
-  if (restored_.size() < restored_buckets.size())
+  if (restored_.size() < to_restore_.size())
     return mistakes_.push_back("it does not end after the faults: " + broken_off_);
-  if (cluster().shape().keeps_history) end_history();
+  if (keeps_history_) end_history();
   cluster().time().run_for(2s);
-  for (const auto* name : restored_buckets)
+  for (const auto& name : to_restore_)
     compare_with_copy(*backup::find_bucket(*saved_, name));
 }
 

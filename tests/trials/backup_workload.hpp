@@ -45,7 +45,9 @@ private:
 
 class backup_workload final : private virtual_surroundings {
 public:
-  explicit backup_workload(virtual_cluster& cluster);
+  /// `restored`: the buckets to restore. Those of most workloads come and go.
+  explicit backup_workload(virtual_cluster& cluster,
+                           std::vector<std::string> restored = {"kept", "mix", "files"});
 
   /// Before the faults.
   void keep_history();
@@ -71,6 +73,7 @@ private:
                            const std::map<partition_id, partition_rows>& peeked);
   void compare_with_copy(const v1::SavedBucket& bucket);
 
+  std::vector<std::string> to_restore_;
   std::unique_ptr<backup::shelf> shelf_;
   backup::archive archive_;
   std::map<partition_id, partition_rows> peeked_;  // at the newest moment
@@ -78,7 +81,7 @@ private:
   std::int64_t past_ms_ = 0;
   std::map<partition_id, partition_rows> past_;
   std::set<std::int64_t> times_set_;  ///< at that time
-  bool past_taken_ = false;
+  bool keeps_history_ = false, past_taken_ = false;
   std::optional<v1::SavedCluster> saved_;
   std::set<std::string> restored_;
   bool dawdles_ = false;

@@ -63,8 +63,10 @@ std::map<node_id, std::size_t> forgotten_pages(virtual_cluster& cluster, const p
 std::vector<std::string> check_brake(virtual_cluster& cluster, const std::string& bucket) {
   const auto& tuning = cluster.shape().tuning;
   const auto through = any_running(cluster);
+  // A smaller object would lie in its row, and have no page.
+  const std::string body(cluster.topology().options.small_bytes + 1, 'x');
   for (int i = 0; i < objects; ++i)
-    cluster.call(through, "PUT", fmt::format("/{}/forgotten-{}", bucket, i), "", "x");
+    cluster.call(through, "PUT", fmt::format("/{}/forgotten-{}", bucket, i), "", body);
   // All are old enough at once: few strangers would be no sign of anything.
   cluster.time().run_for(tuning.orphan_age + 2s);
   const auto known = read_ledger(cluster);

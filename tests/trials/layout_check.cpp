@@ -89,13 +89,16 @@ findings misplaced(virtual_cluster& cluster) {
   return wrong;
 }
 
-/// Returns how far the taker of a handover has copied, or nothing.
+/// Returns how far each replica of the taker of a handover has copied, or nothing.
 std::string copied_so_far(virtual_cluster& cluster) {
   const auto map = cluster.layout();
   const auto* taker = maps::find_partition(map, map.handover().taker());
   if (!map.has_handover() || taker == nullptr) return {};
-  const auto state = cluster.state(taker->nodes(0), taker->id());
-  return state ? testkit::state_of(*state).ranges().cursor().SerializeAsString() : "";
+  std::string cursors;
+  for (const auto& name : taker->nodes())
+    if (const auto state = cluster.state(name, taker->id()))
+      cursors += testkit::state_of(*state).ranges().cursor().SerializeAsString();
+  return cursors;
 }
 
 }  // namespace

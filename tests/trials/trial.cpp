@@ -10,15 +10,12 @@
 #include "tests/trials/bucket_policy_workload.hpp"
 #include "tests/trials/bucket_workload.hpp"
 #include "tests/trials/cache_checks.hpp"
-#include "tests/trials/classes/class_scenes.hpp"
 #include "tests/trials/classes/class_workload.hpp"
 #include "tests/trials/client_workload.hpp"
 #include "tests/trials/clock_check.hpp"
 #include "tests/trials/copy_watch.hpp"
-#include "tests/trials/directed_trials.hpp"
 #include "tests/trials/events/event_workload.hpp"
 #include "tests/trials/files/file_checks.hpp"
-#include "tests/trials/files/file_races.hpp"
 #include "tests/trials/files/file_workload.hpp"
 #include "tests/trials/findings.hpp"
 #include "tests/trials/hang_check.hpp"
@@ -31,7 +28,7 @@
 #include "tests/trials/recovery_check.hpp"
 #include "tests/trials/regions/region_trial.hpp"
 #include "tests/trials/rest_checks.hpp"
-#include "tests/trials/separate_trial.hpp"
+#include "tests/trials/scenes.hpp"
 #include "tests/trials/state_checks.hpp"
 #include "tests/trials/tenants/tenant_trial.hpp"
 #include "tests/trials/ticket_workload.hpp"
@@ -71,7 +68,6 @@ constexpr auto time_to_move = 240s;
 constexpr std::uint64_t rests_every = 13;
 /// One of so many seeds ends with the loss of a majority.
 constexpr std::uint64_t recovers_every = 7;
-constexpr std::uint64_t regions_every = 8;
 
 /// After these others may lead, and who led may not know.
 bool unseats_leaders(fault what) {
@@ -90,32 +86,12 @@ bool unseats_leaders(fault what) {
 
 double told_at(const std::string& line) { return std::stod(line); }
 
-void run_scenes(std::uint64_t seed, findings& found) {
-  run_directed_trial(seed, found);
-  run_file_races(seed, found);
-  run_class_scene(seed, found);
-  run_event_scene(seed, found);
-}
-
-findings directed_findings(std::uint64_t seed) {
-  findings found;
-  run_scenes(seed, found);
-  const auto add = [&](const trial_report& of) {
-    for (const auto& line : of.failures)
-      found.add(line.substr(0, line.find(':')),
-                "with --" + of.knobs.at("trial") + "," + line.substr(line.find(':') + 1));
-  };
-  if (seed % regions_every == 0) add(run_region_trial({.seed = seed}));
-  if (seed % regions_every == regions_every / 2) add(run_tenant_trial({.seed = seed}));
-  return found;
-}
-
 class trial {
 public:
   explicit trial(const trial_options& what)
       : what_(what),
         before_(reached_places()),
-        found_(directed_findings(what.seed)),
+        found_(run_opening_trials(what.seed)),
         cluster_(std::make_unique<virtual_cluster>(what.seed, draw_knobs(what.seed))),
         clients_(*cluster_, {.bucket = "mix", .crowd_buckets = {"mix", "work"}}),
         races_(*cluster_, {.rounds = 24, .uploads = what.seed % 16 == 0 ? 1 : 0, .pause = 1200ms}),
@@ -519,10 +495,7 @@ private:
 trial_report run_trial(const trial_options& what) {
   if (what.regions) return run_region_trial(what);
   if (what.tenants) return run_tenant_trial(what);
-  if (what.scenes)
-    return run_separate_trial(
-        what.seed, "scenes", "exception",
-        [&](findings& found, trial_report&) { run_scenes(what.seed, found); });
+  if (what.scenes) return run_scenes_alone(what.seed);
   trial one(what);
   try {
     one.run();

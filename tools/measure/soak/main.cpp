@@ -91,14 +91,20 @@ public:
     while (wants_more() || !open_.empty()) {
       while (wants_more() && open_.size() < what_.jobs)
         start_next();
-      wait();
+      if (!open_.empty()) wait();
     }
     return std::move(sum_);
   }
 
+  /// Whether it has ended early, because no further seed has the knobs.
+  bool lacks_seeds() const { return lacks_seeds_; }
+
 private:
   void start_next() {
-    next_ = seed_with(what_.knobs, next_).value_or(next_);
+    const auto seed = seed_with(what_.knobs, next_);
+    lacks_seeds_ = !seed;
+    if (!seed) return;
+    next_ = *seed;
     open_.emplace_back(testkit::trial_options{.seed = next_++,
                                               .trace = !what_.trace_file.empty(),
                                               .regions = what_.regions,
@@ -110,7 +116,7 @@ private:
 
   bool wants_more() const {
     const auto enough = what_.failures_max > 0 && sum_.failed() >= what_.failures_max;
-    return started_ < what_.count && !enough;
+    return started_ < what_.count && !enough && !lacks_seeds_;
   }
 
   void wait() {
@@ -149,6 +155,7 @@ private:
   const wishes& what_;
   std::uint64_t next_;
   std::uint64_t started_ = 0;
+  bool lacks_seeds_ = false;
   std::list<soak::seed_process> open_;
   soak::summary sum_;
 };
@@ -165,10 +172,13 @@ int main(int argc, char** argv) {
     return app.exit(problem);
   }
   const auto begun = monotonic_now();
-  const auto sum = soaking{what}.run();
+  soaking series{what};
+  const auto sum = series.run();
   const auto clock_seconds = static_cast<double>((monotonic_now() - begun).count()) / 1e3;
   if (!what.quiet) fmt::print("{}", sum.text(clock_seconds));
   if (!what.json_file.empty())
     std::ofstream(what.json_file) << boost::json::serialize(sum.json(clock_seconds)) << '\n';
-  return sum.failed() > 0 || sum.judges_too_little() ? 1 : 0;
+  if (series.lacks_seeds())
+    fmt::print(stderr, "dunlin-soak: fewer than {} seeds have these knobs\n", what.count);
+  return sum.failed() > 0 || sum.judges_too_little() || series.lacks_seeds() ? 1 : 0;
 }

@@ -9,7 +9,7 @@
 namespace dunlin::testkit {
 
 /// The first `directed_trials` of every `directed_period` seeds have one each.
-inline constexpr std::uint64_t directed_trials = 5, directed_period = 20;
+inline constexpr std::uint64_t directed_trials = 14, directed_period = 30;
 
 /// Does nothing for a seed that has none.
 void run_directed_trial(std::uint64_t seed, findings& found);
