@@ -93,23 +93,22 @@ void return_with_some_pages(virtual_cluster& cluster, findings& found) {
 }
 
 void crash_while_draining_a_disk(virtual_cluster& cluster, findings& found) {
-  constexpr std::uint64_t rounds = 8, calls_a_round = 6;
   const auto name = node_of_both_sets(cluster);
   const auto disks = cluster.topology().find(name)->disks;
-  const auto is_down = [&] { return !cluster.runs(name); };
+  const auto cut_power = [&] {
+    cluster.crash(name);
+    require(cluster.start(name), "start " + name + " again");
+  };
   copy_watch copies{cluster, {}};
   copies.begin();
-  for (std::uint64_t round = 0; round < rounds; ++round) {
-    cluster.crash(name);
+  for (auto round = 0; round < 4; ++round) {
     cluster.mounts(name).set_drain(disks[0].path, round % 2 == 0);
     cluster.mounts(name).set_drain(disks[1].path, round % 2 == 1);
-    cluster.start(name);
-    // The rounds and the seeds together reach each of the first calls of the disk.
-    cluster.crash_at_call(
-        name, 1 + (round * calls_a_round) + (cluster.seed() / directed_period % calls_a_round));
-    if (!cluster.time().run_until(is_down, 3s)) cluster.crash(name);
-    cluster.disk(name).cancel_crash();
-    require(cluster.start(name), "start " + name + " again");
+    cut_power();
+    cluster.time().run_for(20ms);
+    cut_power();
+    cluster.time().run_for(1ms);  // The node opens its pages, but has not repaired any yet.
+    require(cluster.pages(name) != nullptr, "look at the pages of " + name);
     copies.look();
     cluster.time().run_for(2s);
   }

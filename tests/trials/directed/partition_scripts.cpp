@@ -74,10 +74,14 @@ void enable_versions_after_split(virtual_cluster& cluster, findings& found) {
 }
 
 void elect_with_an_empty_disk(virtual_cluster& cluster, findings& found) {
-  const auto leader = cluster.leader_of(0);
-  const auto followers = followers_of(cluster, 0);
+  const auto leader = cluster.leader_of(1);
+  auto followers = followers_of(cluster, 1);
+  // The root partition keeps its majority, because the emptied node must ask it for the map.
+  if (std::ranges::count(cluster.partition_nodes(0), followers[0]) == 0)
+    std::swap(followers[0], followers[1]);
   cluster.crash(followers[0]);
-  put(cluster, "a1", "/second");
+  cluster.time().run_for(3s);
+  put(cluster, "a1", "/work/z", "z");
   cluster.crash(leader);
   cluster.replace_disk(followers[1]);
   for (const auto& name : followers)
@@ -87,8 +91,8 @@ void elect_with_an_empty_disk(virtual_cluster& cluster, findings& found) {
   if (!cluster.violations().empty()) return;
   cluster.start(leader);
   require(cluster.wait_until_ready(30s), "elect a leader again");
-  if (cluster.call("a2", "HEAD", "/second").status != 200)
-    found.add("answers", "an acknowledged bucket is gone after the loss of one disk");
+  if (cluster.call("a2", "GET", "/work/z").body != "z")
+    found.add("answers", "an acknowledged object is gone after the loss of one disk");
 }
 
 void replace_a_slow_voter(virtual_cluster& cluster, findings& /*found*/) {

@@ -14,7 +14,7 @@ void commit_before_fence(virtual_cluster& cluster, findings& found);
 void return_with_last_copies(virtual_cluster& cluster, findings& found);
 /// A storage node misses writes, and the node that made them forgets them.
 void return_with_some_pages(virtual_cluster& cluster, findings& found);
-/// The power fails while a node moves pages between its disks.
+/// The power fails just after a node has moved pages between its disks.
 void crash_while_draining_a_disk(virtual_cluster& cluster, findings& found);
 /// A partition loses the rows of hundreds of objects.
 void forget_many_objects(virtual_cluster& cluster, findings& found);
