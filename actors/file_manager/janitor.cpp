@@ -28,7 +28,8 @@ static task<void> finish_chores(cluster_client& cluster, const v1::BucketRecord&
   }
 }
 
-/// The debts of one file, which all have the same lender.
+/// The debts under one inode that have the same lender. The recoder does not know a segment's file,
+/// so the debts of all files in a shard may lie under one inode.
 struct repayment {
   task<void> run(cluster_client& cluster, const std::string& bucket_id) const {
     const auto reply = co_await call(cluster, bucket_id, returning.loans(0).key(), returning);
@@ -43,13 +44,17 @@ static task<void> return_loans(cluster_client& cluster, const std::string& bucke
   for (survey_pages pages{cluster, bucket_id, Survey::DEBTS}; pages.has_more;) {
     const auto page = co_await pages.next();
     std::vector<repayment> all;
+    std::map<std::tuple<std::uint64_t, std::string, std::string>, std::size_t> places;
     for (const auto& one : page.found()) {
       const auto inode = rpc::reader(one.rest()).u64();
-      if (all.empty() || all.back().forgetting.inode() != inode)
-        all.emplace_back().forgetting.set_inode(inode);
-      all.back().returning.set_step(LoanCommand::RETURN);
-      *all.back().returning.add_loans() = payload_of<Loan>(one);
-      all.back().forgetting.mutable_forget_debts()->add_all(one.rest());
+      const auto loan = payload_of<Loan>(one);
+      const auto [place, is_new] =
+          places.try_emplace({inode, loan.key(), loan.upload_id()}, all.size());
+      auto& its = is_new ? all.emplace_back() : all[place->second];
+      its.returning.set_step(LoanCommand::RETURN);
+      *its.returning.add_loans() = loan;
+      its.forgetting.set_inode(inode);
+      its.forgetting.mutable_forget_debts()->add_all(one.rest());
     }
     auto repaying = coro::side_by_side(
         all.size(), [&](std::size_t index) { return all[index].run(cluster, bucket_id); });

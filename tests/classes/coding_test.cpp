@@ -128,7 +128,9 @@ TEST(Coding, FilesChangeClassWhileTheyAreOpen) {
 
 TEST(Coding, AConvertedBucketGivesItsBorrowedPagesBack) {
   test_world world;
-  world.put("key", 100'000);
+  // Several files lie in one shard, and each has a lender of its own.
+  for (auto i = 0; i < 40; ++i)
+    world.put(fmt::format("key-{}", i), 20'000);
   world.order(four_and_two());
   files::BucketOrder order;
   order.set_action(files::BucketOrder::CONVERT);

@@ -1,5 +1,6 @@
 #include "tests/trials/page_ledger.hpp"
 
+#include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "messages/files/protocol.hpp"
 #include "messages/page_id.hpp"
@@ -49,6 +50,20 @@ std::vector<std::string> unnamed_in_store(virtual_cluster& cluster, const page_l
     if (key.find("/pages/") != std::string::npos && !named.contains(key.substr(key.rfind('/') + 1)))
       left.push_back("the store keeps " + key);
   return left;
+}
+
+/// Names the tables that have a run which begins with the page, to explain why it stays.
+std::string tables_with(virtual_cluster& cluster, const std::string& page) {
+  std::string text;
+  for (const auto id : cluster.bucket_partitions())
+    if (const auto state = any_state(cluster, id))
+      for (const auto& spec : machine::catalog())
+        state->scan(spec.id, "", [&](std::string_view row, std::string_view value) {
+          if (row.find(page) == row.npos && value.find(page) == value.npos) return true;
+          text += fmt::format("; in table {} of partition {}", spec.name, id);
+          return false;
+        });
+  return text;
 }
 
 }  // namespace
@@ -103,9 +118,11 @@ std::vector<std::string> check_collected(virtual_cluster& cluster,
     auto left = unnamed_in_store(cluster, ledger);
     if (ledger.garbage_rows > 0)
       left.push_back(fmt::format("{} rows of garbage stay", ledger.garbage_rows));
+    const auto is_over = cluster.time().now() >= end;
     for (const auto& page : unnamed_pages(cluster, ledger))
-      if (auto text = whose(cluster, page)) left.push_back(std::move(*text));
-    if (left.empty() || cluster.time().now() >= end) return left;
+      if (const auto text = whose(cluster, page))
+        left.push_back(*text + (is_over && left.size() < 3 ? tables_with(cluster, page.page) : ""));
+    if (left.empty() || is_over) return left;
     cluster.time().run_for(std::chrono::seconds(5));
   }
 }

@@ -12,7 +12,7 @@ using namespace machine;
 /// The janitor returns the loan when this region serves the bucket again.
 void note_debt(context& at, const v1::Item& item, std::uint64_t segment,
                const v1::ModuleRecord& erased) {
-  // The janitor expects one lender for each inode, so each debt gets a number of its own.
+  // An earlier janitor expects one lender for each inode, so each debt gets a number of its own.
   const auto debt = files::rows::debt /
                     (files::first_number(files::shard_with_key(item.key())) | at.next_tick()) /
                     segment;
