@@ -17,7 +17,7 @@ using namespace dunlin;
 using namespace std::chrono_literals;
 namespace json = boost::json;
 
-constexpr std::size_t queue_count = 3, rack_nodes_max = 20, write_count = 100;
+constexpr std::size_t rack_nodes_max = 20, write_count = 100;
 constexpr std::size_t object_bytes = 32U << 10U;
 
 node_id name_of(std::size_t number) { return fmt::format("n{:04}", number); }
@@ -26,20 +26,29 @@ std::size_t rack_size(std::size_t nodes) {
   return std::clamp<std::size_t>(nodes / 5, 1, rack_nodes_max);
 }
 
-/// Every node stores rows and pages, and serves S3. Each has three replicas of either kind.
-std::string topology_of(std::size_t nodes) {
+struct cluster_shape {
+  std::size_t nodes = 10;
+  std::size_t queues = 3;          ///< the first racks have one each
+  std::size_t database_every = 1;  ///< one of so many nodes in a rack stores rows
+  unsigned news_ms = 250;
+};
+
+/// Every node stores pages and serves S3. There is a replica set and a partition for each node.
+std::string topology_of(const cluster_shape& shape) {
+  const auto nodes = shape.nodes;
   auto text = fmt::format(
       "[cluster]\nname = 'scale'\nfolder = '/virtual'\n[metadata]\npartitions = {0}\n"
-      "[objects]\nreplica_sets = {0}\n",
-      nodes);
+      "[objects]\nreplica_sets = {0}\n[queue]\nnews_interval = '{1}ms'\n",
+      nodes, shape.news_ms);
   for (std::size_t i = 0; i < nodes; ++i) {
     const auto rack = i / rack_size(nodes);
-    const auto has_queue = rack < queue_count && i % rack_size(nodes) == 0;
+    const auto place = i % rack_size(nodes);
     text += fmt::format(
-        "[[node]]\nname = '{0}'\nrack = 'r{1}'\nroles = ['database', 'storage', 'access'{2}]\n"
+        "[[node]]\nname = '{0}'\nrack = 'r{1}'\nroles = [{4}'storage', 'access'{2}]\n"
         "control = '{3}:1'\nbulk = '{3}:2'\nadmin = '{3}:3'\ns3 = '{3}:4'\n",
-        name_of(i), rack, has_queue ? ", 'queue'" : "",
-        fmt::format("127.0.{}.{}", i / 250, i % 250 + 1));
+        name_of(i), rack, rack < shape.queues && place == 0 ? ", 'queue'" : "",
+        fmt::format("127.0.{}.{}", i / 250, i % 250 + 1),
+        place % shape.database_every == 0 ? "'database', " : "");
   }
   return text;
 }
@@ -104,19 +113,19 @@ void expect(bool holds, const std::string& what) {
   if (!holds) throw std::runtime_error(what);
 }
 
-testkit::knobs knobs_of(std::size_t nodes) {
+testkit::knobs knobs_of(const cluster_shape& wanted) {
   testkit::knobs shape;
-  shape.topology = topology_of(nodes);
+  shape.topology = topology_of(wanted);
   // The root partition's first entry holds the whole map.
-  shape.wal_segment_bytes = nodes > 200 ? 4U << 20U : 1U << 20U;
+  shape.wal_segment_bytes = wanted.nodes > 200 ? 4U << 20U : 1U << 20U;
   shape.wal_bytes_max = 64U << 20U;
   return shape;
 }
 
 class experiment {
 public:
-  experiment(std::size_t nodes, std::uint64_t seed)
-      : nodes_{nodes}, cluster_{seed, knobs_of(nodes)} {
+  experiment(const cluster_shape& shape, std::uint64_t seed)
+      : nodes_{shape.nodes}, cluster_{seed, knobs_of(shape)} {
     cluster_.network().set_meter(
         [this](const node_id& from, std::size_t bytes, const buffer& frame) {
           if (counts_) counts_->add_frame(from, bytes, frame);
@@ -214,18 +223,22 @@ private:
 
 int main(int argc, char** argv) try {
   CLI::App app{"Counts what the nodes of a simulated cluster send."};
-  std::size_t nodes = 10;
+  cluster_shape shape;
   std::uint64_t seed = 1;
   unsigned seconds = 20, settling = 45;
-  app.add_option("--nodes", nodes, "the size of the cluster")->check(CLI::Range(5, 1024));
+  app.add_option("--nodes", shape.nodes, "the size of the cluster")->check(CLI::Range(5, 1024));
+  app.add_option("--queues", shape.queues, "racks that have a queue")->check(CLI::Range(1, 5));
+  app.add_option("--database-every", shape.database_every, "one of so many nodes stores rows")
+      ->check(CLI::Range(1, 20));
+  app.add_option("--news-ms", shape.news_ms, "queue.news_interval")->check(CLI::Range(50, 500));
   app.add_option("--seed", seed, "the seed of the simulation");
   app.add_option("--seconds", seconds, "virtual seconds of each step")->check(CLI::Range(20, 3600));
   app.add_option("--settling", settling, "virtual seconds before the first step");
   CLI11_PARSE(app, argc, argv);
   const std::chrono::seconds span{seconds};
-  experiment run{nodes, seed};
+  experiment run{shape, seed};
   run.form(std::chrono::seconds{settling});
-  json::object report{{"nodes", nodes}, {"seconds", seconds}};
+  json::object report{{"nodes", shape.nodes}, {"seconds", seconds}};
   report["rest"] = run.at_rest(span);
   report["writes"] = run.writes(span);
   report["rack"] = run.rack_failure(span);
