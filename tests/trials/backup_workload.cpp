@@ -295,9 +295,16 @@ void backup_workload::restore() {
     sealing_keys.insert(bucket.sealed_by().begin(), bucket.sealed_by().end());
   for (const auto& name : to_restore_) {
     if (restored_.contains(name)) continue;
-    const auto done =
-        backup::restore_bucket(*this, {archive_, *saved_, sealing_keys}, name, name + "-again");
-    if (done.damaged > 0) mistakes_.push_back(told().back());
+    const auto is_repeated = !begun_.insert(name).second;
+    try {
+      const auto done =
+          backup::restore_bucket(*this, {archive_, *saved_, sealing_keys}, name, name + "-again");
+      if (done.damaged > 0) mistakes_.push_back(told().back());
+    } catch (const std::runtime_error& problem) {
+      // The last attempt was broken off after its final command. finish() compares the copy.
+      const std::string_view why = problem.what();
+      if (!is_repeated || why.find("was restored before") == why.npos) throw;
+    }
     restored_.insert(name);
   }
 }

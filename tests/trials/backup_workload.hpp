@@ -83,7 +83,7 @@ private:
   std::set<std::int64_t> times_set_;  ///< at that time
   bool keeps_history_ = false, past_taken_ = false;
   std::optional<v1::SavedCluster> saved_;
-  std::set<std::string> restored_;
+  std::set<std::string> begun_, restored_;
   bool dawdles_ = false;
   bool damaged_ = false;
   std::string broken_off_;
