@@ -8,11 +8,9 @@
 #include <CLI/CLI.hpp>
 
 #include <poll.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <fstream>
 #include <list>
 #include <optional>
@@ -69,18 +67,6 @@ wishes read_wishes(CLI::App& app, int argc, char** argv) {
   if (!seed_with(read.knobs, read.first))
     throw CLI::ValidationError("--knob", "no seed has these knobs; a failed seed prints its own");
   return read;
-}
-
-/// A seed fills some 80 MB with a life of seconds: in pages of 4 KiB, each cleared at its first
-/// touch, that is a tenth of its CPU. glibc reads its tunables before main.
-void begin_with_large_pages(char** argv) {
-  constexpr auto* name = "GLIBC_TUNABLES";
-  if (std::getenv(name) != nullptr) return;
-  ::setenv(name,
-           "glibc.malloc.hugetlb=1:glibc.malloc.trim_threshold=1073741824:"
-           "glibc.malloc.mmap_threshold=1073741824:glibc.malloc.top_pad=16777216",
-           1);
-  ::execv("/proc/self/exe", argv);  // where that is impossible all goes on with small ones
 }
 
 class soaking {
@@ -163,7 +149,6 @@ private:
 }  // namespace
 
 int main(int argc, char** argv) {
-  begin_with_large_pages(argv);
   CLI::App app{"Runs trials on virtual clusters: faults, workloads and checkers from each seed"};
   wishes what;
   try {
