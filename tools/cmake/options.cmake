@@ -102,7 +102,7 @@ function(dunlin_test name)
   get_target_property(options ${headers} COMPILE_OPTIONS)
   target_compile_options(${name} PRIVATE ${options})
   target_precompile_headers(${name} REUSE_FROM ${headers})
-  # Large pages: a virtual cluster fills a hundred megabytes within a second (tools/measure/soak/main.cpp).
+  # Large pages: a virtual cluster fills a hundred megabytes within a second.
   gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST PROPERTIES TIMEOUT 300
     ENVIRONMENT "GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.trim_threshold=1073741824:glibc.malloc.mmap_threshold=1073741824")
 endfunction()
