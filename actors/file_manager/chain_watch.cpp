@@ -26,6 +26,22 @@ task<open_transactions> list_intents(cluster_client& cluster, const std::string&
   co_return all;
 }
 
+task<void> end_transaction(cluster_client& cluster, const v1::BucketRecord& bucket,
+                           const open_transactions& open, const std::string& id, metrics& counts) {
+  bucket_line line(cluster, bucket.id());
+  const auto end = open.shards.upper_bound(id);
+  for (auto intent = open.shards.lower_bound(id); intent != end; ++intent) {
+    const auto decision = co_await take_over(line, id, intent->second);
+    const auto* outcome = decision.committed() ? "committed" : "aborted";
+    log::info("files.transaction_taken_over",
+              {{"bucket", bucket.name()}, {"transaction", crypto::hex(id)}, {"outcome", outcome}});
+    counts
+        .counter("dunlin_file_takeovers_total", "Intents that the janitor has ended, by outcome.",
+                 {{"outcome", outcome}})
+        .add();
+  }
+}
+
 }  // namespace
 
 task<void> chain_watch::look_at(cluster_client& cluster, const v1::BucketRecord& bucket) {
@@ -38,21 +54,13 @@ task<void> chain_watch::look_at(cluster_client& cluster, const v1::BucketRecord&
   try {
     const auto open = co_await list_intents(cluster, bucket.id());
     const auto before = std::exchange(seen, {});
+    std::vector<std::string> abandoned;
     for (const auto& [id, shard] : open.shards)
-      seen.insert(id);
-    bucket_line line(cluster, bucket.id());
-    for (const auto& one : open.shards) {
-      if (!before.contains(one.first)) continue;
-      const auto decision = co_await take_over(line, one.first, one.second);
-      const auto* outcome = decision.committed() ? "committed" : "aborted";
-      log::info("files.transaction_taken_over", {{"bucket", bucket.name()},
-                                                 {"transaction", crypto::hex(one.first)},
-                                                 {"outcome", outcome}});
-      counts_
-          .counter("dunlin_file_takeovers_total", "Intents that the janitor has ended, by outcome.",
-                   {{"outcome", outcome}})
-          .add();
-    }
+      if (seen.insert(id).second && before.contains(id)) abandoned.push_back(id);
+    auto ending = coro::side_by_side(abandoned.size(), [&](std::size_t index) {
+      return end_transaction(cluster, bucket, open, abandoned[index], counts_);
+    });
+    co_await ending;
     if (!is_cut && seen.empty()) watched_.erase(bucket.id());
   } catch (const unanswered&) {
     // The bucket stays watched.

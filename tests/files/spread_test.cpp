@@ -193,6 +193,23 @@ TEST_F(Spread, ABackupInTheMiddleOfARenameRestoresOneName) {
   expect_no_intent_soon();
 }
 
+TEST_F(Spread, ManyAbandonedTransactionsEndSoonOnASlowNetwork) {
+  constexpr std::uint32_t transactions = 100;
+  for (std::uint32_t shard = 0; shard < transactions; ++shard) {
+    files::Command command;
+    auto& chain = *command.mutable_step()->mutable_prepare();
+    chain.set_id(rpc::writer().u64(cluster.wall_ms()).u64(shard << 8U | 200U).bytes);
+    chain.add_members()->set_shard(shard);
+    cluster.execute("a1", 1 + (shard / 86),
+                    files::protocol.command(bucket_id, files::shard_key(shard), command),
+                    [](const auto&) {});
+  }
+  cluster.time().run_for(500ms);
+  ASSERT_EQ(rows().of(files::tables::intents).size(), transactions);
+  cluster.network().set_faults({.delay_min = 40ms, .delay_max = 40ms});
+  expect_no_intent_soon();
+}
+
 TEST_F(Spread, AnInterruptedConversionServesReadsAndIsReported) {
   const auto bytes = crypto::seeded_random(1).bytes(1'500'000);
   const auto request = [&](const char* method, const std::string& body = {}) {
