@@ -101,6 +101,7 @@ void post(self_pointer self, v1::Envelope envelope) {
   auto& state = self->state;
   const auto size = envelope.ByteSizeLong() + 16;
   if (state.outbox_bytes + size > state.shared->options.coalesce_bytes) flush(self);
+  if (envelope.call() != 0 && !envelope.is_reply()) state.outbox_calls.push_back(envelope.call());
   if (state.outbox_bytes == 0)
     *state.outbox.mutable_envelope() = std::move(envelope);
   else
@@ -341,7 +342,6 @@ void make_call(self_pointer self, outgoing_call& message) {
     return promise.deliver(make_error(call.error(), state.peer + ": " + why));
   }
   state.calls.emplace(*call, link_state::call{std::move(promise), message.read});
-  state.outbox_calls.push_back(*call);
   post(self,
        to_envelope(state.peer, std::move(message), *call, state.shared->options.call_deadline));
 }

@@ -7,6 +7,8 @@ namespace {
 using namespace std::chrono_literals;
 using testing::HasSubstr;
 
+constexpr std::size_t held_bytes = 512U << 10U;
+
 partition_actor::behavior_type counting_partition(partition_actor::pointer,
                                                   std::vector<std::uint32_t>* heard) {
   return {
@@ -34,6 +36,7 @@ protected:
     with.release = 17;
     with.mesh_nodes_max = mesh_nodes_max;
     with.idle_after = 2s;
+    with.held_bytes_max = held_bytes;
     start(with, "ca");
     const auto role = system.spawn(counting_partition, &notes[name]);
     roles.push_back(caf::actor_cast<caf::actor>(role));
@@ -75,6 +78,23 @@ TEST_F(LinksOnDemand, StayClosedUntilEitherSideHasAMessage) {
   EXPECT_EQ(answer("c", "b", 50ms), "5");
   EXPECT_EQ(network.open_wires(), 2U);
   EXPECT_FALSE(status("a", "b").idle);
+}
+
+// A caller takes "overloaded" to mean that its call has not left, and will never take effect.
+TEST_F(LinksOnDemand, RefuseNoCallBecauseTheFrameBeforeItHasNoRoom) {
+  const auto role = partition_at("a", "b");
+  std::vector<std::string> heard;
+  system.spawn([&](caf::event_based_actor* self) {
+    for (const auto bytes : {held_bytes, std::size_t{1}}) {
+      v1::PartitionQuery query;
+      query.mutable_get_bucket()->set_name(std::string(bytes, 'b'));
+      self->request(role, 1s, query)
+          .then([&](const v1::QueryReply&) { heard.emplace_back("answered"); },
+                [&](const caf::error& error) { heard.push_back(render(error)); });
+    }
+  });
+  time.run_for(2s);
+  EXPECT_THAT(heard, testing::ElementsAre(HasSubstr("is full"), "answered"));
 }
 
 TEST_F(LinksOnDemand, CloseWhenIdleAndNoRoleTakesThatForALoss) {
