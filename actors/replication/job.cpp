@@ -33,4 +33,10 @@ void job::note_failure(const std::string& lane, std::string why) {
   known.why = std::move(why);
 }
 
+void job::note_abandoned(const std::string& lane, const std::string& key, const std::string& why) {
+  log::warn("replication.abandoned",
+            {{"bucket", pair.name()}, {"key", key}, {"destination", lane}, {"reason", why}});
+  abandoned = {abandoned.count + 1, fmt::format("{:?} for {}: {}", key, lane, why), at.work.now()};
+}
+
 }  // namespace dunlin::replication

@@ -12,12 +12,19 @@ struct job : std::enable_shared_from_this<job> {
     milliseconds first{};
   };
 
+  struct abandoned_versions {
+    std::uint64_t count = 0;
+    std::string last;  ///< its key and the reason
+    milliseconds last_at{};
+  };
+
   job(site& at, Pair pair) : at(at), pair(std::move(pair)) {}
 
   void expect_running() const {
     if (is_stopped) throw setback{"the work has passed to another task"};
   }
   void note_failure(const std::string& lane, std::string why);
+  void note_abandoned(const std::string& lane, const std::string& key, const std::string& why);
   /// Starts a task that runs `step` again after the pause that it returns, or after a setback.
   void repeat(const std::string& lane, std::function<task<milliseconds>()> step);
 
@@ -27,6 +34,7 @@ struct job : std::enable_shared_from_this<job> {
   std::map<std::string, Lag> lags;          ///< by the standby's region, or by a rule's destination
   std::map<std::string, failure> failures;  ///< by lane, until it succeeds
   std::string trouble;                      ///< an operator must act
+  abandoned_versions abandoned;
 };
 using job_ptr = std::shared_ptr<job>;
 

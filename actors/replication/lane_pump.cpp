@@ -1,7 +1,5 @@
 #include "actors/replication/lane_pump.hpp"
 
-#include "runtime/observe/log.hpp"
-
 namespace dunlin::replication {
 namespace {
 
@@ -126,10 +124,7 @@ private:
 
   void rest(const std::string& key, const verdict& said) {
     if (said.status == v1::ObjectRecord::ABANDONED)
-      return log::warn("replication.abandoned", {{"bucket", job_->pair.name()},
-                                                 {"key", key},
-                                                 {"destination", lane_},
-                                                 {"reason", said.why}});
+      return job_->note_abandoned(lane_, key, said.why);
     job_->note_failure(lane_, fmt::format("{:?}: {}", key, said.why));
     if (resting_.size() < resting_keys_max)
       resting_[key] =

@@ -6,6 +6,7 @@ namespace dunlin::replication {
 namespace {
 
 constexpr milliseconds lag_shown_after = 5s, lag_troubles_after = 60s, failure_troubles_after = 10s;
+constexpr milliseconds abandoned_shown_for = 24h;
 constexpr std::size_t sentences_max = 5;
 
 const char* state_of(Pair::Stage stage) {
@@ -62,11 +63,11 @@ task<void> add_links(site& at, Pair pair, error_texts& errors, ReplicationReport
 }
 
 void post_some(notices& board, const std::string& about, notices::weight how,
-               std::vector<std::string> all) {
+               std::vector<std::string> all, const char* rest_in = "dunlin replication") {
   if (all.empty()) return board.withdraw(about);
   if (const auto count = all.size(); count > sentences_max) {
     all.resize(sentences_max);
-    all.push_back(fmt::format("dunlin replication shows {} more", count - sentences_max));
+    all.push_back(fmt::format("{} shows {} more", rest_in, count - sentences_max));
   }
   board.post(about, how, fmt::format("{}", fmt::join(all, "; ")));
 }
@@ -106,7 +107,7 @@ task<void> list_links(site& at, const ReplicationOrder& order, ReplicationReport
 
 void show_jobs(site& at, const std::map<std::string, job_ptr>& jobs) {
   std::map<metrics::labels, double> rows, bytes, ages;
-  std::vector<std::string> warnings, troubles;
+  std::vector<std::string> warnings, troubles, abandoned;
   for (const auto& [id, work] : jobs) {
     const auto& name = work->pair.name();
     auto why = work->trouble;
@@ -114,6 +115,10 @@ void show_jobs(site& at, const std::map<std::string, job_ptr>& jobs) {
       if (why.empty() && at.work.now() - one.first >= failure_troubles_after) why = one.why;
     if (!why.empty())
       troubles.push_back(fmt::format("the replication of {} needs attention: {}", name, why));
+    if (const auto& lost = work->abandoned;
+        lost.count > 0 && at.work.now() - lost.last_at < abandoned_shown_for)
+      abandoned.push_back(fmt::format("{} versions of {} will not be replicated, the latest is {}",
+                                      lost.count, name, lost.last));
     for (const auto& [peer, lag] : work->lags) {
       const metrics::labels of{{"bucket", name},
                                {"destination", peer},
@@ -130,6 +135,8 @@ void show_jobs(site& at, const std::map<std::string, job_ptr>& jobs) {
   }
   post_some(*at.options.board, "replication", notices::weight::trouble, troubles);
   post_some(*at.options.board, "replication lag", notices::weight::warning, warnings);
+  post_some(*at.options.board, "replication abandoned", notices::weight::warning, abandoned,
+            "the log");
   auto& counts = *at.options.counts;
   counts.replace_gauges("dunlin_replication_lag_rows",
                         "Changes that a standby or a rule's destination lacks.", rows);
