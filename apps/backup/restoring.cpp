@@ -174,6 +174,8 @@ public:
       });
     crew_.finish();
     set_limits(bucket, as, by.bucket_id);
+    if (bucket.had_standby())
+      in_.tell(as + " is restored without its standby: add one with dunlin standby add");
     if (files::is_file_bucket(bucket.record())) open_files(as, done_.damaged > damaged_before);
     ++done_.buckets;
   }
@@ -473,7 +475,7 @@ restored restore_bucket(surroundings& in, const restore_source& source, const st
   restorer work{in, source, shared_directory::find(in, source)};
   work.expect_room(saved_bucket(source, bucket), as);
   if (is_open_tree(bucket_now(in, as)) && unfinished_restore(in, as).empty())
-    throw std::runtime_error{
+    throw restored_before{
         as +
         " was restored before, and may have changed since: restore under another name with --as"};
   note_restore(in, as, source.saved.taken_ms());

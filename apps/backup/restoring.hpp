@@ -6,6 +6,7 @@
 #include "apps/backup/surroundings.hpp"
 
 #include <set>
+#include <stdexcept>
 
 namespace dunlin::backup {
 
@@ -20,6 +21,11 @@ struct restored {
   std::uint64_t damaged = 0;     ///< files of the archive; each is told, and all else is restored
   std::uint64_t left_out = 0;    ///< versions and uploads, for other reasons; each is told
   std::uint64_t superseded = 0;  ///< objects without versions that clients have written meanwhile
+};
+
+/// The restore of this file bucket has finished already, so clients may have changed it.
+struct restored_before : std::runtime_error {
+  using runtime_error::runtime_error;
 };
 
 /// Null: the backup has none of that name.

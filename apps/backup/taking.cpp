@@ -191,6 +191,7 @@ private:
       rules.clear_revision();
       rules.clear_unshared();
       rules.clear_closing();
+      bucket.set_had_standby(rules.standby().role() != v1::StandbyRule::NONE);
       rules.clear_standby();
     });
     save_table(table::objects, partitions, bucket, *bucket.mutable_rows());

@@ -1,7 +1,9 @@
 // Standbys after the loss of a region (docs/disaster-recovery.md).
 #include "actors/partition/machine/pending_rows.hpp"
+#include "apps/backup/restoring.hpp"
 #include "runtime/observe/reached.hpp"
 #include "tests/regions/sites.hpp"
+#include "tests/trials/backup_workload.hpp"
 #include "tests/trials/files/virtual_mount.hpp"
 #include "tests/trials/regions/region_trial.hpp"
 #include "tests/trials/regions/site_clients.hpp"
@@ -17,6 +19,19 @@ static std::vector<std::string> stranded_in(sites& world, const std::string& buc
   for (const auto& one : report.stranded())
     all.push_back(one.change() + " " + one.key() + one.error());
   return all;
+}
+
+TEST(Failover, ARestoreNamesEachBucketThatHadAStandby) {
+  sites world;
+  world.put("/bare", "");
+  world.add_standby("data");
+  virtual_surroundings porters(world);
+  const auto shelf = backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(1), "archive");
+  const auto archive = backup::archive::open_or_make(*shelf, {}, porters);
+  const auto taken = backup::take_backup(porters, archive, {});
+  for (const std::string name : {"bare", "data"})
+    backup::restore_bucket(porters, {archive, taken.saved, {}}, name, name + "2");
+  EXPECT_THAT(porters.told(), ElementsAre(HasSubstr("data2 is restored without its standby")));
 }
 
 TEST(Failover, Q20AReturningRegionListsAndSalvagesWhatNeverArrived) {

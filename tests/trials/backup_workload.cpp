@@ -300,10 +300,9 @@ void backup_workload::restore() {
       const auto done =
           backup::restore_bucket(*this, {archive_, *saved_, sealing_keys}, name, name + "-again");
       if (done.damaged > 0) mistakes_.push_back(told().back());
-    } catch (const std::runtime_error& problem) {
+    } catch (const backup::restored_before&) {
       // The last attempt was broken off after its final command. finish() compares the copy.
-      const std::string_view why = problem.what();
-      if (!is_repeated || why.find("was restored before") == why.npos) throw;
+      if (!is_repeated) throw;
     }
     restored_.insert(name);
   }
