@@ -22,14 +22,13 @@
 #include "tests/trials/layout_check.hpp"
 #include "tests/trials/lookup_workload.hpp"
 #include "tests/trials/piece_workload.hpp"
-#include "tests/trials/quota_check.hpp"
 #include "tests/trials/quota_workload.hpp"
 #include "tests/trials/race_workload.hpp"
 #include "tests/trials/recovery_check.hpp"
 #include "tests/trials/regions/region_trial.hpp"
 #include "tests/trials/rest_checks.hpp"
 #include "tests/trials/scenes.hpp"
-#include "tests/trials/state_checks.hpp"
+#include "tests/trials/state_watch.hpp"
 #include "tests/trials/tenants/tenant_trial.hpp"
 #include "tests/trials/ticket_workload.hpp"
 #include "tests/trials/user_workload.hpp"
@@ -158,7 +157,10 @@ public:
     }
     for (std::uint32_t second = 1; second <= what_.seconds || is_thin(second); ++second) {
       cluster_->time().run_for(1s);
-      look_at_states(second % rows_every == 0);
+      if (second % rows_every == 0)
+        states_.check_ticks_and_rows(files_.bucket_id());
+      else
+        states_.check_ticks();
       if (cluster_->shape().backed_up && second % backups_every == backups_first)
         backups_.work(14s, may_lack_good_copies());
     }
@@ -382,35 +384,6 @@ private:
     found_.add_all("samples", lookups_.sampled_wrong());
   }
 
-  /// What must hold at any moment: of the ticks of all replicas, now and then of the rows of one.
-  void look_at_states(bool at_rows) {
-    for (const auto id : cluster_->partitions()) {
-      bool looked = false;
-      for (const auto& name : cluster_->partition_nodes(id))
-        // A look that meets an error would end the store, as any read does.
-        if (const auto state = cluster_->disk_may_fail(name) ? nullptr : cluster_->state(name, id);
-            state && look_at_state(id, *state, at_rows && !looked))
-          looked = true;
-    }
-  }
-
-  /// False: a fault of the node's disk has met the look itself.
-  bool look_at_state(partition_id id, kv_store& state, bool at_rows) {
-    try {
-      found_.add_all("ticks", ticks_.observe(id, state_of(state)));
-      if (!at_rows) return true;
-      const auto rows = served_rows(state);
-      found_.add_all("state", check_rows(rows));
-      found_.add_all("events", check_event_rows(state));
-      // A restored bucket is a whole tree only when its restore has ended.
-      found_.add_all("file rows", check_files(rows, under_faults_ ? files_.bucket_id() : ""));
-      if (id != 0) found_.add_all("quotas", check_quotas(rows));
-      return true;
-    } catch (const store_error&) {
-      return false;
-    }
-  }
-
   void check_rest() {
     rest_checks rest(*cluster_, found_,
                      {.bits_flipped = faults_.counts().contains("flip_bits"),
@@ -419,7 +392,7 @@ private:
     rest.check_streams();
     rest.check_copies();
     await_moves();
-    look_at_states(true);
+    states_.check_ticks_and_rows();
     found_.add_all("file rows", check_files(bucket_rows(*cluster_)));
     rest.check_nodes();
     if (what_.seconds >= full_seconds &&
@@ -482,7 +455,7 @@ private:
   token_renewer tokens_;
   copy_watch copies_;
   std::mt19937_64 moments_;  // when clients hurry
-  tick_watch ticks_;
+  state_watch states_{*cluster_, found_};
   std::size_t actors_ = 0;  // of a cluster at rest
   bool under_faults_ = true;
   bool ends_ = true;

@@ -38,7 +38,8 @@ void retry_after_split(virtual_cluster& cluster, findings& found);
 void write_while_closing(virtual_cluster& cluster, findings& found);
 /// A bucket in two partitions gets versioning.
 void enable_versions_after_split(virtual_cluster& cluster, findings& found);
-/// Of the two replicas that have an entry, one stops and the other loses its disk.
+/// Only the leader and one follower have an entry. The leader stops, and the follower loses its
+/// disk.
 void elect_with_an_empty_disk(virtual_cluster& cluster, findings& found);
 /// A partition changes its voters under writes, and the new voter is faster than the old ones.
 void replace_a_slow_voter(virtual_cluster& cluster, findings& found);

@@ -19,7 +19,7 @@ void put(virtual_cluster& cluster, const node_id& through, const std::string& pa
          const std::string& body = {});
 /// Waits for the reply. The command goes through a1.
 v1::CommandReply execute(virtual_cluster& cluster, partition_id partition, v1::Command command);
-/// Repeats the order while it is refused for now.
+/// Repeats the order up to 20 times after a temporary refusal. Throws if it is still refused.
 void insist_on(virtual_cluster& cluster, const v1::LayoutOrder& order);
 /// Afterwards partition 2 has the keys of the bucket "work" from "m" on.
 void split_bucket(virtual_cluster& cluster);
