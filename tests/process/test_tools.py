@@ -1,6 +1,7 @@
 """The developers' tools: the compiler cache as the build uses it, and the options of dunlin-soak."""
 import json
 import os
+import runpy
 import shlex
 import subprocess
 import tempfile
@@ -44,6 +45,14 @@ class Tools(unittest.TestCase):
         refused = self.soak("--knob", "reshaped=2")
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("no seed has these knobs", refused.stderr)
+
+    def test_a_soak_resumes_only_the_count_of_the_same_code(self):
+        tool = runpy.run_path(str(Path(__file__).resolve().parents[2] / "tools/soak"))
+        record = str(self.folder / "soak.json")
+        tool["save"](record, {**tool["load"](record, "1", "commit", True), "seeds": 100, "next_seed": 1_000_101})
+        for code, resume, expected in ("1", True, (100, 1_000_101)), ("1", False, (0, 1_000_101)), ("2", True, (0, 2_000_001)):
+            state = tool["load"](record, code, "later", resume)
+            self.assertEqual((state["seeds"], state["next_seed"]), expected)
 
     def test_a_soak_runs_only_the_scenes(self):
         said = self.soak("--scenes", "--seed", "1").stdout
