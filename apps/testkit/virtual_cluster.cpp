@@ -228,6 +228,12 @@ assembly::node_options virtual_cluster::options_of(const node_id& name) {
 bool virtual_cluster::start(const node_id& name) {
   auto& machine = machines_.at(name);
   DUNLIN_ASSERT(!machine.node);
+  if (machine.powering_off) {
+    time_.events().after(std::chrono::nanoseconds{1}, [this, name, &machine, life = machine.life] {
+      if (machine.life == life && !machine.node) start(name);
+    });
+    return false;
+  }
   if (machine.next_file) machine.topology = *std::exchange(machine.next_file, std::nullopt);
   for (auto& one : machine.topology.nodes)
     if (one.name == name) machine.mounts.edit(one);
@@ -269,6 +275,8 @@ bool virtual_cluster::start(const node_id& name) {
 }
 
 void virtual_cluster::start_all() {
+  // No time passes here, so a node that is powering off would never run.
+  DUNLIN_ASSERT(std::ranges::none_of(machines_, [](auto& one) { return one.second.powering_off; }));
   for (const auto& name : nodes())
     while (!runs(name))
       start(name);
@@ -286,7 +294,7 @@ void virtual_cluster::power_off(const node_id& name, bool silent) {
   auto& machine = machines_.at(name);
   newest_map();  // this may be the only node that has it
   tell(name, silent ? "power off, silently" : "power off");
-  crashing_ = true;
+  crashing_ = machine.powering_off = true;
   resume(name);  // else its actors would not end
   network_.crash(name, silent);
   machine.s3.crash();
@@ -309,7 +317,7 @@ void virtual_cluster::power_off(const node_id& name, bool silent) {
   machine.front.reset();
   machine.page_entry.reset();
   machine.gates = {};
-  crashing_ = false;
+  crashing_ = machine.powering_off = false;
   set_services();
 }
 

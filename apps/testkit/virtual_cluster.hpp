@@ -88,7 +88,8 @@ public:
 
   // ---- verbs ----
   /// False: the power failed on the way, or its disk did; it may be started again. Throws
-  /// start_refused if neither did.
+  /// start_refused if neither did. An event that runs during the crash of this node also gets
+  /// false, and the node then starts a nanosecond later.
   bool start(const node_id& name);
   void start_all();
   /// Power failure: actors end, un-synced bytes are lost by seed, wires break. Silent: peers are
@@ -355,6 +356,7 @@ private:
     std::uint32_t disk_fails_per_million = 0;
     bool disk_excuses = false;  // error lines and failing starts
     std::chrono::nanoseconds disk_excuses_until{0};
+    bool powering_off = false;  // Its last turns, and the events of that instant, are running.
     std::unique_ptr<simulation::sim_disk> disk;
     std::unique_ptr<simulation::sim_identity> identity;
     std::vector<std::string> tokens;

@@ -80,6 +80,15 @@ TEST_F(FaultVerbs, APausedNodeCanLoseItsPower) {
   EXPECT_TRUE(cluster.wait_until_ready(15s));
 }
 
+TEST_F(FaultVerbs, AStartAtTheInstantOfACrashFollowsTheCrash) {
+  cluster.time().events().after({}, [this] { EXPECT_FALSE(cluster.start("n2")); });
+  cluster.crash("n2");
+  EXPECT_FALSE(cluster.runs("n2"));
+  cluster.time().run_for(1ms);
+  EXPECT_TRUE(cluster.runs("n2"));
+  EXPECT_TRUE(cluster.wait_until_ready(15s));
+}
+
 TEST_F(FaultVerbs, AClockJumpsAndDrifts) {
   cluster.set_clock("n1", 300s);
   EXPECT_EQ(cluster.wall_ms("n1"), cluster.wall_ms() + 300'000);
