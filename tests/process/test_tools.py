@@ -32,6 +32,19 @@ class Tools(unittest.TestCase):
                                       env={**os.environ, "CCACHE_DIR": str(self.folder / "cache")}, check=False)
                 self.assertEqual(done.returncode, 0, done.stderr)
 
+    def test_the_reasons_of_failed_tests_are_repeated(self):
+        (self.folder / "noisy.py").write_text(
+            "import atexit, unittest\natexit.register(print, 'noise\\n' * 100)\n"
+            "class Noisy(unittest.TestCase):\n    def test_sum(self): self.assertEqual(1 + 1, 3)\nunittest.main()\n")
+        (self.folder / "CTestTestfile.cmake").write_text(
+            'add_test(good echo fine)\nadd_test(script /usr/bin/python3 noisy.py)\n'
+            'add_test(unit sh -c "echo a.cpp:7: Failure && seq 100 && false")\nadd_test(crash sh -c "seq 900 && kill -9 $$")\n')
+        subprocess.run(["ctest", "--output-junit", "report.xml"], cwd=self.folder, capture_output=True, check=False)
+        said = subprocess.check_output([Path(__file__).resolve().parents[2] / "tools/failures", self.folder / "report.xml"], text=True)
+        for expected in "script failed:\n  FAIL: test_sum", "2 != 3", "unit failed:\n  a.cpp:7: Failure", "crash failed:", " 900\n":
+            self.assertIn(expected, said)
+        self.assertNotRegex(said, "good|noise| 100\n")
+
     def soak(self, *words):
         return subprocess.run([BUILD / "apps/soak/dunlin-soak", *words], capture_output=True, text=True, check=False)
 

@@ -3,6 +3,7 @@ status by polling with deadlines, kill and restart by pid, logs shown on failure
 
 DUNLIN_BINARY names the program.
 """
+import atexit
 import hashlib
 import http.client
 import json
@@ -21,9 +22,6 @@ BINARY = os.environ.get("DUNLIN_BINARY", "dunlin")
 ROLES = '["database", "storage", "access"]'
 
 
-CLAIMS = []
-
-
 def free_ports(count):
     """Ports nobody listens on, below those the kernel gives to outgoing connections."""
     held, ports = [], []
@@ -38,7 +36,7 @@ def free_ports(count):
             probe.close()
             claim.close()
             continue
-        CLAIMS.append(claim)
+        atexit.register(claim.close)
         held.append(probe)
         ports.append(port)
     for probe in held:
