@@ -11,9 +11,13 @@ namespace dunlin {
 
 using self_pointer = coordinator_actor::stateful_pointer<coordinator_state>;
 
+/// A writer that waits for a slow replica outlives its request, so no limit on requests bounds its
+/// memory. Beyond this many writers and readers, a new writer leaves such a replica to repair.
+static constexpr std::size_t lingering_writers_max = 64;
+
 coordinator_state::~coordinator_state() {
   for (const auto& object : objects)
-    caf::anon_send_exit(object, caf::exit_reason::user_shutdown);
+    caf::anon_send_exit(object, caf::exit_reason::kill);
 }
 
 /// Remembers a new object until it ends.
@@ -99,6 +103,7 @@ coordinator_actor::behavior_type coordinator(self_pointer self, coordinator_opti
         with_map(self, 0, promise, [self, promise, wish](const shared_context& context) mutable {
           auto own = std::make_shared<object_context>(*context);
           own->options.writing = share_of(self->state.options, self->state.objects.size());
+          if (self->state.objects.size() >= lingering_writers_max) own->options.linger = {};
           promise.deliver(object_writer_actor(
               adopt(self, self->spawn(object_writer, shared_context(own), wish))));
         });

@@ -272,6 +272,13 @@ static bool hear(self_pointer self) {
   return !state.closed && !state.room && !state.finish;
 }
 
+/// The client has left. An unfinished writer frees its pages, and a finished one still sends them
+/// to the replicas that lag. Only the exit reason `kill` ends a writer at once.
+static void abandon(self_pointer self) {
+  perform_all(self, self->state.core->on_abandoned());
+  if (self->state.closed) self->quit();
+}
+
 static ec refusal(const object_writer_state& state) {
   if (state.failure) return *state.failure;
   return state.closed ? ec::closed : ec::invalid_argument;
@@ -307,10 +314,8 @@ object_writer_service::behavior_type object_writer(self_pointer self, shared_con
   state.item = std::move(wish.item);
   state.trace_id = std::move(wish.trace_id);
   state.heard = now(self);
-  self->set_down_handler([self](const caf::down_msg&) {
-    perform_all(self, self->state.core->on_abandoned());
-    if (self->state.closed) self->quit();
-  });
+  self->set_down_handler([self](const caf::down_msg&) { abandon(self); });
+  self->set_exit_handler([self](const caf::exit_msg&) { abandon(self); });
   self->delayed_send(self, options_of(self).idle_look, caf::tick_atom::value);
   return {
       [self](const object_bytes& more) -> caf::result<accepted> {
@@ -334,8 +339,7 @@ object_writer_service::behavior_type object_writer(self_pointer self, shared_con
         // Short looks instead of one long timer, which would keep the actor's memory all that time.
         self->delayed_send(self, options_of(self).idle_look, caf::tick_atom::value);
         if (now(self) - state.heard < options_of(self).idle || state.room || state.finish) return;
-        perform_all(self, state.core->on_abandoned());
-        if (state.closed) self->quit();
+        abandon(self);
       },
   };
 }

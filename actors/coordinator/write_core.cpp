@@ -308,8 +308,8 @@ write_core::effects write_core::on_abandoned() {
 void write_core::end(effects& out) {
   phase_ = phase::over;
   const auto whole = [&](const replica_state& one) { return one.durable_below == pages_cut_; };
-  const auto source = std::find_if(replicas_.begin(), replicas_.end(), whole);
-  for (std::size_t i = 0; i < replicas_.size() && source != replicas_.end(); ++i)
+  const auto source = std::ranges::max_element(replicas_, {}, &replica_state::durable_below);
+  for (std::size_t i = 0; i < replicas_.size(); ++i)
     if (!whole(replicas_[i]))
       out.push_back(repair{i, replicas_[i].durable_below, pages_cut_ - replicas_[i].durable_below,
                            static_cast<std::size_t>(source - replicas_.begin())});

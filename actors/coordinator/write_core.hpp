@@ -57,7 +57,7 @@ public:
   struct failed {
     ec why = ec::unavailable;
   };
-  /// These pages of the run are missing at `replica`; `source` has them all.
+  /// These pages of the run are missing at `replica`; it asks `source` first.
   struct repair {
     std::size_t replica = 0;
     std::uint64_t first = 0;

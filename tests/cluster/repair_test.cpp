@@ -115,6 +115,22 @@ TEST(Repair, ANodeThatWasAwaySaysWhatItLacksUntilItIsBack) {
   }
 }
 
+TEST(Repair, ANodeThatStallsGetsItsCopiesAfterTheRequestHasEnded) {
+  virtual_cluster cluster{5, three_nodes};
+  found(cluster);
+  until_whole(cluster, 30s);
+  for (int number = 100; const auto& name : cluster.nodes()) {
+    SCOPED_TRACE(name);
+    cluster.pause(name);
+    put(cluster, name == "n1" ? "n2" : "n1", number, number);
+    ++number;
+    cluster.time().run_for(100ms);
+    cluster.resume(name);
+    cluster.time().run_for(5s);
+    expect_three_copies(cluster);
+  }
+}
+
 TEST(Repair, ANodeRunsBeforeItsPagesAreOpened) {
   virtual_cluster cluster{5, three_nodes};
   found(cluster);

@@ -237,6 +237,37 @@ TEST_F(Coordinator, FreesWhatAClientLeftUnfinished) {
   EXPECT_EQ(pages_at("a") + pages_at("b") + pages_at("c"), 0u);
 }
 
+TEST_F(Coordinator, FreesThePagesOfAnUnfinishedWriterThatIsToldToExit) {
+  const auto writer = *open();
+  ASSERT_TRUE(put(writer, {std::make_shared<const std::string>(3'000'000, 'x')}));
+  cluster.world.advance(100ms);
+  caf::anon_send_exit(writer, caf::exit_reason::user_shutdown);
+  cluster.world.advance(1s);
+  EXPECT_EQ(pages_at("a") + pages_at("b") + pages_at("c"), 0u);
+  EXPECT_EQ(put(writer, {}).error(), ec::peer_lost);
+}
+
+TEST_F(Coordinator, BoundsTheWritersThatWaitForAHungNodeAndEndsThemWithItself) {
+  ASSERT_TRUE(write("bytes"));
+  cluster.reach.hung = {"c"};
+  std::vector<object_writer_actor> writers;
+  for (int i = 0; i < 100; ++i) {
+    writers.push_back(*open());
+    ASSERT_TRUE(put(writers.back(), {std::make_shared<const std::string>("bytes")}));
+  }
+  const auto running = std::make_shared<std::size_t>(writers.size());
+  for (const auto& writer : writers) {
+    writer->attach_functor([running] { --*running; });
+    caf::anon_send(writer, finish_object{});
+    cluster.world.advance(5ms);  // A burst would overload the page servers.
+  }
+  cluster.world.advance(200ms);
+  EXPECT_EQ(*running, 64u);
+  caf::anon_send_exit(coordinating, caf::exit_reason::user_shutdown);
+  cluster.world.run();
+  EXPECT_EQ(*running, 0u);
+}
+
 TEST_F(Coordinator, EndsWritersAndReadersThatNobodyUses) {
   const auto writer = *open();
   open_read wish{*write("bytes"), 0, 5, {}};

@@ -124,6 +124,18 @@ TEST_F(WriteCore, AnswersAfterTheGraceAndRepairsTheReplicaThatHangs) {
   EXPECT_EQ(count<write_core::close>(), 1u);
 }
 
+TEST_F(WriteCore, RepairsAllReplicasWhenEachLacksAnotherPage) {
+  begin(30);
+  now(core.on_finish());
+  for (std::size_t replica = 0; replica < 3; ++replica)
+    for (std::uint64_t page = 0; page < 3; ++page)
+      if (page != replica) stored(replica, page);
+  now(core.on_grace());
+  ASSERT_EQ(count<write_core::finished>(), 1u);
+  now(core.on_linger());
+  EXPECT_EQ(count<write_core::repair>(), 3u);
+}
+
 TEST_F(WriteCore, ClosesWithoutRepairWhenTheStragglerArrivesAfterTheAnswer) {
   begin(3);
   now(core.on_finish());
