@@ -23,6 +23,10 @@ inline saved_amount amount_of(const v1::SavedVersion& saved) {
   return {1, file.size()};
 }
 
+/// Removes the events from the saved decision of an unfinished transaction. They name the original
+/// bucket, so the restored one would store them outside its own range. Other rows stay as they are.
+void drop_pending_events(v1::ModuleRow& row);
+
 /// Returns the setting that closes a file bucket during its restore.
 inline v1::BucketSetting closed_for_restore(const v1::BucketRecord& bucket) {
   auto settings = files::settings_of(bucket);

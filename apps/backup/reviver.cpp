@@ -1,5 +1,6 @@
 #include "apps/backup/reviver.hpp"
 
+#include "apps/backup/file_buckets.hpp"
 #include "messages/classes/policy.hpp"
 #include "messages/module_call.hpp"
 #include "runtime/crypto/hash.hpp"
@@ -98,6 +99,7 @@ bool reviver::revive_row(const v1::SavedVersion& version) const {
   auto& row = *command.mutable_revival()->mutable_row() = version.row();
   const auto item = owner_of_row(row.table(), bucket_id, version.key(), row.suffix());
   row.mutable_record()->clear_lender();
+  drop_pending_events(row);
   naming(&row, item);
   for (const auto& part : version.parts())
     *row.mutable_record()->mutable_pages() = written_again(*this, item, part.layout());

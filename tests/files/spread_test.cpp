@@ -1,6 +1,7 @@
 // File buckets across partitions: transactions, directory graphs, loans, congestion and tuning.
 #include "actors/partition/files/rows.hpp"
 #include "actors/partition/machine/loans.hpp"
+#include "apps/backup/calls.hpp"
 #include "apps/backup/restoring.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/reached.hpp"
@@ -9,6 +10,7 @@
 #include "tests/trials/backup_workload.hpp"
 #include "tests/trials/files/chain_races.hpp"
 #include "tests/trials/files/reader_crowd.hpp"
+#include "tests/trials/state_checks.hpp"
 
 namespace dunlin::testkit {
 
@@ -55,6 +57,28 @@ protected:
       cluster.time().run_for(100us);
       steps -= rows_of_chains() != before;
     }
+  }
+
+  /// The target does not exist, so its events stay in the partitions.
+  void report_all_changes() {
+    events::Rules rules;
+    rules.add_all()->set_target("absent");
+    rules.mutable_all(0)->set_kinds(UINT32_MAX);
+    v1::Command command;
+    command.mutable_set_bucket_rules()->set_bucket_id(bucket_id);
+    command.mutable_set_bucket_rules()->mutable_rules()->set_notifications(
+        rules.SerializeAsString());
+    virtual_surroundings porters(cluster);
+    backup::order(porters, backup::routed(backup::to_bucket(bucket_id), command), "setting rules");
+  }
+
+  std::uint64_t events_added() {
+    std::uint64_t count = 0;
+    for (const partition_id id : {1, 2, 3})
+      for (const auto state = state_of(*cluster.state(cluster.leader_of(id), id));
+           const auto& backlog : state.backlogs())
+        count += backlog.added();
+    return count;
   }
 
   void expect_no_intent_soon() {
@@ -171,13 +195,14 @@ TEST_F(Spread, LocksAndOpenFilesSurviveAMergeAndASplit) {
   EXPECT_EQ(run(client.read(locked, 0, 99)), std::string(60, 'x'));
 }
 
-TEST_F(Spread, ABackupInTheMiddleOfARenameRestoresOneName) {
+TEST_F(Spread, ABackupInTheMiddleOfARenameRestoresOneNameAndNoEvent) {
   const auto from = directory_in(1, root, "from"), to = directory_in(3, root, "to");
   s3("PUT", "from/file", "bytes");
+  report_all_changes();
   const auto coordinator = order(BucketOrder::SESSIONS).clients(0).nodes(0);
   auto renaming = client.rename(from, "file", to, "file");
   renaming.start();
-  run_steps(2);
+  run_steps(3);  // Two partitions prepare, and the third one decides.
   mount.channel->abandon();
   cluster.crash(coordinator);
   cluster.start(coordinator);
@@ -186,11 +211,12 @@ TEST_F(Spread, ABackupInTheMiddleOfARenameRestoresOneName) {
   const auto shelf = backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(1), "archive");
   const auto archive = backup::archive::open_or_make(*shelf, {}, porters);
   const auto saved = backup::take_backup(porters, archive, {}).saved;
-  ASSERT_EQ(rows().of(files::tables::intents).size(), 1u);
+  ASSERT_FALSE(rows().of(files::tables::intents).empty());
   backup::restore_bucket(porters, {archive, saved, {}}, "home", "copy");
   EXPECT_EQ(cluster.call("a1", "GET", "/copy/to/file").body, "bytes");
   EXPECT_EQ(cluster.call("a1", "GET", "/copy/from/file").status, 404);
   expect_no_intent_soon();
+  EXPECT_EQ(events_added(), 2U);  // The original reports the old name and the new one.
 }
 
 TEST_F(Spread, ManyAbandonedTransactionsEndSoonOnASlowNetwork) {
