@@ -211,7 +211,7 @@ TEST_F(Spread, ABackupInTheMiddleOfARenameRestoresOneNameAndNoEvent) {
   const auto shelf = backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(1), "archive");
   const auto archive = backup::archive::open_or_make(*shelf, {}, porters);
   const auto saved = backup::take_backup(porters, archive, {}).saved;
-  ASSERT_FALSE(rows().of(files::tables::intents).empty());
+  ASSERT_EQ(rows().of(files::tables::intents).size(), 3u);
   backup::restore_bucket(porters, {archive, saved, {}}, "home", "copy");
   EXPECT_EQ(cluster.call("a1", "GET", "/copy/to/file").body, "bytes");
   EXPECT_EQ(cluster.call("a1", "GET", "/copy/from/file").status, 404);
