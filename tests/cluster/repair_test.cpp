@@ -1,5 +1,6 @@
 // Copies of pages that a cluster lacks come back, and its status tells of them until then (K4).
 #include "apps/testkit/virtual_cluster.hpp"
+#include "runtime/observe/reached.hpp"
 #include "tests/cluster/topologies.hpp"
 #include "tests/trials/quiet_checks.hpp"
 
@@ -84,13 +85,18 @@ void damage_pages(virtual_cluster& cluster, const node_id& name) {
       disk.flip_bit(path, offset, 3);
 }
 
+/// Returns the refusal, or an empty string if the order was accepted.
+std::string drain(virtual_cluster& cluster, const node_id& name) {
+  v1::LayoutOrder order;
+  order.set_action(v1::LayoutOrder::DRAIN);
+  order.set_node(name);
+  return cluster.order("n1", order).refusal();
+}
+
 /// The node is down and has the last whole copies; it returns to be drained.
 void expect_rescue_by(virtual_cluster& cluster, const node_id& lost, std::size_t beyond_rescue) {
   ASSERT_GT(testkit::check_pages(cluster, 1).size(), beyond_rescue);
-  v1::LayoutOrder drain;
-  drain.set_action(v1::LayoutOrder::DRAIN);
-  drain.set_node(lost);
-  ASSERT_EQ(cluster.order("n1", drain).refusal(), "");
+  ASSERT_EQ(drain(cluster, lost), "");
   ASSERT_TRUE(cluster.start(lost));
   cluster.time().run_for(30s);
   const auto missing = testkit::check_pages(cluster, 1);
@@ -201,6 +207,28 @@ TEST(Repair, ANodeThatLeavesFreesNoPageOfWhichItsSetHasOnlyDamagedCopies) {
   for (const auto& name : cluster.nodes())
     if (name != lost) damage_pages(cluster, name);
   expect_rescue_by(cluster, lost, testkit::check_pages(cluster, 1).size() - its_pages);
+}
+
+TEST(Repair, ADrainPassesOverPagesThatHaveNoWholeCopy) {
+  virtual_cluster cluster{1, two_copies_on_four_nodes()};
+  const auto holders = fill_and_name_holders(cluster);
+  for (const auto& name : holders)
+    damage_pages(cluster, name);
+  const auto lost = testkit::check_pages(cluster, 1).size();
+  ASSERT_GT(lost, 0U);
+  const auto passed_over = [] { return reached_places().at("carrier.damaged_page_left"); };
+  const auto before = passed_over();
+
+  const auto& leaving = holders.back();
+  ASSERT_EQ(drain(cluster, leaving), "");
+  for (auto waited = 0s; cluster.status(leaving).storage().pages() > 0; waited += 5s) {
+    ASSERT_LT(waited, 300s);
+    cluster.time().run_for(5s);
+  }
+
+  EXPECT_GT(passed_over(), before);
+  EXPECT_EQ(testkit::check_pages(cluster, 1).size(), lost);
+  EXPECT_GT(lag_of(cluster, holders.front()).lacking, 0U) << "The status must show the loss.";
 }
 
 TEST(Repair, ScrubbingAFullDiskLeavesItsPagesReadable) {
