@@ -158,6 +158,8 @@ public:
   /// Every voter's disk holds the committed log up to here, as the leader says: compacting no
   /// further than this leaves nobody behind who would need a snapshot.
   index_t settled() const { return settled_; }
+  /// Returns the last index that all reachable followers have, except those that need a snapshot.
+  index_t lowest_reachable_match() const;
 
   /// Leader only: the peer needs entries that the log no longer holds. It gets heartbeats and
   /// nothing else until a snapshot has brought it to first_index() - 1.

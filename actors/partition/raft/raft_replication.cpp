@@ -143,6 +143,13 @@ void raft_core::advance_commit() {
   commit_to(index);
 }
 
+index_t raft_core::lowest_reachable_match() const {
+  auto lowest = log_.last_index();
+  for (const auto& [name, peer] : peers_)
+    if (is_reachable(name) && !peer.needs_snapshot()) lowest = std::min(lowest, peer.match());
+  return lowest;
+}
+
 void raft_core::settle() {
   auto everywhere = std::min(commit_, log_.stored());
   for (const auto& [name, peer] : peers_)

@@ -57,6 +57,9 @@ void replica_turns::cut_log(bool force) try {
   const auto over_share = log_share_.bytes && core_->log_bytes() > *log_share_.bytes;
   if (force || over_share || bytes_since_checkpoint_ >= options_.checkpoint_bytes) checkpoint();
   if (stopped_) return;
+  if (catch_up_bytes_ > 0 && copy_floor_ == 0 &&
+      core_->lowest_reachable_match() >= core_->index_keeping(options_.laggard_bytes_max / 2))
+    catch_up_bytes_ = 0;
   const auto through = cut_index(force);
   if (through < core_->first_index()) return;
   if (through > core_->settled()) DUNLIN_REACHED("partition.log_cut_past_a_laggard");
@@ -94,8 +97,7 @@ void replica_turns::on_checkpointed(const state_checkpointed& done) {
 }
 
 // Up to what every voter has, else a tail for those who were away for a moment, within the share of
-// a crowded log, else, when the log is full, no more than must be. A snapshot under way keeps the
-// log that follows it for a while, or it would be of no use when it arrives.
+// a crowded log, else, when the log is full, no more than must be.
 raft::index_t replica_turns::cut_index(bool force) const {
   const auto settled = std::min(checkpointed_, core_->settled());
   if (!options_.keeper) return settled;
@@ -103,10 +105,20 @@ raft::index_t replica_turns::cut_index(bool force) const {
   const auto bytes_max = force ? 0 : std::min(kept, log_share_.bytes.value_or(kept));
   if (core_->log_bytes() <= bytes_max) return settled;
   auto through = std::max(settled, std::min(checkpointed_, core_->index_keeping(bytes_max / 2)));
-  const auto needed = copy_floor_ > 0 && (copy_.empty() || core_->snapshot_in_use());
-  if (needed && core_->log_bytes() <= 2 * options_.laggard_bytes_max)
-    through = std::min(through, std::max(settled, copy_floor_));
+  if (const auto floor = catch_up_floor(force || log_share_.bytes.has_value()))
+    through = std::min(through, std::max(settled, *floor));
   return through;
+}
+
+// A snapshot is useless without the entries that follow it, and a larger state takes longer to
+// send. The leader therefore keeps these entries until a new snapshot would be smaller.
+std::optional<raft::index_t> replica_turns::catch_up_floor(bool log_is_crowded) const {
+  auto bytes_max = 2 * options_.laggard_bytes_max;
+  if (!log_is_crowded) bytes_max = std::max(bytes_max, catch_up_bytes_);
+  if (catch_up_bytes_ == 0 || core_->log_bytes() > bytes_max) return {};
+  const auto copy_is_needed = copy_floor_ > 0 && (copy_.empty() || core_->snapshot_in_use());
+  const auto floor = log_is_crowded ? core_->last_index() : core_->lowest_reachable_match();
+  return copy_is_needed ? std::min(floor, copy_floor_) : floor;
 }
 
 // ---- giving ----
@@ -131,13 +143,16 @@ void replica_turns::follow_snapshots() {
   if (core_->wants_snapshot() && !making && now() >= copy_next_) make_copy();
 }
 
-void replica_turns::make_copy() {
+void replica_turns::make_copy() try {
   commit();
   if (stopped_ || installing_) return;
   copy_next_ = now() + options_.copy_interval;
   copy_.clear();
   copy_floor_ = std::max<raft::index_t>(machine_->applied(), 1);
+  catch_up_bytes_ = options_.store->used_bytes();
   self_->send(options_.keeper, copy_state{seat(), options_.random->bytes(identity_bytes)});
+} catch (const store_error& error) {
+  stop("snapshot", error.code(), error.what());
 }
 
 void replica_turns::on_copied(const state_copied& done) {

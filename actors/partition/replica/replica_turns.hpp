@@ -154,6 +154,7 @@ private:
   void cut_log(bool force);
   void checkpoint();
   raft::index_t cut_index(bool force) const;
+  std::optional<raft::index_t> catch_up_floor(bool log_is_crowded) const;
   void follow_snapshots();
   void make_copy();
   void fetch(const raft::ready& work);
@@ -240,6 +241,8 @@ private:
   raft::index_t copy_floor_ = 0;  // the copy is of this index or a later one; 0: none
   std::string copy_;              // its identity
   std::chrono::milliseconds copy_next_{};
+  // The size of the copied state. It is 0 once the followers have caught up with the log too.
+  std::uint64_t catch_up_bytes_ = 0;
   // As a follower.
   raft::snapshot_ptr fetching_;    // the keeper is at it; null: it is not
   bool installing_ = false;        // there is no machine

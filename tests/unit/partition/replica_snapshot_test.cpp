@@ -170,6 +170,38 @@ TEST_F(SlowInstall, OutlastsManyHeartbeats) {
   EXPECT_TRUE(catches_up(away, 30s));
 }
 
+TEST_F(SlowInstall, OneSnapshotSufficesWhileClientsKeepWriting) {
+  for (auto i = 0; i < 300; ++i)
+    put(std::string(300, 'x') + std::to_string(i));
+  const auto away = leave_one_behind();
+  ASSERT_TRUE(begins_to_install(away));
+  // The entries that follow the snapshot take long to arrive too.
+  world.drop = [&](const v1::RaftMessage& m) { return m.to() == away && m.entries_size() > 0; };
+  for (auto i = 0; i < 200; ++i) {
+    put(std::string(100, 'y'));
+    world.advance(100ms);
+  }
+  world.drop = [](const v1::RaftMessage&) { return false; };
+  ASSERT_TRUE(catches_up(away, 3s));
+
+  // The usual limit holds again for a follower that merely lags.
+  world.advance(200ms);
+  world.drop = [away](const v1::RaftMessage& m) { return m.to() == away && m.entries_size() > 0; };
+  for (auto i = 0; i < 200; ++i)
+    put(std::string(100, 'y'));
+  world.advance(3s);
+  EXPECT_EQ(world.status(away).role(), "catching up");
+}
+
+TEST_F(SlowInstall, TheLogThatWaitsForASnapshotDoesNotOutgrowTheState) {
+  ASSERT_TRUE(begins_to_install(leave_one_behind()));
+  const auto& leader = world.at(world.leader());
+  for (auto i = 0; i < 400; ++i) {
+    put(std::string(500, 'y'));
+    ASSERT_LT(leader.log->live_bytes(), leader.store.lock()->used_bytes() + 30'000U);
+  }
+}
+
 TEST_F(SlowInstall, WhoIsElectedMeanwhileServesWhenItHasTheState) {
   const auto first = world.leader();
   const node_id third = first == "n3" ? "n2" : "n3";
