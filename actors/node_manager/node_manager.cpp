@@ -70,7 +70,8 @@ static void look_for_seed(self_pointer self) {
           [](const caf::error&) {});  // no leader yet: asked again at the next look
 }
 
-/// Ready: the cluster is seeded and every replica here knows its leader.
+/// Ready: the cluster is seeded and every replica here knows its leader. A replica that leaves
+/// the node is exempt, because no leader contacts it if it has missed its removal.
 static void look_for_leaders(self_pointer self) {
   auto waiting = std::make_shared<std::size_t>(self->state.roles.replicas.size());
   const auto one_is_ready = [self, waiting] {
@@ -83,10 +84,11 @@ static void look_for_leaders(self_pointer self) {
   for (const auto& [id, replica] : self->state.roles.replicas)
     self->request(replica, self->state.options.answer_timeout, v1::GetReplicaStatus{})
         .then(
-            [one_is_ready](const v1::ReplicaStatus& status) {
+            [self, one_is_ready](const v1::ReplicaStatus& status) {
               // Nobody waits for one that is no voter yet, or has no buckets.
               if (!status.leader().empty() || status.coming() ||
-                  status.first_hash() > status.last_hash())
+                  status.first_hash() > status.last_hash() ||
+                  self->state.options.is_leaving(status.partition()))
                 one_is_ready();
             },
             [](const caf::error&) {});

@@ -35,6 +35,8 @@ struct node_manager_options {
   std::function<void(const std::string& role, const std::string& reason)> on_fatal;
   /// What the node's map says, if anything has moved; called from the actor.
   std::function<std::optional<v1::Roster>()> roster;
+  /// Returns whether the node's map moves the partition away from this node.
+  std::function<bool(partition_id)> is_leaving = [](partition_id) { return false; };
   std::function<result<disk_space>()> space;  ///< measures the file system of the node's folder
   bool waits = false;                         ///< it cannot become ready in this life
   /// What an empty root partition is seeded with; none on nodes that may not seed.

@@ -9,6 +9,7 @@
 #include "apps/assembly/node_tenants.hpp"
 #include "apps/assembly/seed.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/cluster_map.hpp"
 #include "messages/files/manager.hpp"
 #include "messages/services.hpp"
 #include "runtime/observe/goal_watch.hpp"
@@ -91,6 +92,11 @@ result<void> start_manager(node_state& node) {
   options.troubles = [board = node.of.board] { return board->all(notices::weight::trouble); };
   options.on_fatal = node.of.options.on_fatal;
   options.roster = roster_teller(node.of);
+  options.is_leaving = [board = node.of.map, name = options.self](partition_id id) {
+    const auto map = board->get();
+    const auto* record = map ? maps::find_partition(*map, id) : nullptr;
+    return record != nullptr && !record->ordered().empty() && !maps::has(record->ordered(), name);
+  };
   options.space = [storage = &node.of.ports.storage] { return storage->space(); };
   options.peers = [links = node.of.links, nodes = node.of.nodes] {
     std::vector<v1::PeerStatus> all;

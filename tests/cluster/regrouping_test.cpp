@@ -123,6 +123,42 @@ TEST(Regrouping, AReleaseIsNotRaisedOverTheHeadOfWhoIsOnTheWayIn) {
   EXPECT_THAT(cluster.own_ends(), IsEmpty());
 }
 
+// No leader contacts a replica that has missed its removal. It stays until its successor is ready.
+TEST(Regrouping, ANodeIsReadyWithoutALeaderForAReplicaThatLeavesIt) {
+  virtual_cluster cluster{1, four_nodes(1)};
+  start(cluster);
+  const auto roots = cluster.partition_nodes(0);
+  const auto voters = cluster.partition_nodes(1);
+  const auto only_in = [](const auto& these, const auto& others) {
+    const auto found =
+        std::ranges::find_if(these, [&](const auto& name) { return !maps::has(others, name); });
+    return found == these.end() ? node_id{} : *found;
+  };
+  const auto leaver = only_in(voters, roots);
+  const auto successor = only_in(roots, voters);
+  ASSERT_NE(leaver, "");
+  give(cluster, order::DRAIN, leaver);
+  ASSERT_TRUE(run_until_ordered(cluster));
+  cluster.crash(leaver);
+  cluster.slow_disk(successor, 20ms);
+  const auto is_removed = [&] {
+    const auto said = cluster.status(successor);
+    return std::ranges::any_of(said.replicas(), [&](const auto& one) {
+      return one.partition() == 1 && one.members_size() > 0 &&
+             maps::has(one.members(), successor) && !maps::has(one.members(), leaver);
+    });
+  };
+  for (auto waited = 0ms; !is_removed(); waited += 1ms) {
+    ASSERT_LT(waited, 20s);
+    cluster.time().run_for(1ms);
+  }
+  cluster.crash(successor);
+  cluster.time().run_for(3s);
+  cluster.start(leaver);
+  EXPECT_TRUE(cluster.wait_until_ready(5s));
+  EXPECT_EQ(cluster.status(leaver).replicas_size(), 1);
+}
+
 // A snapshot names the founders until the voters change, so that another cluster's is refused.
 TEST(Regrouping, ASnapshotThatNamesTheFoundersIsNotOfferedForEver) {
   virtual_cluster cluster{1, four_nodes(1)};
