@@ -67,8 +67,8 @@ struct next_bytes {
   std::size_t size = 0;
 };
 
-/// OBJECT WRITER: one object's way to its replicas. Dies with its client (it is linked to nobody,
-/// but quits when `finish_object` is answered or nothing came for its idle limit).
+/// OBJECT WRITER: sends one object to its replicas. After `finish_object` it waits a limited time
+/// for slow replicas. It also quits if its client is silent for the idle limit.
 using object_writer_actor = caf::typed_actor<
     // Answered when there is room for more, which is the back-pressure; an error when the write
     // quorum is lost (unavailable), storage is full (disk_full).
