@@ -1,5 +1,7 @@
 #include "apps/testkit/lookup_watch.hpp"
 
+#include "messages/files/files.pb.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -63,16 +65,27 @@ void lookup_watch::learn(time now, const item& which, const knowledge& what) {
   all.push_back({now, newest});
 }
 
+// A reply about a file has the tick at which it was read, not that of its last change. Two caches
+// may therefore hold the same reply under different ticks.
+lookup_watch::knowledge lookup_watch::note_answer(const item& which, const cache_answer& answer) {
+  if (!answer.reply) return of(answer.tick, answer.record != nullptr);
+  auto content = dynamic_cast<const files::Reply&>(*answer.reply);
+  content.mutable_map()->clear_tick();
+  auto& newest = reply_ticks_[{which, content.SerializeAsString()}];
+  newest = std::max(newest, answer.tick);
+  return of(newest, true);
+}
+
 void lookup_watch::judge(time now, const cache& where, const cache_served& what) {
   ++answers_;
   hits_ += what.answer.from_cache;
-  const auto said = of(what.answer.tick, what.answer.record || what.answer.reply);
+  const auto said = note_answer({where.type, what.key}, what.answer);
   const auto tell = [&](const std::string& wrong) {
     mistakes_.push_back(fmt::format(
         "the {} cache of {} (service {}, life {}) said at {} ms {} tick {} of {}, asked {} ms "
         "before{}{}: {}",
         where.type, where.node, where.service, where.life, now.count(),
-        what.answer.record ? "record of" : "none as of", what.answer.tick, shown(what.key),
+        said.present > 0 ? "record of" : "none as of", what.answer.tick, shown(what.key),
         what.waited.count(), what.answer.from_cache ? ", held" : ", fetched",
         what.answer.confirmed ? ", confirmed" : "", wrong));
   };

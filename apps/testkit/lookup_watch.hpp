@@ -64,12 +64,14 @@ private:
   static knowledge of(std::uint64_t tick, bool present);
   static bool contradicts(const knowledge& said, const knowledge& known);
   static void merge(knowledge& into, const knowledge& what);
+  knowledge note_answer(const item& which, const cache_answer& answer);
   void judge(time now, const cache& where, const cache_served& what);
   void judge(const cache& where, const sample_judged& what);
   void learn(time now, const item& of, const knowledge& what);
 
   std::map<item, std::vector<fact>> facts_;  // in time; each holds those before it, too
   std::map<std::pair<cache, std::string>, knowledge> said_;
+  std::map<std::pair<item, std::string>, std::uint64_t> reply_ticks_;  // by item and content
   std::map<partition_id, time> led_since_;
   std::vector<std::string> mistakes_, sampled_wrong_;
   std::uint64_t answers_ = 0, hits_ = 0, writes_ = 0, stale_samples_ = 0;

@@ -1,6 +1,8 @@
 // The watch over near caches must itself see right from wrong: answers made by hand (Q5, Q11, Q14).
 #include "apps/testkit/lookup_watch.hpp"
 
+#include "messages/files/files.pb.h"
+
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -51,6 +53,25 @@ TEST_F(LookupWatch, TicksOfOneCacheMustNotGoBack) {
   EXPECT_EQ(mistakes(), 1u);
   served("a", 5, true, 1ms, 2);  // a new life begins anew
   EXPECT_EQ(mistakes(), 1u);
+}
+
+TEST_F(LookupWatch, AReplyOfAnEarlierTickIsStaleOnlyIfItsContentDiffers) {
+  const auto replied = [this](const node_id& node, std::uint64_t tick, std::uint64_t size) {
+    const auto reply = std::make_shared<files::Reply>();
+    reply->mutable_map()->set_size(size);
+    reply->mutable_map()->set_tick(tick);
+    cache_served what{"k", {}, 0ms, 0ms};
+    what.answer.tick = tick;
+    what.answer.reply = reply;
+    watch.observe(now += 1s, {node, 1, 1, "file"}, what);
+  };
+  replied("a", 5, 100);
+  replied("b", 7, 100);
+  replied("a", 5, 100);
+  EXPECT_EQ(mistakes(), 0U);
+  replied("b", 9, 200);
+  replied("a", 5, 100);
+  EXPECT_EQ(mistakes(), 1U);
 }
 
 TEST_F(LookupWatch, WhatWasAcknowledgedIsSeenByWhoAsksAfterTheBound) {

@@ -89,8 +89,24 @@ bool proves(const topology::cluster& of, const topology::cache_settings& how) {
          how.staleness_max >= std::max(1000ms, 4 * of.options.queue.news_interval);
 }
 
+/// Returns whether the cache serves an item that it has just fetched without asking the leader.
+/// A split or merge makes caches drop items, so the check repeats if the map has left `epoch`.
+bool keeps_item(virtual_cluster& cluster, const node_id& name, const expectation& wanted,
+                const std::string& key, std::uint64_t epoch) {
+  constexpr int tries_max = 3;
+  for (int tries = 0; tries < tries_max; ++tries) {
+    const auto again = cluster.look_up(name, std::string(wanted.type), key);
+    if (!again || again->from_cache) return true;
+    cluster.time().run_for(wanted.how.staleness_max + 1s);
+    const auto current = cluster.layout().epoch();
+    if (std::exchange(epoch, current) == current) break;
+    cluster.look_up(name, std::string(wanted.type), key);
+  }
+  return false;
+}
+
 void check_cache(virtual_cluster& cluster, const node_id& name, const expectation& wanted,
-                 std::vector<std::string>& wrong) {
+                 std::uint64_t epoch, std::vector<std::string>& wrong) {
   const auto proved = proves(cluster.topology(), wanted.how);
   for (auto [key, tick] : wanted.items) {
     if (has_changed(cluster, wanted, key, tick))
@@ -106,9 +122,7 @@ void check_cache(virtual_cluster& cluster, const node_id& name, const expectatio
     if (auto text = differs(name, wanted, key, tick, first); !text.empty())
       wrong.push_back(std::move(text));
     if (tick == 0 || !proved) continue;
-    // It has just been asked for, and news prove it: the next reader gets it without a question.
-    const auto again = cluster.look_up(name, std::string(wanted.type), key);
-    if (again && !again->from_cache)
+    if (!keeps_item(cluster, name, wanted, key, epoch))
       wrong.push_back(fmt::format("the {} cache of {} asks again for {} though nothing is missing",
                                   wanted.type, name, shown(key)));
   }
@@ -239,12 +253,13 @@ std::vector<std::string> check_caches(virtual_cluster& cluster, const former_nam
   for (const auto id : cluster.bucket_partitions())
     if (auto objects = expect_objects(cluster, living_buckets(root), id))
       all.push_back(std::move(*objects));
+  const auto epoch = cluster.layout().epoch();
   // After the rows were read, so that what changes meanwhile is seen to have changed.
   cluster.time().run_for(stale + 1s);
   std::vector<std::string> wrong;
   for (const auto& name : cluster.access_nodes())
     for (const auto& one : all)
-      check_cache(cluster, name, one, wrong);
+      check_cache(cluster, name, one, epoch, wrong);
   return wrong;
 }
 
