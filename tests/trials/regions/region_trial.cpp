@@ -48,6 +48,12 @@ private:
     });
   }
 
+  /// Returns the callback for an order that runs in the background until `await_quiet`.
+  auto track_order() {
+    ++*open_orders_;
+    return [open = open_orders_](const auto&) { --*open; };
+  }
+
   void prepare() {
     world_.must(first_site, "PUT", "/plain");
     if (one_in(2))
@@ -69,7 +75,7 @@ private:
     clients_.begin({first_site, second_site});
     for (const auto* bucket : protected_buckets)
       world_.give(first_site, standby_order(ReplicationOrder::ADD, bucket, second_site, one_in(3)),
-                  [](const auto&) {});
+                  track_order());
     world_.time().run_for(1ms * (random_() % 2000));
   }
 
@@ -82,7 +88,7 @@ private:
       order.set_key(bucket == "tree" ? files::shard_key(1 + (random_() % 255))
                                      : std::string(1, "epv"[random_() % 3]));
     }
-    world_.give_order(world_.running_node(region), order, [](const auto&) {});
+    world_.give_order(world_.running_node(region), order, track_order());
   }
 
   /// The usual faults meet the first region. These meet the second, and the link between the two.
@@ -109,7 +115,7 @@ private:
       default:
         if (one_in(3)) clients_.hurry(600ms);
         world_.give(one_in(3) ? second_site : first_site,
-                    standby_order(ReplicationOrder::SWITCH, bucket), [](const auto&) {});
+                    standby_order(ReplicationOrder::SWITCH, bucket), track_order());
         return "standby_switch";
     }
   }
@@ -181,6 +187,9 @@ private:
   }
 
   void await_quiet() {
+    // An order that still waits for the other region shows in no report, but may act later.
+    if (!world_.time().run_until([&] { return *open_orders_ == 0; }, 120s))
+      throw std::runtime_error{"an order has no answer"};
     for (const auto& region : {first_site, second_site}) {
       for (int look = 0;
            look < 200 && !world_.order(world_.running_node(region), {}).handover().empty(); ++look)
@@ -210,7 +219,7 @@ private:
                  .standby()
                  .role() == v1::StandbyRule::PAUSED;
     };
-    world_.give(first_site, standby_order(ReplicationOrder::SWITCH, "plain"), [](const auto&) {});
+    world_.give(first_site, standby_order(ReplicationOrder::SWITCH, "plain"), track_order());
     for (int look = 0; !std::ranges::any_of(world_.states_in(first_site), is_paused); ++look) {
       if (look == 100) return;  // the other region owns the bucket
       world_.time().run_for(2ms);
@@ -350,6 +359,7 @@ private:
   site_clients clients_{world_};
   proxy_reader proxy_{world_, first_site};
   std::shared_ptr<bool> is_faulty_ = std::make_shared<bool>(true);
+  std::shared_ptr<int> open_orders_ = std::make_shared<int>(0);
   std::string kept_id_;
   std::map<std::string, bool> is_synchronous_;
   std::map<std::pair<partition_id, std::string>, std::uint64_t> seen_at_;  // the applied index
