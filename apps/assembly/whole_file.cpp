@@ -13,15 +13,12 @@ result<void> write_whole_file(disk& storage, const std::string& path, const std:
   const auto folder = folder_of(path);
   const auto fresh_path = path + ".new";
   if (auto done = storage.make_folder(folder); !done) return done;
-  // A name of its own first: a torn write must not take the old bytes with it. What a life that
-  // failed on its way left under that name is gone for good before the name is used again: else a
-  // power failure could keep the rename, lose the removal, and put the torn file in place.
-  const auto there = storage.exists(fresh_path);
-  if (!there) return there.error();
-  if (*there) {
-    if (auto done = storage.remove(fresh_path); !done) return done.error();
-    if (auto done = storage.sync_folder(folder); !done) return done.error();
-  }
+  // A failed write may have left a torn temporary file. Its removal must be durable before the name
+  // is used again, or a power failure could keep the rename, lose the removal, and put the torn
+  // file in place. The sync is needed even if the file is gone: the write that removed it may have
+  // failed too.
+  if (auto done = storage.remove(fresh_path); !done && done.error() != ec::not_found) return done;
+  if (auto done = storage.sync_folder(folder); !done) return done;
   auto to = storage.open(fresh_path, disk::mode::create);
   if (!to) return to.error();
   if (auto done = (*to)->pwrite(0, bytes); !done) return done.error();

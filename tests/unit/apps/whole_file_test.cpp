@@ -80,6 +80,26 @@ TEST(WholeFile, IsNeverAMixtureThoughTheDiskFailsInOneLifeAfterTheOther) {
   }
 }
 
+// For example, the first write leaves a torn temporary file, the second removes it but cannot sync
+// the folder, and the third fails after its rename.
+TEST(WholeFile, SurvivesAPowerFailureAfterThreeWritesThatFailInAnyCall) {
+  constexpr std::uint64_t calls = 10;  // A write makes fewer calls, so the last choice succeeds.
+  constexpr std::uint64_t combinations = calls * calls * calls;
+  const std::set<std::optional<std::string>> whole{content(0), content(1), content(2), content(3)};
+  for (std::uint64_t seed = 0; seed < 16 * combinations; ++seed) {
+    simulation::sim_disk storage{seed};
+    ASSERT_TRUE(write_whole_file(storage, path, content(0)));
+    auto choices = seed;
+    for (int number = 1; number <= 3; ++number, choices /= calls) {
+      const auto failing = choices % calls + 1;
+      storage.fail_call(failing);
+      ASSERT_TRUE(write_whole_file(storage, path, content(number)) || failing < calls);
+    }
+    storage.crash();
+    ASSERT_TRUE(whole.contains(read(storage))) << "seed " << seed;
+  }
+}
+
 TEST(WholeFile, KeepsTheOldBytesWhenTheDiskIsFull) {
   simulation::sim_disk storage{1};
   ASSERT_TRUE(write_whole_file(storage, path, content(1)));
