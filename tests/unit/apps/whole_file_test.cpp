@@ -27,6 +27,15 @@ std::optional<std::string> read(disk& storage) {
   return read_whole_file(storage, path, bytes_max).value();
 }
 
+/// The next call of this kind is the last one that succeeds.
+void fail_after(simulation::sim_disk& storage, simulation::disk_call last) {
+  storage.set_fault([last, broken = false](simulation::disk_call what, const std::string&) mutable {
+    const auto error = broken ? std::optional<ec>(ec::io_error) : std::nullopt;
+    broken = broken || what == last;
+    return error;
+  });
+}
+
 }  // namespace
 
 TEST(WholeFile, IsDurableOnceWrittenInAFolderThatWasNotThere) {
@@ -80,8 +89,28 @@ TEST(WholeFile, IsNeverAMixtureThoughTheDiskFailsInOneLifeAfterTheOther) {
   }
 }
 
-// For example, the first write leaves a torn temporary file, the second removes it but cannot sync
-// the folder, and the third fails after its rename.
+// The first write leaves an empty temporary file, the second removes it but cannot sync the folder,
+// and the third fails after its rename. If the removal were still not durable by then, one power
+// failure in 16 would put the empty file in place.
+TEST(WholeFile, NeverTakesALeftoverWhoseRemovalCouldNotBeSynced) {
+  for (std::uint64_t seed = 1; seed <= 400; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    simulation::sim_disk storage{seed};
+    ASSERT_TRUE(write_whole_file(storage, path, content(0)));
+    fail_after(storage, simulation::disk_call::open);
+    ASSERT_FALSE(write_whole_file(storage, path, content(1)));
+    fail_after(storage, simulation::disk_call::remove);
+    ASSERT_FALSE(write_whole_file(storage, path, content(2)));
+    fail_after(storage, simulation::disk_call::rename);
+    ASSERT_FALSE(write_whole_file(storage, path, content(3)));
+    storage.set_fault({});
+    ASSERT_TRUE(read(storage) == content(3));
+    storage.crash();
+    const auto now = read(storage);
+    ASSERT_TRUE(now == content(0) || now == content(3));
+  }
+}
+
 TEST(WholeFile, SurvivesAPowerFailureAfterThreeWritesThatFailInAnyCall) {
   constexpr std::uint64_t calls = 10;  // A write makes fewer calls, so the last choice succeeds.
   constexpr std::uint64_t combinations = calls * calls * calls;
