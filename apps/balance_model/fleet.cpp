@@ -191,7 +191,7 @@ void fleet::ask(access_node& node) {
 }
 
 /// The node sees of each client requests in proportion to its demand. A real one counts its bytes
-/// too: docs/performance.md says what leaving them out hides.
+/// too: decision 0015 says what leaving them out hides.
 void fleet::count_work(access_node& node) {
   admission_core::accounts open;
   for (const auto client : node.lines) {

@@ -1,5 +1,5 @@
 // A trace on the near caches of a whole cluster, by the same driver as on a real one: what it costs
-// the leaders, how old what is served gets, what it takes of messages (X2, docs/replay.md). A
+// the leaders, how old what is served gets, what it takes of messages (X2). A
 // failure prints its seed; DUNLIN_SEED=N replays it alone.
 
 #include "tests/cluster/topologies.hpp"

@@ -1,4 +1,13 @@
-"""How evenly long-lived connections lie, beside HAProxy on the same trace (B1 to B11). What is printed is explained in docs/performance.md."""
+"""How evenly long-lived connections lie, beside HAProxy on the same trace (B1 to B11).
+
+even     About 1,000 connections have Pareto lifetimes, and each declares its changing demand in a GET every two seconds. The run
+         compresses five hours into 300 s. A ninth node joins after 60 % of it; one is killed at 80 % and returns at 90 %. The
+         driver computes utilization from which node answered. A valid run has a mean of 0.67 to 0.73 and a p99 of at most 250 ms.
+through  Sends GETs through the balancer, directly, and through HAProxy.
+churn    Opens 100,000 connections with one GET each.
+patent   Runs `mode = "patent"` at 35 % and 70 % utilization, and recomputes each recorded decision from its inputs.
+
+All parts take 45 minutes. --quick is five times as fast and saturates two slow cores, so the targets do not apply to it."""
 import json
 import os
 import socket

@@ -1,5 +1,6 @@
 """COHERENCE: near caches under replayed traces, beside caches that know only a time to live, the clairvoyant bound, and Redis
-(docs/replay.md says what each figure is, and which trace A and B are).
+(`dunlin-replay --help` defines each figure, and TRACES below defines A and B). The results of B depend on how many changes fall
+into one `queue.window`, so its targets apply only at its full speed. A whole run takes about 15 minutes.
 
 Three nodes (database, storage, queue) as processes of their own; all client nodes in the driver's process, over real links.
 --trace-folder DIR: where orm_busy.csv and cloudphysics_h1.csv are; without it traces of the same shape are generated, for
@@ -177,7 +178,7 @@ def percent(made):
 
 def beside_models(made):
     m = made["models"]
-    # The rule of four look-ups reads one of 64 partitions; Dunlin's map is one record (docs/replay.md).
+    # The rule of four look-ups reads one of 64 partitions; Dunlin's map is one record (decision 0011).
     stand_ins = "64 items of type policy stand for partitions; " if made["what"]["lookups_a_row"] == 4 else ""
     return (f"{stand_ins}bound {m['bound_invalidation']['reads_per_1000']:.1f} / {m['bound_values']['reads_per_1000']:.1f} (values); TTL 10 s "
             f"{m['ttl_10s']['reads_per_1000']:.1f}, TTL 20 ms {m['ttl_20ms']['reads_per_1000']:.1f}; confirmations "

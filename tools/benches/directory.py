@@ -1,4 +1,4 @@
-"""`tools/bench directory`: what a request costs with 100,000 users and buckets, beside a cluster with 1,000 (docs/scale.md).
+"""`tools/bench directory`: what a request costs with 100,000 users and buckets, beside a cluster with 1,000 (docs/performance.md).
 
 Each user has a key, a policy and a bucket. The users are divided among tenants, because an account has at most 10,000. A driver writes
 them straight into the root partition. Then 1,000 of them list their buckets, one at a time."""

@@ -1,4 +1,8 @@
-"""FANOUT: from a commit to the last of many subscribers, and what an update costs the queue; beside Redis (docs/replay.md)."""
+"""FANOUT: from a commit to the last of many subscribers, and what an update costs the queue; beside Redis.
+
+One process runs the database and a writer, another runs the queue, and four run 100 lightweight subscribers. Writes are 40 ms
+apart, which is longer than the queue's window, so the queue sends each change at once. Redis notifies 100 connections with
+`CLIENT TRACKING ON BCAST`, in turns with Dunlin. For the CPU time, three emulated leaders send changes directly to the queue."""
 import json
 import os
 import shutil

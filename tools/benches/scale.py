@@ -1,4 +1,4 @@
-"""`tools/bench scale`: what each node of a simulated cluster sends, at 10, 100 and 1,000 nodes (docs/scale.md)."""
+"""`tools/bench scale`: what each node of a simulated cluster sends, at 10, 100 and 1,000 nodes (docs/performance.md)."""
 import json
 import math
 import subprocess

@@ -1,5 +1,5 @@
 /// LEDGER: what was seen while a plan was replayed on real near caches, and the figures that follow
-/// (docs/replay.md). Times are of one clock, whatever its beginning. Pure; not thread safe.
+/// (dunlin-replay --help). Times are of one clock, whatever its beginning. Pure; not thread safe.
 ///
 ///   stale  a look-up was answered with a tick older than the newest one whose write had been
 ///          acknowledged when the look-up began

@@ -1,5 +1,5 @@
 // dunlin-replay FILE --clients c1,c2 …: runs these nodes of the topology in this process, replays a
-// trace on their near caches, and prints the figures as one line of JSON (docs/replay.md). The
+// trace on their near caches, and prints the figures as one line of JSON (see --help). The
 // other nodes have to run. Without FILE only the models are reckoned. For tools/bench.
 
 #include "apps/assembly/process_ports.hpp"
@@ -28,6 +28,42 @@ using namespace dunlin;
 using namespace dunlin::replay;
 
 namespace {
+
+constexpr auto replay_help = R"(Examples:
+  dunlin-replay FILE --clients c1,c2 --trace T   uses a running cluster; c1 and c2 run in the tool
+  dunlin-replay FILE --virtual 1 --trace T       simulates the whole cluster from seed 1
+  dunlin-replay --nodes 8 --trace T              computes only the reference models
+
+The trace:
+  A trace is a text file with the header time_ms,op,key,size and one request per line. The op is
+  R or r for a read, and W or w for a write. Times must not decrease. Lines that begin with # are
+  ignored. In a generated trace, keys follow Zipf's law and gaps are exponential.
+
+The replay:
+  The tool creates all items first, and the caches start cold. Set their mode to "bounded" in
+  FILE. A hash of each row's number selects its node. With --lookups 1, the node reads or writes
+  the row's object. With --lookups 4, it first reads one of 200 users, a bucket and one of 64
+  policies, and 3.2 % of the writes also change one of those. tools/measure/replay/plan.hpp has
+  the exact rule. A write counts as acknowledged when its node has updated its own cache.
+  Each step starts when it is due, without waiting for earlier steps. By default, the first
+  tenth of the time is not counted.
+
+The figures, in one line of JSON:
+  reads_per_1000    Cache misses that went to a leader, per 1,000 lookups. Requests that only
+                    validate an entry count in confirmations_per_1000.
+  stale             The share of lookups that returned an older version than the newest one that
+                    was acknowledged before the lookup began.
+  age_*_ms          For stale lookups, the time since a newer version was first acknowledged.
+  went_back         Lookups that returned an older version than an earlier lookup on the same
+                    node. Any such lookup is a bug.
+  frames_per_write  The batches that queues sent to subscribers per write, including resends.
+  delay_*_ms        The time from a write's acknowledgement until the last cache has applied it.
+  unheard           Writes for which some node received neither the change nor a newer one. That
+                    can happen when a cache drops a whole type, and causes no stale reads.
+  lagged            Steps began more than 20 ms late at the 99th percentile, so the run is invalid.
+  audit             Cached entries that are outdated at the end, and writes that the leaders lack.
+  models            Reference caches with one LRU list of 20,000 items per node. Those named ttl_*
+                    use only a time to live. Those named bound_* learn of each change instantly.)";
 
 struct wishes {
   std::string file;
@@ -171,6 +207,7 @@ int run(const wishes& from) {
 
 int main(int argc, char** argv) {
   CLI::App app{"Replays a trace on near caches of a Dunlin cluster and prints the figures."};
+  app.footer(replay_help);
   wishes from;
   app.add_option("FILE", from.file, "topology file; without it only the models are reckoned");
   app.add_option("--clients", from.clients,

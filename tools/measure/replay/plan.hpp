@@ -1,5 +1,5 @@
 /// PLAN: what a trace means to the near caches of N nodes: look-ups and writes of cached items, in
-/// the order in which they are due (docs/replay.md). Row g of the trace is served by node
+/// the order in which they are due (dunlin-replay --help). Row g of the trace is served by node
 /// ((g × 2654435761) >> 13) mod N, as a stateless load balancer would spread requests. Pure.
 ///
 /// One look-up: a row is a read or a write of the object. Four look-ups: every row, a write too,

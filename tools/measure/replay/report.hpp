@@ -9,7 +9,7 @@
 namespace dunlin::replay {
 
 /// {"what":{…},"run":{…}|null,"models":{"ttl_10s":{…},"ttl_20ms":{…},"bound_invalidation":{…},
-/// "bound_values":{…}}}; `run` null: models only. docs/replay.md says what each figure is.
+/// "bound_values":{…}}}; `run` null: models only. dunlin-replay --help says what each figure is.
 std::string render(const plan& of, const run_figures* run);
 
 /// Further behind than this at the 99th percentile, the open loop was none: the run is marked.

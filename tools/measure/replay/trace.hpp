@@ -1,5 +1,5 @@
 /// TRACE: requests that happened somewhere, read from a file or generated from a seed in the same
-/// shape (docs/replay.md). A file is text, a request a line, behind the header
+/// shape (dunlin-replay --help). A file is text, a request a line, behind the header
 /// `time_ms,op,key,size`; op is R or r for a read, W or w for a write; lines that begin with # are
 /// passed over. Pure.
 #pragma once

@@ -1,5 +1,5 @@
 // dunlin-scale: what each node of a simulated cluster sends at rest, for a write, and after a rack
-// has failed. It runs the real actors, and prints one JSON object. docs/scale.md.
+// has failed. It runs the real actors, and prints one JSON object. docs/performance.md.
 #include "apps/testkit/virtual_cluster.hpp"
 
 #include <fmt/format.h>
