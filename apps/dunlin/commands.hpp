@@ -23,53 +23,61 @@ using action = std::function<int()>;
 /// Runs a node in the foreground; apps/assembly's run_node outside tests.
 using node_runner = std::function<int(const topology::cluster&, const node_id&)>;
 
-/// Each adds its subcommand to `app` and sets `chosen` when the user names it.
-void add_init(CLI::App& app, action& chosen);
-void add_check(CLI::App& app, action& chosen);
-void add_up(CLI::App& app, action& chosen);
-void add_down(CLI::App& app, action& chosen);
-void add_node(CLI::App& app, action& chosen, node_runner run);
-void add_status(CLI::App& app, action& chosen);
-void add_coherence(CLI::App& app, action& chosen);
-void add_cache(CLI::App& app, action& chosen);
-void add_faults(CLI::App& app, action& chosen);
-void add_balance(CLI::App& app, action& chosen);
-void add_what_if(CLI::App& balance, action& chosen);  ///< under `dunlin balance`
-void add_admin(CLI::App& app, action& chosen);
-void add_quota(CLI::App& admin, action& chosen);          ///< under `dunlin admin`
-void add_reading_token(CLI::App& admin, action& chosen);  ///< the same
-void add_bucket(CLI::App& app, action& chosen);
-void add_classes(CLI::App& app, action& chosen);  ///< class, store, policy
-void add_events(CLI::App& app, action& chosen);
-void add_replication(CLI::App& app, action& chosen);  ///< after add_bucket()
-void add_tenant(CLI::App& app, action& chosen);
-void add_usage(CLI::App& app, action& chosen);
-void add_pool(CLI::App& app, action& chosen);
-void add_console(CLI::App& app, action& chosen);
-void add_apply(CLI::App& app, action& chosen);
-void add_moves(CLI::App& app, action& chosen);
-void add_disks(CLI::App& app, action& chosen);
-void add_partition(CLI::App& app, action& chosen);
-void add_node_orders(CLI::App& node, action& chosen);  ///< under `dunlin node`
-void add_env(CLI::App& app, action& chosen);
-void add_members(CLI::App& app, action& chosen);
-void add_register(CLI::App& app, action& chosen);
-void add_region(CLI::App& app, action& chosen);
-void add_proxy(CLI::App& app, action& chosen);
-void add_light_client(CLI::App& app, action& chosen);  ///< get, put, ls
-void add_run(CLI::App& app, action& chosen);
-void add_shell(CLI::App& app, action& chosen);
-void add_explain(CLI::App& app, action& chosen);
-void add_restart(CLI::App& app, action& chosen);
-void add_upgrade(CLI::App& app, action& chosen);
-void add_backup(CLI::App& app, action& chosen);
-void add_restore(CLI::App& app, action& chosen);
-void add_recover(CLI::App& app, action& chosen);
-void add_renew(CLI::App& app, action& chosen);
-void add_renew_keys(CLI::App& renew, action& chosen);  ///< under `dunlin renew`
+/// Lists each command's help group and function, in the order of the help. A function adds its
+/// commands to `app`, and sets `chosen` when the user names one of them.
+#define DUNLIN_COMMANDS(ROW)                                             \
+  ROW("Start", add_up)                                                   \
+  ROW("Start", add_down)                                                 \
+  ROW("Start", add_status)                                               \
+  ROW("Start", add_env)                                                  \
+  ROW("Start", add_check)                                                \
+  ROW("Start", add_init)                                                 \
+  ROW("Start", add_node)                                                 \
+  ROW("Use", add_console)                                                \
+  ROW("Use", add_bucket)                                                 \
+  ROW("Use", add_region)                                                 \
+  ROW("Use", add_members)                                                \
+  ROW("Use", add_register)                                               \
+  ROW("Use", add_proxy)                                                  \
+  ROW("Use", add_light_client) /* get, put, ls */                        \
+  ROW("Operate", add_apply)                                              \
+  ROW("Operate", add_moves)                                              \
+  ROW("Operate", add_disks)                                              \
+  ROW("Operate", add_partition)                                          \
+  ROW("Operate", add_backup)                                             \
+  ROW("Operate", add_restore)                                            \
+  ROW("Operate", add_restart)                                            \
+  ROW("Operate", add_upgrade)                                            \
+  ROW("Operate", add_renew)                                              \
+  ROW("Operate", add_admin)                                              \
+  ROW("Operate", add_cache)                                              \
+  ROW("Operate", add_coherence)                                          \
+  ROW("Operate", add_balance)                                            \
+  ROW("Operate", add_events)                                             \
+  ROW("Operate", add_pool)                                               \
+  ROW("Operate", add_tenant)                                             \
+  ROW("Operate", add_usage)                                              \
+  ROW("Protect", add_classes)     /* class, store, policy */             \
+  ROW("Protect", add_replication) /* standby, replication, bucket pin */ \
+  ROW("Troubleshoot", add_explain)                                       \
+  ROW("Troubleshoot", add_recover)                                       \
+  ROW("Develop", add_shell)                                              \
+  ROW("Develop", add_run)                                                \
+  ROW("Develop", add_faults)
 
-/// Parses the command line and runs the subcommand: one of this library's, or of `more`.
-int dispatch(int argc, char** argv, node_runner run,
-             std::initializer_list<void (*)(CLI::App&, action&)> more = {});
+#define DUNLIN_DECLARE_COMMAND(group, add) void add(CLI::App& app, action& chosen);
+DUNLIN_COMMANDS(DUNLIN_DECLARE_COMMAND)
+#undef DUNLIN_DECLARE_COMMAND
+
+/// These functions add to the command that their first parameter names.
+void add_what_if(CLI::App& balance, action& chosen);
+void add_quota(CLI::App& admin, action& chosen);
+void add_reading_token(CLI::App& admin, action& chosen);
+void add_node_orders(CLI::App& node, action& chosen);
+void add_foreground_run(CLI::App& node, action& chosen, node_runner run);
+void add_renew_keys(CLI::App& renew, action& chosen);
+
+/// Parses the command line and runs the subcommand.
+int dispatch(int argc, char** argv, node_runner run);
 
 }  // namespace dunlin::commands

@@ -8,14 +8,30 @@
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
+#include <array>
 #include <exception>
 #include <iostream>
 #include <iterator>
+#include <map>
 
 namespace dunlin::commands {
 
-int dispatch(int argc, char** argv, node_runner run,
-             std::initializer_list<void (*)(CLI::App&, action&)> more) {
+static void add_commands(CLI::App& app, action& chosen) {
+#define DUNLIN_COMMAND_ROW(group, add) std::make_pair(group, add),
+  constexpr std::array table{DUNLIN_COMMANDS(DUNLIN_COMMAND_ROW)};
+#undef DUNLIN_COMMAND_ROW
+  std::map<CLI::App*, const char*> groups;
+  for (const auto& [group, add] : table) {
+    add(app, chosen);
+    for (auto* command : app.get_subcommands({}))
+      groups.try_emplace(command, group);
+  }
+  // The groups are set last, because a new subcommand would inherit the group of its parent.
+  for (const auto& [command, group] : groups)
+    command->group(group);
+}
+
+int dispatch(int argc, char** argv, node_runner run) {
   CLI::App app{
       "Dunlin is a distributed, S3-compatible object store.\nFILE is a topology file, for example "
       "tools/topologies/laptop.toml (docs/topology.md).",
@@ -24,35 +40,8 @@ int dispatch(int argc, char** argv, node_runner run,
   app.require_subcommand(1);
   app.footer("Exit codes: 0 success, 1 failure, 2 wrong usage or a mistake in FILE.");
   action chosen;
-  add_up(app, chosen);
-  add_down(app, chosen);
-  add_status(app, chosen);
-  for (const auto add : more)
-    add(app, chosen);
-  add_coherence(app, chosen);
-  add_cache(app, chosen);
-  add_faults(app, chosen);
-  add_balance(app, chosen);
-  add_admin(app, chosen);
-  add_bucket(app, chosen);
-  add_classes(app, chosen);
-  add_events(app, chosen);
-  add_replication(app, chosen);
-  add_tenant(app, chosen);
-  add_usage(app, chosen);
-  add_pool(app, chosen);
-  add_console(app, chosen);
-  add_apply(app, chosen);
-  add_moves(app, chosen);
-  add_disks(app, chosen);
-  add_partition(app, chosen);
-  add_members(app, chosen);
-  add_register(app, chosen);
-  add_region(app, chosen);
-  add_env(app, chosen);
-  add_check(app, chosen);
-  add_init(app, chosen);
-  add_node(app, chosen, std::move(run));
+  add_commands(app, chosen);
+  add_foreground_run(*app.get_subcommand("node"), chosen, std::move(run));
   const std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
   if (!words.empty() && words.front() == "complete") {
     for (const auto& word : completions(app, {std::next(words.begin()), words.end()}))

@@ -8,27 +8,11 @@
 #include <CLI/CLI.hpp>
 
 #include <iostream>
+#include <utility>
 
 namespace dunlin::commands {
 
 namespace {
-
-struct command_group {
-  std::string title;
-  std::vector<std::string> names;
-};
-
-std::vector<command_group> command_groups() {
-  return {
-      {"Start", {"up", "down", "status", "env", "check", "init", "node"}},
-      {"Use", {"console", "bucket", "region", "members", "register", "proxy", "get", "put", "ls"}},
-      {"Operate",
-       {"apply", "moves", "disks", "partition", "backup", "restore", "restart", "upgrade", "renew",
-        "admin", "cache", "coherence", "balance", "events", "pool", "tenant", "usage"}},
-      {"Protect", {"class", "store", "policy", "standby", "replication"}},
-      {"Troubleshoot", {"explain", "recover"}},
-      {"Develop", {"shell", "run", "faults"}}};
-}
 
 std::vector<const CLI::App*> children_of(const CLI::App& command) {
   return command.get_subcommands([](const CLI::App*) { return true; });
@@ -50,18 +34,19 @@ std::string help_of(const CLI::App& command) {
   return command.help(command.get_parent() != nullptr ? full_name(*command.get_parent()) : "");
 }
 
+bool begins_group(const CLI::App& command, std::string& current) {
+  return std::exchange(current, command.get_group()) != command.get_group();
+}
+
 class grouped_formatter final : public CLI::Formatter {
 public:
   std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode) const override {
-    std::string text;
-    for (const auto& group : command_groups()) {
-      text += "\n" + group.title + ":\n";
-      for (const auto& name : group.names)
-        if (const auto* command = child_named(*app, name)) {
-          const auto about = command->get_description();
-          text += fmt::format("  {:<11} {}.\n", name,
-                              about.substr(0, std::min(about.find(". "), about.size() - 1)));
-        }
+    std::string text, group;
+    for (const auto* command : children_of(*app)) {
+      if (begins_group(*command, group)) text += "\n" + group + ":\n";
+      const auto about = command->get_description();
+      text += fmt::format("  {:<11} {}.\n", command->get_name(),
+                          about.substr(0, std::min(about.find(". "), about.size() - 1)));
     }
     return text + "\n`dunlin help COMMAND` describes one command.\n";
   }
@@ -79,10 +64,9 @@ void print_reference(const CLI::App& command) {
 
 /// Prints the body of docs/commands.md.
 int print_all_references(const CLI::App& app) {
-  for (const auto& group : command_groups()) {
-    std::cout << "\n## " << group.title << "\n";
-    for (const auto& name : group.names)
-      if (const auto* command = child_named(app, name)) print_reference(*command);
+  for (std::string group; const auto* command : children_of(app)) {
+    if (begins_group(*command, group)) std::cout << "\n## " << group << "\n";
+    print_reference(*command);
   }
   return done;
 }

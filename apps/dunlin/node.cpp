@@ -79,20 +79,23 @@ void add_stop(CLI::App& node, action& chosen) {
 
 }  // namespace
 
-void add_node(CLI::App& app, action& chosen, node_runner run) {
+void add_node(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand("node",
                                      "Run, stop, drain, remove or replace one node. Without a "
                                      "subcommand, the node runs in the foreground until SIGTERM.");
-  auto file = file_argument(*command);
-  auto name = name_argument(*command);
-  // Both are required all the same: CLI11 would take "stop" for a required FILE.
-  for (auto* positional :
-       command->get_options([](const auto* one) { return one->get_positional(); }))
-    positional->required(false);
   add_stop(*command, chosen);
   add_node_orders(*command, chosen);
-  command->callback([&chosen, command, file, name, run = std::move(run)] {
-    if (!command->get_subcommands().empty()) return;
+}
+
+void add_foreground_run(CLI::App& command, action& chosen, node_runner run) {
+  auto file = file_argument(command);
+  auto name = name_argument(command);
+  // Both are required all the same: CLI11 would take "stop" for a required FILE.
+  for (auto* positional :
+       command.get_options([](const auto* one) { return one->get_positional(); }))
+    positional->required(false);
+  command.callback([&chosen, &command, file, name, run = std::move(run)] {
+    if (!command.get_subcommands().empty()) return;
     if (file->empty()) throw CLI::RequiredError("FILE");
     if (name->empty()) throw CLI::RequiredError("NAME");
     chosen = [file, name, run] { return node(*file, *name, run); };
