@@ -14,7 +14,7 @@ set(with_cli11
     pool.cpp status.cpp tenants.cpp up.cpp usage.cpp what_if.cpp worlds.cpp)
 set(without_cli11
     apply_plan.cpp balance_view.cpp cache_view.cpp card.cpp class_view.cpp coherence_view.cpp
-    hold.cpp launch.cpp light_transfers.cpp log_rotation.cpp moves_view.cpp own_cluster.cpp poll.cpp porter_line.cpp process.cpp prompt.cpp
+    hold.cpp launch.cpp light_transfers.cpp log_rotation.cpp moves_view.cpp order_client.cpp own_cluster.cpp poll.cpp porter_line.cpp process.cpp prompt.cpp
     restart_policy.cpp rollout.cpp run_processes.cpp steward_line.cpp supervisor.cpp watch.cpp)
 dunlin_library(commands COLD SOURCES ${with_cli11} ${without_cli11}
   LINK dunlin::tenant_orders_protocol dunlin::backup_web dunlin::cluster_files dunlin::crc32c dunlin::crypto dunlin::file_messages dunlin::http dunlin::layout

@@ -81,7 +81,7 @@ int apply(const std::string& file, const apply_words& said) {
   if (!cluster) return called_wrongly;
   const auto token = load_token(*cluster, file);
   if (!token) return failed;
-  const steward_line to{std::move(*cluster), *token};
+  const steward_line to{{std::move(*cluster), *token}};
   const auto plan = plan_of(to.of, ask_topology(to.of, *token, 3s));
   if (plan.nobody)
     return complain(fmt::format("no node of the cluster answers; start it: dunlin up {}", file));

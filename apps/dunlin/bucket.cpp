@@ -2,7 +2,7 @@
 #include "apps/assembly/proto_json.hpp"
 #include "apps/dunlin/bucket_view.hpp"
 #include "apps/dunlin/load.hpp"
-#include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/order_client.hpp"
 #include "apps/dunlin/steward_line.hpp"
 #include "messages/files/shards.hpp"
 #include "runtime/monotonic.hpp"
@@ -21,8 +21,8 @@ using files::BucketOrder;
 using files::BucketReport;
 
 /// A new cluster agrees on its release within a few seconds.
-constexpr int bucket_attempts_max = 40;
-constexpr std::chrono::milliseconds bucket_retry_pause{250};
+constexpr std::chrono::seconds bucket_patience{10};
+constexpr std::chrono::milliseconds split_poll_interval{250};
 
 struct bucket_words {
   std::shared_ptr<std::string> file;
@@ -60,43 +60,24 @@ struct bucket_words {
   }
 };
 
-BucketReport give_bucket_order(const topology::cluster& of, const std::string& token,
-                               const BucketOrder& order) {
-  http::call call;
-  call.method = "POST";
-  call.target = "/v1/buckets";
-  call.bearer_token = token;
-  call.timeout = std::chrono::minutes(1);
-  auto fields = assembly::to_object(order);
-  // Nodes of earlier releases refuse these fields, even if they are empty.
-  if (order.class_name().empty()) fields.erase("class_name");
-  if (order.tenant().empty()) fields.erase("tenant");
-  call.body = boost::json::serialize(fields);
-  for (int attempt = 1;; ++attempt) {
-    BucketReport report;
-    if (auto error = ask_any(of, call, report); !error.empty()) report.set_refusal(error);
-    if (!report.for_now() || attempt == bucket_attempts_max) return report;
-    std::this_thread::sleep_for(bucket_retry_pause);
-  }
-}
-
 /// Repeats the order until it has no further page or step.
-BucketReport give_whole_order(const steward_line& to, BucketOrder order) {
+BucketReport give_whole_order(const order_client& client, BucketOrder order) {
   const auto converts = order.action() == BucketOrder::CONVERT && !order.only_plan();
   BucketReport all;
   auto shown_at = monotonic_now();
-  do {
-    auto page = give_bucket_order(to.of, to.token, order);
+  const auto call_after = [&](const std::string& cursor) {
+    order.set_after(cursor);
+    return order_call("/v1/buckets", order);
+  };
+  client.each_page<BucketReport>(call_after, bucket_patience, [&](BucketReport& page) {
     page.set_objects(all.objects() + (converts && order.after() != "LINKING" ? 0 : page.objects()));
     page.set_lost_checksums(all.lost_checksums() + page.lost_checksums());
     all.MergeFrom(page);
-    all.clear_next();
-    order.set_after(page.next());
     if (converts && monotonic_now() - shown_at > std::chrono::seconds(10)) {
       std::cerr << fmt::format("objects converted so far: {}\n", all.objects());
       shown_at = monotonic_now();
     }
-  } while (all.refusal().empty() && !order.after().empty());
+  });
   return all;
 }
 
@@ -113,36 +94,31 @@ std::string spread_bucket(const steward_line& steward, const bucket_words& words
     auto report = steward.ask(order);
     for (; report.refusal().empty() && !report.handover().empty(); report = steward.ask({})) {
       if (monotonic_now() > deadline) return "a split is still running; see `dunlin moves`";
-      std::this_thread::sleep_for(bucket_retry_pause);
+      std::this_thread::sleep_for(split_poll_interval);
     }
     if (!report.refusal().empty()) return report.refusal();
   }
   return {};
 }
 
-int run_bucket(const bucket_words& words) {
-  const auto cluster = load(*words.file);
-  if (!cluster) return called_wrongly;
-  const auto token = load_token(*cluster, *words.file);
-  if (!token) return failed;
-  const steward_line line{*cluster, *token};
+int run_bucket(const bucket_words& words, const order_client& client) {
   auto order = words.order();
   // A conversion stops all writes, so it begins only if its plan has found nothing.
   order.set_only_plan(words.action == BucketOrder::CONVERT);
-  auto all = give_whole_order(line, order);
+  auto all = give_whole_order(client, order);
   if (order.only_plan() && !words.only_plan && all.refusal().empty() && all.obstacles().empty()) {
-    if (all.objects() > 0 && !words.as_json) show_bucket_report(*cluster, order, all);
+    if (all.objects() > 0 && !words.as_json) show_bucket_report(client.of, order, all);
     order.set_only_plan(false);
-    all = give_whole_order(line, order);
+    all = give_whole_order(client, order);
   }
   if (!all.refusal().empty()) return complain(all.refusal());
-  if (const auto why = spread_bucket(line, words); !why.empty())
+  if (const auto why = spread_bucket({client}, words); !why.empty())
     return complain("the bucket exists, but in fewer partitions: " + why);
   if (words.partitions > 1) all.mutable_buckets(0)->set_partitions(words.partitions);
   if (words.as_json)
     std::cout << boost::json::serialize(assembly::to_object(all)) << "\n";
   else
-    show_bucket_report(*cluster, order, all);
+    show_bucket_report(client.of, order, all);
   if (!all.obstacles().empty()) return complain("the bucket cannot be converted, and is unchanged");
   return !words.transaction.empty() && all.transactions(0).state() == "unknown" ? failed : done;
 }
@@ -221,7 +197,9 @@ void add_bucket(CLI::App& app, action& chosen) {
     if (what == BucketOrder::CONVERT)
       command.add_flag("--plan", words->only_plan, "only list what prevents it");
     command.add_flag("--json", words->as_json, "print one JSON object");
-    command.callback([&chosen, words] { chosen = [words] { return run_bucket(*words); }; });
+    command.callback([&chosen, words] {
+      chosen = [words] { return with_client(*words->file, std::bind_front(run_bucket, *words)); };
+    });
   };
   add("create", BucketOrder::CREATE, "Create a bucket. With --files, NFS clients can mount it.");
   add("export", BucketOrder::EXPORT, "Replace the rules for a file bucket's NFS clients.");

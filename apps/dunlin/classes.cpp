@@ -8,7 +8,7 @@
 #include "apps/assembly/proto_json.hpp"
 #include "apps/dunlin/class_view.hpp"
 #include "apps/dunlin/load.hpp"
-#include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/order_client.hpp"
 #include "apps/dunlin/store_words.hpp"
 #include "messages/classes/policy.hpp"
 #include "runtime/monotonic.hpp"
@@ -34,33 +34,22 @@ struct class_words {
   }
 };
 
-ClassReport give_class_order(const topology::cluster& of, const std::string& token,
-                             ClassOrder order) {
-  constexpr std::chrono::milliseconds patience{20'000}, retry_pause{250};
+ClassReport give_class_order(const order_client& client, ClassOrder order) {
+  const auto call_after = [&](const std::string& cursor) {
+    order.set_after(cursor);
+    return order_call("/v1/classes", order);
+  };
   ClassReport all;
-  for (auto deadline = monotonic_now() + patience;;) {
-    http::call call{"POST", "/v1/classes", token,
-                    boost::json::serialize(assembly::to_object(order))};
-    call.timeout = std::chrono::minutes(1);
-    ClassReport page;
-    if (auto error = ask_any(of, call, page); !error.empty()) page.set_refusal(error);
-    if (page.for_now() && monotonic_now() < deadline) {
-      std::this_thread::sleep_for(retry_pause);
-      continue;
-    }
-    add_page(all, std::move(page));
-    if (all.next().empty()) return all;
-    order.set_after(all.next());
-    deadline = monotonic_now() + patience;
-  }
+  client.each_page<ClassReport>(call_after, std::chrono::seconds(20),
+                                [&](ClassReport& page) { add_page(all, std::move(page)); });
+  return all;
 }
 
 /// Each look reads all rows of the bucket, so the pauses grow with it.
-ClassReport await_policy(const topology::cluster& of, const std::string& token,
-                         const ClassOrder& order) {
+ClassReport await_policy(const order_client& client, const ClassOrder& order) {
   for (std::string shown;;) {
     const auto began = monotonic_now();
-    auto report = give_class_order(of, token, order);
+    auto report = give_class_order(client, order);
     const auto pending = pending_bytes(report);
     if (!report.refusal().empty() ||
         (pending == 0 && report.metadata_copies() >= report.policy().metadata_copies()))
@@ -73,24 +62,17 @@ ClassReport await_policy(const topology::cluster& of, const std::string& token,
   }
 }
 
-int run_class_order(const class_words& words) {
-  auto cluster = load(*words.file);
-  if (!cluster) return called_wrongly;
-  const auto token = load_token(*cluster, *words.file);
-  if (!token) return failed;
-  // Only access nodes are sure to have the sealing keys.
-  std::stable_partition(cluster->nodes.begin(), cluster->nodes.end(),
-                        [](const auto& one) { return one.roles.contains(topology::role::access); });
+int run_class_order(const class_words& words, order_client& client) {
+  client.prefer_access_nodes();
   auto order = words.order;
   if (order.definition().has_store() &&
       !take_store_keys(*order.mutable_definition()->mutable_store(), *order.mutable_secret_key()))
     return failed;
-  auto report = give_class_order(*cluster, *token, order);
+  auto report = give_class_order(client, order);
   if (report.refusal().empty() && (order.action() == ClassOrder::SET || words.waits)) {
     order.set_action(ClassOrder::SHOW);
     if (!order.only_plan()) order.clear_policy();
-    report = words.waits ? await_policy(*cluster, *token, order)
-                         : give_class_order(*cluster, *token, order);
+    report = words.waits ? await_policy(client, order) : give_class_order(client, order);
   }
   if (!report.refusal().empty()) return complain(report.refusal());
   std::cout << (words.as_json ? boost::json::serialize(assembly::to_object(report)) + "\n"
@@ -115,7 +97,11 @@ class_words& add_class_command(CLI::App& parent, action& chosen, const char* nam
     command.add_option("NAME", *words->order.mutable_name(), "of the class")->required();
   }
   command.add_flag("--json", words->as_json, "print one JSON object");
-  command.callback([&chosen, words] { chosen = [words] { return run_class_order(*words); }; });
+  command.callback([&chosen, words] {
+    chosen = [words] {
+      return with_client(*words->file, std::bind_front(run_class_order, *words));
+    };
+  });
   return *words;
 }
 

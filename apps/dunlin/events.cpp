@@ -6,7 +6,7 @@
 
 #include "apps/assembly/proto_json.hpp"
 #include "apps/dunlin/load.hpp"
-#include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/order_client.hpp"
 #include "messages/events/targets.pb.h"
 
 namespace dunlin::commands {
@@ -42,21 +42,17 @@ std::string target_table(const TargetReport& report) {
   return text + "a bucket names a target as " + arn.substr(0, arn.rfind(':')) + ":TARGET\n";
 }
 
-int run_event_order(const event_words& words) {
-  const auto cluster = load(*words.file);
-  if (!cluster) return called_wrongly;
-  const auto token = load_token(*cluster, *words.file);
-  if (!token) return failed;
+int run_event_order(const event_words& words, const order_client& client) {
   const auto& order = words.order;
-  http::call call{"POST", "/v1/events", *token, boost::json::serialize(assembly::to_object(order))};
-  if (order.action() == TargetOrder::LIST) call = {"GET", "/v1/events", *token};
-  call.timeout = std::chrono::minutes(1);
+  const auto call_after = [&](const std::string&) {
+    return order.action() == TargetOrder::LIST ? http::call{"GET", "/v1/events"}
+                                               : order_call("/v1/events", order);
+  };
   TargetReport report;
-  do {
-    const auto before = std::exchange(report, {}).purged();
-    if (auto error = ask_any(*cluster, call, report); !error.empty()) report.set_refusal(error);
-    report.set_purged(before + report.purged());
-  } while (report.more() && report.refusal().empty());
+  client.each_page<TargetReport>(call_after, {}, [&](TargetReport& page) {
+    page.set_purged(report.purged() + page.purged());
+    report = std::move(page);
+  });
   if (words.as_json)
     std::cout << boost::json::serialize(assembly::to_object(report)) << '\n';
   else if (order.action() == TargetOrder::LIST)
@@ -76,7 +72,10 @@ void take_event_order(CLI::App& command, action& chosen, TargetOrder::Action wha
     command.add_option("TARGET", *words->order.mutable_target(), "its name")->required();
   command.add_flag("--json", words->as_json, "print one JSON object");
   command.callback([&chosen, &command, words] {
-    if (command.get_subcommands().empty()) chosen = [words] { return run_event_order(*words); };
+    if (command.get_subcommands().empty())
+      chosen = [words] {
+        return with_client(*words->file, std::bind_front(run_event_order, *words));
+      };
   });
 }
 

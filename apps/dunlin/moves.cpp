@@ -16,10 +16,7 @@ namespace dunlin::commands {
 namespace {
 
 int with_steward(const std::string& file, const std::function<int(const steward_line&)>& use) {
-  auto cluster = load(file);
-  if (!cluster) return called_wrongly;
-  auto token = load_token(*cluster, file);
-  return token ? use({std::move(*cluster), std::move(*token)}) : failed;
+  return with_client(file, [&](const order_client& client) { return use({client}); });
 }
 
 /// What the command line says of an order.

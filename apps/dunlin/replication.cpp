@@ -4,14 +4,12 @@
 #include <CLI/CLI.hpp>
 
 #include <iostream>
-#include <thread>
 
 #include "apps/assembly/proto_json.hpp"
 #include "apps/dunlin/load.hpp"
-#include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/order_client.hpp"
 #include "apps/dunlin/store_words.hpp"
 #include "messages/replication/replication_orders.pb.h"
-#include "runtime/monotonic.hpp"
 
 namespace dunlin::commands {
 namespace {
@@ -71,36 +69,20 @@ void print_replication_page(const ReplicationOrder& order, const ReplicationRepo
   }
 }
 
-ReplicationReport give_replication_order(const topology::cluster& of, const std::string& token,
-                                         const ReplicationOrder& order) {
-  http::call call{"POST", "/v1/replication", token,
-                  boost::json::serialize(assembly::to_object(order))};
-  if (order.action() == ReplicationOrder::LIST) call = {"GET", "/v1/replication", token};
-  call.timeout = std::chrono::minutes(1);
-  for (const auto deadline = monotonic_now() + std::chrono::seconds(15);;
-       std::this_thread::sleep_for(std::chrono::milliseconds(250))) {
-    ReplicationReport page;
-    if (auto error = ask_any(of, call, page); !error.empty()) page.set_refusal(error);
-    if (!page.running() && (!page.for_now() || monotonic_now() > deadline)) return page;
-  }
-}
-
-int run_replication_order(const replication_words& words) {
-  auto cluster = load(*words.file);
-  if (!cluster) return called_wrongly;
-  const auto token = load_token(*cluster, *words.file);
+int run_replication_order(const replication_words& words, order_client& client) {
   auto order = words.order;
-  if (!token || (order.has_address() &&
-                 !take_store_keys(*order.mutable_address(), *order.mutable_secret_key())))
+  if (order.has_address() &&
+      !take_store_keys(*order.mutable_address(), *order.mutable_secret_key()))
     return failed;
-  // Only access nodes read pages, and are sure to have the sealing keys.
-  std::stable_partition(cluster->nodes.begin(), cluster->nodes.end(),
-                        [](const auto& one) { return one.roles.contains(topology::role::access); });
+  client.prefer_access_nodes();
+  const auto call_after = [&](const std::string& cursor) {
+    order.set_after(cursor);
+    return order.action() == ReplicationOrder::LIST ? http::call{"GET", "/v1/replication"}
+                                                    : order_call("/v1/replication", order);
+  };
   ReplicationReport all;
   std::int64_t writes = 0, errors = 0, notes = 0;
-  do {
-    auto page = give_replication_order(*cluster, *token, order);
-    order.set_after(std::exchange(*page.mutable_next(), {}));
+  client.each_page<ReplicationReport>(call_after, std::chrono::seconds(15), [&](const auto& page) {
     writes += page.stranded_size();
     notes += page.notes_size();
     errors += std::ranges::count_if(page.stranded(),
@@ -110,7 +92,7 @@ int run_replication_order(const replication_words& words) {
       all.MergeFrom(page);
     else
       print_replication_page(order, page);
-  } while (!order.after().empty());
+  });
   if (words.as_json) std::cout << boost::json::serialize(assembly::to_object(all)) << '\n';
   if (!all.refusal().empty()) return complain(all.refusal());
   if (!words.as_json && order.action() == ReplicationOrder::STRANDED)
@@ -136,7 +118,9 @@ replication_words& add_replication_command(CLI::App& parent, action& chosen, con
   command.add_flag("--json", words->as_json, "print one JSON object");
   command.callback([&chosen, words] {
     if (words->command->get_subcommands().empty())
-      chosen = [words] { return run_replication_order(*words); };
+      chosen = [words] {
+        return with_client(*words->file, std::bind_front(run_replication_order, *words));
+      };
   });
   return *words;
 }

@@ -1,10 +1,7 @@
 #include "apps/dunlin/steward_line.hpp"
 
-#include "apps/assembly/proto_json.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/moves_view.hpp"
-#include "apps/dunlin/poll.hpp"
-#include "runtime/monotonic.hpp"
 
 #include <fmt/format.h>
 
@@ -17,22 +14,12 @@ namespace dunlin::commands {
 namespace {
 
 constexpr std::chrono::milliseconds between_questions{500};
-/// Above the time that a node gives its steward.
-constexpr std::chrono::seconds order_timeout{60};
 
 }  // namespace
 
 v1::LayoutReport steward_line::ask(const v1::LayoutOrder& order,
                                    std::chrono::seconds patience) const {
-  http::call call{"POST", "/layout", token, boost::json::serialize(assembly::to_object(order))};
-  call.timeout = order_timeout;
-  const auto deadline = monotonic_now() + patience;
-  for (;;) {
-    v1::LayoutReport report;
-    if (const auto error = ask_any(of, call, report); !error.empty()) report.set_refusal(error);
-    if (!report.for_now() || monotonic_now() >= deadline) return report;
-    std::this_thread::sleep_for(between_questions);
-  }
+  return send<v1::LayoutReport>(order_call("/layout", order), patience);
 }
 
 int steward_line::give(const v1::LayoutOrder& order) const {

@@ -1,18 +1,14 @@
 /// STEWARD LINE: orders about where data lie, through any node's admin plane (POST /layout).
 #pragma once
 
+#include "apps/dunlin/order_client.hpp"
 #include "messages/dunlin/v1/layout.pb.h"
-#include "runtime/topology/topology.hpp"
 
 #include <chrono>
-#include <string>
 
 namespace dunlin::commands {
 
-struct steward_line {
-  topology::cluster of;
-  std::string token;
-
+struct steward_line : order_client {
   /// What is refused only for now is asked again for `patience`. If no node can be asked, that is
   /// the report's refusal.
   v1::LayoutReport ask(const v1::LayoutOrder& order,

@@ -1,13 +1,12 @@
-/// `dunlin tenant` and `dunlin usage` share these functions.
+/// `dunlin tenant` and `dunlin usage` share these definitions.
 #pragma once
 
-#include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/order_client.hpp"
 #include "messages/tenants/tenant_orders.pb.h"
 
 namespace dunlin::commands {
 
-/// Retries after a temporary refusal. If no node answers, the report's refusal says so.
-tenants::TenantReport ask_about_tenants(const topology::cluster& of, http::call call);
+constexpr std::chrono::seconds tenant_patience{10};
 
 std::string show_money(std::uint64_t micros);
 

@@ -4,12 +4,10 @@
 #include <CLI/CLI.hpp>
 
 #include <iostream>
-#include <thread>
 
 #include "apps/assembly/proto_json.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/tenant_line.hpp"
-#include "runtime/monotonic.hpp"
 #include "runtime/topology/values.hpp"
 
 namespace dunlin::commands {
@@ -69,21 +67,14 @@ void print_tenant_report(const TenantOrder& order, const TenantReport& report) {
               << report.access_key() << "\nAWS_SECRET_ACCESS_KEY=" << report.secret_key() << '\n';
 }
 
-int run_tenant_order(const tenant_words& words) {
-  const auto cluster = load(*words.file);
-  if (!cluster) return called_wrongly;
-  const auto token = load_token(*cluster, *words.file);
-  if (!token) return failed;
-  boost::json::object fields;
-  for (const auto& one : assembly::to_object(words.order))
-    if (!one.value().is_null()) fields.insert(one);
+int run_tenant_order(const tenant_words& words, const order_client& client) {
+  const auto call_after = [&](const std::string& cursor) {
+    return words.order.action() == TenantOrder::LIST ? http::call{"GET", "/tenants/" + cursor}
+                                                     : order_call("/v1/tenants", words.order);
+  };
   TenantReport all;
-  do {
-    http::call call{"POST", "/v1/tenants", *token, boost::json::serialize(fields)};
-    if (words.order.action() == TenantOrder::LIST) call = {"GET", "/tenants/" + all.next(), *token};
-    all.clear_next();
-    all.MergeFrom(ask_about_tenants(*cluster, call));
-  } while (!all.next().empty());
+  client.each_page<TenantReport>(call_after, tenant_patience,
+                                 [&](const TenantReport& page) { all.MergeFrom(page); });
   if (words.as_json) std::cout << boost::json::serialize(assembly::to_object(all)) << '\n';
   if (!all.refusal().empty()) return complain(all.refusal());
   if (!words.as_json) print_tenant_report(words.order, all);
@@ -102,7 +93,11 @@ tenant_words& add_tenant_command(CLI::App& parent, action& chosen, const char* n
                     what == TenantOrder::CREATE ? "its name" : "its name or account id")
         ->required();
   command.add_flag("--json", words->as_json, "print one JSON object");
-  command.callback([&chosen, words] { chosen = [words] { return run_tenant_order(*words); }; });
+  command.callback([&chosen, words] {
+    chosen = [words] {
+      return with_client(*words->file, std::bind_front(run_tenant_order, *words));
+    };
+  });
   return *words;
 }
 
@@ -162,16 +157,6 @@ void take_prices(tenant_words& words) {
 
 std::string show_money(std::uint64_t micros) {
   return fmt::format("{}.{:06}", micros / 1'000'000, micros % 1'000'000);
-}
-
-TenantReport ask_about_tenants(const topology::cluster& of, http::call call) {
-  call.timeout = std::chrono::minutes(1);
-  for (const auto deadline = monotonic_now() + std::chrono::seconds(10);;
-       std::this_thread::sleep_for(std::chrono::milliseconds(250))) {
-    TenantReport page;
-    if (auto error = ask_any(of, call, page); !error.empty()) page.set_refusal(error);
-    if (!page.for_now() || monotonic_now() > deadline) return page;
-  }
 }
 
 void add_tenant(CLI::App& app, action& chosen) {

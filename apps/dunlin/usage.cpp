@@ -64,26 +64,26 @@ private:
   bool has_begun_ = false;
 };
 
-int run_usage(const usage_words& words) {
-  const auto cluster = load(*words.file);
-  if (!cluster) return called_wrongly;
-  const auto token = load_token(*cluster, *words.file);
-  if (!token) return failed;
+int run_usage(const usage_words& words, const order_client& client) {
   const auto path = fmt::format("/usage/{}/{}/{}/", words.tenant, words.from, words.to);
-  const auto first = ask_about_tenants(*cluster, {"GET", path, *token});
+  const auto call_after = [&](const std::string& cursor) {
+    return http::call{"GET", path + cursor};
+  };
   usage_printer printer(words);
-  for (auto page = first;;
-       page = ask_about_tenants(*cluster, {"GET", path + page.next(), *token})) {
-    if (!page.refusal().empty()) return complain(page.refusal());
-    printer.add(page);
-    if (page.next().empty()) break;
-  }
-  printer.finish(first);
+  std::optional<tenants::TenantReport> first;
+  std::string refusal;
+  client.each_page<tenants::TenantReport>(call_after, tenant_patience, [&](const auto& page) {
+    if (!first) first = page;
+    refusal = page.refusal();
+    if (refusal.empty()) printer.add(page);
+  });
+  if (!refusal.empty()) return complain(refusal);
+  printer.finish(*first);
   if (!std::cout.flush()) return complain("the report cannot be written");
-  for (const auto& one : first.crashes())
+  for (const auto& one : first->crashes())
     std::cerr << "note: " << one << ", so up to a minute of its requests may be unrecorded\n";
-  if (first.missing().empty()) return done;
-  return complain(fmt::format("the report is incomplete: {}", fmt::join(first.missing(), "; ")));
+  if (first->missing().empty()) return done;
+  return complain(fmt::format("the report is incomplete: {}", fmt::join(first->missing(), "; ")));
 }
 
 }  // namespace
@@ -106,7 +106,9 @@ void add_usage(CLI::App& app, action& chosen) {
   command.add_flag("--csv", words->as_csv, "print a row for each day, bucket and operation");
   command.add_flag("--json", words->as_json, "print the same as one JSON object")
       ->excludes("--csv");
-  command.callback([&chosen, words] { chosen = [words] { return run_usage(*words); }; });
+  command.callback([&chosen, words] {
+    chosen = [words] { return with_client(*words->file, std::bind_front(run_usage, *words)); };
+  });
 }
 
 }  // namespace dunlin::commands
