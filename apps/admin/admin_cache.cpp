@@ -1,7 +1,10 @@
 #include "apps/admin/admin_cache.hpp"
 
+#include "apps/assembly/cache_change_status.hpp"
 #include "apps/assembly/cache_instruction.hpp"
 #include "apps/assembly/json_reader.hpp"
+
+#include <variant>
 
 namespace dunlin::assembly {
 
@@ -19,8 +22,7 @@ std::map<std::string, std::string> words_of(const json::object& from) {
   return words;
 }
 
-}  // namespace
-
+/// Returns the instruction, or why the body is none.
 std::variant<change_caches, std::string> read_cache_instruction(const topology::cluster& of,
                                                                 const std::string& body) {
   boost::system::error_code error;
@@ -44,6 +46,26 @@ std::variant<change_caches, std::string> read_cache_instruction(const topology::
   if (const auto* mistakes = std::get_if<std::string>(&read)) return *mistakes;
   made.set = std::get<set_cache>(read);
   return made;
+}
+
+}  // namespace
+
+void change_near_caches(const admin_call& call) {
+  auto wish = read_cache_instruction(call.options.topology, call.body);
+  if (const auto* no = std::get_if<std::string>(&wish)) return refuse(call.exchange, 400, *no);
+  call.system.spawn([exchange = call.exchange, caches = call.options.caches,
+                     name = call.options.fixed.name,
+                     wish = std::get<change_caches>(wish)](caf::event_based_actor* self) {
+    self->request(caches, admin_answer_timeout, wish)
+        .then(
+            [exchange, name](const caches_changed& done) {
+              cache_change_status status{name, {}};
+              for (const auto& one : done.all)
+                status.caches.push_back({one.service, one.type, one.error});
+              respond_json(exchange, to_json(status));
+            },
+            [exchange](const caf::error& error) { refuse(exchange, 503, dunlin::render(error)); });
+  });
 }
 
 }  // namespace dunlin::assembly

@@ -2,18 +2,13 @@
 /// apps/admin.
 #pragma once
 
-#include "messages/cache_control.hpp"
-#include "runtime/topology/topology.hpp"
-
-#include <string>
-#include <variant>
+#include "apps/admin/routes.hpp"
 
 namespace dunlin::assembly {
 
-/// The instruction, or why it is none. {"type": T, "service": N, "set": {KEY: VALUE, …}} sets
+/// The body {"type": T, "service": N, "set": {KEY: VALUE, …}} sets
 /// parameters of T as [cache.T] would; {"type": T, "service": N, "drop": true} drops what is held.
 /// Without service all of them are meant, without type (drop only) every type.
-std::variant<change_caches, std::string> read_cache_instruction(const topology::cluster& of,
-                                                                const std::string& body);
+void change_near_caches(const admin_call& call);
 
 }  // namespace dunlin::assembly

@@ -3,12 +3,15 @@
 
 #include "runtime/http/exchange.hpp"
 
+#include <chrono>
 #include <functional>
 #include <string>
 
 namespace dunlin::assembly {
 
 inline constexpr std::size_t admin_body_bytes_max = 64u << 10;
+/// A route waits this long for an actor that answers from its own memory.
+inline constexpr std::chrono::seconds admin_answer_timeout{5};
 
 void respond(const http::exchange_ptr& to, int status, const std::string& type, std::string body);
 void respond_json(const http::exchange_ptr& to, const std::string& body);

@@ -103,4 +103,9 @@ void respond_message(const http::exchange_ptr& to, const google::protobuf::Messa
   respond_json(to, boost::json::serialize(to_object(reply)));
 }
 
+http::rendered render_admin_error(const http::refusal& why, const std::string&) {
+  return {{{"Content-Type", "application/json"}},
+          boost::json::serialize(boost::json::object{{"error", why.message}}) + "\n"};
+}
+
 }  // namespace dunlin::assembly

@@ -1,0 +1,93 @@
+#include "apps/admin/admin_status.hpp"
+
+#include "apps/admin/admin_world.hpp"
+#include "apps/admin/bundle_status.hpp"
+#include "apps/assembly/cluster_files.hpp"
+
+namespace dunlin::assembly {
+
+namespace {
+
+/// Asks the manager from an actor of its own: the HTTP thread must not wait.
+void ask_manager(caf::actor_system& system, const node_manager_actor& manager,
+                 const http::exchange_ptr& exchange,
+                 const std::function<void(const v1::NodeStatus&)>& answer) {
+  system.spawn([=](caf::event_based_actor* self) {
+    ask(
+        self, manager, admin_answer_timeout, v1::GetNodeStatus{},
+        [answer](const v1::NodeStatus& status) { answer(status); },
+        [exchange](const caf::error& error) { refuse(exchange, 503, dunlin::render(error)); });
+  });
+}
+
+/// What the manager says of near caches and queue, with what the sampler found about them.
+template <class Answer>
+void ask_coherence(caf::actor_system& system, metrics& counts, const admin_options& options,
+                   Answer answer, std::function<void(const caf::error&)> failed) {
+  system.spawn([&counts, manager = options.manager, sampler = options.sampler, answer,
+                failed](caf::event_based_actor* self) {
+    ask_figures(self, counts, manager, sampler, answer, failed);
+  });
+}
+
+void respond_status(caf::actor_system& system, const admin_options& options,
+                    const http::exchange_ptr& exchange, std::vector<member_doubt> doubts) {
+  ask_manager(
+      system, options.manager, exchange, [exchange, options, doubts](const v1::NodeStatus& from) {
+        auto status = to_status(from, options.fixed);
+        status.doubts = doubts;
+        if (options.bundle) describe_bundle(*options.bundle, status);
+        if (auto warning = certificate_warning(options.topology))
+          (s3_certificate_expired(options.topology) ? status.troubles : status.warnings)
+              .push_back(std::move(*warning));
+        if (!options.keys || from.state() != v1::NodeStatus::READY)
+          return respond_json(exchange, to_json(status));
+        options.keys->check([exchange, status](const std::optional<std::string>& warning) mutable {
+          if (warning) status.warnings.push_back(*warning);
+          respond_json(exchange, to_json(status));
+        });
+      });
+}
+
+}  // namespace
+
+void show_ready(const admin_call& call) {
+  ask_manager(call.system, call.options.manager, call.exchange,
+              [exchange = call.exchange](const v1::NodeStatus& status) {
+                if (status.state() == v1::NodeStatus::READY)
+                  return respond(exchange, 200, "text/plain", "ready\n");
+                refuse(exchange, 503, "not ready");
+              });
+}
+
+void show_coherence(const admin_call& call) {
+  ask_coherence(
+      call.system, call.counts, call.options,
+      [exchange = call.exchange](const coherence_status& status) {
+        respond_json(exchange, to_json(status));
+      },
+      [exchange = call.exchange](const caf::error& error) {
+        refuse(exchange, 503, dunlin::render(error));
+      });
+}
+
+void show_status(const admin_call& call) {
+  ask_doubts(call.system, call.options.discovery,
+             [&system = call.system, options = call.options, exchange = call.exchange](
+                 auto doubts) { respond_status(system, options, exchange, std::move(doubts)); });
+}
+
+/// Leaves out the figures of caches and queue if those do not answer.
+void show_metrics(const admin_call& call) {
+  const auto show = [exchange = call.exchange, &counts = call.counts,
+                     bundle = call.options.bundle](const std::string& more) {
+    respond(exchange, 200, "text/plain; version=0.0.4",
+            counts.text() + more + (bundle ? bundle_metrics(*bundle) : ""));
+  };
+  ask_coherence(
+      call.system, call.counts, call.options,
+      [show](const coherence_status& status) { show(to_metrics(status)); },
+      [show](const caf::error&) { show({}); });
+}
+
+}  // namespace dunlin::assembly
