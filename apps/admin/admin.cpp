@@ -44,117 +44,132 @@ std::vector<admin_route>& admin_routes() {
        [](call c) { respond(c.exchange, 200, "text/plain", "live\n"); }},
       {"GET", "/health/ready", none, "Answers 200 if the node is ready, and otherwise 503.",
        show_ready},
-      {"GET", "/status", reading, "Returns the node's status (`apps/assembly/node_status.hpp`).",
-       show_status},
-      {"GET", "/coherence", reading,
-       "Returns the state of caches and queue (`apps/assembly/coherence_status.hpp`).",
-       show_coherence},
+      in_console({"GET", "/status", reading,
+                  "Returns the node's status (`apps/assembly/node_status.hpp`).", show_status}),
+      in_console({"GET", "/coherence", reading,
+                  "Returns the state of caches and queue (`apps/assembly/coherence_status.hpp`).",
+                  show_coherence}),
       {"GET", "/metrics", reading, "Returns the metrics as Prometheus text.", show_metrics},
       {"GET", "/faults", reading, "Returns how many cache updates the node loses on purpose.",
        show_faults},
       {"POST", "/faults", admin, "Sets `cache_update_loss` until the node stops.", set_faults},
-      {"POST", "/cache", admin, "Changes or empties near caches (`apps/admin/admin_cache.hpp`).",
-       change_near_caches},
-      {"GET", "/balance", reading,
-       "Returns how connections are placed (`apps/assembly/balance_status.hpp`).",
-       [](call c) { show_balance(c.system, c.options.fixed.name, c.options.balance, c.exchange); }},
-      {"POST", "/balance", admin,
-       "Changes the cluster's balancing settings (`apps/admin/admin_balance.hpp`).",
-       [](call c) {
-         change_balance(c.system, c.options.topology, c.options.fixed.name, c.options.balance,
-                        c.exchange, c.body);
-       }},
+      in_console({"POST", "/cache", admin,
+                  "Changes or empties near caches (`apps/admin/admin_cache.hpp`).",
+                  change_near_caches}),
+      in_console({"GET", "/balance", reading,
+                  "Returns how connections are placed (`apps/assembly/balance_status.hpp`).",
+                  [](call c) {
+                    show_balance(c.system, c.options.fixed.name, c.options.balance, c.exchange);
+                  }}),
+      in_console({"POST", "/balance", admin,
+                  "Changes the cluster's balancing settings (`apps/admin/admin_balance.hpp`).",
+                  [](call c) {
+                    change_balance(c.system, c.options.topology, c.options.fixed.name,
+                                   c.options.balance, c.exchange, c.body);
+                  }}),
       {"GET", "/nodes", reading, "Returns the topology in use (`apps/assembly/nodes_status.hpp`).",
        show_nodes},
       {"POST", "/nodes", admin, "Lets an access node or balancer join.", admit_node},
-      {"POST", "/quota", reading,
-       "Shows a bucket's quota. The admin token may also set or remove it "
-       "(`apps/assembly/quota_status.hpp`).",
-       [](call c) {
-         const auto wish = parse_quota_wish(c.body);
-         if ((wish && wish->action == quota_action::show) || admit_change(c.exchange, c.may_change))
-           serve_quota(c.system, c.options.fixed.name, c.options.balance.router, c.exchange, c.body,
-                       c.options.roles.find<classes::manager_actor>("class manager"));
-       }},
+      in_console({"POST", "/quota", reading,
+                  "Shows a bucket's quota. The admin token may also set or remove it "
+                  "(`apps/assembly/quota_status.hpp`).",
+                  [](call c) {
+                    const auto wish = parse_quota_wish(c.body);
+                    if ((wish && wish->action == quota_action::show) ||
+                        admit_change(c.exchange, c.may_change))
+                      serve_quota(c.system, c.options.fixed.name, c.options.balance.router,
+                                  c.exchange, c.body,
+                                  c.options.roles.find<classes::manager_actor>("class manager"));
+                  }}),
       {"POST", "/duty", admin, "Marks a member as in service, draining or in maintenance.",
        [](call c) { serve_duty(c.system, c.options.discovery, c.exchange, c.body); }},
-      {"GET", "/region", reading, "Lists the regions.",
-       [](call c) {
-         serve_region(c.system, c.options.envoy, c.exchange, R"({"action": "list"})");
-       }},
+      in_console({"GET", "/region", reading, "Lists the regions.",
+                  [](call c) {
+                    serve_region(c.system, c.options.envoy, c.exchange, R"({"action": "list"})");
+                  }}),
       {"POST", "/region", admin, "Carries out a `RegionOrder`.",
        [](call c) { serve_region(c.system, c.options.envoy, c.exchange, c.body); }},
-      {"GET", "/layout", reading, "Returns members, partitions and moves as a `LayoutReport`.",
-       [](call c) {
-         serve_layout(c.system, c.options.steward, c.exchange, R"({"action": "SHOW"})");
-       }},
-      {"POST", "/layout", admin, "Carries out a `LayoutOrder`.",
-       [](call c) { serve_layout(c.system, c.options.steward, c.exchange, c.body); }},
+      in_console({"GET", "/layout", reading,
+                  "Returns members, partitions and moves as a `LayoutReport`.",
+                  [](call c) {
+                    serve_layout(c.system, c.options.steward, c.exchange, R"({"action": "SHOW"})");
+                  }}),
+      in_console({"POST", "/layout", admin, "Carries out a `LayoutOrder`.",
+                  [](call c) { serve_layout(c.system, c.options.steward, c.exchange, c.body); }}),
       route<v1::RecoveryOrder, v1::RecoveryPlan, recovery_actor>(
           "POST", "/recover", admin, "recovery",
           "Plans or runs the recovery from a lost majority."),
-      route<files::BucketOrder, files::BucketReport, files::manager_actor>(
-          "POST", "/v1/buckets", admin, "file manager", "Carries out a `BucketOrder`."),
-      route<files::BucketOrder, files::BucketReport, files::manager_actor>(
-          "GET", "/v1/buckets", reading, "file manager", "Lists the file buckets."),
-      route<classes::ClassOrder, classes::ClassReport, classes::manager_actor>(
+      in_console(route<files::BucketOrder, files::BucketReport, files::manager_actor>(
+          "POST", "/v1/buckets", admin, "file manager", "Carries out a `BucketOrder`.")),
+      in_console(route<files::BucketOrder, files::BucketReport, files::manager_actor>(
+          "GET", "/v1/buckets", reading, "file manager", "Lists the file buckets.")),
+      in_console(route<classes::ClassOrder, classes::ClassReport, classes::manager_actor>(
           "POST", "/v1/classes", admin, "class manager",
-          "Changes storage classes, stores and policies."),
-      route<classes::ClassOrder, classes::ClassReport, classes::manager_actor>(
-          "GET", "/v1/classes", reading, "class manager", "Lists the storage classes."),
-      route<events::TargetOrder, events::TargetReport, events::desk_actor>(
-          "POST", "/v1/events", admin, "event desk", "Tests or purges an event target."),
-      route<events::TargetOrder, events::TargetReport, events::desk_actor>(
+          "Changes storage classes, stores and policies.")),
+      in_console(route<classes::ClassOrder, classes::ClassReport, classes::manager_actor>(
+          "GET", "/v1/classes", reading, "class manager", "Lists the storage classes.")),
+      in_console(route<events::TargetOrder, events::TargetReport, events::desk_actor>(
+          "POST", "/v1/events", admin, "event desk", "Tests or purges an event target.")),
+      in_console(route<events::TargetOrder, events::TargetReport, events::desk_actor>(
           "GET", "/v1/events", reading, "event desk",
-          "Lists the event targets with their backlogs."),
-      route<replication::ReplicationOrder, replication::ReplicationReport, replication::desk_actor>(
+          "Lists the event targets with their backlogs.")),
+      in_console(route<replication::ReplicationOrder, replication::ReplicationReport,
+                       replication::desk_actor>(
           "POST", "/v1/replication", admin, "replicator",
-          "Changes standbys, pins and the stores of replication rules."),
-      route<replication::ReplicationOrder, replication::ReplicationReport, replication::desk_actor>(
-          "GET", "/v1/replication", reading, "replicator",
-          "Lists standbys and replication rules with their lag."),
-      route<tenants::TenantOrder, tenants::TenantReport, tenants::desk_actor>(
+          "Changes standbys, pins and the stores of replication rules.")),
+      in_console(
+          route<replication::ReplicationOrder, replication::ReplicationReport,
+                replication::desk_actor>("GET", "/v1/replication", reading, "replicator",
+                                         "Lists standbys and replication rules with their lag.")),
+      in_console(route<tenants::TenantOrder, tenants::TenantReport, tenants::desk_actor>(
           "POST", "/v1/tenants", admin, "tenant manager",
-          "Creates, changes and deletes tenants, and sets prices."),
-      {"GET", "/tenants/", reading,
-       "Lists the tenants as a `TenantReport`. Append its `next` for another page.", show_tenants},
-      {"GET", "/usage/", reading,
-       "Returns the usage of `TENANT/FROM/TO/NEXT` as a `TenantReport`. A dash stands for a "
-       "default.",
-       show_tenants},
-      {"GET", "/protection/", reading,
-       "Compares the data of `BUCKET` with its policy, as a `ClassReport`. `BUCKET/NEXT` is "
-       "another page.",
-       show_protection},
-      {"GET", "/nfs-clients/", reading,
-       "Lists NFS clients as a `BucketReport`. Append its `next` for another page.",
-       show_nfs_clients},
-      {"GET", "/nfs-locks/", reading,
-       "Lists the locks of `BUCKET` as a `BucketReport`. `BUCKET/NEXT` is another page.",
-       show_bucket_view},
-      {"GET", "/file-transactions/", reading,
-       "Lists the open and recovered transactions of `BUCKET` in the same way.", show_bucket_view},
-      {"GET", "/file-graphs/", reading,
-       "Lists the arrays of the large directories of `BUCKET` in the same way.", show_bucket_view},
-      {"GET", "/file-proposals/", reading, "Shows what the optimizer proposes for `BUCKET`.",
-       show_bucket_view},
-      {"GET", "/actors/", reading,
-       "Lists the named actors, or returns the state of `NAME` as text.", show_actors},
-      {"GET", "/requests/", reading,
-       "Lists the last 100 requests, the last `slow` or `failed` ones, or the steps of `ID`.",
-       show_requests},
-      {"GET", "/traffic", reading,
-       "Returns how many S3 and NFS requests the node has served and failed.", show_traffic},
-      {"GET", "/log", admin, "Returns the last 128 KiB of the log.", show_log,
-       route_style::self_served},
+          "Creates, changes and deletes tenants, and sets prices.")),
+      in_console({"GET", "/tenants/", reading,
+                  "Lists the tenants as a `TenantReport`. Append its `next` for another page.",
+                  show_tenants}),
+      in_console(
+          {"GET", "/usage/", reading,
+           "Returns the usage of `TENANT/FROM/TO/NEXT` as a `TenantReport`. A dash stands for a "
+           "default.",
+           show_tenants}),
+      in_console(
+          {"GET", "/protection/", reading,
+           "Compares the data of `BUCKET` with its policy, as a `ClassReport`. `BUCKET/NEXT` is "
+           "another page.",
+           show_protection}),
+      in_console({"GET", "/nfs-clients/", reading,
+                  "Lists NFS clients as a `BucketReport`. Append its `next` for another page.",
+                  show_nfs_clients}),
+      in_console({"GET", "/nfs-locks/", reading,
+                  "Lists the locks of `BUCKET` as a `BucketReport`. `BUCKET/NEXT` is another page.",
+                  show_bucket_view}),
+      in_console({"GET", "/file-transactions/", reading,
+                  "Lists the open and recovered transactions of `BUCKET` in the same way.",
+                  show_bucket_view}),
+      in_console({"GET", "/file-graphs/", reading,
+                  "Lists the arrays of the large directories of `BUCKET` in the same way.",
+                  show_bucket_view}),
+      in_console({"GET", "/file-proposals/", reading,
+                  "Shows what the optimizer proposes for `BUCKET`.", show_bucket_view}),
+      in_console({"GET", "/actors/", reading,
+                  "Lists the named actors, or returns the state of `NAME` as text.", show_actors}),
+      in_console(
+          {"GET", "/requests/", reading,
+           "Lists the last 100 requests, the last `slow` or `failed` ones, or the steps of `ID`.",
+           show_requests}),
+      in_console({"GET", "/traffic", reading,
+                  "Returns how many S3 and NFS requests the node has served and failed.",
+                  show_traffic}),
+      in_console({"GET", "/log", admin, "Returns the last 128 KiB of the log.", show_log,
+                  route_style::self_served}),
       {"POST", "/inspect", reading,
        "Serves the shell, in binary Protobuf. A call that changes something needs the admin token.",
        take_inspection},
       {"POST", "/backup", admin, "Reads or writes rows and pages for backups, in binary Protobuf.",
        [](call c) { serve_backup(c.system, c.options.porter, c.exchange); },
        route_style::self_served},
-      {"GET", "/v1/groups/", application, "Lists all groups, or the members of `GROUP`.",
-       take_for_groups, route_style::self_served},
+      in_console({"GET", "/v1/groups/", application, "Lists all groups, or the members of `GROUP`.",
+                  take_for_groups, route_style::self_served}),
       {"PUT", "/v1/groups/", application, "Registers `GROUP/ID` with an `address` and a `ttl`.",
        take_for_groups, route_style::self_served},
       {"DELETE", "/v1/groups/", application, "Removes `GROUP/ID`.", take_for_groups,

@@ -33,6 +33,8 @@ bool bears_lesser_token(const admin_route& row, const http::request& request,
          (row.method == "GET" && bears(request, options, reading_token));
 }
 
+}  // namespace
+
 const admin_route* find_route(const std::string& method, const std::string& path) {
   for (const auto& row : admin_routes())
     if (row.method == method &&
@@ -40,8 +42,6 @@ const admin_route* find_route(const std::string& method, const std::string& path
       return &row;
   return nullptr;
 }
-
-}  // namespace
 
 bool admit_change(const http::exchange_ptr& exchange, bool may_change) {
   const auto& request = exchange->request();

@@ -41,10 +41,21 @@ struct admin_route {
   std::string summary;
   std::function<void(const admin_call&)> handle;
   route_style style = route_style::plain;
+  bool is_in_console = false;
 };
+
+/// Lets the console call the route. Backups, recovery, faults and raw messages stay with the
+/// command line.
+inline admin_route in_console(admin_route row) {
+  row.is_in_console = true;
+  return row;
+}
 
 /// A test may append to it before any listener starts.
 std::vector<admin_route>& admin_routes();
+
+/// Returns null if no route serves the call.
+const admin_route* find_route(const std::string& method, const std::string& path);
 
 void dispatch(caf::actor_system& system, metrics& counts,
               const std::shared_ptr<const admin_options>& options,

@@ -1,6 +1,7 @@
 #include "apps/console/relay.hpp"
 
 #include "apps/admin/local_exchange.hpp"
+#include "apps/admin/routes.hpp"
 #include "apps/assembly/cluster_files.hpp"
 #include "runtime/errands.hpp"
 
@@ -15,20 +16,6 @@ using relay_shell = relay_actor::extend<caf::reacts_to<errand_turn>>;
 /// The links also carry Raft's heartbeats.
 constexpr std::size_t answer_bytes_max = 512U << 10U;
 
-/// Backups, recovery, faults and raw messages stay with the command line.
-bool is_offered(const AdminCall& call) {
-  static const std::set<std::string> changes{"/balance",   "/cache",          "/layout",
-                                             "/quota",     "/v1/buckets",     "/v1/classes",
-                                             "/v1/events", "/v1/replication", "/v1/tenants"};
-  static const std::set<std::string> views{
-      "/actors",      "/balance",   "/coherence",   "/layout",         "/log",
-      "/nfs-clients", "/nfs-locks", "/region",      "/requests",       "/status",
-      "/traffic",     "/v1",        "/file-graphs", "/file-proposals", "/file-transactions",
-      "/protection",  "/tenants",   "/usage"};
-  if (call.method() == "POST") return changes.contains(call.path());
-  return call.method() == "GET" && views.contains(call.path().substr(0, call.path().find('/', 1)));
-}
-
 AdminAnswer bounded_answer(int status, const std::string& body) {
   if (status == 0 || body.size() > answer_bytes_max)
     return failed_answer(502, "the answer is too long for the console; use the command line");
@@ -42,7 +29,9 @@ relay_shell::behavior_type relay(relay_shell::pointer self, const http::acceptor
                                  const assembly::token_source& tokens) {
   return {
       [=](const AdminCall& call) -> caf::result<AdminAnswer> {
-        if (!is_offered(call)) return failed_answer(404, "the console does not offer this call");
+        const auto* route = assembly::find_route(call.method(), call.path());
+        if (!route || !route->is_in_console)
+          return failed_answer(404, "the console does not offer this call");
         const auto token =
             call.may_change() ? tokens().front() : assembly::reading_token(tokens().front());
         http::request head{call.method(),

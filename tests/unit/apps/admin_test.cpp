@@ -1,5 +1,6 @@
 #include "apps/admin/admin.hpp"
 
+#include "apps/admin/routes.hpp"
 #include "apps/assembly/cache_change_status.hpp"
 #include "apps/assembly/fault_status.hpp"
 #include "runtime/crypto/random.hpp"
@@ -247,4 +248,12 @@ TEST_F(Admin, RefusesUnknownPathsAndMethods) {
   EXPECT_EQ(code("/secret"), 404);
   EXPECT_EQ(code("/status", "secret-token", "DELETE"), 405);
   EXPECT_EQ(code("/status", "secret-token", "POST"), 405);
+}
+
+TEST(AdminRoutes, TheConsoleGetsOnlyTheRoutesThatAreMarkedForIt) {
+  for (const auto* path :
+       {"/backup", "/recover", "/faults", "/inspect", "/nodes", "/region", "/duty"})
+    EXPECT_FALSE(assembly::find_route("POST", path)->is_in_console) << path;
+  for (const auto* path : {"/region", "/actors/partition/0", "/v1/events"})
+    EXPECT_TRUE(assembly::find_route("GET", path)->is_in_console) << path;
 }
