@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdio>
 #include <cstdlib>
+#include <set>
 #include <string_view>
 
 namespace dunlin {
@@ -16,7 +17,6 @@ constexpr auto names = std::to_array<std::string_view>({
     "old_term_commit_by_counting",
     "answer_before_fsync",
     "stale_read_after_leadership",
-    "lost_retry_dedupe",
     "wrong_snapshot_index",
     "freed_page_still_referenced",
     "fence_ignored",
@@ -31,7 +31,6 @@ constexpr auto names = std::to_array<std::string_view>({
     "retry_with_new_stamp",
     "page_acknowledged_before_sync",
     "write_quorum_of_one",
-    "listing_skips_at_border",
     "condition_checked_early",
     "fence_trusts_look_up",
     "served_unproven",
@@ -56,7 +55,6 @@ constexpr auto names = std::to_array<std::string_view>({
     "bypass_lifts_a_hold",
     "freed_part_still_counted",
     "learner_counted",
-    "outgoing_half_ignored",
     "stray_freed_unseen",
     "changed_row_not_carried",
     "cut_not_announced",
@@ -114,27 +112,36 @@ constexpr auto names = std::to_array<std::string_view>({
     "standby_not_awaited",
     "root_crosses_accounts",
     "own_allow_suffices",
-    "bucket_allow_suffices",
     "usage_retried_as_new",
     "forwarded_counted_twice",
     "pool_brake_ignored",
 });
 
-bug chosen() {
-  const char* wish = std::getenv("DUNLIN_BUG");
-  if (!wish || !*wish) return bug::none;
-  for (std::size_t i = 0; i < names.size(); ++i)
-    if (names[i] == wish) return static_cast<bug>(i);
-  std::fprintf(stderr, "DUNLIN_BUG=%s: there is no such planted bug\n", wish);
-  std::exit(2);
+std::set<std::string_view>& known_bugs() {
+  static std::set<std::string_view> all(names.begin(), names.end());
+  return all;
+}
+
+const std::string& chosen_bug() {
+  static const auto name = []() -> std::string {
+    const char* wish = std::getenv("DUNLIN_BUG");
+    if (!wish || !*wish) return {};
+    if (known_bugs().contains(wish)) return wish;
+    std::fprintf(stderr, "DUNLIN_BUG=%s: there is no such planted bug\n", wish);
+    std::exit(2);
+  }();
+  return name;
 }
 
 }  // namespace
 
 bool planted(bug which) {
-  static const bug on = chosen();
-  return on == which && on != bug::none;
+  return which != bug::none && names.at(static_cast<std::size_t>(which)) == chosen_bug();
 }
+
+named_bug::named_bug(std::string_view name) : name_(name) { known_bugs().insert(name); }
+
+bool named_bug::is_on() const { return name_ == chosen_bug(); }
 
 }  // namespace dunlin
 

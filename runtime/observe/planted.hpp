@@ -1,20 +1,26 @@
 /// PLANTED BUGS: deliberate mistakes that the checkers of the simulation must catch (U4). They
 /// exist only in test builds made with -DDUNLIN_PLANTED=ON, where DUNLIN_BUG names the one that is
 /// on; in every other build planted() is the constant false and the mistake is not in the binary.
+///
+/// A new bug is named where it stands, and needs no entry in this file:
+///
+///   if (kept && !planted<"lost_retry_dedupe">()) return *kept;
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "runtime/observe/planted_option.hpp"
+#include "runtime/observe/reached.hpp"
 
 namespace dunlin {
 
+/// Do not add to this list, because a quarter of the program includes it.
 enum class bug : std::uint8_t {
   none,
   old_term_commit_by_counting,
   answer_before_fsync,
   stale_read_after_leadership,
-  lost_retry_dedupe,
   wrong_snapshot_index,
   freed_page_still_referenced,
   fence_ignored,
@@ -29,7 +35,6 @@ enum class bug : std::uint8_t {
   retry_with_new_stamp,
   page_acknowledged_before_sync,
   write_quorum_of_one,
-  listing_skips_at_border,
   condition_checked_early,
   fence_trusts_look_up,
   served_unproven,
@@ -54,7 +59,6 @@ enum class bug : std::uint8_t {
   bypass_lifts_a_hold,
   freed_part_still_counted,
   learner_counted,
-  outgoing_half_ignored,
   stray_freed_unseen,
   changed_row_not_carried,
   cut_not_announced,
@@ -112,7 +116,6 @@ enum class bug : std::uint8_t {
   standby_not_awaited,
   root_crosses_accounts,
   own_allow_suffices,
-  bucket_allow_suffices,
   usage_retried_as_new,
   forwarded_counted_twice,
   pool_brake_ignored,
@@ -120,8 +123,31 @@ enum class bug : std::uint8_t {
 
 #ifdef DUNLIN_PLANTED
 bool planted(bug which);
+
+/// Registers its name before main, so that a misspelt DUNLIN_BUG can be refused.
+class named_bug {
+public:
+  explicit named_bug(std::string_view name);
+  bool is_on() const;
+
+private:
+  std::string_view name_;
+};
+
+template <place_name Name>
+inline const named_bug bug_named{Name.text};
+
+template <place_name Name>
+bool planted() {
+  return bug_named<Name>.is_on();
+}
 #else
 constexpr bool planted(bug) { return false; }
+
+template <place_name>
+consteval bool planted() {
+  return false;
+}
 #endif
 
 }  // namespace dunlin

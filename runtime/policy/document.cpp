@@ -115,7 +115,7 @@ static verdict judge(const std::vector<document_ptr>& all, const question& asked
 bool forbids(const grounds& on, const question& asked) {
   const auto own = judge(on.policies, asked);
   if (asked.who().foreign && !on.root && own != verdict::allowed &&
-      !planted(bug::bucket_allow_suffices))
+      !planted<"bucket_allow_suffices">())
     return true;
   return own == verdict::denied || judge(on.foreign, asked) == verdict::denied ||
          judge(on.denials, asked) == verdict::denied ||

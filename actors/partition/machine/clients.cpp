@@ -97,7 +97,7 @@ admission admit(context& at, const v1::ClientStamp& stamp) {
   hear(at, stamp, row, *client);
   if (stamp.sequence() < client->lowest()) return {false, reply(status::UNKNOWN_CLIENT, newest)};
   if (auto kept = at.get<v1::AnswerRecord>(table::answers, keys::answer(row, stamp.sequence()));
-      kept && !planted(bug::lost_retry_dedupe)) {
+      kept && !planted<"lost_retry_dedupe">()) {
     DUNLIN_REACHED("machine.answered_from_kept");
     auto again = reply(static_cast<status::Status>(kept->status()), kept->tick());
     again.set_version(kept->version());

@@ -58,7 +58,7 @@ private:
     }
     if (common) return visit_common(*common);
     if (full(tail->key.size() + value.size())) {
-      if (planted(bug::listing_skips_at_border)) reply_.set_next_after(tail->key);
+      if (planted<"listing_skips_at_border">()) reply_.set_next_after(tail->key);
       return false;
     }
     add(*tail, value);

@@ -129,7 +129,7 @@ index_t raft_core::stored_by_quorum() const {
   };
   const auto& group = roster_.in_force();
   const auto index = stored_by_majority(group.voters);
-  if (!group.is_joint() || planted(bug::outgoing_half_ignored)) return index;
+  if (!group.is_joint() || planted<"outgoing_half_ignored">()) return index;
   return std::min(index, stored_by_majority(group.outgoing));
 }
 

@@ -59,7 +59,7 @@ void raft_roster::renew() {
 }
 
 bool raft_roster::needs_outgoing() const {
-  return in_force_.is_joint() && !planted(bug::outgoing_half_ignored);
+  return in_force_.is_joint() && !planted<"outgoing_half_ignored">();
 }
 
 life_t raft_roster::life_of(const node_id& node) const {
