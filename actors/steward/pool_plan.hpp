@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/steward/plan.hpp"
+#include "runtime/topology/pool_keys.hpp"
 #include "runtime/topology/topology.hpp"
 
 namespace dunlin::steward {

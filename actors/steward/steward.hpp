@@ -13,6 +13,7 @@
 #include "runtime/map_board.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/observe/notices.hpp"
+#include "runtime/topology/pool_keys.hpp"
 #include "runtime/topology/topology.hpp"
 
 #include <caf/actor_system.hpp>

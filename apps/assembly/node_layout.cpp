@@ -5,6 +5,7 @@
 #include "apps/assembly/nodes_status.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/topology/map_size.hpp"
+#include "runtime/topology/pool_keys.hpp"
 
 #include <caf/send.hpp>
 
@@ -126,7 +127,7 @@ steward_shell start_steward(const node_context& of, const partition_router_actor
   if (file.lost_after.count() > 0)
     options.rest_interval =
         std::clamp(file.lost_after / 4, options.busy_interval, options.rest_interval);
-  options.pools = file.pools;
+  options.pools = file.sections.get<topology::pool_list>();
   options.clock = of.ports.clock;
   options.access_nodes = [nodes = of.nodes] {
     std::set<node_id> all;
@@ -134,7 +135,7 @@ steward_shell start_steward(const node_context& of, const partition_router_actor
       if (one.leg) all.insert(one.name);
     return all;
   };
-  for (const auto& pool : file.pools)
+  for (const auto& pool : file.sections.get<topology::pool_list>())
     options.rest_interval =
         std::min(options.rest_interval, std::max(pool.grow_after / 4, options.busy_interval));
   return spawn_steward(of.system, std::move(options));
@@ -170,7 +171,7 @@ warden_actor start_warden(const node_context& of, const database_part& database,
     return space && space->free_bytes > kept ? space->free_bytes - kept : 0;
   };
   options.carrier = storage.carrier;
-  if (!of.cluster.options.pools.empty()) {
+  if (!of.cluster.options.sections.get<topology::pool_list>().empty()) {
     options.admission = balance.admission;
     options.balancer = balance.balancer;
   }

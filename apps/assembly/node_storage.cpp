@@ -6,6 +6,7 @@
 #include "messages/cache_types.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/scheduling/long_turn.hpp"
+#include "runtime/topology/congestion_keys.hpp"
 
 namespace dunlin::assembly {
 
@@ -49,8 +50,9 @@ storage_service_options options_of(const node_context& of) {
   };
   options.repair.has_left = options.node.has_left;
   options.node.is_closed = [map = of.map](std::uint32_t set) { return map->is_closed(set); };
-  options.node.congestion = {read_queue::method_named(objects.congestion.method),
-                             objects.congestion.threshold, objects.congestion.wait_max};
+  const auto& congestion = objects.sections.get<topology::congestion_settings>();
+  options.node.congestion = {read_queue::method_named(congestion.method), congestion.threshold,
+                             congestion.wait_max};
   options.node.counts = of.ports.counts;
   options.repair.self = of.self.name;
   options.repair.board = of.board;

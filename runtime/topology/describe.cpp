@@ -1,9 +1,7 @@
 #include "runtime/topology/describe.hpp"
 
-#include "messages/bucket_hash.hpp"
 #include "runtime/topology/balance_change.hpp"
-#include "runtime/topology/pool_keys.hpp"
-#include "runtime/topology/tenant_keys.hpp"
+#include "runtime/topology/sections.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
@@ -48,26 +46,6 @@ void describe_balance(const settings& what, words& into) {
 }
 
 }  // namespace
-
-static void describe_events(const settings& what, words& into) {
-  if (!what.queue.carrier.empty()) into["queue.carrier"] = what.queue.carrier;
-  for (const auto& one : what.targets) {
-    // A path may contain a token. A few bits of its hash still show that it has changed.
-    const auto hidden =
-        fmt::format("{} {} {} {} {} {} {}", one.path, one.user, one.exchange, one.sasl_mechanism,
-                    one.insecure, one.secret_file.substr(one.secret_file.rfind('/') + 1),
-                    one.ca_file.substr(one.ca_file.rfind('/') + 1));
-    into["target." + one.name] =
-        fmt::format("{} (details {:04x}), topic {}, buckets [{}], {} beyond {}", one.origin,
-                    bucket_hash(hidden) & 0xFFFFU, one.topic, fmt::join(one.buckets, " "),
-                    one.drops ? "drop" : "refuse", show_size(one.backlog_max));
-    if (one.accounts != event_target().accounts)
-      into["target." + one.name] += fmt::format(", accounts [{}]", fmt::join(one.accounts, " "));
-  }
-  for (const auto& one : what.feeds)
-    into["feed." + one.target] +=
-        fmt::format("{}[{}]", one.topic_prefix, fmt::join(one.types, " "));
-}
 
 words described(const settings& what) {
   words into{
@@ -117,9 +95,8 @@ words described(const settings& what) {
     into["objects.recode_per_second"] = show_size(what.recode_per_second);
   if (what.oversubscription)
     into["objects.oversubscription"] = fmt::format("{}", *what.oversubscription);
-  describe_events(what, into);
-  describe_tenant_keys(what, into);
-  describe_pools(what, into);
+  for (const auto& section : file_sections())
+    if (section.describe) section.describe(what, into);
   for (const auto& one : what.classes)
     into["class." + one.name] = one.copies > 0 ? fmt::format("{} copies", one.copies)
                                                : fmt::format("{}+{}", one.data, one.parity);

@@ -1,6 +1,7 @@
 #include "runtime/topology/event_keys.hpp"
 
 #include "messages/account.hpp"
+#include "messages/bucket_hash.hpp"
 #include "messages/cache_types.hpp"
 
 #include <curl/curl.h>
@@ -190,6 +191,26 @@ void read_carrier(table_reader& queue, settings& into) {
   if (target == into.targets.end() || target->protocol != protocol_kind::amqp ||
       target->exchange.empty())
     queue.refuse("carrier", "names no AMQP [[target]] with an exchange", "give the name of one");
+}
+
+void describe_events(const settings& what, std::map<std::string, std::string>& into) {
+  if (!what.queue.carrier.empty()) into["queue.carrier"] = what.queue.carrier;
+  for (const auto& one : what.targets) {
+    // A path may contain a token. A few bits of its hash still show that it has changed.
+    const auto hidden =
+        fmt::format("{} {} {} {} {} {} {}", one.path, one.user, one.exchange, one.sasl_mechanism,
+                    one.insecure, one.secret_file.substr(one.secret_file.rfind('/') + 1),
+                    one.ca_file.substr(one.ca_file.rfind('/') + 1));
+    into["target." + one.name] =
+        fmt::format("{} (details {:04x}), topic {}, buckets [{}], {} beyond {}", one.origin,
+                    bucket_hash(hidden) & 0xFFFFU, one.topic, fmt::join(one.buckets, " "),
+                    one.drops ? "drop" : "refuse", show_size(one.backlog_max));
+    if (one.accounts != event_target().accounts)
+      into["target." + one.name] += fmt::format(", accounts [{}]", fmt::join(one.accounts, " "));
+  }
+  for (const auto& one : what.feeds)
+    into["feed." + one.target] +=
+        fmt::format("{}[{}]", one.topic_prefix, fmt::join(one.types, " "));
 }
 
 }  // namespace dunlin::topology

@@ -1,5 +1,7 @@
 #include "runtime/topology/pool_keys.hpp"
 
+#include "runtime/topology/file_reader.hpp"
+
 namespace dunlin::topology {
 
 namespace {
@@ -35,7 +37,7 @@ pool_settings read_pool(table_reader& from) {
 
 void check_spare(const draft& file, const draft_node& spare, report& mistakes) {
   const auto& node = spare.value;
-  const auto& pools = file.value.options.pools;
+  const auto& pools = file.value.options.sections.get<pool_list>();
   const auto pool = std::ranges::find(pools, node.pool, &pool_settings::name);
   const auto where = spare.places.at("pool");
   if (pool == pools.end())
@@ -54,20 +56,23 @@ void check_spare(const draft& file, const draft_node& spare, report& mistakes) {
 
 }  // namespace
 
-void read_pools(table_reader& root, draft& into, report& mistakes) {
-  auto& all = into.value.options.pools;
-  root.each_table("pool", pools_max, [&](table_reader& from) {
+void read_pools(file_reader& file) {
+  auto& all = file.options().sections.edit<pool_list>();
+  file.root.each_table("pool", pools_max, [&](table_reader& from) {
     const auto& one = all.emplace_back(read_pool(from));
     if (std::ranges::count(all, one.name, &pool_settings::name) > 1 ||
         std::ranges::count(all, one.kind, &pool_settings::kind) > 1)
       from.refuse("name", "or its role is that of another pool", "define one pool for each role");
   });
-  for (const auto& node : into.nodes)
-    if (node.places.contains("pool")) check_spare(into, node, mistakes);
+}
+
+void check_pools(const draft& file, report& mistakes) {
+  for (const auto& node : file.nodes)
+    if (node.places.contains("pool")) check_spare(file, node, mistakes);
 }
 
 void describe_pools(const settings& what, std::map<std::string, std::string>& into) {
-  for (const auto& one : what.pools)
+  for (const auto& one : what.sections.get<pool_list>())
     into["pool." + one.name] = fmt::format(
         "{}, {}, min {}, above {} for {}, below {} for {}, rate {}", to_string(one.kind),
         one.acts ? "act" : "advise", one.min, one.grow_above, show_duration(one.grow_after),

@@ -1,5 +1,5 @@
 /// Takes typed values out of a TOML table; every wrong one becomes a mistake at its place. Private
-/// to read.cpp, with which it is the only user of toml++.
+/// to this folder, so that no other code sees toml++.
 #pragma once
 
 #include "runtime/topology/draft.hpp"

@@ -5,6 +5,7 @@
 #include "messages/vocabulary.hpp"
 #include "runtime/balance/settings.hpp"
 
+#include <any>
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -13,6 +14,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <typeindex>
 #include <vector>
 
 namespace dunlin::topology {
@@ -119,13 +121,6 @@ struct oidc_provider {
   std::string console_role{};
 };
 
-/// How a storage node orders the reads that wait for its disks (F9).
-struct congestion_settings {
-  std::string method = "auto";
-  std::uint32_t threshold = 8;  ///< waiting reads of one object or file
-  std::chrono::milliseconds wait_max{1000};
-};
-
 struct nfs_settings {
   std::chrono::milliseconds lease{90'000};
   std::uint32_t connections_max = 1024;  ///< at one access node
@@ -189,16 +184,24 @@ struct tenant_settings {
   std::uint32_t usage_days = 100;
 };
 
-/// Spare nodes of one role (docs/pools.md).
-struct pool_settings {
-  std::string name;
-  role kind = role::access;
-  bool acts = false;      ///< false: it only advises
-  std::uint32_t min = 0;  ///< of its nodes that stay in use
-  double grow_above = 0.7, shrink_below = 0.25;
-  std::chrono::milliseconds grow_after = std::chrono::minutes(1);
-  std::chrono::milliseconds shrink_after = std::chrono::minutes(30);
-  std::uint32_t node_rate = 10'000;  ///< requests each second that fully load a database node
+/// The values of the sections that declare their own struct, by its type. A new section goes here
+/// instead of into `settings`, so that this header does not change (sections.cpp).
+class section_values {
+public:
+  /// Returns the defaults if nothing was set.
+  template <class Section>
+  const Section& get() const {
+    static const Section defaults{};
+    const auto found = all_.find(typeid(Section));
+    return found == all_.end() ? defaults : std::any_cast<const Section&>(found->second);
+  }
+  template <class Section>
+  Section& edit() {
+    return std::any_cast<Section&>(all_.try_emplace(typeid(Section), Section{}).first->second);
+  }
+
+private:
+  std::map<std::type_index, std::any> all_;
 };
 
 struct settings {
@@ -253,7 +256,6 @@ struct settings {
   nfs_settings nfs;
   console_settings console;
   std::vector<oidc_provider> oidc;
-  congestion_settings congestion;
   std::vector<class_settings> classes;
   std::uint64_t recode_per_second = 32U
                                     << 20U;  ///< bytes that an access node moves between classes
@@ -262,7 +264,7 @@ struct settings {
   std::vector<cache_feed> feeds;
   tenant_settings tenants;
   std::vector<tenant_endpoint> endpoints;
-  std::vector<pool_settings> pools;
+  section_values sections;
 };
 
 struct cluster {

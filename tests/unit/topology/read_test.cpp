@@ -1,7 +1,13 @@
+#include "runtime/topology/congestion_keys.hpp"
+#include "runtime/topology/describe.hpp"
+#include "runtime/topology/known_keys.hpp"
+#include "runtime/topology/pool_keys.hpp"
 #include "runtime/topology/topology.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include <fstream>
 
 using namespace dunlin;
 using namespace std::chrono_literals;
@@ -237,4 +243,27 @@ TEST(Topology, Q6EveryTypeHasParametersOfItsOwnAndDefaults) {
     EXPECT_EQ(cache.mirror, type == "cluster_map") << type;
     EXPECT_EQ(cache.invalidation_interval, 0s) << type;
   }
+}
+
+TEST(Topology, OneRowHasASectionReadDescribedCheckedAndListed) {
+  std::ifstream shipped(DUNLIN_SOURCE_DIR "/tools/topologies/laptop.toml");
+  const auto text = std::string(std::istreambuf_iterator<char>(shipped), {}) +
+                    "[congestion]\nthreshold = 3\n"
+                    "[[node]]\nname = 'n4'\nroles = ['storage']\npool = 'spares'\n"
+                    "control = '127.0.0.1:1'\nbulk = '127.0.0.1:2'\nadmin = '127.0.0.1:3'\n";
+  EXPECT_EQ(topology::read_text(text, "a.toml").mistakes.at(0).text, "there is no pool \"spares\"");
+
+  const auto options =
+      topology::read_text(text + "[[pool]]\nname = 'spares'\nrole = 'storage'\n", "a.toml")
+          .read.value()
+          .options;
+  EXPECT_EQ(options.sections.get<topology::pool_list>().at(0).kind, topology::role::storage);
+  EXPECT_TRUE(topology::described(options).contains("pool.spares"));
+  EXPECT_TRUE(topology::list_known_keys().contains("pool.grow_above"));
+
+  auto copy = options;
+  ++copy.sections.edit<topology::congestion_settings>().threshold;
+  EXPECT_EQ(copy.sections.get<topology::congestion_settings>().threshold, 4U);
+  EXPECT_EQ(options.sections.get<topology::congestion_settings>().threshold, 3U);
+  EXPECT_EQ(topology::settings{}.sections.get<topology::congestion_settings>().threshold, 8U);
 }
