@@ -226,6 +226,7 @@ v1::ChangeLayout difference(const v1::ClusterMap& before, const v1::ClusterMap& 
   auto& news = *by.mutable_changed();
   news = after;
   news.clear_balance();
+  news.clear_module_settings();
   for (const auto& [id, was] : keep_news(before.partitions(), *news.mutable_partitions()))
     by.add_ended_partitions(id);
   for (const auto& [name, was] : keep_news(before.members(), *news.mutable_members()))

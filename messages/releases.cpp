@@ -166,7 +166,7 @@ static bool came_with_tenants(const v1::Command& command) {
   }
 }
 
-std::uint32_t release_needed(const v1::Command& command) {
+static std::uint32_t release_of_fields(const v1::Command& command) {
   if (came_with_tenants(command)) return release_of_tenants;
   if (came_with_replication(command)) return release_of_replication;
   if (command.set_bucket_rules().rules().has_notifications() ||
@@ -209,6 +209,19 @@ std::uint32_t release_needed(const v1::Command& command) {
     default: break;
   }
   return came_with_versions(command) ? release_of_versions : 0;
+}
+
+std::uint32_t release_of_module_settings(const v1::BucketRecord& bucket) {
+  std::uint32_t release = 0;
+  for (const auto& one : bucket.module_settings())
+    release = std::max(release, one.release());
+  return release;
+}
+
+std::uint32_t release_needed(const v1::Command& command) {
+  if (!command.has_revival()) return release_of_fields(command);
+  return std::max({release_of_fields(command), command.revival().cluster_setting().release(),
+                   release_of_module_settings(command.revival().bucket())});
 }
 
 v1::Command enveloped(v1::Command command) {

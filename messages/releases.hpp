@@ -1,4 +1,5 @@
-/// RELEASES: which one a command needs (docs/decisions/0019).
+/// RELEASES: which one a command needs (docs/decisions/0019). A new feature declares its release
+/// in its own protocol.hpp, because much of the program includes this file.
 #pragma once
 
 #include "messages/dunlin/v1/stored.pb.h"
@@ -34,6 +35,9 @@ inline constexpr std::uint32_t release_of_tenants = 17;  ///< also pools
 
 /// Returns whether a release before 17 would take the item for one of the default account.
 bool is_of_a_tenant(const v1::DirectoryItem& item);
+
+/// Returns the release that a partition needs to store these settings, or 0 if the bucket has none.
+std::uint32_t release_of_module_settings(const v1::BucketRecord& bucket);
 
 /// A partition that has not agreed to this release must not be given the command.
 std::uint32_t release_needed(const v1::Command& command);

@@ -14,7 +14,8 @@ static constexpr std::string_view hidden_fields =
     "RaftSnapshot.identity RangePage.Row.body RangePage.Row.value Region.invitation "
     "AnswerRecord.payload CommandReply.payload ModuleCall.payload ModuleRecord.payload "
     "QueryReply.payload ExternalStore.sealed_secret OutboxRecord.part CopyPiece.data "
-    "SmallBody.bytes StateRow.value Ticket.secret WorldCommand.Invite.invitation ";
+    "ModuleSetting.value SmallBody.bytes StateRow.value Ticket.secret "
+    "WorldCommand.Invite.invitation ";
 
 /// Names, ids, positions and metadata.
 static constexpr std::string_view shown_fields =

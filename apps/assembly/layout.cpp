@@ -157,6 +157,7 @@ layout lasting(layout map) {
   map.clear_tick();
   map.clear_balance();
   map.clear_balance_version();
+  map.clear_module_settings();
   return map;
 }
 

@@ -426,6 +426,17 @@ void restore_balance(surroundings& in, const v1::SavedCluster& saved) {
   order(in, routed(to_partition(0), command), "restoring [balance]", {status::PRECONDITION_FAILED});
 }
 
+void restore_module_settings(surroundings& in, const v1::SavedCluster& saved) {
+  for (const auto& one : saved.module_settings()) {
+    v1::Command command;
+    *command.mutable_revival()->mutable_cluster_setting() = one;
+    const auto what = fmt::format("the setting of module {}", one.module());
+    if (order(in, routed(to_partition(0), command), "restoring " + what,
+              {status::ALREADY_EXISTS}) != status::OK)
+      in.tell(what + " is not restored, because the cluster has been given one of its own");
+  }
+}
+
 std::optional<v1::SavedVersion> saved_object(const archive& from, const v1::SavedBucket& bucket,
                                              const std::string& key) {
   const auto named =
@@ -462,6 +473,7 @@ restored restore_all(surroundings& in, const restore_source& source) {
   if (source.saved.whole()) {
     work.restore_identities();
     restore_balance(in, source.saved);
+    restore_module_settings(in, source.saved);
   }
   for (const auto* bucket : buckets)
     work.restore(*bucket, bucket->record().name());

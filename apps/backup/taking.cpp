@@ -88,6 +88,7 @@ public:
     const auto map = read_map(in_);
     saved.set_cluster(map.cluster());
     saved.set_balance(map.balance());
+    *saved.mutable_module_settings() = map.module_settings();
     saved.set_founding(root.facts().founding());
     saved.set_begun_ms(at_ms != 0 ? root.leader_time_ms()
                                   : unused_time(archive_, root.leader_time_ms()));

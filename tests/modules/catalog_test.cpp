@@ -185,13 +185,6 @@ v1::Layout fill(guest_cluster& cluster) {
   return orphans;
 }
 
-void reshape(guest_cluster& cluster, const v1::LayoutOrder& order, int partitions) {
-  ASSERT_EQ(cluster.order("n1", order).refusal(), "");
-  cluster.time().run_for(30s);
-  ASSERT_EQ(cluster.layout().partitions_size(), partitions);
-  ASSERT_FALSE(cluster.layout().has_handover());
-}
-
 void expect_as_placed(guest_cluster& cluster, const table_spec& spec, const rows& before) {
   if (spec.place == placed::in_root) {
     EXPECT_EQ(rows_in(cluster, 0, spec.id), before);

@@ -99,5 +99,12 @@ private:
   metrics counts_;
 };
 
+inline void reshape(guest_cluster& cluster, const v1::LayoutOrder& order, int partitions) {
+  ASSERT_EQ(cluster.order("n1", order).refusal(), "");
+  cluster.time().run_for(30s);
+  ASSERT_EQ(cluster.layout().partitions_size(), partitions);
+  ASSERT_FALSE(cluster.layout().has_handover());
+}
+
 }  // namespace modules_test
 }  // namespace dunlin

@@ -165,6 +165,8 @@ void erase_bucket(context& at, v1::BucketRecord& bucket);
 /// The key and its user, which may be absent.
 std::optional<v1::CachedUser> find_user(const context& at, std::string_view access_key);
 std::optional<v1::ClusterMap> find_cluster_map(const context& at);
+/// Stores and announces the map with the next epoch. Returns false if the map is too large.
+bool store_next_map(context& at, v1::ClusterMap& map);
 
 // bucket_changes.cpp
 v1::CommandReply apply(context& at, const v1::ChangeBucket& command);

@@ -235,6 +235,7 @@ void list_unsettled(const context& at, const v1::WorldState& state, const std::s
     if (!own || own->state() == v1::BucketRecord::DELETING) continue;
     own->clear_policy();
     own->clear_settings();
+    own->clear_module_settings();
     if (!same || own->term() > said->term() || own->state() != v1::BucketRecord::ACTIVE)
       *to.add_unclaimed() = std::move(*own);
   }

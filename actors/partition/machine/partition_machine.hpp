@@ -31,13 +31,8 @@ class undo_log;
 /// The newest release whose commands this code applies. Each release that brings a command, or a
 /// field of one that changes what becomes of it, has the next number; release_needed() names what
 /// it brought, and whatever old code would do otherwise asks for PartitionState.release.
-/// 0: the first; 1: time that can be set right, comparison of replicas; 2: versions, locks, tags,
-/// checksums and encryption of objects, settings of buckets, groups and roles; 3: quotas;
-/// 4: small bodies, leases; 5: regions; 6: members and ranges that change; 7: backups; 8: buckets
-/// in pieces; 9: history, loads; 10: cluster facts, bound pages, versions restored below newer
-/// ones; 11: ACLs, websites, five more checksums, modules; 12: file buckets; 13: files across
-/// partitions; 14: storage classes; 15: events; 16: replication.
-inline constexpr std::uint32_t newest_release = 17;
+/// Its value is in releases.cpp, so that raising it compiles one file.
+extern const std::uint32_t newest_release;
 
 /// The name of a message in it that has fields which this code does not know; empty: none has.
 std::string unknown_in(const google::protobuf::Message& message);

@@ -3,6 +3,7 @@
 #include "actors/partition/machine/bodies.hpp"
 #include "actors/partition/machine/directory.hpp"
 #include "actors/partition/machine/module_rows.hpp"
+#include "actors/partition/machine/module_settings.hpp"
 #include "actors/partition/machine/page_run.hpp"
 #include "actors/partition/machine/quotas.hpp"
 #include "actors/partition/machine/replication_watch.hpp"
@@ -126,6 +127,8 @@ v1::CommandReply apply(context& at, const v1::Revival& command) {
   at.state.set_tick(std::max(at.state.tick(), command.above_tick()));
   if (command.has_version()) return revive(at, command.version());
   if (command.has_row()) return revive_row(at, command.row());
+  if (command.has_cluster_setting())
+    return reply(revive_cluster_setting(at, command.cluster_setting()));
   if (command.has_bucket()) return revive(at, command.bucket());
   if (command.has_identity()) return revive(at, command.identity());
   if (const auto code = at.owns(command.prepare()); code != status::OK) return reply(code);

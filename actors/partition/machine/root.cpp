@@ -55,6 +55,13 @@ static v1::CommandReply store_map(context& at, v1::ClusterMap& map) {
   return reply(status::OK, map.tick());
 }
 
+bool store_next_map(context& at, v1::ClusterMap& map) {
+  if (!fits(at, map)) return false;
+  map.set_epoch(map.epoch() + 1);
+  store_map(at, map);
+  return true;
+}
+
 void note_tenants_in_map(context& at) {
   auto map = find_cluster_map(at);
   if (!map || map->with_tenants()) return;
@@ -88,9 +95,7 @@ v1::CommandReply apply(context& at, const v1::SetBalance& command) {
     return reply(status::PRECONDITION_FAILED, at.state.tick());
   map->set_balance(command.balance());
   map->set_balance_version(command.expected_version() + 1);
-  if (!fits(at, *map)) return reply(status::INVALID);
-  map->set_epoch(map->epoch() + 1);
-  return store_map(at, *map);
+  return store_next_map(at, *map) ? reply(status::OK, map->tick()) : reply(status::INVALID);
 }
 
 /// Each key has one partition.

@@ -1,5 +1,6 @@
 // The part that runs in every replica.
 #include "actors/partition/machine/key_codec.hpp"
+#include "actors/partition/machine/module_settings.hpp"
 #include "tests/modules/guestbook/guestbook.hpp"
 
 namespace dunlin::guestbook {
@@ -13,7 +14,14 @@ static status::Status find(const machine::module_reader& rows, const Find& query
   return status::OK;
 }
 
+static status::Status set_limits(machine::context& at, const SetLimits& command) {
+  const auto setting = limits.with(command.limits());
+  if (command.bucket().empty()) return machine::set_cluster_setting(at, setting);
+  return machine::set_bucket_setting(at, command.bucket(), command.bucket_id(), setting);
+}
+
 static status::Status change(machine::module_writer& rows, const Change& command, Found& reply) {
+  if (command.has_set_limits()) return set_limits(rows.partition(), command.set_limits());
   const auto suffix = keys::number(command.entry());
   if (const auto old = rows.get(entries, suffix)) *reply.mutable_text() = old->pages();
   if (!command.has_text()) {

@@ -1,16 +1,15 @@
-/// GUESTBOOK: a whole feature in one folder, with a table, a command, a query, a role and an admin
-/// route (docs/extending.md).
+/// GUESTBOOK: a whole feature in one folder, with a table, a command, a query, a setting, a role
+/// and an admin route (docs/extending.md).
 #pragma once
 
 #include "actors/partition/machine/modules.hpp"
 #include "apps/admin/routes.hpp"
 #include "apps/assembly/roles.hpp"
-#include "tests/modules/guestbook/guestbook.pb.h"
+#include "tests/modules/guestbook/protocol.hpp"
 
 namespace dunlin::guestbook {
 
 inline constexpr table entries{63};
-inline constexpr module_protocol<Change, Find, Found> protocol{.id = 1000, .release = 11};
 
 using guestbook_actor = caf::typed_actor<caf::replies_to<Visit>::with<Entry>>;
 

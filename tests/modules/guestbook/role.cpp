@@ -27,6 +27,19 @@ coro::task<T> checked(cluster_io::answer<T> call) {
   co_return expect(std::move(done));
 }
 
+coro::task<void> expect_open(cluster_client& cluster, const v1::BucketRecord& bucket,
+                             const std::string& book) {
+  v1::PartitionQuery query;
+  query.mutable_get_cluster_map();
+  auto asking = checked(cluster.ask(cluster_io::to_root(), query));
+  const auto root = co_await asking;
+  const auto closes = [&](const std::optional<Limits>& set) {
+    return !set || std::ranges::count(set->closed_books(), book) > 0;
+  };
+  if (closes(limits.of(bucket)) || closes(limits.of(root.cluster_map())))
+    throw std::runtime_error("the book is closed");
+}
+
 coro::task<void> store(cluster_client& cluster, const std::string& bucket_id, const Visit& visit) {
   auto step = checked(cluster.open_write(owner_of_row(
       static_cast<std::uint32_t>(entries), bucket_id, visit.book(), keys::number(visit.entry()))));
@@ -73,7 +86,10 @@ coro::task<void> serve(std::unique_ptr<cluster_client> cluster, Visit visit,
     query.mutable_get_bucket()->set_name(visit.bucket());
     auto asking = checked(cluster->ask(cluster_io::to_root(), query));
     const auto found = co_await asking;
-    if (visit.has_text()) co_await store(*cluster, found.buckets(0).id(), visit);
+    if (visit.has_text()) {
+      co_await expect_open(*cluster, found.buckets(0), visit.book());
+      co_await store(*cluster, found.buckets(0).id(), visit);
+    }
     const auto text = co_await load(*cluster, found.buckets(0).id(), visit);
     entry.set_text(text);
   } catch (const std::runtime_error& why) {
