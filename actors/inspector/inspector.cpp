@@ -86,10 +86,8 @@ v1::Inspected no_such_message(self_pointer self, const v1::AskActor& wish,
                               const inspection::named_actor& of) {
   const auto shown = wish.message().substr(0, 100);
   return refusal(self, ec::unsupported,
-                 of.messages->empty()
-                     ? fmt::format("{} takes no message by name; it can be watched", wish.name())
-                     : fmt::format("{} takes no message '{}'; {}", wish.name(), shown,
-                                   topology::suggest(shown, keys_of(*of.messages))));
+                 fmt::format("{} takes no message '{}'; {}", wish.name(), shown,
+                             topology::suggest(shown, keys_of(*of.messages))));
 }
 
 v1::Inspected answer_with(self_pointer self, const google::protobuf::Message* said) {

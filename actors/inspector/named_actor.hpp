@@ -31,10 +31,13 @@ struct question {
 /// By the message's name without its package.
 using message_table = std::map<std::string, std::function<void(const question&)>, std::less<>>;
 
+/// Returns the messages that any actor takes, whatever its type. That is GetActorStatus.
+std::shared_ptr<const message_table> common_messages();
+
 struct named_actor {
   caf::actor_addr address;
-  std::string status;  ///< the message that asks for its state; empty: none
-  std::shared_ptr<const message_table> messages = std::make_shared<message_table>();
+  std::string status = "GetActorStatus";  ///< the message that asks for its state
+  std::shared_ptr<const message_table> messages = common_messages();
 };
 
 namespace detail {
@@ -60,7 +63,7 @@ void add_message(message_table& table,
 
 template <class Role, class... Signatures>
 std::shared_ptr<const message_table> table_of(caf::detail::type_list<Signatures...>) {
-  auto table = std::make_shared<message_table>();
+  auto table = std::make_shared<message_table>(*common_messages());
   (add_message<Role>(*table, Signatures{}), ...);
   return table;
 }

@@ -16,12 +16,12 @@ namespace {
 
 using google::protobuf::FieldDescriptor;
 
-constexpr std::array<std::string_view, 17> readers{
+constexpr std::array<std::string_view, 18> readers{
     "GetMembers",       "GetAdmissionStatus",  "GetAnnouncerStatus", "GetBalancerStatus",
     "GetCacheStatus",   "GetConnectionStatus", "GetLeaderStatus",    "GetMap",
     "GetMetrics",       "GetNodeStatus",       "GetQueueStatus",     "GetReplicaStatus",
     "GetStorageStatus", "GetSubscriberStatus", "ListPages",          "PartitionQuery",
-    "RoutedQuery"};
+    "RoutedQuery",      "GetActorStatus"};
 
 constexpr std::size_t logged_name_bytes_max = 200;
 

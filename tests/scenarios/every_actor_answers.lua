@@ -1,18 +1,17 @@
--- U8: each partition, leader, queue, fan-out, cache, connection and balancer has a name and tells its state.
+-- U8: each partition, leader, queue, fan-out, cache, connection and balancer has a name, and every named actor tells its state.
 needs {balancer = 1, queue = 1}
 local client = s3 "balancer"
 expect(client:put("/named").ok, "the bucket cannot be made")
 
 local kinds = {}
 for _, actor in ipairs(actors()) do
-  if #actor.messages > 0 then
-    local kind = actor.name:match "^[^/]+/([^/]+)"
-    local fine, state = pcall(ask, actor.name)
-    -- These three come and go.
-    expect(fine or kind == "leader" or kind == "announcer" or kind == "connection", tostring(state))
-    if fine then kinds[kind] = true end
-  end
+  local kind = actor.name:match "^[^/]+/([^/]+)"
+  local fine, state = pcall(function() return ask(actor.name) and ask(actor.name, "GetActorStatus") end)
+  -- These three come and go.
+  expect(fine or kind == "leader" or kind == "announcer" or kind == "connection", actor.name .. ": " .. tostring(state))
+  if fine then kinds[kind] = state end
 end
+expect(kinds.log_writer.own_thread == not simulated and not kinds.router.own_thread, "an actor is wrong about its thread")
 for _, kind in ipairs {"partition", "leader", "announcer", "queue", "cache_update", "cache", "connection", "balancer",
                        "admission", "storage", "router", "manager"} do
   expect(kinds[kind], "no " .. kind .. " has answered")

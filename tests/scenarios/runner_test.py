@@ -47,6 +47,29 @@ class Verdicts(InFolder):
               strike(kind) sleep "5s" heal()
             end""", "lose_disk: a disk of", "drains a disk", "the CA is replaced", on=with_disks)
 
+    def test_every_actor_of_a_node_with_all_features_answers(self):
+        text = re.sub(r'console = "(.+)8"', r'\g<0>\ngate = "\g<1>6"\npages = "\g<1>7"', Path(LAPTOP).read_text())
+        text += """
+            [queue]
+            carrier = "broker"
+            [[target]]
+            name = "broker"
+            url = "amqp://127.0.0.1:5672"
+            [[feed]]
+            target = "broker"
+            types = ["object"]
+            [[class]]
+            name = "STANDARD_IA"
+            copies = 2
+            [[pool]]
+            name = "spares"
+            role = "storage"
+            """
+        self.ends(0, (ROOT / "tests/scenarios/every_actor_answers.lua").read_text() + """
+            for _, kind in ipairs {"envoy", "replicator", "page_door", "nfs_gateway", "feed_1", "courier", "class_manager", "tenant_manager"} do
+              expect(kinds[kind], "no " .. kind .. " has answered")
+            end""", on=self.write(text, "all.toml"))
+
     def test_what_proves_nothing_does_not_pass(self):
         for script in ("", 'sleep "1s"', 's3("n1"):put("/no-bucket/key", "refused")'):
             self.ends(1, script, "undecided: it proved nothing")

@@ -90,6 +90,56 @@ TEST_F(Inspector, AsksByNameAndSendsWhatIsUnsafeOnlyWhenToldSo) {
   EXPECT_THAT(send("manager", "GetNodStatus").failure().detail(), HasSubstr("'GetNodeStatus'?"));
 }
 
+TEST_F(Inspector, AnyActorReportsWhatWaitsInItsMailboxAndWhatItWaitsFor) {
+  bool stops = false;
+  const auto busy = system.spawn([&](caf::event_based_actor* self) -> caf::behavior {
+    call_later(self, 5s, [] {});
+    return {[self, &stops](const v1::BeginDrain& again) {
+      if (!stops) self->send(self, again);
+    }};
+  });
+  actors->add("busy", {busy.address()});
+  time.settle();
+  for (int i = 0; i < 20; ++i)
+    caf::anon_send(busy, v1::BeginDrain{});
+  v1::Inspect wish;
+  wish.mutable_ask()->set_name("busy");
+  v1::ActorStatus status;
+  system.spawn([&](caf::event_based_actor* self) {
+    ask(
+        self, inspector, 1s, wish,
+        [&](const v1::Inspected& it) {
+          status.ParseFromString(it.payload());
+          stops = true;
+        },
+        [&](const caf::error&) { stops = true; });
+  });
+  time.settle();
+  EXPECT_EQ(status.messages_waiting(), 20U);
+  EXPECT_THAT(status.next_messages(),
+              testing::ElementsAreArray(std::vector<std::string>(8, "BeginDrain")));
+  EXPECT_EQ(status.replies_awaited(), 1U);
+
+  time.run_for(6s);
+  const auto idle = send("busy", "GetActorStatus");
+  EXPECT_EQ(idle.message(), "ActorStatus");
+  EXPECT_EQ(idle.payload(), "");
+  EXPECT_EQ(busy->ctrl()->strong_refs, 1U) << "a question still holds the actor";
+  EXPECT_EQ(send("manager", "GetActorStatus").message(), "ActorStatus");
+}
+
+TEST_F(Inspector, AnActorThatEndsBeforeItReportsGivesAFailure) {
+  time.settle();
+  time.set_observer([this](auto, caf::scheduled_actor& next) {
+    if (next.id() == inspector.id())
+      caf::anon_send<caf::message_priority::high>(caf::actor_cast<caf::actor>(manager),
+                                                  caf::exit_msg{nullptr, caf::exit_reason::kill});
+  });
+  const auto said = send("manager", "GetActorStatus");
+  EXPECT_TRUE(said.has_failure());
+  EXPECT_THAT(said.failure().detail(), testing::Not(HasSubstr("no actor")));
+}
+
 TEST_F(Inspector, HealsWhenALeaseIsNotRenewedAndHasOneHolderUntilThen) {
   EXPECT_FALSE(fill_disk(1).has_failure());
   time.run_for(9s);
