@@ -1,0 +1,98 @@
+// Restores what belongs to the whole cluster: its users, policies and settings.
+#include "apps/backup/restore_run.hpp"
+
+#include <fmt/format.h>
+
+namespace dunlin::backup {
+
+static constexpr std::uint32_t listed_at_once = 1000;
+
+/// They would be given what the backup's policies give to their names.
+static void expect_no_strangers(restore_run& run, const std::vector<v1::DirectoryItem>& all) {
+  std::set<std::pair<std::string, std::int64_t>> saved;
+  for (const auto& item : all)
+    saved.emplace(item.user().name() + item.policy().name(),
+                  item.user().created_ms() + item.policy().created_ms());
+  const auto expect_saved = [&](const auto& one) {
+    if (!saved.contains({one.name(), one.created_ms()}))
+      throw std::runtime_error{fmt::format(
+          "the cluster has users or policies of its own, such as {}: restore all into a new "
+          "cluster, or buckets with --bucket",
+          one.name())};
+  };
+  v1::PartitionQuery users, policies;
+  users.mutable_list_users()->set_items_max(listed_at_once);
+  policies.mutable_list_policies()->set_items_max(listed_at_once);
+  for (auto* question : {&users, &policies})
+    for (auto more = true; more;) {
+      const auto reply = ask(run.in, to_partition(0), *question);
+      for (const auto& one : reply.users()) {
+        if (!one.root()) expect_saved(one);
+        users.mutable_list_users()->set_after(one.name());
+      }
+      for (const auto& one : reply.policies()) {
+        expect_saved(one);
+        policies.mutable_list_policies()->set_after(one.name());
+      }
+      more = reply.truncated();
+    }
+}
+
+static void restore_identities(restore_run& run) {
+  std::vector<v1::SavedVersion> module_rows;
+  std::vector<v1::DirectoryItem> all;
+  for (const auto& name : run.source.saved.identities()) {
+    const auto rows = run.source.from.rows(name);
+    all.insert(all.end(), rows.identities().begin(), rows.identities().end());
+    module_rows.insert(module_rows.end(), rows.versions().begin(), rows.versions().end());
+  }
+  if (run.shared) {
+    run.in.tell(
+        "the regions' current users and policies stay; those of the backup are not restored");
+    all.clear();
+  } else {
+    expect_no_strangers(run, all);
+  }
+  note_restore(run.in, "", run.source.saved.taken_ms());
+  for (auto& item : all) {
+    if (item.user().has_home_born()) {  // its trust counted the ticks of another region
+      item.mutable_user()->clear_home_born();
+      item.mutable_user()->set_trust_tick(run.source.saved.root_tick());
+    }
+    v1::Command command;
+    *command.mutable_revival()->mutable_identity() = item;
+    if (run.revive_at_root(command, "restoring " + item.user().name() + item.policy().name()))
+      ++run.done.identities;
+  }
+  v1::SavedBucket root;
+  root.set_tick(run.source.saved.root_tick());
+  for (const auto& one : module_rows)
+    run.restore_row({run.in, run.source.from, root, ""}, one);
+}
+
+/// Unless the cluster has been given settings of its own.
+static void restore_balance(surroundings& in, const v1::SavedCluster& saved) {
+  if (saved.balance().empty()) return;
+  v1::Command command;
+  command.mutable_set_balance()->set_balance(saved.balance());
+  order(in, routed(to_partition(0), command), "restoring [balance]", {status::PRECONDITION_FAILED});
+}
+
+static void restore_module_settings(surroundings& in, const v1::SavedCluster& saved) {
+  for (const auto& one : saved.module_settings()) {
+    v1::Command command;
+    *command.mutable_revival()->mutable_cluster_setting() = one;
+    const auto what = fmt::format("the setting of module {}", one.module());
+    if (order(in, routed(to_partition(0), command), "restoring " + what,
+              {status::ALREADY_EXISTS}) != status::OK)
+      in.tell(what + " is not restored, because the cluster has been given one of its own");
+  }
+}
+
+void restore_root(restore_run& run) {
+  restore_identities(run);
+  restore_balance(run.in, run.source.saved);
+  restore_module_settings(run.in, run.source.saved);
+}
+
+}  // namespace dunlin::backup

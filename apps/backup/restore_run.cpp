@@ -1,0 +1,86 @@
+#include "apps/backup/restore_run.hpp"
+
+#include "apps/backup/file_buckets.hpp"
+#include "messages/account.hpp"
+
+#include <fmt/format.h>
+
+namespace dunlin::backup {
+
+std::optional<v1::BucketRecord> bucket_now(surroundings& in, const std::string& name) {
+  v1::PartitionQuery question;
+  question.mutable_get_bucket()->set_name(name);
+  const auto reply = ask(in, to_partition(0), question);
+  if (reply.buckets().empty()) return std::nullopt;
+  return reply.buckets(0);
+}
+
+const v1::SavedBucket& saved_bucket(const restore_source& source, const std::string& name) {
+  const auto* found = find_bucket(source.saved, name);
+  if (found == nullptr) throw std::runtime_error{"the backup has no bucket " + name};
+  return *found;
+}
+
+bool has_sealing_key(const restore_source& source, const v1::SavedVersion& version) {
+  const auto name =
+      version.record().encryption().sealed_by() + version.upload().encryption().sealed_by();
+  return name.empty() || source.sealing_keys.contains(name);
+}
+
+void note_restore(surroundings& in, const std::string& bucket, std::int64_t taken_ms) {
+  v1::NoteFacts facts;
+  facts.mutable_restore()->set_bucket(bucket);
+  facts.mutable_restore()->set_taken_ms(taken_ms);
+  note_facts(in, facts);
+}
+
+void restore_run::restore_row(const reviver& by, const v1::SavedVersion& one) {
+  // A file bucket is closed, so only an earlier run can have written the row.
+  if (by.revive_row(one) || files::is_file_bucket(by.saved.record())) return count(one);
+  pass_over(by, one, done.superseded, "the cluster has that row already");
+}
+
+bool restore_run::is_readable(const reviver& by, const v1::SavedVersion& one) {
+  if (has_sealing_key(source, one)) return true;
+  pass_over(by, one, done.left_out, missing_key);
+  return false;
+}
+
+void restore_run::pass_over(const reviver& by, const v1::SavedVersion& one, std::uint64_t& total,
+                            std::string_view why) {
+  in.tell(fmt::format("{:?} is left out: {}", by.saved.record().name() + "/" + one.key(), why));
+  const std::scoped_lock held{guard};
+  ++total;
+}
+
+void restore_run::count(const v1::SavedVersion& one) {
+  const auto added = amount_of(one);
+  in.advance(added.objects, added.bytes);
+  const std::scoped_lock held{guard};
+  done.versions += added.objects;
+  done.bytes += added.bytes;
+}
+
+void restore_run::unless_damaged(const std::function<void()>& work, const std::string& so) try {
+  work();
+} catch (const damage& found) {
+  in.tell(found.what() + so);
+  const std::scoped_lock held{guard};
+  ++done.damaged;
+}
+
+bool restore_run::revive_at_root(v1::Command& command, const std::string& doing) const {
+  command.mutable_revival()->set_above_tick(source.saved.root_tick());
+  const auto said = order(in, routed(to_partition(0), command), doing,
+                          {status::ALREADY_EXISTS, status::BUCKET_STATE, status::NO_SUCH_KEY});
+  if (said == status::NO_SUCH_KEY)
+    throw std::runtime_error{
+        fmt::format("{0}: it belongs to the tenant {1}, which this cluster lacks or has deleted: "
+                    "see dunlin tenant create --account",
+                    doing, accounts::of(command.revival().bucket().owner()))};
+  if (said == status::BUCKET_STATE)
+    throw std::runtime_error{"the cluster has joined a home meanwhile: repeat the command"};
+  return said == status::OK;
+}
+
+}  // namespace dunlin::backup

@@ -1,0 +1,60 @@
+/// RESTORE RUN: what the parts of one restore share. Internal to restoring.
+#pragma once
+
+#include "apps/backup/crew.hpp"
+#include "apps/backup/restoring.hpp"
+#include "apps/backup/reviver.hpp"
+#include "apps/backup/shared_directory.hpp"
+
+#include <mutex>
+
+namespace dunlin::backup {
+
+inline constexpr auto missing_key =
+    "its sealing key is not on every access node; add the former cluster's lines to the file "
+    "sealing-keys, and run dunlin restart";
+
+std::optional<v1::BucketRecord> bucket_now(surroundings& in, const std::string& name);
+/// Throws if the backup has no bucket of that name.
+const v1::SavedBucket& saved_bucket(const restore_source& source, const std::string& name);
+bool has_sealing_key(const restore_source& source, const v1::SavedVersion& version);
+/// `taken_ms` 0: it is finished.
+void note_restore(surroundings& in, const std::string& bucket, std::int64_t taken_ms);
+
+/// Counts what is restored, and reports what is not. The workers may call its functions.
+struct restore_run {
+  surroundings& in;
+  const restore_source& source;
+  std::optional<shared_directory> shared{};
+  std::mutex guard{};  ///< protects `done` while the workers run
+  restored done{};
+  crew workers{in.jobs(), [this] { in.heed(); }};  // last: its jobs use the others
+
+  /// Returns false if the cluster has the record already.
+  bool revive_at_root(v1::Command& command, const std::string& doing) const;
+  void restore_row(const reviver& by, const v1::SavedVersion& one);
+  /// Leaves the version out if the cluster lacks its sealing key.
+  bool is_readable(const reviver& by, const v1::SavedVersion& one);
+  void pass_over(const reviver& by, const v1::SavedVersion& one, std::uint64_t& total,
+                 std::string_view why);
+  void count(const v1::SavedVersion& one);
+  /// If `work` meets a damaged file, this reports the damage followed by `so`, and returns.
+  void unless_damaged(const std::function<void()>& work, const std::string& so = {});
+};
+
+// restore_root.cpp
+/// Restores the users, the policies, the modules' root rows and the settings of the cluster.
+void restore_root(restore_run& run);
+
+// restore_settings.cpp
+/// Throws if the name is taken, before anything is written.
+void expect_room(restore_run& run, const v1::SavedBucket& bucket, const std::string& as);
+/// Its partition is ready before any client can find it. Gives its id.
+std::string make_bucket(restore_run& run, const v1::SavedBucket& bucket, const std::string& as);
+/// Last: a quota may be less than what there was, and an old version that expires at once would
+/// shut out the newer ones.
+void set_limits(restore_run& run, const v1::SavedBucket& bucket, const std::string& as,
+                const std::string& id);
+void open_files(restore_run& run, const std::string& name, bool is_damaged);
+
+}  // namespace dunlin::backup

@@ -1,0 +1,133 @@
+// Creates a restored bucket, and gives it its settings before and after its contents.
+#include "apps/backup/file_buckets.hpp"
+#include "apps/backup/restore_run.hpp"
+#include "messages/bucket_settings.hpp"
+#include "runtime/crypto/hash.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace dunlin::backup {
+
+static constexpr std::size_t bucket_id_bytes = 16;
+static constexpr int restorings_max = 1000;  // of one bucket out of one backup
+
+/// Returns whether the bucket had the setting.
+static bool drop_setting(v1::BucketRecord& bucket, v1::BucketSetting::Kind kind) {
+  const auto found = std::ranges::find(bucket.settings(), kind, &v1::BucketSetting::kind);
+  if (found == bucket.settings().end()) return false;
+  bucket.mutable_settings()->erase(found);
+  return true;
+}
+
+/// By it a bucket is known as the one that this backup is being restored into.
+static std::string id_for(restore_run& run, const v1::SavedBucket& bucket, const std::string& as,
+                          int turn) {
+  return crypto::sha256::of(fmt::format("{} {} {} {}", crypto::hex(bucket.record().id()),
+                                        run.source.saved.taken_ms(), as, turn))
+      .substr(0, bucket_id_bytes);
+}
+
+void expect_room(restore_run& run, const v1::SavedBucket& bucket, const std::string& as) {
+  if (auto* meter = run.in.meter()) meter->expect(bucket.versions(), bucket.bytes());
+  const auto there = bucket_now(run.in, as);
+  if (there && there->state() == v1::BucketRecord::ELSEWHERE)
+    throw std::runtime_error{fmt::format(
+        "the name {0} belongs to region {1}: restore there, or here with --bucket {2} --as NAME",
+        as, there->region(), bucket.record().name())};
+  for (auto turn = 0; turn < restorings_max; ++turn)
+    if (!there || there->id() == id_for(run, bucket, as, turn)) return;
+  throw std::runtime_error{fmt::format(
+      "the cluster has a bucket {0}: restore beside it with --bucket {1} --as NAME, or delete it",
+      as, bucket.record().name())};
+}
+
+std::string make_bucket(restore_run& run, const v1::SavedBucket& bucket, const std::string& as) {
+  const auto doing = "making bucket " + as;
+  auto record = bucket.record();
+  v1::Command command;
+  command.mutable_revival()->set_above_tick(bucket.tick());
+  for (auto turn = 0; turn < restorings_max; ++turn) {
+    record.set_id(id_for(run, bucket, as, turn));
+    command.mutable_revival()->set_prepare(record.id());
+    if (order(run.in, routed(to_bucket(record.id()), command), doing, {status::SEALED}) ==
+        status::OK)
+      break;
+  }
+  if (bucket.rules().versioning() != v1::BucketRules::NEVER) {
+    command.mutable_set_bucket_rules()->set_bucket_id(record.id());
+    *command.mutable_set_bucket_rules()->mutable_rules() = bucket.rules();
+    command.mutable_set_bucket_rules()->mutable_rules()->clear_notifications();
+    if (as != record.name() && !bucket.rules().replication().empty()) {
+      run.in.tell(as + " gets no replication rules");
+      command.mutable_set_bucket_rules()->mutable_rules()->clear_replication();
+    }
+    order(run.in, routed(to_bucket(record.id()), command), doing);
+  }
+  if (as != record.name() && !record.policy().empty()) {
+    run.in.tell(
+        fmt::format("{} gets no policy: that of {} names the other bucket", as, record.name()));
+    record.clear_policy();
+    record.clear_reused_names();
+    record.clear_policy_for_anybody();
+    if (drop_setting(record, v1::BucketSetting::ACLS))
+      run.in.tell(as + " has ACLs switched off, because that policy may have limited them");
+  }
+  record.set_name(as);
+  if (run.shared) run.shared->keep_rights(record);
+  record.set_region(read_map(run.in).region());
+  drop_setting(record, v1::BucketSetting::LIFECYCLE);
+  if (drop_setting(record, v1::BucketSetting::FILES))
+    *record.add_settings() = closed_for_restore(bucket.record());
+  *command.mutable_revival()->mutable_bucket() = record;
+  run.revive_at_root(command, doing);
+  return record.id();
+}
+
+static void set_notifications(restore_run& run, const v1::SavedBucket& bucket,
+                              const std::string& as, const std::string& id) {
+  if (bucket.rules().notifications().empty()) return;
+  if (as != bucket.record().name())
+    return run.in.tell(as + " gets no notification rules, because targets admit buckets by name");
+  v1::Command command;
+  command.mutable_set_bucket_rules()->set_bucket_id(id);
+  command.mutable_set_bucket_rules()->mutable_rules()->set_notifications(
+      bucket.rules().notifications());
+  order(run.in, routed(to_bucket(id), command), "finishing bucket " + as);
+  run.in.tell(as + " has its notification rules again, so the topology needs their targets");
+}
+
+void set_limits(restore_run& run, const v1::SavedBucket& bucket, const std::string& as,
+                const std::string& id) {
+  set_notifications(run, bucket, as, id);
+  const auto doing = "finishing bucket " + as;
+  v1::Command command;
+  if (bucket.rules().has_quota()) {
+    command.mutable_set_quota()->set_bucket_id(id);
+    *command.mutable_set_quota()->mutable_limits() = bucket.rules().quota().limits();
+    auto said = status::TOO_MUCH_AT_ONCE;
+    while (said == status::TOO_MUCH_AT_ONCE)
+      said = order(run.in, routed(to_bucket(id), command), doing,
+                   {status::TOO_MUCH_AT_ONCE, status::IN_PIECES});
+    if (said == status::IN_PIECES)
+      run.in.tell(as + " gets no quota: it has been split among partitions meanwhile");
+  }
+  const auto* lifecycle = find_setting(bucket.record(), v1::BucketSetting::LIFECYCLE);
+  if (lifecycle == nullptr) return;
+  command.mutable_change_bucket()->set_name(as);
+  command.mutable_change_bucket()->set_id(id);
+  *command.mutable_change_bucket()->add_set() = *lifecycle;
+  order(run.in, routed(to_partition(0), command), doing);
+}
+
+void open_files(restore_run& run, const std::string& name, bool is_damaged) {
+  if (is_damaged)
+    run.in.tell(name +
+                " lacks some files or bytes, so its export is read-only: copy what can be read");
+  const auto bucket = bucket_now(run.in, name);
+  if (!bucket) throw std::runtime_error{name + " was deleted during its restore"};
+  order(run.in, routed(to_partition(0), opening_of(*bucket, is_damaged)), "opening bucket " + name);
+}
+
+}  // namespace dunlin::backup
