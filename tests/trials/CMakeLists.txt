@@ -9,6 +9,7 @@ dunlin_library(trials NODE COLD
     regions/proxy_reader.cpp regions/region_trial.cpp regions/site_clients.cpp regions/standby_world.cpp
     tenants/pool_scene.cpp tenants/tenant_trial.cpp tenants/tenant_world.cpp scenes.cpp state_watch.cpp
     directed/cache_scripts.cpp directed/directed_trials.cpp directed/page_scripts.cpp directed/partition_scripts.cpp directed/steps.cpp
+    trial_checks.cpp rows/contents.cpp rows/identities.cpp rows/outbox.cpp rows/ticks.cpp
   LINK dunlin::local_files dunlin::metadata_proxy dunlin::backup dunlin::relay dunlin::testkit)
 set_target_properties(dunlin_trials PROPERTIES UNITY_BUILD_BATCH_SIZE 10)
 
