@@ -6,7 +6,7 @@
 #include "actors/class_manager/class_manager.hpp"
 #include "messages/classes/policy.hpp"
 #include "messages/classes/protocol.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 
 namespace dunlin::classes {
 
@@ -53,7 +53,7 @@ public:
   task<v1::QueryReply> list_garbage(partition_id partition, std::optional<std::uint64_t>& cursor);
 
   const manager_options options;
-  errands<manager_shell> work;
+  jobs::context work;
 
 private:
   manager_shell::pointer self_;

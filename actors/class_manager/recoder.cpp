@@ -34,7 +34,7 @@ task<bool> commit_segment(office& at, const Holding& from, const v1::Layout& to)
                                             files::shard_of(command.inode()), command);
     co_return reply.error() == files::OK;
   } catch (const files::unanswered& silence) {
-    throw declined{fmt::format("changing metadata: {}", to_string(silence.why)), true};
+    throw declined{fmt::format("changing metadata: {}", to_string(silence.code)), true};
   }
 }
 

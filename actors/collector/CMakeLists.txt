@@ -3,6 +3,6 @@ dunlin_library(collector_plan SOURCES carrier_plan.cpp collector_plan.cpp garbag
   LINK dunlin::classes dunlin::lifecycle dunlin::vocabulary dunlin::planted dunlin::protocol)
 dunlin_library(collector
   SOURCES brake_notice.cpp collector.cpp deletion_resumer.cpp garbage_collector.cpp orphan_sweeper.cpp sweep_notes.cpp expirer.cpp
-  LINK dunlin::collector_plan dunlin::messages dunlin::observe fmt::fmt ALONE expirer.cpp garbage_collector.cpp orphan_sweeper.cpp)
+  LINK dunlin::jobs dunlin::collector_plan dunlin::messages dunlin::observe fmt::fmt ALONE expirer.cpp garbage_collector.cpp orphan_sweeper.cpp)
 dunlin_library(carrier SOURCES carrier.cpp carrier_rounds.cpp
-  LINK dunlin::collector_plan dunlin::messages dunlin::observe fmt::fmt)
+  LINK dunlin::jobs dunlin::collector_plan dunlin::messages dunlin::observe fmt::fmt)

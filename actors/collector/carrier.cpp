@@ -79,7 +79,7 @@ public:
     return all;
   }
 
-  errands<carrier_shell> work;
+  jobs::context work;
 
 private:
   struct progress {

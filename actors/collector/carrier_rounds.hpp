@@ -3,7 +3,7 @@
 
 #include "actors/collector/carrier.hpp"
 #include "actors/collector/carrier_plan.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 
 #include <functional>
 #include <string>
@@ -18,7 +18,7 @@ struct hindrance {
 };
 
 struct carrier_round {
-  errands<carrier_shell>& work;
+  jobs::context& work;
   const carrier_options& options;
   carrying job;
   std::function<bool()> goes_on;  ///< asked between two lists of pages

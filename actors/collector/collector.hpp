@@ -20,6 +20,10 @@
 
 namespace dunlin {
 
+namespace jobs {
+class registry;
+}
+
 struct collector_options {
   node_id self;
   map_source map;

@@ -1,7 +1,7 @@
 #include "actors/events/batch_carrier.hpp"
 
 #include "runtime/crypto/hash.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 

@@ -5,7 +5,7 @@
 
 #include "actors/events/setup.hpp"
 #include "messages/events/desk.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 
 namespace dunlin::events {
 

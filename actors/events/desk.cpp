@@ -1,7 +1,7 @@
 #include "actors/events/desk.hpp"
 
 #include "actors/events/records.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/policy/arn.hpp"
 
@@ -164,7 +164,7 @@ private:
 
   shared_setup with_;
   courier_finder couriers_;
-  std::optional<errands<desk_shell>> work_{std::in_place, this};
+  std::optional<jobs::context> work_{std::in_place, this};
 };
 
 }  // namespace

@@ -2,7 +2,7 @@
 
 #include "actors/events/records.hpp"
 #include "messages/cache_types.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 
 #include <fmt/format.h>
 
@@ -172,7 +172,7 @@ private:
   std::chrono::milliseconds subscribe_at_{};
   std::uint64_t received_through_ = 0, published_ = 0, open_bytes_ = 0;
   bool needs_names_ = false;
-  std::optional<errands<feed_shell>> work_{std::in_place, this};
+  std::optional<jobs::context> work_{std::in_place, this};
 };
 
 }  // namespace

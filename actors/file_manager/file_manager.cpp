@@ -1,7 +1,7 @@
 #include "actors/file_manager/file_manager.hpp"
 
 #include "actors/file_manager/janitor.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 #include "runtime/observe/log.hpp"
 
 namespace dunlin::files {
@@ -130,7 +130,7 @@ private:
   }
 
   manager_options options_;
-  std::optional<errands<manager_shell>> work_{std::in_place, this};
+  std::optional<jobs::context> work_{std::in_place, this};
   std::uint64_t led_term_ = 0;
 };
 

@@ -228,11 +228,11 @@ task<BucketReport> carry_out(cluster_client& cluster, const order_options& optio
     const auto changes = order.action() == BucketOrder::CREATE ||
                          order.action() == BucketOrder::EXPORT ||
                          (order.action() >= BucketOrder::TUNE && !order.only_plan());
-    report.set_for_now(silence.why == ec::unsupported);
+    report.set_for_now(silence.code == ec::unsupported);
     report.set_refusal(
         report.for_now() ? fmt::format("file buckets need release {} on all database nodes",
                                        release_of_spread_files)
-                         : fmt::format("the cluster did not answer ({}){}", to_string(silence.why),
+                         : fmt::format("the cluster did not answer ({}){}", to_string(silence.code),
                                        changes ? ", and a change may still take effect" : ""));
   }
   co_return report;

@@ -198,7 +198,7 @@ private:
   metadata::proxy_directory directory_{options_, work};
 
 public:
-  metadata::proxy_errands work;  // last: its tasks use the rest
+  jobs::context work;  // last: its tasks use the rest
 };
 
 struct metadata_proxy_state {

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "runtime/clock.hpp"
-#include "runtime/errands.hpp"
 #include "runtime/http/relay.hpp"
+#include "runtime/jobs/context.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/topology/values.hpp"
 

@@ -58,7 +58,7 @@ void proxy_directory::level::drop(const std::string& key) {
   flights.erase(key);
 }
 
-proxy_directory::proxy_directory(const metadata_proxy_options& options, proxy_errands& work)
+proxy_directory::proxy_directory(const metadata_proxy_options& options, jobs::context& work)
     : work_{work},
       upstream_{options, work},
       maps_{"map", options.map_life, options.bytes_max / 16, *options.counts},

@@ -19,7 +19,7 @@ std::string path_of(const std::string& bucket, const std::string& key);
 
 class proxy_directory {
 public:
-  proxy_directory(const metadata_proxy_options& options, proxy_errands& work);
+  proxy_directory(const metadata_proxy_options& options, jobs::context& work);
 
   task<document> map();
   void refresh_endpoints() { upstream_.refresh_endpoints(); }
@@ -54,7 +54,7 @@ private:
   task<route> route_to(std::string bucket_name);
   void repair(level& in, const std::string& key);
 
-  proxy_errands& work_;
+  jobs::context& work_;
   upstream upstream_;
   level maps_, buckets_, objects_;
   std::multiset<std::string> changing_;

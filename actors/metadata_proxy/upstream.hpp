@@ -9,7 +9,6 @@
 namespace dunlin::metadata {
 
 using coro::task;
-using proxy_errands = errands<metadata_proxy_actor>;
 
 /// A region, and where it is entered.
 struct route {
@@ -26,7 +25,7 @@ struct question {
 
 class upstream {
 public:
-  upstream(const metadata_proxy_options& options, proxy_errands& work)
+  upstream(const metadata_proxy_options& options, jobs::context& work)
       : options_{options}, work_{work}, entrance_{options.entrance} {}
 
   route own() const { return {options_.region, entrance_}; }
@@ -50,7 +49,7 @@ private:
   bool fail_over(route& to, const question& what, ec why, std::set<std::string>& failed);
 
   const metadata_proxy_options& options_;
-  proxy_errands& work_;
+  jobs::context& work_;
   topology::url entrance_;  // is used until it fails
   std::vector<topology::url> learnt_;
   std::chrono::milliseconds refresh_at_{};

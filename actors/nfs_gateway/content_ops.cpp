@@ -90,7 +90,7 @@ task<void> store_bytes(compound& c, Command& command, std::string_view bytes) {
       co_return;
     } catch (const unanswered& silence) {
       // The partition has no room for bodies, but the storage nodes may have room for pages.
-      if (silence.why != ec::unsupported || bytes.empty()) throw;
+      if (silence.code != ec::unsupported || bytes.empty()) throw;
     }
   }
   command.clear_data();

@@ -144,9 +144,9 @@ task<Error> run_patiently(compound& c, const operation& what) {
     } catch (const unanswered& silence) {
       if (c.session) c.session->committed_at.clear();
       // Any other operation waits for room, because an earlier attempt may have succeeded.
-      if (silence.why == ec::disk_full && (what.code == op::write || what.code == op::copy))
+      if (silence.code == ec::disk_full && (what.code == op::write || what.code == op::copy))
         co_return ERR_NOSPC;
-      if (silence.why == ec::damaged || silence.why == ec::not_found) ++unreadable;
+      if (silence.code == ec::damaged || silence.code == ec::not_found) ++unreadable;
       if (unreadable == unreadable_attempts_max) co_return ERR_IO;
       if (c.node.now() > deadline) {
         compare_with_goal(c, what.code, operation_patience, ERR_IO);

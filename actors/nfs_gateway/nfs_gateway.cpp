@@ -1,6 +1,6 @@
 #include "actors/nfs_gateway/nfs_gateway.hpp"
 
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 #include "runtime/nfs/wire.hpp"
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::rpc::call)
@@ -113,7 +113,7 @@ private:
   std::shared_ptr<const cluster_io::setup> cluster_;
   gateway node_;
   reporter reporter_{cluster_->hops, node_.options.board, node_.options.counts};
-  std::optional<errands<gateway_shell>> work_{std::in_place, this};
+  std::optional<jobs::context> work_{std::in_place, this};
   bool is_renewing_ = false, is_consolidating_ = false, is_troubled_ = false, is_reporting_ = false;
 };
 

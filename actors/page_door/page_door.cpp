@@ -139,7 +139,7 @@ private:
   const page_door_options options_;
 
 public:
-  errands<page_door_actor> work;  // last: its tasks use the rest
+  jobs::context work;  // last: its tasks use the rest
 };
 
 struct page_door_state {

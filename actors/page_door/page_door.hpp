@@ -5,7 +5,7 @@
 #include "messages/partition.hpp"
 #include "messages/storage.hpp"
 #include "runtime/clock.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/tickets/tickets.hpp"
 

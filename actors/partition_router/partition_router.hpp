@@ -6,7 +6,7 @@
 #include "actors/partition_router/partition_router_core.hpp"
 #include "messages/partition.hpp"
 #include "runtime/clock.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 #include "runtime/observe/hop_log.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/performer.hpp"
@@ -84,7 +84,7 @@ struct partition_router_state {
   std::map<std::uint64_t, std::variant<command_task, query_task, map_task>> tasks;
   std::uint64_t last_task = 0;
   wake_timer timer;
-  std::optional<errands<partition_router_shell>> walks;
+  std::optional<jobs::context> walks;
   static inline const char* name = "partition_router";
 };
 

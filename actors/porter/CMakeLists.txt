@@ -1,1 +1,1 @@
-dunlin_library(porter COLD SOURCES porter.cpp LINK dunlin::messages)
+dunlin_library(porter COLD SOURCES porter.cpp LINK dunlin::jobs dunlin::messages)

@@ -1,7 +1,7 @@
 #include "actors/porter/porter.hpp"
 
 #include "messages/piece.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -20,7 +20,7 @@ constexpr std::chrono::milliseconds role_timeout{40'000};
 
 struct porter_state {
   porter_options options;
-  std::optional<errands<porter_shell>> work;
+  std::optional<jobs::context> work;
   static inline const char* name = "porter";
 };
 

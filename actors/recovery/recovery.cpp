@@ -1,7 +1,7 @@
 #include "actors/recovery/recovery.hpp"
 
 #include "actors/recovery/recovery_plan.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -15,7 +15,7 @@ constexpr std::chrono::milliseconds replica_timeout{2000}, node_timeout{4000};
 
 struct recovery_state {
   recovery_options options;
-  std::optional<errands<recovery_shell>> work;
+  std::optional<jobs::context> work;
   static inline const char* name = "recovery";
 };
 

@@ -50,7 +50,7 @@ private:
   coro::async<result<http::whole_answer>> post(const v1::Region& whom, const v1::GateCall& what);
 
 public:
-  errands<envoy_shell> work;  ///< last: its tasks use the rest
+  jobs::context work;  ///< last: its tasks use the rest
 };
 
 // follower.cpp

@@ -7,8 +7,8 @@
 #include "messages/partition.hpp"
 #include "messages/replication/desk.hpp"
 #include "runtime/clock.hpp"
-#include "runtime/errands.hpp"
 #include "runtime/http/relay.hpp"
+#include "runtime/jobs/context.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/observe/notices.hpp"
 

@@ -3,7 +3,7 @@
 
 #include "actors/replication/replicator.hpp"
 #include "messages/replication/rules.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 
 #include <fmt/format.h>
 
@@ -109,7 +109,7 @@ private:
   std::chrono::microseconds budget_free_at_{};
 
 public:
-  errands<replicator_shell> work;  ///< last, because its tasks use the rest
+  jobs::context work;  ///< last, because its tasks use the rest
 };
 
 inline const std::string first_piece;

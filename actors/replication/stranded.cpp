@@ -94,7 +94,7 @@ private:
         throw setback{"reading the files: " + files::Error_Name(reply.error())};
       co_return reply;
     } catch (const files::unanswered& silence) {
-      throw setback{fmt::format("reading the files: {}", to_string(silence.why))};
+      throw setback{fmt::format("reading the files: {}", to_string(silence.code))};
     }
   }
 
@@ -116,7 +116,7 @@ private:
         co_await files::read_mapped(cluster, map, map.begin(), map.end() - map.begin(), bytes);
       }
     } catch (const files::unanswered& silence) {
-      throw setback{fmt::format("reading the file: {}", to_string(silence.why))};
+      throw setback{fmt::format("reading the file: {}", to_string(silence.code))};
     }
     co_return bytes;
   }

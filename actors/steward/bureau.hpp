@@ -37,7 +37,7 @@ public:
   /// Why a cluster that is as founded has to stay so; empty: it need not.
   std::string not_upgraded(const v1::ClusterMap& map, const survey& said) const;
 
-  errands<steward_shell> work;
+  jobs::context work;
   const steward_options options;
   bool in_office = false;
   survey newest;  ///< of the rounds

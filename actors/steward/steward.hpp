@@ -9,7 +9,7 @@
 #include "messages/layout.hpp"
 #include "messages/partition.hpp"
 #include "runtime/clock.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 #include "runtime/map_board.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/observe/notices.hpp"

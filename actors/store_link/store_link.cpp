@@ -88,7 +88,7 @@ private:
 
   store_link_options options_;
   std::map<std::uint32_t, store_state> stores_;
-  std::optional<errands<store_link_shell>> work_{std::in_place, this};
+  std::optional<jobs::context> work_{std::in_place, this};
 };
 
 }  // namespace

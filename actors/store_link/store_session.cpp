@@ -29,8 +29,7 @@ struct store_failure {
 
 class store_session {
 public:
-  store_session(errands<store_link_shell>& work, const store_link_options& options,
-                const store_call& call)
+  store_session(jobs::context& work, const store_link_options& options, const store_call& call)
       : work_(work), options_(options), call_(call), deadline_(work.now() + store_timeout * 5 / 6) {
     const auto url = s3_client::bucket_url::parse(store().url());
     if (!url || !options.transport) throw store_failure{"this node cannot call " + store().url()};
@@ -168,7 +167,7 @@ private:
         crypto::enclose(options_.sealing_keys[0], store().url(), *secret_));
   }
 
-  errands<store_link_shell>& work_;
+  jobs::context& work_;
   const store_link_options& options_;
   const store_call& call_;
   std::chrono::milliseconds deadline_;
@@ -178,7 +177,7 @@ private:
 
 }  // namespace
 
-task<store_answer> call_store(errands<store_link_shell>& work, const store_link_options& options,
+task<store_answer> call_store(jobs::context& work, const store_link_options& options,
                               const store_call& call) {
   store_answer answer;
   try {

@@ -2,13 +2,13 @@
 #pragma once
 
 #include "actors/store_link/store_link.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 
 namespace dunlin::classes {
 
 using store_link_shell = store_link_actor::extend<caf::reacts_to<errand_turn>>;
 
-coro::task<store_answer> call_store(errands<store_link_shell>& work,
-                                    const store_link_options& options, const store_call& call);
+coro::task<store_answer> call_store(jobs::context& work, const store_link_options& options,
+                                    const store_call& call);
 
 }  // namespace dunlin::classes

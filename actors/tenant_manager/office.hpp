@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/tenant_manager/tenant_manager.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 #include "runtime/tenancy/lookup.hpp"
 
 #include <fmt/format.h>
@@ -41,7 +41,7 @@ public:
   task<bool> has_tenants();
 
   const manager_options options;
-  errands<manager_shell> work;
+  jobs::context work;
 
 private:
   cluster_io::actor_client new_client() {

@@ -1,6 +1,6 @@
 #include "actors/warden/warden.hpp"
 
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -23,7 +23,7 @@ struct warden_state {
   std::uint64_t followed = 0;  ///< epoch
   bool has_whole_map = false;  ///< the map that a node keeps on its disk lacks some fields
   std::string hindrance;
-  std::optional<errands<warden_shell>> work;
+  std::optional<jobs::context> work;
   static inline const char* name = "warden";
 };
 

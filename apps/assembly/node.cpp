@@ -14,6 +14,7 @@
 #include "apps/assembly/node_regions.hpp"
 #include "apps/assembly/nodes_status.hpp"
 #include "apps/assembly/roles.hpp"
+#include "runtime/jobs/registry.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/outlets/outlet.hpp"
 
@@ -50,6 +51,9 @@ public:
   running_node(node_context context, std::shared_ptr<join_desk> joins)
       : of_(std::move(context)), joins_(std::move(joins)) {
     of_.connections = std::make_shared<connection_table>();
+    of_.job_states = std::make_shared<jobs::registry>(of_.self.name, of_.ports.clock,
+                                                      of_.ports.counts, of_.board);
+    parts_.offer("jobs", of_.job_states);
   }
   ~running_node() override { stop(); }
 

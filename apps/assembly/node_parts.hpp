@@ -63,6 +63,7 @@ struct node_context {
   std::shared_ptr<folder_guard> folder;
   std::shared_ptr<connection_table> connections;
   std::shared_ptr<replication::hold_board> holds = std::make_shared<replication::hold_board>();
+  std::shared_ptr<jobs::registry> job_states;
 
   /// Makes a function that names a node which has not been heard to run the release, if there is
   /// one. Removed nodes and stopped spares do not count, nor with `only_connected` any other absent

@@ -13,5 +13,5 @@ add_custom_command(OUTPUT assets.cpp DEPENDS installed ${web_files} VERBATIM COM
 dunlin_library(console_assets LEAN COLD SOURCES ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp)
 
 dunlin_library(console NODE COLD SOURCES browser.cpp console.cpp lab.cpp overview.cpp pass.cpp relay.cpp reporter.cpp sign_in.cpp
-  LINK dunlin::admin dunlin::cluster_view dunlin::console_assets dunlin::console_protocol dunlin::console_tickets dunlin::scenario)
+  LINK dunlin::jobs dunlin::admin dunlin::cluster_view dunlin::console_assets dunlin::console_protocol dunlin::console_tickets dunlin::scenario)
 set_target_properties(dunlin_console PROPERTIES UNITY_BUILD_BATCH_SIZE 8)

@@ -3,7 +3,7 @@
 #include "apps/admin/local_exchange.hpp"
 #include "apps/admin/routes.hpp"
 #include "apps/assembly/cluster_files.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 
 #include <boost/json.hpp>
 

@@ -3,6 +3,7 @@
 
 #include "runtime/client/cluster.hpp"
 #include "runtime/files/rules.hpp"
+#include "runtime/jobs/failure.hpp"
 
 namespace dunlin::files {
 
@@ -10,9 +11,12 @@ using cluster_io::cluster_client;
 using coro::task;
 
 /// Is thrown when the cluster gives no answer. A command may still take effect.
-struct unanswered {
-  ec why;
-  std::string transaction{};  ///< in hexadecimal, if an operator can ask for the outcome
+struct unanswered : jobs::failure {
+  explicit unanswered(ec error, std::string transaction_id = {})
+      : jobs::failure(jobs::failed_call("the cluster did not answer", error)),
+        transaction(std::move(transaction_id)) {}
+
+  std::string transaction;  ///< in hexadecimal, if an operator can ask for the outcome
 };
 
 template <class T>

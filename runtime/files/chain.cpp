@@ -190,7 +190,7 @@ private:
       co_return reply;
     } catch (const unanswered& why) {
       // The router gives these two errors only for a command that has not run.
-      if (chain_.id().empty() || why.why == ec::unsupported || why.why == ec::disk_full) throw;
+      if (chain_.id().empty() || why.code == ec::unsupported || why.code == ec::disk_full) throw;
       const auto id = crypto::hex(chain_.id());
       log::warn("files.outcome_unknown", {{"transaction", id}, {"operation", chain_.operation()}});
       throw unanswered{ec::unknown_outcome, id};

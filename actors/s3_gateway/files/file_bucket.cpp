@@ -37,7 +37,7 @@ task<T> with_s3_errors(task<T> work) {
     auto value = co_await work;
     co_return value;
   } catch (const files::unanswered& silence) {
-    if (silence.transaction.empty()) throw error_of(silence.why);
+    if (silence.transaction.empty()) throw error_of(silence.code);
     throw error("ServiceUnavailable",
                 "The outcome is unknown. An operator can ask for the transaction " +
                     silence.transaction + ".");
@@ -133,7 +133,7 @@ task<files::Reply> put_file(context& c, files::Command& command, byte_source& bo
       auto reply = co_await name_file(c, command, body);
       co_return reply;
     } catch (const files::unanswered& silence) {
-      if (silence.why != ec::unsupported) throw;
+      if (silence.code != ec::unsupported) throw;
     }
     command.clear_data();  // the partition has no room for bodies
   }
@@ -241,7 +241,7 @@ task<buffer> read_file(context& c, const v1::ObjectRecord& record, byte_range ra
   try {
     bytes = co_await files::read_shared(c.world, *c.file_map, range.offset, length);
   } catch (const files::unanswered& silence) {
-    throw unreadable{silence.why};
+    throw unreadable{silence.code};
   }
   co_return bytes;
 }

@@ -1,6 +1,6 @@
 // The part that runs on access nodes.
 #include "actors/partition/machine/key_codec.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 #include "tests/modules/guestbook/guestbook.hpp"
 
 namespace dunlin::guestbook {
@@ -99,7 +99,7 @@ coro::task<void> serve(std::unique_ptr<cluster_client> cluster, Visit visit,
 }
 
 guestbook_shell::behavior_type keeper(guestbook_shell::pointer self, const client_setup& with) {
-  const auto work = std::make_shared<errands<guestbook_shell>>(self);
+  const auto work = std::make_shared<jobs::context>(self);
   return {
       [=](const Visit& visit) {
         auto promise = self->make_response_promise<Entry>();
