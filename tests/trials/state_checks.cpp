@@ -7,12 +7,6 @@ namespace dunlin::testkit {
 
 static const std::string state_key = "state";
 
-const std::map<std::string, std::string>& partition_rows::of(table which) const {
-  static const std::map<std::string, std::string> none;
-  const auto found = tables.find(which);
-  return found == tables.end() ? none : found->second;
-}
-
 partition_rows rows_of(kv_store& state) {
   partition_rows rows;
   for (int number = 0; number < tables_max; ++number)

@@ -7,6 +7,7 @@
 #include "messages/v1.hpp"
 #include "messages/vocabulary.hpp"
 #include "runtime/storage/kv_store.hpp"
+#include "tests/trials/rows/partition_rows.hpp"
 
 #include <map>
 #include <set>
@@ -14,12 +15,6 @@
 #include <vector>
 
 namespace dunlin::testkit {
-
-/// All rows of one partition, by table and key.
-struct partition_rows {
-  std::map<table, std::map<std::string, std::string>> tables;
-  const std::map<std::string, std::string>& of(table which) const;
-};
 
 partition_rows rows_of(kv_store& state);
 /// Without those of a range that it is still taking, or has given away.

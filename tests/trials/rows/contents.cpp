@@ -6,6 +6,8 @@
 #include "messages/page_id.hpp"
 #include "tests/trials/rows/examination.hpp"
 
+#include <set>
+
 namespace dunlin::testkit::row_checks {
 
 using page_owners = std::map<std::string, std::string_view>;

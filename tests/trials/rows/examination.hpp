@@ -2,7 +2,8 @@
 #pragma once
 
 #include "actors/partition/machine/key_codec.hpp"
-#include "tests/trials/state_checks.hpp"
+#include "messages/dunlin/v1/stored.pb.h"
+#include "tests/trials/rows/partition_rows.hpp"
 
 #include <fmt/format.h>
 
