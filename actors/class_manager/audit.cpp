@@ -91,7 +91,7 @@ private:
 
   void expect_room() const {
     if (stored_.size() + missing_.size() > audited_pages_max)
-      throw declined{fmt::format("an audit covers at most {} pages", audited_pages_max)};
+      throw jobs::refusal(fmt::format("an audit covers at most {} pages", audited_pages_max));
   }
 
   office& at_;
@@ -103,11 +103,11 @@ private:
 }  // namespace
 
 task<void> audit_store(office& at, const std::string& name, ClassReport::Audit& found) {
-  const auto map = co_await at.read_map();
+  const auto map = co_await jobs::read_map(at.work);
   const auto& all = map.classes().all();
   const auto of = std::ranges::find_if(
       all, [&](const auto& one) { return one.name() == name && one.has_store(); });
-  if (of == all.end()) throw declined{fmt::format("the cluster has no store {:?}", name)};
+  if (of == all.end()) throw jobs::refusal(fmt::format("the cluster has no store {:?}", name));
   store_audit audit(at, *of);
   co_await audit.list_store();
   // A page passes through these tables in this order.

@@ -5,6 +5,7 @@
 #include "messages/classes/manager.hpp"
 #include "messages/classes/store_link.hpp"
 #include "runtime/client/actor_client.hpp"
+#include "runtime/jobs/runner.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/observe/notices.hpp"
 
@@ -19,6 +20,7 @@ struct manager_options {
   std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<metrics> counts;
   std::shared_ptr<notices> board;
+  std::shared_ptr<jobs::registry> job_states;
   std::uint32_t page_bytes = 0;
   std::uint64_t bytes_per_second = 0;  ///< that this node rewrites
   std::optional<double> oversubscription;

@@ -1,71 +1,28 @@
 #include "actors/class_manager/office.hpp"
 
-#include "messages/bucket_hash.hpp"
 #include "messages/replication/rules.hpp"
+#include "runtime/jobs/ownership.hpp"
 
 namespace dunlin::classes {
 
 static PageReply pages_in(const v1::QueryReply& reply) {
   PageReply said;
   if (reply.status() != v1::CommandReply::OK || !said.ParseFromString(reply.payload()))
-    throw declined{
-        fmt::format("partition {} does not list its pages: is it upgraded?", reply.partition()),
-        true};
+    throw jobs::failure{
+        fmt::format("partition {} does not list its pages: is it upgraded?", reply.partition())};
   return said;
-}
-
-v1::Route to_partition(partition_id id) {
-  v1::Route route;
-  route.set_partition(id);
-  return route;
-}
-
-cluster_io::actor_client office::new_client() {
-  return {self_, options.cluster, "", [this] { work.tidy(); }};
 }
 
 // Two nodes may both think so for a while. That costs only work, because partitions judge each
 // step.
 bool office::is_in_charge(const std::string& of) const {
-  return std::ranges::max(options.workers(), {}, [&](const node_id& name) {
-           return bucket_hash(of + name);
-         }) == options.cluster->node;
-}
-
-task<v1::QueryReply> office::ask(v1::Route to, v1::PartitionQuery query) {
-  auto cluster = new_client();
-  auto asking = granted(cluster.ask(std::move(to), std::move(query)), "reading metadata");
-  co_return co_await asking;
-}
-
-task<v1::CommandReply::Status> office::execute(v1::Route to, v1::Command command) {
-  auto cluster = new_client();
-  auto asking = granted(cluster.execute(std::move(to), std::move(command)), "changing metadata");
-  const auto reply = co_await asking;
-  co_return reply.status();
-}
-
-task<v1::ClusterMap> office::read_map() {
-  v1::PartitionQuery query;
-  query.mutable_get_cluster_map();
-  auto asking = ask(to_partition(0), query);
-  auto reply = co_await asking;
-  co_return std::move(*reply.mutable_cluster_map());
-}
-
-task<std::optional<v1::BucketRecord>> office::find_bucket(const std::string& name) {
-  v1::PartitionQuery query;
-  query.mutable_get_bucket()->set_name(name);
-  auto asking = ask(to_partition(0), query);
-  const auto reply = co_await asking;
-  if (reply.buckets().empty()) co_return std::nullopt;
-  co_return reply.buckets(0);
+  return jobs::is_owner(options.cluster->node, options.workers(), of);
 }
 
 task<v1::BucketRecord> office::served_bucket(const std::string& name) {
-  auto found = co_await find_bucket(name);
+  auto found = co_await jobs::find_bucket(work, name);
   if (!found || found->state() != v1::BucketRecord::ACTIVE)
-    throw declined{fmt::format("this cluster has no bucket {:?}", name)};
+    throw jobs::refusal(fmt::format("this cluster has no bucket {:?}", name));
   co_return std::move(*found);
 }
 
@@ -82,7 +39,7 @@ static v1::BucketRecord with_class_settings(v1::BucketRecord bucket) {
 
 static task<replication::RootReply> ask_about_pairs(office& at,
                                                     const replication::RootQuery& query) {
-  auto asking = at.ask(to_partition(0), replication::root_protocol.query("", "", query));
+  auto asking = at.work.ask(to_partition(0), replication::root_protocol.query("", "", query));
   const auto said = co_await asking;
   replication::RootReply reply;
   reply.ParseFromString(said.payload());
@@ -107,18 +64,11 @@ static task<void> add_standbys(office& at, std::vector<v1::BucketRecord>& all) {
 
 task<std::vector<v1::BucketRecord>> office::list_buckets() {
   std::vector<v1::BucketRecord> all;
-  v1::PartitionQuery query;
-  query.mutable_list_buckets()->set_items_max(1000);
-  for (auto more = true; more;) {
-    auto asking = ask(to_partition(0), query);
-    auto reply = co_await asking;
-    if (reply.status() != v1::CommandReply::OK)
-      throw declined{"the buckets cannot be listed", true};
-    for (auto& one : *reply.mutable_buckets())
+  for (jobs::bucket_pages pages(work); pages.has_more();) {
+    auto page = co_await pages.next();
+    for (auto& one : page)
       if (one.state() != v1::BucketRecord::ELSEWHERE)
         all.push_back(with_class_settings(std::move(one)));
-    more = reply.truncated();
-    query.mutable_list_buckets()->set_after(reply.next_after());
   }
   co_await add_standbys(*this, all);
   co_return all;
@@ -133,7 +83,7 @@ static task<void> add_external_parts(office& at, const std::string& bucket_id,
   list.set_upload_id(upload.record().upload_id());
   list.set_items_max(1000);
   for (auto more = true; more;) {
-    auto asking = at.ask(cluster_io::to_bucket(bucket_id), query);
+    auto asking = at.work.ask(cluster_io::to_bucket(bucket_id), query);
     const auto reply = co_await asking;
     for (const auto& part : reply.parts()) {
       list.set_after(part.number());
@@ -151,7 +101,7 @@ task<v1::Layout> office::runs_of_uploads(const std::string& bucket_id) {
   list.set_bucket_id(bucket_id);
   list.set_items_max(1000);
   for (auto more = true; more;) {
-    auto asking = ask(cluster_io::to_bucket(bucket_id), query);
+    auto asking = work.ask(cluster_io::to_bucket(bucket_id), query);
     const auto reply = co_await asking;
     for (const auto& upload : reply.uploads())
       co_await add_external_parts(*this, bucket_id, upload, all);
@@ -163,20 +113,20 @@ task<v1::Layout> office::runs_of_uploads(const std::string& bucket_id) {
 }
 
 task<v1::LayoutReport> office::tell_steward(const v1::LayoutOrder& order) {
-  auto asking =
-      granted(work.request<v1::LayoutReport>(options.steward, std::chrono::seconds(30), order),
-              "asking the steward");
+  auto asking = jobs::granted(
+      work.request<v1::LayoutReport>(options.steward, std::chrono::seconds(30), order),
+      "asking the steward");
   auto report = co_await asking;
-  if (!report.refusal().empty()) throw declined{report.refusal(), report.for_now()};
+  if (!report.refusal().empty()) throw jobs::failure{report.refusal(), report.for_now()};
   co_return report;
 }
 
 task<buffer> office::call_store(const store_call& call) {
-  auto asking =
-      granted(work.request<store_answer>(options.stores, store_timeout, call), "calling the store");
+  auto asking = jobs::granted(work.request<store_answer>(options.stores, store_timeout, call),
+                              "calling the store");
   const auto said = co_await asking;
   if (!said.bytes)
-    throw declined{fmt::format("the store {} cannot be used: {}", call.in.name(), said.why)};
+    throw jobs::refusal(fmt::format("the store {} cannot be used: {}", call.in.name(), said.why));
   co_return *said.bytes;
 }
 
@@ -184,7 +134,7 @@ task<PageReply> office::walk(const std::string& bucket_id, std::optional<WalkCur
   PageQuery query;
   *query.mutable_walk() = *cursor;
   auto asking =
-      ask(cluster_io::to_bucket(bucket_id), protocol.query(bucket_id, cursor->key(), query));
+      work.ask(cluster_io::to_bucket(bucket_id), protocol.query(bucket_id, cursor->key(), query));
   const auto reply = co_await asking;
   auto page = pages_in(reply);
   cursor = page.next();
@@ -196,7 +146,7 @@ task<PageReply> office::list_reservations(partition_id partition,
                                           std::optional<std::string>& cursor) {
   PageQuery query;
   query.set_reservations_from(*cursor);
-  auto asking = ask(to_partition(partition), protocol.query("", "", query));
+  auto asking = work.ask(to_partition(partition), protocol.query("", "", query));
   const auto reply = co_await asking;
   auto page = pages_in(reply);
   cursor = page.next_reservation();
@@ -209,7 +159,7 @@ task<v1::QueryReply> office::list_garbage(partition_id partition,
   v1::PartitionQuery query;
   query.mutable_list_garbage()->set_after(*std::exchange(cursor, {}));
   query.mutable_list_garbage()->set_items_max(256);
-  auto asking = ask(to_partition(partition), query);
+  auto asking = work.ask(to_partition(partition), query);
   auto reply = co_await asking;
   if (reply.truncated()) cursor = reply.garbage().rbegin()->tick();
   co_return reply;

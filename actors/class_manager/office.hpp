@@ -1,4 +1,4 @@
-/// The calls that all tasks of a class manager share. They fail by throwing `declined`.
+/// The calls that all tasks of a class manager share. They fail by throwing `jobs::failure`.
 #pragma once
 
 #include <fmt/ranges.h>
@@ -6,39 +6,22 @@
 #include "actors/class_manager/class_manager.hpp"
 #include "messages/classes/policy.hpp"
 #include "messages/classes/protocol.hpp"
-#include "runtime/jobs/context.hpp"
+#include "runtime/jobs/metadata.hpp"
 
 namespace dunlin::classes {
 
 using coro::task;
+using jobs::to_partition;
 using manager_shell = manager_actor::extend<caf::reacts_to<errand_turn>>;
-
-struct declined {
-  std::string why;
-  bool for_now = false;
-};
-
-template <class T>
-task<T> granted(cluster_io::answer<T> call, const char* doing) {
-  auto done = co_await call;
-  if (!done) throw declined{fmt::format("{}: {}", doing, to_string(done.error())), true};
-  if constexpr (!std::is_void_v<T>) co_return std::move(*done);
-}
 
 class office {
 public:
   office(manager_shell::pointer self, manager_options given)
-      : options(std::move(given)), work(self), self_(self) {}
+      : options(std::move(given)), work(self, options.cluster, options.job_states) {}
 
-  cluster_io::actor_client new_client();
   /// Returns whether this node is the one that looks after a bucket or a partition just now.
   bool is_in_charge(const std::string& of) const;
 
-  task<v1::QueryReply> ask(v1::Route to, v1::PartitionQuery query);
-  /// Returns the status if the command was judged.
-  task<v1::CommandReply::Status> execute(v1::Route to, v1::Command command);
-  task<v1::ClusterMap> read_map();
-  task<std::optional<v1::BucketRecord>> find_bucket(const std::string& name);
   task<v1::BucketRecord> served_bucket(const std::string& name);
   /// Returns those of this region, with only the settings that concern classes.
   task<std::vector<v1::BucketRecord>> list_buckets();
@@ -53,12 +36,7 @@ public:
   task<v1::QueryReply> list_garbage(partition_id partition, std::optional<std::uint64_t>& cursor);
 
   const manager_options options;
-  jobs::context work;
-
-private:
-  manager_shell::pointer self_;
+  jobs::runner work;
 };
-
-v1::Route to_partition(partition_id id);
 
 }  // namespace dunlin::classes

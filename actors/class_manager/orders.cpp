@@ -18,13 +18,13 @@ task<void> enroll_store(office& at, const ClassOrder& order, v1::StorageClass& a
   if (auto flaw =
           s3_client::flaw_of_store(order.name(), store, order.secret_key(), order.insecure());
       !flaw.empty())
-    throw declined{flaw};
+    throw jobs::refusal(flaw);
   // A restored policy may name a class that the cluster does not have yet.
   const auto buckets = co_await at.list_buckets();
   for (const auto& bucket : buckets)
     if (find_setting(bucket, v1::BucketSetting::PINNED) && names_class(bucket, order.name()))
-      throw declined{"the policy of the pinned bucket " + bucket.name() + " names this class"};
-  const auto map = co_await at.read_map();
+      throw jobs::refusal("the policy of the pinned bucket " + bucket.name() + " names this class");
+  const auto map = co_await jobs::read_map(at.work);
   store.set_folder(map.cluster() + "-" + crypto::hex(at.options.cluster->random->bytes(8)));
   for (const auto& known : map.classes().all())
     if (known.name() == added.name() && known.has_store()) store.set_folder(known.store().folder());
@@ -39,10 +39,10 @@ task<void> expect_unused(office& at, const std::string& name) {
   const auto buckets = co_await at.list_buckets();
   for (const auto& bucket : buckets)
     if (names_class(bucket, name))
-      throw declined{fmt::format("the policy of bucket {} names this class: change that first",
-                                 bucket.name())};
+      throw jobs::refusal(fmt::format("the policy of bucket {} names this class: change that first",
+                                      bucket.name()));
   // Storage nodes say when their class is empty, but of a store only the rows can.
-  const auto map = co_await at.read_map();
+  const auto map = co_await jobs::read_map(at.work);
   const auto* of = find_class(map, active_id(map, name).value_or(0));
   if (!of || !of->has_store()) co_return;
   const auto is_inside = [&](const v1::PageRun& run) {
@@ -51,20 +51,20 @@ task<void> expect_unused(office& at, const std::string& name) {
   for (const auto& bucket : buckets) {
     const auto parts = co_await at.runs_of_uploads(bucket.id());
     if (std::ranges::any_of(parts.runs(), is_inside))
-      throw declined{fmt::format("bucket {} has open uploads in this store: complete or abort them",
-                                 bucket.name())};
+      throw jobs::refusal(fmt::format(
+          "bucket {} has open uploads in this store: complete or abort them", bucket.name()));
     for (std::optional<WalkCursor> cursor(std::in_place); cursor;) {
       const auto page = co_await at.walk(bucket.id(), cursor);
       for (const auto& one : page.holdings())
         if (std::ranges::any_of(one.layout().runs(), is_inside))
-          throw declined{fmt::format(
-              "bucket {} still has data in this store: see dunlin policy show", bucket.name())};
+          throw jobs::refusal(fmt::format(
+              "bucket {} still has data in this store: see dunlin policy show", bucket.name()));
     }
   }
 }
 
 task<void> change_class(office& at, const ClassOrder& order, ClassReport& report) {
-  if (order.name().empty()) throw declined{"the order names no class"};
+  if (order.name().empty()) throw jobs::refusal("the order names no class");
   v1::LayoutOrder layout;
   layout.set_action(v1::LayoutOrder::CLASSES);
   auto& change = *layout.mutable_classes();
@@ -100,20 +100,20 @@ task<void> dispatch(office& at, const ClassOrder& order, ClassReport& report) {
     case ClassOrder::SET: return set_policy(at, order);
     case ClassOrder::PREPARE: return prepare_bucket(at, order);
     case ClassOrder::ADMIT_QUOTA: return admit_quota(at, order);
-    default: throw declined{"this release does not know that order"};
+    default: throw jobs::refusal("this release does not know that order");
   }
 }
 
 }  // namespace
 
-task<ClassReport> carry_out(office& at, const ClassOrder& order) {
+task<ClassReport> carry_out(office& at, ClassOrder order) {
   ClassReport report;
   try {
     co_await dispatch(at, order, report);
-  } catch (const declined& no) {
+  } catch (const jobs::failure& no) {
     report.Clear();
     report.set_refusal(no.why);
-    report.set_for_now(no.for_now);
+    report.set_for_now(no.retryable);
   }
   co_return report;
 }

@@ -6,7 +6,7 @@
 namespace dunlin::classes {
 
 // orders.cpp
-task<ClassReport> carry_out(office& at, const ClassOrder& order);
+task<ClassReport> carry_out(office& at, ClassOrder order);
 
 // policies.cpp
 task<void> show_policy(office& at, const ClassOrder& order, ClassReport& report);

@@ -31,7 +31,7 @@ public:
 
   void add(const v1::PageRun& run, bool is_pending) {
     const auto set = run.replica_set();
-    if (class_of(set) >= classes_.size()) throw declined{"a class has just been added", true};
+    if (class_of(set) >= classes_.size()) throw jobs::failure{"a class has just been added"};
     auto& share = shares[set_id(class_of(set), kind_of(set))];
     if (share.class_name().empty()) {
       share.set_class_name(classes_[class_of(set)].name());
@@ -80,9 +80,9 @@ void describe_wishes(const v1::ClusterMap& map, const std::string& bucket_id,
 task<void> show_policy(office& at, const ClassOrder& order, ClassReport& report) {
   std::optional<WalkCursor> cursor(std::in_place);
   if (const auto raw = crypto::from_hex(order.after()); !raw || !cursor->ParseFromString(*raw))
-    throw declined{"`after` is not the `next` of an earlier report"};
+    throw jobs::refusal("`after` is not the `next` of an earlier report");
   const auto bucket = co_await at.served_bucket(order.bucket());
-  const auto map = co_await at.read_map();
+  const auto map = co_await jobs::read_map(at.work);
   const auto layout = co_await at.tell_steward(v1::LayoutOrder::default_instance());
   const auto policy = changed_policy(policy_of(bucket), order.policy());
   *report.mutable_classes() = layout.classes();
@@ -108,7 +108,7 @@ task<void> show_policy(office& at, const ClassOrder& order, ClassReport& report)
 task<void> mark_in_stores(office& at, const v1::BucketRecord& bucket,
                           const v1::ProtectionPolicy& policy) {
   if (policy.tiers().empty()) co_return;
-  const auto map = co_await at.read_map();
+  const auto map = co_await jobs::read_map(at.work);
   v1::Item item;
   item.set_bucket_id(bucket.id());
   for (const auto& tier : policy.tiers()) {
@@ -117,9 +117,10 @@ task<void> mark_in_stores(office& at, const v1::BucketRecord& bucket,
     const auto marker =
         pages_of_item(item, set_id(of->id(), set_kind::bucket_marker), bucket.id(), 1);
     const auto wish = reserving(marker);
-    auto logging = at.execute(wish.route(), wish.command());
-    const auto status = co_await logging;
-    if (status != v1::CommandReply::OK) throw declined{"the bucket's partition is not ready", true};
+    auto logging = at.work.execute(wish.route(), wish.command());
+    const auto reply = co_await logging;
+    if (reply.status() != v1::CommandReply::OK)
+      throw jobs::failure{"the bucket's partition is not ready"};
     store_call call{.what = store_call::verb::put,
                     .in = *of,
                     .bytes = std::make_shared<std::string>(bucket.name())};
@@ -130,14 +131,15 @@ task<void> mark_in_stores(office& at, const v1::BucketRecord& bucket,
 
 task<void> set_policy(office& at, const ClassOrder& order) {
   if (std::max(goal_in(order.policy(), false), goal_in(order.policy(), true)) > goal_max)
-    throw declined{"a performance goal may be at most 1 h"};
+    throw jobs::refusal("a performance goal may be at most 1 h");
   auto bucket = co_await at.served_bucket(order.bucket());
   const auto policy = changed_policy(policy_of(bucket), order.policy());
   co_await submit_policy(at, bucket, policy, true);
   if (find_setting(bucket, v1::BucketSetting::PINNED)) {
-    const auto map = co_await at.read_map();
+    const auto map = co_await jobs::read_map(at.work);
     if (const auto store = external_class_in(map, policy); !store.empty())
-      throw declined{"the bucket is pinned to this region, and " + store + " is an external store"};
+      throw jobs::refusal("the bucket is pinned to this region, and " + store +
+                          " is an external store");
   }
   v1::Command command;
   auto& change = *command.mutable_change_bucket();
@@ -150,19 +152,20 @@ task<void> set_policy(office& at, const ClassOrder& order) {
   co_await admit_promise(at, bucket, std::nullopt);
   if (order.only_plan()) co_return;
   co_await mark_in_stores(at, bucket, order.policy());
-  auto changing = at.execute(to_partition(0), command);
-  const auto status = co_await changing;
-  if (status != v1::CommandReply::OK)
-    throw declined{"the bucket was not changed: " + v1::CommandReply::Status_Name(status), true};
+  auto changing = at.work.execute(to_partition(0), command);
+  const auto reply = co_await changing;
+  if (reply.status() != v1::CommandReply::OK)
+    throw jobs::failure{"the bucket was not changed: " +
+                        v1::CommandReply::Status_Name(reply.status())};
   log::info("bucket.protection_changed",
             {{"bucket", bucket.name()}, {"now", policy.ShortDebugString()}});
   co_await submit_policy(at, bucket, policy, false);
 }
 
 task<void> prepare_bucket(office& at, const ClassOrder& order) {
-  if (order.bucket_id().size() != spot::id_bytes) throw declined{"the order has no bucket id"};
-  const auto existing = co_await at.find_bucket(order.bucket());
-  if (existing) throw declined{"the bucket " + order.bucket() + " exists already"};
+  if (order.bucket_id().size() != spot::id_bytes) throw jobs::refusal("the order has no bucket id");
+  const auto existing = co_await jobs::find_bucket(at.work, order.bucket());
+  if (existing) throw jobs::refusal("the bucket " + order.bucket() + " exists already");
   v1::BucketRecord bucket;
   bucket.set_name(order.bucket());
   bucket.set_id(order.bucket_id());

@@ -19,7 +19,7 @@ struct bucket_promise {
   task<void> read(office& at) {
     v1::PartitionQuery query;
     query.mutable_get_bucket_rules()->set_bucket_id(bucket_id);
-    auto asking = at.ask(cluster_io::to_bucket(bucket_id), query);
+    auto asking = at.work.ask(cluster_io::to_bucket(bucket_id), query);
     const auto reply = co_await asking;
     quota = reply.rules().quota();
   }
@@ -88,10 +88,10 @@ task<void> admit_promise(office& at, const v1::BucketRecord& bucket,
   if (quota) own->quota.mutable_limits()->set_bytes(*quota);
   if (const auto after = sum_of(promises, in).factor();
       !in.external() && after > std::max(before, *at.options.oversubscription))
-    throw declined{
+    throw jobs::refusal(
         fmt::format("quotas would promise {:.0f} % of the capacity of class {}, and "
                     "objects.oversubscription allows {:.0f} %",
-                    100 * (1 + after), in.name(), 100 * (1 + *at.options.oversubscription))};
+                    100 * (1 + after), in.name(), 100 * (1 + *at.options.oversubscription)));
 }
 
 }  // namespace dunlin::classes

@@ -1,15 +1,14 @@
 #include "actors/class_manager/reclaimer.hpp"
 
 #include "messages/page_id.hpp"
-#include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
 
 namespace dunlin::classes {
 
-task<void> reclaimer::run_round() {
+task<void> reclaimer::run_round(jobs::progress& run) {
   map_ = at_.options.cluster->map->get();
-  if (!map_ || std::ranges::none_of(map_->classes().all(), &v1::StorageClass::has_store))
-    co_return show_refusal();
+  run.idle = !map_ || std::ranges::none_of(map_->classes().all(), &v1::StorageClass::has_store);
+  if (run.idle) co_return;
   failing_.clear();
   for (const auto& one : map_->classes().all()) {
     const store_call probe{.in = one};
@@ -21,20 +20,15 @@ task<void> reclaimer::run_round() {
     ids.insert(one.id());
   for (const auto& partition : map_->partitions()) {
     if (partition.founding() || !at_.is_in_charge(std::to_string(partition.id()))) continue;
-    try {
-      co_await settle(partition.id(), ids);
-      co_await collect(partition.id());
-    } catch (const declined& no) {
-      log::debug("classes.garbage_left", {{"partition", partition.id()}, {"reason", no.why}});
-    }
+    auto settling = run.attempt("", settle(partition.id(), ids));
+    const auto is_settled = co_await settling;
+    if (!is_settled) continue;
+    auto collecting = run.attempt("", collect(partition.id(), run));
+    co_await collecting;
   }
-  show_refusal();
-}
-
-void reclaimer::show_refusal() {
-  if (refused_delete_.empty()) return at_.options.board->withdraw("external garbage");
-  at_.options.board->post("external garbage", notices::weight::trouble,
-                          std::exchange(refused_delete_, {}));
+  for (const auto& [id, why] : failing_)
+    run.fail("", why);
+  if (!refused_delete_.empty()) run.alert(std::exchange(refused_delete_, {}));
 }
 
 task<void> reclaimer::settle(partition_id partition, const std::set<std::string>& bucket_ids) {
@@ -55,7 +49,7 @@ task<void> reclaimer::settle(partition_id partition, const std::set<std::string>
       *commands.back().add_settle() = one;
     }
     for (const auto& command : commands) {
-      auto settling = at_.execute(to_partition(partition), protocol.command("", "", command));
+      auto settling = at_.work.execute(to_partition(partition), protocol.command("", "", command));
       co_await settling;
     }
   }
@@ -64,10 +58,10 @@ task<void> reclaimer::settle(partition_id partition, const std::set<std::string>
 task<bool> reclaimer::try_call(const store_call& call) {
   try {
     if (!failing_.contains(call.in.id())) co_await at_.call_store(call);
-  } catch (const declined& no) {
+  } catch (const jobs::failure& no) {
     if (call.what == store_call::verb::remove)
       refused_delete_ = "garbage stays in the external store " + call.in.name() + ": " + no.why;
-    failing_.insert(call.in.id());
+    failing_.emplace(call.in.id(), no.why);
   }
   co_return !failing_.contains(call.in.id());
 }
@@ -90,7 +84,7 @@ task<bool> reclaimer::remove(std::uint32_t class_id, const std::vector<v1::Garba
   co_return co_await try_call(call);
 }
 
-task<void> reclaimer::collect(partition_id partition) {
+task<void> reclaimer::collect(partition_id partition, const jobs::progress& run) {
   const auto due_ms = at_.options.clock->now_ms() - at_.options.grace.count();
   auto has_left_any = false;
   for (std::optional cursor = collected_through_[partition]; cursor;) {
@@ -112,11 +106,13 @@ task<void> reclaimer::collect(partition_id partition) {
       if (!is_removed) continue;
       DUNLIN_REACHED("classes.external_garbage_freed");
       v1::Command command;
-      for (const auto& row : one.second)
+      for (const auto& row : one.second) {
         command.mutable_forget_garbage()->add_ticks(row.tick());
-      auto forgetting = at_.execute(to_partition(partition), command);
-      const auto status = co_await forgetting;
-      has_left_any = has_left_any || status != v1::CommandReply::OK;
+        run.add(1, bytes_in(row.layout()));
+      }
+      auto forgetting = at_.work.execute(to_partition(partition), command);
+      const auto reply = co_await forgetting;
+      has_left_any = has_left_any || reply.status() != v1::CommandReply::OK;
     }
     if (!has_left_any) collected_through_[partition] = through;
   }

@@ -10,20 +10,19 @@ class reclaimer {
 public:
   explicit reclaimer(office& at) : at_(at) {}
 
-  task<void> run_round();
+  task<void> run_round(jobs::progress& run);
 
 private:
   task<void> settle(partition_id partition, const std::set<std::string>& bucket_ids);
-  task<void> collect(partition_id partition);
-  void show_refusal();
+  task<void> collect(partition_id partition, const jobs::progress& run);
   /// Returns false if the store fails, now or earlier in this round.
   task<bool> try_call(const store_call& call);
   task<bool> remove(std::uint32_t class_id, const std::vector<v1::GarbageRecord>& rows);
 
   office& at_;
   std::shared_ptr<const v1::ClusterMap> map_;
-  std::set<std::uint32_t> failing_;
-  std::string refused_delete_;  ///< a sentence about the last one in this round
+  std::map<std::uint32_t, std::string> failing_;  ///< the errors of stores, by class id
+  std::string refused_delete_;                    ///< a sentence about the last one in this round
   std::map<partition_id, std::uint64_t> collected_through_;
 };
 

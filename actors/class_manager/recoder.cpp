@@ -9,7 +9,7 @@
 namespace dunlin::classes {
 namespace {
 
-constexpr std::chrono::milliseconds turn_length{10'000}, page_pause{10}, rest_min{1000};
+constexpr std::chrono::milliseconds turn_length{10'000}, page_pause{10};
 constexpr std::size_t copies_at_once = 4;
 
 std::string wish_of(const v1::ClusterMap& map, const v1::ProtectionPolicy& policy,
@@ -28,21 +28,20 @@ task<bool> commit_segment(office& at, const Holding& from, const v1::Layout& to)
   *command.mutable_recode()->mutable_from() = from.layout();
   command.add_data()->set_id(rpc::reader(owner.substr(owner.size() - paged_suffix_bytes)).u64());
   *command.mutable_data(0)->mutable_pages() = to;
-  auto cluster = at.new_client();
-  try {
-    const auto reply = co_await files::send(cluster, from.item().bucket_id(),
-                                            files::shard_of(command.inode()), command);
-    co_return reply.error() == files::OK;
-  } catch (const files::unanswered& silence) {
-    throw declined{fmt::format("changing metadata: {}", to_string(silence.code)), true};
-  }
+  auto cluster = at.work.new_client();
+  const auto reply = co_await files::send(cluster, from.item().bucket_id(),
+                                          files::shard_of(command.inode()), command);
+  co_return reply.error() == files::OK;
 }
 
 }  // namespace
 
+// The burst makes up for the time that commits take.
+recoder::recoder(office& at) : at_(at), budget_(at.options.bytes_per_second, page_pause) {}
+
 bool recoder::has_new_orders() const {
   const auto newest = at_.options.cluster->map->get();
-  return newest && newest->classes().revision() > map_->classes().revision();
+  return newest && newest->classes().revision() > (map_ ? map_->classes().revision() : 0);
 }
 
 void recoder::follow(const std::vector<v1::BucketRecord>& buckets) {
@@ -58,13 +57,14 @@ void recoder::follow(const std::vector<v1::BucketRecord>& buckets) {
   }
 }
 
-task<bool> recoder::run_round() {
+task<void> recoder::run_round(jobs::progress& run) {
+  run.more = has_new_orders();
   map_ = at_.options.cluster->map->get();
   // Only a restore brings policies into a cluster that has had no class order. One node looks for
   // them.
   const auto is_first = at_.is_in_charge("");
-  if (!is_first) at_.options.board->withdraw("metadata copies");
-  if (!is_first && (!map_ || !map_->has_classes())) co_return false;
+  run.idle = !is_first && (!map_ || !map_->has_classes());
+  if (run.idle) co_return;
   const auto buckets = co_await at_.list_buckets();
   if (!map_ || !map_->has_classes()) {
     v1::LayoutOrder order;
@@ -73,47 +73,54 @@ task<bool> recoder::run_round() {
       return find_setting(one, v1::BucketSetting::PROTECTION) != nullptr;
     };
     if (std::ranges::any_of(buckets, has_policy)) co_await at_.tell_steward(order);
-    co_return false;
+    co_return;
   }
   try {
     if (is_first) co_await reconcile_voters(at_, *map_, buckets);
-    at_.options.board->withdraw("metadata copies");
-  } catch (const declined& no) {
-    if (!no.for_now)
-      at_.options.board->post("metadata copies", notices::weight::trouble,
-                              "a bucket's policy is not met: " + no.why);
+  } catch (const jobs::failure& met) {
+    if (met.retryable)
+      run.fail("metadata copies", met.why);
+    else
+      run.alert("a bucket's policy is not met: " + met.why);
   }
   follow(buckets);
-  auto is_busy = false;
-  for (const auto& bucket : buckets) {
-    const auto found = walks_.find(bucket.id());
-    if (found == walks_.end() || found->second.due > at_.work.now()) continue;
-    auto& walk = found->second;
-    try {
-      co_await take_turn(bucket, walk);
-      is_busy = is_busy || walk.cursor;
-    } catch (const declined& no) {
-      // A partition that does not answer is reported by others.
-      if (!no.for_now) walk.last_obstacle = no.why;
-    }
-  }
-  show();
-  co_return is_busy;
+  auto visiting =
+      jobs::for_each_bucket(buckets, run, [&](const auto& one) { return visit(one, run); });
+  co_await visiting;
+  show_moving();
+  report_obstacle(run);
 }
 
-task<void> recoder::take_turn(const v1::BucketRecord& bucket, bucket_walk& walk) {
+task<void> recoder::visit(const v1::BucketRecord& bucket, jobs::progress& run) {
+  const auto found = walks_.find(bucket.id());
+  if (found == walks_.end() || found->second.due > at_.work.now()) co_return;
+  auto& walk = found->second;
+  try {
+    co_await take_turn(bucket, walk, run);
+    run.more = run.more || walk.cursor;
+  } catch (const jobs::failure& met) {
+    // A bucket that is being deleted may be sealed.
+    if (!met.retryable)
+      walk.last_obstacle = met.why;
+    else if (bucket.state() != v1::BucketRecord::DELETING)
+      throw;
+  }
+}
+
+task<void> recoder::take_turn(const v1::BucketRecord& bucket, bucket_walk& walk,
+                              const jobs::progress& run) {
   for (const auto& tier : walk.policy.tiers())
     if (!active_id(*map_, tier.class_name()))
-      throw declined{fmt::format("the cluster has no class {}, so the default class stands in",
-                                 tier.class_name())};
+      throw jobs::refusal(fmt::format("the cluster has no class {}, so the default class stands in",
+                                      tier.class_name()));
   if (!walk.cursor) walk.cursor.emplace();
   for (const auto end = at_.work.now() + turn_length; walk.cursor;) {
     if (at_.work.now() >= end || has_new_orders()) co_return;
     auto next = walk.cursor;
     const auto page = co_await at_.walk(bucket.id(), next);
     std::deque<Holding> todo(page.holdings().begin(), page.holdings().end());
-    auto rewriting =
-        coro::side_by_side(copies_at_once, [&](std::size_t) { return rewrite_some(walk, todo); });
+    auto rewriting = coro::side_by_side(copies_at_once,
+                                        [&](std::size_t) { return rewrite_some(walk, todo, run); });
     co_await rewriting;
     if (todo.empty()) {
       walk.cursor = next;
@@ -123,17 +130,19 @@ task<void> recoder::take_turn(const v1::BucketRecord& bucket, bucket_walk& walk)
     co_await pausing;
   }
   // Writes that began under the old policy end later, so the first passes follow each other soon.
-  if (std::exchange(walk.rewritten, 0) > 0) walk.rest = {};
+  if (std::exchange(walk.rewritten, 0) > 0) walk.rest.reset();
   walk.last_obstacle = std::exchange(walk.obstacle, {});
-  walk.rest = std::min(std::max(2 * walk.rest, rest_min), at_.options.walk_interval);
-  if (!walk.last_obstacle.empty()) walk.rest = std::min(walk.rest, retry_interval);
-  walk.due = at_.work.now() + walk.rest;
+  const auto rest_max = at_.options.walk_interval;
+  walk.due =
+      at_.work.now() +
+      walk.rest.next(walk.last_obstacle.empty() ? rest_max : std::min(rest_max, retry_interval));
   // A restored bucket is new to its stores.
   if (!walk.is_marked) co_await mark_in_stores(at_, bucket, walk.policy);
   walk.is_marked = true;
 }
 
-task<void> recoder::rewrite_some(bucket_walk& walk, std::deque<Holding>& todo) {
+task<void> recoder::rewrite_some(bucket_walk& walk, std::deque<Holding>& todo,
+                                 const jobs::progress& run) {
   for (const auto end = at_.work.now() + turn_length; !todo.empty() && !has_new_orders();) {
     const auto one = std::move(todo.front());
     todo.pop_front();
@@ -143,7 +152,7 @@ task<void> recoder::rewrite_some(bucket_walk& walk, std::deque<Holding>& todo) {
     v1::Layout made;
     try {
       made = co_await copy(one, placement);
-    } catch (const declined& no) {
+    } catch (const jobs::failure& no) {
       // One bad object must not hold up the others, but neither may an outage hold up other
       // buckets.
       walk.obstacle = fmt::format("{:?}: {}", one.item().key(), no.why);
@@ -154,7 +163,8 @@ task<void> recoder::rewrite_some(bucket_walk& walk, std::deque<Holding>& todo) {
     }
     const auto is_taken = co_await commit(one, made);
     if (!is_taken) continue;
-    if (std::exchange(walk.rewritten, walk.rewritten + bytes_in(made)) == 0) show();
+    if (std::exchange(walk.rewritten, walk.rewritten + bytes_in(made)) == 0) show_moving();
+    run.add(1, bytes_in(made));
     at_.options.counts
         ->counter("dunlin_class_recoded_bytes_total",
                   "Bytes that were moved to another storage class.")
@@ -164,28 +174,24 @@ task<void> recoder::rewrite_some(bucket_walk& walk, std::deque<Holding>& todo) {
 }
 
 task<v1::Layout> recoder::copy(const Holding& from, const v1::Placement& to) {
-  auto cluster = at_.new_client();
+  auto cluster = at_.work.new_client();
   cluster.placement = to;
   cluster.placement.set_complete(true);
-  auto opening = granted(cluster.open_read(from.layout(), 0, bytes_in(from.layout())), "reading");
+  auto opening =
+      jobs::granted(cluster.open_read(from.layout(), 0, bytes_in(from.layout())), "reading");
   co_await opening;
-  opening = granted(cluster.open_write(from.item()), "writing");
+  opening = jobs::granted(cluster.open_write(from.item()), "writing");
   co_await opening;
   for (;;) {
-    auto reading = granted(cluster.next(at_.options.page_bytes), "reading");
+    auto reading = jobs::granted(cluster.next(at_.options.page_bytes), "reading");
     const auto bytes = co_await reading;
     if (bytes->empty()) break;
-    // A little credit makes up for the time that commits take.
-    paid_until_ =
-        std::max<std::chrono::microseconds>(paid_until_, at_.work.now() - page_pause) +
-        std::chrono::microseconds(bytes->size() * 1'000'000 / at_.options.bytes_per_second);
-    auto pausing =
-        at_.work.sleep(std::max(std::chrono::floor<time>(paid_until_) - at_.work.now(), time()));
+    auto pausing = at_.work.sleep(budget_.spend(bytes->size(), at_.work.now()));
     co_await pausing;
-    auto writing = granted(cluster.write(bytes), "writing");
+    auto writing = jobs::granted(cluster.write(bytes), "writing");
     co_await writing;
   }
-  auto finishing = granted(cluster.finish_write(), "writing");
+  auto finishing = jobs::granted(cluster.finish_write(), "writing");
   co_return co_await finishing;
 }
 
@@ -193,8 +199,8 @@ task<bool> recoder::commit(const Holding& from, const v1::Layout& to) {
   const auto& item = from.item();
   PageCommand command;
   const auto send = [&] {
-    return at_.execute(cluster_io::to_bucket(item.bucket_id()),
-                       protocol.command(item.bucket_id(), item.key(), command));
+    return at_.work.execute(cluster_io::to_bucket(item.bucket_id()),
+                            protocol.command(item.bucket_id(), item.key(), command));
   };
   auto is_taken = false;
   if (from.place() == 0) {
@@ -202,8 +208,8 @@ task<bool> recoder::commit(const Holding& from, const v1::Layout& to) {
   } else {
     *command.mutable_relayout()->mutable_from() = from;
     *command.mutable_relayout()->mutable_to() = to;
-    const auto status = co_await send();
-    is_taken = status == v1::CommandReply::OK;
+    const auto reply = co_await send();
+    is_taken = reply.status() == v1::CommandReply::OK;
   }
   if (is_taken) co_return true;
   // A client was quicker. The partition checks again that nothing names the new pages.
@@ -214,26 +220,22 @@ task<bool> recoder::commit(const Holding& from, const v1::Layout& to) {
   co_return false;
 }
 
-bool recoder::is_hindered() const {
-  return std::ranges::any_of(walks_,
-                             [](const auto& one) { return !one.second.last_obstacle.empty(); });
+void recoder::report_obstacle(jobs::progress& run) const {
+  for (const auto& [id, walk] : walks_)
+    if (const auto& why = walk.obstacle.empty() ? walk.last_obstacle : walk.obstacle; !why.empty())
+      return run.alert(
+          fmt::format("bucket {} is not stored as its policy says: {}", walk.name, why));
 }
 
-void recoder::show() const {
-  std::string moving, stuck;
-  for (const auto& [id, walk] : walks_) {
+void recoder::show_moving() const {
+  for (const auto& [id, walk] : walks_)
     if (walk.rewritten > 0)
-      moving = fmt::format(
-          "bucket {} is moving to its storage class: {} MiB so far, see `dunlin policy show`",
-          walk.name, walk.rewritten >> 20U);
-    if (const auto& why = walk.obstacle.empty() ? walk.last_obstacle : walk.obstacle; !why.empty())
-      stuck = fmt::format("bucket {} is not stored as its policy says: {}", walk.name, why);
-  }
-  const auto post = [&](const char* about, notices::weight how, const std::string& text) {
-    text.empty() ? at_.options.board->withdraw(about) : at_.options.board->post(about, how, text);
-  };
-  post("recoding", notices::weight::warning, moving);
-  post("recoding that waits", notices::weight::trouble, stuck);
+      return at_.options.board->post(
+          "recoding", notices::weight::warning,
+          fmt::format(
+              "bucket {} is moving to its storage class: {} MiB so far, see `dunlin policy show`",
+              walk.name, walk.rewritten >> 20U));
+  at_.options.board->withdraw("recoding");
 }
 
 }  // namespace dunlin::classes

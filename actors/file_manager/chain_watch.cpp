@@ -44,7 +44,8 @@ task<void> end_transaction(cluster_client& cluster, const v1::BucketRecord& buck
 
 }  // namespace
 
-task<void> chain_watch::look_at(cluster_client& cluster, const v1::BucketRecord& bucket) {
+task<void> chain_watch::look_at(cluster_client& cluster, const v1::BucketRecord& bucket,
+                                jobs::progress& run) {
   const auto is_cut = !cluster.cuts_of(bucket.id()).empty();
   // A restore may not have written the decisions yet.
   if (settings_of(bucket).restoring() ||
@@ -61,26 +62,24 @@ task<void> chain_watch::look_at(cluster_client& cluster, const v1::BucketRecord&
       return end_transaction(cluster, bucket, open, abandoned[index], counts_);
     });
     co_await ending;
+    run.add(abandoned.size());
     if (!is_cut && seen.empty()) watched_.erase(bucket.id());
-  } catch (const unanswered&) {
-    // The bucket stays watched.
+  } catch (const jobs::failure& met) {
+    // The bucket stays watched. One that is being deleted may be sealed.
+    if (bucket.state() != v1::BucketRecord::DELETING) run.fail("bucket " + bucket.name(), met.why);
   }
 }
 
-task<void> chain_watch::run_round(cluster_client& cluster, bool has_cuts) {
+task<void> chain_watch::run_round(cluster_client& cluster, bool has_cuts, jobs::progress& run) {
   if (has_seen_all_ && !has_cuts && watched_.empty()) co_return;
-  try {
-    const auto buckets = co_await list_file_buckets(cluster);
-    std::erase_if(watched_, [&](const auto& one) {
-      return std::ranges::count(buckets, one.first, &v1::BucketRecord::id) == 0;
-    });
-    auto looking = coro::side_by_side(
-        buckets.size(), [&](std::size_t index) { return look_at(cluster, buckets[index]); });
-    co_await looking;
-    has_seen_all_ = true;
-  } catch (const unanswered&) {
-    // The next round asks again.
-  }
+  const auto buckets = co_await list_file_buckets(cluster);
+  std::erase_if(watched_, [&](const auto& one) {
+    return std::ranges::count(buckets, one.first, &v1::BucketRecord::id) == 0;
+  });
+  auto looking = coro::side_by_side(
+      buckets.size(), [&](std::size_t index) { return look_at(cluster, buckets[index], run); });
+  co_await looking;
+  has_seen_all_ = true;
 }
 
 // All intents precede their decision, so a later list that lacks them proves that they have ended.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "runtime/files/calls.hpp"
+#include "runtime/jobs/progress.hpp"
 #include "runtime/observe/metrics.hpp"
 
 #include <map>
@@ -18,12 +19,12 @@ public:
   explicit chain_watch(metrics& counts) : counts_(counts) {}
 
   /// Looks at the buckets that span partitions. A cluster without cuts and intents is not asked.
-  task<void> run_round(cluster_client& cluster, bool has_cuts);
+  task<void> run_round(cluster_client& cluster, bool has_cuts, jobs::progress& run);
   /// Also makes the watch look at a bucket whose intents have come by a merge or a restore.
   task<void> forget_decisions(cluster_client& cluster, const std::string& bucket_id);
 
 private:
-  task<void> look_at(cluster_client& cluster, const v1::BucketRecord& bucket);
+  task<void> look_at(cluster_client& cluster, const v1::BucketRecord& bucket, jobs::progress& run);
 
   metrics& counts_;
   bool has_seen_all_ = false;

@@ -1,7 +1,6 @@
 #include "actors/file_manager/file_manager.hpp"
 
 #include "actors/file_manager/janitor.hpp"
-#include "runtime/jobs/context.hpp"
 #include "runtime/observe/log.hpp"
 
 namespace dunlin::files {
@@ -10,6 +9,7 @@ namespace {
 
 using manager_shell = manager_actor::extend<caf::reacts_to<errand_turn>>;
 
+constexpr auto cleaning_job = "clean_files", takeover_job = "end_transactions";
 constexpr int rounds_per_lease = 6;
 constexpr std::chrono::seconds claim_timeout{20};
 
@@ -28,18 +28,10 @@ public:
   }
 
   behavior_type make_behavior() override {
+    add_jobs();
     return {
-        [this](const BucketOrder& order) {
-          auto promise = make_response_promise<BucketReport>();
-          work_->start(answer(order, promise));
-          work_->tidy();
-          return promise;
-        },
-        [this](const root_leader& now) {
-          const auto term = now.is_this_node ? now.term : 0;
-          if (term == 0) show_closed({});
-          if (std::exchange(led_term_, term) != term && term != 0) work_->start(clean(term));
-        },
+        [this](const BucketOrder& order) { return work_->respond(answer(order)); },
+        [this](const root_leader& now) { lead(now.is_this_node ? now.term : 0); },
         [this](const classes::manager_actor& other) {
           options_.orders.prepare = [this, other](classes::ClassOrder order) {
             return answered(
@@ -51,8 +43,31 @@ public:
   }
 
 private:
-  cluster_io::actor_client new_client() {
-    return {this, options_.cluster, "", [this] { work_->tidy(); }};
+  jobs::milliseconds round_interval() const { return options_.lease / rounds_per_lease; }
+
+  /// Both jobs measure time by counting their rounds, so a retry waits for the whole interval.
+  void add_jobs() {
+    const auto every = [](jobs::milliseconds interval) {
+      return jobs::pacing{.interval = interval, .retry = {interval, interval}};
+    };
+    const auto leads = [this] { return led_term_ != 0; };
+    work_->add({.name = cleaning_job,
+                .pace = every(round_interval()),
+                .is_enabled = leads,
+                .step = [this](jobs::progress& run) { return clean(janitor_, run); }});
+    work_->add({.name = takeover_job,
+                .pace = every(chain_watch::interval),
+                .is_enabled = leads,
+                .step = [this](jobs::progress& run) { return watch_chains(janitor_, run); }});
+  }
+
+  /// Each term has a new janitor, so all leases begin again after an election.
+  void lead(std::uint64_t term) {
+    if (std::exchange(led_term_, term) == term) return;
+    if (term == 0) show_closed({});
+    janitor_ = std::make_shared<janitor>(round_interval(), *options_.counts);
+    work_->wake(cleaning_job);
+    work_->wake(takeover_job);
   }
 
   task<bool> claim(v1::BucketRecord bucket) {
@@ -62,40 +77,28 @@ private:
     co_return said.granted;
   }
 
-  task<void> answer(BucketOrder order, caf::typed_response_promise<BucketReport> promise) {
-    auto cluster = new_client();
+  task<BucketReport> answer(BucketOrder order) {
+    auto cluster = work_->new_client();
     auto report = co_await carry_out(cluster, options_.orders, order);
-    promise.deliver(std::move(report));
+    co_return report;
   }
 
-  /// Each term has a new janitor, so all leases begin again after an election.
-  task<void> clean(std::uint64_t term) {
-    const auto interval = options_.lease / rounds_per_lease;
-    const auto cleaner = std::make_shared<janitor>(interval, *options_.counts);
-    for (work_->start(watch_chains(term, cleaner));;) {
-      auto pausing = work_->sleep(interval);
-      co_await pausing;
-      if (led_term_ != term) co_return;
-      auto cluster = new_client();
-      co_await cleaner->run_round(cluster);
-      if (led_term_ == term) show_closed(cleaner->buckets());
-      for (const auto& bucket : cleaner->buckets())
-        co_await tune_if_due(cluster, bucket);
-    }
+  task<void> clean(std::shared_ptr<janitor> cleaner, jobs::progress& run) {
+    auto cluster = work_->new_client();
+    co_await cleaner->run_round(cluster, run);
+    if (cleaner == janitor_) show_closed(cleaner->buckets());
+    auto tuning = jobs::for_each_bucket(cleaner->buckets(), run,
+                                        [&](const auto& one) { return tune_if_due(cluster, one); });
+    co_await tuning;
   }
 
-  task<void> watch_chains(std::uint64_t term, std::shared_ptr<janitor> cleaner) {
-    for (;;) {
-      auto pausing = work_->sleep(chain_watch::interval);
-      co_await pausing;
-      if (led_term_ != term) co_return;
-      auto cluster = new_client();
-      const auto map = options_.cluster->map->get();
-      const auto has_cuts = map && std::ranges::any_of(map->partitions(), [](const auto& one) {
-                              return !one.from().empty();
-                            });
-      co_await cleaner->chains.run_round(cluster, has_cuts);
-    }
+  task<void> watch_chains(std::shared_ptr<janitor> cleaner, jobs::progress& run) {
+    auto cluster = work_->new_client();
+    const auto map = options_.cluster->map->get();
+    const auto has_cuts = map && std::ranges::any_of(map->partitions(), [](const auto& one) {
+                            return !one.from().empty();
+                          });
+    co_await cleaner->chains.run_round(cluster, has_cuts, run);
   }
 
   /// This also lets a bucket of release 12 spread, once the cluster is upgraded.
@@ -130,7 +133,8 @@ private:
   }
 
   manager_options options_;
-  std::optional<jobs::context> work_{std::in_place, this};
+  std::optional<jobs::runner> work_{std::in_place, this, options_.cluster, options_.job_states};
+  std::shared_ptr<janitor> janitor_;
   std::uint64_t led_term_ = 0;
 };
 

@@ -6,6 +6,7 @@
 #include "messages/envoy.hpp"
 #include "messages/files/manager.hpp"
 #include "runtime/client/actor_client.hpp"
+#include "runtime/jobs/runner.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/observe/notices.hpp"
 
@@ -18,6 +19,7 @@ struct manager_options {
   envoy_actor envoy;
   std::shared_ptr<metrics> counts;
   std::shared_ptr<notices> board;
+  std::shared_ptr<jobs::registry> job_states;
 };
 
 manager_actor spawn_manager(caf::actor_system& system, manager_options options);

@@ -120,29 +120,40 @@ task<janitor::absences> janitor::evict_holders(cluster_client& cluster,
   co_return now;
 }
 
-task<void> janitor::run_round(cluster_client& cluster) {
+task<void> janitor::clean_bucket(cluster_client& cluster, const v1::BucketRecord& bucket,
+                                 std::map<std::string, absences>& seen, jobs::progress& run) {
+  if (settings_of(bucket).restoring()) co_return;
+  try {
+    auto absent = co_await evict_holders(cluster, bucket.id());
+    seen[bucket.id()] = std::move(absent);
+    co_await chains.forget_decisions(cluster, bucket.id());
+    co_await finish_chores(cluster, bucket);
+    co_await return_loans(cluster, bucket.id());
+    run.add(1);
+  } catch (const jobs::failure& met) {
+    // A large removal takes several rounds, and a bucket that is being deleted may be sealed.
+    if (met.code == ec::overloaded)
+      run.more = true;
+    else if (bucket.state() != v1::BucketRecord::DELETING)
+      throw;
+  }
+}
+
+task<void> janitor::run_round(cluster_client& cluster, jobs::progress& run) {
   try {
     co_await expire_clients(cluster);
     buckets_ = co_await list_file_buckets(cluster);
-  } catch (const unanswered&) {
+  } catch (const jobs::failure& met) {
+    run.fail("NFS sessions", met.why);
     // No client could renew meanwhile, so all leases begin again.
     for (auto& [id, one] : clients_)
       one.lasted = planted(bug::lease_runs_without_leader) ? one.lasted + interval_ : time{};
     co_return;
   }
   std::map<std::string, absences> seen;
-  for (const auto& bucket : buckets_) {
-    if (settings_of(bucket).restoring()) continue;
-    try {
-      auto absent = co_await evict_holders(cluster, bucket.id());
-      seen[bucket.id()] = std::move(absent);
-      co_await chains.forget_decisions(cluster, bucket.id());
-      co_await finish_chores(cluster, bucket);
-      co_await return_loans(cluster, bucket.id());
-    } catch (const unanswered&) {
-      // The next round tries this bucket again.
-    }
-  }
+  auto cleaning = jobs::for_each_bucket(
+      buckets_, run, [&](const auto& one) { return clean_bucket(cluster, one, seen, run); });
+  co_await cleaning;
   absences_ = std::move(seen);
 }
 

@@ -17,7 +17,7 @@ public:
   /// The caller pauses for at least `interval` between two rounds.
   janitor(time interval, metrics& counts) : chains(counts), interval_(interval), counts_(counts) {}
 
-  task<void> run_round(cluster_client& cluster);
+  task<void> run_round(cluster_client& cluster, jobs::progress& run);
   /// Returns the file buckets of the last round.
   const std::vector<v1::BucketRecord>& buckets() const { return buckets_; }
 
@@ -33,6 +33,8 @@ private:
 
   task<void> expire_clients(cluster_client& cluster);
   task<void> expire(cluster_client& cluster, const Client& client);
+  task<void> clean_bucket(cluster_client& cluster, const v1::BucketRecord& bucket,
+                          std::map<std::string, absences>& seen, jobs::progress& run);
   task<absences> evict_holders(cluster_client& cluster, const std::string& bucket_id);
 
   time interval_;

@@ -1,17 +1,12 @@
-/// ORDER STEPS: the parts of bucket orders. They fail by throwing `refused_order` or `unanswered`.
+/// ORDER STEPS: the parts of bucket orders. They fail by throwing `jobs::failure`.
 #pragma once
 
 #include "actors/file_manager/orders.hpp"
 
 namespace dunlin::files {
 
-struct refused_order {
-  std::string why;
-  bool for_now = false;
-};
-
 inline void demand(bool condition, std::string why, bool for_now = false) {
-  if (!condition) throw refused_order{std::move(why), for_now};
+  if (!condition) throw jobs::failure{std::move(why), for_now};
 }
 
 // orders.cpp

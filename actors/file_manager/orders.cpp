@@ -152,7 +152,7 @@ task<void> run_order(cluster_client& cluster, const order_options& options,
     case BucketOrder::GRAPHS:
     case BucketOrder::TUNE:
     case BucketOrder::CONVERT: return run_on_bucket(cluster, options, order, report);
-    default: throw refused_order{"this node does not know that action"};
+    default: throw jobs::refusal("this node does not know that action");
   }
 }
 
@@ -221,9 +221,6 @@ task<BucketReport> carry_out(cluster_client& cluster, const order_options& optio
   BucketReport report;
   try {
     co_await run_order(cluster, options, order, report);
-  } catch (const refused_order& refused) {
-    report.set_refusal(refused.why);
-    report.set_for_now(refused.for_now);
   } catch (const unanswered& silence) {
     const auto changes = order.action() == BucketOrder::CREATE ||
                          order.action() == BucketOrder::EXPORT ||
@@ -234,6 +231,9 @@ task<BucketReport> carry_out(cluster_client& cluster, const order_options& optio
                                        release_of_spread_files)
                          : fmt::format("the cluster did not answer ({}){}", to_string(silence.code),
                                        changes ? ", and a change may still take effect" : ""));
+  } catch (const jobs::failure& refused) {
+    report.set_refusal(refused.why);
+    report.set_for_now(refused.retryable);
   }
   co_return report;
 }

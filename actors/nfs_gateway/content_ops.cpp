@@ -44,7 +44,7 @@ task<void> make_room(compound& c, std::uint64_t cell) {
         ->counter("dunlin_nfs_folds_total", "Attempts to merge the patches of a file, by status.",
                   {{"status", Error_Name(outcome)}})
         .add();
-    if (outcome == ERR_IO) silence = {ec::damaged};
+    if (outcome == ERR_IO) silence.emplace(ec::damaged);
   } catch (const unanswered& why) {
     silence = why;
   }

@@ -1,8 +1,8 @@
-/// The calls that all tasks of a tenant manager share. They fail by throwing `refusal`.
+/// The calls that all tasks of a tenant manager share. They fail by throwing `jobs::failure`.
 #pragma once
 
 #include "actors/tenant_manager/tenant_manager.hpp"
-#include "runtime/jobs/context.hpp"
+#include "runtime/jobs/metadata.hpp"
 #include "runtime/tenancy/lookup.hpp"
 
 #include <fmt/format.h>
@@ -13,23 +13,19 @@ using coro::task;
 using manager_shell = desk_actor::extend_with<peer_actor>::extend<caf::reacts_to<errand_turn>,
                                                                   caf::reacts_to<caf::update_atom>>;
 
-struct refusal {
-  std::string why;
-  bool for_now = false;
-};
-
 class office {
 public:
   office(manager_shell::pointer self, manager_options given)
-      : options(std::move(given)), work(self), self_(self) {}
+      : options(std::move(given)), work(self, options.cluster, options.job_states) {}
 
   task<v1::QueryReply> ask_root(const v1::PartitionQuery& query) {
-    return ask(cluster_io::to_root(), query);
+    return work.ask(cluster_io::to_root(), query);
   }
   task<v1::CommandReply::Status> tell_root(v1::Command command);
   /// Asks the root partition, or else the bucket's.
   task<UsageReply> ask_usage(const UsageQuery& query) { return ask_usage(query, "", ""); }
-  task<UsageReply> ask_usage(const UsageQuery& query, std::string bucket_id, std::string key);
+  task<UsageReply> ask_usage(const UsageQuery& query, const std::string& bucket_id,
+                             const std::string& key);
   task<void> change_usage(const UsageCommand& command);
 
   /// Takes a name or an account id. The default account has no stored row, so its tick is 0.
@@ -41,19 +37,11 @@ public:
   task<bool> has_tenants();
 
   const manager_options options;
-  jobs::context work;
-
-private:
-  cluster_io::actor_client new_client() {
-    return {self_, options.cluster, "", [this] { work.tidy(); }};
-  }
-  task<v1::QueryReply> ask(v1::Route to, v1::PartitionQuery query);
-
-  manager_shell::pointer self_;
+  jobs::runner work;
 };
 
 // orders.cpp
-task<TenantReport> carry_out(office& at, const TenantOrder& order);
+task<TenantReport> carry_out(office& at, TenantOrder order);
 /// An empty text means `otherwise`.
 std::uint32_t day_given(const std::string& text, std::uint32_t otherwise);
 
@@ -63,7 +51,6 @@ task<void> report_usage(office& at, const TenantOrder& order, TenantReport& repo
 // space.cpp
 /// Stores a sample of each bucket that the account has in this region.
 task<void> measure_space(office& at, const std::string& account);
-/// Never ends.
-task<void> keep_measuring(office& at);
+jobs::job measuring_job(office& at, std::function<bool()> is_enabled);
 
 }  // namespace dunlin::tenants

@@ -18,7 +18,7 @@ constexpr std::uint64_t byte_rate_min = 1U << 20U;
 constexpr milliseconds cache_wait_max{10'000};
 
 void demand(bool holds, std::string why, bool for_now = false) {
-  if (!holds) throw refusal{std::move(why), for_now};
+  if (!holds) throw jobs::failure{std::move(why), for_now};
 }
 
 task<void> expect_home(office& at) {
@@ -112,7 +112,7 @@ v1::ChangeTenant change_of(const office& at, const TenantOrder& order, const v1:
     case TenantOrder::DELETE: tenant.set_state(v1::Tenant::DELETED); break;
     case TenantOrder::RESET_KEY: add_root_key(at, change); break;
     case TenantOrder::PRICE: add_prices(at, order, tenant); break;
-    default: throw refusal{"this release does not know that order"};
+    default: throw jobs::refusal("this release does not know that order");
   }
   return change;
 }
@@ -224,18 +224,18 @@ task<void> run_order(office& at, const TenantOrder& order, TenantReport& report)
 
 std::uint32_t day_given(const std::string& text, std::uint32_t otherwise) {
   const auto day = text.empty() ? otherwise : parse_day(text);
-  if (!day) throw refusal{fmt::format("{:?} is not a date: write YYYY-MM-DD", text)};
+  if (!day) throw jobs::refusal(fmt::format("{:?} is not a date: write YYYY-MM-DD", text));
   return *day;
 }
 
-task<TenantReport> carry_out(office& at, const TenantOrder& order) {
+task<TenantReport> carry_out(office& at, TenantOrder order) {
   TenantReport report;
   try {
     co_await run_order(at, order, report);
-  } catch (const refusal& met) {
+  } catch (const jobs::failure& met) {
     report.Clear();
     report.set_refusal(met.why);
-    report.set_for_now(met.for_now);
+    report.set_for_now(met.retryable);
   }
   co_return report;
 }

@@ -1,7 +1,7 @@
 // Space is sampled by reading the buckets' rows, so that a write has no counter to update.
 #include "actors/tenant_manager/office.hpp"
-#include "messages/bucket_hash.hpp"
 #include "messages/bucket_settings.hpp"
+#include "runtime/jobs/ownership.hpp"
 
 namespace dunlin::tenants {
 
@@ -9,7 +9,6 @@ namespace {
 
 /// A tenant with a space limit is measured so many times in each interval.
 constexpr int rounds_per_interval = 12;
-constexpr auto space_notice = "tenant space";
 
 task<std::uint64_t> weigh(office& at, const std::string& bucket_id) {
   std::uint64_t bytes = 0;
@@ -19,7 +18,7 @@ task<std::uint64_t> weigh(office& at, const std::string& bucket_id) {
     const auto reply = co_await at.ask_usage(query, bucket_id, first);
     // After a split or a merge, rows would be counted twice or not at all.
     if (std::exchange(end, reply.next()) != reply.next() && !query.weigh().key().empty())
-      throw refusal{"a partition was split or merged meanwhile", true};
+      throw jobs::failure{"a partition was split or merged meanwhile"};
     bytes += reply.bytes();
     *query.mutable_weigh() = reply.unweighed();
     if (reply.has_unweighed()) continue;
@@ -28,53 +27,61 @@ task<std::uint64_t> weigh(office& at, const std::string& bucket_id) {
   }
 }
 
-/// If two nodes think so, the account is only sampled more often.
-bool measures(const office& at, const std::map<node_id, access_peer>& nodes,
-              const std::string& account) {
-  const auto rank = [&](const auto& one) {
-    return std::tuple(one.second.is_connected, !one.second.is_spare,
-                      bucket_hash(account + one.first));
-  };
-  return !nodes.empty() &&
-         std::ranges::max_element(nodes, {}, rank)->first == at.options.cluster->node;
+/// Returns the connected access nodes. Spares count only if there are no others.
+std::vector<node_id> measuring_nodes(const office& at) {
+  std::vector<node_id> active, spares;
+  for (const auto& [name, one] : at.options.access_nodes())
+    if (one.is_connected) (one.is_spare ? spares : active).push_back(name);
+  return active.empty() ? spares : active;
 }
 
-/// `failed` has the accounts whose last measurement has failed, each with the reason.
-task<void> measure_round(office& at, bool is_of_all, std::map<std::string, std::string>& failed) {
-  const auto nodes = at.options.access_nodes();
-  std::string after;
-  do {
-    const auto page = co_await at.list_tenants(after);
-    for (const auto& one : page) {
-      const auto is_due = failed.erase(one.account()) > 0 || is_of_all || one.space_bytes() > 0;
-      try {
-        if (is_due && one.state() != v1::Tenant::DELETED && measures(at, nodes, one.account()))
-          co_await measure_space(at, one.account());
-      } catch (const refusal& met) {
-        failed[one.account()] = met.why;
+struct space_rounds {
+  task<void> operator()(jobs::progress& run) {
+    const auto began = at.work.now();
+    const auto is_of_all = began >= all_due;
+    // If two nodes own an account, it is only sampled more often.
+    const auto owns =
+        std::bind_front(jobs::is_owner, at.options.cluster->node, measuring_nodes(at));
+    std::string after;
+    do {
+      const auto page = co_await at.list_tenants(after);
+      for (const auto& one : page) {
+        const auto is_due = failed.erase(one.account()) > 0 || is_of_all || one.space_bytes() > 0;
+        if (!is_due || one.state() == v1::Tenant::DELETED || !owns(one.account())) continue;
+        auto measuring = run.attempt("tenant " + one.name(), measure_space(at, one.account()));
+        const auto is_measured = co_await measuring;
+        if (is_measured)
+          run.add(1);
+        else
+          failed.insert(one.account());
       }
-    }
-  } while (!after.empty());
-  UsageCommand command;
-  command.set_keep_days(at.options.settings.usage_days);
-  if (is_of_all && measures(at, nodes, "")) co_await at.change_usage(command);
-}
+    } while (!after.empty());
+    if (!is_of_all) co_return;
+    UsageCommand command;
+    command.set_keep_days(at.options.settings.usage_days);
+    if (owns("")) co_await at.change_usage(command);
+    all_due = began + at.options.settings.space_interval;
+  }
+
+  office& at;
+  milliseconds all_due{};
+  std::set<std::string> failed{};  ///< the accounts whose last measurement has failed
+};
 
 }  // namespace
 
 task<void> measure_space(office& at, const std::string& account) {
-  v1::PartitionQuery query;
-  auto& listing = *query.mutable_list_buckets();
-  listing.set_items_max(100);
-  if (account != accounts::default_id) listing.set_owner(accounts::root_of(account));
-  do {
-    const auto page = co_await at.ask_root(query);
+  v1::ListBuckets filter;
+  filter.set_items_max(100);
+  if (account != accounts::default_id) filter.set_owner(accounts::root_of(account));
+  for (jobs::bucket_pages pages(at.work, filter); pages.has_more();) {
     UsageCommand command;
     auto& space = *command.mutable_space();
     space.set_account(account);
-    space.set_after(listing.after());
-    if (page.truncated()) space.set_last(page.next_after());
-    for (const auto& bucket : page.buckets()) {
+    space.set_after(pages.cursor());
+    const auto page = co_await pages.next();
+    if (pages.has_more()) space.set_last(pages.cursor());
+    for (const auto& bucket : page) {
       if (accounts::of(bucket.owner()) != account || bucket.state() == v1::BucketRecord::ELSEWHERE)
         continue;
       const auto bytes = co_await weigh(at, bucket.id());
@@ -85,34 +92,19 @@ task<void> measure_space(office& at, const std::string& account) {
       sample.set_bytes(bytes);
     }
     co_await at.change_usage(command);
-    listing.set_after(space.last());
-  } while (!listing.after().empty());
+  }
 }
 
-task<void> keep_measuring(office& at) {
-  const auto interval = at.options.settings.space_interval;
-  const auto pause = std::max(interval / rounds_per_interval, milliseconds(1000));
+jobs::job measuring_job(office& at, std::function<bool()> is_enabled) {
+  const auto pause =
+      std::max(at.options.settings.space_interval / rounds_per_interval, milliseconds(1000));
   const auto retry_pause = std::min(pause, milliseconds(10'000));
-  std::map<std::string, std::string> failed;
-  for (auto all_due = at.work.now();;) {
-    auto pausing = at.work.sleep(failed.empty() ? pause : retry_pause);
-    co_await pausing;
-    const auto began = at.work.now();
-    const auto had_failed = !failed.empty();
-    try {
-      failed.erase("");
-      co_await measure_round(at, began >= all_due, failed);
-      if (began >= all_due) all_due = began + interval;
-    } catch (const refusal& met) {
-      failed[""] = met.why;
-    }
-    if (failed.empty())
-      at.options.troubles->withdraw(space_notice);
-    else if (had_failed)
-      at.options.troubles->post(
-          space_notice, notices::weight::trouble,
-          "the space of tenants cannot be measured: " + failed.begin()->second);
-  }
+  return {.name = "measure_space",
+          .pace = {.interval = pause, .retry = {retry_pause, retry_pause}},
+          .is_enabled = std::move(is_enabled),
+          .trouble_after = retry_pause,
+          .notice = "the space of tenants cannot be measured: ",
+          .step = space_rounds{at}};
 }
 
 }  // namespace dunlin::tenants

@@ -11,12 +11,14 @@ using namespace std::chrono_literals;
 /// A delivery fails after 15 s, so a record is delivered or saved within a minute.
 constexpr milliseconds delivery_interval = 10s, delivery_time_max = 5s;
 constexpr milliseconds queue_tick = 10ms, demand_interval = 1s;
-constexpr auto delivery_notice = "usage";
+constexpr auto delivery_job = "deliver_usage";
 
 class tenant_manager final : public manager_shell::base {
 public:
   tenant_manager(caf::actor_config& config, manager_options options)
-      : manager_shell::base(config), at_(std::in_place, this, std::move(options)) {}
+      : manager_shell::base(config), at_(std::in_place, this, std::move(options)) {
+    if (at_->options.requests) add_jobs();
+  }
 
   const char* name() const override { return "tenant_manager"; }
 
@@ -27,78 +29,74 @@ public:
 
   behavior_type make_behavior() override {
     return {
-        [this](const TenantOrder& order) {
-          auto promise = make_response_promise<TenantReport>();
-          at_->work.start(answer(order, promise));
-          return promise;
-        },
+        [this](const TenantOrder& order) { return at_->work.respond(carry_out(*at_, order)); },
         [this](const Demand& said) { at_->options.requests->on_demand(said); },
-        [this](const FlushUsage&) {
-          auto promise = make_response_promise<UsageFlushed>();
-          at_->work.start(flush(promise));
-          return promise;
-        },
+        [this](const FlushUsage&) { return at_->work.respond(flush()); },
         [this](const errand_turn& turn) { at_->work.take(turn); },
         [this](caf::update_atom) { wake(); },
     };
   }
 
 private:
+  /// The jobs stay idle in a cluster without tenants.
+  void add_jobs() {
+    const auto has_begun = [this] { return has_begun_; };
+    at_->work.add({.name = delivery_job,
+                   .pace = {.interval = delivery_interval,
+                            .first_pause = 0s,
+                            .busy_pause = 1s,
+                            .retry = {1s, 1s}},
+                   .is_enabled = has_begun,
+                   .trouble_after = 0s,
+                   .notice = "usage records wait on this node, because ",
+                   .step = std::bind_front(&tenant_manager::deliver, this)});
+    at_->work.add(measuring_job(*at_, has_begun));
+  }
+
   void wake() {
     if (!std::exchange(has_begun_, true)) {
-      at_->work.start(keep_delivering());
+      at_->work.wake(delivery_job);
+      at_->work.wake("measure_space");
       at_->work.start(keep_telling_demand());
-      at_->work.start(keep_measuring(*at_));
     }
     if (!std::exchange(is_ticking_, true)) at_->work.start(tick());
   }
 
-  task<void> answer(TenantOrder order, caf::typed_response_promise<TenantReport> promise) {
-    auto report = co_await carry_out(*at_, order);
-    promise.deliver(std::move(report));
-  }
-
-  task<void> flush(caf::typed_response_promise<UsageFlushed> promise) {
+  /// Says whether the root partition has all that was recorded before the call.
+  task<UsageFlushed> flush() {
     at_->options.requests->take_into_use();
-    const auto is_done = co_await deliver();
+    auto delivering = at_->work.run_once(delivery_job);
+    const auto run = co_await delivering;
     UsageFlushed said;
-    said.set_done(is_done);
-    promise.deliver(std::move(said));
+    said.set_done(!run.more && !run.has_failed());
+    co_return said;
   }
 
-  /// Returns whether the root partition has all that was recorded before the call.
-  task<bool> deliver() {
+  task<void> deliver(jobs::progress& run) {
+    auto& unsent = *at_->options.unsent;
+    run.more = !unsent.seal();
+    auto sending = run.attempt("", send_batches(run));
+    co_await sending;
+    unsent.save();
+    run.more = run.more || unsent.oldest();
+  }
+
+  task<void> send_batches(const jobs::progress& run) {
     const auto& with = at_->options;
-    const auto is_sealed = with.unsent->seal();
-    auto batch = with.unsent->oldest();
-    try {
-      for (const auto end = at_->work.now() + delivery_time_max; batch && at_->work.now() < end;
-           batch = with.unsent->oldest()) {
-        UsageCommand command;
-        *command.mutable_add() = *batch;
-        if (static std::uint64_t sent = 0; planted(bug::usage_retried_as_new))
-          command.mutable_add()->mutable_by()->set_life(++sent);
-        co_await at_->change_usage(command);
-        with.unsent->on_delivered(batch->by());
-        with.counts
-            ->counter("dunlin_usage_batches_total",
-                      "Batches of usage records that the root partition has taken.")
-            .add();
-      }
-      with.troubles->withdraw(delivery_notice);
-    } catch (const refusal& met) {
-      with.troubles->post(delivery_notice, notices::weight::trouble,
-                          "usage records wait on this node, because " + met.why);
-    }
-    with.unsent->save();
-    co_return is_sealed && !batch;
-  }
-
-  task<void> keep_delivering() {
-    for (;;) {
-      const auto is_done = co_await deliver();
-      auto pausing = at_->work.sleep(is_done ? delivery_interval : 1s);
-      co_await pausing;
+    const auto end = at_->work.now() + delivery_time_max;
+    for (auto batch = with.unsent->oldest(); batch && at_->work.now() < end;
+         batch = with.unsent->oldest()) {
+      UsageCommand command;
+      *command.mutable_add() = *batch;
+      if (static std::uint64_t sent = 0; planted(bug::usage_retried_as_new))
+        command.mutable_add()->mutable_by()->set_life(++sent);
+      co_await at_->change_usage(command);
+      with.unsent->on_delivered(batch->by());
+      run.add(1);
+      with.counts
+          ->counter("dunlin_usage_batches_total",
+                    "Batches of usage records that the root partition has taken.")
+          .add();
     }
   }
 

@@ -6,8 +6,8 @@
 #include "messages/envoy.hpp"
 #include "messages/tenants/desk.hpp"
 #include "runtime/client/actor_client.hpp"
+#include "runtime/jobs/runner.hpp"
 #include "runtime/observe/metrics.hpp"
-#include "runtime/observe/notices.hpp"
 #include "runtime/topology/topology.hpp"
 
 namespace dunlin::tenants {
@@ -28,7 +28,7 @@ struct manager_options {
   std::function<node_id()> older_node;
   std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<metrics> counts;
-  std::shared_ptr<notices> troubles;
+  std::shared_ptr<jobs::registry> job_states;
   topology::tenant_settings settings;
   milliseconds staleness_max{};  ///< of the caches of users and buckets
   bool own_thread = true;        ///< because it may wait for the disk

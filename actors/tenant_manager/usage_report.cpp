@@ -60,9 +60,9 @@ task<void> report_usage(office& at, const TenantOrder& order, TenantReport& repo
   auto& days = *query.mutable_days();
   days.set_last(day_given(order.to(), day_of(at.options.clock->now_ms())));
   days.set_first(day_given(order.from(), day_given(show_day(days.last()).substr(0, 8) + "01", 0)));
-  if (days.first() > days.last()) throw refusal{"the first day lies after the last"};
+  if (days.first() > days.last()) throw jobs::refusal("the first day lies after the last");
   const auto from = crypto::from_hex(order.after());
-  if (!from) throw refusal{"that is not the beginning of a page"};
+  if (!from) throw jobs::refusal("that is not the beginning of a page");
   days.set_from(*from);
   if (!order.tenant().empty()) {
     const auto row = co_await at.row_of(order.tenant());

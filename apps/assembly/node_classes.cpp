@@ -40,6 +40,7 @@ result<void> keep_class_manager(node_state& node) {
       .clock = of.ports.clock,
       .counts = of.ports.counts,
       .board = of.board,
+      .job_states = of.job_states,
       .page_bytes = file.page_bytes,
       .bytes_per_second = file.recode_per_second,
       .oversubscription = file.oversubscription,

@@ -40,7 +40,7 @@ result<void> keep_file_manager(node_state& node) {
   node.keep_and_offer(
       "file manager",
       files::spawn_manager(of.system, {std::move(orders), set.nfs.lease, cluster, node.region.envoy,
-                                       of.ports.counts, of.board}));
+                                       of.ports.counts, of.board, of.job_states}));
   return {};
 }
 

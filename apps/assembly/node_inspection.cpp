@@ -5,6 +5,7 @@
 #include "apps/assembly/node_faults.hpp"
 #include "apps/assembly/node_figures.hpp"
 #include "messages/services.hpp"
+#include "runtime/jobs/registry.hpp"
 
 #include <fmt/format.h>
 
@@ -25,6 +26,10 @@ constexpr std::string_view connections = "connection";
 named_actor named_manager(const node_context& of, const inspected_roles& roles) {
   auto made = named(roles.manager, "GetNodeStatus");
   auto messages = std::make_shared<message_table>(*made.messages);
+  messages->emplace("GetJobs", [states = of.job_states](const question& it) {
+    const auto report = states->report();
+    it.done(&report);
+  });
   messages->emplace("GetMetrics",
                     [counts = of.ports.counts, sampler = roles.caches.sampler](const question& it) {
                       ask_figures(

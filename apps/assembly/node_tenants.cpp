@@ -64,7 +64,7 @@ result<void> keep_tenant_manager(node_state& node) {
                                    .older_node = of.node_older_than(release_of_tenants),
                                    .clock = of.ports.clock,
                                    .counts = of.ports.counts,
-                                   .troubles = of.board,
+                                   .job_states = of.job_states,
                                    .settings = set.tenants,
                                    .own_thread = of.options.own_threads};
   for (const auto type : {cached::user, cached::bucket})

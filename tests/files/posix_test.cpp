@@ -113,7 +113,8 @@ TEST_F(Nfs, ALargeTruncationEndsBeforeTheFileGrowsAgain) {
   at_once(one.close(file));
   at_once(one.remove(root, "file"));
   EXPECT_GT(rows_in(tables::segments), 1000u);
-  at_once(janitor(15s, *store.counts).run_round(store));
+  jobs::progress cleaning;
+  at_once(janitor(15s, *store.counts).run_round(store, cleaning));
   EXPECT_EQ(rows_in(tables::segments) + rows_in(tables::maps), 0u);
 }
 
@@ -123,7 +124,8 @@ TEST_F(Nfs, AnOpenFileSurvivesItsRenameAndItsRemoval) {
   at_once(other.rename(root, "file", root, "moved"));
   at_once(other.remove(root, "moved"));
   at_once(one.write(file, 0, "kept"));
-  at_once(janitor(15s, *store.counts).run_round(store));
+  jobs::progress cleaning;
+  at_once(janitor(15s, *store.counts).run_round(store, cleaning));
   EXPECT_EQ(at_once(one.read(file, 0, 9)), "kept");
   EXPECT_EQ(outcome(other.open(file, "")), ERR_STALE);
   at_once(one.close(file));
@@ -208,9 +210,10 @@ TEST_F(Nfs, F12_ARebootedClientLosesItsLocksAtOnce) {
 TEST_F(Nfs, F12_AnExpiredClientLeavesNoRows) {
   at_once(one.lock(file, 0, 1));
   at_once(one.remove(root, "file"));
+  jobs::progress cleaning;
   janitor cleaner(15s, *store.counts);
   for (int round = 0; round < 20; ++round, store.now += 15s)
-    at_once(cleaner.run_round(store));
+    at_once(cleaner.run_round(store, cleaning));
   EXPECT_EQ(rows_in(tables::holds), 0u);
   EXPECT_EQ(rows_in(tables::inodes), 1u);
   EXPECT_EQ(outcome(one.renew()), ERR_BADSESSION);

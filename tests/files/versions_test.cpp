@@ -68,6 +68,7 @@ TEST_F(MinorZero, ARepeatThroughAnotherNodeAndPortRunsOnce) {
 
 TEST_F(MinorZero, ALockLastsAsLongAsItsClientRenews) {
   lock_file();
+  jobs::progress cleaning;
   janitor cleaner(15s, *store.counts);
   nfs::request renew;
   renew.add(op::renew).u64(id);
@@ -75,7 +76,7 @@ TEST_F(MinorZero, ALockLastsAsLongAsItsClientRenews) {
     for (int round = 0; round < 12; ++round, store.now += 15s) {
       if (renews) at_once(old.call_without_session(renew));
       at_once(one.renew());
-      at_once(cleaner.run_round(store));
+      at_once(cleaner.run_round(store, cleaning));
     }
     EXPECT_EQ(outcome(one.lock(file, 0, 1)), renews ? ERR_DENIED : OK);
   }

@@ -81,9 +81,10 @@ public:
 
   void run_janitor(std::chrono::milliseconds after) {
     store.pass(after);
-    at_once(janitor_.run_round(store));
+    jobs::progress cleaning;
+    at_once(janitor_.run_round(store, cleaning));
     for (int round = 0; round < 2; ++round)
-      at_once(janitor_.chains.run_round(store, true));
+      at_once(janitor_.chains.run_round(store, true, cleaning));
   }
 
   partition_rows rows() {

@@ -159,11 +159,12 @@ void race_former_node(std::uint64_t seed) {
 
 void race_lease_and_outage(std::uint64_t seed) {
   mounted_locally at;
+  jobs::progress cleaning;
   files::janitor janitor(15s, *at.store.counts);
   const auto pass = [&](std::uint64_t rounds, bool with_leaders) {
     at.store.has_leaders = with_leaders;
     for (; rounds > 0; --rounds, at.store.now += 15s)
-      at_once(janitor.run_round(at.store));
+      at_once(janitor.run_round(at.store, cleaning));
   };
   const auto try_lock = [&](nfs::client other) {
     const auto file = at_once(other.open(at_once(other.mount("home")), "file"));
