@@ -1,7 +1,7 @@
 #include "actors/events/desk.hpp"
 
 #include "actors/events/records.hpp"
-#include "runtime/jobs/context.hpp"
+#include "runtime/jobs/metadata.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/policy/arn.hpp"
 
@@ -31,12 +31,7 @@ public:
 
   behavior_type make_behavior() override {
     return {
-        [this](const TargetOrder& order) {
-          auto promise = make_response_promise<TargetReport>();
-          work_->start(answer(order, promise));
-          work_->tidy();
-          return promise;
-        },
+        [this](const TargetOrder& order) { return work_->respond(answer(order)); },
         [this](const errand_turn& turn) { work_->take(turn); },
     };
   }
@@ -48,7 +43,7 @@ private:
     BacklogReply::Figures figures;
   };
 
-  task<void> answer(TargetOrder order, caf::typed_response_promise<TargetReport> promise) {
+  task<TargetReport> answer(TargetOrder order) {
     TargetReport report;
     if (order.action() == TargetOrder::TEST)
       co_await test(order, report);
@@ -56,7 +51,7 @@ private:
       co_await purge(order.target(), report);
     else
       co_await list(report);
-    promise.deliver(std::move(report));
+    co_return report;
   }
 
   static std::string unknown_target(const std::string& name) {
@@ -79,15 +74,16 @@ private:
   }
 
   task<std::vector<backlog>> find_backlogs(TargetReport& report) {
-    auto mapping = work_->request<v1::QueryReply>(with_->router, partition_timeout, map_query());
-    const auto root = co_await mapping;
     std::vector<backlog> all;
-    if (!root) {
+    v1::ClusterMap map;
+    try {
+      map = co_await jobs::read_map(*work_);
+    } catch (const jobs::failure&) {
       report.set_refusal("the root partition does not answer, so the backlogs are left out");
       co_return all;
     }
     std::map<partition_id, std::pair<partition_router_actor, v1::RoutedQuery>> questions;
-    for (const auto& one : root->cluster_map().partitions())
+    for (const auto& one : map.partitions())
       if (!one.founding())
         questions[one.id()] = {with_->router, routed(one.id(), protocol.query("", "", {}))};
     auto asking = work_->request_all<v1::QueryReply>(questions, partition_timeout);
@@ -164,7 +160,8 @@ private:
 
   shared_setup with_;
   courier_finder couriers_;
-  std::optional<jobs::context> work_{std::in_place, this};
+  std::optional<jobs::context> work_{std::in_place, this,
+                                     jobs::cluster_access(with_->router, partition_timeout / 2)};
 };
 
 }  // namespace

@@ -58,7 +58,7 @@ private:
         entry.clear_pages();
         if (auto* sealed = sealed_encryption(entry)) sealed->set_wrapped_key(unseal(at_, *sealed));
       }
-    } catch (const setback& met) {
+    } catch (const jobs::failure& met) {
       said_[index] = {v1::ObjectRecord::PENDING, met.why};
     }
   }
@@ -66,7 +66,8 @@ private:
   task<Answer> ask_about(Call call, int parcels) {
     auto asking = to_.call(std::move(call));
     auto answer = co_await asking;
-    if (answer.outcomes_size() != parcels) throw setback{"the destination's answer is incomplete"};
+    if (answer.outcomes_size() != parcels)
+      throw jobs::failure{"the destination's answer is incomplete"};
     co_return answer;
   }
 
@@ -110,7 +111,7 @@ private:
         co_await transfer(one, offset);
         offset += transfer_bytes;
         failures = 0;
-      } catch (const setback& met) {
+      } catch (const jobs::failure& met) {
         if (offset == 0 || ++failures == transfer_attempts)
           said_[one.parcel] = {v1::ObjectRecord::PENDING, met.why};
       }
@@ -188,7 +189,7 @@ task<verdicts> send_versions(site& at, const cargo_route& to, std::vector<Parcel
 
 task<std::string> read_pages(site& at, v1::Layout pages, std::uint64_t offset,
                              std::uint64_t length) {
-  auto cluster = at.new_client();
+  auto cluster = at.work.new_client();
   auto opening = granted(cluster.open_read(std::move(pages), offset, length), "reading its pages");
   co_await opening;
   std::string bytes;
@@ -196,7 +197,7 @@ task<std::string> read_pages(site& at, v1::Layout pages, std::uint64_t offset,
   while (bytes.size() < length) {
     auto reading = granted(cluster.next(at.options.page_bytes), "reading its pages");
     const auto next = co_await reading;
-    if (!next || next->empty()) throw setback{"its pages end early"};
+    if (!next || next->empty()) throw jobs::failure{"its pages end early"};
     bytes += *next;
   }
   co_return bytes;
@@ -213,9 +214,9 @@ task<std::vector<v1::PartRecord>> list_parts(site& at, const std::string& bucket
   list.set_upload_id(version.upload_id());
   list.set_items_max(500);
   while (std::ssize(all) < version.parts_size()) {
-    auto asking = at.ask(cluster_io::to_bucket(bucket_id), query);
+    auto asking = at.work.ask(cluster_io::to_bucket(bucket_id), query);
     const auto page = co_await asking;
-    if (page.parts().empty()) throw setback{"a version was removed while it was read"};
+    if (page.parts().empty()) throw jobs::failure{"a version was removed while it was read"};
     all.insert(all.end(), page.parts().begin(), page.parts().end());
     list.set_after(all.back().number());
   }
@@ -236,7 +237,7 @@ std::string unseal(const site& at, const v1::Encryption& stored) {
                        ? crypto::unwrap_key(sealing, stored.wrapped_key())
                        : std::nullopt)
       return *key;
-  throw setback{"node " + at.options.cluster->node + " lacks its sealing key"};
+  throw jobs::failure{"node " + at.options.cluster->node + " lacks its sealing key"};
 }
 
 }  // namespace dunlin::replication

@@ -33,9 +33,10 @@ public:
     for (const auto& key : at.options.sealing_keys)
       if (!secret_) secret_ = crypto::disclose(key, store.at().url(), store.at().sealed_secret());
     if (!url_ || !at.options.stores)
-      throw setback{"this node cannot call the store " + store.name()};
+      throw jobs::failure{"this node cannot call the store " + store.name()};
     if (!secret_)
-      throw setback{"this node lacks the sealing key for the secret of the store " + store.name()};
+      throw jobs::failure{"this node lacks the sealing key for the secret of the store " +
+                          store.name()};
   }
 
   std::string url_of(const std::string& key) const {
@@ -61,9 +62,9 @@ public:
            (request->method == "DELETE" || request->url.ends_with("?tagging="))))
         co_return answer;
       if (!is_transient(answer) || attempt == foreign_attempts)
-        throw setback{fmt::format("the store {} fails: {:?}", store_.name(),
-                                  refusal_in(answer).substr(0, 200)),
-                      is_transient(answer)};
+        throw jobs::failure{fmt::format("the store {} fails: {:?}", store_.name(),
+                                        refusal_in(answer).substr(0, 200)),
+                            is_transient(answer)};
       co_await at_.pause(s3_client::pause_after(attempt));
     }
   }
@@ -172,7 +173,8 @@ private:
   static pugi::xml_document result_in(const web_answer& answer, const char* root) {
     pugi::xml_document said;
     said.load_buffer(answer.body.data(), answer.body.size());
-    if (said.child(root).empty()) throw setback{fmt::format("the store has sent no {}", root)};
+    if (said.child(root).empty())
+      throw jobs::failure{fmt::format("the store has sent no {}", root)};
     return said;
   }
 
@@ -205,7 +207,7 @@ private:
     try {
       co_await send_all_parts(upload);
       co_return;
-    } catch (const setback&) {
+    } catch (const jobs::failure&) {
       failure = std::current_exception();
     }
     wish = {"DELETE", url_ + "?" + upload};
@@ -231,7 +233,8 @@ task<verdicts> send_to_store(site& at, std::string bucket_id, std::string store,
   query.set_store(store);
   const auto found = co_await at.ask_root(query);
   if (found.stores().empty())
-    throw setback{fmt::format("there is no store {:?}: run dunlin replication add-store", store)};
+    throw jobs::failure{
+        fmt::format("there is no store {:?}: run dunlin replication add-store", store)};
   store_line line(at, found.stores(0));
   verdicts said(parcels.size());
   verdict outage;
@@ -244,17 +247,17 @@ task<verdicts> send_to_store(site& at, std::string bucket_id, std::string store,
     try {
       foreign_write write(at, line, parcels[index]);
       if (said[index].why.empty()) co_await write.run(bucket_id);
-    } catch (const setback& met) {
-      said[index] = {met.for_now ? v1::ObjectRecord::PENDING : v1::ObjectRecord::FAILED, met.why};
-      if (met.for_now) outage = said[index];
-      if (met.for_now) ++outages;
+    } catch (const jobs::failure& met) {
+      said[index] = {met.retryable ? v1::ObjectRecord::PENDING : v1::ObjectRecord::FAILED, met.why};
+      if (met.retryable) outage = said[index];
+      if (met.retryable) ++outages;
     }
   };
   auto sending = coro::side_by_side(parcels.size(), send_one);
   co_await sending;
   if (outages >= outages_max &&
       std::ranges::count(said, v1::ObjectRecord::PENDING, &verdict::status) == std::ssize(said))
-    throw setback{outage.why};
+    throw jobs::failure{outage.why};
   co_return said;
 }
 

@@ -40,14 +40,13 @@ task<void> ask_standby(site& at, std::string bucket_id, std::set<std::string>& s
       co_await impose_stage(at, pair);
     }
     if (is_settled) at.options.holds->release(bucket_id);
-  } catch (const setback&) {
+  } catch (const jobs::failure&) {
     silent.insert(pair.peer());
   }
 }
 
 task<void> ask_standbys(site& at) {
-  for (auto pause = 50ms; !at.options.holds->is_clear();
-       pause = std::min<milliseconds>(2 * pause, 1s)) {
+  for (jobs::backoff retry(50ms, 1s); !at.options.holds->is_clear();) {
     const auto held = at.options.holds->all().value();
     const std::vector ids(held.begin(), held.end());
     std::set<std::string> silent;
@@ -55,8 +54,8 @@ task<void> ask_standbys(site& at) {
       auto asking = coro::side_by_side(
           ids.size(), [&](std::size_t index) { return ask_standby(at, ids[index], silent); });
       co_await asking;
-    } catch (const setback&) {}  // the status shows a root partition that does not answer
-    co_await at.pause(pause);
+    } catch (const jobs::failure&) {}  // the status shows a root partition that does not answer
+    co_await at.pause(retry.next());
   }
 }
 
@@ -67,11 +66,12 @@ task<void> release_holds(site& at) {
   while (!holds.all()) {
     try {
       co_await find_holds(at);
-    } catch (const setback&) {}
+    } catch (const jobs::failure&) {}
     if (!holds.all()) co_await at.pause(100ms);
   }
   at.work.start(ask_standbys(at));
-  for (auto pause = 25ms; !holds.is_clear(); pause = std::min(2 * pause, 500ms)) {
+  for (jobs::backoff retry(25ms, 500ms); !holds.is_clear();) {
+    const auto pause = retry.next();
     if (pause == 500ms)
       at.options.board->post(
           "held buckets", notices::weight::trouble,

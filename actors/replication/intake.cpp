@@ -15,8 +15,8 @@ constexpr std::size_t group_bytes_max = 96U << 10U, group_parcels_max = 500;
 
 task<Answer> write_pages(site& at, const v1::BucketRecord& bucket, const Call::Write& wish) {
   if (wish.item().bucket_id() != bucket.id() || wish.bytes().empty())
-    throw setback{"the destination has been replaced"};
-  auto cluster = at.new_client();
+    throw jobs::failure{"the destination has been replaced"};
+  auto cluster = at.work.new_client();
   cluster.placement = classes::placement_in(classes::policy_of(bucket), wish.storage_class());
   auto opening = granted(cluster.open_write(wish.item()), "writing pages");
   co_await opening;
@@ -74,7 +74,7 @@ private:
 
   /// The map may be outdated, but the first parcel of each group always finds its piece.
   std::vector<std::vector<int>> open_groups() const {
-    const auto cuts = at_.new_client().cuts_of(answer.bucket_id());
+    const auto cuts = at_.work.new_client().cuts_of(answer.bucket_id());
     std::map<std::ptrdiff_t, std::vector<int>> by_piece;
     for (int index = 0; index < shipment.parcels_size(); ++index)
       if (answer.outcomes(index) == OTHER_PIECE)
@@ -148,7 +148,7 @@ task<Answer> take_for_bucket(site& at, Call& call) {
   const auto bucket = co_await at.find_bucket(call.bucket());
   if (bucket.name().empty() || bucket.state() != v1::BucketRecord::ACTIVE ||
       (!call.bucket_id().empty() && call.bucket_id() != bucket.id()))
-    throw setback{fmt::format("the bucket {:?} is not served in that region", call.bucket())};
+    throw jobs::failure{fmt::format("the bucket {:?} is not served in that region", call.bucket())};
   if (files::is_file_bucket(bucket))
     throw refusal(bucket.name() + " is a file bucket, which takes no copies of versions");
   if (call.pinned() && !find_setting(bucket, v1::BucketSetting::PINNED))

@@ -6,16 +6,15 @@ namespace dunlin::replication {
 
 static task<void> run_repeatedly(job_ptr work, std::string lane,
                                  std::function<task<milliseconds>()> step) {
-  constexpr milliseconds first_retry = 50ms, last_retry = 2s;
-  for (auto retry = first_retry; !work->is_stopped;) {
-    auto pause = retry;
+  for (jobs::backoff retry(50ms, 2s); !work->is_stopped;) {
+    milliseconds pause{};
     try {
       pause = co_await step();
-      retry = first_retry;
+      retry.reset();
       work->failures.erase(lane);
-    } catch (const setback& met) {
+    } catch (const jobs::failure& met) {
       work->note_failure(lane, met.why);
-      retry = std::min(2 * retry, last_retry);
+      pause = retry.next();
     }
     if (pause > 0ms) co_await work->at.pause(pause);
   }

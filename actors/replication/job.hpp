@@ -21,11 +21,11 @@ struct job : std::enable_shared_from_this<job> {
   job(site& at, Pair pair) : at(at), pair(std::move(pair)) {}
 
   void expect_running() const {
-    if (is_stopped) throw setback{"the work has passed to another task"};
+    if (is_stopped) throw jobs::failure{"the work has passed to another task"};
   }
   void note_failure(const std::string& lane, std::string why);
   void note_abandoned(const std::string& lane, const std::string& key, const std::string& why);
-  /// Starts a task that runs `step` again after the pause that it returns, or after a setback.
+  /// Starts a task that runs `step` again after the pause that it returns, or after a failure.
   void repeat(const std::string& lane, std::function<task<milliseconds>()> step);
 
   site& at;

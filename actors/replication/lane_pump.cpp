@@ -4,7 +4,7 @@ namespace dunlin::replication {
 namespace {
 
 constexpr std::size_t batch_keys_max = 96, batches_of_a_kind_max = 4, resting_keys_max = 20'000;
-constexpr long node_batches_max = 64;
+constexpr std::size_t node_batches_max = 64;
 /// A larger key travels alone, in a batch of the heavy kind.
 constexpr std::uint64_t light_bytes_max = 1U << 20U;
 constexpr milliseconds pass_time_max = 10s, short_rest = 1s, long_rest = 10s;
@@ -52,7 +52,7 @@ private:
 
   bool has_room(bool is_heavy) const {
     return in_flight_[is_heavy ? 1 : 0] < batches_of_a_kind_max && (busy_.empty() || !is_down_) &&
-           at_.batches.use_count() <= node_batches_max;
+           at_.batches.held() < node_batches_max;
   }
 
   task<void> dispatch(const PieceReply& page) {
@@ -93,11 +93,11 @@ private:
   }
 
   static task<void> run_batch(std::shared_ptr<lane_pump> self, keys batch, bool is_heavy) {
-    const auto counted = self->at_.batches;
+    const auto counted = self->at_.batches.take();
     try {
       co_await self->ship(batch);
       self->is_down_ = false;
-    } catch (const setback& met) {
+    } catch (const jobs::failure& met) {
       self->job_->note_failure(self->lane_, met.why);
       self->is_down_ = true;
     }
@@ -135,7 +135,7 @@ private:
   site& at_;
   std::string lane_;
   std::function<task<delivery>()> prepare_;
-  alarm room_{at_};
+  jobs::alarm room_{at_.work};
   std::map<std::string, std::string> cursors_;  ///< by the first key of their piece
   std::set<std::string> busy_;
   std::map<std::string, milliseconds> resting_;
@@ -167,6 +167,8 @@ task<void> send_receipts(job& work, const std::string& lane, const std::string& 
   for (auto& [status, command] : by_status) {
     command.mutable_shipped()->set_lane(lane);
     command.mutable_shipped()->set_status(status);
+    if (status == v1::ObjectRecord::COMPLETED)
+      work.at.shipped_keys += command.shipped().parcels_size();
     work.at.options.counts
         ->counter("dunlin_replication_keys_total",
                   "Keys and file rows whose shipment has an outcome.",

@@ -22,7 +22,7 @@ task<void> expect_nothing_leaves(site& at, const v1::BucketRecord& bucket) {
   }
   v1::PartitionQuery query;
   query.mutable_get_cluster_map();
-  auto asking = at.ask(cluster_io::to_root(), query);
+  auto asking = at.work.ask(cluster_io::to_root(), query);
   const auto reply = co_await asking;
   if (const auto store =
           classes::external_class_in(reply.cluster_map(), classes::policy_of(bucket));
@@ -45,11 +45,12 @@ task<void> change_pin(site& at, const ReplicationOrder& order, ReplicationReport
   } else {
     change.add_unset(v1::BucketSetting::PINNED);
   }
-  auto changing = at.execute(cluster_io::to_root(), command);
+  auto changing = at.work.execute(cluster_io::to_root(), command);
   const auto said = co_await changing;
   if (said.status() == v1::CommandReply::IN_USE)
     throw refusal("it has a standby: remove that first");
-  if (said.status() != v1::CommandReply::OK) throw setback{"the bucket was changed meanwhile"};
+  if (said.status() != v1::CommandReply::OK)
+    throw jobs::failure{"the bucket was changed meanwhile"};
   report.add_notes(fmt::format("Bucket {} is {} to this region.", bucket.name(),
                                pins ? "pinned" : "not pinned"));
 }
@@ -70,7 +71,7 @@ task<void> add_store(site& at, const ReplicationOrder& order, ReplicationReport&
       crypto::enclose(at.options.sealing_keys[0], address.url(), order.secret_key()));
   try {
     co_await try_store(at, command.store());
-  } catch (const setback& met) {
+  } catch (const jobs::failure& met) {
     throw refusal(met.why);
   }
   co_await at.tell_root(command);
@@ -99,7 +100,7 @@ task<void> remove_store(site& at, const ReplicationOrder& order, ReplicationRepo
 task<void> resume(site& at, ReplicationReport& report) {
   co_await at.world();
   const auto held = at.options.holds->all();
-  if (!held) throw setback{"the node has not read its buckets yet"};
+  if (!held) throw jobs::failure{"the node has not read its buckets yet"};
   at.options.holds->hold({});
   report.add_notes(fmt::format("Buckets that were held and are served again: {}.", held->size()));
 }
@@ -145,9 +146,9 @@ task<ReplicationReport> carry_out(site& at, ReplicationOrder order) {
   ReplicationReport report;
   try {
     co_await dispatch(at, order, report);
-  } catch (const setback& met) {
+  } catch (const jobs::failure& met) {
     report.set_refusal(met.why);
-    report.set_for_now(met.for_now);
+    report.set_for_now(met.retryable);
   }
   co_return report;
 }

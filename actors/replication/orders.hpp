@@ -1,4 +1,4 @@
-/// ORDERS: what operators ask of a replicator. Each step throws `setback`.
+/// ORDERS: what operators ask of a replicator. Each step throws `jobs::failure`.
 #pragma once
 
 #include "actors/replication/job.hpp"
@@ -23,7 +23,7 @@ task<void> list_stranded(site& at, const ReplicationOrder& order, ReplicationRep
 
 // reports.cpp
 task<void> list_links(site& at, const ReplicationOrder& order, ReplicationReport& report);
-/// Shows the lag and the troubles of the node's jobs in its status and its metrics.
-void show_jobs(site& at, const std::map<std::string, job_ptr>& jobs);
+/// Shows the lag and the troubles of the node's jobs in its status, metrics and job report.
+void show_jobs(site& at, const std::map<std::string, job_ptr>& running, jobs::progress& run);
 
 }  // namespace dunlin::replication

@@ -7,7 +7,7 @@ namespace dunlin::replication {
 namespace {
 
 constexpr std::size_t call_bytes_max = 5U << 20U, apply_steps_max = 50;
-constexpr long callers_max = 128;
+constexpr std::size_t callers_max = 128;
 
 task<Answer> describe_pair(site& at, const Pair& theirs) {
   Answer answer;
@@ -22,7 +22,7 @@ task<Answer> describe_pair(site& at, const Pair& theirs) {
 task<void> prepare_copy(site& at, const Pair& own, Pair theirs) {
   if (own.id() == theirs.id()) co_return;
   if (own.stage() != Pair::NO_STAGE)
-    throw setback{
+    throw jobs::failure{
         "it has an earlier copy of the bucket: run dunlin standby remove --discard there"};
   theirs.clear_revision();
   co_await at.advance(theirs, Pair::COPY);
@@ -30,7 +30,7 @@ task<void> prepare_copy(site& at, const Pair& own, Pair theirs) {
 
 task<void> accept_handover(site& at, Pair own, const Pair& theirs) {
   if (own.term() >= theirs.term()) co_return;
-  if (own.stage() != Pair::COPY) throw setback{"its standby is not ready"};
+  if (own.stage() != Pair::COPY) throw jobs::failure{"its standby is not ready"};
   own.set_term(theirs.term());
   own.set_failover(false);
   own.set_synchronous(theirs.synchronous());
@@ -75,10 +75,10 @@ task<void> copy_quota(site& at, const std::string& bucket_id, const v1::BucketRu
   *set.mutable_limits() = wanted.quota().limits();
   set.set_remove(!is_same);
   for (auto more = !is_same || held.has_uncounted(); more; set.set_remove(false)) {
-    auto setting = at.execute(cluster_io::to_bucket(bucket_id), command);
+    auto setting = at.work.execute(cluster_io::to_bucket(bucket_id), command);
     const auto said = co_await setting;
     if (said.status() == v1::CommandReply::IN_PIECES)
-      throw setback{
+      throw jobs::failure{
           "the standby cannot have the bucket's quota, because it lies in several partitions: "
           "merge them"};
     more = set.remove() ? wanted.has_quota() : said.status() == v1::CommandReply::TOO_MUCH_AT_ONCE;
@@ -102,7 +102,7 @@ task<void> take_settings(site& at, const Pair& own, const Settings& given) {
 
 task<Answer> update_copy(site& at, const Pair& own, Call& call) {
   if (own.stage() != Pair::COPY || own.term() != call.pair().term())
-    throw setback{"the standby is changing its role"};
+    throw jobs::failure{"the standby is changing its role"};
   Answer answer;
   if (call.has_open()) {
     co_await open_session(at, own, call.open(), answer);
@@ -130,7 +130,7 @@ task<Answer> receive_from(site& at, const std::string& authority, Call call) {
   if (is_greeting(call)) co_await looking;
   const auto world = co_await at.world();
   const auto* caller = region_of_authority(world->world(), authority);
-  if (!caller) throw setback{"it does not know this region"};
+  if (!caller) throw jobs::failure{"it does not know this region"};
   if (call.has_pair()) call.mutable_pair()->set_peer(caller->name());
   if (!has_joined(caller) && !is_greeting(call)) {
     const auto own = co_await at.find_pair(call.bucket_id());
@@ -155,11 +155,11 @@ task<Answer> receive(site& at, Call call) {
     co_await prepare_copy(at, own, call.pair());
   } else if (call.step() == Call::DISCARD) {
     if (is_same && own.stage() == Pair::HANDING_OVER)
-      throw setback{"the standby is changing its role"};
+      throw jobs::failure{"the standby is changing its role"};
     if (is_same && own.stage() == Pair::COPY && own.term() <= call.pair().term())
       co_await at.advance(own, Pair::DISCARDING);
   } else if (!is_same) {
-    throw setback{"it has no standby of this bucket"};
+    throw jobs::failure{"it has no standby of this bucket"};
   } else if (call.step() == Call::TAKE_OVER) {
     co_await accept_handover(at, own, call.pair());
   } else {
@@ -168,23 +168,24 @@ task<Answer> receive(site& at, Call call) {
   co_return Answer();
 }
 
-task<void> answer_gate(site& at, http::exchange_ptr exchange, occupancy callers) {
+task<void> answer_gate(site& at, http::exchange_ptr exchange) {
+  const auto counted = at.callers.take();
   Answer answer;
   try {
     const auto world = co_await at.world();
     const auto& authority = exchange->request().authority;
     if (!region_of_authority(world->world(), authority))
-      throw setback{"it does not know this region"};
-    if (callers.use_count() > callers_max) throw setback{"it is receiving too much at once"};
+      throw jobs::failure{"it does not know this region"};
+    if (at.callers.held() >= callers_max) throw jobs::failure{"it is receiving too much at once"};
     const auto body = co_await at.work.whole_body(exchange, call_bytes_max);
     Call call;
     if (!body || !call.ParseFromString(*body) || call.body_case() == Call::BODY_NOT_SET)
-      throw setback{"the call is not understood"};
+      throw jobs::failure{"the call is not understood"};
     auto receiving = receive_from(at, authority, std::move(call));
     answer = co_await receiving;
-  } catch (const setback& met) {
+  } catch (const jobs::failure& met) {
     answer.set_refusal(met.why);
-    answer.set_for_now(met.for_now);
+    answer.set_for_now(met.retryable);
   }
   http::answer_whole(exchange, 200, {},
                      std::make_shared<const std::string>(answer.SerializeAsString()));

@@ -7,6 +7,6 @@ namespace dunlin::replication {
 
 /// The call's pair must name the caller as its peer.
 task<Answer> receive(site& at, Call call);
-task<void> answer_gate(site& at, http::exchange_ptr exchange, occupancy callers);
+task<void> answer_gate(site& at, http::exchange_ptr exchange);
 
 }  // namespace dunlin::replication

@@ -3,12 +3,13 @@
 #include "actors/replication/orders.hpp"
 #include "actors/replication/receiver.hpp"
 #include "actors/replication/stages.hpp"
-#include "messages/bucket_hash.hpp"
+#include "runtime/jobs/ownership.hpp"
 
 namespace dunlin::replication {
 namespace {
 
 constexpr milliseconds order_patience = 35s;
+constexpr auto replication_job = "replicate";
 
 class replicator final : public replicator_shell::base {
 public:
@@ -22,20 +23,20 @@ public:
   }
 
   behavior_type make_behavior() override {
-    at_->on_pair_changed = [this] { look_.ring(); };
+    at_->on_pair_changed = [this] {
+      if (ships()) at_->work.wake(replication_job);
+    };
     at_->own_state = [this] { return state(); };
     if (at_->options.calls) at_->work.start(release_holds(*at_));
-    if (at_->options.cluster->coordinator) at_->work.start(keep_jobs());
+    if (ships())
+      at_->work.add({.name = replication_job,
+                     .pace = {.interval = look_interval()},
+                     .step = std::bind_front(&replicator::supervise, this)});
     return {
-        [this](const ReplicationOrder& order) {
-          auto promise = make_response_promise<ReplicationReport>();
-          at_->work.start(answer(order, promise));
-          at_->work.tidy();
-          return promise;
-        },
+        [this](const ReplicationOrder& order) { return at_->work.respond(answer(order)); },
         [this](const GetNodeState&) { return state(); },
         [this](const shipment_call& call) {
-          at_->work.start(answer_gate(*at_, call.exchange, callers_));
+          at_->work.start(answer_gate(*at_, call.exchange));
           at_->work.tidy();
         },
         [this](const errand_turn& turn) { at_->work.take(turn); },
@@ -43,7 +44,12 @@ public:
   }
 
 private:
-  using later_report = std::shared_ptr<std::optional<ReplicationReport>>;
+  bool ships() const { return static_cast<bool>(at_->options.cluster->coordinator); }
+
+  /// Only the orders about standbys wait for this.
+  milliseconds look_interval() const {
+    return at_->options.calls ? 500ms : jobs_.empty() ? 5000ms : 1000ms;
+  }
 
   NodeState state() const {
     NodeState own;
@@ -61,32 +67,17 @@ private:
     return own;
   }
 
-  task<void> run_order(ReplicationOrder order, later_report into) {
-    *into = co_await carry_out(*at_, order);
-  }
-
   /// A salvage may take long. It goes on in the background, and the caller repeats the order.
-  task<void> answer(ReplicationOrder order,
-                    caf::typed_response_promise<ReplicationReport> promise) {
-    if (order.action() != ReplicationOrder::STRANDED) {
-      auto report = co_await carry_out(*at_, order);
-      promise.deliver(std::move(report));
-      co_return;
-    }
-    const auto key = order.SerializeAsString();
-    if (!salvages_.contains(key))
-      at_->work.start(
-          run_order(order, salvages_[key] = std::make_shared<std::optional<ReplicationReport>>()));
-    const auto outcome = salvages_[key];
-    for (const auto end = at_->work.now() + order_patience; !*outcome && at_->work.now() < end;)
-      co_await at_->pause(10ms);
+  task<ReplicationReport> answer(const ReplicationOrder& order) {
+    if (order.action() != ReplicationOrder::STRANDED) return carry_out(*at_, order);
     ReplicationReport running;
     running.set_running(true);
-    promise.deliver(outcome->value_or(running));
-    std::erase_if(salvages_, [](const auto& one) { return one.second->has_value(); });
+    return at_->work.run_long({.key = order.SerializeAsString(), .patience = order_patience},
+                              carry_out(*at_, order), running);
   }
 
-  void assign_jobs(const RootReply& all) {
+  task<void> assign_jobs() {
+    const auto all = co_await at_->list_root();
     std::map<std::string, Pair> wanted;
     for (const auto& pair : all.pairs())
       wanted[fmt::format("{}{}", pair.bucket_id(), pair.revision())] = pair;
@@ -95,10 +86,7 @@ private:
       wanted[bucket.id()].set_name(bucket.name());
     }
     std::erase_if(wanted, [&, workers = at_->options.workers()](const auto& one) {
-      const auto rank = [&](const node_id& node) {
-        return bucket_hash(one.second.bucket_id() + node);
-      };
-      return std::ranges::max(workers, {}, rank) != at_->options.cluster->node;
+      return !jobs::is_owner(at_->options.cluster->node, workers, one.second.bucket_id());
     });
     for (const auto& [id, work] : jobs_)
       if (!wanted.contains(id)) work->is_stopped = true;
@@ -110,24 +98,19 @@ private:
       }
   }
 
-  task<void> keep_jobs() {
-    for (;;) {
-      // Only the orders about standbys wait for this.
-      co_await look_.sleep(at_->options.calls ? 500ms : jobs_.empty() ? 5000ms : 1000ms);
-      const auto had_jobs = !jobs_.empty();
-      try {
-        const auto all = co_await at_->list_root();
-        assign_jobs(all);
-      } catch (const setback&) {}  // the status shows a root partition that does not answer
-      if (had_jobs) show_jobs(*at_, jobs_);
-    }
+  /// Starts and stops the pipelines of this node's buckets, and reports for all of them.
+  task<void> supervise(jobs::progress& run) {
+    const auto had_jobs = !jobs_.empty();
+    auto assigning = run.attempt("", assign_jobs());
+    co_await assigning;
+    if (had_jobs) show_jobs(*at_, jobs_, run);
+    run.add(std::exchange(at_->shipped_keys, 0), std::exchange(at_->shipped_bytes, 0));
+    run.idle = jobs_.empty();
+    run.next_pause = look_interval();
   }
 
   std::optional<site> at_;
-  alarm look_{*at_};
   std::map<std::string, job_ptr> jobs_;
-  std::map<std::string, later_report> salvages_;  ///< by their orders
-  const occupancy callers_ = std::make_shared<bool>();
 };
 
 }  // namespace

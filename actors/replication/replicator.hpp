@@ -7,6 +7,7 @@
 #include "messages/replication/holds.hpp"
 #include "runtime/client/actor_client.hpp"
 #include "runtime/http/relay.hpp"
+#include "runtime/jobs/runner.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/observe/notices.hpp"
 #include "runtime/s3_client/transport.hpp"
@@ -30,6 +31,7 @@ struct replicator_options {
   std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<metrics> counts;
   std::shared_ptr<notices> board;
+  std::shared_ptr<jobs::registry> job_states;
   std::uint32_t page_bytes = 0;
   std::uint64_t bytes_per_second = 0;
 };

@@ -62,14 +62,16 @@ task<void> add_links(site& at, Pair pair, error_texts& errors, ReplicationReport
     add(destination, destination, found.lags[destination]).set_state("serving");
 }
 
-void post_some(notices& board, const std::string& about, notices::weight how,
-               std::vector<std::string> all, const char* rest_in = "dunlin replication") {
-  if (all.empty()) return board.withdraw(about);
+std::string join_some(std::vector<std::string> all, const char* rest_in = "dunlin replication") {
   if (const auto count = all.size(); count > sentences_max) {
     all.resize(sentences_max);
     all.push_back(fmt::format("{} shows {} more", rest_in, count - sentences_max));
   }
-  board.post(about, how, fmt::format("{}", fmt::join(all, "; ")));
+  return fmt::format("{}", fmt::join(all, "; "));
+}
+
+void show_warning(notices& board, const std::string& about, const std::string& text) {
+  text.empty() ? board.withdraw(about) : board.post(about, notices::weight::warning, text);
 }
 
 }  // namespace
@@ -105,14 +107,16 @@ task<void> list_links(site& at, const ReplicationOrder& order, ReplicationReport
   }
 }
 
-void show_jobs(site& at, const std::map<std::string, job_ptr>& jobs) {
+void show_jobs(site& at, const std::map<std::string, job_ptr>& running, jobs::progress& run) {
   std::map<metrics::labels, double> rows, bytes, ages;
   std::vector<std::string> warnings, troubles, abandoned;
-  for (const auto& [id, work] : jobs) {
+  for (const auto& [id, work] : running) {
     const auto& name = work->pair.name();
     auto why = work->trouble;
-    for (const auto& [lane, one] : work->failures)
+    for (const auto& [lane, one] : work->failures) {
+      run.fail("bucket " + name, one.why);
       if (why.empty() && at.work.now() - one.first >= failure_troubles_after) why = one.why;
+    }
     if (!why.empty())
       troubles.push_back(fmt::format("the replication of {} needs attention: {}", name, why));
     if (const auto& lost = work->abandoned;
@@ -124,6 +128,7 @@ void show_jobs(site& at, const std::map<std::string, job_ptr>& jobs) {
                                {"destination", peer},
                                {"kind", work->pair.stage() == Pair::NO_STAGE ? "rule" : "standby"}};
       const auto age = age_of(at, lag);
+      run.more = run.more || lag.rows() > 0;
       rows[of] = static_cast<double>(lag.rows());
       bytes[of] = static_cast<double>(lag.bytes());
       ages[of] = std::chrono::duration<double>(age).count();
@@ -133,10 +138,9 @@ void show_jobs(site& at, const std::map<std::string, job_ptr>& jobs) {
                                    peer, lag.rows(), lag.bytes(), name, age / 1s));
     }
   }
-  post_some(*at.options.board, "replication", notices::weight::trouble, troubles);
-  post_some(*at.options.board, "replication lag", notices::weight::warning, warnings);
-  post_some(*at.options.board, "replication abandoned", notices::weight::warning, abandoned,
-            "the log");
+  if (!troubles.empty()) run.alert(join_some(troubles));
+  show_warning(*at.options.board, "replication lag", join_some(warnings));
+  show_warning(*at.options.board, "replication abandoned", join_some(abandoned, "the log"));
   auto& counts = *at.options.counts;
   counts.replace_gauges("dunlin_replication_lag_rows",
                         "Changes that a standby or a rule's destination lacks.", rows);

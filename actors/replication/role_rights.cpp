@@ -22,7 +22,7 @@ task<role_rights> role_rights::read(site& at, std::string arn) {
     queries.back().mutable_get_policy()->set_user(name);
   }
   for (const auto& query : queries) {
-    auto asking = at.ask(cluster_io::to_root(), query);
+    auto asking = at.work.ask(cluster_io::to_root(), query);
     const auto found = co_await asking;
     for (const auto& one : found.policies())
       made.grounds_.policies.push_back(

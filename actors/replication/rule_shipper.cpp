@@ -19,7 +19,7 @@ public:
     rules_.ParseFromString(fetched.rules().replication());
     source_ = co_await at_.find_bucket(job_->pair.name());
     if (source_.id() != job_->pair.bucket_id() || source_.state() != v1::BucketRecord::ACTIVE)
-      throw setback{"the bucket is not served here"};
+      throw jobs::failure{"the bucket is not served here"};
     const auto role = co_await role_rights::read(at_, rules_.role());
     verdicts said(fetched.parcels_size());
     choose(fetched, role, said);
@@ -138,7 +138,7 @@ private:
     change.set_id(job_->pair.bucket_id());
     change.set_if_tick(bucket.tick());
     change.add_unset(v1::BucketSetting::REPLICATION);
-    auto changing = at_.execute(cluster_io::to_root(), command);
+    auto changing = at_.work.execute(cluster_io::to_root(), command);
     co_await changing;
   }
 

@@ -1,6 +1,7 @@
 #include "actors/replication/site.hpp"
 
 #include "actors/replication/receiver.hpp"
+#include "runtime/jobs/metadata.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/rpc/xdr.hpp"
 #include "runtime/topology/gates.hpp"
@@ -9,17 +10,7 @@ namespace dunlin::replication {
 namespace {
 
 constexpr milliseconds gate_patience = 10s, fellow_patience = 1s, budget_burst = 250ms;
-constexpr long buffers_max = 32;
-
-template <class Inner, class Outer>
-Inner payload_of(const Outer& said) {
-  Inner reply;
-  if (said.status() != v1::CommandReply::OK || !reply.ParseFromString(said.payload()))
-    throw setback{fmt::format("partition {} answers {}", said.partition(),
-                              v1::CommandReply::Status_Name(said.status())),
-                  true, said.status()};
-  return reply;
-}
+constexpr std::size_t buffers_max = 32;
 
 void add_lag(Lag& sum, const Lag& more) {
   sum.set_rows(sum.rows() + more.rows());
@@ -40,14 +31,16 @@ task<Answer> call_gate(site& at, const std::string& region, const Call& what) {
   });
   const auto said = co_await posting;
   if (!said)
-    throw setback{fmt::format("region {} cannot be reached: {}", region, to_string(said.error()))};
+    throw jobs::failure{
+        fmt::format("region {} cannot be reached: {}", region, to_string(said.error()))};
   if (said->head.status == 403)
     throw refusal(fmt::format("region {} needs release {}", region, release_of_replication));
   Answer answer;
   if (said->head.status != 200 || !answer.ParseFromString(said->body))
-    throw setback{fmt::format("region {} answers HTTP {}", region, said->head.status)};
+    throw jobs::failure{fmt::format("region {} answers HTTP {}", region, said->head.status)};
   if (!answer.refusal().empty())
-    throw setback{fmt::format("region {} says: {}", region, answer.refusal()), answer.for_now()};
+    throw jobs::failure{fmt::format("region {} says: {}", region, answer.refusal()),
+                        answer.for_now()};
   co_return answer;
 }
 
@@ -60,9 +53,10 @@ Lag bucket_survey::standby_lag() const {
   return sum;
 }
 
-cluster_io::actor_client site::new_client() {
-  return {self_, options.cluster, "", [this] { work.tidy(); }};
-}
+site::site(replicator_shell::pointer self, replicator_options given)
+    : options(std::move(given)),
+      budget_(options.bytes_per_second, budget_burst),
+      work(self, options.cluster, options.job_states) {}
 
 std::uint64_t site::random_id() const {
   return rpc::reader(options.cluster->random->bytes(8)).u64() | 1U;
@@ -73,51 +67,16 @@ task<void> site::pause(milliseconds span) {
   co_await sleeping;
 }
 
-void site::later(milliseconds span, std::function<void()> step) {
-  if (span == 0ms)
-    self_->send(self_, errand_turn{std::move(step)});
-  else
-    self_->delayed_send(self_, span, errand_turn{std::move(step)});
-}
-
-task<void> alarm::sleep(milliseconds span) {
-  coro::async<bool> waiting([&](auto done) {
-    wake_ = done;
-    at_.later(has_rung_ ? 0ms : span, [done] { done(true); });
-  });
-  co_await waiting;
-  wake_ = nullptr;
-  has_rung_ = false;
-}
-
-void alarm::ring() {
-  if (!std::exchange(has_rung_, true) && wake_) at_.later(0ms, [done = wake_] { done(true); });
-}
-
-task<v1::QueryReply> site::ask(v1::Route to, v1::PartitionQuery query) {
-  auto cluster = new_client();
-  auto asking = granted(cluster.ask(std::move(to), std::move(query)), "reading metadata");
-  co_return co_await asking;
-}
-
-task<v1::CommandReply> site::execute(v1::Route to, v1::Command command) {
-  auto cluster = new_client();
-  auto asking = granted(cluster.execute(std::move(to), std::move(command)), "changing metadata");
-  co_return co_await asking;
-}
-
 task<v1::BucketRecord> site::find_bucket(std::string name) {
-  v1::PartitionQuery query;
-  query.mutable_get_bucket()->set_name(name);
-  auto asking = ask(cluster_io::to_root(), query);
-  const auto reply = co_await asking;
-  co_return reply.buckets().empty() ? v1::BucketRecord() : reply.buckets(0);
+  auto finding = jobs::find_bucket(work, std::move(name));
+  const auto found = co_await finding;
+  co_return found.value_or(v1::BucketRecord());
 }
 
 task<v1::UserRecord> site::find_user(std::string name) {
   v1::PartitionQuery query;
   query.mutable_get_user()->set_name(name);
-  auto asking = ask(cluster_io::to_root(), query);
+  auto asking = work.ask(cluster_io::to_root(), query);
   const auto reply = co_await asking;
   co_return reply.user();
 }
@@ -130,10 +89,11 @@ task<Pair> site::find_pair(std::string bucket_id) {
 }
 
 task<RootReply> site::ask_root(RootQuery query) {
-  auto asking = ask(cluster_io::to_root(), root_protocol.query("", "", query));
+  auto asking = work.ask(cluster_io::to_root(), root_protocol.query("", "", query));
   const auto said = co_await asking;
   // A root partition of an earlier release has no such rows.
-  co_return said.status() == v1::CommandReply::INVALID ? RootReply() : payload_of<RootReply>(said);
+  co_return said.status() == v1::CommandReply::INVALID ? RootReply()
+                                                       : jobs::module_reply<RootReply>(said);
 }
 
 task<RootReply> site::list_root() {
@@ -149,11 +109,11 @@ task<RootReply> site::list_root() {
 }
 
 task<RootReply> site::tell_root(RootCommand command) {
-  auto telling = execute(cluster_io::to_root(), root_protocol.command("", "", command));
+  auto telling = work.execute(cluster_io::to_root(), root_protocol.command("", "", command));
   const auto said = co_await telling;
   if (said.status() == v1::CommandReply::AT_LIMIT)
     throw refusal("the cluster has as many of these as it may have: see docs/limits.md");
-  co_return payload_of<RootReply>(said);
+  co_return jobs::module_reply<RootReply>(said);
 }
 
 task<Pair> site::advance(Pair pair, Pair::Stage to) {
@@ -168,18 +128,15 @@ task<Pair> site::advance(Pair pair, Pair::Stage to) {
 
 task<PieceReply> site::ask_piece(const std::string& bucket_id, const std::string& key,
                                  const PieceQuery& query) {
-  auto asking = ask(cluster_io::to_bucket(bucket_id), piece_protocol.query(bucket_id, key, query));
-  const auto said = co_await asking;
-  co_return payload_of<PieceReply>(said);
+  return work.call<PieceReply>(cluster_io::to_bucket(bucket_id),
+                               piece_protocol.query(bucket_id, key, query));
 }
 
 task<PieceReply> site::tell_piece(const std::string& bucket_id, const std::string& key,
                                   const PieceCommand& command) {
   auto outer = piece_protocol.command(bucket_id, key, command);
   if (command.has_land()) outer.mutable_module()->set_body_bytes(outer.module().payload().size());
-  auto telling = execute(cluster_io::to_bucket(bucket_id), std::move(outer));
-  const auto said = co_await telling;
-  co_return payload_of<PieceReply>(said);
+  return work.call<PieceReply>(cluster_io::to_bucket(bucket_id), std::move(outer));
 }
 
 task<bool> site::tell_pieces(const std::string& bucket_id, const PieceCommand& command,
@@ -200,9 +157,9 @@ task<v1::StandbyRule> site::change_rules(const std::string& bucket_id,
   // The router answers this query only when it has shared the rules.
   v1::PartitionQuery query;
   query.mutable_get_bucket_rules()->set_bucket_id(bucket_id);
-  auto sharing = ask(cluster_io::to_bucket(bucket_id), query);
+  auto sharing = work.ask(cluster_io::to_bucket(bucket_id), query);
   const auto shared = co_await sharing;
-  payload_of<PieceReply>(shared);
+  jobs::module_reply<PieceReply>(shared);
   co_return reply.rules().standby();
 }
 
@@ -229,7 +186,7 @@ task<shared_world> site::world() {
     throw refusal("this cluster has no gates to other regions: see docs/regions.md");
   auto looking = urge_envoy(envoy_wish::kind::look);
   if (!options.world->get()) co_await looking;
-  if (!options.world->get()) throw setback{"this cluster's root partition does not answer"};
+  if (!options.world->get()) throw jobs::failure{"this cluster's root partition does not answer"};
   co_return options.world->get();
 }
 
@@ -260,21 +217,18 @@ task<std::map<node_id, NodeState>> site::ask_fellows() {
 }
 
 task<void> site::spend(std::uint64_t bytes) {
-  using std::chrono::microseconds;
-  budget_free_at_ = std::max<microseconds>(budget_free_at_, work.now() - budget_burst) +
-                    microseconds(bytes * 1'000'000 / options.bytes_per_second);
-  if (const auto wait = std::chrono::floor<milliseconds>(budget_free_at_) - work.now(); wait > 0ms)
-    co_await pause(wait);
+  if (const auto wait = budget_.spend(bytes, work.now()); wait > 0ms) co_await pause(wait);
+  shipped_bytes += bytes;
   options.counts
       ->counter("dunlin_replication_sent_bytes_total",
                 "Bytes sent to standbys and to the destinations of rules.")
       .add(static_cast<double>(bytes));
 }
 
-task<occupancy> site::take_buffer() {
-  while (buffers_.use_count() > buffers_max)
+task<jobs::permit_counter::permit> site::take_buffer() {
+  while (buffers_.held() >= buffers_max)
     co_await pause(10ms);
-  co_return buffers_;
+  co_return buffers_.take();
 }
 
 }  // namespace dunlin::replication

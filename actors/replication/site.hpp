@@ -1,15 +1,17 @@
-/// SITE: the calls that all tasks of a replicator share. They fail by throwing `setback`.
+/// SITE: the calls that all tasks of a replicator share. They fail by throwing `jobs::failure`.
 #pragma once
 
 #include "actors/replication/replicator.hpp"
 #include "messages/replication/rules.hpp"
-#include "runtime/jobs/context.hpp"
+#include "runtime/jobs/budget.hpp"
 
 #include <fmt/format.h>
 
 namespace dunlin::replication {
 
 using coro::task;
+using jobs::granted;
+using jobs::refusal;
 using std::chrono::milliseconds;
 using namespace std::chrono_literals;
 
@@ -19,20 +21,6 @@ struct shipment_call {
 using replicator_shell =
     desk_actor::extend_with<fellow_actor>::extend<caf::reacts_to<shipment_call>,
                                                   caf::reacts_to<errand_turn>>;
-
-struct setback {
-  std::string why;
-  bool for_now = true;
-  v1::CommandReply::Status status = v1::CommandReply::OK;  ///< of a partition that has refused
-};
-inline setback refusal(std::string why) { return {std::move(why), false}; }
-
-template <class T>
-task<T> granted(cluster_io::answer<T> call, const char* doing) {
-  auto done = co_await call;
-  if (!done) throw setback{fmt::format("{}: {}", doing, to_string(done.error()))};
-  if constexpr (!std::is_void_v<T>) co_return std::move(*done);
-}
 
 /// What all pieces of a bucket have said. The tick and the time are the highest ones.
 struct bucket_survey {
@@ -45,24 +33,13 @@ struct bucket_survey {
   Lag standby_lag() const;
 };
 
-/// Counts something for as long as it lives.
-using occupancy = std::shared_ptr<const bool>;
-
 class site {
 public:
-  site(replicator_shell::pointer self, replicator_options given)
-      : options(std::move(given)), self_(self), work(self) {}
+  site(replicator_shell::pointer self, replicator_options given);
 
-  caf::scheduled_actor* actor() const { return self_; }
-  cluster_io::actor_client new_client();
   std::uint64_t random_id() const;
   std::int64_t wall_ms() const { return options.clock->now_ms(); }
   task<void> pause(milliseconds span);
-  /// Runs `step` in a later turn, so that no task is resumed from inside another.
-  void later(milliseconds span, std::function<void()> step);
-
-  task<v1::QueryReply> ask(v1::Route to, v1::PartitionQuery query);
-  task<v1::CommandReply> execute(v1::Route to, v1::Command command);
 
   /// These return a record without a name, or a pair without a stage, if there is none.
   task<v1::BucketRecord> find_bucket(std::string name);
@@ -96,36 +73,23 @@ public:
   /// Waits until the node's budget allows so many bytes.
   task<void> spend(std::uint64_t bytes);
   /// Waits until the node may hold one more piece of an object in memory.
-  task<occupancy> take_buffer();
+  task<jobs::permit_counter::permit> take_buffer();
 
   const replicator_options options;
-  const occupancy batches = std::make_shared<bool>();
+  jobs::permit_counter batches, callers;
+  std::uint64_t shipped_keys = 0, shipped_bytes = 0;  ///< that the job report lacks so far
   std::function<void()> on_pair_changed;
   std::function<NodeState()> own_state;
 
 private:
-  replicator_shell::pointer self_;
-  const occupancy buffers_ = std::make_shared<bool>();
-  std::chrono::microseconds budget_free_at_{};
+  jobs::permit_counter buffers_;
+  jobs::byte_budget budget_;
 
 public:
-  jobs::context work;  ///< last, because its tasks use the rest
+  jobs::runner work;  ///< last, because its tasks use the rest
 };
 
 inline const std::string first_piece;
-
-/// One task sleeps on it, and others may end the sleep early.
-class alarm {
-public:
-  explicit alarm(site& at) : at_(at) {}
-  task<void> sleep(milliseconds span);
-  void ring();
-
-private:
-  site& at_;
-  coro::async<bool>::resume wake_;
-  bool has_rung_ = false;
-};
 
 }  // namespace dunlin::replication
 

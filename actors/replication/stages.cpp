@@ -69,9 +69,10 @@ task<void> watch_copy(job& work) {
     work.trouble = "this standby may lack changes since a recovery: remove it, and add it again";
   const auto owner = co_await work.at.call_peer(pair, Call::HELLO);
   if (owner.pair().id() != pair.id() || owner.pair().stage() == Pair::ALONE)
-    throw setback{pair.peer() +
-                  " no longer updates this standby: run dunlin standby promote, or dunlin standby "
-                  "remove --discard"};
+    throw jobs::failure{
+        pair.peer() +
+        " no longer updates this standby: run dunlin standby promote, or dunlin standby "
+        "remove --discard"};
 }
 
 class stage_runner {
@@ -92,7 +93,7 @@ private:
     try {
       co_await impose_stage(at_, pair_);
       if (is_shipping(pair_.stage())) start_shipping(job_);
-    } catch (const setback& met) {
+    } catch (const jobs::failure& met) {
       if (met.status != v1::CommandReply::SEALED) throw;
       is_deleted_ = true;
     }

@@ -41,7 +41,7 @@ task<void> expect_regions_ready(site& at, Pair pair) {
       throw refusal(fmt::format("not all nodes of {} have confirmed release {}", region.name(),
                                 release_of_replication));
     if (region.name() == standby && said.pair().stage() != Pair::NO_STAGE)
-      throw setback{
+      throw jobs::failure{
           standby + " has an earlier copy of the bucket: run dunlin standby remove --discard there",
           said.pair().stage() == Pair::DISCARDING};
   }
@@ -79,8 +79,8 @@ task<std::string> promote_standby(site& at, Pair pair, bool only_plan,
   if (!only_plan) {
     pair = co_await await_end_of(at, pair, Pair::TAKING_OVER, Pair::TAKING_OVER);
     if (!is_owner(pair.stage()))
-      throw setback{"the standby of " + pair.name() +
-                    " is still taking over: see dunlin replication"};
+      throw jobs::failure{"the standby of " + pair.name() +
+                          " is still taking over: see dunlin replication"};
     co_await impose_stage(at, pair);
   }
   co_return completeness(pair, complete_ms, found.rules.standby().synchronous());
@@ -126,7 +126,7 @@ task<void> add_standby(site& at, const ReplicationOrder& order, ReplicationRepor
     co_await expect_regions_ready(at, pair);
     stage = Pair::MARKING;
   } else if (stage > Pair::SERVING) {
-    throw setback{"its standby is being switched or removed"};
+    throw jobs::failure{"its standby is being switched or removed"};
   } else if (pair.peer() != order.region()) {
     throw refusal("it has a standby in " + pair.peer() + " already");
   }
@@ -150,7 +150,7 @@ task<void> drop_standby(site& at, const ReplicationOrder& order, ReplicationRepo
   const auto peer = pair.peer();
   const auto owns = is_owner(pair.stage());
   if (pair.stage() == Pair::HANDING_OVER || pair.stage() == Pair::TAKING_OVER)
-    throw setback{"the bucket is being switched"};
+    throw jobs::failure{"the bucket is being switched"};
   if (!owns && !order.discard())
     throw refusal(
         "this would delete the copy in this region, with any stranded writes: add --discard, or "
@@ -177,7 +177,7 @@ task<void> switch_over(site& at, const ReplicationOrder& order, ReplicationRepor
       throw refusal("the standby may differ since a recovery: remove it, and add it again");
     if (const auto lag = found.standby_lag();
         lag.rows() > 0 && at.wall_ms() - lag.oldest_ms() > switch_lag_max.count())
-      throw setback{"the standby is more than 3 s behind: see dunlin replication"};
+      throw jobs::failure{"the standby is more than 3 s behind: see dunlin replication"};
     pair = co_await at.advance(pair, Pair::PAUSED);
   }
   pair = co_await await_end_of(at, pair, Pair::PAUSED, Pair::HANDING_OVER);

@@ -38,13 +38,13 @@ task<void> send_settings(site& at, const Pair& pair, const v1::BucketRecord& buc
 
 task<void> standby_session::open() {
   auto& at = job_->at;
-  for (auto pause = 2ms; openers_.use_count() > 1; pause = std::min(2 * pause, 200ms))
-    co_await at.pause(pause);
+  for (jobs::backoff pause(2ms, 200ms); openers_.held() > 0;)
+    co_await at.pause(pause.next());
   job_->expect_running();
   if (session_ != 0) co_return;
-  const auto opening = openers_;
+  const auto opening = openers_.take();
   const auto standing = co_await greet_standby(at, job_->pair);
-  if (!standing.obstacle.empty()) throw setback{standing.obstacle};
+  if (!standing.obstacle.empty()) throw jobs::failure{standing.obstacle};
   Call what;
   *what.mutable_pair() = job_->pair;
   what.set_open(id_);
@@ -66,14 +66,14 @@ task<cargo_route> standby_session::open_route() {
 
 task<Answer> standby_session::call(std::uint64_t run, Call what) {
   co_await open();
-  if (run != run_) throw setback{"another node has shipped meanwhile"};
+  if (run != run_) throw jobs::failure{"another node has shipped meanwhile"};
   const auto used = session_;
   *what.mutable_pair() = job_->pair;
   what.set_session(used);
   try {
     auto calling = job_->at.call(job_->pair.peer(), std::move(what));
     co_return co_await calling;
-  } catch (const setback&) {
+  } catch (const jobs::failure&) {
     if (session_ == used) session_ = 0;
     throw;
   }
@@ -93,7 +93,7 @@ task<bool> standby_session::update_settings(v1::BucketRules rules) {
   co_await open();
   try {
     co_await send_settings(job_->at, job_->pair, bucket, rules);
-  } catch (const setback&) {
+  } catch (const jobs::failure&) {
     session_ = 0;
     throw;
   }

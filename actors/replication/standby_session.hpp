@@ -27,7 +27,7 @@ private:
   job_ptr job_;
   std::uint64_t id_, session_ = 0, run_ = 0, sent_bucket_tick_ = 0;
   std::optional<std::string> sent_rules_;
-  const occupancy openers_ = std::make_shared<bool>();
+  jobs::permit_counter openers_;
 };
 
 task<void> send_settings(site& at, const Pair& pair, const v1::BucketRecord& bucket,

@@ -129,13 +129,13 @@ private:
       job_->expect_running();
       const auto page = co_await at_.ask_piece(pair_.bucket_id(), key, query);
       if (page.time_ms() <= cut_ms)
-        throw setback{"the clocks of the bucket's partitions differ too much"};
+        throw jobs::failure{"the clocks of the bucket's partitions differ too much"};
       is_exact = is_exact && !page.missed_cut();
       auto sending = send_cargo(at_, route, {page.parcels().begin(), page.parcels().end()});
       const auto said = co_await sending;
       co_await send_receipts(*job_, lane, key, page, said);
       for (const auto& one : said)
-        if (!one.why.empty()) throw setback{"a file cannot be shipped: " + one.why};
+        if (!one.why.empty()) throw jobs::failure{"a file cannot be shipped: " + one.why};
       if (page.more() && said.empty()) co_await at_.pause(100ms);
       if (page.more()) continue;
       if (key = page.next_key(); key.empty()) co_return is_exact;

@@ -12,7 +12,7 @@ namespace {
 class copy_client final : public cluster_io::actor_client {
 public:
   explicit copy_client(site& at)
-      : actor_client(at.actor(), at.options.cluster, "", [&at] { at.work.tidy(); }) {}
+      : actor_client(at.work.actor(), at.options.cluster, "", [&at] { at.work.tidy(); }) {}
   cluster_io::answer<v1::QueryReply> ask(v1::Route to, v1::PartitionQuery query) override {
     query.set_of_copy(true);
     return actor_client::ask(std::move(to), std::move(query));
@@ -87,15 +87,11 @@ private:
   }
 
   task<files::Reply> ask_files(const files::Query& query) {
-    try {
-      copy_client cluster(at_);
-      auto reply = co_await files::call(cluster, pair_.bucket_id(), query);
-      if (reply.error() != files::OK)
-        throw setback{"reading the files: " + files::Error_Name(reply.error())};
-      co_return reply;
-    } catch (const files::unanswered& silence) {
-      throw setback{fmt::format("reading the files: {}", to_string(silence.code))};
-    }
+    copy_client cluster(at_);
+    auto reply = co_await files::call(cluster, pair_.bucket_id(), query);
+    if (reply.error() != files::OK)
+      throw jobs::failure{"reading the files: " + files::Error_Name(reply.error())};
+    co_return reply;
   }
 
   task<files::Reply> find_file(const std::string& key, std::uint64_t offset, std::uint64_t length) {
@@ -108,15 +104,11 @@ private:
 
   task<std::string> read_file(std::string key, std::uint64_t offset, std::uint64_t length) {
     std::string bytes;
-    try {
-      for (copy_client cluster(at_); bytes.size() < length;) {
-        const auto found = co_await find_file(key, offset + bytes.size(), length - bytes.size());
-        const auto& map = found.map();
-        if (map.begin() == map.end()) throw setback{"the file ends early"};
-        co_await files::read_mapped(cluster, map, map.begin(), map.end() - map.begin(), bytes);
-      }
-    } catch (const files::unanswered& silence) {
-      throw setback{fmt::format("reading the file: {}", to_string(silence.code))};
+    for (copy_client cluster(at_); bytes.size() < length;) {
+      const auto found = co_await find_file(key, offset + bytes.size(), length - bytes.size());
+      const auto& map = found.map();
+      if (map.begin() == map.end()) throw jobs::failure{"the file ends early"};
+      co_await files::read_mapped(cluster, map, map.begin(), map.end() - map.begin(), bytes);
     }
     co_return bytes;
   }

@@ -31,6 +31,7 @@ result<void> keep_replicator(node_state& node) {
                   .clock = of.ports.clock,
                   .counts = of.ports.counts,
                   .board = of.board,
+                  .job_states = of.job_states,
                   .page_bytes = of.cluster.options.page_bytes,
                   .bytes_per_second = of.cluster.options.among_regions.replication_per_second});
   node.keep_and_offer("replicator", made.desk);
