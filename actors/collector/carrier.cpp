@@ -111,11 +111,11 @@ private:
     return found != sets_.end() && found->second.job == job ? &found->second : nullptr;
   }
 
-  void end(const carrying& job, std::uint64_t bytes, const collector::hindrance* met) {
+  void end(const carrying& job, std::uint64_t bytes, const jobs::failure* met) {
     running_.erase(job.set);
     auto* const one = find(job);
     if (one == nullptr) return;
-    one->hindrance = met != nullptr ? met->sentence : "";
+    one->hindrance = met != nullptr ? met->why : "";
     one->bytes = bytes;
     one->done = met == nullptr && job.what != carrying::task::give_up;
     if (met != nullptr)
@@ -129,8 +129,8 @@ private:
   void expect_all_disks(const carrying& job) const {
     if (const auto held = options_.held();
         job.what == carrying::task::hand_over && held && !held->away.empty())
-      throw collector::hindrance{"its disk " + held->away +
-                                 " is away: bring it back, or take it out of the file"};
+      throw jobs::failure{"its disk " + held->away +
+                          " is away: bring it back, or take it out of the file"};
   }
 
   coro::task<void> run(carrying job, std::uint64_t bytes) {
@@ -143,8 +143,8 @@ private:
       co_await collector::carry(std::move(round));
       expect_all_disks(job);
       end(job, bytes, nullptr);
-    } catch (const collector::hindrance& met) {
-      log::debug("carrier.hindered", {{"replica_set", job.set}, {"why", met.sentence}});
+    } catch (const jobs::failure& met) {
+      log::debug("carrier.hindered", {{"replica_set", job.set}, {"why", met.why}});
       end(job, bytes, &met);
     }
     look();

@@ -34,10 +34,10 @@ struct span {
 template <class Reply, class Wish>
 coro::task<Reply> ask_node(const carrier_round& at, node_id node, Wish wish) {
   const auto storage = at.options.storage_at(node);
-  if (!storage) throw hindrance{node + " is not known here"};
+  if (!storage) throw jobs::failure{node + " is not known here"};
   auto asking = at.work.request<Reply>(storage, step_timeout, std::move(wish));
   auto reply = co_await asking;
-  if (!reply) throw hindrance{fmt::format("{}: {}", node, to_string(reply.error()))};
+  if (!reply) throw jobs::failure{fmt::format("{}: {}", node, to_string(reply.error()))};
   co_return std::move(*reply);
 }
 
@@ -86,7 +86,7 @@ coro::task<void> order_copies(const carrier_round& at, node_id from, node_id to,
                               const page_ids& pages) {
   std::map<std::size_t, std::pair<storage_node_actor, v1::RepairPages>> wishes;
   const auto storage = at.options.storage_at(to);
-  if (!storage) throw hindrance{to + " is not known here"};
+  if (!storage) throw jobs::failure{to + " is not known here"};
   for (auto& range : ranges_of(pages)) {
     auto& [whom, wish] = wishes[wishes.size()];
     whom = storage;
@@ -118,16 +118,16 @@ coro::task<void> bring(const carrier_round& at, node_id from, node_id to, span w
     co_await order_copies(at, from, to, pages);
     co_await await_copies(at, to, within, pages);
     if (pages.empty()) break;
-    if (!at.goes_on()) throw hindrance{};
+    if (!at.goes_on()) throw jobs::failure{};
     co_await sift(at, from, within, pages, true);  // freed meanwhile
     const auto status = co_await ask_node<v1::StorageStatus>(at, to, question);
-    if (status.full()) throw hindrance{"the disk of " + to + " is full"};
+    if (status.full()) throw jobs::failure{"the disk of " + to + " is full"};
     // Other pages have had its budget.
     if (std::exchange(repairs, status.repairs_total()) != status.repairs_total()) continue;
     while (!pages.empty()) {
       const auto read = co_await try_to_read(at, from, *pages.begin());
       if (read || read.error() != ec::damaged)
-        throw hindrance{fmt::format("no pages come from {} to {}", from, to)};
+        throw jobs::failure{fmt::format("no pages come from {} to {}", from, to)};
       DUNLIN_REACHED("carrier.damaged_page_left");
       pages.erase(pages.begin());
     }
@@ -136,7 +136,7 @@ coro::task<void> bring(const carrier_round& at, node_id from, node_id to, span w
 
 /// The next pages of a node, and the span that has just these; none: it has no more.
 coro::task<page_ids> next_pages(const carrier_round& at, node_id node, span& within) {
-  if (!at.goes_on()) throw hindrance{};
+  if (!at.goes_on()) throw jobs::failure{};
   within = {within.last, {}};
   auto wish = list_of(at, within);
   wish.set_items_max(pages_a_list);
@@ -178,7 +178,7 @@ coro::task<void> free_gently(const carrier_round& at, page_ids pages) {
   constexpr std::size_t pages_at_once = 4;
   constexpr int rest_to_work = 7;
   while (!pages.empty()) {
-    if (!at.goes_on()) throw hindrance{};
+    if (!at.goes_on()) throw jobs::failure{};
     const auto began = at.work.now();
     page_ids some;
     for (std::size_t i = 0; i < pages_at_once && !pages.empty(); ++i) {
@@ -199,7 +199,7 @@ coro::task<page_ids> fence_unnamed(const carrier_round& at, held_item held) {
   wish.set_timeout_ms(static_cast<std::uint32_t>(step_timeout.count() / 2));
   auto asking = at.work.request<v1::CommandReply>(at.options.router, step_timeout, wish);
   const auto reply = co_await asking;
-  if (!reply) throw hindrance{"a partition does not say which pages it names"};
+  if (!reply) throw jobs::failure{"a partition does not say which pages it names"};
   page_ids pages;
   const auto let_go = unkept(wish.command().fence_pages(), *reply);
   for (const auto& range : let_go.ranges())
@@ -239,7 +239,7 @@ coro::task<void> free_unreadable(const carrier_round& at, page_ids pages) {
     const auto read = co_await try_to_read(at, at.options.self, page);
     if (read) continue;
     if (read.error() != ec::damaged && read.error() != ec::not_found)
-      throw hindrance{fmt::format("its own pages: {}", to_string(read.error()))};
+      throw jobs::failure{fmt::format("its own pages: {}", to_string(read.error()))};
     DUNLIN_REACHED("carrier.own_page_unreadable");
     unreadable.insert(page);
   }
@@ -287,15 +287,15 @@ coro::task<void> rebuild_stripes(const carrier_round& at, const carrier_round& s
     co_await order_copies(at, no_source, self, pages);
     co_await await_copies(at, self, within, pages);
     if (pages.empty()) break;
-    if (!at.goes_on()) throw hindrance{};
+    if (!at.goes_on()) throw jobs::failure{};
     co_await sift(sibling, other, within, pages, true);
     const auto listed = co_await ask_node<v1::ListPagesReply>(at, other, wish);
     co_await drop_unnamed(at, listed, pages);
     const auto status = co_await ask_node<v1::StorageStatus>(at, self, question);
-    if (status.full()) throw hindrance{"the disk of " + self + " is full"};
+    if (status.full()) throw jobs::failure{"the disk of " + self + " is full"};
     if (std::exchange(repairs, status.repairs_total()) != status.repairs_total()) continue;
     if (pages.empty() || at.job.accepts_loss) break;
-    throw hindrance{
+    throw jobs::failure{
         "some stripes have too few fragments: bring a node back, or give them up with dunlin node "
         "remove --force"};
   }
@@ -310,8 +310,8 @@ coro::task<void> rebuild_column(const carrier_round& at) {
       page_ids pages;
       try {
         pages = co_await next_pages(sibling, node, within);
-      } catch (const hindrance& met) {
-        if (met.sentence.empty() || --answering < at.job.siblings_needed) throw;
+      } catch (const jobs::failure& met) {
+        if (met.why.empty() || --answering < at.job.siblings_needed) throw;
       }
       if (pages.empty()) break;
       co_await rebuild_stripes(at, sibling, within, pages);

@@ -12,11 +12,6 @@ namespace dunlin::collector {
 
 using carrier_shell = carrier_actor::extend<caf::reacts_to<errand_turn>>;
 
-/// Thrown: it is to be begun again later.
-struct hindrance {
-  std::string sentence;  ///< empty: something else has become more important
-};
-
 struct carrier_round {
   jobs::context& work;
   const carrier_options& options;
@@ -26,6 +21,7 @@ struct carrier_round {
   bool handed_over = false;
 };
 
+/// Throws `jobs::failure`, whose text is empty if other work has become more urgent.
 coro::task<void> carry(carrier_round round);
 
 }  // namespace dunlin::collector

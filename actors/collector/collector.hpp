@@ -34,6 +34,7 @@ struct collector_options {
   random_source* random = nullptr;    ///< likewise; spreads the rounds of the nodes
   std::shared_ptr<notices> board;     ///< where what people should know is posted; null: nowhere
   std::shared_ptr<metrics> counts;    ///< null: nobody counts
+  std::shared_ptr<jobs::registry> job_states;
   /// Where the sweeper keeps what it must know after a restart; ends with it. Null: nowhere.
   note_keeper_actor notes;
 
@@ -76,14 +77,10 @@ collector_actor::behavior_type orphan_sweeper(
     collector_actor::stateful_pointer<orphan_sweeper_state> self, collector_options options);
 
 /// Ends bucket deletions whose gateway died half-way (decision 11).
-struct deletion_resumer_state;
-collector_actor::behavior_type deletion_resumer(
-    collector_actor::stateful_pointer<deletion_resumer_state> self, collector_options options);
+collector_actor spawn_deletion_resumer(caf::actor_system& system, const collector_options& options);
 
 /// Ends the versions and uploads that the lifecycle rules of their buckets say are due.
-struct expirer_state;
-collector_actor::behavior_type expirer(collector_actor::stateful_pointer<expirer_state> self,
-                                       collector_options options);
+collector_actor spawn_expirer(caf::actor_system& system, const collector_options& options);
 
 /// All four, as apps/assembly starts them.
 std::vector<collector_actor> spawn_collectors(caf::actor_system& system,

@@ -229,12 +229,8 @@ v1::FreePages unkept(const v1::FencePages& asked, const v1::CommandReply& answer
   return free;
 }
 
-std::vector<v1::BucketRecord> half_deleted(const v1::QueryReply& listed, std::int64_t since_ms) {
-  std::vector<v1::BucketRecord> buckets;
-  for (const auto& bucket : listed.buckets())
-    if (bucket.state() == v1::BucketRecord::DELETING && bucket.deleting_ms() <= since_ms)
-      buckets.push_back(bucket);
-  return buckets;
+bool is_half_deleted(const v1::BucketRecord& bucket, std::int64_t since_ms) {
+  return bucket.state() == v1::BucketRecord::DELETING && bucket.deleting_ms() <= since_ms;
 }
 
 }  // namespace dunlin::collector

@@ -85,7 +85,7 @@ v1::FreePages free(const held_item& held);
 /// (a repeated command answers status and tick only) keeps everything, unless it was OK.
 v1::FreePages unkept(const v1::FencePages& asked, const v1::CommandReply& answer);
 
-/// Buckets whose deletion has been under way since `since_ms` or longer.
-std::vector<v1::BucketRecord> half_deleted(const v1::QueryReply& listed, std::int64_t since_ms);
+/// Returns whether a deletion of the bucket began at or before that time, and has not ended.
+bool is_half_deleted(const v1::BucketRecord& bucket, std::int64_t since_ms);
 
 }  // namespace dunlin::collector

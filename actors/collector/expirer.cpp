@@ -1,191 +1,155 @@
-#include "actors/collector/expirer.hpp"
-
+#include "actors/collector/collector_jobs.hpp"
+#include "actors/collector/expiry_walk.hpp"
 #include "messages/bucket_settings.hpp"
-#include "messages/error.hpp"
-#include "runtime/ask.hpp"
+#include "runtime/client/cluster.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
 
-#include <algorithm>
+namespace dunlin::collector {
+namespace {
 
-namespace dunlin {
+/// Applies the lifecycle rules of one bucket once.
+class bucket_expiry {
+public:
+  bucket_expiry(jobs::context& work, const collector_options& options,
+                const v1::BucketRecord& bucket, const jobs::progress& run)
+      : work_(work),
+        options_(options),
+        bucket_(bucket),
+        run_(run),
+        walk_(bucket.id(), options.expiry_items, options.lifecycle_day.count()) {}
 
-using self_pointer = collector_actor::stateful_pointer<expirer_state>;
-
-static constexpr std::uint32_t buckets_at_once = 1000;
-
-static void next_bucket(self_pointer self);
-
-static void end_round(self_pointer self) {
-  auto& state = self->state;
-  state.map.reset();
-  self->delayed_send(self, state.rounds.next(state.failed), caf::tick_atom_v);
-}
-
-static void end_bucket(self_pointer self) {
-  auto& state = self->state;
-  if (state.ended > 0)
-    log::info("collector.expired",
-              {{"bucket", state.buckets.back().name()}, {"ended", state.ended}});
-  if (state.options.counts && state.ended > 0)
-    state.options.counts
-        ->counter("dunlin_collector_expired_total",
-                  "Versions and uploads that lifecycle rules ended")
-        .add(static_cast<double>(state.ended));
-  state.ended = 0;
-  state.walk.reset();
-  state.commands.clear();
-  state.buckets.pop_back();
-  next_bucket(self);
-}
-
-/// What fails is left for the next round.
-static void fail(self_pointer self, const caf::error& why) {
-  log::debug("collector.expiry_left", {{"error", render(why)}});
-  self->state.failed = true;
-  if (self->state.walk) return end_bucket(self);
-  end_round(self);
-}
-
-template <class Wish, class OnReply>
-static void route(self_pointer self, Wish wish, OnReply on_reply) {
-  const auto& options = self->state.options;
-  wish.set_timeout_ms(static_cast<std::uint32_t>(options.timeout.count() / 2));
-  ask(self, options.map.router, options.timeout, std::move(wish), std::move(on_reply),
-      [self](const caf::error& why) { fail(self, why); });
-}
-
-/// Objects of very many parts are too much for one command together.
-static void split(expirer_state& state, const v1::RemoveVersions& many) {
-  for (auto one = many.all().rbegin(); one != many.all().rend(); ++one) {
-    auto& single = *state.commands.emplace_front().mutable_remove_versions();
-    single.set_bucket_id(many.bucket_id());
-    *single.add_all() = *one;
+  task<void> walk() {
+    while (auto question = walk_.question()) {
+      auto listing = work_.ask(cluster_io::to_bucket(bucket_.id()), std::move(*question));
+      const auto listed = co_await listing;
+      // The rules are read after each page, not before: one that was taken back ends nothing that
+      // was written since, however long this node has stood still.
+      const auto rules = co_await current_rules();
+      if (!rules) co_return;
+      const auto commands = walk_.on_answer(*rules, listed, options_.clock->now_ms());
+      for (const auto& one : commands)
+        co_await execute(one);
+      if (commands.empty() || commands.back().has_change_object())
+        co_await leave_room_for_clients();
+    }
   }
-}
 
-static void leave_room_for_clients(self_pointer self) {
-  self->delayed_send(self, self->state.options.expiry_pause, caf::tick_atom_v);
-}
+  bool is_complete() const { return !walk_.question(); }
+  std::uint64_t ended() const { return ended_; }
 
-static void next_command(self_pointer self) {
-  auto& state = self->state;
-  if (state.commands.empty()) return leave_room_for_clients(self);
-  v1::RoutedCommand wish;
-  wish.mutable_route()->set_bucket_id(state.buckets.back().id());
-  *wish.mutable_command() = state.commands.front();
-  wish.mutable_command()->mutable_cause()->set_operation(v1::Cause::LIFECYCLE);
-  if (wish.command().has_forget_garbage() && state.walk->answered_by() != 0)
-    wish.mutable_route()->set_partition(state.walk->answered_by());
-  route(self, std::move(wish), [self](const v1::CommandReply& reply) {
-    auto& state = self->state;
-    const auto sent = std::move(state.commands.front());
-    state.commands.pop_front();
+private:
+  task<std::optional<v1::LifecycleRules>> current_rules() {
+    auto finding = jobs::find_bucket(work_, bucket_.name());
+    const auto now = co_await finding;
+    if (!now || now->id() != bucket_.id() || now->state() == v1::BucketRecord::DISPUTED)
+      co_return std::nullopt;
+    co_return setting_of<v1::LifecycleRules>(*now, v1::BucketSetting::LIFECYCLE);
+  }
+
+  task<void> execute(const v1::Command& planned) {
+    auto command = planned;
+    command.mutable_cause()->set_operation(v1::Cause::LIFECYCLE);
+    auto to = cluster_io::to_bucket(bucket_.id());
+    if (command.has_forget_garbage() && walk_.answered_by() != 0)
+      to.set_partition(walk_.answered_by());
+    auto executing = work_.execute(std::move(to), std::move(command));
+    const auto reply = co_await executing;
     if (reply.status() == v1::CommandReply::BACKLOG_FULL)
-      return fail(self, make_error(ec::overloaded));
-    if (sent.has_change_object()) return next_command(self);
-    if (reply.status() == v1::CommandReply::TOO_MUCH_AT_ONCE) split(state, sent.remove_versions());
-    state.ended += sent.has_abort_upload() && reply.status() == v1::CommandReply::OK;
+      throw jobs::failure{"the backlog of its events is full"};
+    if (planned.has_change_object()) co_return;
+    if (planned.has_abort_upload() && reply.status() == v1::CommandReply::OK) count_ended();
     for (const auto& one : reply.removals())
-      state.ended += one.status() == v1::CommandReply::OK;
-    if (state.ended > 0) DUNLIN_REACHED("collector.version_expired");
-    leave_room_for_clients(self);
-  });
-}
-
-/// The rules are read after each page, not before: one that was taken back ends nothing that was
-/// written since, however long this node has stood still.
-static void judge_page(self_pointer self, const v1::QueryReply& listed) {
-  v1::RoutedQuery wish;
-  wish.mutable_route()->set_partition(0);
-  wish.mutable_query()->mutable_get_bucket()->set_name(self->state.buckets.back().name());
-  route(self, std::move(wish), [self, listed](const v1::QueryReply& now) {
-    auto& state = self->state;
-    if (now.buckets().empty() || now.buckets(0).id() != state.buckets.back().id())
-      return end_bucket(self);
-    const auto rules = setting_of<v1::LifecycleRules>(now.buckets(0), v1::BucketSetting::LIFECYCLE);
-    if (!rules || now.buckets(0).state() == v1::BucketRecord::DISPUTED) return end_bucket(self);
-    for (auto& one : state.walk->on_answer(*rules, listed, state.options.clock->now_ms()))
-      state.commands.push_back(std::move(one));
-    next_command(self);
-  });
-}
-
-static void next_page(self_pointer self) {
-  auto& state = self->state;
-  auto question = state.walk->question();
-  if (!question) {
-    state.walked[state.buckets.back().id()] = state.buckets.back().tick();
-    return end_bucket(self);
+      if (one.status() == v1::CommandReply::OK) count_ended();
+    co_await leave_room_for_clients();
+    if (reply.status() == v1::CommandReply::TOO_MUCH_AT_ONCE)
+      co_await remove_singly(planned.remove_versions());
   }
-  v1::RoutedQuery wish;
-  wish.mutable_route()->set_bucket_id(state.buckets.back().id());
-  *wish.mutable_query() = std::move(*question);
-  route(self, std::move(wish), [self](const v1::QueryReply& listed) { judge_page(self, listed); });
+
+  /// Objects of very many parts are too much for one command together.
+  task<void> remove_singly(const v1::RemoveVersions& many) {
+    for (const auto& one : many.all()) {
+      v1::Command single;
+      single.mutable_remove_versions()->set_bucket_id(many.bucket_id());
+      *single.mutable_remove_versions()->add_all() = one;
+      co_await execute(single);
+    }
+  }
+
+  task<void> leave_room_for_clients() {
+    auto pausing = work_.sleep(options_.expiry_pause);
+    co_await pausing;
+  }
+
+  void count_ended() {
+    DUNLIN_REACHED("collector.version_expired");
+    ++ended_;
+    run_.add(1);
+  }
+
+  jobs::context& work_;
+  const collector_options& options_;
+  const v1::BucketRecord& bucket_;
+  const jobs::progress& run_;
+  expiry_walk walk_;
+  std::uint64_t ended_ = 0;  ///< versions and uploads
+};
+
+class expirer {
+public:
+  expirer(jobs::context& work, const collector_options& options) : work_(work), options_(options) {}
+
+  task<void> operator()(jobs::progress& run) {
+    const auto hour = options_.clock->now_ms() /
+                      std::min(options_.sweep_interval, options_.lifecycle_day / 4).count();
+    if (std::exchange(hour_, hour) != hour) walked_.clear();
+    const auto map = co_await known_map(work_, options_);
+    v1::ListBuckets filter;
+    filter.set_having(v1::BucketSetting::LIFECYCLE);
+    auto visiting = jobs::for_each_bucket(jobs::bucket_pages(work_, filter), run,
+                                          [&](const auto& one) { return visit(*map, one, run); });
+    co_await visiting;
+  }
+
+private:
+  bool is_due(const v1::ClusterMap& map, const v1::BucketRecord& bucket) const {
+    const auto before = walked_.find(bucket.id());
+    return find_setting(bucket, v1::BucketSetting::LIFECYCLE) != nullptr &&
+           walks(map, options_.self, bucket.id(), hour_) &&
+           (before == walked_.end() || before->second != bucket.tick());
+  }
+
+  task<void> visit(const v1::ClusterMap& map, const v1::BucketRecord& bucket, jobs::progress& run) {
+    if (!is_due(map, bucket)) co_return;
+    bucket_expiry expiry(work_, options_, bucket, run);
+    // What has ended before a failure is logged too.
+    auto walking = run.attempt("bucket " + bucket.name(), expiry.walk());
+    const auto has_succeeded = co_await walking;
+    if (has_succeeded && expiry.is_complete()) walked_[bucket.id()] = bucket.tick();
+    if (expiry.ended() == 0) co_return;
+    log::info("collector.expired", {{"bucket", bucket.name()}, {"ended", expiry.ended()}});
+    if (options_.counts)
+      options_.counts
+          ->counter("dunlin_collector_expired_total",
+                    "Versions and uploads that lifecycle rules ended")
+          .add(static_cast<double>(expiry.ended()));
+  }
+
+  jobs::context& work_;
+  const collector_options& options_;
+  std::int64_t hour_ = 0;
+  std::map<std::string, std::uint64_t> walked_;  ///< in this hour: buckets' ids, and their ticks
+};
+
+}  // namespace
+
+jobs::job expiry_job(jobs::context& work, const collector_options& options) {
+  // A retry walks the bucket from its beginning, so it waits longer than usual.
+  return {.name = "expire",
+          .pace = {.interval = std::min(options.interval, options.lifecycle_day / 8),
+                   .retry = {std::chrono::seconds(5), std::chrono::seconds(30)},
+                   .jitter = true},
+          .step = expirer(work, options)};
 }
 
-static bool is_to_walk(const expirer_state& state, const v1::BucketRecord& bucket) {
-  const auto before = state.walked.find(bucket.id());
-  return find_setting(bucket, v1::BucketSetting::LIFECYCLE) &&
-         collector::walks(*state.map, state.options.self, bucket.id(), state.hour) &&
-         (before == state.walked.end() || before->second != bucket.tick());
-}
-
-static void list_buckets(self_pointer self) {
-  v1::RoutedQuery wish;
-  wish.mutable_route()->set_partition(0);
-  auto& list = *wish.mutable_query()->mutable_list_buckets();
-  list.set_after(self->state.after);
-  list.set_items_max(buckets_at_once);
-  list.set_having(v1::BucketSetting::LIFECYCLE);
-  route(self, std::move(wish), [self](const v1::QueryReply& listed) {
-    auto& state = self->state;
-    std::copy_if(listed.buckets().rbegin(), listed.buckets().rend(),
-                 std::back_inserter(state.buckets),
-                 [&](const v1::BucketRecord& one) { return is_to_walk(state, one); });
-    state.more = listed.truncated();
-    state.after = listed.next_after();
-    next_bucket(self);
-  });
-}
-
-static void next_bucket(self_pointer self) {
-  auto& state = self->state;
-  if (state.buckets.empty()) return state.more ? list_buckets(self) : end_round(self);
-  state.walk.emplace(state.buckets.back().id(), state.options.expiry_items,
-                     state.options.lifecycle_day.count());
-  next_page(self);
-}
-
-static void begin_round(self_pointer self) {
-  auto& state = self->state;
-  state.failed = false;
-  state.after.clear();
-  const auto hour = state.options.clock->now_ms() / state.options.sweep_interval.count();
-  if (std::exchange(state.hour, hour) != hour) state.walked.clear();
-  ask_for_map(
-      self, state.options.map, state.options.timeout, 0,
-      [self](const shared_map& map) {
-        self->state.map = map;
-        list_buckets(self);
-      },
-      [self](const caf::error& why) { fail(self, why); });
-}
-
-collector_actor::behavior_type expirer(self_pointer self, collector_options options) {
-  options.sweep_interval = std::min(options.sweep_interval, options.lifecycle_day / 4);
-  options.interval = std::min(options.interval, options.lifecycle_day / 8);
-  self->state.rounds = {options.interval, *options.random};
-  self->state.options = std::move(options);
-  end_round(self);
-  return {[self](caf::tick_atom) {
-    if (!self->state.commands.empty())
-      next_command(self);
-    else if (self->state.walk)
-      next_page(self);
-    else
-      begin_round(self);
-  }};
-}
-
-}  // namespace dunlin
+}  // namespace dunlin::collector

@@ -122,6 +122,7 @@ result<void> start_storage(const node_context& of, const links::page_link_servic
   collecting.random = of.ports.random.get();
   collecting.board = of.board;
   collecting.counts = of.ports.counts;
+  collecting.job_states = of.job_states;
   collecting.notes = start_note_keeper(of);
   collecting.lifecycle_day = of.cluster.options.lifecycle_day;
   const auto& tuning = of.options.tuning;

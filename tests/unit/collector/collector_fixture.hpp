@@ -5,6 +5,7 @@
 #include "actors/partition/machine/partition_machine.hpp"
 #include "messages/error.hpp"
 #include "messages/page_id.hpp"
+#include "runtime/jobs/registry.hpp"
 #include "runtime/observe/notices.hpp"
 #include "tests/support/virtual_system.hpp"
 #include "tests/unit/partition/machine/machine_fixture.hpp"
@@ -201,6 +202,8 @@ struct Collector : testing::Test {
     options.interval = 10s;
     options.sweep_interval = 100s;
     options.board = board;
+    options.job_states = std::make_shared<jobs::registry>(
+        "n1", std::make_shared<paper_clock>(partitions), std::make_shared<metrics>(), board);
   }
   ~Collector() override { end(); }
 

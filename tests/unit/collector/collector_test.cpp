@@ -1,4 +1,3 @@
-#include "actors/collector/deletion_resumer.hpp"
 #include "actors/collector/garbage_collector.hpp"
 #include "actors/collector/orphan_sweeper.hpp"
 #include "actors/collector/rounds.hpp"
@@ -158,7 +157,7 @@ struct DeletionResumer : Collector {
 };
 
 TEST_F(DeletionResumer, EndsADeletionWhoseGatewayDied) {
-  spawn(deletion_resumer);
+  subject = spawn_deletion_resumer(host.system, options);
   pass(50s);
   EXPECT_EQ(bucket_b().buckets(0).state(), v1::BucketRecord::DELETING);
   pass(60s);
@@ -168,7 +167,7 @@ TEST_F(DeletionResumer, EndsADeletionWhoseGatewayDied) {
 
 TEST_F(DeletionResumer, PutsABucketBackThatIsNotEmpty) {
   partitions.run(testing_machine::put("a", 1));
-  spawn(deletion_resumer);
+  subject = spawn_deletion_resumer(host.system, options);
   pass(120s);
   EXPECT_EQ(bucket_b().buckets(0).state(), v1::BucketRecord::ACTIVE);
 }
@@ -176,7 +175,7 @@ TEST_F(DeletionResumer, PutsABucketBackThatIsNotEmpty) {
 TEST_F(DeletionResumer, SealsAgainUntilEveryOpenUploadIsGone) {
   for (std::uint64_t i = 1; i <= 2500; ++i)
     partitions.run(testing_machine::create_upload("k", i));
-  spawn(deletion_resumer);
+  subject = spawn_deletion_resumer(host.system, options);
   pass(120s);
   EXPECT_EQ(bucket_b().status(), v1::CommandReply::NO_SUCH_BUCKET);
   EXPECT_EQ(partitions.commands["seal_bucket"], 3);

@@ -1,6 +1,5 @@
 // Lifecycle rules at work, on virtual time.
-#include "actors/collector/expirer.hpp"
-
+#include "actors/collector/expiry_walk.hpp"
 #include "actors/collector/orphan_sweeper.hpp"
 #include "messages/releases.hpp"
 #include "runtime/lifecycle/due.hpp"
@@ -56,7 +55,7 @@ struct Expirer : Collector {
   /// Then each of the three nodes has had its turn.
   void after(std::chrono::hours time) {
     partitions.now_ms += std::chrono::milliseconds(time).count();
-    if (!subject) spawn(expirer);
+    if (!subject) subject = spawn_expirer(host.system, options);
     pass(4 * options.sweep_interval);
   }
 
@@ -192,7 +191,7 @@ TEST_F(Expirer, APageGoesInSmallEntriesWithPausesBetweenThem) {
   put_rule();
   for (int i = 0; i < 40; ++i)
     write(std::to_string(i));
-  spawn(expirer);
+  subject = spawn_expirer(host.system, options);
   std::set<std::size_t> left;
   for (auto waited = 0ms; waited < 4 * options.sweep_interval && !left.contains(0);
        waited += 500ms) {

@@ -194,7 +194,6 @@ TEST(Deletions, OnlyOldOnesAreResumed) {
     if (since > 0) bucket.set_state(v1::BucketRecord::DELETING);
     bucket.set_deleting_ms(since);
   }
-  const auto old = half_deleted(listed, 100);
-  ASSERT_EQ(old.size(), 1u);
-  EXPECT_EQ(old[0].name(), "b100");
+  for (const auto& one : listed.buckets())
+    EXPECT_EQ(is_half_deleted(one, 100), one.name() == "b100") << one.name();
 }
