@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t call_bytes_max = 900u << 10;  // a log entry must hold it
 constexpr std::chrono::milliseconds change_look_interval{100};
 
-setback no_invitation() {
+jobs::failure no_invitation() {
   return cannot(
       "there is no such invitation: it is used, older than a day, or replaced by another");
 }
@@ -151,9 +151,9 @@ task<void> answer_call(embassy& at, http::exchange_ptr exchange) {
     reply = co_await decide(at, exchange->request().authority, std::move(call));
     if (!knows_tenants) expect_no_tenants(reply.page());
     reply.set_knows_tenants(at.options.all_know_tenants());
-  } catch (const setback& met) {
+  } catch (const jobs::failure& met) {
     reply.Clear();
-    reply.set_refusal(met.sentence);
+    reply.set_refusal(met.why);
   }
   http::answer_whole(exchange, 200, {},
                      std::make_shared<const std::string>(reply.SerializeAsString()));

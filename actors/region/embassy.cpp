@@ -11,10 +11,10 @@ constexpr std::chrono::milliseconds root_time{4000};
 /// Of one call, which may wait for a change and for the other side's root partition.
 constexpr std::chrono::milliseconds call_time{6000};
 
-setback own_root_fails(ec why) {
+jobs::failure own_root_fails(ec why) {
   if (why == ec::unsupported)
-    return {why, "that needs a newer release on all nodes: finish the upgrade of the cluster"};
-  return {why, "this cluster's root partition does not answer: " + std::string(to_string(why))};
+    return {"that needs a newer release on all nodes: finish the upgrade of the cluster"};
+  return {"this cluster's root partition does not answer: " + std::string(to_string(why))};
 }
 
 }  // namespace
@@ -26,6 +26,9 @@ void expect_done(v1::CommandReply::Status status) {
     throw cannot("the directory answers " + v1::CommandReply::Status_Name(status));
 }
 
+embassy::embassy(envoy_shell::pointer self, envoy_options given)
+    : options{std::move(given)}, work{self, {options.router, root_time}} {}
+
 v1::Region embassy::own_region() const {
   auto own = options.self;
   own.set_authority(options.authority());
@@ -33,11 +36,9 @@ v1::Region embassy::own_region() const {
 }
 
 task<v1::WorldReply> embassy::ask(v1::WorldQuery query) {
-  v1::RoutedQuery wish;
-  wish.mutable_route()->set_partition(0);
-  *wish.mutable_query()->mutable_world() = std::move(query);
-  wish.set_timeout_ms(static_cast<std::uint32_t>(root_time.count()));
-  auto asking = work.request<v1::QueryReply>(options.router, 2 * root_time, std::move(wish));
+  v1::PartitionQuery wish;
+  *wish.mutable_world() = std::move(query);
+  auto asking = work.try_ask(jobs::to_partition(0), std::move(wish));
   auto reply = co_await asking;
   if (!reply) throw own_root_fails(reply.error());
   // A leader of an older release says INVALID, and has no world.
@@ -55,11 +56,9 @@ task<v1::WorldState> embassy::look() {
 }
 
 task<v1::CommandReply::Status> embassy::tell(v1::WorldCommand command) {
-  v1::RoutedCommand wish;
-  wish.mutable_route()->set_partition(0);
-  *wish.mutable_command()->mutable_world() = std::move(command);
-  wish.set_timeout_ms(static_cast<std::uint32_t>(root_time.count()));
-  auto asking = work.request<v1::CommandReply>(options.router, 2 * root_time, std::move(wish));
+  v1::Command wish;
+  *wish.mutable_world() = std::move(command);
+  auto asking = work.try_execute(jobs::to_partition(0), std::move(wish));
   const auto reply = co_await asking;
   if (!reply) throw own_root_fails(reply.error());
   if (reply->status() == v1::CommandReply::UNKNOWN_CLIENT)
@@ -83,15 +82,14 @@ task<v1::GateReply> embassy::call(v1::Region whom, v1::GateCall what) {
   const auto answer = co_await posting;
   const auto region = "region " + whom.name();
   if (!answer && answer.error() == ec::refused)
-    throw setback{ec::refused, "another cluster than " + region + " answers at its gates"};
+    throw cannot("another cluster than " + region + " answers at its gates");
   if (!answer)
-    throw setback{answer.error(),
-                  region + " cannot be reached: " + std::string(to_string(answer.error()))};
+    throw jobs::failure{region + " cannot be reached: " + std::string(to_string(answer.error()))};
   v1::GateReply reply;
   if (answer->head.status != 200 || !reply.ParseFromString(answer->body))
-    throw setback{ec::unavailable, region + " answers HTTP " + std::to_string(answer->head.status)};
+    throw jobs::failure{region + " answers HTTP " + std::to_string(answer->head.status)};
   co_await hear_of(reply.world());
-  if (!reply.refusal().empty()) throw setback{ec::refused, region + " says: " + reply.refusal()};
+  if (!reply.refusal().empty()) throw cannot(region + " says: " + reply.refusal());
   co_return reply;
 }
 
@@ -121,7 +119,7 @@ task<void> embassy::hear_of(v1::World other) {
 
 task<v1::GateReply> embassy::call_home(v1::WorldState state, v1::GateCall what) {
   const auto* home = find_region(state.world(), state.world().home());
-  if (!home) throw setback{ec::refused, "this cluster has no home"};
+  if (!home) throw cannot("this cluster has no home");
   return call(*home, std::move(what));
 }
 

@@ -13,19 +13,13 @@ using coro::task;
 inline constexpr std::string_view call_target = "/v1/directory";
 inline constexpr std::chrono::milliseconds follow_wait_max{1000};
 
-/// Thrown by whatever cannot go on.
-struct setback {
-  ec why = ec::unavailable;
-  std::string sentence;
-};
-
-inline setback cannot(std::string sentence) { return {ec::refused, std::move(sentence)}; }
+inline jobs::failure cannot(std::string sentence) { return jobs::refusal(std::move(sentence)); }
 /// Throws unless the directory has carried out a command.
 void expect_done(v1::CommandReply::Status status);
 
 class embassy {
 public:
-  embassy(envoy_shell::pointer self, envoy_options given) : options{std::move(given)}, work{self} {}
+  embassy(envoy_shell::pointer self, envoy_options given);
 
   /// Brings the board up to date, too.
   task<v1::WorldReply> ask(v1::WorldQuery query = {});

@@ -9,7 +9,6 @@ namespace dunlin {
 namespace {
 
 using region::embassy;
-using region::setback;
 using wish_promise = caf::typed_response_promise<envoy_answer>;
 
 constexpr std::size_t catch_ups_max = 4096;
@@ -33,7 +32,7 @@ private:
       try {
         co_await region::catch_up(at);
         home_silent_ = false;
-      } catch (const setback&) {
+      } catch (const jobs::failure&) {
         home_silent_ = true;
         served.insert(served.end(), waiting_.begin(), waiting_.end());
         waiting_.clear();
@@ -68,8 +67,8 @@ coro::task<void> grant(embassy& at, envoy_wish wish, wish_promise promise) {
     else
       co_await at.look();
     promise.deliver(answer);
-  } catch (const setback& met) {
-    promise.deliver(make_error(ec::unavailable, met.sentence));
+  } catch (const jobs::failure& met) {
+    promise.deliver(make_error(ec::unavailable, met.why));
   }
 }
 

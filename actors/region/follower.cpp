@@ -128,7 +128,7 @@ task<void> catch_up(embassy& at) {
   for (bool done = false; !done;) {
     const auto state = co_await at.look();
     if (!is_away_from_home(state)) co_return;
-    if (state.importing()) throw setback{ec::unavailable, "this region is still joining"};
+    if (state.importing()) throw jobs::failure{"this region is still joining"};
     done = co_await follow_once(at, state, 0ms);
   }
 }
@@ -178,7 +178,7 @@ task<void> keep_looking(embassy& at) {
   for (;;) {
     try {
       co_await at.look();
-    } catch (const setback&) {}  // the status tells of a root partition without a leader
+    } catch (const jobs::failure&) {}  // the status tells of a root partition without a leader
     co_await at.work.sleep(look_interval);
   }
 }
@@ -190,10 +190,10 @@ task<void> keep_following(embassy& at) {
       waited = co_await lead_once(at);
       fine_at = at.work.now();
       at.options.board->withdraw("home");
-    } catch (const setback& met) {
-      log::debug("region.home_not_heard", {{"reason", met.sentence}});
+    } catch (const jobs::failure& met) {
+      log::debug("region.home_not_heard", {{"reason", met.why}});
       if (at.work.now() - fine_at >= silence_shown_after)
-        at.options.board->post("home", notices::weight::trouble, met.sentence + without_home(at));
+        at.options.board->post("home", notices::weight::trouble, met.why + without_home(at));
     }
     if (!waited) co_await at.work.sleep(look_interval / 2);
   }
@@ -216,7 +216,7 @@ task<void> keep_names_right(embassy& at) {
       const auto disputed = co_await audit(at);
       show_disputes(at, disputed);
       right_at = seen;
-    } catch (const setback&) {}  // keep_following tells of it
+    } catch (const jobs::failure&) {}  // keep_following tells of it
   }
 }
 

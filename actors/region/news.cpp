@@ -22,8 +22,8 @@ task<std::set<std::string>> find_silent(embassy& at, shared_world state) {
       const auto reply = co_await at.exchange_news(one);
       if (!reply) silent.insert(one.name());
     }
-  } catch (const setback& met) {
-    log::warn("region.news_not_stored", {{"reason", met.sentence}});
+  } catch (const jobs::failure& met) {
+    log::warn("region.news_not_stored", {{"reason", met.why}});
   }
   co_return silent;
 }
@@ -56,7 +56,7 @@ task<void> show_unavailable(embassy& at, shared_world state, std::uint64_t& list
           "unavailable buckets", notices::weight::trouble,
           "these buckets are unavailable until their revoked region is readmitted or replaced: " +
               names);
-  } catch (const setback&) {}  // the status shows a root partition that does not answer
+  } catch (const jobs::failure&) {}  // the status shows a root partition that does not answer
 }
 
 void show_successor(notices& board, const std::string& name) {

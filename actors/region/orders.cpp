@@ -172,8 +172,8 @@ task<v1::RegionReport> carry_out(embassy& at, v1::RegionOrder order) {
       log::info("region.ordered", {{"action", action}, {"region", order.region()}});
     const auto state = co_await at.look();
     describe(state, report);
-  } catch (const setback& met) {
-    report.set_refusal(met.sentence);
+  } catch (const jobs::failure& met) {
+    report.set_refusal(met.why);
   }
   co_return report;
 }

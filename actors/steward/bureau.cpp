@@ -52,33 +52,19 @@ coro::task<std::optional<v1::LayoutReport>> try_order(bureau& at, const v1::Layo
 
 }  // namespace
 
+bureau::bureau(steward_shell::pointer self, steward_options given)
+    : work{self, {given.router, partition_timeout}}, options{std::move(given)} {}
+
 coro::task<v1::CommandReply> bureau::command(partition_id partition, v1::Command what) {
-  v1::RoutedCommand wish;
-  wish.mutable_route()->set_partition(partition);
-  *wish.mutable_command() = std::move(what);
-  wish.set_timeout_ms(static_cast<std::uint32_t>(partition_timeout.count()));
-  auto asking = work.request<v1::CommandReply>(options.router, 2 * partition_timeout, wish);
-  auto reply = co_await asking;
-  if (!reply) throw setback{fmt::format("partition {}: {}", partition, to_string(reply.error()))};
-  co_return std::move(*reply);
+  return work.execute(jobs::to_partition(partition), std::move(what));
 }
 
 coro::task<result<v1::QueryReply>> bureau::query(partition_id partition, v1::PartitionQuery what) {
-  v1::RoutedQuery wish;
-  wish.mutable_route()->set_partition(partition);
-  *wish.mutable_query() = std::move(what);
-  wish.set_timeout_ms(static_cast<std::uint32_t>(partition_timeout.count()));
-  auto asking = work.request<v1::QueryReply>(options.router, 2 * partition_timeout, wish);
+  auto asking = work.try_ask(jobs::to_partition(partition), std::move(what));
   co_return co_await asking;
 }
 
-coro::task<v1::ClusterMap> bureau::read_map() {
-  v1::PartitionQuery question;
-  question.mutable_get_cluster_map();
-  auto reply = co_await query(0, question);
-  if (!reply || !reply->has_cluster_map()) throw setback{"the root partition does not answer"};
-  co_return std::move(*reply->mutable_cluster_map());
-}
+coro::task<v1::ClusterMap> bureau::read_map() { return jobs::read_map(work); }
 
 coro::task<survey> bureau::survey_all(v1::ClusterMap map) {
   auto nodes = options.peers();
@@ -123,7 +109,7 @@ coro::task<bool> bureau::write_map(v1::ClusterMap before, v1::ClusterMap draft) 
   const auto reply = co_await command(0, change);
   if (reply.status() == v1::CommandReply::PRECONDITION_FAILED) co_return false;
   if (reply.status() != v1::CommandReply::OK)
-    throw setback{"the root partition does not take the new map: it may be too large"};
+    throw jobs::failure{"the root partition does not take the new map: it may be too large"};
   co_return true;
 }
 
@@ -160,8 +146,8 @@ coro::task<v1::LayoutReport> carry_out(bureau& at, v1::LayoutOrder order) {
     }
   } catch (const refusal& given) {
     no = given;
-  } catch (const setback& met) {
-    no = {met.sentence, true};
+  } catch (const jobs::failure& met) {
+    no = {met.why, true};
   }
   v1::LayoutReport report;
   report.set_refusal(no.sentence);

@@ -4,6 +4,7 @@
 #include "actors/steward/map_steps.hpp"
 #include "actors/steward/plan.hpp"
 #include "actors/steward/steward.hpp"
+#include "runtime/jobs/metadata.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -15,15 +16,9 @@ namespace dunlin::steward {
 
 constexpr std::chrono::milliseconds survey_timeout{2000};
 
-/// Thrown: a partition has not answered, or not as it should.
-struct setback {
-  std::string sentence;
-};
-
 class bureau {
 public:
-  bureau(steward_shell::pointer self, steward_options given)
-      : work{self}, options{std::move(given)} {}
+  bureau(steward_shell::pointer self, steward_options given);
 
   coro::task<v1::CommandReply> command(partition_id partition, v1::Command what);
   coro::task<result<v1::QueryReply>> query(partition_id partition, v1::PartitionQuery what);
@@ -54,7 +49,7 @@ coro::task<v1::LayoutReport> carry_out(bureau& at, v1::LayoutOrder order);
 
 /// Whether all who answer know buckets that lie in pieces.
 bool may_cut_buckets(const v1::ClusterMap& map, const survey& said);
-/// Both throw setback. None: no place is better than another.
+/// Both throw jobs::failure. None: no place is better than another.
 coro::task<std::optional<spot>> find_cut(bureau& at, due_split what, bool within_buckets);
 /// Of a SPLIT; throws refusal, too.
 coro::task<std::optional<spot>> find_cut(bureau& at, const v1::LayoutOrder& order);

@@ -17,7 +17,7 @@ constexpr std::chrono::milliseconds weighing_time_max{10'000};
 
 coro::task<v1::QueryReply> inquire(bureau& at, partition_id id, v1::PartitionQuery question) {
   auto reply = co_await at.query(id, std::move(question));
-  if (!reply) throw setback{fmt::format("partition {}: {}", id, to_string(reply.error()))};
+  if (!reply) throw jobs::failure{fmt::format("partition {}: {}", id, to_string(reply.error()))};
   co_return std::move(*reply);
 }
 

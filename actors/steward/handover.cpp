@@ -63,12 +63,12 @@ private:
   }
 
   coro::task<v1::RangeState> tell(partition_id partition, v1::Command what) {
-    if (!at_.in_office) throw setback{};
+    if (!at_.in_office) throw jobs::failure{};
     const auto reply = co_await at_.command(partition, what);
     refused_ = reply.status() == v1::CommandReply::BUCKET_STATE;
     if (reply.status() != v1::CommandReply::OK || reply.ranges().order() != is_.order())
-      throw setback{fmt::format("partition {} answers {}", partition,
-                                v1::CommandReply::Status_Name(reply.status()))};
+      throw jobs::failure{fmt::format("partition {} answers {}", partition,
+                                      v1::CommandReply::Status_Name(reply.status()))};
     co_return reply.ranges();
   }
 
@@ -84,7 +84,7 @@ private:
       reply = co_await at_.query(is_.giver(), question);
     }
     if (!reply || reply->status() != v1::CommandReply::OK)
-      throw setback{fmt::format("partition {} does not give its rows", is_.giver())};
+      throw jobs::failure{fmt::format("partition {} does not give its rows", is_.giver())};
     co_return std::move(*reply->mutable_range_page());
   }
 
@@ -111,7 +111,7 @@ private:
       taker_ = co_await tell(is_.taker(), next);
       moved_at_ = at_.work.now();
       if (taker_.cursor().change() > 0 && !chased_since_) chased_since_ = moved_at_;
-      if (is_.phase() == v1::Handover::COPYING && is_hopeless()) throw setback{};
+      if (is_.phase() == v1::Handover::COPYING && is_hopeless()) throw jobs::failure{};
       // Behind the writers it has no time to lose.
       if (more && !chased_since_ && is_.phase() == v1::Handover::COPYING) co_await rest(began);
     }
@@ -125,7 +125,7 @@ private:
     wish.mutable_range()->mutable_cut();
     co_await tell(is_.giver(), wish);
     co_await copy_on();
-    if (taker_.part() != v1::RangeState::TOOK) throw setback{};
+    if (taker_.part() != v1::RangeState::TOOK) throw jobs::failure{};
     co_await change(give_range);
     log::info("steward.range_handed_over", {{"giver", is_.giver()},
                                             {"taker", is_.taker()},
@@ -186,9 +186,9 @@ coro::task<void> hand_over(bureau& at, v1::Handover handover) {
       const auto over = co_await work.go_on();
       if (over) co_return;
       continue;
-    } catch (const setback& met) {
+    } catch (const jobs::failure& met) {
       DUNLIN_REACHED("steward.handover_resumed");
-      log::debug("steward.handover_delayed", {{"why", met.sentence}});
+      log::debug("steward.handover_delayed", {{"why", met.why}});
     }
     co_await at.work.sleep(again_after);
   }

@@ -65,10 +65,10 @@ coro::task<void> rounds::run_after(time wait, std::uint64_t alarm) {
   auto busy = true;
   try {
     busy = co_await one_round();
-  } catch (const setback& met) {
+  } catch (const jobs::failure& met) {
     // It may be this node that is cut off.
     silent_since_.clear();
-    log::debug("steward.round_delayed", {{"why", met.sentence}});
+    log::debug("steward.round_delayed", {{"why", met.why}});
   }
   running_ = false;
   set_alarm(busy || woken_ ? at_.options.busy_interval : at_.options.rest_interval);
@@ -160,7 +160,7 @@ coro::task<std::string> rounds::split_or_merge(v1::ClusterMap& draft, const surv
     std::optional<spot> cut;
     try {
       cut = co_await find_cut(at_, *due, may_cut_buckets(draft, said));
-    } catch (const setback&) {
+    } catch (const jobs::failure&) {
       co_return std::string{};  // the round's steps do not wait for it
     }
     // Its leader may not be where the map is.
