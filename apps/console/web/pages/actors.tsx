@@ -12,7 +12,7 @@ export function Actors({node = site.node, name}: Place): VNode {
     <Card title={`On ${node}`}><Show of={list}>{({actors}) => <>
       <div class="tabs">{actors.filter(one => one.status).map(one =>
         <a href={link("actors", {node, name: one.name})} aria-current={one.name === name && "page"}>{one.name}</a>)}</div>
-      <small>These report no state: {actors.filter(one => !one.status).map(one => one.name).join(", ")}.</small>
+      {actors.some(one => !one.status) && <small>These report no state: {actors.filter(one => !one.status).map(one => one.name).join(", ")}.</small>}
     </>}</Show></Card>
     <Card title={<Text of={name ?? "State"}/>}>
       {name ? <Show of={state}>{text => <Lines of={text || "All its values are zero."}/>}</Show> : <p class="empty">Choose an actor to follow its state.</p>}
