@@ -96,7 +96,11 @@ v1::Inspected answer_with(self_pointer self, const google::protobuf::Message* sa
   const std::unique_ptr<google::protobuf::Message> shown{said->New()};
   shown->CopyFrom(*said);
   inspection::hide_secrets(*shown);
-  answer.set_message(shown->GetDescriptor()->name());
+  // The shell finds a message of another package by a name such as "jobs.JobReport".
+  const auto& type = *shown->GetDescriptor();
+  answer.set_message(type.file()->package() == "dunlin.v1"
+                         ? type.name()
+                         : type.full_name().substr(type.full_name().find('.') + 1));
   answer.set_payload(shown->SerializeAsString());
   return answer;
 }

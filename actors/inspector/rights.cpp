@@ -16,12 +16,25 @@ namespace {
 
 using google::protobuf::FieldDescriptor;
 
-constexpr std::array<std::string_view, 18> readers{
-    "GetMembers",       "GetAdmissionStatus",  "GetAnnouncerStatus", "GetBalancerStatus",
-    "GetCacheStatus",   "GetConnectionStatus", "GetLeaderStatus",    "GetMap",
-    "GetMetrics",       "GetNodeStatus",       "GetQueueStatus",     "GetReplicaStatus",
-    "GetStorageStatus", "GetSubscriberStatus", "ListPages",          "PartitionQuery",
-    "RoutedQuery",      "GetActorStatus"};
+constexpr std::array<std::string_view, 19> readers{"GetMembers",
+                                                   "GetAdmissionStatus",
+                                                   "GetAnnouncerStatus",
+                                                   "GetBalancerStatus",
+                                                   "GetCacheStatus",
+                                                   "GetConnectionStatus",
+                                                   "GetLeaderStatus",
+                                                   "GetMap",
+                                                   "GetMetrics",
+                                                   "GetNodeStatus",
+                                                   "GetQueueStatus",
+                                                   "GetReplicaStatus",
+                                                   "GetStorageStatus",
+                                                   "GetSubscriberStatus",
+                                                   "ListPages",
+                                                   "PartitionQuery",
+                                                   "RoutedQuery",
+                                                   "GetActorStatus",
+                                                   "GetJobs"};
 
 constexpr std::size_t logged_name_bytes_max = 200;
 

@@ -157,6 +157,8 @@ std::vector<admin_route>& admin_routes() {
           {"GET", "/requests/", reading,
            "Lists the last 100 requests, the last `slow` or `failed` ones, or the steps of `ID`.",
            show_requests}),
+      in_console({"GET", "/v1/jobs", reading, "Lists the node's background jobs as a `JobReport`.",
+                  show_jobs}),
       in_console({"GET", "/traffic", reading,
                   "Returns how many S3 and NFS requests the node has served and failed.",
                   show_traffic}),

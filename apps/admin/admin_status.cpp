@@ -3,6 +3,7 @@
 #include "apps/admin/admin_world.hpp"
 #include "apps/admin/bundle_status.hpp"
 #include "apps/assembly/cluster_files.hpp"
+#include "runtime/jobs/registry.hpp"
 
 namespace dunlin::assembly {
 
@@ -75,6 +76,12 @@ void show_status(const admin_call& call) {
   ask_doubts(call.system, call.options.discovery,
              [&system = call.system, options = call.options, exchange = call.exchange](
                  auto doubts) { respond_status(system, options, exchange, std::move(doubts)); });
+}
+
+void show_jobs(const admin_call& call) {
+  const auto registry = call.options.roles.find<std::shared_ptr<jobs::registry>>("jobs");
+  if (!registry) return refuse(call.exchange, 503, "this node is still starting");
+  respond_message(call.exchange, registry->report());
 }
 
 /// Leaves out the figures of caches and queue if those do not answer.

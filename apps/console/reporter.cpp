@@ -1,7 +1,7 @@
 #include "apps/console/reporter.hpp"
 
 #include "apps/admin/admin.hpp"
-#include "runtime/errands.hpp"
+#include "runtime/jobs/context.hpp"
 
 namespace dunlin::console {
 
@@ -13,6 +13,13 @@ using reporter_shell = caf::typed_actor<caf::reacts_to<errand_turn>>;
 constexpr auto reuse_time = 800ms, wait_time = 700ms, look_interval = 20ms;
 constexpr std::chrono::milliseconds view_timeout = 3s, call_timeout = 55s;
 constexpr std::size_t open_calls_max = 256;
+
+std::string why_no_report(const result<AdminAnswer>& answer) {
+  if (!answer) return "it does not answer";
+  if (answer->status() == 404 && answer->body().find("no such path") != std::string::npos)
+    return "it runs an earlier release, which lacks this report";
+  return "it answers with status " + std::to_string(answer->status());
+}
 
 class reporter_actor final : public reporter_shell::base {
 public:
@@ -65,7 +72,7 @@ public:
     done(answer ? *answer : failed_answer(503, "the call to " + to + " got no answer" + doubt));
   }
 
-  errands<reporter_shell> work{this};
+  jobs::context work{this};
 
 private:
   struct last_word {
@@ -86,9 +93,7 @@ private:
     if (!answer && answer.error() != ec::timed_out && path == "/status")
       body = co_await status_without_relay(of);
     last.is_asked = false;
-    last.error = !body.empty() ? ""
-                 : answer      ? "it answers with status " + std::to_string(answer->status())
-                               : "it does not answer";
+    last.error = body.empty() ? why_no_report(answer) : "";
     if (body.empty()) co_return;
     last.body = std::move(body);
     last.heard_at = work.now();
@@ -126,7 +131,7 @@ assembly::node_status bare_status(const topology::node& of, const v1::NodeStatus
 bool is_gathered(const std::string& path) {
   static const std::set<std::string> all{"/balance",         "/coherence",     "/requests",
                                          "/requests/failed", "/requests/slow", "/status",
-                                         "/traffic"};
+                                         "/traffic",         "/v1/jobs"};
   return all.contains(path);
 }
 

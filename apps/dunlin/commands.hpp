@@ -42,6 +42,7 @@ using node_runner = std::function<int(const topology::cluster&, const node_id&)>
   ROW("Use", add_light_client) /* get, put, ls */                        \
   ROW("Operate", add_apply)                                              \
   ROW("Operate", add_moves)                                              \
+  ROW("Operate", add_jobs)                                               \
   ROW("Operate", add_disks)                                              \
   ROW("Operate", add_partition)                                          \
   ROW("Operate", add_backup)                                             \

@@ -32,6 +32,17 @@ std::string reason_of(const http::answer& said) {
   return why->as_string().c_str();
 }
 
+const std::string& sender_name(const auto& status) { return status.name; }
+const std::string& sender_name(const jobs::JobReport& report) { return report.node(); }
+
+result<jobs::JobReport> parse_job_report(std::string_view json) {
+  boost::system::error_code ignored;
+  jobs::JobReport report;
+  assembly::read_object(boost::json::parse(json, ignored), report);
+  if (report.node().empty()) return ec::bad_message;
+  return report;
+}
+
 template <class Status>
 answer_of<Status> ask(const topology::node& node, const http::call& call, parser<Status> parse) {
   auto where = node.admin;
@@ -41,7 +52,8 @@ answer_of<Status> ask(const topology::node& node, const http::call& call, parser
   if (answer->status != 200) return {{}, reason_of(*answer), answer->status};
   auto status = parse(answer->body);
   if (!status) return {{}, "its answer is not a Dunlin status: is something else listening there?"};
-  if (status->name != node.name) return {{}, fmt::format("node '{}' answers there", status->name)};
+  if (sender_name(*status) != node.name)
+    return {{}, fmt::format("node '{}' answers there", sender_name(*status))};
   return {std::move(*status), {}};
 }
 
@@ -142,6 +154,17 @@ std::vector<nodes_answer> ask_topology(const topology::cluster& of, const std::s
     call.body = assembly::to_json(*joined);
   }
   return ask_all<assembly::nodes_status>(of, call, assembly::parse_nodes_status);
+}
+
+std::vector<answer_of<jobs::JobReport>> ask_jobs(const topology::cluster& of,
+                                                 const std::string& token,
+                                                 std::chrono::milliseconds timeout) {
+  auto answers =
+      ask_all<jobs::JobReport>(of, call_of("/v1/jobs", token, timeout), parse_job_report);
+  for (auto& one : answers)
+    if (one.refused == 404 && one.error == "no such path")
+      one.error = "it runs an earlier release, which does not report its jobs; upgrade it";
+  return answers;
 }
 
 std::string ask_any(const topology::cluster& of, const http::call& call,

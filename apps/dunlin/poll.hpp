@@ -9,6 +9,7 @@
 #include "apps/assembly/nodes_status.hpp"
 #include "apps/assembly/quota_status.hpp"
 #include "apps/cluster_view/node_answer.hpp"
+#include "messages/jobs/job_report.pb.h"
 #include "runtime/http/client.hpp"
 #include "runtime/topology/topology.hpp"
 
@@ -63,6 +64,11 @@ quota_answer ask_quota(const topology::cluster& of, const std::string& token,
 std::vector<nodes_answer> ask_topology(const topology::cluster& of, const std::string& token,
                                        std::chrono::milliseconds timeout,
                                        const topology::node* joined = nullptr);
+
+/// Returns the state of their background jobs.
+std::vector<answer_of<jobs::JobReport>> ask_jobs(const topology::cluster& of,
+                                                 const std::string& token,
+                                                 std::chrono::milliseconds timeout);
 
 /// To the first node that can be reached; its JSON goes `into` the message. Empty, or why not.
 std::string ask_any(const topology::cluster& of, const http::call& call,

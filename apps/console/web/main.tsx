@@ -11,6 +11,7 @@ import {Caches} from "./pages/caches";
 import {Classes} from "./pages/classes";
 import {Events} from "./pages/events";
 import {Files} from "./pages/files";
+import {Jobs} from "./pages/jobs";
 import {Lab} from "./pages/lab";
 import {Log} from "./pages/log";
 import {Nodes} from "./pages/nodes";
@@ -35,7 +36,8 @@ const sections = Object.entries(site.seed ? {Simulation: only(session.ticket, ["
     ["classes", "Storage classes", Classes], ["events", "Events", Events], ["caches", "Caches", Caches],
     ["balance", "Balancing", Balance], ["files", "File service", Files], ["regions", "Regions", Regions], ["replication", "Replication", Replication]),
   Customers: only(session.ticket, ["tenants", "Tenants", Tenants], ["usage", "Usage", Usage]),
-  Inspect: only(session.ticket, ["requests", "Requests", Requests], ["actors", "Actors", Actors], ...only(session.mayChange, ["log", "Log", Log])),
+  Inspect: only(session.ticket, ["requests", "Requests", Requests], ["jobs", "Jobs", Jobs], ["actors", "Actors", Actors],
+    ...only(session.mayChange, ["log", "Log", Log])),
   Data: only(session.signer, ["buckets", "Buckets", Buckets], ["users", "Access", Users]),
 }).filter(([, entries]) => entries.length > 0);
 

@@ -69,6 +69,33 @@ D.verb("status()", "A row for each node: its state, the partitions that it leads
   return rows
 end)
 
+local job_columns = D.columns("node", "name", "state", "success_age", "failures", "items", "bytes", "more", "error_age", "last_error")
+
+local function add_jobs(rows, report)
+  local function age(time_ms) return time_ms > 0 and math.max(report.now_ms - time_ms, 0) / 1000 or nil end
+  for _, job in ipairs(report.jobs) do
+    local row = {node = report.node, success_age = age(job.last_success_ms), error_age = age(job.last_error_ms)}
+    for field, value in D.pairs(job) do row[field] = value end
+    rows[#rows + 1] = setmetatable(row, job_columns)
+  end
+end
+
+D.verb("jobs([NODE])", "Lists the background jobs with their progress and last errors. A node without a report has one row, UNKNOWN.", function(only)
+  local nodes, rows = only and {D.node(only)} or core.nodes_with(), {}
+  local answers = D.await(core.inspect_all, {ask = {name = "manager", message = "GetJobs"}})
+  for _, node in ipairs(nodes) do
+    local answer = answers[node]
+    if answer and not answer.failure then
+      add_jobs(rows, core.decode(answer.message, answer.payload))
+    else
+      local why = answer and answer.failure.detail or "it does not answer"
+      if why:find "takes no message" then why = "it runs an earlier release, which does not report its jobs" end
+      rows[#rows + 1] = setmetatable({node = node, state = "UNKNOWN", last_error = why}, job_columns)
+    end
+  end
+  return rows
+end)
+
 function D.covers(pattern, name) return pattern == "" or name == pattern or name:sub(1, #pattern + 1) == pattern .. "/" end
 
 local actor_columns = D.columns("name", "messages")
