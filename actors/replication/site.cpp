@@ -109,7 +109,11 @@ task<RootReply> site::list_root() {
 }
 
 task<RootReply> site::tell_root(RootCommand command) {
-  auto telling = work.execute(cluster_io::to_root(), root_protocol.command("", "", command));
+  auto call = root_protocol.command("", "", command);
+  // The bucket's own region may run a later release than some replicas of this one.
+  call.mutable_module()->set_release(
+      std::max(root_protocol.release, release_of_module_settings(command.settings().bucket())));
+  auto telling = work.execute(cluster_io::to_root(), std::move(call));
   const auto said = co_await telling;
   if (said.status() == v1::CommandReply::AT_LIMIT)
     throw refusal("the cluster has as many of these as it may have: see docs/limits.md");
