@@ -85,6 +85,8 @@ protected:
   virtual void on_request(const request&) {}
   /// It is about to wait for more of a body.
   virtual void on_starving() {}
+  /// Whether the next answer must say `Connection: close`.
+  virtual bool wants_to_close() const { return false; }
   /// No further request will be read.
   virtual void on_last_request() {}
   virtual void on_closed() {}

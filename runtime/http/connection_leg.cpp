@@ -128,10 +128,25 @@ void connection_leg::hand_over(std::uint64_t forwarded, std::chrono::millisecond
   });
 }
 
-void connection_leg::begin_hand_over(std::uint64_t forwarded, std::chrono::milliseconds within,
+void connection_leg::close_cleanly(std::chrono::milliseconds within,
+                                   std::function<void(result<std::string>)> done) {
+  if (host_->stopping()) return done(ec::closed);
+  asio::post(stream_->executor(), [self = shared(), within, done = std::move(done)] {
+    self->begin_hand_over(std::nullopt, within, done);
+  });
+}
+
+void connection_leg::on_last_request() {
+  if (wants_to_close()) return settle(std::string{});
+  settle(ec::refused);
+}
+
+void connection_leg::begin_hand_over(std::optional<std::uint64_t> forwarded,
+                                     std::chrono::milliseconds within,
                                      std::function<void(result<std::string>)> done) {
   if (closed() || !leg_) return done(ec::closed);
-  if (handing_ || lingers() || cannot_hand_over(forwarded)) return done(ec::refused);
+  if (handing_ || lingers() || (forwarded && cannot_hand_over(*forwarded)))
+    return done(ec::refused);
   handing_ = handing{forwarded, std::move(done)};
   stream_->call_after(within, [weak = std::weak_ptr(shared())] {
     const auto self = weak.lock();
@@ -139,7 +154,7 @@ void connection_leg::begin_hand_over(std::uint64_t forwarded, std::chrono::milli
     self->settle(ec::timed_out);
     if (self->waits_ == waiting::unread) self->stream_->interrupt();
   });
-  if (waits_ == waiting::head) stream_->interrupt();
+  if (forwarded && waits_ == waiting::head) stream_->interrupt();
   end_pause();
 }
 
@@ -172,13 +187,13 @@ void connection_leg::settle(result<std::string> how) {
 
 /// Bytes of a request that has begun are missing, and the balancer sends no more.
 void connection_leg::on_starving() {
-  if (handing_ && account_.bytes_in() >= handing_->forwarded) settle(ec::refused);
+  if (wanted_back() && account_.bytes_in() >= *handing_->forwarded) settle(ec::refused);
 }
 
 /// At a boundary: reads what is still on its way, and gives it back. False: it stays here.
 asio::awaitable<bool> connection_leg::give_back() {
   account_.rest(0);
-  const auto forwarded = handing_->forwarded;
+  const auto forwarded = *handing_->forwarded;
   if (forwarded < account_.bytes_in() || forwarded - parsed_bytes() > unread_bytes_max) {
     settle(ec::refused);
     co_return false;

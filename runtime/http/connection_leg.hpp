@@ -23,29 +23,34 @@ public:
   leg_counts counts() const override { return account_.counts(declared_); }
   void hand_over(std::uint64_t forwarded, std::chrono::milliseconds within,
                  std::function<void(result<std::string>)> done) override;
+  /// Announces the close in the next answer. An idle connection stays open (ec::timed_out),
+  /// because a request may be on its way, and the client could not tell whether it had an effect.
+  void close_cleanly(std::chrono::milliseconds within,
+                     std::function<void(result<std::string>)> done) override;
   void close_soon() override { connection::close_soon(); }
   void throttle(double part) override { throttle_ = std::clamp(part, 0.0, 0.95); }
 
 private:
   struct handing {
-    std::uint64_t forwarded;
+    std::optional<std::uint64_t> forwarded;  ///< absent for a clean close
     std::function<void(result<std::string>)> done;
   };
 
   boost::asio::awaitable<bool> shake_hands() override;
   void on_request(const request& begun) override;
   void on_starving() override;
-  void on_last_request() override { settle(ec::refused); }
+  bool wants_to_close() const override { return handing_ && !handing_->forwarded; }
+  void on_last_request() override;
   void on_closed() override;
   std::chrono::milliseconds pause_time() const override;
-  bool wanted_back() const override { return handing_.has_value(); }
+  bool wanted_back() const override { return handing_ && handing_->forwarded; }
   boost::asio::awaitable<bool> give_back() override;
 
   std::shared_ptr<connection_leg> shared() { return {shared_from_this(), this}; }
   void pass_to_rpc(const std::string& client, bool is_secure);
   bool redeem(const proxy::header& header);
   void add_declared_load(const request& of);
-  void begin_hand_over(std::uint64_t forwarded, std::chrono::milliseconds within,
+  void begin_hand_over(std::optional<std::uint64_t> forwarded, std::chrono::milliseconds within,
                        std::function<void(result<std::string>)> done);
   bool cannot_hand_over(std::uint64_t forwarded) const;
   std::uint64_t parsed_bytes() const;

@@ -43,6 +43,13 @@ public:
   virtual void hand_over(std::uint64_t forwarded, std::chrono::milliseconds within,
                          std::function<void(result<std::string>)> done) = 0;
 
+  /// Ends the connection so that its client loses no request (R8). `done` is as for hand_over.
+  /// The default suits protocols whose clients repeat their open calls on a new connection.
+  virtual void close_cleanly(std::chrono::milliseconds within,
+                             std::function<void(result<std::string>)> done) {
+    hand_over(counts().bytes_in, within, std::move(done));
+  }
+
   virtual void close_soon() = 0;
 
   /// From the next request on, after an answer it waits before it reads on, for so long that

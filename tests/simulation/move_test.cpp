@@ -95,6 +95,20 @@ TEST_F(Moves, B11_ConnectionsUnderLoadMoveAndEveryAnswerIsRight) {
   expect_no_leak();
 }
 
+TEST_F(Moves, R8_ACloseForRebalancingLosesNoRequestThatIsOnItsWay) {
+  start(quick + "rehome = false\n");
+  cluster->network().set_faults({.delay_min = 20ms, .delay_max = 40ms});
+  begin(20);
+  for (std::size_t round = 0; round < 6; ++round) {
+    std::vector<double> levels(3, 0.4);
+    levels[round % 3] = 0.9;
+    load(levels);
+    pass(5s);
+  }
+  end();
+  EXPECT_GE(moved_away(), 15u);
+}
+
 TEST_F(Moves, B11_ADrainGivesEverythingAwayAndNoClientNotices) {
   start();
   begin(12);

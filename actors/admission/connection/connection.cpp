@@ -66,7 +66,7 @@ private:
     move_ = std::make_unique<running_move>(
         running_move{order, leg->agreed.balancer, std::move(admission), answer});
     if (order.why == move_connection::purpose::close)
-      stop_leg(leg->counts.bytes_in);
+      leg->handle->close_cleanly(boundary_wait(), report_stop());
     else
       offer_to_balancer();
     return answer;
@@ -90,20 +90,27 @@ private:
         [this](const caf::error&) { end_move({}); });
   }
 
-  /// The leg calls back on its own thread, so its result arrives as a message.
   void stop_leg(std::uint64_t forwarded) {
     const auto leg = shared_->legs->find(number_);
     if (!leg) return on_stopped({});
+    leg->handle->hand_over(forwarded, boundary_wait(), report_stop());
+  }
+
+  std::chrono::milliseconds boundary_wait() {
     const auto wait =
         std::min(shared_->boundary_timeout, shared_->drain_deadline.load() - time_on(clock()));
-    leg->handle->hand_over(forwarded, std::max(wait, std::chrono::milliseconds{1}),
-                           [me = address(), left = move_->order.left](result<std::string> unread) {
-                             leg_stopped said{unread.has_value(), {}};
-                             if (unread) said.unread = std::move(*unread);
-                             if (said.at_boundary) *left = true;
-                             if (const auto to = caf::actor_cast<balanced_connection>(me))
-                               caf::anon_send(to, std::move(said));
-                           });
+    return std::max(wait, std::chrono::milliseconds{1});
+  }
+
+  /// The leg calls back on its own thread, so its result arrives as a message.
+  std::function<void(result<std::string>)> report_stop() {
+    return [me = address(), left = move_->order.left](result<std::string> unread) {
+      leg_stopped said{unread.has_value(), {}};
+      if (unread) said.unread = std::move(*unread);
+      if (said.at_boundary) *left = true;
+      if (const auto to = caf::actor_cast<balanced_connection>(me))
+        caf::anon_send(to, std::move(said));
+    };
   }
 
   void on_stopped(const leg_stopped& leg) {

@@ -18,6 +18,28 @@ TEST_F(HandOver, AnIdleLegIsGivenBackAtOnce_B11) {
   EXPECT_EQ(one->heard, heard);
 }
 
+TEST_F(HandOver, ACleanCloseIsAnnouncedInTheNextAnswer_R8) {
+  start();
+  const auto one = open();
+  leg()->close_cleanly(10s, [this](result<std::string> how) { given = how; });
+  pass(1s);
+  EXPECT_FALSE(one->end);
+  say(one, put("/late", 5, "he"));
+  say(one, "llo");
+  EXPECT_THAT(one->heard, HasSubstr("Connection: close"));
+  EXPECT_THAT(one->heard, EndsWith("PUT /late 5"));
+  expect_given(one, "");
+}
+
+TEST_F(HandOver, ACleanCloseLeavesAnIdleLegOpen_R8) {
+  start();
+  const auto one = open();
+  leg()->close_cleanly(10s, [this](result<std::string> how) { given = how; });
+  pass(11s);
+  expect_declined(one, ec::timed_out);
+  expect_alive(one);
+}
+
 TEST_F(HandOver, OneThatHasNeverAskedIsGivenBackToo) {
   start();
   const auto one = open();
@@ -322,7 +344,7 @@ struct AnyHandOver : HandOver, testing::WithParamInterface<int> {
 };
 
 TEST_P(AnyHandOver, EveryRequestIsAnsweredOnceAndInOrder) {
-  int moved = 0, stayed = 0;
+  int moved = 0;
   for (int round = 0; round < 200; ++round) {
     const auto seed = static_cast<std::uint64_t>(1000 * GetParam() + round);
     SCOPED_TRACE("seed " + std::to_string(seed));
@@ -351,7 +373,6 @@ TEST_P(AnyHandOver, EveryRequestIsAnsweredOnceAndInOrder) {
       ASSERT_TRUE(unread);
       if (!*unread) {
         ASSERT_EQ(unread->error(), ec::refused);
-        ++stayed;
         continue;
       }
       ++moved;
