@@ -136,8 +136,14 @@ class Archives(test_backup.Commands):
 
 
 class ReleasedArchive(test_backup.Commands, Opening):
-    def test_the_backup_of_an_earlier_release_restores(self):
-        folder, file = self.open("2a9a907")
+    def test_the_backup_of_format_10_restores(self):
+        self.restores("2a9a907")
+
+    def test_the_backup_of_format_18_restores(self):
+        self.restores("ee103ea")
+
+    def restores(self, release):
+        folder, file = self.open(release)
         for name in "n1", "n2", "n3":
             shutil.rmtree(f"{folder}/data/{name}")
         self.does("init", file, "--found")

@@ -7,8 +7,10 @@ import sys
 import tempfile
 import unittest
 
+import boto3
+
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
-from tests.support.cluster import dunlin  # noqa: E402
+from tests.support.cluster import content, dunlin  # noqa: E402
 
 RELEASED = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../released")
 
@@ -46,24 +48,28 @@ class Opening(unittest.TestCase):
 
 
 class ReleasedData(Opening):
-    def test_each_opens_whole(self):
-        self.assertIn("8d01fb8", formats())
-        for release in formats():
-            with self.subTest(release=release):
-                folder, file = self.open(release)
-                self.up(file)
-                self.compare(folder, file)
-                env = self.environment(file)
-                aws = ["/usr/bin/aws", "--endpoint-url", env["AWS_ENDPOINT_URL"], "s3"]
-                for words in (["mb", "s3://written-later"], ["cp", os.path.abspath(__file__), "s3://written-later/copy"]):
-                    subprocess.run([*aws, *words], env=env, check=True, capture_output=True, timeout=60)
-                self.assertEqual(dunlin("down", file).returncode, 0)
-                self.up(file)
-                subprocess.run([*aws, "rm", "s3://written-later/copy"], env=env, check=True, capture_output=True, timeout=60)
-                subprocess.run([*aws, "rb", "s3://written-later"], env=env, check=True, capture_output=True, timeout=60)
-                self.compare(folder, file)
-                dunlin("down", file)
+    """It has one test for each folder, such as test_8d01fb8."""
 
+    def opens_whole(self, release):
+        folder, file = self.open(release)
+        self.up(file)
+        self.compare(folder, file)
+        env = self.environment(file)
+        s3 = boto3.client("s3", endpoint_url=env["AWS_ENDPOINT_URL"], region_name=env["AWS_DEFAULT_REGION"],
+                          aws_access_key_id=env["AWS_ACCESS_KEY_ID"], aws_secret_access_key=env["AWS_SECRET_ACCESS_KEY"])
+        body, where = content(release, 50_000), {"Bucket": "written-later", "Key": "copy"}
+        s3.create_bucket(Bucket="written-later")
+        s3.put_object(**where, Body=body)
+        self.assertEqual(dunlin("down", file).returncode, 0)
+        self.up(file)
+        self.assertEqual(s3.get_object(**where)["Body"].read(), body)
+        s3.delete_object(**where)
+        s3.delete_bucket(Bucket="written-later")
+        self.compare(folder, file)
+
+
+for stored in formats():
+    setattr(ReleasedData, f"test_{stored}", lambda self, release=stored: self.opens_whole(release))
 
 if __name__ == "__main__":
     unittest.main()
