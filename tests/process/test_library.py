@@ -32,7 +32,7 @@ class Library(unittest.TestCase):
         return os.path.join(self.folder, name)
 
     def configure(self, *options):
-        run("cmake", "-G", "Ninja", "-S", self.path("source"), "-B", self.path("build"), *options)
+        run("cmake", "-G", "Ninja", "-S", self.path("source"), "-B", self.path("build"), "-DCMAKE_CXX_COMPILER=g++", *options)
 
     def build_and_run(self, *options):
         self.configure(*options)
@@ -54,6 +54,7 @@ class Library(unittest.TestCase):
     def test_fetched_is_configured(self):
         self.configure(*self.fetching())
         self.assertIn("Linking CXX executable consumer", run("ninja", "-n", "-C", self.path("build")))
+        self.assertIn("Building CXX object", run("ninja", "-j1", "-C", self.path("build"), "dunlin_kerberos"))
 
 
 if __name__ == "__main__":
