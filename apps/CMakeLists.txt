@@ -1,4 +1,4 @@
-dunlin_headers(dunlin_node_headers HEADERS [["apps/assembly/node.hpp"]])
+dunlin_headers(dunlin_node_headers HEADERS <boost/json.hpp> [["apps/assembly/node.hpp"]])
 
 foreach(folder assembly cluster_view admin console process backup testkit worlds scenario embedded balance_model dunlin check)
   add_subdirectory(${folder})

@@ -15,7 +15,7 @@ add_custom_command(OUTPUT ${generated}
 # Generated code, apart: without our warnings.
 add_library(dunlin_protocol STATIC ${generated})
 add_library(dunlin::protocol ALIAS dunlin_protocol)
-set_target_properties(dunlin_protocol PROPERTIES UNITY_BUILD OFF)  # each has the same tables of its own
+set_target_properties(dunlin_protocol PROPERTIES DUNLIN_COLD FALSE UNITY_BUILD OFF)  # each has the same tables of its own
 target_precompile_headers(dunlin_protocol PRIVATE <google/protobuf/descriptor.h> <google/protobuf/generated_message_reflection.h>
   <google/protobuf/reflection_ops.h> <google/protobuf/wire_format.h>)
 target_compile_features(dunlin_protocol PUBLIC cxx_std_20)
@@ -30,12 +30,12 @@ dunlin_headers(dunlin_lean_headers LEAN)
 
 # C++23, by the name that clang 14 knows too.
 set_source_files_properties(unfilled.cpp PROPERTIES COMPILE_OPTIONS -std=c++2b SKIP_PRECOMPILE_HEADERS ON)
-dunlin_library(vocabulary LEAN SOURCES page_id.cpp vocabulary.cpp bucket_hash.cpp run_set.cpp unfilled.cpp LINK Boost::headers PkgConfig::XXHASH
+dunlin_library(vocabulary LEAN GROUP base SOURCES page_id.cpp vocabulary.cpp bucket_hash.cpp run_set.cpp unfilled.cpp LINK Boost::headers PkgConfig::XXHASH
   ALONE unfilled.cpp)
-dunlin_library(query_type SOURCES query_type.cpp LINK dunlin::protocol)
-dunlin_library(releases SOURCES releases.cpp LINK dunlin::protocol)
-dunlin_library(cluster_map SOURCES cluster_map.cpp subject.cpp LINK dunlin::protocol dunlin::vocabulary)
-dunlin_library(messages SOURCES error.cpp LINK dunlin::cluster_map dunlin::releases dunlin::vocabulary dunlin::protocol caf::core)
+dunlin_library(query_type GROUP messages SOURCES query_type.cpp LINK dunlin::protocol)
+dunlin_library(releases GROUP messages SOURCES releases.cpp LINK dunlin::protocol)
+dunlin_library(cluster_map GROUP messages SOURCES cluster_map.cpp subject.cpp LINK dunlin::protocol dunlin::vocabulary)
+dunlin_library(messages GROUP messages SOURCES error.cpp LINK dunlin::cluster_map dunlin::releases dunlin::vocabulary dunlin::protocol caf::core)
 
 add_subdirectory(files)
 add_subdirectory(classes)

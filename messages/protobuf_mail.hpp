@@ -30,7 +30,10 @@ public:
   explicit protobuf_copy(const any_message& of) : value_(of.New()) { value_->CopyFrom(of); }
   void* get_mutable() override { return value_.get(); }
   const void* get() const override { return value_.get(); }
-  caf::rtti_pair type() const override { return {0, &typeid(*value_.get())}; }
+  caf::rtti_pair type() const override {
+    const auto& value = *value_;
+    return {0, &typeid(value)};
+  }
   caf::error load(caf::deserializer&) override { return caf::sec::invalid_argument; }
   caf::error save(caf::serializer&) const override { return caf::sec::invalid_argument; }
   std::string stringify() const override { return value_->GetTypeName(); }

@@ -1,22 +1,38 @@
-# Tests spend their time in the code that they test, so their own code gets little optimisation. The linker may prefer
-# a test's copy of a template to the product's, which is why whole clusters and Raft keep -O1.
+# Tests spend their time in the code that they test, so their own code is not optimized. LEAN tests are the exception,
+# because some of them are simulators.
 set(gtest <gmock/gmock.h> <gtest/gtest.h>)
 dunlin_headers(dunlin_test_headers HEADERS ${gtest} OPTIONS -O0)
-dunlin_headers(dunlin_lean_test_headers LEAN HEADERS ${gtest} OPTIONS -O1)
-dunlin_headers(dunlin_node_test_headers HEADERS ${gtest} [["apps/testkit/virtual_cluster.hpp"]] OPTIONS -O1)
+dunlin_headers(dunlin_lean_test_headers LEAN HEADERS ${gtest} OPTIONS -O1 ${DUNLIN_COLD_OPTIONS})
+dunlin_headers(dunlin_node_test_headers HEADERS ${gtest} <boost/json.hpp> [["apps/testkit/virtual_cluster.hpp"]] OPTIONS -O0)
 foreach(headers dunlin_test_headers dunlin_lean_test_headers dunlin_node_test_headers)
   target_link_libraries(${headers} PRIVATE GTest::gtest GTest::gmock)
 endforeach()
+
+# tools/test --quick builds this target, and runs the tests that lack the label `slow`.
+add_custom_target(quick_tests)
+add_dependencies(quick_tests dunlin)
+
 add_subdirectory(unit)
-foreach(folder cluster files classes events regions tenants modules fuzz simulation scenarios process)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
+add_subdirectory(fuzz)
+dunlin_test_program(lean SUITES LEAN)
+dunlin_test_program(unit SUITES)
+add_subdirectory(cluster)
+dunlin_test_program(cluster CASES)
+foreach(folder files classes events regions tenants simulation)
+  add_subdirectory(${folder})
 endforeach()
+dunlin_test_program(feature CASES)
+add_subdirectory(modules)  # It adds a module to its whole process.
+dunlin_test_program(module CASES)
+add_subdirectory(scenarios)
+add_subdirectory(process)
+dunlin_test_program(embedded CASES)
 
 # Who may know whom (and the checker itself, which must find what it should).
 add_test(NAME layers COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/check_layers ${PROJECT_SOURCE_DIR})
 add_test(NAME layers_self_test COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/check_layers --self-test)
+
+add_test(NAME types COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/check_types)
 
 # What pages and comments cite is there.
 add_test(NAME docs COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tools/check_docs)

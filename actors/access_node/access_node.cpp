@@ -8,9 +8,9 @@ namespace dunlin {
 
 namespace {
 
-using self_pointer = access_node_actor::stateful_pointer<access_node_state>;
+using access_pointer = access_node_actor::stateful_pointer<access_node_state>;
 
-void accept(self_pointer self, const http::exchange_ptr& exchange) {
+void accept(access_pointer self, const http::exchange_ptr& exchange) {
   auto& state = self->state;
   if (state.counts.draining) {
     ++state.counts.refused;
@@ -22,7 +22,7 @@ void accept(self_pointer self, const http::exchange_ptr& exchange) {
   self->monitor(state.options.start(*self, exchange));
 }
 
-void on_ended(self_pointer self) {
+void on_ended(access_pointer self) {
   auto& state = self->state;
   --state.counts.in_flight;
   if (state.counts.in_flight > 0) return;
@@ -32,7 +32,7 @@ void on_ended(self_pointer self) {
 
 }  // namespace
 
-access_node_actor::behavior_type access_node(self_pointer self, access_node_options options) {
+access_node_actor::behavior_type access_node(access_pointer self, access_node_options options) {
   self->state.options = std::move(options);
   self->set_down_handler([self](const caf::down_msg&) { on_ended(self); });
   return {

@@ -6,10 +6,10 @@ namespace dunlin {
 
 namespace {
 
-using self_pointer = balance_source_actor::stateful_pointer<balance_source_state>;
+using source_pointer = balance_source_actor::stateful_pointer<balance_source_state>;
 
 /// Never back to an older version: near cache and root may be of different ages.
-void take(self_pointer self, const v1::ClusterMap& map) {
+void take(source_pointer self, const v1::ClusterMap& map) {
   auto& report = self->state.report;
   if (map.balance_version() <= report.known) return;
   report.known = map.balance_version();
@@ -28,7 +28,7 @@ void take(self_pointer self, const v1::ClusterMap& map) {
   self->state.options.use(report.in_use, report.version);
 }
 
-void ask_root(self_pointer self) {
+void ask_root(source_pointer self) {
   auto& state = self->state;
   if (std::exchange(state.asking, true)) return;
   v1::RoutedQuery wish;
@@ -46,7 +46,7 @@ void ask_root(self_pointer self) {
       [self](const caf::error&) { self->state.asking = false; });
 }
 
-void look(self_pointer self) {
+void look(source_pointer self) {
   auto& state = self->state;
   const auto& options = state.options;
   self->delayed_send(self, options.from.cache ? options.look_interval : options.ask_interval,
@@ -59,7 +59,7 @@ void look(self_pointer self) {
 
 }  // namespace
 
-balance_source_actor::behavior_type balance_source(self_pointer self,
+balance_source_actor::behavior_type balance_source(source_pointer self,
                                                    balance_source_options options) {
   self->state.report.in_use = options.of_file;
   self->state.options = std::move(options);

@@ -40,7 +40,6 @@ struct access_place {
   sockets::endpoint leg;  ///< where its legs listen
   std::string rack;
   std::string group;  ///< moves stay within it (R1)
-  bool operator==(const access_place&) const = default;
 };
 
 /// The access nodes from now on (B13): to the running actor. Lines of those that are gone stay.

@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr double level_max = 2;
+constexpr double heard_level_max = 2;
 constexpr double capacity_min = 0.01;
 constexpr double capacity_max = 1'000;
 // What a connection is taken to need where nobody has said anything yet.
@@ -98,7 +98,7 @@ void selection::hear(time now, const level_report& said, bool of_itself) {
   one->known = true;
   if (of_itself) one->incarnation = said.incarnation;
   one->said = at;
-  one->level = usable ? std::min(said.level, level_max) : level_max;
+  one->level = usable ? std::min(said.level, heard_level_max) : heard_level_max;
   one->capacity = usable ? std::clamp(said.capacity, capacity_min, capacity_max) : capacity_min;
   one->willing = usable && said.willing;
   one->connections = said.connections;

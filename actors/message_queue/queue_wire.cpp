@@ -13,7 +13,7 @@ std::vector<ordinal_run> runs_of(const Runs& from) {
   return out;
 }
 
-type_updates from_wire(const v1::TypeUpdates& message) {
+type_updates updates_of(const v1::TypeUpdates& message) {
   type_updates out{message.type(), message.partition(), runs_of(message.covered()), {}};
   out.updates.reserve(static_cast<std::size_t>(message.updates_size()));
   for (const auto& one : message.updates())
@@ -27,7 +27,7 @@ type_updates from_wire(const v1::TypeUpdates& message) {
 enqueue from_wire(const v1::EnqueueUpdates& message) {
   enqueue out;
   for (const auto& one : message.changes())
-    out.changes.push_back(from_wire(one));
+    out.changes.push_back(updates_of(one));
   out.time_to_live = time{message.time_to_live_ms()};
   return out;
 }

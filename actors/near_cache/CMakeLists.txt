@@ -1,7 +1,7 @@
-dunlin_library(near_cache_core LEAN
+dunlin_library(near_cache_core LEAN GROUP cache_cores
   SOURCES entry_store.cpp near_cache_core.cpp near_cache_core_keep.cpp near_cache_core_listing.cpp near_cache_core_updates.cpp
   LINK dunlin::vocabulary dunlin::planted)
-dunlin_library(cached_type SOURCES cached_type.cpp mirror_listing.cpp near_cache_status.cpp partial_values.cpp
+dunlin_library(cached_type GROUP near_cache SOURCES cached_type.cpp mirror_listing.cpp near_cache_status.cpp partial_values.cpp
   LINK dunlin::near_cache_core dunlin::protocol dunlin::file_messages ALONE mirror_listing.cpp)
-dunlin_library(near_cache SOURCES near_cache.cpp
+dunlin_library(near_cache GROUP near_cache SOURCES near_cache.cpp
   LINK dunlin::cached_type dunlin::messages dunlin::observe)

@@ -3,5 +3,4 @@ dunlin_library(nfs_core
   SOURCES attributes.cpp cached_reads.cpp compound.cpp consolidator.cpp directory_ops.cpp dispatch.cpp file_ops.cpp handle_ops.cpp reporter.cpp session_ops.cpp session_table.cpp state_ops.cpp
     content_ops.cpp gss.cpp minor_zero.cpp rpc_calls.cpp tenancy.cpp xattr_ops.cpp
   LINK dunlin::file_client dunlin::tenancy dunlin::kerberos dunlin::observe fmt::fmt)
-set_target_properties(dunlin_nfs_core PROPERTIES UNITY_BUILD_BATCH_SIZE 18)
-dunlin_library(nfs_gateway SOURCES nfs_gateway.cpp LINK dunlin::jobs dunlin::nfs_core dunlin::client)
+dunlin_library(nfs_gateway GROUP endpoints SOURCES nfs_gateway.cpp LINK dunlin::jobs dunlin::nfs_core dunlin::client)

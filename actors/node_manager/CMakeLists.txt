@@ -1,1 +1,1 @@
-dunlin_library(node_manager COLD SOURCES node_manager.cpp LINK dunlin::messages dunlin::observe)
+dunlin_library(node_manager COLD GROUP agents SOURCES node_manager.cpp LINK dunlin::messages dunlin::observe)

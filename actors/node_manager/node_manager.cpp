@@ -5,13 +5,13 @@
 
 namespace dunlin {
 
-using self_pointer = node_manager_shell::stateful_pointer<node_manager_state>;
+using manager_pointer = node_manager_shell::stateful_pointer<node_manager_state>;
 
-static std::chrono::nanoseconds now(self_pointer self) {
+static std::chrono::nanoseconds now(manager_pointer self) {
   return self->clock().now().time_since_epoch();
 }
 
-static void watch(self_pointer self) {
+static void watch(manager_pointer self) {
   auto& state = self->state;
   for (const auto& [name, address] : state.roles.watched) {
     state.names.emplace(address, name);
@@ -28,7 +28,7 @@ static void watch(self_pointer self) {
   });
 }
 
-static void host(self_pointer self, const replica_hosted& news) {
+static void host(manager_pointer self, const replica_hosted& news) {
   auto& state = self->state;
   if (const auto former = state.roles.replicas.extract(news.id))
     state.names.erase(former.mapped().address());
@@ -40,7 +40,7 @@ static void host(self_pointer self, const replica_hosted& news) {
 
 /// Proposes the seed once the root partition answers that it has none. Safe on several nodes at
 /// once: the first one applied wins, the others are told ALREADY_EXISTS.
-static void propose_seed(self_pointer self) {
+static void propose_seed(manager_pointer self) {
   v1::RoutedCommand wish;
   wish.mutable_route()->set_partition(0);
   *wish.mutable_command()->mutable_seed_cluster() = *self->state.options.seed;
@@ -53,7 +53,7 @@ static void propose_seed(self_pointer self) {
           [](const caf::error&) {});  // asked again at the next look
 }
 
-static void look_for_seed(self_pointer self) {
+static void look_for_seed(manager_pointer self) {
   v1::RoutedQuery wish;
   wish.mutable_route()->set_partition(0);
   wish.mutable_query()->mutable_get_cluster_map();
@@ -72,7 +72,7 @@ static void look_for_seed(self_pointer self) {
 
 /// Ready: the cluster is seeded and every replica here knows its leader. A replica that leaves
 /// the node is exempt, because no leader contacts it if it has missed its removal.
-static void look_for_leaders(self_pointer self) {
+static void look_for_leaders(manager_pointer self) {
   auto waiting = std::make_shared<std::size_t>(self->state.roles.replicas.size());
   const auto one_is_ready = [self, waiting] {
     if (*waiting > 0 && --*waiting > 0) return;
@@ -106,8 +106,8 @@ struct gathering {
 
 /// Asks one role, which `take` puts into the status; what does not answer is warned of.
 template <class Answer, class Handle, class Question, class Take>
-static void ask_role(self_pointer self, const std::shared_ptr<gathering>& all, const Handle& role,
-                     const Question& question, std::string name, Take take) {
+static void ask_role(manager_pointer self, const std::shared_ptr<gathering>& all,
+                     const Handle& role, const Question& question, std::string name, Take take) {
   if (!role) return;
   ++all->open;
   self->request(role, self->state.options.answer_timeout, question)
@@ -122,7 +122,7 @@ static void ask_role(self_pointer self, const std::shared_ptr<gathering>& all, c
           });
 }
 
-static void ask_roles(self_pointer self, const std::shared_ptr<gathering>& all) {
+static void ask_roles(manager_pointer self, const std::shared_ptr<gathering>& all) {
   using status = v1::NodeStatus;
   const auto& roles = self->state.roles;
   for (const auto& [id, replica] : roles.replicas)
@@ -145,7 +145,7 @@ static void ask_roles(self_pointer self, const std::shared_ptr<gathering>& all) 
         [](status& to, const v1::CacheStatus& said) { *to.add_caches() = said; });
 }
 
-static caf::result<v1::NodeStatus> gather(self_pointer self) {
+static caf::result<v1::NodeStatus> gather(manager_pointer self) {
   const auto& state = self->state;
   auto all = std::make_shared<gathering>();
   auto& status = all->status;
@@ -189,7 +189,7 @@ struct instruction {
   }
 };
 
-static caf::result<caches_changed> instruct(self_pointer self, const change_caches& wish) {
+static caf::result<caches_changed> instruct(manager_pointer self, const change_caches& wish) {
   auto all = std::make_shared<instruction>();
   auto promise = self->make_response_promise<caches_changed>();
   all->promise = promise;
@@ -211,7 +211,7 @@ static caf::result<caches_changed> instruct(self_pointer self, const change_cach
   return promise;
 }
 
-node_manager_shell::behavior_type node_manager(self_pointer self, node_manager_options options,
+node_manager_shell::behavior_type node_manager(manager_pointer self, node_manager_options options,
                                                node_roles roles) {
   self->state.options = std::move(options);
   self->state.roles = std::move(roles);

@@ -1,1 +1,1 @@
-dunlin_library(recovery COLD SOURCES recovery.cpp recovery_plan.cpp LINK dunlin::jobs dunlin::classes dunlin::messages dunlin::observe)
+dunlin_library(recovery COLD GROUP agents SOURCES recovery.cpp recovery_plan.cpp LINK dunlin::jobs dunlin::classes dunlin::messages dunlin::observe)

@@ -17,6 +17,6 @@ dunlin_library(s3_core
   LINK dunlin::tenancy dunlin::event_rules dunlin::file_client dunlin::cluster_map dunlin::tickets dunlin::topology Boost::json dunlin::lifecycle dunlin::releases dunlin::vocabulary dunlin::planted dunlin::policy dunlin::protocol dunlin::crypto dunlin::crc32 dunlin::crc32c pugixml::pugixml fmt::fmt ALONE verbs/delete_objects.cpp files/file_bucket.cpp)
 
 # Shell: one actor a request.
-dunlin_library(s3_gateway
+dunlin_library(s3_gateway GROUP endpoints
   SOURCES s3_request.cpp
   LINK dunlin::s3_core dunlin::client dunlin::http_exchange dunlin::observe dunlin::scheduling)

@@ -1,1 +1,1 @@
-dunlin_library(warden COLD SOURCES warden.cpp LINK dunlin::jobs dunlin::messages dunlin::observe)
+dunlin_library(warden COLD GROUP agents SOURCES warden.cpp LINK dunlin::jobs dunlin::messages dunlin::observe)

@@ -16,7 +16,7 @@ namespace {
 using warden_shell = warden_actor::extend<caf::reacts_to<errand_turn>>;
 
 /// Twice this, and twice the next, is less than a steward waits.
-constexpr std::chrono::milliseconds role_timeout{700}, load_timeout{250};
+constexpr std::chrono::milliseconds local_role_timeout{700}, load_timeout{250};
 
 struct warden_state {
   warden_options options;
@@ -77,14 +77,15 @@ coro::task<void> tell_holdings(warden_state& state, caf::typed_response_promise<
   co_await add_load(state, all);
   if (state.options.carrier) {
     auto asking =
-        state.work->request<v1::Holdings>(state.options.carrier, role_timeout, v1::Survey{});
+        state.work->request<v1::Holdings>(state.options.carrier, local_role_timeout, v1::Survey{});
     const auto pages = co_await asking;
     if (pages) all.MergeFrom(*pages);
   }
   std::map<partition_id, std::pair<partition_actor, v1::GetReplicaStatus>> questions;
   for (auto& [id, replica] : state.options.replicas())
     questions[id].first = std::move(replica);
-  auto asking = state.work->request_all<v1::ReplicaStatus>(std::move(questions), role_timeout);
+  auto asking =
+      state.work->request_all<v1::ReplicaStatus>(std::move(questions), local_role_timeout);
   auto replicas = co_await asking;
   for (auto& [id, said] : replicas) {
     said.clear_digests();

@@ -2,4 +2,3 @@ dunlin_library(admin NODE COLD
   SOURCES admin.cpp admin_backup.cpp admin_balance.cpp admin_cache.cpp admin_faults.cpp admin_http.cpp admin_inspect.cpp admin_layout.cpp admin_listener.cpp
     admin_nodes.cpp admin_quota.cpp admin_status.cpp admin_views.cpp admin_world.cpp bundle_status.cpp credentials_check.cpp routes.cpp status_conversion.cpp
   LINK dunlin::assembly ALONE admin_balance.cpp admin_world.cpp)
-set_target_properties(dunlin_admin PROPERTIES UNITY_BUILD_BATCH_SIZE 16)

@@ -9,7 +9,7 @@ namespace dunlin::assembly {
 namespace {
 
 const std::string folder = "node";
-const std::string path = "node/ballast";
+const std::string ballast_path = "node/ballast";
 
 result<void> fill(file& into, std::uint64_t bytes) {
   const std::string zeros(std::min<std::uint64_t>(bytes, 1u << 20), '\0');
@@ -21,19 +21,19 @@ result<void> fill(file& into, std::uint64_t bytes) {
 }  // namespace
 
 ballast::ballast(disk& storage, ballast_options options) : disk_(storage), options_(options) {
-  const auto there = disk_.exists(path);
+  const auto there = disk_.exists(ballast_path);
   held_ = there && *there;
   has_room();
 }
 
 void ballast::throw_off() {
   held_ = false;
-  if (disk_.remove(path) && disk_.sync_folder(folder)) log::warn("node.ballast_thrown_off");
+  if (disk_.remove(ballast_path) && disk_.sync_folder(folder)) log::warn("node.ballast_thrown_off");
 }
 
 void ballast::take_up() {
   if (!disk_.make_folder(folder)) return;
-  auto made = disk_.open(path, disk::mode::create);
+  auto made = disk_.open(ballast_path, disk::mode::create);
   if (!made) return;
   held_ = true;
   // Half a ballast is none: the disk has filled meanwhile.

@@ -30,7 +30,7 @@ struct parts {
   std::optional<layout> own;
 };
 
-void ask(self_pointer self, const parts& with);
+void ask_peers(self_pointer self, const parts& with);
 
 void wait(self_pointer self, const parts& with, std::string why) {
   if (!with.own) with.board->post(about, notices::weight::trouble, std::move(why));
@@ -68,7 +68,7 @@ void take(self_pointer self, const parts& with, const v1::QueryReply& reply) {
   with.start_again();
 }
 
-void ask(self_pointer self, const parts& with) {
+void ask_peers(self_pointer self, const parts& with) {
   v1::RoutedQuery question;
   question.mutable_route()->set_partition(0);
   question.mutable_query()->mutable_get_cluster_map();
@@ -92,7 +92,7 @@ caf::actor start_asking(const node_context& of, const partition_router_actor& ro
     self->state = {};
     self->send(self, caf::tick_atom_v);
     return {[self, with](caf::tick_atom) {
-      if (!self->state.done) ask(self, with);
+      if (!self->state.done) ask_peers(self, with);
     }};
   });
 }

@@ -1,6 +1,6 @@
-dunlin_library(progress LEAN COLD SOURCES progress.cpp LINK fmt::fmt)
+dunlin_library(progress LEAN COLD GROUP backup SOURCES progress.cpp LINK fmt::fmt)
 # Taking and restoring, in any surroundings.
-dunlin_library(backup COLD SOURCES archive.cpp calls.cpp claim.cpp crew.cpp disk_shelf.cpp moment.cpp restoring.cpp shared_directory.cpp reviver.cpp taking.cpp upkeep.cpp catalog.cpp file_buckets.cpp
+dunlin_library(backup COLD GROUP backup SOURCES archive.cpp calls.cpp claim.cpp crew.cpp disk_shelf.cpp moment.cpp restoring.cpp shared_directory.cpp reviver.cpp taking.cpp upkeep.cpp catalog.cpp file_buckets.cpp
     restore_objects.cpp restore_root.cpp restore_run.cpp restore_settings.cpp
   LINK dunlin::policy dunlin::classes dunlin::file_messages dunlin::progress dunlin::layout dunlin::partition_machine dunlin::crypto fmt::fmt)
-dunlin_library(backup_web LEAN COLD SOURCES s3_shelf.cpp LINK dunlin::backup dunlin::s3_client)
+dunlin_library(backup_web LEAN COLD GROUP backup SOURCES s3_shelf.cpp LINK dunlin::backup dunlin::s3_client)

@@ -1,4 +1,4 @@
-dunlin_library(balance_model LEAN SOURCES fleet.cpp fleet_figures.cpp workload.cpp
+dunlin_library(balance_model LEAN GROUP balance_model SOURCES fleet.cpp fleet_figures.cpp workload.cpp
   LINK dunlin::admission_cores dunlin::balancer_core dunlin::crypto fmt::fmt)
-dunlin_library(what_if SOURCES recorded.cpp what_if.cpp
+dunlin_library(what_if GROUP balance_model SOURCES recorded.cpp what_if.cpp
   LINK dunlin::balance_model dunlin::balance_records dunlin::topology dunlin::protocol)

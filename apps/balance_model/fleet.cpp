@@ -95,7 +95,7 @@ std::optional<std::size_t> fleet::place(std::size_t client, std::size_t exclude,
   std::map<node_id, double> at_least;
   std::uint32_t attempt = 1;
   bool desperate = false;
-  for (std::uint32_t tries = 1;; ++tries) {
+  for (;;) {
     const auto last = attempt > accept.steps.size();
     if (last && (!accept.last_resort || !may_last)) return {};
     if (last && !std::exchange(desperate, true)) refused.clear();

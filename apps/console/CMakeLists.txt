@@ -1,4 +1,4 @@
-dunlin_library(console_tickets LEAN COLD SOURCES tickets.cpp LINK dunlin::crypto fmt::fmt)
+dunlin_library(console_tickets LEAN COLD GROUP console SOURCES tickets.cpp LINK dunlin::crypto fmt::fmt)
 
 # npm fetches the libraries of the lock file into the build folder, and the pages become one source file.
 set(web ${CMAKE_CURRENT_SOURCE_DIR}/web)
@@ -12,6 +12,5 @@ add_custom_command(OUTPUT installed DEPENDS ${web}/package.json ${web}/package-l
 add_custom_command(OUTPUT assets.cpp DEPENDS installed ${web_files} VERBATIM COMMAND node ${web}/build.mjs)
 dunlin_library(console_assets LEAN COLD SOURCES ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp)
 
-dunlin_library(console NODE COLD SOURCES browser.cpp console.cpp lab.cpp overview.cpp pass.cpp relay.cpp reporter.cpp sign_in.cpp
+dunlin_library(console NODE COLD GROUP console SOURCES browser.cpp console.cpp lab.cpp overview.cpp pass.cpp relay.cpp reporter.cpp sign_in.cpp
   LINK dunlin::jobs dunlin::admin dunlin::cluster_view dunlin::console_assets dunlin::console_protocol dunlin::console_tickets dunlin::scenario)
-set_target_properties(dunlin_console PROPERTIES UNITY_BUILD_BATCH_SIZE 8)

@@ -6,10 +6,9 @@ foreach(name library show tasks checks actors partitions watches faults clients 
   string(APPEND modules "      R\"lua(${text})lua\",\n")
 endforeach()
 configure_file(vocabulary.cpp.in vocabulary.cpp @ONLY)
-dunlin_library(scenario_vocabulary LEAN SOURCES ${CMAKE_CURRENT_BINARY_DIR}/vocabulary.cpp)
+dunlin_library(scenario_vocabulary LEAN COLD GROUP scenario SOURCES ${CMAKE_CURRENT_BINARY_DIR}/vocabulary.cpp)
 
-dunlin_library(scenario_history LEAN SOURCES history.cpp LINK dunlin::linearizable fmt::fmt)
-dunlin_library(scenario COLD SOURCES actor_primitives.cpp client_primitives.cpp fault_primitives.cpp lua_message.cpp primitives.cpp sandbox.cpp stage.cpp
+dunlin_library(scenario_history LEAN COLD GROUP scenario SOURCES history.cpp LINK dunlin::linearizable fmt::fmt)
+dunlin_library(scenario COLD GROUP scenario SOURCES actor_primitives.cpp client_primitives.cpp fault_primitives.cpp lua_message.cpp primitives.cpp sandbox.cpp stage.cpp
     backup_primitives.cpp file_primitives.cpp operation_primitives.cpp
   LINK dunlin::backup dunlin::nfs_client dunlin::scenario_vocabulary dunlin::scenario_history dunlin::worlds PkgConfig::LUA)
-set_target_properties(dunlin_scenario PROPERTIES UNITY_BUILD_BATCH_SIZE 10)

@@ -5,7 +5,6 @@ dunlin_library(testkit NODE
     management_words.cpp faults/chaos.cpp faults/chaos_disks.cpp faults/chaos_network.cpp faults/chaos_power.cpp faults/chaos_releases.cpp faults/chaos_renewal.cpp faults/renewer.cpp faults/reshaper.cpp faults/token_renewer.cpp
     verdicts/access_history.cpp verdicts/listing_check.cpp verdicts/s3_history.cpp faults/chaos_folders.cpp virtual_folders.cpp virtual_store.cpp virtual_targets.cpp
   LINK dunlin::linearizable dunlin::node dunlin::raft_invariants dunlin::sim_disk dunlin::sim_network dunlin::sim_http dunlin::sim_http_client dunlin::http dunlin::crypto fmt::fmt)
-set_target_properties(dunlin_testkit PROPERTIES UNITY_BUILD_BATCH_SIZE 10)
 
 # These need no cluster: histories of real processes are judged by them too.
 dunlin_library(linearizable LEAN SOURCES verdicts/linearizable.cpp)

@@ -1,2 +1,2 @@
-dunlin_library(client SOURCES actor_client.cpp LINK dunlin::messages dunlin::query_type dunlin::observe)
-dunlin_library(standby_wait SOURCES standby_wait.cpp LINK dunlin::replication_rules dunlin::planted)
+dunlin_library(client GROUP client SOURCES actor_client.cpp LINK dunlin::messages dunlin::query_type dunlin::observe)
+dunlin_library(standby_wait GROUP client SOURCES standby_wait.cpp LINK dunlin::replication_rules dunlin::planted)

@@ -1,2 +1,2 @@
-dunlin_library(jobs SOURCES context.cpp metadata.cpp progress.cpp registry.cpp runner.cpp schedule.cpp
+dunlin_library(jobs GROUP client SOURCES context.cpp metadata.cpp progress.cpp registry.cpp runner.cpp schedule.cpp
   LINK dunlin::job_report_protocol dunlin::client fmt::fmt)

@@ -1,2 +1,1 @@
-dunlin_library(kerberos LEAN COLD SOURCES context.cpp)
-target_link_libraries(dunlin_kerberos PRIVATE PkgConfig::GSSAPI)
+dunlin_library(kerberos LEAN COLD SOURCES context.cpp PRIVATE PkgConfig::GSSAPI)

@@ -1,1 +1,1 @@
-dunlin_library(lifecycle SOURCES due.cpp LINK dunlin::classes)
+dunlin_library(lifecycle GROUP messages SOURCES due.cpp LINK dunlin::classes)

@@ -1,2 +1,1 @@
-dunlin_library(oidc LEAN COLD SOURCES key_source.cpp token.cpp verifier.cpp LINK dunlin::topology dunlin::observe Boost::json)
-target_link_libraries(dunlin_oidc PRIVATE CURL::libcurl PkgConfig::CJOSE)
+dunlin_library(oidc LEAN COLD SOURCES key_source.cpp token.cpp verifier.cpp LINK dunlin::topology dunlin::observe Boost::json PRIVATE CURL::libcurl PkgConfig::CJOSE)

@@ -1,2 +1,2 @@
 # The proxy writes it and the HTTP entry reads it.
-dunlin_library(proxy_header LEAN SOURCES proxy_header.cpp LINK dunlin::vocabulary dunlin::crc32c)
+dunlin_library(proxy_header LEAN GROUP base SOURCES proxy_header.cpp LINK dunlin::vocabulary dunlin::crc32c)

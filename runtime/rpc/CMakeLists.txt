@@ -1,1 +1,1 @@
-dunlin_library(rpc LEAN SOURCES channel.cpp connection.cpp server.cpp start_tls.cpp LINK dunlin::sockets dunlin::observe)
+dunlin_library(rpc LEAN GROUP sockets SOURCES channel.cpp connection.cpp server.cpp start_tls.cpp LINK dunlin::sockets dunlin::observe)

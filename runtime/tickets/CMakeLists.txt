@@ -1,1 +1,1 @@
-dunlin_library(tickets SOURCES tickets.cpp LINK dunlin::crypto dunlin::planted dunlin::protocol fmt::fmt)
+dunlin_library(tickets GROUP client SOURCES tickets.cpp LINK dunlin::crypto dunlin::planted dunlin::protocol fmt::fmt)

@@ -13,11 +13,11 @@ namespace dunlin::topology {
 
 namespace {
 
-using words = std::map<std::string, std::string>;
+using setting_words = std::map<std::string, std::string>;
 
 std::string show(bool value) { return value ? "true" : "false"; }
 
-void describe_caches(const settings& what, words& into) {
+void describe_caches(const settings& what, setting_words& into) {
   into["cache.shared"] = show(what.caches_shared);
   into["cache.samples_per_second"] = fmt::format("{}", what.cache_samples_a_second);
   for (const auto& [type, cache] : what.caches) {
@@ -36,7 +36,7 @@ void describe_caches(const settings& what, words& into) {
 }
 
 /// Each line of it is a key and a value.
-void describe_balance(const settings& what, words& into) {
+void describe_balance(const settings& what, setting_words& into) {
   std::istringstream lines{show_balance(what.balance)};
   for (std::string line; std::getline(lines, line);)
     if (const auto equals = line.find(" = "); equals != line.npos)
@@ -47,8 +47,8 @@ void describe_balance(const settings& what, words& into) {
 
 }  // namespace
 
-words described(const settings& what) {
-  words into{
+setting_words described(const settings& what) {
+  setting_words into{
       {"cluster.name", what.name},
       {"cluster.plain_transport", show(what.plain_transport)},
       {"metadata.partitions", fmt::format("{}", what.partitions)},
@@ -129,15 +129,15 @@ words described(const settings& what) {
   return into;
 }
 
-words described(const node& what) {
+setting_words described(const node& what) {
   std::vector<std::string_view> roles;
   for (const auto role : what.roles)
     roles.push_back(to_string(role));
-  words into{{"roles", fmt::format("{}", fmt::join(roles, ", "))},
-             {"control", what.control.text()},
-             {"bulk", what.bulk.text()},
-             {"admin", what.admin.text()},
-             {"rack", what.rack}};
+  setting_words into{{"roles", fmt::format("{}", fmt::join(roles, ", "))},
+                     {"control", what.control.text()},
+                     {"bulk", what.bulk.text()},
+                     {"admin", what.admin.text()},
+                     {"rack", what.rack}};
   if (!what.pool.empty()) into["pool"] = what.pool;
   if (!what.zone.empty()) into["zone"] = what.zone;
   if (!what.labels.empty()) into["labels"] = fmt::format("{}", fmt::join(what.labels, " "));

@@ -353,7 +353,7 @@ TEST(StateChecks, AnObjectWhoseBucketIsGoneIsSeen) {
 
 namespace {
 
-using history = std::vector<register_operation>;
+using checked_history = std::vector<register_operation>;
 
 register_operation write(std::optional<std::string> value, int from, int to) {
   register_operation one;
@@ -364,7 +364,7 @@ register_operation write(std::optional<std::string> value, int from, int to) {
   return one;
 }
 
-std::size_t mistakes(const history& of_a, std::vector<std::string> keys) {
+std::size_t mistakes(const checked_history& of_a, std::vector<std::string> keys) {
   const listing seen{"work", "", std::chrono::nanoseconds(10), std::chrono::nanoseconds(20),
                      std::move(keys)};
   return check_listing({{"/work/a", of_a}}, seen).size();

@@ -21,8 +21,8 @@ namespace {
 
 const std::string one_partition = three_nodes + "\n[metadata]\npartitions = 1\n";
 
-struct world {
-  explicit world(std::uint64_t seed) : cluster{seed, one_partition} {}
+struct disk_world {
+  explicit disk_world(std::uint64_t seed) : cluster{seed, one_partition} {}
 
   void begin() {
     cluster.start_all();
@@ -65,7 +65,7 @@ struct world {
 TEST(Disks, ALeaderWhoseDiskHangsGivesWayAndStaysAwayUntilItAnswers) {
   for (const auto seed : seeds(5)) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    world it{seed};
+    disk_world it{seed};
     it.begin();
     auto& cluster = it.cluster;
     const auto victim = cluster.leader_of(1);
@@ -130,7 +130,7 @@ TEST(Disks, PagesInMemoryAreServedWhileTheirDiskHangs) {
 TEST(Disks, FailedSyncsAndThenThePowerTakeNothingThatWasAcknowledged) {
   for (const auto seed : seeds(20)) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    world it{seed};
+    disk_world it{seed};
     it.begin();
     auto& cluster = it.cluster;
     it.put(5);

@@ -47,6 +47,7 @@ inline std::vector<std::uint64_t> seeds(std::uint64_t count) {
   };
   if (const auto one = number("DUNLIN_SEED", 0)) return {one};
   std::vector<std::uint64_t> all;
+  count = std::min<std::uint64_t>(count, number("DUNLIN_SEEDS_MAX", count));
   for (auto seed = number("DUNLIN_FIRST_SEED", 1); seed <= number("DUNLIN_SEEDS", count); ++seed)
     all.push_back(seed);
   return all;

@@ -20,7 +20,7 @@ using testkit::virtual_cluster;
 namespace {
 
 /// `queues` of the three nodes, the last ones, have the role.
-std::string with_queues(int queues, const std::string& rest) {
+std::string users_topology(int queues, const std::string& rest) {
   auto text = testkit::three_nodes;
   for (int i = 0; i < queues; ++i) {
     const auto name = "name = \"n" + std::to_string(3 - i) + "\"";
@@ -70,7 +70,7 @@ TEST(UsersOfACluster, Q16AKeyStopsWithinTheBoundAndWhatIsAllowedIsNeverRefused) 
     std::map<verdict, std::uint64_t> counts;
     for (const auto seed : testkit::seeds(2)) {
       SCOPED_TRACE(fmt::format("DUNLIN_SEED={}, {} queues, {}", seed, queues, rest));
-      Users world{seed, with_queues(queues, rest)};
+      Users world{seed, users_topology(queues, rest)};
       for (const auto& [said, count] :
            world.run({.managers = 3, .lives = 9, .changes = 20, .readers = 3}))
         counts[said] += count;
@@ -91,7 +91,7 @@ TEST(PoliciesOfBuckets, Q16WhatTheyAllowIsNeverRefusedAndWhatTheyDenyIsRefusedOn
         {2, "[cache.bucket]\nmirror = true\n[faults]\ncache_update_loss = 0.3\n"}})
     for (const auto seed : testkit::seeds(2)) {
       SCOPED_TRACE(fmt::format("DUNLIN_SEED={}, {} queues, {}", seed, queues, rest));
-      Users world{seed, with_queues(queues, rest)};
+      Users world{seed, users_topology(queues, rest)};
       testkit::bucket_policy_workload policies{
           world.cluster, {.owners = 2, .lives = 6, .changes = 20, .readers = 2}};
       policies.begin();

@@ -27,8 +27,9 @@ node_id responsible_node(virtual_cluster& cluster) {
 
 coro::task<void> write_on(nfs::client& client, nfs::remote_file file, std::uint64_t offset,
                           std::string& last, const bool& goes_on) {
-  for (char mark = 0; goes_on; ++mark) {
-    last.assign(files::cell_bytes, mark);
+  char mark = 0;
+  while (goes_on) {
+    last.assign(files::cell_bytes, mark++);
     co_await client.write(file, offset, last);
   }
 }

@@ -1,41 +1,66 @@
 # The real binary from a topology file on loopback, with the S3 clients people use. Each starts a cluster of its own.
-if(TARGET dunlin)
-  foreach(name first_object clients topology_edits replaced_disks released_data hosts kill_a_node restart_and_drain coherence roles balance access full_disk bad_input operators trial overload shell discovery regions region_cut moves released_growth backup renewal upgrade machines
-      folders honest_status archives guards alerts compatibility operations console web_identity classes events disasters site_loss replication tenants pools)
+set(own_network ${PROJECT_SOURCE_DIR}/tests/support/own_network.sh)
+execute_process(COMMAND ${own_network} true RESULT_VARIABLE own_network_refused ERROR_QUIET)
+set(environment DUNLIN_BINARY=$<TARGET_FILE:dunlin> DUNLIN_CHECK=$<TARGET_FILE:dunlin-check> DUNLIN_BUILD=${PROJECT_BINARY_DIR}
+  DUNLIN_OVERLOAD=$<TARGET_FILE:dunlin-overload> PYTHONDONTWRITEBYTECODE=1)
+
+# process_tests(NAME… [QUICK] [LONG] [FIXED_PORTS] [SERIAL] [SLOTS n]): NAME is FILE or FILE.PART, for test_FILE.py.
+# QUICK: tools/test --quick runs them. LONG: they start early. SERIAL: nothing runs beside them.
+# SLOTS: each takes so many of the five slots of tools/test, because it needs the processor.
+function(process_tests)
+  cmake_parse_arguments(ARG "QUICK;LONG;FIXED_PORTS;SERIAL" "SLOTS" "" ${ARGN})
+  set(properties RUN_SERIAL ${ARG_SERIAL} TIMEOUT 700 SKIP_RETURN_CODE 77)
+  set(wrapper "")
+  if(ARG_FIXED_PORTS AND own_network_refused)
+    list(APPEND properties RESOURCE_LOCK fixed_ports)
+  elseif(ARG_FIXED_PORTS)
+    set(wrapper ${own_network})
+  endif()
+  if(NOT ARG_SLOTS)
+    set(ARG_SLOTS 1)
+  endif()
+  # CTest starts the tests with the highest cost first. Those with few slots then fill the gaps.
+  math(EXPR cost "1000 * ${ARG_SLOTS}")
+  if(ARG_LONG)
+    math(EXPR cost "${cost} + 500")
+  endif()
+  set(labels process)
+  if(NOT ARG_QUICK)
+    list(APPEND labels slow)
+  endif()
+  foreach(name ${ARG_UNPARSED_ARGUMENTS})
+    string(REGEX MATCH "^([^.]+)\\.?(.*)" name ${name})
     add_test(NAME process.${name}
-      COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py -v)
-    set_tests_properties(process.${name} PROPERTIES LABELS process TIMEOUT 400 COST 60 SKIP_RETURN_CODE 77
-      ENVIRONMENT "DUNLIN_BINARY=$<TARGET_FILE:dunlin>;DUNLIN_CHECK=$<TARGET_FILE:dunlin-check>;DUNLIN_OVERLOAD=$<TARGET_FILE:dunlin-overload>;PYTHONDONTWRITEBYTECODE=1")
+      COMMAND ${wrapper} /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_${CMAKE_MATCH_1}.py ${CMAKE_MATCH_2} -v)
+    set_tests_properties(process.${name} PROPERTIES ${properties} PROCESSORS ${ARG_SLOTS} COST ${cost} LABELS "${labels}"
+      ENVIRONMENT "${environment}")
   endforeach()
-  # These judge how long something takes, so nothing runs beside them.
-  set_tests_properties(process.kill_a_node process.restart_and_drain process.coherence process.balance process.trial process.overload
-    process.region_cut process.machines PROPERTIES RUN_SERIAL TRUE)
-  # These use the fixed ports of a released cluster or of laptop.toml.
-  set_tests_properties(process.archives process.backup process.first_object process.folders process.released_data
-    process.released_growth process.upgrade PROPERTIES RESOURCE_LOCK fixed_ports COST 200)
-  set_tests_properties(process.released_data PROPERTIES TIMEOUT 900)  # it starts each released cluster twice
-  set_tests_properties(process.console PROPERTIES TIMEOUT 700)  # it stores 100,000 keys
-  set_tests_properties(process.events PROPERTIES TIMEOUT 700)  # it starts RabbitMQ four times
+endfunction()
 
-  # Linux's NFS client runs under emulation, which needs a core for each guest.
-  foreach(test nfs:Applications nfs:Failover nfs:Operations nfs_clients:Identity nfs_clients:Spreading nfs_clients:Versions)
-    string(REPLACE ":" ";" test ${test})
-    list(POP_FRONT test file part)
-    add_test(NAME process.nfs.${part} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_${file}.py ${part} -v)
-    set_tests_properties(process.nfs.${part} PROPERTIES LABELS process TIMEOUT 900 COST 100
-      ENVIRONMENT "DUNLIN_BINARY=$<TARGET_FILE:dunlin>;PYTHONDONTWRITEBYTECODE=1")
-  endforeach()
-  set_tests_properties(process.nfs.Failover PROPERTIES RUN_SERIAL TRUE)
+process_tests(clients replication nfs.Operations QUICK)
+process_tests(classes tenants QUICK LONG)
+process_tests(topology_edits replaced_disks hosts coherence access full_disk bad_input operators discovery regions renewal honest_status
+  guards alerts compatibility web_identity pools jobs restart_and_drain tools library.Library.test_installed)
+process_tests(shell moves operations disasters site_loss events LONG)
 
-  add_test(NAME process.tools COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_tools.py -v)
-  set_tests_properties(process.tools PROPERTIES LABELS process
-    ENVIRONMENT "DUNLIN_BUILD=${PROJECT_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
+# These use the ports of a released cluster or of laptop.toml.
+process_tests(first_object backup QUICK FIXED_PORTS)
+process_tests(archives folders released_growth upgrade FIXED_PORTS)
+file(GLOB stored RELATIVE ${PROJECT_SOURCE_DIR}/tests/released CONFIGURE_DEPENDS ../released/*/cluster.tar.zst)
+list(TRANSFORM stored REPLACE "(.+)/.+" "released_data.ReleasedData.test_\\1")
+set(oldest_and_newest released_data.ReleasedData.test_8d01fb8 released_data.ReleasedData.test_ee103ea)
+list(REMOVE_ITEM stored ${oldest_and_newest})
+process_tests(${oldest_and_newest} QUICK FIXED_PORTS)
+process_tests(${stored} FIXED_PORTS)
 
-  # Another project that finds Dunlin installed; the one that fetches it is built by tools/test.
-  add_test(NAME process.library COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_library.py Library.test_installed -v)
-  set_tests_properties(process.library PROPERTIES LABELS process TIMEOUT 170
-    ENVIRONMENT "DUNLIN_BUILD=${PROJECT_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
-endif()
+# Chromium, a Linux guest under emulation, or a client that never pauses keeps a core busy.
+process_tests(console machines nfs.Applications nfs_clients.Spreading LONG SLOTS 2)
+process_tests(nfs_clients.Identity nfs_clients.Versions SLOTS 2)
+# These also have deadlines of a few seconds, so they never run beside each other.
+process_tests(kill_a_node QUICK SLOTS 3)
+process_tests(trial region_cut balance SLOTS 3)
+# These judge a rate or a short duration.
+process_tests(overload roles nfs.Failover SERIAL)
 
 dunlin_test(test_embedded LEAN SOURCES embedded_test.cpp LINK dunlin::dunlin)
 dunlin_test(test_fixture LEAN SOURCES fixture_test.cpp LINK dunlin::testing)

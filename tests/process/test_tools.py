@@ -1,13 +1,15 @@
-"""The developers' tools: the compiler cache as the build uses it, and the options of dunlin-soak."""
+"""The developers' tools: the compiler cache as the build uses it, the static checks, and the options of dunlin-soak."""
 import json
 import os
 import runpy
 import shlex
+import shutil
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
+TOOLS = Path(__file__).resolve().parents[2] / "tools"
 BUILD = Path(os.environ.get("DUNLIN_BUILD", Path(__file__).resolve().parents[2] / "build/release"))
 
 
@@ -22,13 +24,15 @@ class Tools(unittest.TestCase):
         return words[:next(at for at, word in enumerate(words) if word.startswith("-"))]
 
     def test_a_changed_comment_renews_a_cached_precompiled_header(self):
-        compiler = self.compiler_of("messages/CMakeFiles/dunlin_lean_headers.dir/cmake_pch.hxx.gch")
+        header = max(BUILD.glob("messages/CMakeFiles/dunlin_lean_headers.dir/cmake_pch.hxx.?ch"), key=os.path.getmtime)
+        compiler = self.compiler_of(header.relative_to(BUILD))
+        compiler += ["-fpch-preprocess"] if header.suffix == ".gch" else ["-Xclang", "-fno-pch-timestamp"]
         (self.folder / "all.hxx").write_text('#include "one.hpp"\n')
         for comment in "short", "somewhat_longer":
             (self.folder / "user.cpp").write_text(f'#include "one.hpp"\nint {comment}_name;\n')
             (self.folder / "one.hpp").write_text(f"#pragma once\nstruct one {{}};  // {comment}\n")
-            for words in ("-x c++-header -c all.hxx -o all.hxx.gch", "-include all.hxx -c user.cpp"):
-                done = subprocess.run([*compiler, "-fpch-preprocess", "-MD", *words.split()], cwd=self.folder, capture_output=True, text=True,
+            for words in (f"-x c++-header -c all.hxx -o all.hxx{header.suffix}", "-include all.hxx -c user.cpp"):
+                done = subprocess.run([*compiler, "-MD", *words.split()], cwd=self.folder, capture_output=True, text=True,
                                       env={**os.environ, "CCACHE_DIR": str(self.folder / "cache")}, check=False)
                 self.assertEqual(done.returncode, 0, done.stderr)
 
@@ -44,6 +48,53 @@ class Tools(unittest.TestCase):
         for expected in "script failed:\n  FAIL: test_sum", "2 != 3", "unit failed:\n  a.cpp:7: Failure", "crash failed:", " 900\n":
             self.assertIn(expected, said)
         self.assertNotRegex(said, "good|noise| 100\n")
+
+    def write(self, name, text):
+        (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.folder / name).write_text(text)
+
+    def test_two_types_of_one_name_in_one_namespace_are_found(self):
+        harmless = "struct declared;\nnamespace { struct hidden {}; }\nstatic void f() { struct local {}; }\n"
+        self.write("actors/one.hpp", "namespace a::b {\nstruct twice {};\nenum class kind : int { x };\nstruct other {};\n}\n" + harmless)
+        self.write("messages/m.proto", 'syntax = "proto3";\npackage a.b;\nmessage Row {\n  message other {}\n}\n')
+        self.write("apps/two.cpp", "namespace a { struct other {}; namespace b {\nclass twice final : base {};\n"
+                                   "template <class T> struct kind {};\nstruct Row {};\n} }\n" + harmless)
+        done = subprocess.run([TOOLS / "check_types", self.folder], capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertEqual(done.stdout.splitlines()[:-1], ["a::b::twice is defined in actors/one.hpp:2 and apps/two.cpp:2",
+                                                         "a::b::kind is defined in actors/one.hpp:3 and apps/two.cpp:3",
+                                                         "a::b::Row is defined in apps/two.cpp:4 and messages/m.proto:3"])
+
+    def test_the_linter_checks_recent_files_again_when_their_inputs_change(self):
+        def git(*words, hour=0):
+            subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@localhost", *words], cwd=self.folder, check=True,
+                           capture_output=True, env={**os.environ, "GIT_COMMITTER_DATE": f"2026-01-01T{hour:02}:00:00Z"})
+
+        def commit(name, text, hour):
+            self.write(name, text)
+            git("add", name)
+            git("commit", "-m", name, hour=hour)
+
+        def lint(*words):
+            return subprocess.run([self.folder / "tools/lint", *words], capture_output=True, text=True, check=False).stdout
+
+        (self.folder / "tools").mkdir()
+        shutil.copy(TOOLS / "lint", self.folder / "tools")
+        self.write("build/release/compile_commands.json", json.dumps([{"command": "c++", "file": f"{self.folder}/tests/unit/a.cpp"}]))
+        git("init")
+        commit(".clang-tidy", (TOOLS.parent / ".clang-tidy").read_text(), 0)
+        git("tag", "8d01fb8")
+        commit("old.cpp", "bool same(int x) { return x == x; }\n", 1)
+        commit("inner.hpp", "using number = double;\n", 2)
+        commit("outer.hpp", '#include "inner.hpp"\n', 3)
+        commit("new.cpp", '#include "outer.hpp"\ndouble half(number x) { return x / 2; }\n', 10)
+        commit("README", "", 20)
+        self.assertIn("1 files, of which 0 had passed before: nothing found", lint())
+        self.assertIn("1 files, of which 1 had passed before", lint())
+        self.assertIn("misc-redundant-expression", lint("--all"))
+        self.write("inner.hpp", "using number = int;\n")
+        for _ in "12":  # A failure is not cached.
+            self.assertIn("bugprone-integer-division", lint())
 
     def soak(self, *words):
         return subprocess.run([BUILD / "apps/soak/dunlin-soak", *words], capture_output=True, text=True, check=False)

@@ -6,11 +6,15 @@ foreach(file ${scenarios})
   if(name MATCHES "^regions_")
     set(topology two-regions)
   endif()
-  add_test(NAME scenario.${name}
-    COMMAND dunlin run ${PROJECT_SOURCE_DIR}/tools/topologies/${topology}.toml ${file} --seed 1 --seeds 2 --jobs 1)
+  foreach(seed 1 2)
+    add_test(NAME scenario.${name}.${seed}
+      COMMAND dunlin run ${PROJECT_SOURCE_DIR}/tools/topologies/${topology}.toml ${file} --seed ${seed} --seeds 1 --jobs 1)
+    set_tests_properties(scenario.${name}.${seed} PROPERTIES PROCESSORS 2)
+  endforeach()
+  set_tests_properties(scenario.${name}.2 PROPERTIES LABELS slow)
 endforeach()
 
 # `dunlin run` and the simulated shell, as people use and misuse them.
 add_test(NAME scenario_runner COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/runner_test.py -v)
-set_tests_properties(scenario_runner PROPERTIES TIMEOUT 250
+set_tests_properties(scenario_runner PROPERTIES TIMEOUT 250 LABELS slow PROCESSORS 2
   ENVIRONMENT "DUNLIN_BINARY=$<TARGET_FILE:dunlin>;PYTHONDONTWRITEBYTECODE=1")

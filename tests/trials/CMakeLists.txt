@@ -11,6 +11,5 @@ dunlin_library(trials NODE COLD
     directed/cache_scripts.cpp directed/directed_trials.cpp directed/page_scripts.cpp directed/partition_scripts.cpp directed/steps.cpp
     trial_checks.cpp rows/contents.cpp rows/identities.cpp rows/outbox.cpp rows/ticks.cpp
   LINK dunlin::local_files dunlin::metadata_proxy dunlin::backup dunlin::relay dunlin::testkit)
-set_target_properties(dunlin_trials PROPERTIES UNITY_BUILD_BATCH_SIZE 10)
 
 dunlin_library(local_files COLD SOURCES files/local_files.cpp LINK dunlin::usage_module dunlin::replication_module dunlin::event_module dunlin::class_module dunlin::file_module dunlin::nfs_client dunlin::nfs_core dunlin::piece_walk dunlin::storage)

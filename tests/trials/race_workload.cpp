@@ -10,7 +10,7 @@ namespace dunlin::testkit {
 
 namespace {
 
-bool unknown(int status) { return status == 0 || status >= 500; }
+bool is_undecided(int status) { return status == 0 || status >= 500; }
 
 }  // namespace
 
@@ -59,7 +59,7 @@ void race_workload::judge_conditional(const round& it) {
   for (const auto& one : it.contestants) {
     statuses += " " + std::to_string(one.status);
     if (one.status == 200) winners.insert(one.value);
-    if (unknown(one.status)) doubtful.insert(one.value);
+    if (is_undecided(one.status)) doubtful.insert(one.value);
     refused = refused || one.status == 412;
   }
   if (doubtful.empty()) ++decided_;
@@ -105,14 +105,14 @@ void race_workload::race_for_bucket(const std::string& bucket) {
 
 void race_workload::judge_bucket(const std::string& bucket, const round& it) {
   const auto put = it.contestants[0].status, removed = it.contestants[1].status;
-  if (!unknown(put) && !unknown(removed)) ++decided_;
+  if (!is_undecided(put) && !is_undecided(removed)) ++decided_;
   if (put == 200 && removed == 204)
     mistakes_.push_back(bucket + " was deleted though it had taken an object");
-  if (!unknown(put) && !unknown(removed) && put != 200 && removed != 204)
+  if (!is_undecided(put) && !is_undecided(removed) && put != 200 && removed != 204)
     mistakes_.push_back(
         fmt::format("{}: PUT answered {} and DELETE {}: nobody won", bucket, put, removed));
   auto& possible = possible_[it.path];
-  if (put == 200 || (unknown(put) && removed != 204)) possible.insert(it.contestants[0].value);
+  if (put == 200 || (is_undecided(put) && removed != 204)) possible.insert(it.contestants[0].value);
   if (put != 200) possible.insert(std::nullopt);
 }
 
@@ -157,7 +157,7 @@ void race_workload::complete(const upload_ptr& it) {
                   if (seen.status == 200 && seen.body.find("<ETag>") != std::string::npos) {
                     possible_[it->path] = {whole};
                     ++decided_;
-                  } else if (!unknown(seen.status) && seen.status != 200) {
+                  } else if (!is_undecided(seen.status) && seen.status != 200) {
                     mistakes_.push_back(fmt::format("completing {} answered {} {}", it->path,
                                                     seen.status, seen.body));
                   }

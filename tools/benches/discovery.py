@@ -173,7 +173,7 @@ def of_fifty(kind, runs):
 
 
 def rounds_of_ten_thousand():
-    test = os.path.join(ROOT, "build/release/tests/unit/discovery/test_discovery")
+    test = os.path.join(ROOT, "build/release/tests/lean_tests")
     said = subprocess.run([test, "--gtest_filter=*TenThousand*"], capture_output=True, text=True, check=False).stdout
     return float(re.search(r"^rounds (\S+)", said, re.M)[1])
 

@@ -3,8 +3,10 @@
 set -eu
 
 # ccache would count the outdated result as an input, and no other checkout would find the new one in the cache.
+before=
 for word in "$@"; do
-  case $word in *.gch) rm -f -- "$word" ;; esac
+  case $before:$word in -o:*.[gp]ch) rm -f -- "$word" ;; esac
+  before=$word
 done
 # GCC recognizes a file with `#pragma once` in a precompiled header by its exact bytes. ccache must therefore compare
 # the files themselves: the preprocessor's output stays the same when only a comment changes.

@@ -1,1 +1,1 @@
-dunlin_library(event_module SOURCES module.cpp LINK dunlin::partition_machine fmt::fmt)
+dunlin_library(event_module GROUP modules SOURCES module.cpp LINK dunlin::partition_machine fmt::fmt)

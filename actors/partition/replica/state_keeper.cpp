@@ -136,7 +136,7 @@ static void begin_fetch(self_pointer self, const fetch_state& wish) {
   } else {
     if (of.incoming) DUNLIN_REACHED("partition.snapshot_superseded");
     of.incoming.reset();
-    auto& fresh = of.incoming.emplace();
+    auto& fresh = of.incoming.emplace(state_keeper_state::fetch{});
     fresh.from = wish.from;
     fresh.file = std::make_unique<incoming_state>(*self->state.options.storage,
                                                   file_of(self, "in", wish.id), wish.offered);

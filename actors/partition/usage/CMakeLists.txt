@@ -1,1 +1,1 @@
-dunlin_library(usage_module SOURCES module.cpp LINK dunlin::partition_machine dunlin::usage_protocol fmt::fmt)
+dunlin_library(usage_module GROUP modules SOURCES module.cpp LINK dunlin::partition_machine dunlin::usage_protocol fmt::fmt)

@@ -8,7 +8,7 @@
 
 namespace dunlin::links {
 
-using self_pointer = page_link_service::stateful_pointer<page_link_state>;
+using page_link_pointer = page_link_service::stateful_pointer<page_link_state>;
 
 namespace {
 
@@ -38,7 +38,8 @@ void deliver(caf::typed_response_promise<page_answer>& promise, caf::result<page
 }
 
 /// Over the bulk link; its callback comes from a foreign thread.
-void send_over_bulk(self_pointer self, const exchange_page& wish, const page_transfer& transfer) {
+void send_over_bulk(page_link_pointer self, const exchange_page& wish,
+                    const page_transfer& transfer) {
   const auto call = self->state.calls;
   const auto me = caf::actor_cast<page_link_service>(self);
   self->state.bulk->exchange(wish.node, {transfer.head.SerializeAsString(), transfer.body},
@@ -52,7 +53,8 @@ void send_over_bulk(self_pointer self, const exchange_page& wish, const page_tra
                              });
 }
 
-void send_to_local(self_pointer self, const exchange_page& wish, const page_transfer& transfer) {
+void send_to_local(page_link_pointer self, const exchange_page& wish,
+                   const page_transfer& transfer) {
   const auto call = self->state.calls;
   auto finish = [self, call](caf::result<page_answer> outcome) {
     const auto at = self->state.open.find(call);
@@ -67,7 +69,8 @@ void send_to_local(self_pointer self, const exchange_page& wish, const page_tran
 
 }  // namespace
 
-page_link_service::behavior_type page_link(self_pointer self, node_id self_node, bulk_port* bulk) {
+page_link_service::behavior_type page_link(page_link_pointer self, node_id self_node,
+                                           bulk_port* bulk) {
   self->state.self_node = std::move(self_node);
   self->state.bulk = bulk;
   return {

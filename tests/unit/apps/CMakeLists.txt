@@ -13,7 +13,7 @@ target_compile_definitions(test_commands PRIVATE DUNLIN_SOURCE_DIR="${PROJECT_SO
 add_executable(fake_dunlin fake_dunlin.cpp)
 target_link_libraries(fake_dunlin PRIVATE dunlin::commands)
 add_test(NAME supervision COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/supervision_test.py -v)
-set_tests_properties(supervision PROPERTIES TIMEOUT 170
+set_tests_properties(supervision PROPERTIES LABELS slow TIMEOUT 170
   ENVIRONMENT "DUNLIN_BINARY=$<TARGET_FILE:fake_dunlin>")
 
 if(TARGET dunlin)

@@ -29,17 +29,17 @@ key_names keys_named(std::vector<std::string> names) { return names; }
 
 TEST(AccessView, ANodeWithoutTheKeyThatAnotherSealsWithIsInTrouble) {
   const auto nodes = compared({keys_named({"a"}), keys_named({}), std::nullopt});
-  EXPECT_THAT(nodes[0].troubles, testing::IsEmpty());
-  EXPECT_THAT(nodes[1].troubles, testing::ElementsAre(testing::HasSubstr("what n1 encrypts")));
-  EXPECT_THAT(nodes[2].troubles, testing::IsEmpty()) << "it does not tell";
+  EXPECT_THAT(nodes[0].troubles, ::testing::IsEmpty());
+  EXPECT_THAT(nodes[1].troubles, ::testing::ElementsAre(::testing::HasSubstr("what n1 encrypts")));
+  EXPECT_THAT(nodes[2].troubles, ::testing::IsEmpty()) << "it does not tell";
   for (const auto& node : compared({keys_named({"a"}), keys_named({"b"})}))
     EXPECT_EQ(node.troubles.size(), 1u);
 }
 
 TEST(AccessView, NoStepOfAChangeOfKeysIsTrouble) {
   const auto added = compared({keys_named({"a", "b"}), keys_named({"a"})});
-  EXPECT_THAT(added[1].troubles, testing::IsEmpty());
-  EXPECT_THAT(added[1].warnings, testing::ElementsAre(testing::HasSubstr("a key that n1 has")));
+  EXPECT_THAT(added[1].troubles, ::testing::IsEmpty());
+  EXPECT_THAT(added[1].warnings, ::testing::ElementsAre(::testing::HasSubstr("a key that n1 has")));
   for (const auto& node : compared({keys_named({"b", "a"}), keys_named({"a", "b"})}))
     EXPECT_TRUE(node.troubles.empty() && node.warnings.empty());
 }
@@ -47,10 +47,10 @@ TEST(AccessView, NoStepOfAChangeOfKeysIsTrouble) {
 TEST(AccessView, AReleaseWithoutEncryptionIsNamedOnceOthersCanEncrypt) {
   for (const auto* version : {"", "1.0.0"}) {
     EXPECT_THAT(compared({std::nullopt}, version, 2)[0].warnings,
-                testing::ElementsAre(testing::HasSubstr("upgrade it")));
-    EXPECT_THAT(compared({std::nullopt}, version, 1)[0].warnings, testing::IsEmpty());
+                ::testing::ElementsAre(::testing::HasSubstr("upgrade it")));
+    EXPECT_THAT(compared({std::nullopt}, version, 1)[0].warnings, ::testing::IsEmpty());
   }
-  EXPECT_THAT(compared({std::nullopt}, "2.0.0")[0].warnings, testing::IsEmpty());
+  EXPECT_THAT(compared({std::nullopt}, "2.0.0")[0].warnings, ::testing::IsEmpty());
 }
 
 }  // namespace dunlin::commands

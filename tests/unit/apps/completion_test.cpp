@@ -20,7 +20,7 @@ struct Completion : ::testing::Test {
     add_balance(app, chosen);
     add_coherence(app, chosen);
     add_faults(app, chosen);
-    add_node(app, chosen, {});
+    add_node(app, chosen);
   }
   std::vector<std::string> after(const std::vector<std::string>& words) const {
     return completions(app, words);

@@ -8,7 +8,7 @@ using namespace dunlin::commands;
 
 namespace {
 
-struct Rollout : testing::Test {
+struct Rollout : ::testing::Test {
   Rollout() {
     now.health = verdict::ok;
     now.partitions.emplace_back().release = 6;
@@ -35,23 +35,23 @@ TEST_F(Rollout, U6VotersComeLastAndWhoIsUpgradedOrRemovedIsPassedOver) {
   add("gone", {"storage"});
   now.nodes.back().state = "removed";
   const auto plan = plan_rollout(file, now, "7.0.0");
-  EXPECT_THAT(plan.order, testing::ElementsAre("a1", "n2", "n3"));
-  EXPECT_THAT(plan.objections, testing::IsEmpty());
-  EXPECT_THAT(plan.warnings, testing::IsEmpty());
-  EXPECT_THAT(plan_rollout(file, now, {}).order, testing::ElementsAre("a1", "n1", "n2", "n3"));
+  EXPECT_THAT(plan.order, ::testing::ElementsAre("a1", "n2", "n3"));
+  EXPECT_THAT(plan.objections, ::testing::IsEmpty());
+  EXPECT_THAT(plan.warnings, ::testing::IsEmpty());
+  EXPECT_THAT(plan_rollout(file, now, {}).order, ::testing::ElementsAre("a1", "n1", "n2", "n3"));
 }
 
 TEST_F(Rollout, NothingBeginsInAClusterThatIsNotWholeOrWithAReleaseThatCannotReadIt) {
   EXPECT_THAT(plan_rollout(file, now, "5.0.0").objections,
-              testing::ElementsAre(testing::HasSubstr("which 5.0.0 cannot read")));
+              ::testing::ElementsAre(::testing::HasSubstr("which 5.0.0 cannot read")));
   now.health = verdict::degraded;
   now.reason = "down: n2";
   EXPECT_THAT(plan_rollout(file, now, {}).objections,
-              testing::ElementsAre("the cluster is degraded: down: n2"));
+              ::testing::ElementsAre("the cluster is degraded: down: n2"));
 }
 
 TEST_F(Rollout, SaysWhereClientsWillNotice) {
   now.nodes.resize(2);
   file.options.partition_replicas = 1;
-  EXPECT_THAT(plan_rollout(file, now, {}).warnings, testing::SizeIs(3));
+  EXPECT_THAT(plan_rollout(file, now, {}).warnings, ::testing::SizeIs(3));
 }

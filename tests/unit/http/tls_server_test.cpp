@@ -149,7 +149,7 @@ struct TlsLegs : TlsServer {
     options.tls.reset();
     options.direct = false;
     options.legs = http::leg_options{{"127.0.0.1", 0}, false, tls, &book, 500ms};
-    verb = [this](http::exchange_ptr asked) {
+    verb = [](http::exchange_ptr asked) {
       const auto& seen = asked->request();
       reply(asked, 200, seen.peer + (seen.secure ? " secure" : " plain"));
     };

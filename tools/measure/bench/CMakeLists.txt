@@ -1,5 +1,5 @@
 add_executable(dunlin-kv kv_driver.cpp)
-target_link_libraries(dunlin-kv PRIVATE dunlin::assembly CLI11::CLI11 fmt::fmt)
+dunlin_link(dunlin-kv dunlin::assembly CLI11::CLI11 fmt::fmt)
 
 add_executable(dunlin-overload overload_driver.cpp)
 target_link_libraries(dunlin-overload PRIVATE dunlin_options CLI11::CLI11 fmt::fmt)
@@ -14,4 +14,5 @@ target_link_libraries(dunlin-nfs PRIVATE dunlin::nfs_client dunlin::rpc dunlin::
 target_precompile_headers(dunlin-nfs REUSE_FROM dunlin_headers)
 
 add_executable(dunlin-readers readers_driver.cpp)
-target_link_libraries(dunlin-readers PRIVATE dunlin::trials)
+dunlin_link(dunlin-readers dunlin::trials)
+target_precompile_headers(dunlin-readers REUSE_FROM dunlin_node_headers)

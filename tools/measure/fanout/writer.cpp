@@ -9,11 +9,11 @@ namespace dunlin::fanout {
 
 namespace {
 
-using self_pointer = writer_actor::stateful_pointer<writer_state>;
+using writer_pointer = writer_actor::stateful_pointer<writer_state>;
 
-std::chrono::nanoseconds now(self_pointer self) { return self->clock().now().time_since_epoch(); }
+std::chrono::nanoseconds now(writer_pointer self) { return self->clock().now().time_since_epoch(); }
 
-v1::RoutedCommand words(self_pointer self) {
+v1::RoutedCommand words(writer_pointer self) {
   const auto& state = self->state;
   const auto name = fmt::format("fanout-{}", state.next % state.options.buckets);
   const auto id = fmt::format("{:>16}", state.next % state.options.buckets);
@@ -34,7 +34,7 @@ v1::RoutedCommand words(self_pointer self) {
   return made;
 }
 
-void go_on(self_pointer self) {
+void go_on(writer_pointer self) {
   auto& state = self->state;
   ++state.next;
   if (state.next >= state.count || state.made.failed > 20) {
@@ -52,7 +52,7 @@ void go_on(self_pointer self) {
     self->send(self, caf::tick_atom_v);
 }
 
-void write(self_pointer self) {
+void write(writer_pointer self) {
   const auto began = now(self).count();
   ask(
       self, self->state.options.router, std::chrono::seconds(30), words(self),
@@ -76,7 +76,7 @@ void write(self_pointer self) {
 
 }  // namespace
 
-writer_actor::behavior_type writer(self_pointer self, write_options options) {
+writer_actor::behavior_type writer(writer_pointer self, write_options options) {
   auto& state = self->state;
   state.options = std::move(options);
   state.count = state.options.make

@@ -1,6 +1,6 @@
 # Counts the traffic of simulated clusters of many nodes (docs/performance.md).
 add_executable(dunlin-scale main.cpp)
-target_link_libraries(dunlin-scale PRIVATE dunlin::testkit CLI11::CLI11 Boost::json fmt::fmt)
+dunlin_link(dunlin-scale dunlin::testkit CLI11::CLI11 Boost::json fmt::fmt)
 if(NOT DUNLIN_SANITIZE)
   target_link_libraries(dunlin-scale PRIVATE PkgConfig::TCMALLOC)
 endif()

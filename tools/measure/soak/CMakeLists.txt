@@ -3,7 +3,7 @@ dunlin_library(soak LEAN COLD
   SOURCES report_json.cpp seed_process.cpp summary.cpp
   LINK dunlin::trials Boost::json fmt::fmt)
 add_executable(dunlin-soak main.cpp)
-target_link_libraries(dunlin-soak PRIVATE dunlin::soak CLI11::CLI11)
+dunlin_link(dunlin-soak dunlin::soak CLI11::CLI11)
 if(NOT DUNLIN_SANITIZE)  # a sixth of a seed's time was glibc's allocator
   target_link_libraries(dunlin-soak PRIVATE PkgConfig::TCMALLOC)
   # Static copies of the busiest libraries save another tenth. They take precedence over the shared ones.

@@ -6,7 +6,7 @@ using namespace dunlin::testing_machine;
 
 namespace {
 
-struct Comparing : testing::Test {
+struct RowComparison : testing::Test {
   struct replica {
     counted_store store;
     partition_machine machine{store, 1, 0, UINT64_MAX};
@@ -64,7 +64,7 @@ struct Comparing : testing::Test {
         return false;
     return true;
   }
-  Comparing() {
+  RowComparison() {
     for (std::uint64_t i = 0; i < 20; ++i)
       run(put("key" + std::to_string(i), i + 1));
   }
@@ -72,9 +72,11 @@ struct Comparing : testing::Test {
 
 }  // namespace
 
-TEST_F(Comparing, ReplicasThatHoldTheSameAgreeOnEveryRange) { EXPECT_TRUE(differing().empty()); }
+TEST_F(RowComparison, ReplicasThatHoldTheSameAgreeOnEveryRange) {
+  EXPECT_TRUE(differing().empty());
+}
 
-TEST_F(Comparing, ARowThatIsLostChangedOrTooManyIsFoundAndPutRight) {
+TEST_F(RowComparison, ARowThatIsLostChangedOrTooManyIsFoundAndPutRight) {
   auto rows = wrong.store.of(table::objects);
   wrong.store.erase(table::objects, rows.begin()->first);
   wrong.store.put(table::objects, std::next(rows.begin(), 9)->first, "other");
@@ -84,7 +86,7 @@ TEST_F(Comparing, ARowThatIsLostChangedOrTooManyIsFoundAndPutRight) {
   EXPECT_TRUE(equal());
 }
 
-TEST_F(Comparing, CountersThatDifferAreFoundAndPutRight) {
+TEST_F(RowComparison, CountersThatDifferAreFoundAndPutRight) {
   v1::CommandBatch only_there;
   *only_there.add_commands() = put("key1", 100);
   std::vector<v1::CommandReply> replies;
@@ -96,7 +98,7 @@ TEST_F(Comparing, CountersThatDifferAreFoundAndPutRight) {
   EXPECT_TRUE(equal());
 }
 
-TEST_F(Comparing, RowsAreNotRestoredOverWhatCameInBetween) {
+TEST_F(RowComparison, RowsAreNotRestoredOverWhatCameInBetween) {
   v1::Command restore;
   *restore.mutable_restore_rows()->mutable_range() = compare({}, true);
   run(put("key0", 200));
@@ -104,7 +106,7 @@ TEST_F(Comparing, RowsAreNotRestoredOverWhatCameInBetween) {
   EXPECT_TRUE(equal());
 }
 
-TEST_F(Comparing, ANewLeaderGoesOnWhereTheLastOneWas) {
+TEST_F(RowComparison, ANewLeaderGoesOnWhereTheLastOneWas) {
   const auto first = compare();
   const auto second = compare(first);
   v1::Command command;
@@ -113,7 +115,7 @@ TEST_F(Comparing, ANewLeaderGoesOnWhereTheLastOneWas) {
   EXPECT_EQ(run(command).digest().from().key(), second.from().key());
 }
 
-TEST_F(Comparing, PlacesThatAreNoneAreRefused) {
+TEST_F(RowComparison, PlacesThatAreNoneAreRefused) {
   v1::Command compare, restore;
   compare.mutable_compare_states()->mutable_from()->set_table(UINT32_MAX);
   EXPECT_EQ(run(compare).status(), status::INVALID);

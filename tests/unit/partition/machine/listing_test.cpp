@@ -5,7 +5,7 @@
 using namespace dunlin;
 using namespace dunlin::testing_machine;
 
-struct Listing : machine_test {
+struct KeyList : machine_test {
   void fill(const std::vector<std::string>& keys) {
     for (const auto& key : keys)
       run(put(key, 0, 0));
@@ -21,13 +21,13 @@ struct Listing : machine_test {
   using names = std::vector<std::string>;
 };
 
-TEST_F(Listing, IsInOrderOfBytesAndWithinThePrefix) {
+TEST_F(KeyList, IsInOrderOfBytesAndWithinThePrefix) {
   fill({"b", "a", "ab", "\xc3\xa4", "a/b", std::string("a\0", 2)});
   EXPECT_EQ(shown(list()), (names{"a", std::string("a\0", 2), "a/b", "ab", "b", "\xc3\xa4"}));
   EXPECT_EQ(shown(list("a")), (names{"a", std::string("a\0", 2), "a/b", "ab"}));
 }
 
-TEST_F(Listing, RollsKeysUpToTheDelimiterBehindThePrefix) {
+TEST_F(KeyList, RollsKeysUpToTheDelimiterBehindThePrefix) {
   fill({"x", "d/1", "d/2", "d/e/3", "f/4"});
   EXPECT_EQ(shown(list("", "/")), (names{"x", "<d/>", "<f/>"}));
   EXPECT_EQ(shown(list("d/", "/")), (names{"d/1", "d/2", "<d/e/>"}));
@@ -35,7 +35,7 @@ TEST_F(Listing, RollsKeysUpToTheDelimiterBehindThePrefix) {
   EXPECT_EQ(shown(list("", "/e/")), (names{"d/1", "d/2", "f/4", "x", "<d/e/>"}));
 }
 
-TEST_F(Listing, SeeksPastACommonPrefixInsteadOfReadingIt) {
+TEST_F(KeyList, SeeksPastACommonPrefixInsteadOfReadingIt) {
   for (int i = 0; i < 2000; ++i)
     run(put("deep/" + std::to_string(i), 0, 0));
   fill({"z"});
@@ -44,7 +44,7 @@ TEST_F(Listing, SeeksPastACommonPrefixInsteadOfReadingIt) {
   EXPECT_LT(store.reads, 10u);
 }
 
-TEST_F(Listing, GoesOnAfterAKeyOrACommonPrefixAndNeverShowsOneTwice) {
+TEST_F(KeyList, GoesOnAfterAKeyOrACommonPrefixAndNeverShowsOneTwice) {
   fill({"a", "b/1", "b/2", "c", "d/1", "e"});
   std::vector<std::string> all;
   std::string after;
@@ -58,13 +58,13 @@ TEST_F(Listing, GoesOnAfterAKeyOrACommonPrefixAndNeverShowsOneTwice) {
   EXPECT_EQ(all, (names{"a", "<b/>", "c", "<d/>", "e"}));
 }
 
-TEST_F(Listing, StartingInsideACommonPrefixPassesItOver) {
+TEST_F(KeyList, StartingInsideACommonPrefixPassesItOver) {
   fill({"b/1", "b/2", "c"});
   EXPECT_EQ(shown(list("", "/", "b/1")), (names{"c"}));
   EXPECT_EQ(shown(list("", "", "b/1")), (names{"b/2", "c"}));
 }
 
-TEST_F(Listing, IsTruncatedOnlyIfSomethingFollows) {
+TEST_F(KeyList, IsTruncatedOnlyIfSomethingFollows) {
   fill({"a", "b"});
   EXPECT_TRUE(list("", "", "", 1).truncated());
   EXPECT_FALSE(list("", "", "", 2).truncated());
@@ -73,7 +73,7 @@ TEST_F(Listing, IsTruncatedOnlyIfSomethingFollows) {
   EXPECT_EQ(list("", "", "", 0).objects_size(), 0);
 }
 
-TEST_F(Listing, OfManyLongKeysIsBoundedInBytesAndGoesOn) {
+TEST_F(KeyList, OfManyLongKeysIsBoundedInBytesAndGoesOn) {
   for (int i = 0; i < 900; ++i)
     run(put(std::string(1000, 'k') + std::to_string(i), 0, 0));
   std::set<std::string> seen;
@@ -91,7 +91,7 @@ TEST_F(Listing, OfManyLongKeysIsBoundedInBytesAndGoesOn) {
   EXPECT_GT(pages, 1);
 }
 
-TEST_F(Listing, NeverShowsAnotherBucketsKeys) {
+TEST_F(KeyList, NeverShowsAnotherBucketsKeys) {
   fill({"a"});
   auto other = put("b", 9);
   other.mutable_put_object()->set_bucket_id(id16(1));
@@ -99,7 +99,7 @@ TEST_F(Listing, NeverShowsAnotherBucketsKeys) {
   EXPECT_EQ(shown(list()), (names{"a"}));
 }
 
-struct UploadListing : Listing {
+struct UploadListing : KeyList {
   v1::QueryReply uploads(const std::string& prefix, const std::string& delimiter,
                          const std::string& key_marker = {}, const std::string& id_marker = {},
                          std::uint32_t items = 1000) {

@@ -1,0 +1,30 @@
+# CTest reads this file. gtest_discover_tests cannot start one process for a whole suite.
+
+# list_tests(NAME PROGRAM SUITES|CASES): adds the entries NAME.Suite or NAME.Suite.Case, with the label NAME.
+function(list_tests name program entries)
+  execute_process(COMMAND ${program} --gtest_list_tests OUTPUT_VARIABLE text RESULT_VARIABLE code)
+  if(NOT code EQUAL 0)
+    add_test(${name}.cannot_be_listed false)
+    return()
+  endif()
+  string(REGEX REPLACE " *#[^\n]*" "" text "${text}")
+  string(REPLACE "\n" ";" lines "${text}")
+  foreach(line ${lines})
+    set(filter "")
+    if(line MATCHES "^([^ ]+)\\.$")
+      set(suite ${CMAKE_MATCH_1})
+      if(entries STREQUAL SUITES)
+        set(filter ${suite}.*)
+      endif()
+    elseif(entries STREQUAL CASES AND line MATCHES "^  (.+)")
+      set(filter ${suite}.${CMAKE_MATCH_1})
+    endif()
+    if(filter)
+      string(REPLACE ".*" "" entry ${name}.${filter})
+      add_test(${entry} ${program} --gtest_filter=${filter} --gtest_brief=1)
+      # Large pages: a virtual cluster fills a hundred megabytes within a second.
+      set_tests_properties(${entry} PROPERTIES LABELS ${name} PROCESSORS 2
+        ENVIRONMENT "GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.trim_threshold=1073741824:glibc.malloc.mmap_threshold=1073741824")
+    endif()
+  endforeach()
+endfunction()

@@ -1,0 +1,117 @@
+# The functions that declare libraries and programs. docs/extending.md explains their keywords.
+
+# dunlin_headers(NAME [LEAN] [HEADERS…] [OPTIONS…]): what most files read, and HEADERS, compiled once for all of them.
+# LEAN leaves out CAF and Protobuf. CMake passes -fpch-instantiate-templates to clang.
+function(dunlin_headers name)
+  cmake_parse_arguments(ARG "LEAN" "" "HEADERS;OPTIONS" ${ARGN})
+  file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp CONTENT "// Nothing but a precompiled header.\n")
+  add_library(${name} OBJECT ${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp)
+  target_compile_options(${name} PRIVATE ${ARG_OPTIONS})
+  target_link_libraries(${name} PRIVATE dunlin_options Boost::headers PkgConfig::XXHASH fmt::fmt)
+  if(NOT ARG_LEAN)
+    target_link_libraries(${name} PRIVATE dunlin::protocol caf::core)
+    list(PREPEND ARG_HEADERS <caf/all.hpp> [["messages/v1.hpp"]])
+  endif()
+  if(DUNLIN_CCACHE)
+    set_property(TARGET ${name} PROPERTY CXX_COMPILER_LAUNCHER
+      sh ${PROJECT_SOURCE_DIR}/tools/cmake/compile_header.sh ${CMAKE_CXX_COMPILER_LAUNCHER})
+  endif()
+  target_precompile_headers(${name} PRIVATE <algorithm> <chrono> <deque> <filesystem> <fstream> <functional> <map> <memory> <mutex>
+    <optional> <random> <ranges> <set> <string> <thread> <variant> <vector> <boost/system/result.hpp> <fmt/format.h> ${ARG_HEADERS})
+endfunction()
+
+# dunlin_sources(TARGET SOURCES… [ALONE sources…]): adds sources, and divides all of the target's into units of equal size.
+# Most of a compiler's time goes into headers and templates, which the files of a unit share.
+function(dunlin_sources target)
+  cmake_parse_arguments(ARG "" "" "ALONE" ${ARGN})
+  set(files_max 20)
+  target_sources(${target} PRIVATE ${ARG_UNPARSED_ARGUMENTS})
+  if(ARG_ALONE)
+    set_source_files_properties(${ARG_ALONE} TARGET_DIRECTORY ${target} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+    list(REMOVE_ITEM ARG_UNPARSED_ARGUMENTS ${ARG_ALONE})
+  endif()
+  set_property(TARGET ${target} APPEND PROPERTY DUNLIN_UNITY_SOURCES ${ARG_UNPARSED_ARGUMENTS})
+  get_target_property(sources ${target} DUNLIN_UNITY_SOURCES)
+  list(LENGTH sources files)
+  math(EXPR size "(${files} - 1) / ((${files} - 1) / ${files_max} + 1) + 1")
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE ${size})
+endfunction()
+
+# dunlin_library(NAME [LEAN|NODE] [COLD] [GROUP name] SOURCES… [LINK targets…] [PRIVATE targets…] [ALONE sources…]): a static
+# library with the alias dunlin::NAME. LEAN: it uses neither CAF nor Protobuf. NODE: it includes node.hpp. COLD: its speed
+# does not matter. In a unity build, the libraries of a GROUP are one library, with the largest of their precompiled headers.
+function(dunlin_library name)
+  cmake_parse_arguments(ARG "LEAN;NODE;COLD" "GROUP" "SOURCES;LINK;PRIVATE;ALONE" ${ARGN})
+  set(target dunlin_${name})
+  if(ARG_GROUP AND CMAKE_UNITY_BUILD)
+    set(target dunlin_${ARG_GROUP}_group)
+    add_library(dunlin_${name} INTERFACE)
+    target_link_libraries(dunlin_${name} INTERFACE ${target})
+  endif()
+  if(NOT TARGET ${target})
+    add_library(${target} STATIC)
+    set_target_properties(${target} PROPERTIES DUNLIN_COLD ${ARG_COLD})
+  endif()
+  add_library(dunlin::${name} ALIAS dunlin_${name})
+  dunlin_sources(${target} ${ARG_SOURCES} ALONE ${ARG_ALONE})
+  target_link_libraries(${target} PUBLIC dunlin_options ${ARG_LINK} PRIVATE ${ARG_PRIVATE})
+
+  get_target_property(cold ${target} DUNLIN_COLD)
+  if(NOT cold STREQUAL ARG_COLD)
+    message(FATAL_ERROR "Either all libraries of the group ${ARG_GROUP} are COLD, or none is.")
+  elseif(cold)
+    target_compile_options(${target} PRIVATE ${DUNLIN_COLD_OPTIONS})
+  endif()
+
+  get_target_property(headers ${target} PRECOMPILE_HEADERS_REUSE_FROM)
+  if(ARG_NODE OR headers STREQUAL dunlin_node_headers)
+    set(headers dunlin_node_headers)
+  elseif(NOT ARG_LEAN)
+    set(headers dunlin_headers)
+  elseif(NOT headers)
+    set(headers dunlin_lean_headers)
+  endif()
+  target_precompile_headers(${target} REUSE_FROM ${headers})
+endfunction()
+
+# dunlin_link(TARGET targets…): links a program or a shared library. A linker keeps the first copy of each template, so the
+# fully optimized objects come first, then those of COLD libraries, and then the target's own.
+function(dunlin_link target)
+  target_link_libraries(${target} PRIVATE ${ARGN})
+  set(open ${ARGN})
+  foreach(list seen hot cold)
+    set(${list} "")
+  endforeach()
+  while(open)
+    list(POP_FRONT open library)
+    string(REPLACE "dunlin::" "dunlin_" library "${library}")
+    if(library IN_LIST seen OR NOT library MATCHES "^dunlin_" OR NOT TARGET ${library})
+      continue()
+    endif()
+    list(APPEND seen ${library})
+    get_property(used TARGET ${library} PROPERTY INTERFACE_LINK_LIBRARIES)
+    list(APPEND open ${used})
+    get_target_property(is_cold ${library} DUNLIN_COLD)
+    if(is_cold)
+      list(APPEND cold $<TARGET_OBJECTS:${library}>)
+    elseif(is_cold STREQUAL FALSE)
+      list(APPEND hot $<TARGET_OBJECTS:${library}>)
+    endif()
+  endwhile()
+  target_sources(${target} PRIVATE ${hot} ${cold})
+endfunction()
+
+# dunlin_protocol(NAME): compiles NAME.proto of the current folder into dunlin::NAME_protocol. Only the targets that
+# include its header are built again when it changes.
+function(dunlin_protocol name)
+  set(source ${CMAKE_CURRENT_SOURCE_DIR}/${name}.proto)
+  set(generated ${CMAKE_CURRENT_BINARY_DIR}/${name}.pb.cc ${CMAKE_CURRENT_BINARY_DIR}/${name}.pb.h)
+  add_custom_command(OUTPUT ${generated} DEPENDS ${source} VERBATIM
+    COMMAND protobuf::protoc -I${PROJECT_SOURCE_DIR} -I${PROJECT_SOURCE_DIR}/messages --cpp_out=${PROJECT_BINARY_DIR} ${source})
+  add_library(dunlin_${name}_protocol STATIC ${generated})
+  add_library(dunlin::${name}_protocol ALIAS dunlin_${name}_protocol)
+  set_target_properties(dunlin_${name}_protocol PROPERTIES DUNLIN_COLD FALSE)
+  target_compile_options(dunlin_${name}_protocol PRIVATE ${DUNLIN_SHAREABLE})
+  target_link_libraries(dunlin_${name}_protocol PUBLIC dunlin::protocol)
+  target_precompile_headers(dunlin_${name}_protocol REUSE_FROM dunlin_protocol)
+endfunction()

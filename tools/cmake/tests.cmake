@@ -1,0 +1,50 @@
+# The functions that declare GoogleTest programs.
+
+# dunlin_test(NAME [LEAN|NODE] SOURCES… LINK targets… [ALONE sources…]): tests for the next dunlin_test_program.
+# A test is compiled with the options of its precompiled header (tests/CMakeLists.txt).
+function(dunlin_test name)
+  cmake_parse_arguments(ARG "LEAN;NODE" "" "SOURCES;LINK;ALONE" ${ARGN})
+  add_library(${name} OBJECT)
+  dunlin_sources(${name} ${ARG_SOURCES} ALONE ${ARG_ALONE})
+  target_link_libraries(${name} PUBLIC dunlin_options ${ARG_LINK} GTest::gtest GTest::gmock)
+  set(headers dunlin_test_headers)
+  if(ARG_LEAN)
+    set(headers dunlin_lean_test_headers)
+  elseif(ARG_NODE)
+    set(headers dunlin_node_test_headers)
+  endif()
+  get_target_property(options ${headers} COMPILE_OPTIONS)
+  target_compile_options(${name} PRIVATE ${options})
+  target_precompile_headers(${name} REUSE_FROM ${headers})
+  set_target_properties(${name} PROPERTIES DUNLIN_LEAN ${ARG_LEAN})
+  set_property(GLOBAL APPEND PROPERTY DUNLIN_UNLINKED_TESTS ${name})
+endfunction()
+
+# dunlin_test_program(NAME SUITES|CASES [LEAN]): links the tests that are in no program yet, or only the LEAN ones, as
+# NAME_tests. CTest starts the program once for each of its SUITES, or once for each of its CASES.
+function(dunlin_test_program name entries)
+  set(program ${name}_tests)
+  get_property(unlinked GLOBAL PROPERTY DUNLIN_UNLINKED_TESTS)
+  set(libraries "")
+  set(objects "")
+  foreach(test ${unlinked})
+    get_target_property(lean ${test} DUNLIN_LEAN)
+    if(lean OR NOT LEAN IN_LIST ARGN)
+      get_target_property(used ${test} LINK_LIBRARIES)
+      list(APPEND libraries ${used})
+      list(APPEND objects $<TARGET_OBJECTS:${test}>)
+      list(REMOVE_ITEM unlinked ${test})
+    endif()
+  endforeach()
+  set_property(GLOBAL PROPERTY DUNLIN_UNLINKED_TESTS ${unlinked})
+  list(REMOVE_DUPLICATES libraries)
+  add_executable(${program})
+  add_dependencies(quick_tests ${program})
+  dunlin_link(${program} ${libraries} GTest::gtest_main)
+  target_sources(${program} PRIVATE ${objects})
+
+  set(script ${CMAKE_CURRENT_BINARY_DIR}/${program}.cmake)
+  file(GENERATE OUTPUT ${script} CONTENT
+    "include([[${CMAKE_CURRENT_FUNCTION_LIST_DIR}/list_tests.cmake]])\nlist_tests(${name} [[$<TARGET_FILE:${program}>]] ${entries})\n")
+  set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${script})
+endfunction()
