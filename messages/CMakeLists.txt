@@ -24,7 +24,7 @@ target_compile_options(dunlin_protocol PRIVATE ${DUNLIN_SHAREABLE})
 target_include_directories(dunlin_protocol SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR} ${PROJECT_BINARY_DIR})
 target_link_libraries(dunlin_protocol PUBLIC protobuf::libprotobuf)
 
-# What most files read, compiled once for all of them (tools/cmake/options.cmake).
+# What most files read, compiled once for all of them (tools/cmake/targets.cmake).
 dunlin_headers(dunlin_headers)
 dunlin_headers(dunlin_lean_headers LEAN)
 
