@@ -402,7 +402,7 @@ struct world_of_legs final : LegEntry {
 
 // A last chunk that came in a packet of its own was awaited once more (found by AnyHandOver, seed
 // 32903).
-TEST(ChunkedBody, EndsWhereverItsPiecesAreCut) {
+TEST(ChunkedBodyReader, EndsWhereverItsPiecesAreCut) {
   const std::string chunked =
       "PUT /0 HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"
       "3\r\nabc\r\n4;x=y\r\ndefg\r\n0\r\n\r\n";
