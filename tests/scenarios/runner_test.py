@@ -59,7 +59,7 @@ class Verdicts(InFolder):
             target = "broker"
             types = ["object"]
             [[class]]
-            name = "STANDARD_IA"
+            name = "twice"
             copies = 2
             [[pool]]
             name = "spares"

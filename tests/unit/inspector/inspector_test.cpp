@@ -91,30 +91,19 @@ TEST_F(Inspector, AsksByNameAndSendsWhatIsUnsafeOnlyWhenToldSo) {
 }
 
 TEST_F(Inspector, AnyActorReportsWhatWaitsInItsMailboxAndWhatItWaitsFor) {
-  bool stops = false;
-  const auto busy = system.spawn([&](caf::event_based_actor* self) -> caf::behavior {
+  const auto busy = system.spawn([](caf::event_based_actor* self) -> caf::behavior {
     call_later(self, 5s, [] {});
-    return {[self, &stops](const v1::BeginDrain& again) {
-      if (!stops) self->send(self, again);
-    }};
+    return {[](const v1::BeginDrain&) {}};
   });
   actors->add("busy", {busy.address()});
   time.settle();
-  for (int i = 0; i < 20; ++i)
-    caf::anon_send(busy, v1::BeginDrain{});
-  v1::Inspect wish;
-  wish.mutable_ask()->set_name("busy");
-  v1::ActorStatus status;
-  system.spawn([&](caf::event_based_actor* self) {
-    ask(
-        self, inspector, 1s, wish,
-        [&](const v1::Inspected& it) {
-          status.ParseFromString(it.payload());
-          stops = true;
-        },
-        [&](const caf::error&) { stops = true; });
+  // The backlog arrives just before the question.
+  time.set_observer([&, left = 20](auto, caf::scheduled_actor& next) mutable {
+    for (; left > 0 && next.id() == inspector.id(); --left)
+      caf::anon_send(busy, v1::BeginDrain{});
   });
-  time.settle();
+  v1::ActorStatus status;
+  EXPECT_TRUE(status.ParseFromString(send("busy", "").payload()));
   EXPECT_EQ(status.messages_waiting(), 20U);
   EXPECT_THAT(status.next_messages(),
               testing::ElementsAreArray(std::vector<std::string>(8, "BeginDrain")));
