@@ -1,21 +1,22 @@
 #include "runtime/jobs/progress.hpp"
 
 #include <fmt/format.h>
+#include <boost/locale/utf.hpp>
 
 namespace dunlin::jobs {
 
 /// An error may quote a key or a foreign server, but reports must be bounded and valid UTF-8.
 static std::string reportable(const std::string& error) {
   constexpr std::size_t bytes_max = 8192;
-  const auto is_ascii = [](char byte) { return static_cast<unsigned char>(byte) < 0x80; };
+  namespace utf = boost::locale::utf;
   const auto kept = std::string_view(error).substr(0, bytes_max);
   std::string text;
   for (const auto* at = kept.begin(); at != kept.end();) {
-    const auto* others = std::find_if_not(at, kept.end(), is_ascii);
-    text.append(at, others);
-    at = std::find_if(others, kept.end(), is_ascii);
-    const auto quoted = fmt::format("{:?}", std::string_view(others, at));
-    text.append(quoted, 1, quoted.size() - 2);
+    const auto* next = at;
+    if (utf::is_valid_codepoint(utf::utf_traits<char>::decode(next, kept.end())))
+      text.append(std::exchange(at, next), next);
+    else
+      text += fmt::format("\\x{:02x}", static_cast<unsigned char>(*at++));
   }
   return error.size() > bytes_max ? text + "..." : text;
 }

@@ -47,6 +47,7 @@ protected:
     put("/data", "lifecycle=",
         "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/><Expiration><Days>9</"
         "Days></Expiration></Rule></LifecycleConfiguration>");
+    create_role();
     put("/data", "replication=", replication_configuration(replication_rule("copy")));
     ASSERT_EQ(order_class(cluster, adding_store("far")).refusal(), "");
     const auto created = wait_for_callback<TenantReport>(cluster, [&](auto done) {
@@ -63,6 +64,18 @@ protected:
 
   void put(const std::string& path, const std::string& query, const std::string& body) {
     const auto said = cluster.call("a1", "PUT", path, query, body);
+    ASSERT_EQ(said.status, 200) << said.body;
+  }
+  void create_role() {
+    auto who = cluster.root();
+    who.service = "iam";
+    const auto said = wait_for_callback<virtual_cluster::answer>(cluster, [&](auto done) {
+      cluster.send_as(
+          who, "a1", "POST", "/", "",
+          "Action=CreateRole&RoleName=copier&AssumeRolePolicyDocument=" +
+              allowing(R"("Action":"sts:AssumeRole","Principal":{"Service":"s3.amazonaws.com"})"),
+          done, {{"Content-Type", "application/x-www-form-urlencoded"}});
+    });
     ASSERT_EQ(said.status, 200) << said.body;
   }
   void split_file_bucket() {
