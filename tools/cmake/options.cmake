@@ -21,6 +21,9 @@ endif()
 target_include_directories(dunlin_options INTERFACE ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
 # The precompiled header is only taken by whoever defines the same.
 target_compile_definitions(dunlin_options INTERFACE $<TARGET_PROPERTY:fmt::fmt,INTERFACE_COMPILE_DEFINITIONS>)
+# Debian's libspdlog exports its own copies of fmt's functions, which abort when "{:?}" meets truncated UTF-8.
+# libfmt must therefore be loaded first.
+target_link_options(dunlin_options INTERFACE "LINKER:--push-state,--no-as-needed,$<TARGET_FILE:fmt::fmt>,--pop-state")
 # This is a header instead of a flag, so that switching the option rebuilds only the files that read it.
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/runtime/observe/planted_option.hpp CONTENT "#cmakedefine DUNLIN_PLANTED\n")
 if(DUNLIN_SANITIZE)

@@ -1,6 +1,7 @@
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/metrics.hpp"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <vector>
@@ -55,4 +56,9 @@ TEST(Metrics, SortsTimesIntoBuckets) {
                            "dunlin_test_seconds_bucket{call=\"a\",le=\"0.05\"} 2\n",
                            "dunlin_test_seconds_count{call=\"a\"} 2\n"})
     EXPECT_NE(text.find(line), std::string::npos) << line << text;
+}
+
+// This aborts if libspdlog is loaded before libfmt.
+TEST(QuotedText, MayContainInvalidUtf8) {
+  EXPECT_EQ(fmt::format("{:?}", std::string("\xff z\xc3")), R"("\xff z\xc3")");
 }
