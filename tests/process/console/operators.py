@@ -20,7 +20,7 @@ USER_PAGES = {"buckets": ("buckets", "kept"), "folder": ("buckets?bucket=kept", 
               "users": ("users", "root"), "replication": ("replication", "No bucket has")}
 OPERATOR_PAGES = {"overview": "Nodes and leaders", "nodes": "certificate until", "partitions": "0x0000000000000000", "caches": "cluster_map",
                   "balance": "All settings in use", "files": "Sessions", "regions": "not connected", "requests": "Refresh",
-                  "actors?name=partition/0": "term:", "log": "node.started", "pools": "No node belongs", "jobs": "recode\tn3"}
+                  "actors?name=partition/0": "term:", "log": "node.started", "pools": "No node belongs", "jobs": "recode\tn1"}
 
 
 class Operators(Served):

@@ -21,6 +21,7 @@ struct Completion : ::testing::Test {
     add_coherence(app, chosen);
     add_faults(app, chosen);
     add_node(app, chosen);
+    add_foreground_run(*app.get_subcommand("node"), chosen, {});
   }
   std::vector<std::string> after(const std::vector<std::string>& words) const {
     return completions(app, words);
