@@ -2,7 +2,7 @@
 
 #include "actors/events/records.hpp"
 #include "messages/cache_types.hpp"
-#include "runtime/jobs/context.hpp"
+#include "runtime/jobs/metadata.hpp"
 
 #include <fmt/format.h>
 
@@ -94,17 +94,14 @@ private:
   coro::task<void> read_names() {
     needs_names_ = false;
     bucket_names all;
-    v1::PartitionQuery query;
-    query.mutable_list_buckets()->set_items_max(1000);
-    for (auto more = true; more;) {
-      auto asking =
-          work_->request<v1::QueryReply>(with_->router, partition_timeout, routed(0, query));
-      const auto page = co_await asking;
-      if (!page) co_return;
-      for (const auto& one : page->buckets())
-        all[one.id()] = one.name();
-      query.mutable_list_buckets()->set_after(page->next_after());
-      more = page->truncated();
+    try {
+      for (jobs::bucket_pages pages(*work_); pages.has_more();) {
+        const auto page = co_await pages.next();
+        for (const auto& one : page)
+          all[one.id()] = one.name();
+      }
+    } catch (const jobs::failure&) {
+      co_return;  // The feed goes on with the names that it knows.
     }
     names_ = std::move(all);
   }
@@ -172,7 +169,8 @@ private:
   std::chrono::milliseconds subscribe_at_{};
   std::uint64_t received_through_ = 0, published_ = 0, open_bytes_ = 0;
   bool needs_names_ = false;
-  std::optional<jobs::context> work_{std::in_place, this};
+  std::optional<jobs::context> work_{std::in_place, this,
+                                     jobs::cluster_access(with_->router, partition_timeout)};
 };
 
 }  // namespace
