@@ -5,6 +5,8 @@
 #include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/sha1.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
 
@@ -371,7 +373,7 @@ chunk_signer::chunk_signer(const claim& claimed, std::string_view secret)
       previous_(claimed.signature) {}
 
 std::string chunk_signer::of_chunk(std::string_view hash) {
-  return next("AWS4-HMAC-SHA256-PAYLOAD", std::string(empty_payload) + "\n" + crypto::hex(hash));
+  return next("AWS4-HMAC-SHA256-PAYLOAD", fmt::format("{}\n{}", empty_payload, crypto::hex(hash)));
 }
 
 std::string chunk_signer::of_trailer(std::string_view lines) {
