@@ -7,6 +7,7 @@ dunlin_headers(dunlin_node_test_headers HEADERS ${gtest} <boost/json.hpp> [["app
 foreach(headers dunlin_test_headers dunlin_lean_test_headers dunlin_node_test_headers)
   target_link_libraries(${headers} PRIVATE GTest::gtest GTest::gmock)
 endforeach()
+target_link_libraries(dunlin_node_test_headers PRIVATE Boost::json)
 
 # tools/test --quick builds this target, and runs the tests that lack the label `slow`.
 add_custom_target(quick_tests)
