@@ -33,9 +33,7 @@ if(DUNLIN_SANITIZE)
 endif()
 if(DUNLIN_FUZZ)
   # The other builds check the warnings. What a sanitizer finds must end the fuzzer, or it goes unnoticed.
-  # clang 14 cannot compile coroutines with the check of function types.
-  target_compile_options(dunlin_options INTERFACE -w -fsanitize=fuzzer-no-link -fno-sanitize-recover=undefined
-    -fno-sanitize=function)
+  target_compile_options(dunlin_options INTERFACE -w -fsanitize=fuzzer-no-link -fno-sanitize-recover=undefined)
 endif()
 
 find_program(DUNLIN_CCACHE ccache)
