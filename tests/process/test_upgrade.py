@@ -48,7 +48,8 @@ class Upgrade(Opening):
         self.does("up", file, "--detach")
         client = self.keep_busy(file)
         if FORMER:
-            self.assertIn("no way back", self.does("upgrade", file, "--check", program=BINARY))
+            releases = {self.does("--version", program=one).split(".")[0] for one in (FORMER, BINARY)}
+            self.assertEqual("no way back" in self.does("upgrade", file, "--check", program=BINARY), len(releases) == 2)
             self.assertIn("install this release there", self.does("upgrade", file, program=BINARY, code=1))
             self.install(BINARY)
         self.assertIn("n3 is back", self.does("upgrade" if FORMER else "restart", file))
