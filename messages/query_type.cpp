@@ -10,6 +10,7 @@ std::string_view type_of(const v1::PartitionQuery& query) {
     case q::kGetUpload:
     case q::kListUploads:
     case q::kListParts: return "upload";
+    case q::kGetFences:
     case q::kListGarbage: return "garbage";
     case q::kGetBucketRules:
     case q::kFitQuota:

@@ -1,6 +1,7 @@
 #include "messages/releases.hpp"
 
 #include "messages/account.hpp"
+#include "messages/clock_jump.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -167,6 +168,8 @@ static bool came_with_tenants(const v1::Command& command) {
 }
 
 static std::uint32_t release_of_fields(const v1::Command& command) {
+  if (command.has_accept_clock() || command.range().page().has_clock_jump())
+    return release_of_clock_jumps;
   if (came_with_tenants(command)) return release_of_tenants;
   if (came_with_replication(command)) return release_of_replication;
   if (command.set_bucket_rules().rules().has_notifications() ||

@@ -59,6 +59,7 @@ subject subject_of(const v1::PartitionQuery& query) {
     case is::kGetObject: return keyed(query.get_object());
     case is::kGetUpload: return keyed(query.get_upload());
     case is::kListParts: return keyed(query.list_parts());
+    case is::kGetFences: return keyed(query.get_fences().item());
     case is::kFitQuota: return keyed(query.fit_quota().item());
     case is::kGetBucketRules: return {query.get_bucket_rules().bucket_id()};
     case is::kListObjects:

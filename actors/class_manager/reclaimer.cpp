@@ -1,5 +1,7 @@
 #include "actors/class_manager/reclaimer.hpp"
 
+#include "messages/clock_jump.hpp"
+#include "messages/majority.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -84,12 +86,25 @@ task<bool> reclaimer::remove(std::uint32_t class_id, const std::vector<v1::Garba
   co_return co_await try_call(call);
 }
 
+task<v1::QueryReply> reclaimer::confirmed_garbage(partition_id partition,
+                                                  std::optional<std::uint64_t>& cursor) {
+  auto listed = co_await at_.list_garbage(partition, cursor);
+  if (!may_delete_by_age(listed, at_.options.clock->now_ms())) listed.Clear();
+  if (!listed.garbage().empty()) {
+    auto asking = at_.work.ask(to_partition(partition), majority::about_garbage(listed));
+    const auto all = co_await asking;
+    majority::keep_confirmed_garbage(listed, all);
+  }
+  if (!listed.truncated()) cursor.reset();
+  co_return listed;
+}
+
 task<void> reclaimer::collect(partition_id partition, const jobs::progress& run) {
   const auto due_ms = at_.options.clock->now_ms() - at_.options.grace.count();
   auto has_left_any = false;
   for (std::optional cursor = collected_through_[partition]; cursor;) {
     auto through = *cursor;
-    const auto page = co_await at_.list_garbage(partition, cursor);
+    const auto page = co_await confirmed_garbage(partition, cursor);
     std::map<std::uint32_t, std::vector<v1::GarbageRecord>> by_class;
     for (const auto& row : page.garbage()) {
       if (row.since_ms() > due_ms) {

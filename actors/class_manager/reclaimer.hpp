@@ -13,6 +13,9 @@ public:
   task<void> run_round(jobs::progress& run);
 
 private:
+  /// Returns a page of the garbage that may be freed. It ends where no majority confirms it.
+  task<v1::QueryReply> confirmed_garbage(partition_id partition,
+                                         std::optional<std::uint64_t>& cursor);
   task<void> settle(partition_id partition, const std::set<std::string>& bucket_ids);
   task<void> collect(partition_id partition, const jobs::progress& run);
   /// Returns false if the store fails, now or earlier in this round.

@@ -55,4 +55,14 @@ void show_brakes(const std::map<partition_id, sweep_ledger::brake>& brakes,
   to.board->post("collector.sweep", notices::weight::trouble, text);
 }
 
+void count_unconfirmed(const collector_options& to, const std::string& what) {
+  log::debug("collector.unconfirmed", {{"what", what}});
+  if (!to.counts) return;
+  to.counts
+      ->counter("dunlin_collector_unconfirmed_total",
+                "Deletions that were put off because no majority of the replicas confirmed them",
+                {{"what", what}})
+      .add();
+}
+
 }  // namespace dunlin::collector

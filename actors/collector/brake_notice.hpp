@@ -5,6 +5,7 @@
 #include "actors/collector/sweep_ledger.hpp"
 
 #include <map>
+#include <string>
 
 namespace dunlin::collector {
 
@@ -12,5 +13,8 @@ namespace dunlin::collector {
 /// the status is ok again when none is left.
 void show_brakes(const std::map<partition_id, sweep_ledger::brake>& brakes,
                  const collector_options& to);
+
+/// Counts a deletion that was put off because no majority of the replicas confirmed it.
+void count_unconfirmed(const collector_options& to, const std::string& what);
 
 }  // namespace dunlin::collector

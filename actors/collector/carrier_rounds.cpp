@@ -75,7 +75,8 @@ coro::task<result<void>> try_to_read(const carrier_round& at, node_id node, std:
   read.transfer.head.set_ticket(ticket.secret());
   read.transfer.head.set_operation(v1::OpenTransfer::READ);
   read.transfer.head.set_page(page);
-  auto reading = at.work.request<page_answer>(at.options.link, 2 * step_timeout, read);
+  const auto& hint = *read.transfer.head.mutable_hint() = background_hint();
+  auto reading = at.work.request<page_answer>(at.options.link, read_wait_max(hint), read);
   const auto bytes = co_await reading;
   if (bytes && classes::is_coded(at.job.set) && bytes->head.replica_set() != at.job.set)
     co_return ec::not_found;
@@ -191,8 +192,8 @@ coro::task<void> free_gently(const carrier_round& at, page_ids pages) {
   }
 }
 
-/// Answers what the partition lets go of the pages, which no commit can name afterwards.
-coro::task<page_ids> fence_unnamed(const carrier_round& at, held_item held) {
+/// Returns the pages that the partition's leader lets go, which no commit can name afterwards.
+coro::task<held_item> fence_unnamed(const carrier_round& at, held_item held) {
   v1::RoutedCommand wish;
   wish.mutable_route()->set_bucket_id(held.item.bucket_id());
   *wish.mutable_command()->mutable_fence_pages() = fence(held);
@@ -200,12 +201,31 @@ coro::task<page_ids> fence_unnamed(const carrier_round& at, held_item held) {
   auto asking = at.work.request<v1::CommandReply>(at.options.router, step_timeout, wish);
   const auto reply = co_await asking;
   if (!reply) throw jobs::failure{"a partition does not say which pages it names"};
-  page_ids pages;
+  held.pages.clear();
   const auto let_go = unkept(wish.command().fence_pages(), *reply);
   for (const auto& range : let_go.ranges())
     for (std::uint64_t i = 0; i < range.pages(); ++i)
-      pages.insert(page_at(range.first_page(), i));
-  co_return pages;
+      held.pages.push_back(page_at(range.first_page(), i));
+  co_return held;
+}
+
+/// Returns the fenced pages that a majority confirms. Followers need a moment to apply a fence.
+coro::task<page_ids> confirm_fences(const carrier_round& at, std::vector<held_item> fenced) {
+  page_ids confirmed;
+  const auto deadline = at.work.now() + stall;
+  for (auto& held : fenced)
+    while (!held.pages.empty()) {
+      auto asking =
+          at.work.request<v1::QueryReply>(at.options.router, step_timeout, ask_about_fences(held));
+      const auto all = co_await asking;
+      if (!all) throw jobs::failure{"a partition does not say which pages it names"};
+      auto doubted = take_unconfirmed(held, *all);
+      confirmed.insert(held.pages.begin(), held.pages.end());
+      held = std::move(doubted);
+      if (held.pages.empty() || at.work.now() >= deadline) break;
+      co_await at.work.sleep(look_interval);
+    }
+  co_return confirmed;
 }
 
 /// What none of the set's nodes has was deleted while this one was away, or is its last copy: the
@@ -219,14 +239,17 @@ coro::task<void> settle_lone_pages(const carrier_round& at, span within, page_id
   auto wish = list_of(at, within);
   wish.set_with_items(true);
   const auto listed = co_await ask_node<v1::ListPagesReply>(at, at.options.self, wish);
+  std::vector<held_item> fenced;
   for (auto& held : group(listed, at.job.set)) {
     std::erase_if(held.pages, [&](const auto& page) { return !lone.contains(page); });
     if (held.pages.empty()) continue;
-    const auto unnamed = co_await fence_unnamed(at, held);
-    if (!unnamed.empty()) DUNLIN_REACHED("carrier.deleted_pages_not_brought_back");
-    co_await free_here(at, unnamed);
-    std::erase_if(lone, [&](const auto& page) { return unnamed.contains(page); });
+    auto let_go = co_await fence_unnamed(at, held);
+    fenced.push_back(std::move(let_go));
   }
+  const auto unnamed = co_await confirm_fences(at, fenced);
+  if (!unnamed.empty()) DUNLIN_REACHED("carrier.deleted_pages_not_brought_back");
+  co_await free_here(at, unnamed);
+  std::erase_if(lone, [&](const auto& page) { return unnamed.contains(page); });
   for (const auto& node : at.job.nodes)
     if (!lone.empty()) co_await bring(at, at.options.self, node, within, lone);
 }

@@ -2,10 +2,12 @@
 
 #include "messages/classes/classes.hpp"
 #include "messages/cluster_map.hpp"
+#include "messages/majority.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/observe/planted.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace dunlin::collector {
 
@@ -213,6 +215,29 @@ v1::FreePages free(const held_item& held) {
     range.set_pages(run.length());
   }
   return wish;
+}
+
+v1::RoutedQuery ask_about_fences(const held_item& held) {
+  v1::PartitionQuery query;
+  *query.mutable_get_fences() = fence(held);
+  v1::RoutedQuery wish;
+  wish.mutable_route()->set_bucket_id(held.item.bucket_id());
+  *wish.mutable_query() = majority::of_replicas(std::move(query));
+  return wish;
+}
+
+held_item take_unconfirmed(held_item& held, const v1::QueryReply& all) {
+  const auto asked = fence(held);
+  held_item unconfirmed{held.item, held.replica_set, {}};
+  auto page = 0U;
+  const auto pages = std::exchange(held.pages, {});
+  for (int run = 0; run < asked.runs_size(); ++run) {
+    const auto is_confirmed = majority::confirms(
+        all, [&](const auto& one) { return run < one.fenced_size() && one.fenced(run); });
+    for (auto left = asked.runs(run).length(); left > 0; --left)
+      (is_confirmed ? held : unconfirmed).pages.push_back(pages[page++]);
+  }
+  return unconfirmed;
 }
 
 v1::FreePages unkept(const v1::FencePages& asked, const v1::CommandReply& answer) {

@@ -81,6 +81,11 @@ v1::FencePages fence(const held_item& held);
 /// The same pages, to be freed.
 v1::FreePages free(const held_item& held);
 
+/// Returns the query that asks all replicas whether the pages are fenced and unnamed.
+v1::RoutedQuery ask_about_fences(const held_item& held);
+/// Moves the pages for which no majority has said so into the result.
+held_item take_unconfirmed(held_item& held, const v1::QueryReply& all);
+
 /// What the partition's answer lets go. An answer that does not say of each run whether it is kept
 /// (a repeated command answers status and tick only) keeps everything, unless it was OK.
 v1::FreePages unkept(const v1::FencePages& asked, const v1::CommandReply& answer);

@@ -1,5 +1,6 @@
 #include "actors/collector/collector_jobs.hpp"
 #include "actors/collector/collector_plan.hpp"
+#include "actors/collector/second_opinion.hpp"
 #include "runtime/client/cluster.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
@@ -48,6 +49,9 @@ private:
   task<void> resume(const v1::BucketRecord& bucket, std::int64_t since_ms,
                     const jobs::progress& run) {
     if (!is_half_deleted(bucket, since_ms)) co_return;
+    const auto is_confirmed = co_await confirm_bucket(work_, bucket);
+    if (!is_confirmed)
+      throw jobs::failure{"no majority of the root partition confirms its deletion"};
     const auto removed = co_await seal(bucket.id());
     if (removed)
       DUNLIN_REACHED("collector.deletion_resumed");

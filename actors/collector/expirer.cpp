@@ -1,5 +1,7 @@
+#include "actors/collector/brake_notice.hpp"
 #include "actors/collector/collector_jobs.hpp"
 #include "actors/collector/expiry_walk.hpp"
+#include "actors/collector/second_opinion.hpp"
 #include "messages/bucket_settings.hpp"
 #include "runtime/client/cluster.hpp"
 #include "runtime/observe/log.hpp"
@@ -21,13 +23,14 @@ public:
 
   task<void> walk() {
     while (auto question = walk_.question()) {
-      auto listing = work_.ask(cluster_io::to_bucket(bucket_.id()), std::move(*question));
+      auto listing = work_.ask(cluster_io::to_bucket(bucket_.id()), *question);
       const auto listed = co_await listing;
       // The rules are read after each page, not before: one that was taken back ends nothing that
       // was written since, however long this node has stood still.
       const auto rules = co_await current_rules();
-      if (!rules) co_return;
-      const auto commands = walk_.on_answer(*rules, listed, options_.clock->now_ms());
+      if (!rules || listed.has_clock_jump()) co_return;
+      auto commands = walk_.on_answer(*rules, listed, options_.clock->now_ms());
+      co_await drop_unconfirmed(commands, *question, listed);
       for (const auto& one : commands)
         co_await execute(one);
       if (commands.empty() || commands.back().has_change_object())
@@ -35,7 +38,7 @@ public:
     }
   }
 
-  bool is_complete() const { return !walk_.question(); }
+  bool is_complete() const { return !walk_.question() && !has_doubts_; }
   std::uint64_t ended() const { return ended_; }
 
 private:
@@ -44,7 +47,22 @@ private:
     const auto now = co_await finding;
     if (!now || now->id() != bucket_.id() || now->state() == v1::BucketRecord::DISPUTED)
       co_return std::nullopt;
+    ruling_ = *now;
     co_return setting_of<v1::LifecycleRules>(*now, v1::BucketSetting::LIFECYCLE);
+  }
+
+  /// A majority must hold the rules, and the rows that they end.
+  task<void> drop_unconfirmed(std::vector<v1::Command>& commands,
+                              const v1::PartitionQuery& question, const v1::QueryReply& listed) {
+    const auto keys = keys_ended_by(commands);
+    if (keys.empty()) co_return;
+    auto doubted = keys;
+    const auto are_rules_confirmed = co_await confirm_bucket(work_, ruling_);
+    if (are_rules_confirmed) doubted = co_await doubted_keys(work_, question, listed, keys);
+    if (doubted.empty()) co_return;
+    has_doubts_ = true;
+    count_unconfirmed(options_, "lifecycle");
+    spare_keys(commands, doubted);
   }
 
   task<void> execute(const v1::Command& planned) {
@@ -92,6 +110,8 @@ private:
   const v1::BucketRecord& bucket_;
   const jobs::progress& run_;
   expiry_walk walk_;
+  v1::BucketRecord ruling_;  ///< has the rules that were read last
+  bool has_doubts_ = false;  ///< the walk is repeated in the next round
   std::uint64_t ended_ = 0;  ///< versions and uploads
 };
 

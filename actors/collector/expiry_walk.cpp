@@ -23,6 +23,30 @@ bool walks(const v1::ClusterMap& map, const node_id& self, const std::string& bu
   return *std::next(nodes.begin(), static_cast<std::ptrdiff_t>(turn)) == self;
 }
 
+std::set<std::string> keys_ended_by(const std::vector<v1::Command>& commands) {
+  std::set<std::string> keys;
+  for (const auto& command : commands) {
+    if (command.has_abort_upload()) keys.insert(command.abort_upload().key());
+    for (const auto& one : command.remove_versions().all())
+      keys.insert(one.key());
+  }
+  return keys;
+}
+
+void spare_keys(std::vector<v1::Command>& commands, const std::set<std::string>& keys) {
+  const auto is_spared = [&](const auto& one) { return keys.contains(one.key()); };
+  for (auto& command : commands) {
+    if (!command.has_remove_versions()) continue;
+    auto& all = *command.mutable_remove_versions()->mutable_all();
+    all.erase(std::remove_if(all.begin(), all.end(), is_spared), all.end());
+  }
+  std::erase_if(commands, [&](const v1::Command& one) {
+    return one.has_abort_upload()
+               ? is_spared(one.abort_upload())
+               : one.has_remove_versions() && one.remove_versions().all().empty();
+  });
+}
+
 std::optional<v1::PartitionQuery> expiry_walk::question() const {
   if (stage_ == stage::through) return std::nullopt;
   v1::PartitionQuery query;

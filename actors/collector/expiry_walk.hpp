@@ -23,6 +23,11 @@ namespace dunlin::collector {
 bool walks(const v1::ClusterMap& map, const node_id& self, const std::string& bucket_id,
            std::int64_t hour);
 
+/// Returns the keys of which a walk's commands remove a version or abort an upload.
+std::set<std::string> keys_ended_by(const std::vector<v1::Command>& commands);
+/// Takes those removals and aborts out of the commands for these keys.
+void spare_keys(std::vector<v1::Command>& commands, const std::set<std::string>& keys);
+
 class expiry_walk {
 public:
   expiry_walk(std::string bucket_id, std::uint32_t page_items,

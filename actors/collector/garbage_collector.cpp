@@ -1,6 +1,9 @@
 #include "actors/collector/garbage_collector.hpp"
 
+#include "actors/collector/brake_notice.hpp"
+#include "messages/clock_jump.hpp"
 #include "messages/error.hpp"
+#include "messages/majority.hpp"
 #include "runtime/ask.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
@@ -96,23 +99,46 @@ static void free_planned(self_pointer self) {
   heard(self);  // answers may have come at once, and a plan may be empty
 }
 
-static void list_garbage(self_pointer self) {
+template <class Then>
+static void ask_partition(self_pointer self, v1::PartitionQuery query, Then then) {
   auto& state = self->state;
   v1::RoutedQuery wish;
   wish.mutable_route()->set_partition(state.todo.back());
-  wish.mutable_query()->set_partition(state.todo.back());
-  wish.mutable_query()->mutable_list_garbage()->set_after(cursor(self).after());
-  wish.mutable_query()->mutable_list_garbage()->set_items_max(state.options.garbage_rows);
+  *wish.mutable_query() = std::move(query);
   wish.set_timeout_ms(router_timeout_ms(self));
-  ask(
-      self, state.options.map.router, state.options.timeout, wish,
-      [self](const v1::QueryReply& listed) {
-        auto& state = self->state;
-        const auto due = state.options.clock->now_ms() - state.options.grace.count();
-        state.plan = collector::plan_garbage(listed, *state.map, due, state.options.garbage_ranges);
-        free_planned(self);
-      },
+  ask(self, state.options.map.router, state.options.timeout, wish, std::move(then),
       [self](const caf::error& why) { give_up_partition(self, why); });
+}
+
+static void free_due(self_pointer self, const v1::QueryReply& listed, std::int64_t due_ms) {
+  auto& state = self->state;
+  state.plan = collector::plan_garbage(listed, *state.map, due_ms, state.options.garbage_ranges);
+  free_planned(self);
+}
+
+static void confirm(self_pointer self, const v1::QueryReply& listed) {
+  const auto& options = self->state.options;
+  const auto now_ms = options.clock->now_ms();
+  const auto due_ms = now_ms - options.grace.count();
+  if (listed.garbage().empty() || listed.garbage(0).since_ms() > due_ms ||
+      !may_delete_by_age(listed, now_ms))
+    return free_due(self, {}, due_ms);
+  ask_partition(self, majority::about_garbage(listed), [=](const v1::QueryReply& all) {
+    auto confirmed = listed;
+    // Followers may not have the youngest rows yet, but those are not due.
+    if (majority::keep_confirmed_garbage(confirmed, all) &&
+        listed.garbage(confirmed.garbage_size()).since_ms() <= due_ms)
+      collector::count_unconfirmed(self->state.options, "garbage");
+    free_due(self, confirmed, due_ms);
+  });
+}
+
+static void list_garbage(self_pointer self) {
+  v1::PartitionQuery query;
+  query.mutable_list_garbage()->set_after(cursor(self).after());
+  query.mutable_list_garbage()->set_items_max(self->state.options.garbage_rows);
+  ask_partition(self, std::move(query),
+                [self](const v1::QueryReply& listed) { confirm(self, listed); });
 }
 
 static void next_partition(self_pointer self) {

@@ -2,6 +2,7 @@
 
 #include "actors/collector/brake_notice.hpp"
 #include "actors/collector/sweep_notes.hpp"
+#include "messages/clock_jump.hpp"
 #include "messages/error.hpp"
 #include "runtime/ask.hpp"
 #include "runtime/observe/log.hpp"
@@ -90,8 +91,7 @@ static void fence(self_pointer self, const collector::held_item& pages) {
       [self](const caf::error& why) { leave_item(self, why); });
 }
 
-/// First what has been fenced since the last sweep, then what the last sweep has found.
-static void act(self_pointer self, const collector::sweep_ledger::deeds& todo) {
+static void free_and_fence(self_pointer self, const collector::sweep_ledger::deeds& todo) {
   if (todo.free.pages.empty()) return fence(self, todo.fence);
   auto& state = self->state;
   ask(
@@ -100,6 +100,24 @@ static void act(self_pointer self, const collector::sweep_ledger::deeds& todo) {
         if (reply.freed() > 0) DUNLIN_REACHED("collector.orphan_freed");
         self->state.freed += reply.freed();
         fence(self, todo.fence);
+      },
+      [self](const caf::error& why) { leave_item(self, why); });
+}
+
+/// First what has been fenced since the last sweep, then what the last sweep has found. Pages that
+/// no majority confirms are fenced again, since a fence may have lapsed or stayed behind.
+static void act(self_pointer self, const collector::sweep_ledger::deeds& todo) {
+  if (todo.free.pages.empty()) return fence(self, todo.fence);
+  const auto& options = self->state.options;
+  ask(
+      self, options.map.router, options.timeout, collector::ask_about_fences(todo.free),
+      [self, todo](const v1::QueryReply& all) {
+        auto left = todo;
+        const auto doubted = collector::take_unconfirmed(left.free, all).pages;
+        if (!doubted.empty()) collector::count_unconfirmed(self->state.options, "orphans");
+        left.fence.pages.insert(left.fence.pages.end(), doubted.begin(), doubted.end());
+        std::ranges::sort(left.fence.pages);
+        free_and_fence(self, left);
       },
       [self](const caf::error& why) { leave_item(self, why); });
 }
@@ -118,6 +136,11 @@ static void decide(self_pointer self, const v1::QueryReply& reply) {
   if (!held.pages.empty() && reply.truncated() && reply.parts_size() > 0) {
     state.parts_after = reply.parts().rbegin()->number();
     return look_up(self);
+  }
+  if (!held.pages.empty() && !may_delete_by_age(reply, state.options.clock->now_ms())) {
+    // The pages may only seem old. An earlier sweep would change nothing, so this is no failure.
+    state.ledger.leave(now(self), held);
+    return end_item(self);
   }
   const auto gone = reply.status() == v1::CommandReply::SEALED;
   act(self, state.ledger.judge(now(self), held, state.old, gone));

@@ -1,6 +1,7 @@
 #include "actors/partition_router/partition_router.hpp"
 
 #include "actors/partition_router/piece_walk.hpp"
+#include "actors/partition_router/replica_answers.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/error.hpp"
@@ -329,6 +330,52 @@ Promise take_wish(self_pointer self, core::kind what, const Routed& wish, subjec
   return promise;
 }
 
+/// Returns the partition and its voters by the router's map. It has no voters if it is unknown.
+std::pair<partition_id, std::vector<node_id>> voters_for(const state_type& state,
+                                                         const v1::RoutedQuery& wish) {
+  const auto& map =
+      state.map ? state.map->get_as<v1::ClusterMap>(0) : v1::ClusterMap::default_instance();
+  const auto& route = wish.route();
+  if (!route.has_bucket_id() && route.partition() == 0) {
+    if (map.root_nodes().empty()) return {0, state.options.root_nodes};
+    return {0, {map.root_nodes().begin(), map.root_nodes().end()}};
+  }
+  const auto* found =
+      route.has_bucket_id()
+          ? maps::owner(map, spot::of(route.bucket_id(), subject_of(wish.query()).key))
+          : maps::find_partition(map, route.partition());
+  if (!found) return {};
+  return {found->id(), {found->nodes().begin(), found->nodes().end()}};
+}
+
+/// Each replica is asked once. The caller repeats the query if too few have answered.
+caf::typed_response_promise<v1::QueryReply> ask_replicas(self_pointer self,
+                                                         const v1::RoutedQuery& wish) {
+  const auto& options = self->state.options;
+  auto promise = self->make_response_promise<v1::QueryReply>();
+  const auto [id, voters] = voters_for(self->state, wish);
+  if (voters.empty()) return promise.deliver(make_error(ec::unavailable, "no such partition"));
+  auto query = wish.query();
+  query.set_partition(id);
+  query.set_goes_on(true);
+  const auto answers = std::make_shared<replica_answers>(static_cast<std::uint32_t>(voters.size()));
+  const auto shared = std::make_shared<decltype(promise)>(promise);
+  const auto take = [answers, shared](const v1::QueryReply* answer) {
+    if (auto all = answers->take(answer)) shared->deliver(std::move(*all));
+  };
+  for (const auto& node : voters) {
+    self->state.figures->attempts.add();
+    if (const auto replica = options.find(node, id))
+      ask(
+          self, replica, options.times.attempt_timeout, query,
+          [take](const v1::QueryReply& answer) { take(&answer); },
+          [take](const caf::error&) { take(nullptr); });
+    else
+      take(nullptr);
+  }
+  return promise;
+}
+
 }  // namespace
 
 router_figures::router_figures(metrics& m)
@@ -362,6 +409,7 @@ partition_router_shell::behavior_type partition_router(self_pointer self,
             self->make_response_promise<v1::CommandReply>(), body);
       },
       [self](const v1::RoutedQuery& wish) {
+        if (wish.query().of_replica()) return ask_replicas(self, wish);
         return take_wish<state_type::query_task>(
             self, core::kind::query, wish, subject_of(wish.query()),
             self->make_response_promise<v1::QueryReply>(), wish.query());

@@ -35,7 +35,8 @@ public:
   jobs::context work;
   const steward_options options;
   bool in_office = false;
-  survey newest;  ///< of the rounds
+  topology::healing healing;  ///< in force by the map of the newest round
+  survey newest;              ///< of the rounds
 
 private:
   std::map<node_id, std::uint64_t> epochs_;  // that wardens have said last

@@ -3,6 +3,8 @@
 // there.
 #include "actors/steward/bureau.hpp"
 
+#include "actors/steward/range_votes.hpp"
+#include "messages/majority.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -21,7 +23,7 @@ using namespace std::chrono_literals;
 constexpr auto stall_max = 60'000ms, chase_max = 600'000ms;
 /// Routers repeat a command for 15 s at the partition that may have run it.
 constexpr auto retries_over = 20'000ms;
-constexpr auto again_after = 250ms;
+constexpr auto again_after = 250ms, dispute_pause_max = 2000ms;
 
 class handing {
 public:
@@ -72,20 +74,46 @@ private:
     co_return reply.ranges();
   }
 
-  coro::task<v1::RangePage> read(v1::RangeCursor from) {
+  v1::PartitionQuery question_from(const v1::RangeCursor& from) const {
     v1::PartitionQuery question;
     auto& wish = *question.mutable_read_range();
     wish.set_order(is_.order());
-    *wish.mutable_from() = std::move(from);
+    *wish.mutable_from() = from;
     wish.set_bytes_max(at_.options.page_bytes);
+    return question;
+  }
+
+  coro::task<v1::RangePage> read(v1::RangeCursor from) {
+    auto question = question_from(from);
     auto reply = co_await at_.query(is_.giver(), question);
     if (!reply && reply.error() == ec::damaged) {  // on every replica
-      wish.set_with_damage(true);
+      question.mutable_read_range()->set_with_damage(true);
       reply = co_await at_.query(is_.giver(), question);
     }
     if (!reply || reply->status() != v1::CommandReply::OK)
       throw jobs::failure{fmt::format("partition {} does not give its rows", is_.giver())};
     co_return std::move(*reply->mutable_range_page());
+  }
+
+  /// The giver deletes its rows in the end, so a row that its leader alone has lost would be lost
+  /// for good. Rows that were written during the handover are taken as they come.
+  coro::task<v1::RangePage> read_checked(v1::RangeCursor from) {
+    const auto of_all = majority::of_replicas(question_from(from));
+    std::optional<std::set<std::string>> disputed;
+    for (auto pause = 20ms; pause < dispute_pause_max; pause *= 2) {
+      auto page = co_await read(from);
+      if (chased_since_ || is_.phase() != v1::Handover::COPYING) co_return page;
+      const auto all = co_await at_.query(is_.giver(), of_all);
+      if (!all) throw jobs::failure{fmt::format("partition {} is not known here", is_.giver())};
+      auto left_out = rows_left_out(page, *all);
+      if (disputed) std::erase_if(left_out, [&](auto& row) { return !disputed->contains(row); });
+      if (left_out.empty()) co_return page;
+      disputed = std::move(left_out);
+      co_await at_.work.sleep(pause);
+    }
+    log::warn("steward.rows_disputed", {{"giver", is_.giver()}, {"rows", disputed->size()}});
+    throw jobs::failure{
+        fmt::format("the leader of partition {} lacks rows that most replicas hold", is_.giver())};
   }
 
   /// As long as the step has taken: else each request would wait for one at each of its hops.
@@ -105,7 +133,7 @@ private:
     for (auto more = true; more && taker_.part() == v1::RangeState::TAKES;) {
       const auto began = at_.work.now();
       auto next = command();
-      auto page = co_await read(taker_.cursor());
+      auto page = co_await read_checked(taker_.cursor());
       more = page.more();
       *next.mutable_range()->mutable_page() = std::move(page);
       taker_ = co_await tell(is_.taker(), next);

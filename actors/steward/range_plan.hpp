@@ -46,6 +46,10 @@ public:
 
   /// Of each survey.
   void observe(time now, const v1::ClusterMap& map, const survey& said);
+  void set_thresholds(std::uint64_t bytes, std::uint32_t rate) {
+    limits_.bytes = bytes;
+    limits_.rate = rate;
+  }
   const limits& bounds() const { return limits_; }
   /// Requests a second between the last two surveys; none: not known.
   std::optional<std::uint64_t> rate(partition_id id) const;

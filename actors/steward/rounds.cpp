@@ -76,6 +76,12 @@ coro::task<void> rounds::run_after(time wait, std::uint64_t alarm) {
 
 coro::task<bool> rounds::one_round() {
   const auto map = co_await at_.read_map();
+  at_.healing = at_.options.healing.in_force(map.founding_release());
+  if (at_.options.lost_after > time{}) at_.healing.lost_after = at_.options.lost_after;  // PHASE1
+  if (at_.options.free_min > 0) at_.healing.free_min = at_.options.free_min;             // PHASE1
+  if (at_.options.ranges.bytes > 0) at_.healing.split_bytes = at_.options.ranges.bytes;  // PHASE1
+  if (at_.options.ranges.rate > 0) at_.healing.split_rate = at_.options.ranges.rate;     // PHASE1
+  ranges_.set_thresholds(at_.healing.split_bytes, at_.healing.split_rate);
   if (map.has_handover() && !std::exchange(hands_over_, true))
     at_.work.start(see_through(map.handover()));
   const auto said = co_await at_.survey_all(map);
@@ -91,7 +97,7 @@ coro::task<bool> rounds::one_round() {
   ranges_.observe(at_.work.now(), map, said);
   const auto decisions = tend_pools(draft, said);
   const auto for_room =
-      make_room(draft, said, at_.options.free_min,
+      make_room(draft, said, at_.healing.free_min,
                 fills_.observe(at_.work.now(), said, at_.options.budget, is_moving(map)));
   const auto begun = co_await split_or_merge(draft, said);
   if (auto change = loads_.observe(at_.work.now(), draft, said, ranges_))
@@ -183,7 +189,7 @@ coro::task<std::set<node_id>> rounds::overdue(v1::ClusterMap draft) {
     if (!matters || one.lost() || at_.newest.of(one.name()) != nullptr) continue;
     const auto since = silent[one.name()] =
         silent_since_.try_emplace(one.name(), now).first->second;
-    if (at_.options.lost_after > time{} && now - since >= at_.options.lost_after)
+    if (at_.healing.lost_after > time{} && now - since >= at_.healing.lost_after)
       late.insert(one.name());
   }
   silent_since_ = std::move(silent);

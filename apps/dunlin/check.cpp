@@ -2,19 +2,34 @@
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/regions.hpp"
 #include "runtime/topology/doubts.hpp"
+#include "runtime/topology/healing.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <CLI/CLI.hpp>
 
 #include <iostream>
 
 namespace dunlin::commands {
 
+static void recommend_healing(const topology::cluster& of, const std::string& file) {
+  const auto lines = of.options.sections.get<topology::healing_keys>().recommendations();
+  const auto founded = founding_release(of);
+  if (lines.empty() || founded.value_or(0) >= topology::release_of_healing_defaults) return;
+  std::cerr << fmt::format(
+      "{}: {}; recommended: {} (see production.md)\n", file,
+      founded ? "warning: this cluster was founded before release 18, so some self-healing is off"
+              : "note: these settings are off in a cluster that was founded before release 18, "
+                "and are the defaults of a newer one",
+      fmt::join(lines, ", "));
+}
+
 static int check(const std::string& file) {
   const auto cluster = load(file);
   if (!cluster || !fits_data(*cluster)) return called_wrongly;
   for (const auto& sentence : topology::doubts(*cluster))
     std::cerr << file << ": warning: " << sentence << "\n";
+  recommend_healing(*cluster, file);
   const auto& to = cluster->options;
   if (const auto trouble = assembly::certificate_warning(*cluster))
     std::cerr << file << ": warning: " << *trouble << "\n";

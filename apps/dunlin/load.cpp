@@ -59,6 +59,12 @@ static std::optional<assembly::layout> kept_layout(const topology::node& of) {
   return assembly::parse_layout(bytes.str());
 }
 
+std::optional<std::uint32_t> founding_release(const topology::cluster& of) {
+  for (const auto& node : of.nodes)
+    if (const auto kept = kept_layout(node)) return kept->founding_release();
+  return std::nullopt;
+}
+
 static bool is_overtaken(const topology::cluster& of, const assembly::layout& kept) {
   const auto token = assembly::read_token(of);
   if (!token) return false;

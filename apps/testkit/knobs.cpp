@@ -386,10 +386,11 @@ void draw_upkeep(drawer& from, knobs& to) {
   to.keeps_history = to.backed_up && from.one_of<int>("history", {1, 0}) == 1;
   to.renewed = from.one_of<int>("renewed", {0, 1}) == 1;
   if (to.renewed) open_page_doors(to.topology);
-  if (!to.reshaped) return;
+  // A full disk must not move data in a trial that expects no moves.
+  const auto free_min = to.reshaped ? from.one_of<double>("free min", {0, 0.2}) : 0;
   const std::string section = "[objects]\n";
   to.topology.insert(to.topology.find(section) + section.size(),
-                     fmt::format("free_min = {}\n", from.one_of<double>("free min", {0, 0.2})));
+                     fmt::format("free_min = {}\n", free_min));
 }
 
 void draw_targets(drawer& from, std::string& topology) {

@@ -120,7 +120,7 @@ public:
   void forward(const node_id& node, http::request head, std::string body, std::int64_t wall_ms,
                std::function<void(s3_answer)> done) override {
     if (std::chrono::milliseconds{std::abs(cluster_.wall_ms(node) - wall_ms)} > skew_max)
-      set_clocks(wall_ms);
+      follow_caller(wall_ms);
     const auto client = client_of({*cluster().find(node)->s3});
     send(*client, std::move(head), std::move(body), std::move(done));
     client->close_when_idle();
@@ -270,6 +270,18 @@ private:
   void set_clocks(std::int64_t wall_ms) {
     for (const auto& node : cluster_.nodes())
       cluster_.set_clock(node, std::chrono::milliseconds{wall_ms - cluster_.wall_ms()});
+  }
+
+  /// Virtual time stands still while the caller is idle. Its partitions would see a jump.
+  void follow_caller(std::int64_t wall_ms) {
+    set_clocks(wall_ms);
+    v1::Command command;
+    command.mutable_accept_clock()->set_time_ms(wall_ms);
+    const auto nodes = cluster_.nodes();
+    const auto through = std::ranges::find_if(nodes, [&](auto& one) { return cluster_.runs(one); });
+    if (through == nodes.end()) return;
+    for (const auto id : cluster_.partitions())
+      cluster_.execute(*through, id, command, [](const auto&) {});
   }
 
   only_world alone_;

@@ -1,1 +1,2 @@
+dunlin_protocol(clock)
 dunlin_protocol(job_report)

@@ -1,6 +1,7 @@
 #include "runtime/topology/cluster_keys.hpp"
 
 #include "runtime/topology/file_reader.hpp"
+#include "runtime/topology/healing.hpp"
 #include "runtime/topology/node_keys.hpp"
 
 namespace dunlin::topology {
@@ -24,8 +25,9 @@ void read_cluster_section(file_reader& file) {
   to.folder = absolute_path(file.folder, folder);
   file.note(from, "cluster", "plain_transport", from.flag("plain_transport", to.plain_transport));
   from.flag("allow_wildcard", file.into.allow_wildcard);
-  from.duration("lost_after", to.lost_after, std::chrono::milliseconds{0},
-                std::chrono::hours(24 * 365));
+  if (auto span = recommended_healing.lost_after;
+      from.duration("lost_after", span, std::chrono::milliseconds{0}, std::chrono::hours(24 * 365)))
+    to.sections.edit<healing_keys>().lost_after = to.lost_after = span;
   from.finish();
 }
 

@@ -1,6 +1,7 @@
 #include "runtime/topology/describe.hpp"
 
 #include "runtime/topology/balance_change.hpp"
+#include "runtime/topology/healing.hpp"
 #include "runtime/topology/sections.hpp"
 #include "runtime/topology/values.hpp"
 
@@ -84,13 +85,11 @@ setting_words described(const settings& what) {
   if (what.queue.selection != queue_settings{}.selection)
     into["queue.selection"] = what.queue.selection;
   if (what.joins_by_seed) into["discovery.join"] = show(true);
-  if (what.lost_after != settings{}.lost_after)
-    into["cluster.lost_after"] = show_duration(what.lost_after);
-  if (what.split_bytes != settings{}.split_bytes)
-    into["metadata.split_bytes"] = show_size(what.split_bytes);
-  if (what.split_rate != settings{}.split_rate)
-    into["metadata.split_rate"] = fmt::format("{}", what.split_rate);
-  if (what.free_min > 0) into["objects.free_min"] = fmt::format("{}", what.free_min);
+  const auto& given = what.sections.get<healing_keys>();
+  if (given.lost_after) into["cluster.lost_after"] = show_duration(*given.lost_after);
+  if (given.split_bytes) into["metadata.split_bytes"] = show_size(*given.split_bytes);
+  if (given.split_rate) into["metadata.split_rate"] = fmt::format("{}", *given.split_rate);
+  if (given.free_min) into["objects.free_min"] = fmt::format("{}", *given.free_min);
   if (what.recode_per_second != settings{}.recode_per_second)
     into["objects.recode_per_second"] = show_size(what.recode_per_second);
   if (what.oversubscription)

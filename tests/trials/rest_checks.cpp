@@ -1,5 +1,6 @@
 #include "tests/trials/rest_checks.hpp"
 
+#include "runtime/topology/healing.hpp"
 #include "tests/trials/brake_check.hpp"
 #include "tests/trials/layout_check.hpp"
 #include "tests/trials/line_checks.hpp"
@@ -153,8 +154,9 @@ void rest_checks::check_collection(std::chrono::milliseconds clock_lead) {
   found_.add_all("pages after collection",
                  check_pages(cluster_, whole_copies(), harm_.bits_flipped));
   // Brakes are by partition: one that splits by itself would leave too few objects in each.
-  const auto& options = cluster_.topology().options;
-  if (cluster_.seed() % brakes_every == 0 && options.split_bytes + options.split_rate == 0)
+  const auto splits =
+      cluster_.topology().options.sections.get<topology::healing_keys>().in_force(0);
+  if (cluster_.seed() % brakes_every == 0 && splits.split_bytes + splits.split_rate == 0)
     found_.add_all("brake", check_brake(cluster_, "mix"));
 }
 

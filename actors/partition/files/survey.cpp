@@ -1,5 +1,6 @@
 // Lists one kind of row across the shards of a partition, for the janitor and for operators.
 #include "actors/partition/files/operations.hpp"
+#include "messages/clock_jump.hpp"
 
 namespace dunlin::files {
 
@@ -27,7 +28,8 @@ address surveyed_rows(Survey::Kind kind, std::uint32_t shard) {
 /// Decisions are ordered by age, so all that follow in the shard are too young as well.
 bool is_too_young(const view& in, Survey::Kind kind, const std::string& rest) {
   if (kind != Survey::OLD_DECISIONS && kind != Survey::OLD_TAKEOVERS) return false;
-  const auto age = in.now_ms() - static_cast<std::int64_t>(keys::read_number(rest.substr(0, 8)));
+  const auto age = expiry_time_ms(in.stored().partition().state) -
+                   static_cast<std::int64_t>(keys::read_number(rest.substr(0, 8)));
   return age < (kind == Survey::OLD_DECISIONS ? decision_life_ms : takeover_life_ms);
 }
 

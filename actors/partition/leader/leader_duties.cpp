@@ -1,6 +1,7 @@
 #include "actors/partition/leader/leader_duties.hpp"
 
 #include "actors/partition/machine/partition_machine.hpp"
+#include "messages/clock_jump.hpp"
 #include "messages/error.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/planted.hpp"
@@ -35,9 +36,32 @@ void end(self_pointer self) {
 
 // ---- time ----
 
-std::int64_t time_of_day(self_pointer self) {
+static std::int64_t time_of_day(self_pointer self) {
   auto& group = self->state.group;
   return group.clock.reckon(self->state.options.clock->now_ms(), group.newest_ms, now(self));
+}
+
+v1::CommandBatch stamped_batch(self_pointer self) {
+  auto& options = self->state.options;
+  auto& group = self->state.group;
+  v1::CommandBatch batch;
+  batch.set_leader_time_ms(time_of_day(self));
+  const auto own_ms = options.clock->now_ms();
+  const auto monotonic = steady_watch::monotonic(*options.clock, now(self));
+  options.own_clock.observe(own_ms, monotonic);
+  group.stamps.observe(batch.leader_time_ms(), monotonic);
+  if (group.agreed < release_of_clock_jumps) return batch;
+  // The node's own clock has been watched since before the term, but it may not be the group's.
+  const auto own_counts =
+      !group.stamps.span().after_jump() && !group_clock::differ(own_ms, batch.leader_time_ms());
+  *batch.mutable_steady() = (own_counts ? options.own_clock : group.stamps).span();
+  return batch;
+}
+
+bool is_log_time_stale(self_pointer self) {
+  const auto& group = self->state.group;
+  return group.agreed >= release_of_clock_jumps &&
+         std::abs(time_of_day(self) - group.newest_ms) > clock_step_max_ms;
 }
 
 static group_clock::doubt doubt_of_time(self_pointer self) {
@@ -65,6 +89,18 @@ static std::string span_text(std::int64_t ms) {
   return size + (ms > 0 ? " ahead of" : " behind");
 }
 
+/// The leaders on one node share the notice. Each of them posts it again at its next look.
+static void show_jump(self_pointer self) {
+  const auto& jump = self->state.group.jump;
+  if (jump.by_ms() == 0) return withdraw(self, "clock jump");
+  post(
+      self, "clock jump", notices::weight::trouble,
+      (jump.while_off() ? "after a restart, the clocks are " : "the clocks have jumped, and are ") +
+          span_text(jump.by_ms()) +
+          " the last trusted time, so nothing expires and no garbage is freed: correct the "
+          "clocks, or run dunlin clock accept if they are right");
+}
+
 static void show_clocks(self_pointer self) {
   auto& state = self->state;
   const auto own = state.options.clock->now_ms();
@@ -89,6 +125,7 @@ static void on_status(self_pointer self, const node_id& of, const v1::ReplicaSta
   if (of == self->state.options.self) {
     group.agreed = std::max(group.agreed, said.agreed_release());
     group.newest_ms = said.leader_time_ms();
+    group.jump = said.clock_jump();
     group.log_applied = said.applied() >= said.last_index();
     return;
   }
@@ -217,12 +254,14 @@ static void show_releases(self_pointer self) {
 
 void look(self_pointer self, const std::function<void()>& ready) {
   auto& state = self->state;
-  if (doubt_of_time(self) != group_clock::doubt::none || now(self) >= state.group.ask_next)
+  if (doubt_of_time(self) != group_clock::doubt::none || is_log_time_stale(self) ||
+      now(self) >= state.group.ask_next)
     ask_all(self, [self, ready] {
       if (may_propose(self)) ready();
     });
   show_clocks(self);
   show_doubt(self);
+  show_jump(self);
   show_releases(self);
   judge_rows(self);
   restore_when_alone(self);

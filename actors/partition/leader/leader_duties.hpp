@@ -29,8 +29,10 @@ void take_peers(self_pointer self, const std::map<node_id, partition_actor>& pee
 /// Ends what was posted.
 void end(self_pointer self);
 
-/// The time that the next entry says.
-std::int64_t time_of_day(self_pointer self);
+/// Returns an entry without commands. It has the time of day, and what confirms that time.
+v1::CommandBatch stamped_batch(self_pointer self);
+/// Returns whether the log's time is so far off that an entry is due even without commands.
+bool is_log_time_stale(self_pointer self);
 
 /// Why the partition does not take the command; empty: it does.
 std::string objection(self_pointer self, const v1::Command& command);

@@ -7,11 +7,9 @@
 
 namespace dunlin::duties {
 
-static void propose(self_pointer self, v1::Command command, std::int64_t time_ms,
+static void propose(self_pointer self, v1::Command command, v1::CommandBatch batch,
                     std::vector<node_id> only_for = {}) {
   auto& state = self->state;
-  v1::CommandBatch batch;
-  batch.set_leader_time_ms(time_ms);
   batch.set_release(release_needed(command));
   *batch.add_commands() = std::move(command);
   state.group.proposed = true;
@@ -28,13 +26,13 @@ void propose_raise(self_pointer self, std::uint32_t release) {
   std::vector<node_id> voters{state.options.self};
   for (const auto& [name, replica] : state.options.peers)
     voters.push_back(name);
-  propose(self, std::move(command), time_of_day(self), std::move(voters));
+  propose(self, std::move(command), stamped_batch(self), std::move(voters));
 }
 
 void compare(self_pointer self, v1::CompareStates range) {
   v1::Command command;
   *command.mutable_compare_states() = std::move(range);
-  propose(self, std::move(command), time_of_day(self));
+  propose(self, std::move(command), stamped_batch(self));
 }
 
 void restore_when_alone(self_pointer self) {
@@ -46,7 +44,9 @@ void restore_when_alone(self_pointer self) {
 static void restore(self_pointer self, const v1::StateDigest& range) {
   v1::Command command;
   *command.mutable_restore_rows()->mutable_range() = range;
-  propose(self, std::move(command), range.state().leader_time_ms());
+  v1::CommandBatch batch;
+  batch.set_leader_time_ms(range.state().leader_time_ms());
+  propose(self, std::move(command), std::move(batch));
 }
 
 static std::string names_of(const std::set<node_id>& nodes) {

@@ -60,8 +60,7 @@ static bool reads_back(const google::protobuf::MessageLite& what) {
 
 /// What every batch says besides its commands.
 static v1::CommandBatch new_batch(self_pointer self) {
-  v1::CommandBatch batch;
-  batch.set_leader_time_ms(duties::time_of_day(self));
+  auto batch = duties::stamped_batch(self);
   batch.set_announced_through(self->state.announced_through);
   return batch;
 }
@@ -124,11 +123,13 @@ static void applied(self_pointer self, const round_applied& done) {
   flush(self);
 }
 
-/// Nobody has asked for anything in a while: a batch of no commands takes the announced rows away.
-/// It belongs to no round of the desk, whose numbers begin at 1: nobody waits for it.
-static void trim_outbox(self_pointer self) {
+/// Nobody has asked for anything in a while: a batch of no commands takes the announced rows away,
+/// and tells the time. It belongs to no round of the desk, whose numbers begin at 1.
+static void send_empty_round(self_pointer self) {
   const auto& state = self->state;
-  if (state.announced_through == state.announced_told || now(self) < state.trim_next) return;
+  const auto is_due =
+      state.announced_through != state.announced_told || duties::is_log_time_stale(self);
+  if (!is_due || now(self) < state.trim_next) return;
   if (!duties::may_propose(self)) return;
   send_round(self, 0, std::make_shared<const std::string>(new_batch(self).SerializeAsString()));
 }
@@ -151,7 +152,7 @@ static void look(self_pointer self) {
   if (++state.looks_skipped < stretch) return skip_look(state);
   state.looks_skipped = 0;
   fail(state, state.desk.expire(now(self) - options.answer_timeout), ec::overloaded, {});
-  trim_outbox(self);
+  send_empty_round(self);
   duties::look(self, [self] { flush(self); });
   if (now(self) < state.expire_next) return;
   state.expire_next = now(self) + options.client_lifetime / 4;

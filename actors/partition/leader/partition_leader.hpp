@@ -12,6 +12,7 @@
 #include "actors/partition/leader/group_clock.hpp"
 #include "actors/partition/leader/leader_desk.hpp"
 #include "actors/partition/leader/state_comparison.hpp"
+#include "actors/partition/leader/steady_watch.hpp"
 #include "actors/partition/replica/replica_messages.hpp"
 #include "messages/inspector.hpp"
 #include "runtime/clock.hpp"
@@ -43,6 +44,7 @@ struct leader_options {
   raft::term_t term = 0;
   partition_replica_actor replica;
   const wall_clock* clock = nullptr;  ///< outlives the actor
+  steady_watch own_clock;             ///< as the replica has watched it since its start
   desk_limits limits;
   std::chrono::milliseconds answer_timeout{10'000};
   std::chrono::milliseconds look_interval{1000};
@@ -66,6 +68,8 @@ struct leader_group {
   group_clock clock;
   std::int64_t newest_ms = 0;              ///< that the log says, as far as is known
   bool log_applied = false;                ///< all of it, when it said so
+  steady_watch stamps;                     ///< the times of this term's entries
+  v1::ClockJump jump;                      ///< that the log says; `by_ms` is 0 if there is none
   std::map<node_id, std::uint32_t> knows;  ///< releases, of those who have answered
   std::uint32_t agreed = 0;                ///< release that the partition takes
   std::uint32_t raising = 0;               ///< to which it has been proposed to go; 0: none

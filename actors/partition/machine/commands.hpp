@@ -99,6 +99,13 @@ bool is_held_back(const context& at, const v1::Command& command);
 // revivals.cpp
 v1::CommandReply apply(context& at, const v1::Revival& command);
 v1::CommandReply apply(context& at, const v1::NoteFacts& command);
+
+// times.cpp
+/// Records or ends a jump of the clocks, before the partition takes the time of the entry.
+void watch_clock(context& at, const v1::CommandBatch& batch);
+/// A range brings the jump of its giver along, before its rows arrive.
+void take_clock_jump(context& at, const v1::RangePage& page);
+v1::CommandReply apply(context& at, const v1::AcceptClock& command);
 v1::CommandReply apply(context& at, const v1::BindPage& command);
 /// Records that the plan of these pages is committed. False: it has been committed before.
 bool use_plan(context& at, const v1::Item& item, const v1::Layout& layout);
@@ -126,6 +133,7 @@ status::Status answer(const context& at, const v1::Weigh& query, v1::QueryReply&
 v1::CommandReply apply(context& at, const v1::FencePages& command);
 v1::CommandReply apply(context& at, const v1::ForgetGarbage& command);
 status::Status answer(const context& at, const v1::ListGarbage& query, v1::QueryReply& reply);
+status::Status answer(const context& at, const v1::FencePages& query, v1::QueryReply& reply);
 
 /// Of another partition; its time begins anew.
 void take_fence(context& at, const std::string& row, v1::FenceRecord record);

@@ -208,6 +208,29 @@ v1::CommandReply apply(context& at, const v1::FencePages& command) {
   return answer;
 }
 
+/// Fences that touch each other are separate rows.
+static bool is_wholly_fenced(const context& at, std::string_view of_item, v1::PageRun run) {
+  const auto last = *page_run::last_page(run);
+  run.set_page_bytes(1);
+  for (;;) {
+    run.set_length(1);
+    const auto found = find_fence(at, of_item, run);
+    if (!found) return false;
+    const auto reaches = found->row.substr(found->row.size() - keys::id_bytes);
+    if (reaches >= last) return true;
+    run.set_first_page(page_at(reaches, 1));
+  }
+}
+
+// A replica that lags has no fence yet, so it never confirms by mere ignorance.
+status::Status answer(const context& at, const v1::FencePages& query, v1::QueryReply& reply) {
+  if (const auto code = check(at, query); code != status::OK) return code;
+  const auto is_named = naming_test(at, query.item());
+  for (const auto& run : query.runs())
+    reply.add_fenced(is_wholly_fenced(at, item_row(query.item()), run) && !is_named(run));
+  return status::OK;
+}
+
 std::function<bool(const v1::PageRun&)> naming_test(const context& at, const v1::Item& item) {
   auto layouts = referenced(at, item);
   layouts.push_back(lent_pages(at, item));
@@ -257,7 +280,7 @@ static bool is_kept_for_backup(const context& at, std::uint64_t buried_at) {
 status::Status answer(const context& at, const v1::ListGarbage& query, v1::QueryReply& reply) {
   const auto wanted = static_cast<int>(std::min(query.items_max(), items_max));
   std::size_t bytes = 0;
-  if (wanted == 0 || query.after() == UINT64_MAX) return status::OK;
+  if (wanted == 0 || query.after() == UINT64_MAX || at.state.has_clock_jump()) return status::OK;
   at.store.scan(table::garbage, keys::number(query.after() + 1),
                 [&](std::string_view tick, std::string_view value) {
                   if (is_kept_for_backup(at, keys::read_number(tick))) return false;

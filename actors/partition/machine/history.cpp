@@ -3,6 +3,7 @@
 #include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/former_rows.hpp"
 #include "actors/partition/machine/undo_log.hpp"
+#include "messages/clock_jump.hpp"
 #include "messages/cluster_map.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
@@ -64,7 +65,7 @@ status::Status keep_history(context& at, std::int64_t keep_ms) {
   if (keep_ms == 0 && !at.state.has_history()) return status::OK;
   const auto waits_for_clock = at.state.has_history() && at.state.history().since_ms() == 0;
   auto& history = *at.state.mutable_history();
-  if (history.keep_ms() == 0 && !waits_for_clock) history.set_since_ms(at.state.leader_time_ms());
+  if (history.keep_ms() == 0 && !waits_for_clock) history.set_since_ms(unjumped_time_ms(at.state));
   history.set_keep_ms(keep_ms);
   return status::OK;
 }
@@ -83,7 +84,7 @@ bool history_needs(const context& at, std::int64_t buried_ms) {
 void age_history(context& at, std::size_t added) {
   if (!at.state.has_history()) return;
   auto& history = *at.state.mutable_history();
-  const auto now_ms = at.state.leader_time_ms();
+  const auto now_ms = unjumped_time_ms(at.state);
   if (history.since_ms() == 0) {
     // What a wrong clock has stamped would be undone in the wrong order. A giver's may still come.
     if (drop_entries(at, now_ms + 1, INT64_MAX, undo_rows_at_once) &&
@@ -91,8 +92,10 @@ void age_history(context& at, std::size_t added) {
       history.set_since_ms(now_ms);
     return;
   }
+  const auto kept_from_ms =
+      history.keep_ms() == 0 ? now_ms : expiry_time_ms(at.state) - history.keep_ms();
   if (at.state.moment().back_to_ms() == 0)
-    history.set_since_ms(std::max(history.since_ms(), now_ms - history.keep_ms()));
+    history.set_since_ms(std::max(history.since_ms(), kept_from_ms));
   if (drop_entries(at, 0, history.since_ms(), undo_rows_at_once + added) && history.keep_ms() == 0)
     at.state.clear_history();
 }

@@ -2,6 +2,7 @@
 #include "actors/partition/machine/notifier.hpp"
 #include "actors/partition/machine/replication_watch.hpp"
 #include "actors/partition/machine/versions.hpp"
+#include "messages/clock_jump.hpp"
 
 #include <utility>
 
@@ -9,7 +10,7 @@ namespace dunlin::machine {
 
 bool is_retained(const context& at, const v1::ObjectRecord& record, bool bypass_governance) {
   const auto& held = record.retention();
-  if (held.mode() == v1::Retention::NONE || held.until_ms() <= at.state.leader_time_ms())
+  if (held.mode() == v1::Retention::NONE || held.until_ms() <= expiry_time_ms(at.state))
     return false;
   return held.mode() != v1::Retention::GOVERNANCE || !bypass_governance;
 }

@@ -103,6 +103,7 @@ static v1::CommandReply dispatch(context& at, const v1::Command& command) {
     case v1::Command::kRevival: return apply(at, command.revival());
     case v1::Command::kPiece: return apply(at, command.piece());
     case v1::Command::kNoteFacts: return apply(at, command.note_facts());
+    case v1::Command::kAcceptClock: return apply(at, command.accept_clock());
     case v1::Command::kBindPage: return apply(at, command.bind_page());
     case v1::Command::kModule: return apply(at, command.module());
     case v1::Command::kEnvelope:
@@ -136,6 +137,7 @@ void partition_machine::apply(std::uint64_t index, std::uint64_t term,
   auto& at = *context_;
   if (index <= applied()) return;
   if (!knows_all(at, index, batch)) return skip(index, term);
+  watch_clock(at, batch);
   at.take_time(batch.leader_time_ms());
   at.trim_outbox(batch.announced_through());
   age_moment(at, term != applied_term());
@@ -205,6 +207,7 @@ static status::Status dispatch(const context& at, const v1::PartitionQuery& quer
     case v1::PartitionQuery::kListUploads: return list_uploads(at, query, reply);
     case v1::PartitionQuery::kListParts: return answer(at, query.list_parts(), reply);
     case v1::PartitionQuery::kListGarbage: return answer(at, query.list_garbage(), reply);
+    case v1::PartitionQuery::kGetFences: return answer(at, query.get_fences(), reply);
     case v1::PartitionQuery::kGetBucketRules: return answer(at, query.get_bucket_rules(), reply);
     case v1::PartitionQuery::kFitQuota: return answer(at, query.fit_quota(), reply);
     case v1::PartitionQuery::kGetBody: return answer(at, query.get_body(), reply);
@@ -239,6 +242,7 @@ v1::QueryReply partition_machine::answer(const v1::PartitionQuery& query) const 
   reply.set_partition(id());
   reply.set_tick(tick());
   reply.set_leader_time_ms(leader_time_ms());
+  if (context_->state.has_clock_jump()) *reply.mutable_clock_jump() = context_->state.clock_jump();
   if (query.has_get_news() && context_->root() && agreed_release() >= release_of_facts)
     *reply.mutable_facts() = context_->state.facts();
   if (query.has_list_buckets())  // whoever ends deletions that were left goes by it
@@ -251,6 +255,7 @@ void partition_machine::describe(v1::ReplicaStatus& to) const {
   to.set_release(context_->knows);
   to.set_agreed_release(context_->state.release());
   to.set_leader_time_ms(leader_time_ms());
+  if (context_->state.has_clock_jump()) *to.mutable_clock_jump() = context_->state.clock_jump();
   *to.mutable_digests() = {context_->digests.begin(), context_->digests.end()};
   if (context_->state.has_facts()) *to.mutable_facts() = context_->state.facts();
   for (const auto& [name, row] : context_->sealing_keys.examples())

@@ -38,7 +38,9 @@ public:
     page_.set_tick(at_.state.tick());
     if (has_history) *page_.mutable_history() = at_.state.history();
     page_.set_replicates(at_.state.replicates());
-    if (has_history || page_.replicates()) page_.set_time_ms(at_.state.leader_time_ms());
+    if (at_.state.has_clock_jump()) *page_.mutable_clock_jump() = at_.state.clock_jump();
+    if (has_history || page_.replicates() || page_.has_clock_jump())
+      page_.set_time_ms(at_.state.leader_time_ms());
     return status::OK;
   }
 

@@ -117,6 +117,7 @@ status::Status take_page(context& at, v1::RangeState& ranges, const v1::RangePag
     return status::INVALID;
   // What it changes from now on must be newer than all that the giver has made.
   at.state.set_tick(std::max(at.state.tick(), page.tick()));
+  take_clock_jump(at, page);
   take_history(at, page);
   if (page.replicates()) {
     at.state.set_replicates(true);

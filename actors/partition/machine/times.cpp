@@ -1,19 +1,66 @@
 // The time of day, and the time gone by, as the log says them (decision 15). No clock is asked
 // here: every replica must come to the same.
-#include "actors/partition/machine/context.hpp"
+#include "actors/partition/machine/commands.hpp"
+#include "messages/clock_jump.hpp"
 #include "runtime/observe/planted.hpp"
+#include "runtime/observe/reached.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 
 namespace dunlin::machine {
 
-/// Right clocks differ by less, and a leader's entries come more often: further apart either a
-/// clock is wrong or was, or there was no leader in between.
-static constexpr std::int64_t step_max_ms = 15 * 60'000;
+/// No monotonic clock measures how long a cluster was off. Up to this span the clocks are believed.
+static constexpr std::int64_t time_off_max_ms = 7LL * 24 * 3600'000;
+
+static void add_jump(v1::PartitionState& state, std::int64_t by_ms, bool while_off) {
+  DUNLIN_REACHED("machine.clock_jumped");
+  const auto from_ms = expiry_time_ms(state);
+  auto& jump = *state.mutable_clock_jump();
+  jump.set_from_ms(from_ms);
+  jump.set_by_ms(jump.by_ms() + by_ms);
+  jump.set_while_off(while_off);
+  state.set_leader_time_ms(state.leader_time_ms() + by_ms);
+}
+
+void watch_clock(context& at, const v1::CommandBatch& batch) {
+  auto& state = at.state;
+  if (state.release() < release_of_clock_jumps || state.leader_time_ms() == 0) return;
+  const auto said_ms = batch.leader_time_ms();
+  if (state.has_clock_jump() && said_ms < state.leader_time_ms() - clock_step_max_ms) {
+    // The clocks went back. The entry is judged as if they had never jumped.
+    state.set_leader_time_ms(unjumped_time_ms(state));
+    state.set_time_set_ms(said_ms);
+    state.clear_clock_jump();
+  }
+  const auto& steady = batch.steady();
+  const auto unseen_ms = said_ms - state.leader_time_ms() - steady.for_ms();
+  if (unseen_ms > (steady.after_jump() ? clock_step_max_ms : time_off_max_ms))
+    add_jump(state, unseen_ms, !steady.after_jump());
+}
+
+// A new partition has only known the time after the jump.
+void take_clock_jump(context& at, const v1::RangePage& page) {
+  if (!page.has_clock_jump() || at.state.has_clock_jump()) return;
+  // If the clocks have gone back meanwhile, the next entry ends the jump here too.
+  at.state.set_leader_time_ms(std::max(at.state.leader_time_ms(), page.time_ms()));
+  *at.state.mutable_clock_jump() = page.clock_jump();
+}
+
+v1::CommandReply apply(context& at, const v1::AcceptClock& command) {
+  auto& state = at.state;
+  if (std::abs(state.leader_time_ms() - command.time_ms()) > clock_step_max_ms)
+    return reply(status::PRECONDITION_FAILED);
+  // The history has stamped the changes since the jump with the former time.
+  if (state.has_clock_jump() && state.history().since_ms() > 0)
+    state.mutable_history()->set_since_ms(state.leader_time_ms());
+  state.clear_clock_jump();
+  return reply(status::OK, state.tick());
+}
 
 void context::take_time(std::int64_t said_ms) {
   const auto gone_by = said_ms - state.leader_time_ms();
-  const auto step_max = planted(bug::leader_clock_trusted) ? INT64_MAX : step_max_ms;
+  const auto step_max = planted(bug::leader_clock_trusted) ? INT64_MAX : clock_step_max_ms;
   const bool set_back = state.release() > 0 && gone_by < -step_max;
   // At once, so that a cluster that was off for months is right with its first entry; leases alone
   // must not end by what may be a wrong clock.

@@ -2,6 +2,7 @@
 
 #include "actors/partition/machine/former_rows.hpp"
 #include "actors/partition/machine/key_codec.hpp"
+#include "messages/clock_jump.hpp"
 
 namespace dunlin::machine {
 
@@ -33,7 +34,7 @@ bool undo_log::logs(table where) const {
 
 // Of changes in one millisecond the first counts: no time lies between them.
 std::string undo_log::log(table where, std::string_view key) {
-  auto row = (undo_row(state_->leader_time_ms()) + static_cast<char>(where)).append(key);
+  auto row = (undo_row(unjumped_time_ms(*state_)) + static_cast<char>(where)).append(key);
   if (below().get(table::meta, row)) return row;
   const auto value = below().get(where, key);
   below().put(table::meta, row, value ? '=' + *value : std::string{});

@@ -3,6 +3,7 @@
 
 #include "actors/collector/collector.hpp"
 #include "actors/partition/machine/partition_machine.hpp"
+#include "messages/clock_jump.hpp"
 #include "messages/error.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/jobs/registry.hpp"
@@ -66,8 +67,22 @@ struct paper_partitions {
     route.set_partition(id);
     return run(route, command);
   }
+  /// Each partition has one replica. Its leader keeps the time of the log fresh.
   v1::QueryReply answer(const v1::RoutedQuery& wish) {
-    auto reply = at(wish.route()).answer(wish.query());
+    auto& machine = at(wish.route());
+    if (now_ms > machine.leader_time_ms() + clock_step_max_ms) {
+      v1::CommandBatch batch;
+      batch.set_leader_time_ms(now_ms);
+      std::vector<v1::CommandReply> none;
+      machine.apply(machine.applied() + 1, 1, batch, none);
+    }
+    auto reply = machine.answer(wish.query());
+    if (wish.query().of_replica()) {
+      v1::QueryReply all;
+      all.set_replicas(1);
+      *all.add_answers() = reply;
+      return all;
+    }
     if (wish.query().has_list_parts()) ++lists_of_parts;
     garbage_listed += static_cast<std::uint64_t>(reply.garbage_size());
     if (poses_as) reply.set_partition(*poses_as);

@@ -1,0 +1,16 @@
+/// Compares a page of rows that a giver's leader hands over with the pages of all its replicas
+/// (docs/decisions/0059). Pure.
+#pragma once
+
+#include "messages/dunlin/v1/partition.pb.h"
+
+#include <set>
+#include <string>
+
+namespace dunlin::steward {
+
+/// Returns the rows that a majority holds and that `page` lacks, or has with another value. A
+/// write that is under way looks the same, so only a row that stays in the result is a fault.
+std::set<std::string> rows_left_out(const v1::RangePage& page, const v1::QueryReply& all);
+
+}  // namespace dunlin::steward

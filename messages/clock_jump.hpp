@@ -1,0 +1,32 @@
+/// The times by which a partition deletes, given that all clocks may have jumped ahead
+/// (docs/decisions/0059).
+#pragma once
+
+#include "messages/dunlin/v1/partition.pb.h"
+
+#include <cstdint>
+
+namespace dunlin {
+
+inline constexpr std::uint32_t release_of_clock_jumps = 18;
+
+/// Correct clocks differ by less than this, and a leader logs entries more often.
+inline constexpr std::int64_t clock_step_max_ms = 15LL * 60'000;
+
+/// Returns the time by which locks and other records expire. It stands still during a jump.
+inline std::int64_t expiry_time_ms(const v1::PartitionState& state) {
+  return state.has_clock_jump() ? state.clock_jump().from_ms() : state.leader_time_ms();
+}
+
+/// Returns the time as it would be without the jump. The history is ordered by it.
+inline std::int64_t unjumped_time_ms(const v1::PartitionState& state) {
+  return state.leader_time_ms() - state.clock_jump().by_ms();
+}
+
+/// Returns whether a node whose clock shows `own_ms` may delete by age what this reply lists. It
+/// may not during a jump, nor while its clock is well ahead of the time in the partition's log.
+inline bool may_delete_by_age(const v1::QueryReply& reply, std::int64_t own_ms) {
+  return !reply.has_clock_jump() && own_ms <= reply.leader_time_ms() + clock_step_max_ms;
+}
+
+}  // namespace dunlin
