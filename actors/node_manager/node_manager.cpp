@@ -2,6 +2,7 @@
 
 #include "messages/error.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/observe/version.hpp"
 
 namespace dunlin {
 
@@ -150,6 +151,7 @@ static caf::result<v1::NodeStatus> gather(manager_pointer self) {
   auto all = std::make_shared<gathering>();
   auto& status = all->status;
   status.set_name(state.options.self);
+  status.set_version(std::string(version()));
   status.set_state(state.state);
   status.set_incarnation(state.options.incarnation);
   status.set_uptime_s(static_cast<std::uint64_t>(
@@ -160,8 +162,12 @@ static caf::result<v1::NodeStatus> gather(manager_pointer self) {
     for (const auto& warning : state.options.more_warnings())
       status.add_warnings(warning);
   if (state.options.troubles)
-    for (const auto& trouble : state.options.troubles())
-      status.add_troubles(trouble);
+    for (const auto& trouble : state.options.troubles()) {
+      status.add_troubles(trouble.text);
+      status.add_trouble_names(trouble.about);
+    }
+  for (const auto& name : state.options.sealing_keys)
+    status.add_sealing_keys(name);
   if (state.options.peers)
     for (auto& peer : state.options.peers())
       *status.add_peers() = std::move(peer);

@@ -9,6 +9,7 @@
 #include "messages/partition.hpp"
 #include "messages/storage.hpp"
 #include "runtime/disk/disk.hpp"
+#include "runtime/observe/notices.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -28,7 +29,8 @@ struct node_manager_options {
   /// What else is to be warned of just now; called from the actor.
   std::function<std::vector<std::string>()> more_warnings;
   /// Why the cluster is not as it should be, as far as this node knows; called from the actor.
-  std::function<std::vector<std::string>()> troubles;
+  std::function<std::vector<notices::named_text>()> troubles;
+  std::vector<std::string> sealing_keys;  ///< their names, as in the status
   /// How the node is connected; called from the actor.
   std::function<std::vector<v1::PeerStatus>()> peers;
   /// A role died: the node must stop. Called at most once, from the actor.

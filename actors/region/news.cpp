@@ -36,19 +36,22 @@ void show_silent(notices& board, const std::set<std::string>& before, std::set<s
                          fmt::join(now, ", ")));
 }
 
-/// The listing is repeated only after the directory has changed.
-task<void> show_unavailable(embassy& at, shared_world state, std::uint64_t& listed_at) {
+/// The revoked regions, and the place in the directory at which their buckets were listed.
+using listing_mark = std::pair<std::set<std::string>, std::uint64_t>;
+
+/// The listing is repeated only after one of the two has changed.
+task<void> show_unavailable(embassy& at, shared_world state, listing_mark& listed_at) {
   std::set<std::string> absent;
   if (state)
     for (const auto& one : state->world().regions())
       if (!has_joined(&one)) absent.insert(one.name());
-  const auto sequence = absent.empty() ? 0 : state->place().sequence();
-  if (sequence == listed_at) co_return;
+  const listing_mark now(absent, absent.empty() ? 0 : state->place().sequence());
+  if (now == listed_at) co_return;
   try {
     std::string names;
     auto listing = buckets_in(at, absent, {}, 10);
     if (!absent.empty()) names = co_await listing;
-    listed_at = sequence;
+    listed_at = now;
     if (names.empty())
       at.options.board->withdraw("unavailable buckets");
     else
@@ -97,7 +100,7 @@ void expect_terms_known(const std::string& region, std::uint32_t release) {
 task<void> keep_probing(embassy& at) {
   auto& term = at.options.counts->gauge("dunlin_region_term",
                                         "The term of the home region, as the node knows it.");
-  std::uint64_t listed_at = 0;
+  listing_mark listed_at;
   for (std::set<std::string> silent;;) {
     const auto before = std::exchange(silent, {});
     const auto state = at.options.world->get();

@@ -32,10 +32,32 @@ void job::note_failure(const std::string& lane, std::string why) {
   known.why = std::move(why);
 }
 
-void job::note_abandoned(const std::string& lane, const std::string& key, const std::string& why) {
-  log::warn("replication.abandoned",
-            {{"bucket", pair.name()}, {"key", key}, {"destination", lane}, {"reason", why}});
-  abandoned = {abandoned.count + 1, fmt::format("{:?} for {}: {}", key, lane, why), at.work.now()};
+/// Returns false if the root partition is of an earlier release, or has no room for the record.
+static task<bool> record_abandoned(site& at, RootCommand command) {
+  try {
+    co_await at.tell_root(command);
+    co_return true;
+  } catch (const jobs::failure& met) {
+    if (met.retryable && met.code != ec::unsupported && met.status != v1::CommandReply::INVALID)
+      throw;
+  }
+  co_return false;
+}
+
+task<void> job::note_abandoned(std::string lane, std::map<std::string, std::string> keys) {
+  RootCommand command;
+  auto& record = *command.mutable_abandoned();
+  record.set_bucket_id(pair.bucket_id());
+  record.set_name(pair.name());
+  record.set_count(keys.size());
+  for (const auto& [key, why] : keys) {
+    log::warn("replication.abandoned",
+              {{"bucket", pair.name()}, {"key", key}, {"destination", lane}, {"reason", why}});
+    record.set_last(fmt::format("{:?} for {}: {}", key, lane, why));
+  }
+  auto is_recorded = false;
+  if (!has_tenants_rules) is_recorded = co_await record_abandoned(at, command);
+  if (!is_recorded) abandoned = {abandoned.count + record.count(), record.last(), at.work.now()};
 }
 
 }  // namespace dunlin::replication

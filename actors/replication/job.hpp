@@ -24,17 +24,19 @@ struct job : std::enable_shared_from_this<job> {
     if (is_stopped) throw jobs::failure{"the work has passed to another task"};
   }
   void note_failure(const std::string& lane, std::string why);
-  void note_abandoned(const std::string& lane, const std::string& key, const std::string& why);
+  /// Records that these keys are given up, each with its reason.
+  task<void> note_abandoned(std::string lane, std::map<std::string, std::string> keys);
   /// Starts a task that runs `step` again after the pause that it returns, or after a failure.
   void repeat(const std::string& lane, std::function<task<milliseconds>()> step);
 
   site& at;
   const Pair pair;  ///< a job for rules has only the bucket's id and name
   bool is_stopped = false;
+  bool has_tenants_rules = false;           ///< their mistakes are no trouble of the cluster
   std::map<std::string, Lag> lags;          ///< by the standby's region, or by a rule's destination
   std::map<std::string, failure> failures;  ///< by lane, until it succeeds
   std::string trouble;                      ///< an operator must act
-  abandoned_versions abandoned;
+  abandoned_versions abandoned;             ///< those that the root partition does not record
 };
 using job_ptr = std::shared_ptr<job>;
 

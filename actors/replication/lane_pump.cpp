@@ -117,14 +117,18 @@ private:
       rest(key, {v1::ObjectRecord::FAILED, "its bytes are damaged on the leader"});
     if (fetched.parcels().empty()) co_return;
     const auto said = co_await deliver(fetched);
+    std::map<std::string, std::string> abandoned;
     for (int index = 0; index < fetched.parcels_size(); ++index)
-      if (!said[index].why.empty()) rest(fetched.parcels(index).key(), said[index]);
+      if (said[index].status == v1::ObjectRecord::ABANDONED)
+        abandoned[fetched.parcels(index).key()] = said[index].why;
+      else if (!said[index].why.empty())
+        rest(fetched.parcels(index).key(), said[index]);
+    // The record precedes the receipts, so a crash may count a version twice but never hides it.
+    if (!abandoned.empty()) co_await job_->note_abandoned(lane_, abandoned);
     co_await send_receipts(*job_, lane_, batch[0], fetched, said);
   }
 
   void rest(const std::string& key, const verdict& said) {
-    if (said.status == v1::ObjectRecord::ABANDONED)
-      return job_->note_abandoned(lane_, key, said.why);
     job_->note_failure(lane_, fmt::format("{:?}: {}", key, said.why));
     if (resting_.size() < resting_keys_max)
       resting_[key] =

@@ -96,6 +96,53 @@ task<void> remove_store(site& at, const ReplicationOrder& order, ReplicationRepo
   report.add_notes("The store is removed. The objects in it stay.");
 }
 
+task<void> disable_rules(site& at, const ReplicationOrder& order, ReplicationReport& report) {
+  const auto bucket = co_await served_bucket(at, order.bucket());
+  const auto found = co_await at.survey(bucket.id());
+  Rules rules;
+  rules.ParseFromString(found.rules.replication());
+  auto count = 0;
+  for (auto& one : *rules.mutable_all())
+    if (order.rule().empty() || one.id() == order.rule()) {
+      one.set_enabled(false);
+      ++count;
+    }
+  if (count == 0)
+    throw refusal(fmt::format("the bucket {} has no replication rule{}", bucket.name(),
+                              order.rule().empty() ? "" : fmt::format(" {:?}", order.rule())));
+  v1::Command command;
+  command.mutable_set_bucket_rules()->set_bucket_id(bucket.id());
+  command.mutable_set_bucket_rules()->mutable_rules()->set_replication(rules.SerializeAsString());
+  auto changing = at.work.execute(cluster_io::to_bucket(bucket.id()), command);
+  const auto said = co_await changing;
+  if (said.status() != v1::CommandReply::OK)
+    throw jobs::failure{"the bucket's partition answers " +
+                        v1::CommandReply::Status_Name(said.status())};
+  report.add_notes(fmt::format(
+      "Disabled {} of {} rules of bucket {}. Pending versions that no other rule covers are given "
+      "up. The bucket's owner can enable a rule again with PutBucketReplication.",
+      count, rules.all_size(), bucket.name()));
+}
+
+/// The bucket may be deleted by now, so the record is found by its name.
+task<void> accept_abandoned(site& at, const ReplicationOrder& order, ReplicationReport& report) {
+  const auto all = co_await at.list_root();
+  std::uint64_t count = 0;
+  for (const auto& one : all.abandoned()) {
+    if (one.name() != order.bucket()) continue;
+    RootCommand command;
+    *command.mutable_accepted() = one;
+    co_await at.tell_root(command);
+    count += one.count();
+  }
+  if (count == 0)
+    throw refusal(
+        fmt::format("no version of a bucket {:?} is recorded as given up", order.bucket()));
+  report.add_notes(
+      fmt::format("Versions of {} that stay without a replica: {}.", order.bucket(), count));
+  at.on_pair_changed();
+}
+
 /// The other nodes follow this one.
 task<void> resume(site& at, ReplicationReport& report) {
   co_await at.world();
@@ -118,6 +165,8 @@ task<void> dispatch(site& at, const ReplicationOrder& order, ReplicationReport& 
     case ReplicationOrder::UNPIN: return change_pin(at, order, report);
     case ReplicationOrder::ADD_STORE: return add_store(at, order, report);
     case ReplicationOrder::REMOVE_STORE: return remove_store(at, order, report);
+    case ReplicationOrder::DISABLE: return disable_rules(at, order, report);
+    case ReplicationOrder::ACCEPT: return accept_abandoned(at, order, report);
     default: throw refusal("this release does not know that order");
   }
 }

@@ -23,6 +23,8 @@ task<void> list_stranded(site& at, const ReplicationOrder& order, ReplicationRep
 
 // reports.cpp
 task<void> list_links(site& at, const ReplicationOrder& order, ReplicationReport& report);
+/// Shows in the node's status which versions of its buckets were given up.
+void show_abandoned(site& at, const RootReply& all);
 /// Shows the lag and the troubles of the node's jobs in its status, metrics and job report.
 void show_jobs(site& at, const std::map<std::string, job_ptr>& running, jobs::progress& run);
 

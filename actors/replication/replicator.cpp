@@ -78,6 +78,7 @@ private:
 
   task<void> assign_jobs() {
     const auto all = co_await at_->list_root();
+    show_abandoned(*at_, all);
     std::map<std::string, Pair> wanted;
     for (const auto& pair : all.pairs())
       wanted[fmt::format("{}{}", pair.bucket_id(), pair.revision())] = pair;

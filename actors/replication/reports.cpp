@@ -1,5 +1,6 @@
 // Lag and troubles, for `dunlin replication`, the status and the metrics.
 #include "actors/replication/orders.hpp"
+#include "runtime/jobs/ownership.hpp"
 #include "runtime/side_by_side.hpp"
 
 namespace dunlin::replication {
@@ -70,6 +71,12 @@ std::string join_some(std::vector<std::string> all, const char* rest_in = "dunli
   return fmt::format("{}", fmt::join(all, "; "));
 }
 
+std::string abandonment_text(std::uint64_t count, const std::string& bucket,
+                             const std::string& last) {
+  return fmt::format("{} version{} of {} will not be replicated, the latest is {}", count,
+                     count == 1 ? "" : "s", bucket, last);
+}
+
 void show_warning(notices& board, const std::string& about, const std::string& text) {
   text.empty() ? board.withdraw(about) : board.post(about, notices::weight::warning, text);
 }
@@ -105,6 +112,25 @@ task<void> list_links(site& at, const ReplicationOrder& order, ReplicationReport
     store.set_name(one.name());
     store.set_url(one.at().url());
   }
+  for (const auto& one : all.abandoned()) {
+    auto& shown = *report.add_abandoned();
+    shown.set_bucket(one.name());
+    shown.set_versions(one.count());
+    shown.set_last(one.last());
+  }
+}
+
+void show_abandoned(site& at, const RootReply& all) {
+  const auto workers = at.options.workers();
+  std::vector<std::string> texts;
+  for (const auto& one : all.abandoned())
+    if (jobs::is_owner(at.options.cluster->node, workers, one.bucket_id()))
+      texts.push_back(abandonment_text(one.count(), one.name(), one.last()));
+  constexpr auto about = "abandoned versions";
+  if (texts.empty()) return at.options.board->withdraw(about);
+  at.options.board->post(
+      about, notices::weight::trouble,
+      join_some(texts) + "; copy what you need, and then run dunlin replication accept");
 }
 
 void show_jobs(site& at, const std::map<std::string, job_ptr>& running, jobs::progress& run) {
@@ -112,17 +138,17 @@ void show_jobs(site& at, const std::map<std::string, job_ptr>& running, jobs::pr
   std::vector<std::string> warnings, troubles, abandoned;
   for (const auto& [id, work] : running) {
     const auto& name = work->pair.name();
+    auto& serious = work->has_tenants_rules ? warnings : troubles;
     auto why = work->trouble;
     for (const auto& [lane, one] : work->failures) {
-      run.fail("bucket " + name, one.why);
+      if (!work->has_tenants_rules) run.fail("bucket " + name, one.why);
       if (why.empty() && at.work.now() - one.first >= failure_troubles_after) why = one.why;
     }
     if (!why.empty())
-      troubles.push_back(fmt::format("the replication of {} needs attention: {}", name, why));
+      serious.push_back(fmt::format("the replication of {} needs attention: {}", name, why));
     if (const auto& lost = work->abandoned;
         lost.count > 0 && at.work.now() - lost.last_at < abandoned_shown_for)
-      abandoned.push_back(fmt::format("{} versions of {} will not be replicated, the latest is {}",
-                                      lost.count, name, lost.last));
+      abandoned.push_back(abandonment_text(lost.count, name, lost.last));
     for (const auto& [peer, lag] : work->lags) {
       const metrics::labels of{{"bucket", name},
                                {"destination", peer},
@@ -133,7 +159,7 @@ void show_jobs(site& at, const std::map<std::string, job_ptr>& running, jobs::pr
       bytes[of] = static_cast<double>(lag.bytes());
       ages[of] = std::chrono::duration<double>(age).count();
       if (age >= lag_shown_after)
-        (age >= lag_troubles_after ? troubles : warnings)
+        (age >= lag_troubles_after ? serious : warnings)
             .push_back(fmt::format("{} lacks {} rows and {} bytes of {}, the oldest from {} s ago",
                                    peer, lag.rows(), lag.bytes(), name, age / 1s));
     }

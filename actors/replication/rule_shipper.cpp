@@ -2,6 +2,7 @@
 #include "actors/replication/foreign_store.hpp"
 #include "actors/replication/lane_pump.hpp"
 #include "actors/replication/role_rights.hpp"
+#include "messages/account.hpp"
 #include "messages/bucket_settings.hpp"
 
 namespace dunlin::replication {
@@ -110,6 +111,7 @@ public:
   explicit rule_watch(job_ptr work) : job_(std::move(work)), at_(job_->at) {}
 
   task<milliseconds> step() {
+    if (!knows_owner_) co_await find_owner();
     auto found = co_await at_.survey(job_->pair.bucket_id());
     std::erase_if(found.lags, [](const auto& one) { return is_standby_lane(one.first); });
     Rules rules;
@@ -127,6 +129,12 @@ public:
   }
 
 private:
+  task<void> find_owner() {
+    const auto bucket = co_await at_.find_bucket(job_->pair.name());
+    job_->has_tenants_rules = accounts::is_tenants(bucket.owner());
+    knows_owner_ = true;
+  }
+
   task<void> remove_mark() {
     const auto bucket = co_await at_.find_bucket(job_->pair.name());
     if (std::exchange(bucket_tick_, bucket.tick()) != bucket.tick())
@@ -145,6 +153,7 @@ private:
   job_ptr job_;
   site& at_;
   std::set<std::string> lanes_;
+  bool knows_owner_ = false;
   std::uint64_t bucket_tick_ = 0;
   milliseconds unchanged_since_ = at_.work.now();
 };

@@ -112,7 +112,10 @@ task<RootReply> site::tell_root(RootCommand command) {
   auto call = root_protocol.command("", "", command);
   // The bucket's own region may run a later release than some replicas of this one.
   call.mutable_module()->set_release(
-      std::max(root_protocol.release, release_of_module_settings(command.settings().bucket())));
+      command.has_abandoned() || command.has_accepted()
+          ? release_of_abandonments
+          : std::max(root_protocol.release,
+                     release_of_module_settings(command.settings().bucket())));
   auto telling = work.execute(cluster_io::to_root(), std::move(call));
   const auto said = co_await telling;
   if (said.status() == v1::CommandReply::AT_LIMIT)

@@ -48,6 +48,7 @@ struct admin_options {
   porter_actor porter{};
   token_source tokens{};  ///< null: `token` stays
   std::shared_ptr<crypto::bundle_watch> bundle{};
+  std::function<node_manager_actor(const node_id&)> manager_of{};  ///< null: no node is asked
 };
 
 /// Takes the requests of the admin listener. `system` and `counts` must outlive the listener.
@@ -55,6 +56,9 @@ http::acceptor admin_plane(caf::actor_system& system, metrics& counts, admin_opt
 
 /// What the manager says, in the form of the JSON.
 node_status to_status(const v1::NodeStatus& from, node_status fixed);
+
+/// Returns the part of a status that the node's manager knows without the admin API.
+node_status bare_status(const topology::node& of, const v1::NodeStatus& said);
 
 /// Errors of the admin listener itself, as JSON.
 http::rendered render_admin_error(const http::refusal& why, const std::string& request_id);

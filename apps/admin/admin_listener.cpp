@@ -69,6 +69,7 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   admin.roles = running.roles();
   admin.envoy = running.find<envoy_actor>("envoy");
   admin.nodes = [&running] { return running.nodes(); };
+  admin.manager_of = [&running](const node_id& name) { return running.manager_of(name); };
   admin.join = [&running](const topology::node& joined) { return running.add_node(joined); };
   const auto routes = admin_plane(system, *ports.counts, std::move(admin));
   if (plane) *plane = routes;

@@ -1,5 +1,6 @@
 #include "apps/admin/admin_status.hpp"
 
+#include "apps/admin/admin_verdict.hpp"
 #include "apps/admin/admin_world.hpp"
 #include "apps/admin/bundle_status.hpp"
 #include "apps/assembly/cluster_files.hpp"
@@ -35,12 +36,8 @@ void respond_status(caf::actor_system& system, const admin_options& options,
                     const http::exchange_ptr& exchange, std::vector<member_doubt> doubts) {
   ask_manager(
       system, options.manager, exchange, [exchange, options, doubts](const v1::NodeStatus& from) {
-        auto status = to_status(from, options.fixed);
+        auto status = own_status(options, from);
         status.doubts = doubts;
-        if (options.bundle) describe_bundle(*options.bundle, status);
-        if (auto warning = certificate_warning(options.topology))
-          (s3_certificate_expired(options.topology) ? status.troubles : status.warnings)
-              .push_back(std::move(*warning));
         if (!options.keys || from.state() != v1::NodeStatus::READY)
           return respond_json(exchange, to_json(status));
         options.keys->check([exchange, status](const std::optional<std::string>& warning) mutable {
@@ -51,6 +48,18 @@ void respond_status(caf::actor_system& system, const admin_options& options,
 }
 
 }  // namespace
+
+node_status own_status(const admin_options& options, const v1::NodeStatus& from) {
+  auto status = to_status(from, options.fixed);
+  if (options.bundle) describe_bundle(*options.bundle, status);
+  if (auto warning = certificate_warning(options.topology)) {
+    if (s3_certificate_expired(options.topology))
+      add_trouble(status, "s3_certificate", std::move(*warning));
+    else
+      status.warnings.push_back(std::move(*warning));
+  }
+  return status;
+}
 
 void show_ready(const admin_call& call) {
   ask_manager(call.system, call.options.manager, call.exchange,
@@ -91,10 +100,13 @@ void show_metrics(const admin_call& call) {
     respond(exchange, 200, "text/plain; version=0.0.4",
             counts.text() + more + (bundle ? bundle_metrics(*bundle) : ""));
   };
-  ask_coherence(
-      call.system, call.counts, call.options,
-      [show](const coherence_status& status) { show(to_metrics(status)); },
-      [show](const caf::error&) { show({}); });
+  measure_verdict(call,
+                  [&system = call.system, &counts = call.counts, options = call.options, show] {
+                    ask_coherence(
+                        system, counts, options,
+                        [show](const coherence_status& status) { show(to_metrics(status)); },
+                        [show](const caf::error&) { show({}); });
+                  });
 }
 
 }  // namespace dunlin::assembly

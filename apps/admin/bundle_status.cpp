@@ -1,5 +1,6 @@
 #include "apps/admin/bundle_status.hpp"
 
+#include "apps/admin/admin_status.hpp"
 #include "apps/assembly/cluster_files.hpp"
 #include "runtime/crypto/random.hpp"
 
@@ -32,7 +33,7 @@ void describe_bundle(crypto::bundle_watch& watch, node_status& into) {
   into.bundle = crypto::mark_of(*shown);
   into.certificate_ends = day_text(std::min(own.until, authority.until));
   if (auto expired = expiry_of(own, authority, now); !expired.empty())
-    into.troubles.push_back(std::move(expired));
+    add_trouble(into, "node_certificate", std::move(expired));
   else if (ends_soon(authority, now))
     into.warnings.push_back(
         fmt::format("the cluster's CA expires on {}: dunlin renew ca", day_text(authority.until)));

@@ -1,6 +1,9 @@
 // Converts the node manager's status message into the form of GET /status.
 #include "apps/admin/admin.hpp"
 
+#include "apps/admin/admin_status.hpp"
+#include "apps/cluster_view/room_view.hpp"
+#include "apps/cluster_view/trouble_kinds.hpp"
 #include "messages/spot.hpp"
 #include "runtime/crypto/hash.hpp"
 
@@ -25,6 +28,8 @@ cluster_facts facts_of(const v1::ReplicaStatus& root) {
     facts.backup_age_s = (root.clock_ms() - from.last_backup_ms()) / 1000;
   facts.restoring =
       std::ranges::any_of(from.restores(), [](const auto& one) { return one.bucket().empty(); });
+  facts.lost_objects = from.lost_objects();
+  facts.has_unlisted_losses = from.has_unlisted_losses();
   return facts;
 }
 
@@ -43,24 +48,69 @@ std::string why_it_does_not_count(const v1::ReplicaStatus& replica) {
 }
 
 /// What is on its way but not there yet, and what the node itself complains of.
-std::vector<std::string> troubles_of(const v1::NodeStatus& from) {
-  std::vector<std::string> all{from.troubles().begin(), from.troubles().end()};
+void add_troubles(const v1::NodeStatus& from, node_status& to) {
+  for (int index = 0; index < from.troubles_size(); ++index)
+    add_trouble(to,
+                index < from.trouble_names_size()
+                    ? commands::kind_of_notice(from.trouble_names(index))
+                    : commands::kind_of_old_text(from.troubles(index)),
+                from.troubles(index));
   for (const auto& replica : from.replicas()) {
-    // What moves as it was told to is no trouble.
-    if (!replica.learner() || replica.coming() || replica.first_hash() > replica.last_hash())
+    // What moves as it was told to is no trouble, and a damaged replica posts its own.
+    if (!replica.learner() || replica.coming() || replica.first_hash() > replica.last_hash() ||
+        replica.role() == "damaged")
       continue;
-    all.push_back(why_it_does_not_count(replica));
+    add_trouble(to, "replica_behind", why_it_does_not_count(replica));
   }
   const auto& storage = from.storage();
-  if (storage.lacking() > 0)
-    all.push_back(fmt::format("{} copies of pages are still being fetched", storage.lacking()));
+  // The objects of the copies that no node can give are on the list of lost objects.
+  if (storage.lacking() > storage.unrepairable())
+    add_trouble(to, "missing_copies",
+                fmt::format("{} copies of pages are still being fetched",
+                            storage.lacking() - storage.unrepairable()));
   if (storage.uncompared_size() > 0)
-    all.push_back(fmt::format("pages are still to be compared with {}",
-                              fmt::join(storage.uncompared(), ", ")));
-  return all;
+    add_trouble(to, "missing_copies",
+                fmt::format("pages are still to be compared with {}",
+                            fmt::join(storage.uncompared(), ", ")));
+}
+
+void warn_of_little_room(const v1::NodeStatus& from, node_status& to) {
+  const auto warn = [&](const char* what, std::uint64_t left, std::uint64_t size) {
+    constexpr std::uint64_t percent_min = 10;
+    if (left < size / 100 * percent_min)
+      to.warnings.push_back(
+          fmt::format("less than {} % of the space for {} is free ({}): add space before it fills",
+                      percent_min, what, commands::amount(left)));
+  };
+  const auto& storage = from.storage();
+  if (!storage.full()) warn("pages", storage.room(), storage.capacity());
+  // Without further disks, the pages lie in the node's folder too.
+  if (!from.replicas().empty() && (!from.has_storage() || !storage.disks().empty()))
+    warn("metadata", from.folder_free_bytes(), from.folder_size_bytes());
+}
+
+roster_status roster_of(const v1::Roster& from) {
+  roster_status roster{from.epoch(),
+                       {from.holders().begin(), from.holders().end()},
+                       {from.removed().begin(), from.removed().end()},
+                       {from.partitions().begin(), from.partitions().end()},
+                       {from.spares().begin(), from.spares().end()}};
+  for (const auto& one : from.sets())
+    roster.sets.push_back({one.storage_class(),
+                           {one.nodes().begin(), one.nodes().end()},
+                           one.needed(),
+                           one.quorum(),
+                           one.count(),
+                           one.coded()});
+  return roster;
 }
 
 }  // namespace
+
+void add_trouble(node_status& to, std::string kind, std::string text) {
+  to.trouble_kinds.push_back(std::move(kind));
+  to.troubles.push_back(std::move(text));
+}
 
 node_status to_status(const v1::NodeStatus& from, node_status fixed) {
   static constexpr const char* states[] = {"starting", "ready", "draining"};
@@ -102,6 +152,8 @@ node_status to_status(const v1::NodeStatus& from, node_status fixed) {
                       {"repairs_total", storage.repairs_total()},
                       {"damaged_total", storage.damaged_total()},
                       {"lacking", storage.lacking()}};
+    if (storage.capacity() > 0)
+      status.storage.insert({{"room", storage.room()}, {"capacity", storage.capacity()}});
     for (const auto& one : storage.disks()) {
       status.disks.push_back({one.folder(), one.slow() ? "hdd" : "ssd", one.state(), one.pages(),
                               one.bytes(), one.room()});
@@ -115,14 +167,25 @@ node_status to_status(const v1::NodeStatus& from, node_status fixed) {
           "the data folder is full: no new pages are stored here; add a disk or delete objects");
   }
   status.warnings.insert(status.warnings.end(), from.warnings().begin(), from.warnings().end());
-  status.troubles = troubles_of(from);
-  const auto& roster = from.roster();
-  status.roster = {roster.epoch(),
-                   {roster.holders().begin(), roster.holders().end()},
-                   {roster.removed().begin(), roster.removed().end()},
-                   {roster.partitions().begin(), roster.partitions().end()},
-                   {roster.spares().begin(), roster.spares().end()}};
+  warn_of_little_room(from, status);
+  add_troubles(from, status);
+  status.roster = roster_of(from.roster());
   return status;
+}
+
+node_status bare_status(const topology::node& of, const v1::NodeStatus& said) {
+  node_status fixed;
+  fixed.version = said.version();
+  for (const auto role : of.roles)
+    fixed.roles.emplace_back(to_string(role));
+  if (of.s3) fixed.s3 = of.s3->text();
+  if (of.balancer) fixed.balancer = of.balancer->text();
+  if (!said.version().empty() && of.roles.contains(topology::role::access)) {
+    auto& names = fixed.sealing_keys.emplace();
+    for (const auto& name : said.sealing_keys())
+      names.push_back(crypto::hex(name));
+  }
+  return to_status(said, fixed);
 }
 
 }  // namespace dunlin::assembly

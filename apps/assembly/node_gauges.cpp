@@ -58,7 +58,7 @@ void set_storage(metrics& counts, const v1::StorageStatus& from) {
   set("dunlin_storage_free_bytes", "Free bytes in the data folder.", from.free_bytes());
   set("dunlin_storage_full", "1 if the node is too full to store new pages.", from.full() ? 1 : 0);
   set("dunlin_storage_missing_copies", "Copies of pages that this node must still fetch.",
-      from.lacking());
+      from.lacking() - std::min(from.lacking(), from.unrepairable()));
   follow(counts.counter("dunlin_storage_repairs_total",
                         "Pages that this node has repaired from other nodes."),
          from.repairs_total());

@@ -3,6 +3,7 @@
 #include "actors/warden/warden.hpp"
 #include "apps/assembly/node_classes.hpp"
 #include "apps/assembly/nodes_status.hpp"
+#include "messages/classes/classes.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/topology/map_size.hpp"
 #include "runtime/topology/pool_keys.hpp"
@@ -19,11 +20,35 @@ std::uint32_t release_played(const node_context& of) {
   return of.options.tuning.release.value_or(newest_release);
 }
 
-v1::Roster roster_of_holders(const layout& map) {
+void add_set_groups(const layout& map, v1::Roster& to) {
+  std::map<std::pair<std::uint32_t, std::vector<node_id>>, v1::SetGroup*> groups;
+  for (const auto& set : map.replica_sets()) {
+    if (classes::is_external(set.id()) || classes::column_of(set.id()) != 0) continue;
+    auto nodes = classes::nodes_of(map, set.id());
+    std::ranges::sort(nodes);
+    const auto class_id = classes::class_of(set.id());
+    auto& group = groups[{classes::set_id(class_id, classes::kind_of(set.id())), nodes}];
+    if (group == nullptr) {
+      const auto* of = classes::find_class(map, class_id);
+      const auto shape = classes::shape_of(map, set.id());
+      group = to.add_sets();
+      group->set_storage_class(of ? of->name() : std::string(classes::base_name));
+      group->mutable_nodes()->Assign(nodes.begin(), nodes.end());
+      group->set_needed(shape.needed);
+      group->set_quorum(shape.quorum);
+      group->set_coded(classes::is_coded(set.id()));
+    }
+    group->set_count(group->count() + 1);
+  }
+}
+
+v1::Roster roster_of_holders(const layout& map, const node_id& self) {
   auto holders = maps::partition_holders(map);
   holders.merge(maps::set_holders(map));
   v1::Roster roster;
   roster.mutable_holders()->Assign(holders.begin(), holders.end());
+  // The list grows with the cluster, and without these nodes the cluster is down anyway.
+  if (maps::has(map.root_nodes(), self)) add_set_groups(map, roster);
   return roster;
 }
 
@@ -182,11 +207,13 @@ warden_actor start_warden(const node_context& of, const database_part& database,
 }
 
 std::function<std::optional<v1::Roster>()> roster_teller(const node_context& of) {
-  const auto founded = of.founded ? std::optional{roster_of_holders(*of.founded)} : std::nullopt;
-  return [board = of.map, founded]() -> std::optional<v1::Roster> {
+  const auto& self = of.self.name;
+  const auto founded =
+      of.founded ? std::optional{roster_of_holders(*of.founded, self)} : std::nullopt;
+  return [board = of.map, founded, self]() -> std::optional<v1::Roster> {
     const auto map = board->get();
     if (!map) return founded;
-    auto roster = roster_of_holders(*map);
+    auto roster = roster_of_holders(*map, self);
     roster.set_epoch(map->epoch());
     for (const auto& one : map->members())
       if (one.state() == v1::Member::REMOVED)

@@ -33,7 +33,48 @@ json::object to_object(const replica_status& replica) {
   if (!replica.facts.founding.empty()) made["founding"] = replica.facts.founding;
   if (replica.facts.backup_age_s) made["backup_age_s"] = *replica.facts.backup_age_s;
   if (replica.facts.restoring) made["restoring"] = true;
+  if (replica.facts.lost_objects > 0) made["lost_objects"] = replica.facts.lost_objects;
+  if (replica.facts.has_unlisted_losses) made["has_unlisted_losses"] = true;
   return made;
+}
+
+json::object to_object(const roster_status& roster) {
+  json::array sets;
+  for (const auto& one : roster.sets)
+    sets.push_back(json::object{{"class", one.storage_class},
+                                {"nodes", list(one.nodes)},
+                                {"needed", one.needed},
+                                {"quorum", one.quorum},
+                                {"count", one.count},
+                                {"coded", one.coded}});
+  return {{"epoch", roster.epoch},
+          {"holders", list(roster.holders)},
+          {"removed", list(roster.removed)},
+          {"spares", list(roster.spares)},
+          {"partitions", json::array(roster.partitions.begin(), roster.partitions.end())},
+          {"sets", std::move(sets)}};
+}
+
+roster_status read_roster(const json::value& value) {
+  roster_status roster;
+  const json_reader from{value};
+  from.read("epoch", roster.epoch);
+  from.read("holders", roster.holders);
+  from.read("spares", roster.spares);
+  from.read("removed", roster.removed);
+  from.each("partitions", [&](const json::value& one) {
+    boost::system::error_code error;
+    roster.partitions.push_back(one.to_number<partition_id>(error));
+  });
+  from.read_all("sets", roster.sets, [](const json_reader& one, set_group& into) {
+    one.read("class", into.storage_class);
+    one.read("nodes", into.nodes);
+    one.read("needed", into.needed);
+    one.read("quorum", into.quorum);
+    one.read("count", into.count);
+    one.read("coded", into.coded);
+  });
+  return roster;
 }
 
 peer_status read_peer(const json::value& value) {
@@ -68,6 +109,8 @@ replica_status read_replica(const json::value& value) {
   from.read("founding", replica.facts.founding);
   if (from.find("backup_age_s")) from.read("backup_age_s", replica.facts.backup_age_s.emplace());
   from.read("restoring", replica.facts.restoring);
+  from.read("lost_objects", replica.facts.lost_objects);
+  from.read("has_unlisted_losses", replica.facts.has_unlisted_losses);
   return replica;
 }
 
@@ -116,15 +159,11 @@ std::string to_json(const node_status& status) {
       {"disks", std::move(disks)},
       {"warnings", list(status.warnings)},
       {"troubles", list(status.troubles)},
+      {"trouble_kinds", list(status.trouble_kinds)},
       {"bundle", status.bundle},
       {"certificate_ends", status.certificate_ends},
       {"doubts", std::move(doubts)},
-      {"roster", json::object{{"epoch", status.roster.epoch},
-                              {"holders", list(status.roster.holders)},
-                              {"removed", list(status.roster.removed)},
-                              {"spares", list(status.roster.spares)},
-                              {"partitions", json::array(status.roster.partitions.begin(),
-                                                         status.roster.partitions.end())}}},
+      {"roster", to_object(status.roster)},
       {"sealing_keys",
        status.sealing_keys ? json::value(list(*status.sealing_keys)) : json::value(nullptr)}});
 }
@@ -149,6 +188,7 @@ result<node_status> parse_node_status(std::string_view text) {
   from.each("partitions", [&](const auto& one) { status.partitions.push_back(read_replica(one)); });
   from.read("warnings", status.warnings);
   from.read("troubles", status.troubles);
+  from.read("trouble_kinds", status.trouble_kinds);
   from.read("bundle", status.bundle);
   from.read("certificate_ends", status.certificate_ends);
   from.read_all("doubts", status.doubts, [](const json_reader& one, member_doubt& into) {
@@ -166,16 +206,7 @@ result<node_status> parse_node_status(std::string_view text) {
     one.read("bytes", into.bytes);
     one.read("room", into.room);
   });
-  if (const auto* roster = from.find("roster")) {
-    const json_reader said{*roster};
-    said.read("epoch", status.roster.epoch);
-    said.read("holders", status.roster.holders);
-    said.read("spares", status.roster.spares);
-    said.read("removed", status.roster.removed);
-    said.each("partitions", [&](const json::value& one) {
-      status.roster.partitions.push_back(one.to_number<partition_id>(error));
-    });
-  }
+  if (const auto* roster = from.find("roster")) status.roster = read_roster(*roster);
   if (const auto* keys = from.find("sealing_keys"); keys && keys->is_array())
     from.read("sealing_keys", status.sealing_keys.emplace());
   if (const auto* storage = from.find("storage"); storage && storage->is_object())

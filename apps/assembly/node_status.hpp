@@ -29,6 +29,8 @@ struct cluster_facts {
   std::string founding;                      ///< empty: not drawn yet
   std::optional<std::int64_t> backup_age_s;  ///< none: no backup is recorded
   bool restoring = false;                    ///< a restore of the whole cluster is unfinished
+  std::uint64_t lost_objects = 0;            ///< on the list of `dunlin damage`
+  bool has_unlisted_losses = false;
 };
 
 struct replica_status {
@@ -69,6 +71,16 @@ struct disk_status {
   std::uint64_t room = 0;
 };
 
+/// As v1::SetGroup.
+struct set_group {
+  std::string storage_class;
+  std::vector<node_id> nodes;
+  std::uint32_t needed = 1;
+  std::uint32_t quorum = 1;
+  std::uint32_t count = 1;
+  bool coded = false;
+};
+
 /// What the node's map says; at epoch 0 only holders: the cluster is as it was founded.
 struct roster_status {
   std::uint64_t epoch = 0;
@@ -76,6 +88,7 @@ struct roster_status {
   std::vector<node_id> removed;
   std::vector<partition_id> partitions;  ///< that own buckets
   std::vector<node_id> spares{};         ///< unused nodes of pools
+  std::vector<set_group> sets{};         ///< none: this node does not tell
 };
 
 struct node_status {
@@ -94,6 +107,8 @@ struct node_status {
       storage;  ///< pages, bytes, free_bytes, …; empty without the role
   std::vector<std::string> warnings;
   std::vector<std::string> troubles;  ///< why the cluster is not as it was promised to be
+  /// One for each trouble (trouble_kinds.hpp). Releases before 18 do not tell.
+  std::vector<std::string> trouble_kinds;
   /// Their names, that for new objects first. None: no access node, or of a release that does not
   /// tell.
   std::optional<std::vector<std::string>> sealing_keys;

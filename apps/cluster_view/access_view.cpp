@@ -20,9 +20,10 @@ void compare_keys(node_view& node, const std::vector<node_view>& all) {
   for (const auto& other : all) {
     if (!other.sealing_keys || other.sealing_keys->empty()) continue;
     if (lacks(other.sealing_keys->front()))
-      return node.troubles.push_back(fmt::format(
-          "it cannot read what {} encrypts: merge both nodes' sealing-keys files, and restart them",
-          other.name));
+      return node.troubles.push_back(
+          {"sealing_keys", fmt::format("it cannot read what {} encrypts: merge both nodes' "
+                                       "sealing-keys files, and restart them",
+                                       other.name)});
     if (!has_more && std::ranges::any_of(*other.sealing_keys, lacks)) has_more = &other;
   }
   if (has_more)
@@ -45,7 +46,7 @@ void compare_access_nodes(cluster_view& view) {
     return one.release >= release_of_versions;
   });
   for (auto& node : view.nodes) {
-    if (node.state == "down" || std::ranges::count(node.roles, "access") == 0) continue;
+    if (node.state == "down" || !node.is_member() || !node.has_role("access")) continue;
     if (node.sealing_keys) compare_keys(node, view.nodes);
     if (upgraded && release_run_by(node) < release_of_versions)
       node.warnings.push_back(

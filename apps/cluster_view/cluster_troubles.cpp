@@ -64,19 +64,59 @@ std::string missing_sealing_keys(const cluster_view& view) {
       fmt::join(missing, ", "), fmt::join(nodes, ", "));
 }
 
+std::string lost_objects(const assembly::cluster_facts& facts) {
+  if (facts.lost_objects == 0) return {};
+  if (facts.lost_objects == 1) return "1 object or file is lost: see `dunlin damage`";
+  return fmt::format("{} objects or files are lost: see `dunlin damage`", facts.lost_objects);
+}
+
+/// A cluster of one or two nodes cannot do better, so it is not told.
+struct single_copies {
+  bool of_metadata = false, of_objects = false;
+
+  single_copies(const topology::cluster& of, const cluster_view& view) {
+    const auto holds_data = [](const node_view& one) {
+      return one.is_member() && (one.has_role("database") || one.has_role("storage"));
+    };
+    if (std::ranges::count_if(view.nodes, holds_data) < 3) return;
+    of_metadata = std::ranges::any_of(view.partitions,
+                                      [](const auto& one) { return one.replicas.size() == 1; });
+    of_objects =
+        of.options.object_replicas == 1 &&
+        std::ranges::all_of(view.sets, [](const auto& one) { return one.nodes.size() == 1; });
+  }
+};
+
 }  // namespace
 
-std::vector<std::string> cluster_troubles(const cluster_view& view,
-                                          const std::vector<node_answer>& answers,
-                                          const std::vector<node_id>& holders) {
-  std::vector<std::string> all{lost_majorities(view, answers),
-                               unlisted_members(view, answers, holders),
-                               missing_sealing_keys(view)};
+std::vector<trouble> cluster_troubles(const topology::cluster& of, const cluster_view& view,
+                                      const std::vector<node_answer>& answers,
+                                      const std::vector<node_id>& holders) {
+  std::vector<trouble> all{{"no_leader", lost_majorities(view, answers)},
+                           {"unlisted_members", unlisted_members(view, answers, holders)},
+                           {"sealing_keys", missing_sealing_keys(view)},
+                           {"lost_objects", lost_objects(view.facts)}};
+  if (view.facts.has_unlisted_losses)
+    all.push_back({"lost_objects", "more data are lost than `dunlin damage` lists so far"});
   if (view.facts.restoring)
-    all.emplace_back(
-        "a restore is not finished: if it was interrupted, run `dunlin restore` again");
-  std::erase(all, "");
+    all.push_back({"unfinished",
+                   "a restore is not finished: if it was interrupted, run `dunlin restore` again"});
+  for (auto& text : want_of_room(of, answers, view.sets))
+    all.push_back({"full", std::move(text)});
+  if (const single_copies has(of, view); has.of_metadata && has.of_objects)
+    all.push_back({"single_copy",
+                   "the nodes hold only one copy of everything, so the loss of any disk loses "
+                   "data: see \"One copy\" in docs/operating.md"});
+  std::erase_if(all, [](const trouble& one) { return one.text.empty(); });
   return all;
+}
+
+std::vector<std::string> cluster_warnings(const topology::cluster& of, const cluster_view& view) {
+  const single_copies has(of, view);
+  if (has.of_metadata == has.of_objects) return {};
+  return {
+      fmt::format("the cluster holds only one copy of {}: see \"One copy\" in docs/operating.md",
+                  has.of_metadata ? "some metadata" : "its objects")};
 }
 
 }  // namespace dunlin::commands

@@ -2,6 +2,7 @@
 
 #include "apps/cluster_view/access_view.hpp"
 #include "apps/cluster_view/cluster_troubles.hpp"
+#include "apps/cluster_view/redundancy.hpp"
 #include "apps/cluster_view/urls.hpp"
 
 #include <fmt/format.h>
@@ -32,7 +33,7 @@ node_view view_node(const topology::cluster& of, const topology::node& node,
     view.s3 = answer.status->s3;
     view.balancer = answer.status->balancer;
     view.warnings = answer.status->warnings;
-    view.troubles = answer.status->troubles;
+    view.troubles = troubles_in(*answer.status);
     view.sealing_keys = answer.status->sealing_keys;
     return view;
   }
@@ -81,6 +82,15 @@ assembly::roster_status newest_roster(const std::vector<node_answer>& answers) {
                           (newest.epoch == 0 && newest.holders.empty())))
       newest = answer.status->roster;
   return newest;
+}
+
+std::vector<assembly::set_group> newest_sets(const std::vector<node_answer>& answers) {
+  const assembly::roster_status* newest = nullptr;
+  for (const auto& answer : answers)
+    if (answer.status && !answer.status->roster.sets.empty() &&
+        (!newest || answer.status->roster.epoch > newest->epoch))
+      newest = &answer.status->roster;
+  return newest ? newest->sets : std::vector<assembly::set_group>{};
 }
 
 std::vector<partition_view> view_partitions(const topology::cluster& of,
@@ -154,6 +164,13 @@ std::vector<std::string> some(std::vector<std::string> words, std::size_t shown)
   return words;
 }
 
+std::vector<std::string> texts_of(const std::vector<trouble>& troubles) {
+  std::vector<std::string> texts;
+  for (const auto& one : troubles)
+    texts.push_back(one.text);
+  return texts;
+}
+
 void add_stored_facts(cluster_view& view, const std::vector<node_answer>& answers) {
   std::uint64_t applied = 0;
   for (const auto& answer : answers)
@@ -175,12 +192,11 @@ std::string facts_text(const assembly::cluster_facts& facts) {
           : "no backup is recorded");
 }
 
-void judge(cluster_view& view, const std::string& full_disks,
-           const std::vector<std::string>& of_cluster) {
+void judge(cluster_view& view, const std::vector<trouble>& of_cluster) {
   std::vector<std::string> absent, unfit, leaderless;
   auto serves = false, balances = false, takes_legs = false;
   for (const auto& node : view.nodes) {
-    if (node.state == "removed" || node.state == "spare") continue;
+    if (!node.is_member()) continue;
     if (node.state == "down")
       absent.push_back(node.name);
     else if (node.state != "ready")
@@ -188,7 +204,7 @@ void judge(cluster_view& view, const std::string& full_disks,
     else {
       serves = serves || node.s3;
       balances = balances || node.balancer;
-      takes_legs = takes_legs || std::count(node.roles.begin(), node.roles.end(), "access") > 0;
+      takes_legs = takes_legs || node.has_role("access");
     }
   }
   serves = serves || (balances && takes_legs);
@@ -196,24 +212,31 @@ void judge(cluster_view& view, const std::string& full_disks,
     if (!partition.leader) leaderless.push_back(std::to_string(partition.id));
   constexpr std::size_t names_max = 10;
   const auto list_some = [](const auto& words) { return list(some(words, names_max)); };
-  std::vector<std::string> reasons, troubles;
+  auto& found = view.troubles;
+  if (!leaderless.empty())
+    found.push_back({"no_leader", "no leader: partition " + list_some(leaderless)});
+  if (!absent.empty()) found.push_back({"node_down", "down: " + list_some(absent)});
+  if (!unfit.empty()) found.push_back({"node_not_ready", "not ready: " + list_some(unfit)});
+  if (found.empty() && !serves) found.push_back({"no_endpoint", "no S3 endpoint"});
+  view.serves = found.empty();
+  found.insert(found.end(), of_cluster.begin(), of_cluster.end());
+  std::vector<std::string> of_nodes;
   for (const auto& node : view.nodes)
-    for (const auto& trouble : node.troubles)
-      troubles.push_back(fmt::format("{}: {}", node.name, trouble));
-  if (!leaderless.empty()) reasons.push_back("no leader: partition " + list_some(leaderless));
-  if (!absent.empty()) reasons.push_back("down: " + list_some(absent));
-  if (!unfit.empty()) reasons.push_back("not ready: " + list_some(unfit));
-  view.serves = reasons.empty() && serves;
-  reasons.insert(reasons.end(), of_cluster.begin(), of_cluster.end());
-  if (!full_disks.empty()) reasons.push_back(full_disks);
-  troubles = some(std::move(troubles), troubles_max);
-  reasons.insert(reasons.end(), troubles.begin(), troubles.end());
+    for (const auto& one : node.troubles)
+      of_nodes.push_back(fmt::format("{}: {}", node.name, one.text));
+  auto reasons = texts_of(found);
+  std::ranges::move(some(std::move(of_nodes), troubles_max), std::back_inserter(reasons));
   view.health = !leaderless.empty() || !serves ? verdict::down
                 : reasons.empty()              ? verdict::ok
                                                : verdict::degraded;
-  view.reason = reasons.empty() ? (serves ? "every node is ready, every partition has a leader"
-                                          : "no S3 endpoint")
+  view.reason = reasons.empty() ? "every node is ready, every partition has a leader"
                                 : fmt::format("{}", fmt::join(reasons, "; "));
+}
+
+std::string survival_text(const cluster_view& view) {
+  if (view.health == verdict::down) return {};
+  return fmt::format("nodes that may fail: {} (limited by {})\n", view.survives.failures,
+                     view.survives.limited_by);
 }
 
 std::string certificates_text(const cluster_view& view) {
@@ -234,7 +257,39 @@ json::value or_null(const std::optional<T>& value) {
   return value ? json::value(*value) : json::value(nullptr);
 }
 
+json::object health_object(const cluster_view& view) {
+  std::vector<std::string> kinds;
+  for (const auto& [kind, count] : count_troubles(view))
+    kinds.push_back(kind);
+  return {{"verdict", to_string(view.health)},
+          {"reason", view.reason},
+          {"kinds", array(kinds)},
+          {"warnings", array(view.warnings)},
+          {"survives", view.survives.failures},
+          {"limited_by", view.survives.limited_by},
+          {"survives_by_class", json::value_from(view.survives.by_class)}};
+}
+
 }  // namespace
+
+std::vector<trouble> troubles_in(const assembly::node_status& status) {
+  std::vector<trouble> all;
+  for (const auto& text : status.troubles)
+    all.push_back({all.size() < status.trouble_kinds.size() ? status.trouble_kinds[all.size()]
+                                                            : kind_of_old_text(text),
+                   text});
+  return all;
+}
+
+std::map<std::string, std::size_t> count_troubles(const cluster_view& view) {
+  std::map<std::string, std::size_t> counts;
+  for (const auto& one : view.troubles)
+    ++counts[one.kind];
+  for (const auto& node : view.nodes)
+    for (const auto& one : node.troubles)
+      ++counts[one.kind];
+  return counts;
+}
 
 std::string_view to_string(verdict health) {
   switch (health) {
@@ -263,7 +318,10 @@ cluster_view view_of(const topology::cluster& of, const std::vector<node_answer>
     }
   compare_access_nodes(view);
   add_stored_facts(view, answers);
-  judge(view, want_of_room(of, answers), cluster_troubles(view, answers, roster.holders));
+  view.sets = newest_sets(answers);
+  view.warnings = cluster_warnings(of, view);
+  judge(view, cluster_troubles(of, view, answers, roster.holders));
+  view.survives = survival_of(groups_of(of, view));
   return view;
 }
 
@@ -278,7 +336,7 @@ std::string to_json(const cluster_view& view) {
                        {"s3", or_null(node.s3)},
                        {"balancer", or_null(node.balancer)},
                        {"warnings", array(node.warnings)},
-                       {"troubles", array(node.troubles)}};
+                       {"troubles", array(texts_of(node.troubles))}};
     if (node.disk) {
       entry["used_bytes"] = node.disk->used_bytes;
       entry["free_bytes"] = node.disk->free_bytes;
@@ -300,13 +358,13 @@ std::string to_json(const cluster_view& view) {
                                       {"release", partition.release},
                                       {"resting", partition.resting},
                                       {"replicas", array(partition.replicas)}});
-  return json::serialize(json::object{
-      {"cluster", view.cluster},
-      {"founding", view.facts.founding},
-      {"backup_age_s", or_null(view.facts.backup_age_s)},
-      {"nodes", std::move(nodes)},
-      {"partitions", std::move(partitions)},
-      {"health", json::object{{"verdict", to_string(view.health)}, {"reason", view.reason}}}});
+  return json::serialize(json::object{{"cluster", view.cluster},
+                                      {"founding", view.facts.founding},
+                                      {"backup_age_s", or_null(view.facts.backup_age_s)},
+                                      {"lost_objects", view.facts.lost_objects},
+                                      {"nodes", std::move(nodes)},
+                                      {"partitions", std::move(partitions)},
+                                      {"health", health_object(view)}});
 }
 
 std::string to_text(const cluster_view& view) {
@@ -322,12 +380,14 @@ std::string to_text(const cluster_view& view) {
                         node.balancer.value_or(node.s3.value_or("-")), list(node.roles));
     if (!node.error.empty()) text += fmt::format("{:<12} {}\n", "", node.error);
     if (node.doubt) text += fmt::format("{:<12} discovery: {}\n", "", doubt_text(*node.doubt));
-    for (const auto& trouble : node.troubles)
-      text += fmt::format("{:<12} trouble: {}\n", "", trouble);
+    for (const auto& one : node.troubles)
+      text += fmt::format("{:<12} trouble: {}\n", "", one.text);
     for (const auto& warning : node.warnings)
       text += fmt::format("{:<12} warning: {}\n", "", warning);
   }
-  text += certificates_text(view) + facts_text(view.facts);
+  for (const auto& warning : view.warnings)
+    text += fmt::format("warning: {}\n", warning);
+  text += survival_text(view) + certificates_text(view) + facts_text(view.facts);
   text += fmt::format("\n{:<10} {:<12} {:>6}  {:<24} {}\n", "partition", "leader", "term",
                       "replicas", "range");
   for (const auto& partition : view.partitions)

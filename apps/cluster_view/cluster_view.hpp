@@ -3,8 +3,11 @@
 
 #include "apps/cluster_view/node_answer.hpp"
 #include "apps/cluster_view/room_view.hpp"
+#include "apps/cluster_view/trouble_kinds.hpp"
 
+#include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -25,9 +28,12 @@ struct node_view {
   std::vector<assembly::disk_status> disks;
   std::string error;  ///< why it is down
   std::vector<std::string> warnings;
-  std::vector<std::string> troubles;  ///< copies and replicas that are not whole, and the like
+  std::vector<trouble> troubles;  ///< copies and replicas that are not whole, and the like
   std::optional<std::vector<std::string>> sealing_keys;  ///< as in node_status
   std::optional<assembly::member_doubt> doubt;           ///< the gravest of any daemon
+
+  bool is_member() const { return state != "removed" && state != "spare"; }
+  bool has_role(std::string_view role) const { return std::ranges::count(roles, role) > 0; }
 };
 
 struct partition_view {
@@ -43,6 +49,13 @@ struct partition_view {
 enum class verdict : std::uint8_t { ok, degraded, down };
 std::string_view to_string(verdict health);
 
+/// How many more nodes may fail, whichever they are, while all data can be read and written.
+struct survival {
+  std::size_t failures = 0;
+  std::string limited_by;
+  std::map<std::string, std::size_t> by_class;  ///< the same for the data of one storage class
+};
+
 struct cluster_view {
   std::string cluster;
   std::vector<node_view> nodes;            ///< in file order
@@ -52,7 +65,16 @@ struct cluster_view {
   std::string reason;
   assembly::cluster_facts facts;
   std::set<std::string> needed_sealing_keys;
+  std::vector<assembly::set_group> sets;  ///< none: no node has told them
+  std::vector<trouble> troubles;          ///< besides those of the nodes, as the next
+  std::vector<std::string> warnings;
+  survival survives;
 };
+
+std::vector<trouble> troubles_in(const assembly::node_status& status);
+
+/// Counts the troubles of the cluster and of its nodes by kind.
+std::map<std::string, std::size_t> count_troubles(const cluster_view& view);
 
 /// `answers` are in the order of `of.nodes`. ok: every node is ready, every partition has a leader,
 /// and everything that was promised is there as often as it should be; degraded: something is

@@ -5,29 +5,48 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <set>
 
 namespace dunlin::commands {
 
 namespace {
 
-bool is_full(const node_answer& answer) {
+/// A node that has less room than a page refuses it, although it does not call itself full.
+bool is_full(const node_answer& answer, std::uint64_t page_bytes) {
   if (!answer.status) return false;
-  const auto full = answer.status->storage.find("full");
-  return full != answer.status->storage.end() && full->second != 0;
+  const auto& figures = answer.status->storage;
+  const auto full = figures.find("full"), room = figures.find("room");
+  return (full != figures.end() && full->second != 0) ||
+         (room != figures.end() && room->second < page_bytes);
 }
 
-/// Sets in which a page no longer finds a write quorum.
-std::uint32_t sets_without_quorum(const topology::cluster& of, const std::set<node_id>& full) {
-  std::uint32_t count = 0;
-  for (std::uint32_t set = 0; set < of.options.replica_sets; ++set) {
-    const auto nodes = of.replica_set_nodes(set);
-    const auto left = std::count_if(nodes.begin(), nodes.end(),
-                                    [&](const node_id& name) { return !full.contains(name); });
-    count += left < of.options.write_quorum;
-  }
-  return count;
+std::vector<assembly::set_group> founded_sets(const topology::cluster& of) {
+  std::vector<assembly::set_group> all;
+  for (std::uint32_t set = 0; set < of.options.replica_sets; ++set)
+    all.push_back({"base", of.replica_set_nodes(set), 1, of.options.write_quorum});
+  return all;
 }
+
+/// The sets of one class in which a page no longer finds a write quorum.
+struct shortage {
+  std::uint32_t sets = 0, sets_without_quorum = 0;
+  std::set<node_id> full;
+
+  void add(const assembly::set_group& group, const std::set<node_id>& all_full) {
+    auto among = group.nodes;
+    std::erase_if(among, [&](const node_id& name) { return !all_full.contains(name); });
+    sets += group.count;
+    if (among.empty() || group.nodes.size() - among.size() >= group.quorum) return;
+    sets_without_quorum += group.count;
+    full.insert(among.begin(), among.end());
+  }
+
+  bool refuses_objects() const {
+    constexpr std::uint32_t sets_tried = 3;  // of a write, before it is refused
+    return sets > 0 && sets_without_quorum >= std::min(sets_tried, sets);
+  }
+};
 
 }  // namespace
 
@@ -47,18 +66,32 @@ std::string amount(std::uint64_t bytes) {
   return fmt::format("{:.1f} {}", value, units[unit]);
 }
 
-std::string want_of_room(const topology::cluster& of, const std::vector<node_answer>& answers) {
+std::vector<std::string> want_of_room(const topology::cluster& of,
+                                      const std::vector<node_answer>& answers,
+                                      const std::vector<assembly::set_group>& sets) {
   std::set<node_id> full;
   for (std::size_t i = 0; i < std::min(of.nodes.size(), answers.size()); ++i)
-    if (is_full(answers[i])) full.insert(of.nodes[i].name);
-  const auto lacking = full.empty() ? 0 : sets_without_quorum(of, full);
-  constexpr std::uint32_t sets_tried = 3;  // of a write, before it is refused
-  if (lacking < std::min(sets_tried, of.options.replica_sets)) return {};
-  return fmt::format(
-      "{} refused, the disks of {} are full: add disks, or delete objects and wait about ten "
-      "minutes for their space",
-      lacking == of.options.replica_sets ? "all new objects are" : "some new objects may be",
-      fmt::join(full, ", "));
+    if (is_full(answers[i], of.options.page_bytes)) full.insert(of.nodes[i].name);
+  if (full.empty()) return {};
+  std::map<std::string, std::pair<shortage, shortage>> classes;
+  for (const auto& one : sets.empty() ? founded_sets(of) : sets) {
+    auto& [copies, codes] = classes[one.storage_class];
+    (one.coded ? codes : copies).add(one, full);
+  }
+  std::vector<std::string> all;
+  for (const auto& [name, both] : classes) {
+    const auto& [copies, codes] = both;
+    const auto& worse = copies.refuses_objects() ? copies : codes;
+    if (worse.refuses_objects())
+      all.push_back(fmt::format(
+          "{} new objects{} {} refused, the disks of {} are full: add disks, or delete objects and "
+          "wait about ten minutes for their space",
+          copies.sets_without_quorum == copies.sets ? "all" : "some",
+          classes.size() > 1 ? " of class " + name : "",
+          copies.sets_without_quorum == copies.sets ? "are" : "may be",
+          fmt::join(worse.full, ", ")));
+  }
+  return all;
 }
 
 }  // namespace dunlin::commands

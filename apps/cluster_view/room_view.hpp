@@ -23,8 +23,10 @@ std::optional<room> room_of(const assembly::node_status& status);
 /// "812 B", "1.2 GiB".
 std::string amount(std::uint64_t bytes);
 
-/// Why objects are refused for want of room, and what to do; empty: they are not. `answers` are in
-/// the order of `of.nodes`.
-std::string want_of_room(const topology::cluster& of, const std::vector<node_answer>& answers);
+/// Returns a sentence for each storage class that refuses objects for want of room. `answers` are
+/// in the order of `of.nodes`. Without `sets`, those of the topology file are judged.
+std::vector<std::string> want_of_room(const topology::cluster& of,
+                                      const std::vector<node_answer>& answers,
+                                      const std::vector<assembly::set_group>& sets);
 
 }  // namespace dunlin::commands

@@ -105,7 +105,7 @@ private:
         work.request<v1::NodeStatus>(node_.manager_of(of.name), view_timeout, v1::GetNodeStatus());
     const auto said = co_await asking;
     if (!said) co_return "";
-    auto status = bare_status(of, *said);
+    auto status = assembly::bare_status(of, *said);
     status.warnings.emplace_back("the console shows only its status until it is upgraded");
     co_return to_json(status);
   }
@@ -117,16 +117,6 @@ private:
 };
 
 }  // namespace
-
-assembly::node_status bare_status(const topology::node& of, const v1::NodeStatus& said) {
-  assembly::node_status fixed;
-  fixed.name = of.name;
-  for (const auto role : of.roles)
-    fixed.roles.emplace_back(to_string(role));
-  if (of.s3) fixed.s3 = of.s3->text();
-  if (of.balancer) fixed.balancer = of.balancer->text();
-  return assembly::to_status(said, fixed);
-}
 
 bool is_gathered(const std::string& path) {
   static const std::set<std::string> all{"/balance",         "/coherence",     "/requests",

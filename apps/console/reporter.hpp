@@ -3,7 +3,6 @@
 #pragma once
 
 #include "apps/assembly/node.hpp"
-#include "apps/assembly/node_status.hpp"
 #include "apps/console/relay.hpp"
 
 namespace dunlin::console {
@@ -21,9 +20,6 @@ struct reporter {
   std::function<void(std::string path, std::function<void(const cluster_report&)>)> gather;
   std::function<void(node_id, AdminCall, std::function<void(const AdminAnswer&)>)> call;
 };
-
-/// Returns the part of a status that the node's manager knows without the admin API.
-assembly::node_status bare_status(const topology::node& of, const v1::NodeStatus& said);
 
 /// Returns whether all nodes may be asked for this path together.
 bool is_gathered(const std::string& path);

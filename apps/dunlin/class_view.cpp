@@ -28,6 +28,7 @@ std::string class_table(const ClassReport& report) {
         one.external() ? "-"
                        : fmt::format("{} of {}", std::max(one.tolerates_now(), 0), one.tolerates()),
         one.external() ? "-" : rounded_size(one.raw_bytes()), one.description());
+  text += "SURVIVES counts only a class's data. `dunlin status` says how many nodes may fail.\n";
   for (const auto& one : report.promises()) {
     text += fmt::format("quotas promise {} in {}, which is {:.0f} % of its capacity; {} are used",
                         rounded_size(one.quota_bytes()), one.class_name(), 100 * (1 + one.factor()),

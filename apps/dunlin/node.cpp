@@ -1,5 +1,7 @@
+#include "apps/cluster_view/redundancy.hpp"
 #include "apps/dunlin/launch.hpp"
 #include "apps/dunlin/load.hpp"
+#include "apps/dunlin/poll.hpp"
 #include "runtime/topology/spelling.hpp"
 
 #include <fmt/format.h>
@@ -77,6 +79,37 @@ void add_stop(CLI::App& node, action& chosen) {
       [&chosen, file, name] { chosen = [file, name] { return stop(*file, *name); }; });
 }
 
+int ask_whether_node_can_stop(const std::string& file, const node_id& name, bool as_json) {
+  const auto cluster = cluster_of(file, name);
+  if (!cluster) return called_wrongly;
+  const auto token = load_token(*cluster, file);
+  if (!token) return failed;
+  const auto view = view_of(*cluster, ask_nodes(*cluster, *token, std::chrono::seconds(3)));
+  const auto answer = can_stop(view, groups_of(*cluster, view), name);
+  if (as_json) {
+    std::cout << to_json(name, answer) << '\n';
+  } else {
+    for (const auto& one : answer.outages)
+      std::cout << "warning: " << one << '\n';
+    for (const auto& one : answer.obstacles)
+      complain(fmt::format("{} cannot be stopped now: {}", name, one));
+    if (answer.obstacles.empty()) std::cout << name << " can be stopped\n";
+  }
+  return answer.obstacles.empty() ? done : failed;
+}
+
+void add_can_stop(CLI::App& node, action& chosen) {
+  auto* command = node.add_subcommand(
+      "can-stop",
+      "Ask whether the cluster can spare a node now. The exit code is 0 if it can, and 1 if not.");
+  auto file = file_argument(*command);
+  auto name = name_argument(*command);
+  auto as_json = std::make_shared<bool>(false);
+  command->add_flag("--json", *as_json, "print one JSON object");
+  command->callback(
+      [=, &chosen] { chosen = [=] { return ask_whether_node_can_stop(*file, *name, *as_json); }; });
+}
+
 }  // namespace
 
 void add_node(CLI::App& app, action& chosen) {
@@ -84,6 +117,7 @@ void add_node(CLI::App& app, action& chosen) {
                                      "Run, stop, drain, remove or replace one node. Without a "
                                      "subcommand, the node runs in the foreground until SIGTERM.");
   add_stop(*command, chosen);
+  add_can_stop(*command, chosen);
   add_node_orders(*command, chosen);
 }
 

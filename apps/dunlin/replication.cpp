@@ -53,6 +53,9 @@ void print_links(const ReplicationReport& report) {
       std::cout << "  complete up to " << exact_time(one.complete_ms()) << '\n';
     if (!one.last_error().empty()) std::cout << "  last error: " << one.last_error() << '\n';
   }
+  for (const auto& one : report.abandoned())
+    std::cout << fmt::format("versions of {} that were given up: {}, the latest is {}\n",
+                             one.bucket(), one.versions(), one.last());
   for (const auto& one : report.stores())
     std::cout << "arn:aws:s3:::store:" << one.name() << " is " << one.url() << '\n';
 }
@@ -111,7 +114,7 @@ replication_words& add_replication_command(CLI::App& parent, action& chosen, con
   auto& command = *(words->command = parent.add_subcommand(name, about));
   words->order.set_action(what);
   words->file = what == ReplicationOrder::LIST ? optional_file(command) : file_argument(command);
-  if (what >= ReplicationOrder::ADD_STORE)
+  if (what == ReplicationOrder::ADD_STORE || what == ReplicationOrder::REMOVE_STORE)
     command.add_option("NAME", *words->order.mutable_store(), "of the store")->required();
   else if (what != ReplicationOrder::LIST && what != ReplicationOrder::RESUME)
     command.add_option("BUCKET", *words->order.mutable_bucket(), "its name")->required();
@@ -170,6 +173,14 @@ void add_replication(CLI::App& app, action& chosen) {
                      [&store] { store.order.set_insecure(true); });
   add_replication_command(list, chosen, "remove-store", ReplicationOrder::REMOVE_STORE,
                           "Forget a store that no rule names.");
+  auto& disabling = add_replication_command(
+      list, chosen, "disable", ReplicationOrder::DISABLE,
+      "Switch off the replication rules of any account's bucket. Pending versions are given up.");
+  disabling.command->add_option("--rule", *disabling.order.mutable_rule(),
+                                "switch off only the rule with this ID");
+  add_replication_command(
+      list, chosen, "accept", ReplicationOrder::ACCEPT,
+      "Accept that rules have given up versions of a bucket, so that the status is ok again.");
   auto& bucket = *app.get_subcommand("bucket");
   add_replication_command(
       bucket, chosen, "pin", ReplicationOrder::PIN,

@@ -1,4 +1,4 @@
-// `dunlin restart` and `dunlin upgrade`: one node after the other, each when the cluster is whole.
+// `dunlin restart` and `dunlin upgrade`: one node after the other, each when it can be spared.
 #include "apps/backup/progress.hpp"
 #include "apps/dunlin/launch.hpp"
 #include "apps/dunlin/load.hpp"
@@ -77,24 +77,7 @@ public:
   }
 
 private:
-  /// That nodes differ in their sealing keys is what a restart may be about to mend.
-  cluster_view look() const {
-    auto answers = ask_nodes(of_, token_, 2s);
-    for (auto& one : answers) {
-      if (!one.status) continue;
-      if (one.status->sealing_keys) one.status->sealing_keys->clear();
-      for (auto& replica : one.status->partitions) {
-        replica.sealing_keys.clear();
-        replica.facts.restoring = false;  // a restore may be waiting for those keys
-      }
-    }
-    return view_of(of_, answers);
-  }
-
-  std::string not_whole() const {
-    const auto now = look();
-    return now.health == verdict::ok ? std::string{} : now.reason;
-  }
+  cluster_view look() const { return view_of(of_, ask_nodes(of_, token_, 2s)); }
 
   void show(const cluster_view& now, const rollout& plan) const {
     for (const auto& name : plan.order) {
@@ -127,7 +110,7 @@ private:
     await([&] {
       const auto said = status_of(name);
       if (said) life = said->incarnation;
-      return said ? not_whole() : name + " does not answer";
+      return said ? why_not_restart(of_, look(), name) : name + " does not answer";
     });
     start_again(name);
     await([&] {
@@ -138,7 +121,7 @@ private:
             fmt::format("{} has not started as {}: install that version on its machine. The "
                         "remaining nodes were not restarted",
                         name, wish_.version)};
-      const auto why = not_whole();
+      const auto why = why_not_back(look(), name);
       return why.empty() ? unreached_by_balancers(name) : why;
     });
     std::cout << fmt::format("{} is back after {:.1f} s", name,

@@ -1,6 +1,9 @@
 #include "apps/dunlin/rollout.hpp"
 
+#include "apps/cluster_view/redundancy.hpp"
+
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <charconv>
@@ -9,25 +12,14 @@ namespace dunlin::commands {
 
 namespace {
 
-bool has_role(const node_view& node, std::string_view role) {
-  return std::ranges::count(node.roles, role) > 0;
+/// A rollout goes through all nodes, so it needs each of them to answer.
+std::string absence_in(const cluster_view& now) {
+  return now.serves ? "" : fmt::format("the cluster is {}: {}", to_string(now.health), now.reason);
 }
 
-std::vector<std::string> outages_of(const topology::cluster& of, const cluster_view& now) {
-  std::vector<std::string> all;
-  const auto with = [&](std::string_view role) {
-    return std::ranges::count_if(now.nodes, [&](const node_view& one) {
-      return one.state != "removed" && one.state != "spare" && has_role(one, role);
-    });
-  };
-  if (of.options.partition_replicas < 3)
-    all.emplace_back(
-        "with fewer than 3 replicas of metadata, requests wait or fail while one restarts");
-  if (std::cmp_less_equal(with("storage"), of.options.write_quorum))
-    all.emplace_back("no storage node can be spared: writes fail while one restarts");
-  if (with("access") < 2)
-    all.emplace_back("there is one access node: requests fail while it restarts");
-  return all;
+std::string refusal_for(const node_id& name, const stop_answer& answer) {
+  if (answer.obstacles.empty()) return {};
+  return fmt::format("{} cannot be stopped now: {}", name, fmt::join(answer.obstacles, "; "));
 }
 
 std::vector<std::string> later_releases(const cluster_view& now, std::string_view version) {
@@ -67,17 +59,32 @@ rollout plan_rollout(const topology::cluster& of, const cluster_view& now,
   // Partitions take new commands once their voters know them: then all others have to.
   for (const auto votes : {false, true})
     for (const auto& node : now.nodes)
-      if (node.state != "removed" && node.state != "spare" && has_role(node, "database") == votes &&
+      if (node.is_member() && node.has_role("database") == votes &&
           (version.empty() || node.version != version))
         plan.order.push_back(node.name);
   if (!version.empty()) plan.objections = later_releases(now, version);
   for (const auto& node : now.nodes)
     object_to_dropped_disks(of, node, plan);
-  if (now.health != verdict::ok)
-    plan.objections.push_back(
-        fmt::format("the cluster is {}: {}", to_string(now.health), now.reason));
-  if (!plan.order.empty()) plan.warnings = outages_of(of, now);
+  auto obstacle = absence_in(now);
+  const auto groups = groups_of(of, now);
+  for (const auto& name : plan.order) {
+    const auto answer = can_stop(now, groups, name);
+    if (obstacle.empty()) obstacle = refusal_for(name, answer);
+    for (const auto& one : answer.outages)
+      if (std::ranges::count(plan.warnings, one) == 0) plan.warnings.push_back(one);
+  }
+  if (!obstacle.empty()) plan.objections.push_back(std::move(obstacle));
   return plan;
+}
+
+std::string why_not_restart(const topology::cluster& of, const cluster_view& now,
+                            const node_id& name) {
+  return now.serves ? refusal_for(name, can_stop(now, groups_of(of, now), name)) : absence_in(now);
+}
+
+std::string why_not_back(const cluster_view& now, const node_id& name) {
+  return now.serves ? why_incomplete(*std::ranges::find(now.nodes, name, &node_view::name))
+                    : absence_in(now);
 }
 
 }  // namespace dunlin::commands

@@ -22,4 +22,9 @@ struct rollout {
 rollout plan_rollout(const topology::cluster& of, const cluster_view& now,
                      std::string_view version);
 
+/// These return what a rollout waits for before and after a node's restart, or an empty text.
+std::string why_not_restart(const topology::cluster& of, const cluster_view& now,
+                            const node_id& name);
+std::string why_not_back(const cluster_view& now, const node_id& name);
+
 }  // namespace dunlin::commands

@@ -1,6 +1,8 @@
 // Primitives of lua/operations.lua: calls of the admin API, and changes to simulated machines.
+#include "apps/admin/admin.hpp"
 #include "apps/assembly/nodes_status.hpp"
 #include "apps/assembly/proto_json.hpp"
+#include "apps/cluster_view/cluster_view.hpp"
 #include "apps/scenario/binding.hpp"
 #include "apps/worlds/simulated_faults.hpp"
 
@@ -73,6 +75,22 @@ int strike(lua_State* lua, backstage& of) {
   return give(lua, of.world.machines().strike(text_at(lua, 1)));
 }
 
+/// Takes a region's name and the encoded statuses of the nodes that answer.
+int survivable_failures(lua_State* lua, backstage& of) {
+  std::map<node_id, v1::NodeStatus> said;
+  for (const auto& bytes : texts_at(lua, 2))
+    if (v1::NodeStatus one; one.ParseFromString(bytes)) said[one.name()] = one;
+  for (const auto& region : of.world.regions()) {
+    if (region.options.region != text_at(lua, 1)) continue;
+    std::vector<commands::node_answer> answers;
+    for (const auto& node : region.nodes)
+      if (auto& answer = answers.emplace_back(); said.contains(node.name))
+        answer.status = assembly::bare_status(node, said.at(node.name));
+    return give(lua, commands::view_of(region, answers).survives.failures);
+  }
+  return 0;
+}
+
 int fault_kinds(lua_State* lua, backstage&) { return give(lua, worlds::simulated_faults::kinds()); }
 
 constexpr auto of_operations = std::to_array<luaL_Reg>({
@@ -86,6 +104,7 @@ constexpr auto of_operations = std::to_array<luaL_Reg>({
     {"new_machine", bound<new_machine>},
     {"set_removed", bound<set_removed>},
     {"strike", bound<strike>},
+    {"survivable_failures", bound<survivable_failures>},
     {nullptr, nullptr},
 });
 

@@ -13,6 +13,8 @@ inline constexpr module_protocol<PieceCommand, PieceQuery, PieceReply> piece_pro
     6, release_of_replication};
 inline constexpr module_protocol<RootCommand, RootQuery, RootReply> root_protocol{
     7, release_of_replication};
+/// From this release on, the root partition records the versions that rules have given up.
+inline constexpr std::uint32_t release_of_abandonments = 18;
 
 /// A lane is the queue of a bucket's changes for one destination. A standby has these three: for
 /// objects, for the rows of files, and for the shards whose rows it has staged but not applied.

@@ -16,12 +16,19 @@ void notices::withdraw(const std::string& about) {
 }
 
 std::vector<std::string> notices::all(weight how) const {
-  const auto lock = std::scoped_lock{guard_};
   std::vector<std::string> texts;
-  for (const auto& [about, one] : posted_)
-    if (one.how == how && std::find(texts.begin(), texts.end(), one.text) == texts.end())
-      texts.push_back(one.text);
+  for (auto& one : named(how))
+    texts.push_back(std::move(one.text));
   return texts;
+}
+
+std::vector<notices::named_text> notices::named(weight how) const {
+  const auto lock = std::scoped_lock{guard_};
+  std::vector<named_text> found;
+  for (const auto& [about, one] : posted_)
+    if (one.how == how && std::ranges::count(found, one.text, &named_text::text) == 0)
+      found.push_back({about, one.text});
+  return found;
 }
 
 }  // namespace dunlin

@@ -24,6 +24,12 @@ public:
   /// In the order of their names.
   std::vector<std::string> all(weight how) const;
 
+  struct named_text {
+    std::string about, text;
+  };
+  /// Returns the same texts, each with the first name under which it was posted.
+  std::vector<named_text> named(weight how) const;
+
 private:
   struct notice {
     weight how;

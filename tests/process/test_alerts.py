@@ -27,7 +27,7 @@ class Alerts(ClusterTest):
 
     def expect(self, changed, *firing):
         """The node's series stay as they are for two hours, with a disk that is half full unless `changed` says otherwise."""
-        series = self.scrape()
+        series = wait_for("the verdict", 10, lambda: "dunlin_lost_objects" in (found := self.scrape()) and found)
         changed = {"dunlin_node_folder_free_bytes": 50, "dunlin_node_folder_size_bytes": 100, **changed}
         self.assertLessEqual(changed.keys(), series.keys())
         folder = Path(self.cluster.folder)
@@ -41,10 +41,22 @@ class Alerts(ClusterTest):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_each_fires_for_its_cause_alone(self):
+        self.cluster.wait_verdict("ok")
         self.expect({})
         self.expect({"dunlin_node_folder_free_bytes": 10, "dunlin_storage_used_bytes": 0}, "DunlinDiskFillsUp")
         self.expect({'dunlin_partition_leads{partition="0"}': 0}, "DunlinPartitionWithoutLeader")
         self.expect({"dunlin_storage_missing_copies": 3}, "DunlinCopiesMissing")
+        self.expect({'dunlin_cluster_verdict{verdict="down"}': 1}, "DunlinDown")
+        self.expect({'dunlin_cluster_verdict{verdict="degraded"}': 1}, "DunlinDegraded")
+        self.expect({'dunlin_cluster_troubles{kind="full"}': 1}, "DunlinTrouble")
+        self.expect({'dunlin_node_troubles{kind="s3_certificate"}': 1}, "DunlinTrouble")
+        self.expect({"dunlin_lost_objects": 2}, "DunlinObjectsLost")
+
+    def test_the_manual_describes_each_kind_of_trouble(self):
+        kinds = re.findall(r'dunlin_node_troubles\{kind="(\w+)"', " ".join(self.scrape()))
+        self.assertIn("other", kinds)
+        manual = (ROOT / "docs/operating.md").read_text()
+        self.assertEqual([kind for kind in kinds if f"`{kind}`" not in manual], [])
 
     def test_a_partition_that_has_ended_leaves_no_series(self):
         def leads():

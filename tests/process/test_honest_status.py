@@ -4,6 +4,7 @@ import os
 import subprocess
 import sys
 import unittest
+import urllib.request
 from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
@@ -27,6 +28,35 @@ class HonestStatus(unittest.TestCase):
         yesterday.write_text(Path(cluster.file).read_text().rpartition("[[node]]")[0])
         dunlin("node", "stop", cluster.file, "n4")
         wait_for("n4 is named", 10, lambda: "n4 (down)" in reason(yesterday))
+
+    def test_command_route_metrics_and_shell_agree_on_what_may_still_fail(self):
+        cluster = self.make(partitions=1)
+        cluster.up()
+        cluster.wait_verdict("ok")
+
+        def metrics():
+            request = urllib.request.Request(f"http://127.0.0.1:{cluster.ports['n2']['admin']}/metrics",
+                                             headers={"Authorization": "Bearer " + cluster.admin_token})
+            with urllib.request.urlopen(request) as answer:
+                return answer.read().decode()
+
+        def expect(failures, verdict):
+            self.assertEqual(cluster.status()["health"]["survives"], failures)
+            self.assertEqual(dunlin("node", "can-stop", cluster.file, "n1").returncode, 1 - failures)
+            self.assertEqual(cluster.ask_admin("n2", "/v1/can-stop/n1", timeout=10) is not None, failures == 1)
+            wait_for("the metric", 10, lambda: f"\ndunlin_cluster_survivable_failures {failures}\n" in metrics())
+            self.assertIn(f'dunlin_cluster_verdict{{verdict="{verdict}"}} 1', metrics())
+            script = Path(cluster.folder, "look.lua")
+            script.write_text(f"expect(status()[1].survives == {failures}, 'the shell has another number')")
+            done = dunlin("run", cluster.file, str(script))
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+        expect(1, "ok")
+        self.assertEqual(cluster.ask_admin("n2", "/v1/can-stop", timeout=10)["node"], "n2")
+        dunlin("node", "stop", cluster.file, "n3")
+        cluster.wait_verdict("degraded")
+        expect(0, "degraded")
+        self.assertIn('dunlin_cluster_troubles{kind="node_down"} 1', metrics())
 
     def test_a_sealing_key_is_missed_for_as_long_as_an_object_needs_it(self):
         cluster = self.make(nodes=1)

@@ -98,8 +98,11 @@ class ForeignStore(unittest.TestCase):
 
     def test_the_status_names_a_version_that_cannot_be_sent(self):
         self.put("a/../b", 10)
-        wait_for("a warning", 30, lambda: 'will not be replicated, the latest is "a/../b"' in dunlin("status", self.cluster.file).stdout)
+        wait_for("a trouble", 30, lambda: 'will not be replicated, the latest is "a/../b"' in dunlin("status", self.cluster.file).stdout)
         self.assertEqual(self.status_of("a/../b"), "FAILED")
+        self.assertIn("abandoned_versions", self.cluster.status()["health"]["kinds"])
+        self.run_command("replication accept", "photos")
+        self.cluster.wait_verdict("ok")
 
     def test_a_restored_bucket_ships_what_was_pending(self):
         self.minio.daemons[0].kill()

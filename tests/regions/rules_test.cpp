@@ -162,9 +162,8 @@ TEST(ReplicationRules, AStoreGetsPlainBytesAfterItsOutage) {
       (std::map<std::string, std::string>{{"copies/k", paged_body}, {"copies/parts", paged_body}}));
   EXPECT_EQ(world.status_of("/data/../escape"), "FAILED");
   world.time().run_for(2s);
-  EXPECT_THAT(
-      world.status("n1").warnings(),
-      testing::Contains(HasSubstr(R"(of data will not be replicated, the latest is "../escape")")));
+  EXPECT_THAT(world.troubles_in(east),
+              HasSubstr(R"(of data will not be replicated, the latest is "../escape")"));
 }
 
 TEST(ReplicationRules, A8APinnedBucketRefusesAllThatLeadsOutside) {

@@ -9,6 +9,7 @@ namespace dunlin::machine {
 inline constexpr table pair_table{37};
 /// A bucket's id follows, or a store's name.
 inline constexpr char pair_mark = 'p', rules_mark = 'r', store_mark = 's', settings_mark = 't';
+inline constexpr char abandoned_mark = 'a';
 
 std::optional<replication::Pair> find_pair(const context& at, const std::string& bucket_id);
 bool has_pairs(const context& at);

@@ -10,7 +10,7 @@ namespace {
 
 using namespace machine;
 
-constexpr std::size_t pairs_max = 10'000, stores_max = 100;
+constexpr std::size_t pairs_max = 10'000, stores_max = 100, abandoning_buckets_max = 1000;
 
 bool has_room_for(const context& at, const std::string& row, std::size_t most) {
   std::size_t count = 0;
@@ -84,11 +84,34 @@ status::Status change_store(context& at, const Store& store) {
   return status::OK;
 }
 
+status::Status add_abandoned(context& at, Abandoned more) {
+  const auto row = abandoned_mark + more.bucket_id();
+  if (more.bucket_id().size() != keys::id_bytes) return status::INVALID;
+  if (!has_room_for(at, row, abandoning_buckets_max)) return status::AT_LIMIT;
+  more.set_count(more.count() + at.get<Abandoned>(pair_table, row).value_or(Abandoned()).count());
+  at.put(pair_table, row, more);
+  return status::OK;
+}
+
+/// Versions that were given up after the operator has looked stay on the record.
+status::Status accept_abandoned(context& at, const Abandoned& seen) {
+  const auto row = abandoned_mark + seen.bucket_id();
+  auto held = at.get<Abandoned>(pair_table, row).value_or(Abandoned());
+  held.set_count(held.count() - std::min(held.count(), seen.count()));
+  if (held.count() == 0)
+    at.store.erase(pair_table, row);
+  else
+    at.put(pair_table, row, held);
+  return status::OK;
+}
+
 status::Status change_pairs(module_writer& rows, const RootCommand& command, RootReply& reply) {
   auto& at = rows.partition();
   if (!at.root()) return status::INVALID;
   at.next_tick();
   if (command.has_store()) return change_store(at, command.store());
+  if (command.has_abandoned()) return add_abandoned(at, command.abandoned());
+  if (command.has_accepted()) return accept_abandoned(at, command.accepted());
   auto next = command.pair();
   const auto was = find_pair(at, next.bucket_id()).value_or(Pair());
   if (next.bucket_id().size() != keys::id_bytes) return status::INVALID;
@@ -112,6 +135,7 @@ status::Status change_pairs(module_writer& rows, const RootCommand& command, Roo
 void list_pairs(const context& at, const std::string& after, RootReply& reply) {
   std::size_t count = 0;
   at.store.scan(pair_table, after + '\0', [&](std::string_view row, std::string_view value) {
+    if (row[0] == abandoned_mark) *reply.add_abandoned() = context::parse<Abandoned>(value);
     if (row[0] == pair_mark) *reply.add_pairs() = context::parse<Pair>(value);
     if (row[0] == store_mark) {
       auto& store = *reply.add_stores();

@@ -13,8 +13,11 @@ interface NodeStatus {
   partitions: {id: number, applied: number, commit: number}[],
   disks: {folder: string, class: string, state: string, bytes: number, room: number}[],
 }
+interface Health {
+  verdict: string, reason: string, warnings: string[], survives: number, limited_by: string, survives_by_class: Record<string, number>,
+}
 export interface Cluster {
-  view: {nodes: NodeView[], partitions: PartitionView[], backup_age_s: number | null, health: {verdict: string, reason: string}},
+  view: {nodes: NodeView[], partitions: PartitionView[], backup_age_s: number | null, health: Health},
   racks: Record<string, string>,
   reports: Report<NodeStatus>[],
 }

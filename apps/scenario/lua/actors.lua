@@ -31,7 +31,7 @@ D.ask_all = ask_all
 function D.learn_actors() return ask_all({list = {}}, function(node, answer) D.known[node] = answer.actors end) end
 
 function D.each_status(visit)
-  ask_all({ask = {name = "manager"}}, function(node, answer) visit(node, core.decode(answer.message, answer.payload)) end)
+  ask_all({ask = {name = "manager"}}, function(node, answer) visit(node, core.decode(answer.message, answer.payload), answer.payload) end)
 end
 
 --- The answer; or nil, and why there is none.
@@ -49,13 +49,17 @@ D.ready = D.verb("ready()", "True if every node runs, is ready and has its links
   return false, why
 end)
 
-local status_columns = D.columns("node", "state", "leads", "links", "pages", "warnings")
+local status_columns = D.columns("node", "state", "leads", "links", "pages", "survives", "warnings")
 
-D.verb("status()", "A row for each node: its state, the partitions that it leads, its warnings.", function()
-  local rows, said = {}, {}
-  D.each_status(function(node, status) said[node] = status end)
+D.verb("status()", "A row for each node: its state, the partitions that it leads, its warnings, and how many more "
+  .. "node failures its region survives.", function()
+  local rows, said, payloads, survives = {}, {}, {}, {}
+  D.each_status(function(node, status, payload) said[node], payloads[#payloads + 1] = status, payload end)
   for i, node in ipairs(core.nodes_with()) do
     local status, row = said[node], {node = node, state = "DOWN", leads = {}}
+    local region = core.region_of(node)
+    survives[region] = survives[region] or core.survivable_failures(region, payloads)
+    row.survives = survives[region]
     if status then
       row.state, row.links, row.warnings, row.pages = status.state, 0, status.warnings, status.storage and status.storage.pages
       for _, peer in ipairs(status.peers) do row.links = row.links + (peer.connected and 1 or 0) end

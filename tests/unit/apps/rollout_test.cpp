@@ -11,7 +11,9 @@ namespace {
 struct Rollout : ::testing::Test {
   Rollout() {
     now.health = verdict::ok;
+    now.serves = true;
     now.partitions.emplace_back().release = 6;
+    now.partitions[0].replicas = {"n1", "n2", "n3"};
     add("n1", {"database", "storage"});
     add("n2", {"database", "storage", "access"});
     add("n3", {"database", "storage"});
@@ -21,6 +23,8 @@ struct Rollout : ::testing::Test {
     auto& node = now.nodes.emplace_back();
     node.name = name;
     node.version = "6.0.0";
+    node.state = "ready";
+    node.disk.emplace();
     node.roles = std::move(roles);
   }
 
@@ -45,13 +49,27 @@ TEST_F(Rollout, NothingBeginsInAClusterThatIsNotWholeOrWithAReleaseThatCannotRea
   EXPECT_THAT(plan_rollout(file, now, "5.0.0").objections,
               ::testing::ElementsAre(::testing::HasSubstr("which 5.0.0 cannot read")));
   now.health = verdict::degraded;
+  now.serves = false;
   now.reason = "down: n2";
   EXPECT_THAT(plan_rollout(file, now, {}).objections,
               ::testing::ElementsAre("the cluster is degraded: down: n2"));
 }
 
+TEST_F(Rollout, OnlyANodeThatCannotBeSparedStopsIt) {
+  now.health = verdict::degraded;
+  now.nodes[1].troubles = {{"events", "a webhook is dead"}};
+  EXPECT_THAT(plan_rollout(file, now, {}).objections, ::testing::IsEmpty());
+  EXPECT_EQ(why_not_back(now, "n2"), "");
+  now.nodes[1].troubles.push_back({"missing_copies", "copies are missing"});
+  EXPECT_THAT(plan_rollout(file, now, {}).objections,
+              ::testing::ElementsAre(::testing::HasSubstr("n1 cannot be stopped now")));
+  EXPECT_EQ(why_not_restart(file, now, "n2"), "");
+  EXPECT_EQ(why_not_back(now, "n2"), "n2 reports: copies are missing");
+}
+
 TEST_F(Rollout, SaysWhereClientsWillNotice) {
   now.nodes.resize(2);
-  file.options.partition_replicas = 1;
+  now.partitions[0].replicas = {"n1"};
+  file.options.object_replicas = 2;
   EXPECT_THAT(plan_rollout(file, now, {}).warnings, ::testing::SizeIs(3));
 }

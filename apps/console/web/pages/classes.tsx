@@ -1,13 +1,13 @@
 // Storage classes, and how the data of one bucket are protected.
 import type {VNode} from "preact";
-import {get, post} from "../api";
+import {get, getCluster, post} from "../api";
 import {bytes, command, link, percent} from "../format";
 import {useLoaded, type Place} from "../hooks";
 import {Action, Form} from "../parts/action";
 import {Badge, Card, Notice, Page, Show, Table, Text, toneOf} from "../parts/widgets";
 
 interface ClassState {
-  name: string, description: string, state: string, is_default: boolean, external: boolean, raw_bytes: number, tolerates: number, tolerates_now: number,
+  name: string, description: string, state: string, is_default: boolean, external: boolean, raw_bytes: number,
 }
 interface ClassReport {
   next: string,
@@ -27,12 +27,12 @@ function AllClasses(): VNode {
   const fields = {name: {label: "Name"}, protection: {label: "Copies or code", hint: "4+2"}, domain: {label: "Failure domain", choices: ["host", "rack", "zone"]}};
   return <Page title="Storage classes" actions={<Action label="Add class" fields={fields} run={addClass}
     command={({name, protection, domain}) => command("class", "add", "FILE", name, protection.includes("+") ? "--code" : "--copies", protection, "--domain", domain)}/>}>
-    <Show of={useLoaded(() => get<ClassReport>("/v1/classes"), 5000)}>{({classes, promises}) => <>
+    <Show of={useLoaded(() => Promise.all([get<ClassReport>("/v1/classes"), getCluster()]), 5000)}>{([{classes, promises}, {view}]) => <>
       <Card><Table rows={classes} columns={{
         "Class": one => one.name + (one.is_default ? " (default)" : ""),
         "Protection": one => <Text of={one.description}/>,
         "State": one => one.external ? "–" : <Badge tone={one.state === "unreadable" ? "bad" : toneOf(one.state)}>{one.state}</Badge>,
-        "Nodes that may fail": one => one.external ? "–" : `${Math.max(one.tolerates_now, 0)} of ${one.tolerates}`,
+        "Nodes that may fail": one => one.name in view.health.survives_by_class ? String(view.health.survives_by_class[one.name]) : "–",
         "On disk": one => one.external ? "–" : bytes(one.raw_bytes),
       }}/></Card>
       <Card title="Promised by quotas"><Table rows={promises} empty="No bucket has a quota of bytes." columns={{

@@ -30,8 +30,10 @@ export function Summary({cluster, ...choice}: MapProps): VNode {
   const {health, partitions, backup_age_s} = cluster.view, nodes = cluster.view.nodes.filter(one => !["removed", "spare"].includes(one.state));
   return <>
     <Notice tone={toneOf(health.verdict)}><b>{verdicts[health.verdict]}</b> ({visible(health.reason)}).</Notice>
+    {health.warnings.map(one => <Notice tone="warn">{visible(one)}</Notice>)}
     <div class="figures">
       <Figure name="Nodes" value={`${nodes.filter(one => one.state === "ready").length} of ${nodes.length}`} note="are ready"/>
+      <Figure name="Nodes that may fail" value={String(health.survives)} note={`limited by ${health.limited_by}`}/>
       <Figure name="Partitions" value={`${partitions.filter(one => one.leader).length} of ${partitions.length}`} note="have a leader"/>
       <Figure name="Stored copies" value={bytes(sum(nodes.map(one => one.used_bytes ?? 0)))} note="on the nodes that answer"/>
       <Figure name="Last backup" value={backup_age_s === null ? "None" : duration(1000 * backup_age_s)} note={backup_age_s === null ? "is recorded" : "ago"}/>

@@ -1,0 +1,178 @@
+#include "apps/cluster_view/redundancy.hpp"
+
+#include <fmt/format.h>
+#include <boost/json.hpp>
+
+#include <algorithm>
+#include <limits>
+
+namespace dunlin::commands {
+
+namespace {
+
+/// `part` is what the node must have complete; with `nothing` it only has to be ready.
+std::string why_it_is_missing(const node_view& node, unreliable part) {
+  if (node.state != "ready") return fmt::format("{} is {}", node.name, node.state);
+  if (part == unreliable::nothing) return {};
+  for (const auto& one : node.troubles)
+    if (const auto affected = unreliable_by(one.kind);
+        affected == part || affected >= unreliable::node)
+      return fmt::format("{} reports: {}", node.name, one.text);
+  if (part == unreliable::pages && node.has_role("storage") && !node.disk)
+    return fmt::format("the storage of {} does not answer", node.name);
+  return {};
+}
+
+class group_list {
+public:
+  explicit group_list(const cluster_view& view) {
+    for (const auto& node : view.nodes)
+      nodes_[node.name] = &node;
+  }
+
+  void add(node_group group, unreliable part) {
+    for (const auto& name : group.nodes) {
+      const auto found = nodes_.find(name);
+      auto why = found == nodes_.end() ? name + " is not in the topology file"
+                                       : why_it_is_missing(*found->second, part);
+      if (!why.empty()) group.missing[name] = std::move(why);
+    }
+    group.wanted = std::max(group.wanted, group.needed);
+    all_.push_back(std::move(group));
+  }
+
+  std::vector<node_group> take() { return std::move(all_); }
+
+private:
+  std::map<node_id, const node_view*> nodes_;
+  std::vector<node_group> all_;
+};
+
+template <class Test>
+std::vector<node_id> members_that(const cluster_view& view, Test passes) {
+  std::vector<node_id> names;
+  for (const auto& node : view.nodes)
+    if (node.is_member() && passes(node)) names.push_back(node.name);
+  return names;
+}
+
+/// Releases before 18 do not say where the sets lie. Any nodes may then share one.
+assembly::set_group assumed_sets(const topology::cluster& of, const cluster_view& view) {
+  auto nodes = members_that(view, [](const node_view& one) { return one.has_role("storage"); });
+  const auto count = static_cast<std::uint32_t>(nodes.size());
+  return {"base", std::move(nodes), count + 1 - std::min(count, of.options.object_replicas),
+          of.options.write_quorum};
+}
+
+void add_classes(const topology::cluster& of, const cluster_view& view, group_list& groups) {
+  const auto is_assumed = view.sets.empty();
+  std::map<std::string, std::pair<std::set<node_id>, std::size_t>> writers;
+  for (const auto& one : is_assumed ? std::vector{assumed_sets(of, view)} : view.sets) {
+    groups.add({"the data of class " + one.storage_class, one.storage_class,
+                fmt::format("class {} has one copy: some objects cannot be read while a node is "
+                            "stopped",
+                            one.storage_class),
+                one.nodes, one.needed, is_assumed ? one.nodes.size() : one.quorum},
+               unreliable::pages);
+    // A write goes to any set that has a quorum, and to copies if no coded set has one.
+    if (one.coded) continue;
+    auto& [nodes, quorum] = writers[one.storage_class];
+    nodes.insert(one.nodes.begin(), one.nodes.end());
+    quorum = one.quorum;
+  }
+  for (const auto& [name, all] : writers)
+    groups.add({"the write quorum of class " + name,
+                name,
+                "no storage node can be spared: writes fail while one is stopped",
+                {all.first.begin(), all.first.end()},
+                all.second},
+               unreliable::nothing);
+}
+
+std::size_t margin_of(const node_group& group) {
+  return group.nodes.size() - std::min(group.nodes.size(), group.missing.size() + group.needed);
+}
+
+/// Returns the troubles that no group shows.
+std::vector<std::string> general_obstacles(const cluster_view& view) {
+  std::vector<std::string> all;
+  for (const auto& one : view.troubles)
+    if (one.kind == "no_leader" || unreliable_by(one.kind) == unreliable::any_node)
+      all.push_back(one.text);
+  for (const auto& node : view.nodes)
+    for (const auto& one : node.troubles)
+      if (node.is_member() && unreliable_by(one.kind) == unreliable::any_node)
+        all.push_back(fmt::format("{} reports: {}", node.name, one.text));
+  return all;
+}
+
+}  // namespace
+
+std::vector<node_group> groups_of(const topology::cluster& of, const cluster_view& view) {
+  group_list groups(view);
+  for (const auto& one : view.partitions)
+    groups.add(
+        {fmt::format("the metadata of partition {}", one.id), "",
+         "with fewer than 3 replicas of metadata, requests wait or fail while one is stopped",
+         one.replicas, (one.replicas.size() / 2) + 1},
+        unreliable::metadata);
+  add_classes(of, view, groups);
+  const auto* const one_entrance =
+      "there is one access node or S3 endpoint: requests fail while it is stopped";
+  groups.add({"the access role", "", one_entrance,
+              members_that(view, [](const node_view& one) { return one.has_role("access"); })},
+             unreliable::nothing);
+  groups.add({"the S3 endpoint", "", one_entrance,
+              members_that(view, [](const node_view& one) { return one.s3 || one.balancer; })},
+             unreliable::nothing);
+  return groups.take();
+}
+
+survival survival_of(const std::vector<node_group>& groups) {
+  if (groups.empty()) return {};
+  const auto& weakest = *std::ranges::min_element(groups, {}, margin_of);
+  survival found{margin_of(weakest), weakest.what, {}};
+  auto common = std::numeric_limits<std::size_t>::max();
+  for (const auto& one : groups)
+    if (one.storage_class.empty()) common = std::min(common, margin_of(one));
+  for (const auto& one : groups) {
+    if (one.storage_class.empty()) continue;
+    auto& least = found.by_class.try_emplace(one.storage_class, common).first->second;
+    least = std::min(least, margin_of(one));
+  }
+  return found;
+}
+
+std::string why_incomplete(const node_view& node) {
+  auto why = why_it_is_missing(node, unreliable::metadata);
+  return why.empty() ? why_it_is_missing(node, unreliable::pages) : why;
+}
+
+stop_answer can_stop(const cluster_view& view, const std::vector<node_group>& groups,
+                     const node_id& name) {
+  stop_answer answer{general_obstacles(view), {}};
+  std::set<node_id> named{name};
+  for (const auto& one : groups) {
+    if (std::ranges::count(one.nodes, name) == 0) continue;
+    const auto others = one.nodes.size() - 1;
+    if (others < one.needed && std::ranges::count(answer.outages, one.outage) == 0)
+      answer.outages.push_back(one.outage);
+    // A group that can never do without a node must at least have all the others.
+    const auto remaining = others - (one.missing.size() - one.missing.count(name));
+    if (remaining >= std::min(one.wanted, others)) continue;
+    for (const auto& [other, why] : one.missing)
+      if (named.insert(other).second)
+        answer.obstacles.push_back(fmt::format("it is needed for {} while {}", one.what, why));
+  }
+  return answer;
+}
+
+std::string to_json(const node_id& name, const stop_answer& answer) {
+  return boost::json::serialize(boost::json::object{
+      {"node", name},
+      {"can_stop", answer.obstacles.empty()},
+      {"obstacles", boost::json::array(answer.obstacles.begin(), answer.obstacles.end())},
+      {"outages", boost::json::array(answer.outages.begin(), answer.outages.end())}});
+}
+
+}  // namespace dunlin::commands
