@@ -23,6 +23,8 @@ foreach(folder files classes events regions tenants simulation)
   add_subdirectory(${folder})
 endforeach()
 dunlin_test_program(feature CASES)
+add_subdirectory(damage)
+dunlin_test_program(damage CASES)
 add_subdirectory(modules)  # It adds a module to its whole process.
 dunlin_test_program(module CASES)
 add_subdirectory(scenarios)

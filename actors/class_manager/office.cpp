@@ -1,7 +1,8 @@
 #include "actors/class_manager/office.hpp"
 
-#include "messages/replication/rules.hpp"
+#include "messages/clock_jump.hpp"
 #include "runtime/jobs/ownership.hpp"
+#include "runtime/jobs/stored_buckets.hpp"
 
 namespace dunlin::classes {
 
@@ -26,51 +27,12 @@ task<v1::BucketRecord> office::served_bucket(const std::string& name) {
   co_return std::move(*found);
 }
 
-static v1::BucketRecord with_class_settings(v1::BucketRecord bucket) {
-  const auto is_foreign = [](const v1::BucketSetting& one) {
-    return one.kind() != v1::BucketSetting::PROTECTION && one.kind() != v1::BucketSetting::QUOTA &&
-           one.kind() != v1::BucketSetting::PINNED;
-  };
-  auto& settings = *bucket.mutable_settings();
-  settings.erase(std::remove_if(settings.begin(), settings.end(), is_foreign), settings.end());
-  bucket.clear_policy();
-  return bucket;
-}
-
-static task<replication::RootReply> ask_about_pairs(office& at,
-                                                    const replication::RootQuery& query) {
-  auto asking = at.work.ask(to_partition(0), replication::root_protocol.query("", "", query));
-  const auto said = co_await asking;
-  replication::RootReply reply;
-  reply.ParseFromString(said.payload());
-  co_return reply;
-}
-
-/// The pages of standbys and of stranded buckets lie in this cluster too.
-static task<void> add_standbys(office& at, std::vector<v1::BucketRecord>& all) {
-  replication::RootQuery listing, one;
-  listing.set_list_after("");
-  do {
-    const auto page = co_await ask_about_pairs(at, listing);
-    for (const auto& pair : page.pairs()) {
-      if (replication::is_owner(pair.stage())) continue;
-      one.set_settings(pair.bucket_id());
-      const auto saved = co_await ask_about_pairs(at, one);
-      if (saved.has_settings()) all.push_back(with_class_settings(saved.settings().bucket()));
-    }
-    listing.set_list_after(page.next_after());
-  } while (!listing.list_after().empty());
-}
-
 task<std::vector<v1::BucketRecord>> office::list_buckets() {
+  auto stored = co_await jobs::list_stored_buckets(work);
   std::vector<v1::BucketRecord> all;
-  for (jobs::bucket_pages pages(work); pages.has_more();) {
-    auto page = co_await pages.next();
-    for (auto& one : page)
-      if (one.state() != v1::BucketRecord::ELSEWHERE)
-        all.push_back(with_class_settings(std::move(one)));
-  }
-  co_await add_standbys(*this, all);
+  all.reserve(stored.size());
+  for (auto& one : stored)
+    all.push_back(std::move(one.record));
   co_return all;
 }
 
@@ -149,6 +111,10 @@ task<PageReply> office::list_reservations(partition_id partition,
   auto asking = work.ask(to_partition(partition), protocol.query("", "", query));
   const auto reply = co_await asking;
   auto page = pages_in(reply);
+  // While the clocks are in doubt, no reservation counts as old.
+  if (const auto now_ms = options.clock->now_ms(); !may_delete_by_age(reply, now_ms))
+    for (auto& one : *page.mutable_reservations())
+      one.set_since_ms(now_ms);
   cursor = page.next_reservation();
   if (cursor->empty()) cursor.reset();
   co_return page;

@@ -121,11 +121,17 @@ task<void> ops::read(compound& c) {
   c.out.flag(begin + length == reply->inode().size()).u32(length);
   const auto began = c.node.now();
   c.cluster.read_hint.set_threshold(c.file().in->settings.congestion_threshold());
-  if (length >= shared_read_bytes_min && length % 4 == 0 && c.position + 1 == c.operations) {
-    c.tail = co_await read_shared(c.cluster, map, begin, length);
-  } else {
-    co_await read_mapped(c.cluster, map, begin, length, c.out.bytes);
-    c.out.bytes.append(-length & 3U, '\0');
+  try {
+    if (length >= shared_read_bytes_min && length % 4 == 0 && c.position + 1 == c.operations) {
+      c.tail = co_await read_shared(c.cluster, map, begin, length);
+    } else {
+      co_await read_mapped(c.cluster, map, begin, length, c.out.bytes);
+      c.out.bytes.append(-length & 3U, '\0');
+    }
+  } catch (const unanswered& met) {
+    if (met.code == ec::not_found || met.code == ec::damaged)
+      c.cluster.report_unreadable({.bucket_id = c.file().in->id, .inode = c.file().number});
+    throw;
   }
   note_read(c.node.usage[c.file().in->id], map, length, c.node.now() - began);
 }

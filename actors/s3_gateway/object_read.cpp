@@ -21,6 +21,10 @@ namespace {
 
 constexpr std::uint32_t parts_a_query = 200;
 
+std::uint64_t place_of(const v1::ObjectRecord& one) {
+  return one.place() != 0 ? one.place() : one.tick();
+}
+
 failure absence(const context& c, v1::CommandReply::Status status, const v1::ObjectRecord& found) {
   auto missing = error_of(status);
   missing.details.emplace_back("Key", c.where.key);
@@ -208,9 +212,6 @@ task<bool> range_reader::find_again() {
   } catch (const failure&) {
     co_return false;
   }
-  const auto place_of = [](const v1::ObjectRecord& one) {
-    return one.place() != 0 ? one.place() : one.tick();
-  };
   if (said.tick == record_.tick() || place_of(said.record->object()) != place_of(record_))
     co_return false;
   newer_ = said.record->object().layout();
@@ -227,6 +228,9 @@ task<buffer> range_reader::next(std::size_t size) {
     has_begun_ = true;
     co_return piece;
   } catch (const unreadable& failed) {
+    if (failed.why == ec::not_found || failed.why == ec::damaged)
+      c_.world.report_unreadable(
+          {c_.bucket.id(), c_.where.key, holds_files(c_) ? 0 : place_of(record_)});
     if (!has_begun_) throw;
     first = failed;
   }

@@ -39,6 +39,7 @@ client_setup setup_of(const s3_gateway_options& options, const s3_gateway_parts&
                          parts.at_hand};
   made.random = parts.random;
   made.map = parts.map;
+  made.suspects = parts.suspects;
   if (parts.numbers)
     made.on_query = [numbers = parts.numbers](std::string_view type) {
       numbers

@@ -77,7 +77,8 @@ struct s3_gateway_parts {
   std::shared_ptr<http::relay> forwards{};
   std::shared_ptr<const map_board> map{};
   events::desk_actor targets{};
-  std::shared_ptr<goal_watch> goals{};  ///< may be null
+  std::shared_ptr<goal_watch> goals{};                    ///< may be null
+  std::shared_ptr<cluster_io::suspect_board> suspects{};  ///< may be null
 };
 
 /// How access_node starts and refuses requests, without knowing this folder. The first turn follows

@@ -10,11 +10,13 @@
 #include "apps/admin/admin_nodes.hpp"
 #include "apps/admin/admin_quota.hpp"
 #include "apps/admin/admin_status.hpp"
+#include "apps/admin/admin_verdict.hpp"
 #include "apps/admin/admin_views.hpp"
 #include "apps/admin/admin_world.hpp"
 #include "apps/admin/routes.hpp"
 #include "apps/assembly/quota_status.hpp"
 #include "messages/classes/manager.hpp"
+#include "messages/damage/desk.hpp"
 #include "messages/events/desk.hpp"
 #include "messages/files/manager.hpp"
 #include "messages/replication/desk.hpp"
@@ -49,6 +51,9 @@ std::vector<admin_route>& admin_routes() {
       in_console({"GET", "/coherence", reading,
                   "Returns the state of caches and queue (`apps/assembly/coherence_status.hpp`).",
                   show_coherence}),
+      {"GET", "/v1/can-stop/", reading,
+       "Answers 200 if the cluster can spare this node, or the node `NAME`, and otherwise 503.",
+       show_can_stop},
       {"GET", "/metrics", reading, "Returns the metrics as Prometheus text.", show_metrics},
       {"GET", "/faults", reading, "Returns how many cache updates the node loses on purpose.",
        show_faults},
@@ -108,6 +113,12 @@ std::vector<admin_route>& admin_routes() {
           "Changes storage classes, stores and policies.")),
       in_console(route<classes::ClassOrder, classes::ClassReport, classes::manager_actor>(
           "GET", "/v1/classes", reading, "class manager", "Lists the storage classes.")),
+      in_console(route<damage::DamageOrder, damage::DamageReport, damage::desk_actor>(
+          "POST", "/v1/damage", admin, "scrub manager",
+          "Starts a scrub, or lists, checks or accepts lost objects.")),
+      in_console(route<damage::DamageOrder, damage::DamageReport, damage::desk_actor>(
+          "GET", "/v1/damage", reading, "scrub manager",
+          "Lists the scrubs and the first lost objects.")),
       in_console(route<events::TargetOrder, events::TargetReport, events::desk_actor>(
           "POST", "/v1/events", admin, "event desk", "Tests or purges an event target.")),
       in_console(route<events::TargetOrder, events::TargetReport, events::desk_actor>(

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/partition/classes/module.hpp"
+#include "actors/partition/damage/module.hpp"
 #include "actors/partition/events/module.hpp"
 #include "actors/partition/files/module.hpp"
 #include "actors/partition/replication/module.hpp"
@@ -16,7 +17,7 @@ namespace dunlin::assembly {
 inline std::vector<machine::module_spec> product_modules() {
   return {files::file_commands(),       files::session_commands(),  files::loan_commands(),
           classes::page_commands(),     events::backlog_commands(), replication::piece_commands(),
-          replication::pair_commands(), tenants::usage_commands()};
+          replication::pair_commands(), tenants::usage_commands(),  damage::damage_commands()};
 }
 
 inline void register_modules() {

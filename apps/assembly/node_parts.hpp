@@ -21,6 +21,7 @@
 #include "apps/assembly/node_roster.hpp"
 #include "messages/classes/store_link.hpp"
 #include "messages/layout.hpp"
+#include "runtime/client/suspects.hpp"
 #include "runtime/links/links.hpp"
 #include "runtime/links/pages/page_link.hpp"
 #include "runtime/links/pages/page_server.hpp"
@@ -64,6 +65,8 @@ struct node_context {
   std::shared_ptr<connection_table> connections;
   std::shared_ptr<replication::hold_board> holds = std::make_shared<replication::hold_board>();
   std::shared_ptr<jobs::registry> job_states;
+  std::shared_ptr<cluster_io::suspect_board> suspects =
+      std::make_shared<cluster_io::suspect_board>();
 
   /// Makes a function that names a node which has not been heard to run the release, if there is
   /// one. Removed nodes and stopped spares do not count, nor with `only_connected` any other absent

@@ -12,6 +12,13 @@ namespace dunlin::assembly {
 
 namespace {
 
+/// A new disk looks the same, but a needless scrub does no harm.
+bool may_have_lost_a_disk(const extents::store_status& found) {
+  return found.pages == 0 || std::ranges::any_of(found.disks, [](const auto& one) {
+           return one.away || (one.pages == 0 && !one.drains);
+         });
+}
+
 /// Run by the extent writer, which may outlive the node by a turn. To look through many pages takes
 /// its time, in which the node votes, leads and serves already.
 store_opener opener(const node_context& of) {
@@ -19,15 +26,16 @@ store_opener opener(const node_context& of) {
   if (of.options.tuning.extent_bytes_max > 0)
     options.extent_bytes_max = of.options.tuning.extent_bytes_max;
   of.board->post("pages", notices::weight::trouble, "its pages are still being opened");
-  return
-      [ports = of.ports, cluster = of.cluster.options, self = of.self, options, board = of.board,
-       founding = of.folder->founding(), tell = of.options.opened_pages]() -> result<shared_store> {
-        auto store = open_pages(ports, cluster, self, options, founding);
-        if (!store) return store.error();
-        if (tell) tell(*store);
-        board->withdraw("pages");
-        return store;
-      };
+  return [ports = of.ports, cluster = of.cluster.options, self = of.self, options, board = of.board,
+          suspects = of.suspects, founding = of.folder->founding(),
+          tell = of.options.opened_pages]() -> result<shared_store> {
+    auto store = open_pages(ports, cluster, self, options, founding);
+    if (!store) return store.error();
+    if (tell) tell(*store);
+    if (may_have_lost_a_disk((*store)->status())) suspects->report_lost_disk();
+    board->withdraw("pages");
+    return store;
+  };
 }
 
 page_at_hand at_hand_in(const late_store& store) {

@@ -1,6 +1,7 @@
 #include "apps/assembly/proto_json.hpp"
 
 #include "messages/vocabulary.hpp"
+#include "runtime/crypto/hash.hpp"
 
 #include <cmath>
 
@@ -16,6 +17,22 @@ json::value finite(double number) {
   return std::isfinite(number) ? json::value(number) : json::value(nullptr);
 }
 
+/// Protobuf's JSON mapping has bytes in Base64. The routes from before release 18 show them as
+/// text.
+bool is_in_base64(const FieldDescriptor& field) {
+  return field.type() == FieldDescriptor::TYPE_BYTES && field.file()->package() == "dunlin.damage";
+}
+
+json::value text_of(const std::string& value, const FieldDescriptor& field) {
+  return json::string(is_in_base64(field) ? crypto::base64(value) : value);
+}
+
+std::string read_text(const json::string& text, const FieldDescriptor& field) {
+  if (!is_in_base64(field)) return {text.data(), text.size()};
+  const auto bytes = crypto::from_base64(text);
+  return bytes ? *bytes : std::string();
+}
+
 json::value value_of(const Message& from, const FieldDescriptor& field) {
   const auto& in = *from.GetReflection();
   switch (field.cpp_type()) {
@@ -27,7 +44,7 @@ json::value value_of(const Message& from, const FieldDescriptor& field) {
     case FieldDescriptor::CPPTYPE_FLOAT: return finite(in.GetFloat(from, &field));
     case FieldDescriptor::CPPTYPE_BOOL: return in.GetBool(from, &field);
     case FieldDescriptor::CPPTYPE_ENUM: return json::string(in.GetEnum(from, &field)->name());
-    case FieldDescriptor::CPPTYPE_STRING: return json::string(in.GetString(from, &field));
+    case FieldDescriptor::CPPTYPE_STRING: return text_of(in.GetString(from, &field), field);
     case FieldDescriptor::CPPTYPE_MESSAGE:
       if (!in.HasField(from, &field)) return nullptr;
       return to_object(in.GetMessage(from, &field));
@@ -42,7 +59,7 @@ json::value item_of(const Message& from, const FieldDescriptor& field, int index
     case FieldDescriptor::CPPTYPE_UINT64: return in.GetRepeatedUInt64(from, &field, index);
     case FieldDescriptor::CPPTYPE_DOUBLE: return finite(in.GetRepeatedDouble(from, &field, index));
     case FieldDescriptor::CPPTYPE_STRING:
-      return json::string(in.GetRepeatedString(from, &field, index));
+      return text_of(in.GetRepeatedString(from, &field, index), field);
     case FieldDescriptor::CPPTYPE_MESSAGE:
       return to_object(in.GetRepeatedMessage(from, &field, index));
     default: DUNLIN_ASSERT(false);  // no status has such a list
@@ -81,7 +98,7 @@ void read_value(const json::value& from, Message& into, const FieldDescriptor& f
           in.SetEnum(&into, &field, named);
       return;
     case FieldDescriptor::CPPTYPE_STRING:
-      if (from.is_string()) in.SetString(&into, &field, from.get_string().c_str());
+      if (from.is_string()) in.SetString(&into, &field, read_text(from.get_string(), field));
       return;
     case FieldDescriptor::CPPTYPE_MESSAGE:
       if (from.is_object()) read_object(from, *in.MutableMessage(&into, &field));
@@ -99,7 +116,7 @@ void read_item(const json::value& from, Message& into, const FieldDescriptor& fi
     case FieldDescriptor::CPPTYPE_DOUBLE:
       return read_number<double>(from, [&](auto n) { in.AddDouble(&into, &field, n); });
     case FieldDescriptor::CPPTYPE_STRING:
-      if (from.is_string()) in.AddString(&into, &field, from.get_string().c_str());
+      if (from.is_string()) in.AddString(&into, &field, read_text(from.get_string(), field));
       return;
     case FieldDescriptor::CPPTYPE_MESSAGE: return read_object(from, *in.AddMessage(&into, &field));
     default: return;

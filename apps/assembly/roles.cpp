@@ -1,6 +1,8 @@
 #include "apps/assembly/roles.hpp"
 
 #include "apps/assembly/node_classes.hpp"
+#include "apps/assembly/node_damage.hpp"
+#include "apps/assembly/node_disk_watch.hpp"
 #include "apps/assembly/node_events.hpp"
 #include "apps/assembly/node_files.hpp"
 #include "apps/assembly/node_folder.hpp"
@@ -12,6 +14,7 @@
 #include "messages/cluster_map.hpp"
 #include "messages/files/manager.hpp"
 #include "messages/services.hpp"
+#include "runtime/crypto/cipher.hpp"
 #include "runtime/observe/goal_watch.hpp"
 #include "runtime/observe/log.hpp"
 
@@ -89,7 +92,10 @@ result<void> start_manager(node_state& node) {
       all.push_back(std::move(one));
     return all;
   };
-  options.troubles = [board = node.of.board] { return board->all(notices::weight::trouble); };
+  options.troubles = [board = node.of.board] { return board->named(notices::weight::trouble); };
+  if (node.has(role::access))
+    for (const auto& key : node.of.options.sealing_keys)
+      options.sealing_keys.emplace_back(crypto::name_of_key(key));
   options.on_fatal = node.of.options.on_fatal;
   options.roster = roster_teller(node.of);
   options.is_leaving = [board = node.of.map, name = options.self](partition_id id) {
@@ -364,6 +370,8 @@ std::vector<role_description>& all_roles() {
        .on_map = {tell_balance, 1}},
       {.name = "warden", .start = keep_warden},
       {.name = "nfs", .start = keep_nfs_gateway, .listen = {listen_for_nfs}},
+      {.name = "scrub manager", .start = keep_scrub_manager},
+      {.name = "disk watcher", .needs_layout = false, .start = keep_disk_watcher},
       // The manager stays last, because it watches the actors of all roles before it.
       {.name = "manager",
        .needs_layout = false,
@@ -386,7 +394,8 @@ std::shared_ptr<const cluster_io::setup> node_state::client_setup() const {
                         .coordinator = access.coordinator,
                         .hops = of.hops,
                         .random = of.ports.random,
-                        .map = of.map});
+                        .map = of.map,
+                        .suspects = of.suspects});
 }
 
 }  // namespace dunlin::assembly

@@ -60,7 +60,10 @@ using node_runner = std::function<int(const topology::cluster&, const node_id&)>
   ROW("Operate", add_usage)                                              \
   ROW("Protect", add_classes)     /* class, store, policy */             \
   ROW("Protect", add_replication) /* standby, replication, bucket pin */ \
+  ROW("Troubleshoot", add_damage)                                        \
+  ROW("Troubleshoot", add_scrub)                                         \
   ROW("Troubleshoot", add_explain)                                       \
+  ROW("Troubleshoot", add_clock)                                         \
   ROW("Troubleshoot", add_recover)                                       \
   ROW("Develop", add_shell)                                              \
   ROW("Develop", add_run)                                                \

@@ -97,7 +97,10 @@ answer<v1::Layout> actor_client::finish_write() {
 answer<void> actor_client::open_read(v1::Layout layout, std::uint64_t offset,
                                      std::uint64_t length) {
   replace(reader_, {});
-  if (take_at_hand(layout, offset, length)) return coro::ready(result<void>());
+  at_hand_ = nullptr;
+  // A read at hand counts as a client's use of the page, which keeps it on a fast disk.
+  if (!read_hint.background() && take_at_hand(layout, offset, length))
+    return coro::ready(result<void>());
   return call<void, object_reader_actor>(
       with_->coordinator, with_->object_timeout,
       dunlin::open_read{std::move(layout), offset, length, trace_id_, read_hint},

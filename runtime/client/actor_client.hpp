@@ -35,17 +35,20 @@ struct setup {
   std::chrono::milliseconds object_timeout{30'000};  ///< for one write or read of pages
   std::shared_ptr<random_source> random{};
   std::shared_ptr<const map_board> map{};
+  std::shared_ptr<suspect_board> suspects{};
 };
 
 class actor_client : public virtual cluster_client {
 public:
   /// `turned` is called whenever the coroutine may have ended. The coroutine may own this client.
   actor_client(caf::scheduled_actor* self, std::shared_ptr<const setup> with, std::string trace_id,
-               std::function<void()> turned)
+               std::function<void()> turned, v1::ReadHint hint = {})
       : actor_(self),
         with_(std::move(with)),
         trace_id_(std::move(trace_id)),
-        turned_(std::move(turned)) {}
+        turned_(std::move(turned)) {
+    read_hint = std::move(hint);
+  }
   actor_client(const actor_client&) = delete;
   ~actor_client() override;
 
@@ -59,6 +62,9 @@ public:
   answer<v1::Layout> finish_write() override;
   answer<void> open_read(v1::Layout layout, std::uint64_t offset, std::uint64_t length) override;
   answer<buffer> next(std::size_t size) override;
+  void report_unreadable(const suspect& read) override {
+    if (with_->suspects) with_->suspects->report(read);
+  }
   std::string random_bytes(std::size_t size) override { return with_->random->bytes(size); }
   coro::async<bool> pause(std::chrono::milliseconds span) override;
   std::vector<std::string> cuts_of(const std::string& bucket_id) const override;

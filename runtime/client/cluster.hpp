@@ -5,6 +5,7 @@
 #include "messages/cached_record.hpp"
 #include "messages/dunlin/v1/partition.pb.h"
 #include "messages/vocabulary.hpp"
+#include "runtime/client/suspects.hpp"
 #include "runtime/task.hpp"
 
 #include <chrono>
@@ -36,13 +37,15 @@ public:
   /// These read one range, which an empty buffer ends. A second open_read() abandons the first.
   virtual answer<void> open_read(v1::Layout layout, std::uint64_t offset, std::uint64_t length) = 0;
   virtual answer<buffer> next(std::size_t size) = 0;
+  /// Has the object checked, and put on the list of lost objects if it is lost.
+  virtual void report_unreadable(const suspect& /*read*/) {}
 
   virtual std::string random_bytes(std::size_t size) = 0;
   virtual coro::async<bool> pause(std::chrono::milliseconds) { return coro::ready(true); }
   /// Returns the keys at which further partitions begin within the bucket. They may be outdated.
   virtual std::vector<std::string> cuts_of(const std::string& /*bucket_id*/) const { return {}; }
 
-  /// Describes the next open_read() if its layout is a part of a file.
+  /// Describes the next open_read() if its layout is a part of a file, or if no client waits.
   v1::ReadHint read_hint;
   /// Applies to every later open_write().
   v1::Placement placement;

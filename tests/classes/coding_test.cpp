@@ -52,9 +52,10 @@ TEST(Coding, AThirdLossIsNamedUntilTheObjectIsDeleted) {
   world.cluster.start_all();
   world.cluster.time().run_for(15s);
   EXPECT_THAT(world.s3("GET", "precious").body, HasSubstr("Too few intact copies or fragments"));
-  EXPECT_THAT(world.troubles(), HasSubstr("\"precious\" in bucket data"));
+  const auto lost = [&] { return world.cluster.status("a1").replicas(0).facts().lost_objects(); };
+  EXPECT_EQ(lost(), 1U);
   world.s3("DELETE", "precious");
-  world.await("calm", [&] { return world.troubles().empty(); });
+  world.await("calm", [&] { return lost() == 0 && world.troubles().empty(); });
 }
 
 TEST(Coding, SmallObjectsAndWritesWithoutARackAreCopied) {

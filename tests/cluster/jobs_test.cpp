@@ -16,9 +16,9 @@ using jobs::JobStatus;
 
 /// A new job needs a row here, with a partition that it uses, and work in EveryJob::SetUp().
 const std::map<std::string, partition_id> partition_of_job{
-    {"clean_files", 1}, {"deliver_usage", 0}, {"end_transactions", 1},
-    {"expire", 1},      {"measure_space", 1}, {"reclaim", 1},
-    {"recode", 1},      {"replicate", 1},     {"resume_deletions", 0}};
+    {"check_damage", 0},     {"scrub", 0},     {"clean_files", 1},     {"deliver_usage", 0},
+    {"end_transactions", 1}, {"expire", 1},    {"measure_space", 1},   {"reclaim", 1},
+    {"recode", 1},           {"replicate", 1}, {"resume_deletions", 0}};
 
 /// Each partition has one replica, and the root partition is not on the node of partition 1.
 knobs cluster_for_jobs() {
@@ -58,6 +58,7 @@ protected:
     ASSERT_EQ(created.refusal(), "");
     create_file_bucket(cluster, "home");
     if (GetParam().first == "end_transactions") split_file_bucket();
+    if (GetParam().first == "check_damage") lose_an_object();
     cluster.time().run_for(30s);
     put("/copy/key", "", "leaves a usage record");
   }
@@ -77,6 +78,12 @@ protected:
           done, {{"Content-Type", "application/x-www-form-urlencoded"}});
     });
     ASSERT_EQ(said.status, 200) << said.body;
+  }
+  void lose_an_object() {
+    put("/copy/lost", "", std::string(20'000, 'x'));
+    const auto store = cluster.pages("a1");
+    ASSERT_TRUE(store->free(store->pages_after("", 1)->at(0).page, 1));
+    ASSERT_EQ(cluster.call("a1", "GET", "/copy/lost").status, 500);
   }
   void split_file_bucket() {
     v1::LayoutOrder split;

@@ -7,6 +7,7 @@
 #include "apps/backup/taking.hpp"
 #include "apps/backup/upkeep.hpp"
 #include "messages/classes/protocol.hpp"
+#include "messages/damage/protocol.hpp"
 #include "messages/events/rules.hpp"
 #include "messages/files/protocol.hpp"
 #include "messages/replication/rules.hpp"
@@ -180,7 +181,8 @@ v1::Layout fill(guest_cluster& cluster) {
   note.mutable_revival()->mutable_row()->mutable_record()->set_payload("note");
   tenants::UsageCommand usage;
   usage.mutable_add()->mutable_by()->set_sequence(1);
-  for (const auto& command : {user, access, policy, note, tenants::protocol.command("", "", usage)})
+  for (const auto& command : {user, access, policy, note, tenants::protocol.command("", "", usage),
+                              damage::protocol.command("", "", {})})
     EXPECT_EQ(cluster.run(0, command)->status(), status::OK);
   return orphans;
 }

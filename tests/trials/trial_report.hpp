@@ -17,6 +17,7 @@ struct trial_options {
   /// Runs only the trial with two regions, which the full mix has in every eighth seed.
   bool regions = false;
   bool tenants = false;  ///< the same for the trial with tenants and a pool
+  bool damage = false;   ///< the same for the trial that loses objects
   bool scenes = false;   ///< the same for the short scripted scenes that begin each trial
 };
 

@@ -2,6 +2,7 @@
 
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/key_codec.hpp"
+#include "actors/partition/machine/row_seek.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/files/protocol.hpp"
 
@@ -21,7 +22,7 @@ public:
     const auto end = at_.next_key(bucket_id_);
     for (;; next.mutable_suffix()->push_back('\0')) {
       if (is_full()) return;
-      const auto value = seek(where, next);
+      const auto value = seek_row(at_, where, bucket_id_, next);
       if (!value || (!end.empty() && next.key() >= end)) break;
       ++rows_;
       bytes_ += value->size();
@@ -39,23 +40,6 @@ public:
 private:
   bool is_full() const { return rows_ >= items_max / 2 || bytes_ >= reply_bytes_max / 2; }
 
-  /// Moves the cursor to the first row at or after it. Scans cannot nest, so each reads one row.
-  std::optional<std::string> seek(table where, WalkCursor& cursor) const {
-    std::optional<std::string> found;
-    const auto first = keys::object_key(bucket_id_, cursor.key()) + cursor.suffix();
-    at_.store.scan(where, first, [&](std::string_view row, std::string_view value) {
-      const auto tail =
-          row.starts_with(keys::bucket(bucket_id_)) ? keys::read_tail(row) : std::nullopt;
-      if (!tail) return false;
-      if (row != first) cursor.clear_part();
-      cursor.set_key(tail->key);
-      cursor.set_suffix(std::string(tail->rest));
-      found = value;
-      return false;
-    });
-    return found;
-  }
-
   void add(Holding one, const v1::Layout& pages) {
     if (pages.runs().empty()) return;
     *one.mutable_layout() = pages;
@@ -68,6 +52,7 @@ private:
     reply_.set_bytes_in_rows(reply_.bytes_in_rows() + segment.body().bytes().size());
     Holding one;
     *one.mutable_item() = owner_of_row(files::segment_table, bucket_id_, row.key(), row.suffix());
+    one.set_storage_class(segment.storage_class());
     add(std::move(one), record.pages());
   }
 

@@ -14,8 +14,9 @@ namespace dunlin {
 // 4: small bodies, leases; 5: regions; 6: members and ranges that change; 7: backups; 8: buckets
 // in pieces; 9: history, loads; 10: cluster facts, bound pages, versions restored below newer
 // ones; 11: ACLs, websites, five more checksums, modules; 12: file buckets; 13: files across
-// partitions; 14: storage classes; 15: events; 16: replication; 17: tenants, pools.
-constinit const std::uint32_t newest_release = 17;
+// partitions; 14: storage classes; 15: events; 16: replication; 17: tenants, pools; 18: the list
+// of lost objects.
+constinit const std::uint32_t newest_release = 18;
 
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;

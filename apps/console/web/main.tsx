@@ -9,6 +9,7 @@ import {Balance} from "./pages/balance";
 import {Buckets} from "./pages/buckets";
 import {Caches} from "./pages/caches";
 import {Classes} from "./pages/classes";
+import {Damage} from "./pages/damage";
 import {Events} from "./pages/events";
 import {Files} from "./pages/files";
 import {Jobs} from "./pages/jobs";
@@ -33,7 +34,7 @@ type Entry = [path: string, label: string, page: (place: Place) => VNode];
 const only = (condition: unknown, ...entries: Entry[]): Entry[] => condition ? entries : [];
 const sections = Object.entries(site.seed ? {Simulation: only(session.ticket, ["lab", "Lab", Lab])} : {
   Cluster: only(session.ticket, ["overview", "Overview", Overview], ["nodes", "Nodes", Nodes], ["pools", "Pools", Pools], ["partitions", "Partitions", Partitions],
-    ["classes", "Storage classes", Classes], ["events", "Events", Events], ["caches", "Caches", Caches],
+    ["classes", "Storage classes", Classes], ["damage", "Damage", Damage], ["events", "Events", Events], ["caches", "Caches", Caches],
     ["balance", "Balancing", Balance], ["files", "File service", Files], ["regions", "Regions", Regions], ["replication", "Replication", Replication]),
   Customers: only(session.ticket, ["tenants", "Tenants", Tenants], ["usage", "Usage", Usage]),
   Inspect: only(session.ticket, ["requests", "Requests", Requests], ["jobs", "Jobs", Jobs], ["actors", "Actors", Actors],

@@ -25,7 +25,7 @@ struct wishes {
   unsigned jobs = 1;
   std::uint64_t failures_max = 0;
   std::string trace_file, json_file;
-  bool quiet = false, regions = false, tenants = false, scenes = false;
+  bool quiet = false, regions = false, tenants = false, damage = false, scenes = false;
   std::vector<std::string> knobs;  ///< NAME=VALUE
   soak::seed_limits limits;
 };
@@ -56,10 +56,12 @@ wishes read_wishes(CLI::App& app, int argc, char** argv) {
   app.add_flag("--regions", read.regions, "runs only the trial with two regions");
   app.add_flag("--tenants", read.tenants, "runs only the trial with tenants and a pool")
       ->excludes("--regions");
-  app.add_flag("--scenes", read.scenes, "runs only the short scripted scenes of each seed")
+  app.add_flag("--damage", read.damage, "runs only the trial that loses objects")
       ->excludes("--regions", "--tenants");
+  app.add_flag("--scenes", read.scenes, "runs only the short scripted scenes of each seed")
+      ->excludes("--regions", "--tenants", "--damage");
   app.add_option("--knob", read.knobs, "skips the seeds whose knob differs, such as 'reshaped=1'")
-      ->excludes("--regions", "--tenants", "--scenes", "--seed");
+      ->excludes("--regions", "--tenants", "--damage", "--scenes", "--seed");
   app.add_flag("--quiet", read.quiet, "says nothing but what failed");
   app.add_option("--cpu-limit", read.limits.cpu_seconds, "CPU seconds after which a seed hangs");
   app.parse(argc, argv);
@@ -95,6 +97,7 @@ private:
                                               .trace = !what_.trace_file.empty(),
                                               .regions = what_.regions,
                                               .tenants = what_.tenants,
+                                              .damage = what_.damage,
                                               .scenes = what_.scenes},
                        what_.limits);
     ++started_;
