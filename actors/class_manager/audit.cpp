@@ -9,7 +9,7 @@
 namespace dunlin::classes {
 namespace {
 
-constexpr std::size_t audited_pages_max = 5'000'000;
+constexpr std::size_t audited_pages_max = 5'000'000, sampled_pages_max = 16;
 constexpr int audit_examples_max = 20;
 
 class store_audit {
@@ -69,6 +69,16 @@ public:
         found.add_examples("unknown: " + of_.store().folder() + "/pages/" + page_text(page));
   }
 
+  /// A listing does not show whether the pages were copied whole.
+  task<void> read_samples() {
+    for (const auto& run : samples_) {
+      store_call call{.what = store_call::verb::get, .in = of_, .length = 1};
+      call.runs.push_back(run);
+      call.offset = std::min(run.page_bytes(), run.length()) - 1;
+      co_await at_.call_store(call);
+    }
+  }
+
 private:
   task<void> list_range(std::size_t first_byte) {
     const store_call call{.what = store_call::verb::list, .in = of_, .page = first_byte};
@@ -81,6 +91,7 @@ private:
   /// Pages without an owner need not exist.
   void note(const v1::PageRun& run, const std::string& owner = {}) {
     if (run.replica_set() != set_id(of_.id(), set_kind::external)) return;
+    if (!owner.empty() && samples_.size() < sampled_pages_max) samples_.push_back(run);
     for (std::uint64_t index = 0; index * run.page_bytes() < run.length(); ++index)
       if (const auto page = page_at(run.first_page(), index); stored_.contains(page))
         stored_[page] = true;
@@ -98,17 +109,11 @@ private:
   const v1::StorageClass& of_;
   std::map<std::string, bool> stored_;  ///< whether the cluster knows the page
   std::map<std::string, std::string> missing_;
+  std::vector<v1::PageRun> samples_;
 };
 
-}  // namespace
-
-task<void> audit_store(office& at, const std::string& name, ClassReport::Audit& found) {
+task<void> run_audit(office& at, store_audit& audit, ClassReport::Audit& found) {
   const auto map = co_await jobs::read_map(at.work);
-  const auto& all = map.classes().all();
-  const auto of = std::ranges::find_if(
-      all, [&](const auto& one) { return one.name() == name && one.has_store(); });
-  if (of == all.end()) throw jobs::refusal(fmt::format("the cluster has no store {:?}", name));
-  store_audit audit(at, *of);
   co_await audit.list_store();
   // A page passes through these tables in this order.
   for (const auto& one : map.partitions())
@@ -121,6 +126,33 @@ task<void> audit_store(office& at, const std::string& name, ClassReport::Audit& 
   for (const auto& one : map.partitions())
     co_await audit.read_garbage(one.id());
   co_await audit.conclude(found);
+}
+
+}  // namespace
+
+task<void> audit_store(office& at, const std::string& name, ClassReport::Audit& found) {
+  const auto map = co_await jobs::read_map(at.work);
+  const auto* of = find_store(map, name);
+  if (!of) throw jobs::refusal(fmt::format("the cluster has no store {:?}", name));
+  store_audit audit(at, *of);
+  co_await run_audit(at, audit, found);
+}
+
+task<void> expect_pages_in(office& at, const v1::StorageClass& moved) {
+  store_audit audit(at, moved);
+  ClassReport::Audit found;
+  try {
+    co_await run_audit(at, audit, found);
+    if (found.missing() > 0)
+      throw jobs::refusal(
+          fmt::format("the new address lacks {} pages ({}). Copy all keys below {}/",
+                      found.missing(), found.examples(0), moved.store().folder()));
+    co_await audit.read_samples();
+  } catch (const jobs::failure& no) {
+    if (no.retryable) throw;
+    throw jobs::refusal(
+        fmt::format("store {} keeps its URL, unless you give --force: {}", moved.name(), no.why));
+  }
 }
 
 }  // namespace dunlin::classes

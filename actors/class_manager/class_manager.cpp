@@ -40,21 +40,26 @@ private:
                             .busy_pause = round_pause_min,
                             .retry = {std::chrono::seconds(1), recoder::retry_interval}},
                    .step = std::bind_front(&recoder::run_round, &recoder_)});
-    at_->work.add({.name = "reclaim",
-                   .pace = {.interval = interval},
-                   .step = std::bind_front(&reclaimer::run_round, &reclaimer_)});
+    // The first round tells at once whether the stores belong to this cluster.
+    const auto map = at_->options.cluster->map->get();
+    const auto has_stores =
+        map && std::ranges::any_of(map->classes().all(), &v1::StorageClass::has_store);
+    at_->work.add(
+        {.name = "reclaim",
+         .pace = {.interval = interval, .first_pause = has_stores ? round_pause_min : interval},
+         .step = std::bind_front(&reclaimer::run_round, &reclaimer_)});
   }
 
   task<ClassReport> answer(const ClassOrder& order) {
-    const auto reads_all_rows =
-        order.action() == ClassOrder::AUDIT || order.action() == ClassOrder::REMOVE;
-    if (!reads_all_rows) return carry_out(*at_, order);
+    if (!reads_all_rows(*at_, order)) return carry_out(*at_, order);
     ClassReport running;
     running.set_next("running");
-    return at_->work.run_long({.key = ClassOrder::Action_Name(order.action()) + " " + order.name(),
-                               .patience = order_patience,
-                               .is_repeated = !order.after().empty()},
-                              carry_out(*at_, order), running);
+    return at_->work.run_long(
+        {.key = fmt::format("{} {} {}", ClassOrder::Action_Name(order.action()), order.name(),
+                            order.definition().store().url()),
+         .patience = order_patience,
+         .is_repeated = !order.after().empty()},
+        carry_out(*at_, order), running);
   }
 
   std::optional<office> at_;

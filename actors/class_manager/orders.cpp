@@ -12,11 +12,15 @@ bool names_class(const v1::BucketRecord& bucket, const std::string& name) {
   return std::ranges::count(policy.tiers(), name, &v1::ProtectionPolicy::Tier::class_name) > 0;
 }
 
-task<void> enroll_store(office& at, const ClassOrder& order, v1::StorageClass& added) {
+/// Returns whether the store is new to the cluster.
+task<bool> enroll_store(office& at, const ClassOrder& order, v1::StorageClass& added) {
   auto& store = *added.mutable_store();
   if (store.region().empty()) store.set_region("us-east-1");
+  // A backup has only the sealed secret, which is bound to the URL that it was given for.
+  const auto is_sealed = order.secret_key().empty() && !store.sealed_secret().empty();
   if (auto flaw =
-          s3_client::flaw_of_store(order.name(), store, order.secret_key(), order.insecure());
+          s3_client::flaw_of_store(order.name(), store, is_sealed ? "sealed" : order.secret_key(),
+                                   order.insecure() || is_sealed);
       !flaw.empty())
     throw jobs::refusal(flaw);
   // A restored policy may name a class that the cluster does not have yet.
@@ -26,13 +30,32 @@ task<void> enroll_store(office& at, const ClassOrder& order, v1::StorageClass& a
       throw jobs::refusal("the policy of the pinned bucket " + bucket.name() + " names this class");
   const auto map = co_await jobs::read_map(at.work);
   store.set_folder(map.cluster() + "-" + crypto::hex(at.options.cluster->random->bytes(8)));
-  for (const auto& known : map.classes().all())
-    if (known.name() == added.name() && known.has_store()) store.set_folder(known.store().folder());
-  const store_call call{.what = store_call::verb::enroll,
-                        .in = added,
-                        .bytes = std::make_shared<std::string>(order.secret_key())};
+  const auto* known = find_store(map, added.name());
+  if (known) store.set_folder(known->store().folder());
+  store_call call{.what = store_call::verb::enroll, .in = added};
+  if (!is_sealed) call.bytes = std::make_shared<std::string>(order.secret_key());
   const auto sealed = co_await at.call_store(call);
   store.set_sealed_secret(*sealed);
+  if (known && known->store().url() != store.url() && order.action() == ClassOrder::ADD) {
+    auto moved = *known;
+    *moved.mutable_store() = store;
+    co_await expect_pages_in(at, moved);
+  }
+  co_return known == nullptr;
+}
+
+task<void> mark_as_owner(office& at, const std::string& name) {
+  const auto map = co_await jobs::read_map(at.work);
+  const auto* of = find_store(map, name);
+  if (!of) throw jobs::refusal(fmt::format("the cluster has no store {:?}", name));
+  const store_call call{.what = store_call::verb::claim, .in = *of};
+  co_await at.call_store(call);
+}
+
+task<void> claim_store(office& at, const std::string& name, ClassReport& report) {
+  co_await mark_as_owner(at, name);
+  report.add_changes(
+      fmt::format("* from now on, only this cluster deletes pages in the store {}", name));
 }
 
 task<void> expect_unused(office& at, const std::string& name) {
@@ -68,11 +91,12 @@ task<void> change_class(office& at, const ClassOrder& order, ClassReport& report
   v1::LayoutOrder layout;
   layout.set_action(v1::LayoutOrder::CLASSES);
   auto& change = *layout.mutable_classes();
-  if (order.action() == ClassOrder::ADD) {
+  auto has_new_store = false;
+  if (order.action() == ClassOrder::ADD || order.action() == ClassOrder::ADD_UNCHECKED) {
     auto& added = *change.mutable_add() = order.definition();
     added.clear_id();
     added.set_name(order.name());
-    if (added.has_store()) co_await enroll_store(at, order, added);
+    if (added.has_store()) has_new_store = co_await enroll_store(at, order, added);
   } else if (order.action() == ClassOrder::REMOVE) {
     co_await expect_unused(at, order.name());
     change.set_remove(order.name());
@@ -81,6 +105,7 @@ task<void> change_class(office& at, const ClassOrder& order, ClassReport& report
   }
   const auto done = co_await at.tell_steward(layout);
   *report.mutable_changes() = done.changes();
+  if (has_new_store) co_await mark_as_owner(at, order.name());
 }
 
 task<void> admit_quota(office& at, const ClassOrder& order) {
@@ -93,9 +118,11 @@ task<void> dispatch(office& at, const ClassOrder& order, ClassReport& report) {
   switch (order.action()) {
     case ClassOrder::LIST: return list_classes(at, report);
     case ClassOrder::ADD:
+    case ClassOrder::ADD_UNCHECKED:
     case ClassOrder::REMOVE:
     case ClassOrder::MAKE_DEFAULT: return change_class(at, order, report);
     case ClassOrder::AUDIT: return audit_store(at, order.name(), *report.mutable_audit());
+    case ClassOrder::CLAIM: return claim_store(at, order.name(), report);
     case ClassOrder::SHOW: return show_policy(at, order, report);
     case ClassOrder::SET: return set_policy(at, order);
     case ClassOrder::PREPARE: return prepare_bucket(at, order);
@@ -105,6 +132,20 @@ task<void> dispatch(office& at, const ClassOrder& order, ClassReport& report) {
 }
 
 }  // namespace
+
+const v1::StorageClass* find_store(const v1::ClusterMap& map, const std::string& name) {
+  for (const auto& one : map.classes().all())
+    if (one.name() == name && one.has_store()) return &one;
+  return nullptr;
+}
+
+bool reads_all_rows(const office& at, const ClassOrder& order) {
+  if (order.action() != ClassOrder::ADD)
+    return order.action() == ClassOrder::AUDIT || order.action() == ClassOrder::REMOVE;
+  const auto map = at.options.cluster->map->get();
+  const auto* known = map ? find_store(*map, order.name()) : nullptr;
+  return known && known->store().url() != order.definition().store().url();
+}
 
 task<ClassReport> carry_out(office& at, ClassOrder order) {
   ClassReport report;

@@ -7,6 +7,10 @@ namespace dunlin::classes {
 
 // orders.cpp
 task<ClassReport> carry_out(office& at, ClassOrder order);
+/// Returns null if the cluster has never had a store of that name.
+const v1::StorageClass* find_store(const v1::ClusterMap& map, const std::string& name);
+/// Returns whether the order may outlast its request, because it reads all rows.
+bool reads_all_rows(const office& at, const ClassOrder& order);
 
 // policies.cpp
 task<void> show_policy(office& at, const ClassOrder& order, ClassReport& report);
@@ -29,5 +33,7 @@ task<void> admit_promise(office& at, const v1::BucketRecord& bucket,
 // audit.cpp
 /// Compares a store with the pages that rows name. It changes nothing.
 task<void> audit_store(office& at, const std::string& name, ClassReport::Audit& found);
+/// Declines unless the store, with its new URL, has all pages that rows name.
+task<void> expect_pages_in(office& at, const v1::StorageClass& moved);
 
 }  // namespace dunlin::classes

@@ -78,6 +78,22 @@ std::string flaw_of(const v1::StorageClass& one) {
                             one.sets()});
 }
 
+/// An older node would pass a store's new URL on without looking for the pages there.
+void check_store_move(const v1::ClusterMap& draft, const v1::StorageClass& wanted,
+                      const survey& said) {
+  constexpr std::uint32_t release_of_store_moves = 18;
+  for (const auto& known : draft.classes().all()) {
+    if (known.name() != wanted.name() || !known.has_store() || !wanted.has_store() ||
+        known.store().url() == wanted.store().url())
+      continue;
+    for (const auto& [name, holds] : said.answers())
+      if (holds.release() < release_of_store_moves)
+        throw refusal{
+            fmt::format("a store's URL can change once all nodes run release {}: upgrade {}",
+                        release_of_store_moves, name)};
+  }
+}
+
 void add_class(v1::ClusterMap& draft, v1::StorageClass wanted, std::vector<std::string>& told) {
   if (wanted.per_domain() == 0) wanted.set_per_domain(1);
   if (wanted.sets() == 0) wanted.set_sets(topology::class_settings().sets);
@@ -86,13 +102,17 @@ void add_class(v1::ClusterMap& draft, v1::StorageClass wanted, std::vector<std::
     throw refusal{"add a store with dunlin store add"};
   if (auto* known = class_named(draft, wanted.name());
       known && (known->has_store() || known->state() != v1::StorageClass::REMOVED)) {
-    if (classes::describe(*known) != classes::describe(wanted) ||
+    const auto is_changed = classes::describe(*known) != classes::describe(wanted);
+    if ((is_changed && !(known->has_store() && wanted.has_store())) ||
         known->store().folder() != wanted.store().folder())
       throw refusal{fmt::format(
           "class {} exists already ({}), and a class never changes: choose another name",
           known->name(), classes::describe(*known))};
     known->set_state(v1::StorageClass::ACTIVE);
     if (wanted.has_store()) *known->mutable_store() = wanted.store();
+    if (is_changed)
+      return told.push_back(
+          fmt::format("* class {} is now {}", known->name(), classes::describe(*known)));
     return told.push_back(
         fmt::format("* class {} {}", known->name(),
                     known->has_store() ? "uses the new credentials" : "exists already"));
@@ -195,7 +215,10 @@ std::vector<std::string> change_classes(v1::ClusterMap& draft, const v1::LayoutO
   open_table(draft, said);
   auto& table = *draft.mutable_classes();
   table.set_revision(table.revision() + 1);
-  if (change.has_add()) add_class(draft, change.add(), told);
+  if (change.has_add()) {
+    check_store_move(draft, change.add(), said);
+    add_class(draft, change.add(), told);
+  }
   if (!change.make_default().empty()) {
     const auto chosen = active_class(draft, change.make_default());
     if (chosen.has_store())

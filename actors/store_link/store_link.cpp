@@ -67,6 +67,7 @@ private:
                   {{"class", name}, {"outcome", said.bytes ? "ok" : "failed"}})
         .add();
     if (said.bytes || said.bytes.error() == ec::overloaded || store.is_down) return;
+    if (said.bytes.error() == ec::refused) return;  // the session has posted a warning
     log::warn("store.call_failed", {{"class", name}, {"reason", said.why}});
     if (said.bytes.error() == ec::unavailable) work_->start(watch_outage(store, said.why));
   }

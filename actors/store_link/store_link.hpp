@@ -2,6 +2,7 @@
 /// outages in the node's status. Its handle is in messages/classes/store_link.hpp.
 #pragma once
 
+#include "actors/store_link/owner_marker.hpp"
 #include "messages/classes/store_link.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/observe/notices.hpp"
@@ -15,6 +16,7 @@ struct store_link_options {
   std::size_t calls_max = 0;  ///< at one store, so that a slow one leaves room for other requests
   std::shared_ptr<metrics> counts;
   std::shared_ptr<notices> board;
+  std::function<cluster_addresses()> addresses;
 };
 
 store_link_actor spawn_store_link(caf::actor_system& system, store_link_options options);

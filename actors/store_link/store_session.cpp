@@ -20,7 +20,7 @@ using s3_client::store_request;
 using s3_client::web_answer;
 
 constexpr unsigned store_attempts_max = 3;
-constexpr std::size_t keys_per_delete = 1000;
+constexpr std::size_t keys_per_delete = 1000, marker_bytes_max = 1U << 20U;
 
 struct store_failure {
   std::string why;
@@ -37,7 +37,7 @@ public:
     folder_ = url->prefix + store().folder() + "/";
     for (const auto& key : options.sealing_keys)
       if (!secret_)
-        secret_ = call.what == store_call::verb::enroll
+        secret_ = call.what == store_call::verb::enroll && call.bytes
                       ? *call.bytes
                       : crypto::disclose(key, store().url(), store().sealed_secret());
     if (!secret_) throw store_failure{"this node lacks the sealing key for its secret"};
@@ -48,10 +48,11 @@ public:
       case store_call::verb::put: return put(call_.runs.at(0), call_.page, *call_.bytes);
       case store_call::verb::get:
         return get(call_.runs.at(0), call_.page, call_.offset, call_.length);
-      case store_call::verb::remove: return remove(call_.runs);
+      case store_call::verb::remove: return remove_if_owned();
       case store_call::verb::list: return list("pages/", fmt::format("{:02x}", call_.page));
       case store_call::verb::enroll: return enroll();
-      default: return list("probe/", "");
+      case store_call::verb::claim: return claim();
+      default: return probe();
     }
   }
 
@@ -144,6 +145,73 @@ private:
           *ids += *id;
     }
     co_return ids;
+  }
+
+  std::string marker_key() const { return folder_ + "owner"; }
+  std::string owner_notice() const { return "store owner " + call_.in.name(); }
+  std::string foreign_reason() const {
+    return fmt::format(
+        "its pages belong to a cluster at other addresses, so this cluster deletes none of them. "
+        "If this is no copy, but the same cluster after a move, run dunlin store claim FILE {}",
+        call_.in.name());
+  }
+
+  task<std::optional<std::string>> read_marker() {
+    store_request wish{
+        "GET", bucket_ + "/" + marker_key(), {}, fmt::format("0-{}", marker_bytes_max - 1)};
+    try {
+      auto answer = co_await send(wish, 416);
+      co_return answer.status == 416 ? std::string() : std::move(answer.body);
+    } catch (const store_failure& failed) {
+      if (failed.code != ec::not_found) throw;
+    }
+    co_return std::nullopt;
+  }
+
+  task<buffer> claim() {
+    store_request wish{"PUT", bucket_ + "/" + marker_key(), owner_marker(options_.addresses())};
+    co_await send(wish);
+    options_.board->withdraw(owner_notice());
+    co_return nullptr;
+  }
+
+  /// Also keeps the marker and the node's status up to date.
+  task<bool> is_owner() {
+    const auto marker = co_await read_marker();
+    const auto verdict = judge_marker(marker, options_.addresses());
+    if (verdict == ownership::own_but_outdated) co_await claim();
+    if (verdict == ownership::foreign)
+      options_.board->post(owner_notice(), notices::weight::warning,
+                           fmt::format("external store {}: {}", call_.in.name(), foreign_reason()));
+    else
+      options_.board->withdraw(owner_notice());
+    co_return verdict != ownership::foreign;
+  }
+
+  task<buffer> probe() {
+    auto listing = list("probe/", "");
+    co_await listing;
+    co_await is_owner();
+    co_return nullptr;
+  }
+
+  /// The marker is read each time, so a cluster stops deleting as soon as another has claimed it.
+  task<buffer> remove_if_owned() {
+    const auto may_remove = co_await is_owner();
+    if (!may_remove) throw store_failure{foreign_reason(), ec::refused};
+    co_await remove(call_.runs);
+    if (call_.in.state() != v1::StorageClass::ACTIVE) co_await remove_lone_marker();
+    co_return nullptr;
+  }
+
+  task<void> remove_lone_marker() {
+    s3_client::listing pages(folder_);
+    store_request wish{"GET", bucket_ + "?" + pages.query()};
+    const auto answer = co_await send(wish);
+    const auto left = pages.take(answer.body);
+    if (!left || left->size() != 1 || !pages.query().empty()) co_return;
+    const std::vector<std::string> keys(1, marker_key());
+    co_await remove_keys(keys);
   }
 
   task<buffer> enroll() {

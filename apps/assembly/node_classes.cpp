@@ -2,17 +2,45 @@
 
 #include "actors/class_manager/class_manager.hpp"
 #include "actors/store_link/store_link.hpp"
+#include "apps/assembly/nodes_status.hpp"
+#include "messages/cluster_map.hpp"
 #include "messages/files/manager.hpp"
 
+#include <boost/asio/ip/host_name.hpp>
+
 namespace dunlin::assembly {
+
+/// A loopback address is the same on every machine, so it gets the machine's name.
+static std::string address_in_marker(const topology::endpoint& at) {
+  boost::system::error_code ignored;
+  return at.loopback() ? at.text() + " on " + boost::asio::ip::host_name(ignored) : at.text();
+}
+
+static std::function<classes::cluster_addresses()> addresses_of_cluster(const node_context& of) {
+  return [nodes = of.nodes, peers = of.connected_peers(), board = of.map, self = of.self] {
+    classes::cluster_addresses made;
+    const auto connected = peers();
+    made.all = made.running = {address_in_marker(self.control)};
+    for (const auto& one : nodes->all()) {
+      made.all.insert(address_in_marker(one.control));
+      if (connected.contains(one.name)) made.running.insert(address_in_marker(one.control));
+    }
+    const auto map = board->get();
+    const auto* member = map ? maps::find_member(*map, self.name) : nullptr;
+    const auto recorded = parse_node(member ? member->about() : "");
+    made.has_moved = !recorded || recorded->control.text() != self.control.text();
+    return made;
+  };
+}
 
 result<void> keep_store_link(node_state& node) {
   const auto& of = node.of;
   // An audit makes 16 calls at a time.
   const auto calls_max = std::max(of.cluster.options.requests_max / 2, 20U);
   node.keep_and_offer(
-      "store link", classes::spawn_store_link(of.system, {of.ports.stores, of.options.sealing_keys,
-                                                          calls_max, of.ports.counts, of.board}));
+      "store link",
+      classes::spawn_store_link(of.system, {of.ports.stores, of.options.sealing_keys, calls_max,
+                                            of.ports.counts, of.board, addresses_of_cluster(of)}));
   return {};
 }
 

@@ -149,6 +149,9 @@ void take_definition(class_words& words) {
 void take_store(class_words& words) {
   take_store_address(*words.command, *words.order.mutable_definition()->mutable_store(),
                      [&] { words.order.set_insecure(true); });
+  words.command->add_flag_callback(
+      "--force", [&] { words.order.set_action(ClassOrder::ADD_UNCHECKED); },
+      "change the URL even if pages are missing at the new address");
 }
 
 std::uint32_t goal_ms(const std::string& option, const std::string& text) {
@@ -236,7 +239,12 @@ void add_classes(CLI::App& app, action& chosen) {
   auto& stores = *app.add_subcommand("store", "Use another S3 store as a storage class.");
   take_store(add_class_command(
       stores, chosen, "add", ClassOrder::ADD,
-      "Add a store or renew its keys, from DUNLIN_STORE_ACCESS_KEY and DUNLIN_STORE_SECRET_KEY."));
+      "Add a store, or change its keys or its URL. The keys are in DUNLIN_STORE_ACCESS_KEY and "
+      "DUNLIN_STORE_SECRET_KEY."));
+  add_class_command(
+      stores, chosen, "claim", ClassOrder::CLAIM,
+      "Let only this cluster delete the store's pages, after all its nodes have moved "
+      "to other addresses. Never run it on a copy of a cluster.");
   add_class_command(stores, chosen, "audit", ClassOrder::AUDIT,
                     "Report missing and unknown pages. It deletes nothing.");
   auto& policies = *app.add_subcommand("policy", "Choose how a bucket's data are protected.");

@@ -15,7 +15,10 @@ struct store_call {
     remove,  ///< all pages of the runs
     list,    ///< the ids of the pages that begin with the byte `page`
     probe,
-    enroll,  ///< tries the store with the secret in `bytes`, and returns that sealed
+    /// Tries the store with the secret in `bytes`, and returns that sealed. Without `bytes`, it
+    /// takes the store's sealed secret.
+    enroll,
+    claim,  ///< makes this cluster the one that may delete pages there
   };
   verb what = verb::probe;
   v1::StorageClass in;
@@ -26,7 +29,8 @@ struct store_call {
 
 struct store_answer {
   std::string why{};  ///< it has failed, for people
-  /// It is not_found or damaged only if the store has said so about the page itself.
+  /// It is not_found or damaged only if the store has said so about the page itself. It is refused
+  /// if the pages belong to a cluster at other addresses.
   result<buffer> bytes = buffer();
 };
 

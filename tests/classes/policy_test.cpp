@@ -97,7 +97,8 @@ TEST(ClassPolicy, ADownloadOutlastsItsPages) {
   world.cluster.time().run_for(1s);
   world.cluster.store().latency = 3ms;
   world.order(moving_to("data", "base"));
-  world.await("the deletion", [&] { return world.cluster.store().objects.size() == 1; });
+  // The markers of the bucket and of the owner stay.
+  world.await("the deletion", [&] { return world.cluster.store().objects.size() == 2; });
   ASSERT_FALSE(got);
   world.await("the download", [&] { return got.has_value(); });
   EXPECT_TRUE(got == world.written["key"]);
