@@ -4,6 +4,8 @@
 #include "messages/partition.hpp"
 #include "messages/porter.hpp"
 #include "messages/storage.hpp"
+#include "runtime/clock.hpp"
+#include "runtime/map_board.hpp"
 
 #include <caf/actor_system.hpp>
 
@@ -13,6 +15,8 @@ struct porter_options {
   partition_router_actor router;
   coordinator_actor coordinator;
   std::size_t page_bytes = 0;
+  std::shared_ptr<random_source> random{};
+  std::shared_ptr<const map_board> map{};
 };
 
 porter_actor spawn_porter(caf::actor_system& system, porter_options options);

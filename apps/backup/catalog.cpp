@@ -104,6 +104,7 @@ catalog read_catalog(const archive& of, std::vector<std::string>* damaged) {
       all.push_back({name, saved.cluster(), saved.founding(), saved.root_tick(), saved.taken_ms(),
                      saved.begun_ms(), saved.whole(),
                      std::ranges::none_of(saved.buckets(), &v1::SavedBucket::versions)});
+      all.back().incomplete = std::ranges::any_of(saved.buckets(), &v1::SavedBucket::unreadable);
       for (const auto& bucket : saved.buckets())
         all.back().buckets[bucket.record().name()] = bucket.record().id();
     } catch (const damage&) {
@@ -116,7 +117,7 @@ catalog read_catalog(const archive& of, std::vector<std::string>* damaged) {
 std::vector<retention> plan_retention(const catalog& all, std::size_t keep, std::int64_t now_ms) {
   struct kept_so_far {
     std::size_t count = 0;
-    std::set<std::uint64_t> foundings, foundings_with_objects;
+    std::set<std::uint64_t> foundings, foundings_with_objects, complete_foundings;
   };
   std::map<std::vector<std::string>, kept_so_far> by_series;
   std::vector<retention> plan;
@@ -128,6 +129,8 @@ std::vector<retention> plan_retention(const catalog& all, std::size_t keep, std:
     }
     auto& series = by_series[series_of(one)];
     const auto founding = founding_text(one.founding);
+    if (!one.incomplete && series.complete_foundings.insert(one.founding).second)
+      why = "it is the last complete one of founding " + founding;
     if (!one.empty && series.foundings_with_objects.insert(one.founding).second)
       why = "it is the last with objects of founding " + founding;
     if (series.foundings.insert(one.founding).second)

@@ -21,6 +21,7 @@ struct catalog_entry {
   bool whole = true;
   bool empty = false;                            ///< it has no version of any object
   std::map<std::string, std::string> buckets{};  ///< their ids, by name
+  bool incomplete = false;                       ///< it lacks versions that the cluster had lost
 };
 using catalog = std::vector<catalog_entry>;
 

@@ -1,16 +1,43 @@
 #include "apps/backup/file_buckets.hpp"
 
 #include "actors/partition/files/rows.hpp"
+#include "apps/backup/calls.hpp"
 
 #include <algorithm>
 
 namespace dunlin::backup {
 
-void drop_pending_events(v1::ModuleRow& row) {
+static files::Reply reply_of_files(surroundings& in, const std::string& bucket_id,
+                                   v1::PorterCall& call) {
+  call.mutable_files()->set_bucket_id(bucket_id);
+  files::Reply reply;
+  if (!reply.ParseFromString(insist(in, call).files()))
+    throw std::runtime_error{"an answer of the cluster cannot be understood"};
+  return reply;
+}
+
+files::Reply call_files(surroundings& in, const std::string& bucket_id,
+                        const files::Command& command) {
+  v1::PorterCall call;
+  call.mutable_files()->set_command(command.SerializeAsString());
+  return reply_of_files(in, bucket_id, call);
+}
+
+files::Reply call_files(surroundings& in, const std::string& bucket_id, const files::Query& query) {
+  v1::PorterCall call;
+  call.mutable_files()->set_query(query.SerializeAsString());
+  return reply_of_files(in, bucket_id, call);
+}
+
+bool is_decision(const v1::ModuleRow& row) {
   const auto is_a = [&](const files::address& kind) {
     return static_cast<table>(row.table()) == kind.where && row.suffix().starts_with(kind.suffix);
   };
-  if (!is_a(files::rows::decision) && !is_a(files::rows::takeover)) return;
+  return is_a(files::rows::decision) || is_a(files::rows::takeover);
+}
+
+void drop_pending_events(v1::ModuleRow& row) {
+  if (!is_decision(row)) return;
   files::Decision decision;
   if (!decision.ParseFromString(row.record().payload())) return;
   const auto is_event = [](const files::Row& one) {

@@ -2,10 +2,8 @@
 /// only together.
 #pragma once
 
-#include "messages/dunlin/v1/backup.pb.h"
+#include "apps/backup/surroundings.hpp"
 #include "messages/files/protocol.hpp"
-
-#include <stdexcept>
 
 namespace dunlin::backup {
 
@@ -22,6 +20,14 @@ inline saved_amount amount_of(const v1::SavedVersion& saved) {
     return {};
   return {1, file.size()};
 }
+
+/// These two run an operation on a tree, whichever partitions it needs. A command may run twice.
+files::Reply call_files(surroundings& in, const std::string& bucket_id,
+                        const files::Command& command);
+files::Reply call_files(surroundings& in, const std::string& bucket_id, const files::Query& query);
+
+/// Returns whether the row holds the outcome of a transaction.
+bool is_decision(const v1::ModuleRow& row);
 
 /// Removes the events from the saved decision of an unfinished transaction. They name the original
 /// bucket, so the restored one would store them outside its own range. Other rows stay as they are.
@@ -49,13 +55,6 @@ inline v1::Command opening_of(const v1::BucketRecord& bucket, bool is_damaged) {
 /// Clients may have changed such a tree, so its saved rows would damage it.
 inline bool is_open_tree(const std::optional<v1::BucketRecord>& bucket) {
   return bucket && files::is_file_bucket(*bucket) && !files::settings_of(*bucket).restoring();
-}
-
-inline void expect_objects(const v1::BucketRecord& bucket) {
-  if (files::is_file_bucket(bucket))
-    throw std::runtime_error{bucket.name() +
-                             " is a file bucket, which can be restored only as a whole: use "
-                             "--bucket with --as, and copy the files from there"};
 }
 
 }  // namespace dunlin::backup

@@ -107,6 +107,7 @@ status::Status moment::step_all(v1::MomentCommand::Step step, std::int64_t keep_
     if (step != moment_step::GO_ON) continue;
     if (reply.moment().id() != id_) return status::NO_SUCH_KEY;
     is = reply.moment();
+    if (id == 0) of_root_ = reply;
     auto& tables = module_tables_[id];
     for (const auto number : reply.saved_tables())
       tables.insert(static_cast<table>(number));

@@ -34,6 +34,10 @@ public:
   /// does not know a module still saves it.
   const std::set<table>& module_tables(partition_id id) const { return module_tables_.at(id); }
 
+  /// Returns the release that the root partition has agreed to.
+  std::uint32_t release() const { return of_root_.release(); }
+  const v1::History& history() const { return of_root_.history(); }
+
   /// To be called every few seconds; most calls do nothing.
   void keep_alive();
   /// Before any row is read.
@@ -63,6 +67,7 @@ private:
   std::uint64_t id_ = 0;
   std::map<partition_id, v1::Moment> held_;
   std::map<partition_id, std::set<table>> module_tables_;
+  v1::CommandReply of_root_;
   std::int64_t renewed_ms_ = 0;
 };
 

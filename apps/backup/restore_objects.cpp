@@ -10,7 +10,7 @@
 
 namespace dunlin::backup {
 
-static std::string id_of_active_bucket(surroundings& in, const v1::SavedBucket& saved) {
+static v1::BucketRecord active_bucket(surroundings& in, const v1::SavedBucket& saved) {
   const auto& name = saved.record().name();
   const auto there = bucket_now(in, name);
   if (!there || there->state() != v1::BucketRecord::ACTIVE)
@@ -18,8 +18,12 @@ static std::string id_of_active_bucket(surroundings& in, const v1::SavedBucket& 
   if (accounts::of(there->owner()) != accounts::of(saved.record().owner()))
     throw std::runtime_error{fmt::format(
         "the name {0} now belongs to another account: restore with --bucket {0} --as NAME", name)};
-  expect_objects(*there);
-  return there->id();
+  if (files::is_file_bucket(*there) != files::is_file_bucket(saved.record()))
+    throw std::runtime_error{fmt::format(
+        "{0} holds {1} now, but did not in the backup: restore with --bucket {0} --as NAME, and "
+        "copy from there",
+        name, files::is_file_bucket(*there) ? "files" : "objects")};
+  return *there;
 }
 
 static void write_anew(const reviver& by, v1::SavedVersion version, const std::string& key) {
@@ -42,9 +46,9 @@ static std::optional<v1::SavedVersion> saved_object(const archive& from,
   return *newest;
 }
 
-static void restore_anew(restore_run& run, const v1::SavedBucket& bucket, const object_wish& wish) {
-  expect_objects(bucket.record());
-  const reviver by{run.in, run.source.from, bucket, id_of_active_bucket(run.in, bucket)};
+static void restore_anew(restore_run& run, const reviver& by, const object_wish& wish) {
+  const auto& bucket = by.saved;
+  run.report_losses(bucket, [&](const std::string& key) { return key.starts_with(wish.key); });
   if (auto* meter = run.in.meter())
     each_version(run.source.from, bucket, wish.key,
                  [&](const v1::SavedVersion& one, bool is_newest) {
@@ -66,7 +70,7 @@ static void restore_anew(restore_run& run, const v1::SavedBucket& bucket, const 
     });
   });
   run.workers.finish();
-  if (!found)
+  if (!found && run.done.lost == 0)
     throw std::runtime_error{
         fmt::format("{} had no object below {:?} at that time: choose another backup with --at",
                     wish.bucket, wish.key)};
@@ -74,21 +78,29 @@ static void restore_anew(restore_run& run, const v1::SavedBucket& bucket, const 
 
 restored restore_object(surroundings& in, const restore_source& source, const object_wish& wish) {
   const auto& bucket = saved_bucket(source, wish.bucket);
-  expect_objects(bucket.record());
+  const auto into = active_bucket(in, bucket);
+  if (files::is_file_bucket(into)) return restore_files(in, source, into, wish, false);
+  restore_run run{in, source};
+  run.report_losses(bucket, [&](const std::string& key) { return key == wish.key; });
   auto version = saved_object(source.from, bucket, wish.key);
+  if (!version && run.done.lost > 0) return run.done;
   if (!version)
     throw std::runtime_error{
         fmt::format("{} had no object {:?} at that time: choose another backup with --at",
                     wish.bucket, wish.key)};
   if (!has_sealing_key(source, *version))
     throw std::runtime_error{fmt::format("{:?} cannot be restored: {}", wish.key, missing_key)};
-  write_anew({in, source.from, bucket, id_of_active_bucket(in, bucket)}, *version, wish.as);
-  return {.versions = 1, .bytes = version->record().size()};
+  write_anew({in, source.from, bucket, into.id(), classes::policy_of(into)}, *version, wish.as);
+  run.count(*version);
+  return run.done;
 }
 
 restored restore_prefix(surroundings& in, const restore_source& source, const object_wish& wish) {
+  const auto& bucket = saved_bucket(source, wish.bucket);
+  const auto into = active_bucket(in, bucket);
+  if (files::is_file_bucket(into)) return restore_files(in, source, into, wish, true);
   restore_run run{in, source};
-  restore_anew(run, saved_bucket(source, wish.bucket), wish);
+  restore_anew(run, {in, source.from, bucket, into.id(), classes::policy_of(into)}, wish);
   return run.done;
 }
 

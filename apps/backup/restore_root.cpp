@@ -1,5 +1,6 @@
 // Restores what belongs to the whole cluster: its users, policies and settings.
 #include "apps/backup/restore_run.hpp"
+#include "apps/backup/saved_settings.hpp"
 
 #include <fmt/format.h>
 
@@ -44,7 +45,7 @@ static void restore_identities(restore_run& run) {
   for (const auto& name : run.source.saved.identities()) {
     const auto rows = run.source.from.rows(name);
     all.insert(all.end(), rows.identities().begin(), rows.identities().end());
-    module_rows.insert(module_rows.end(), rows.versions().begin(), rows.versions().end());
+    std::ranges::remove_copy_if(rows.versions(), std::back_inserter(module_rows), is_settings_row);
   }
   if (run.shared) {
     run.in.tell(
@@ -70,29 +71,9 @@ static void restore_identities(restore_run& run) {
     run.restore_row({run.in, run.source.from, root, ""}, one);
 }
 
-/// Unless the cluster has been given settings of its own.
-static void restore_balance(surroundings& in, const v1::SavedCluster& saved) {
-  if (saved.balance().empty()) return;
-  v1::Command command;
-  command.mutable_set_balance()->set_balance(saved.balance());
-  order(in, routed(to_partition(0), command), "restoring [balance]", {status::PRECONDITION_FAILED});
-}
-
-static void restore_module_settings(surroundings& in, const v1::SavedCluster& saved) {
-  for (const auto& one : saved.module_settings()) {
-    v1::Command command;
-    *command.mutable_revival()->mutable_cluster_setting() = one;
-    const auto what = fmt::format("the setting of module {}", one.module());
-    if (order(in, routed(to_partition(0), command), "restoring " + what,
-              {status::ALREADY_EXISTS}) != status::OK)
-      in.tell(what + " is not restored, because the cluster has been given one of its own");
-  }
-}
-
 void restore_root(restore_run& run) {
   restore_identities(run);
-  restore_balance(run.in, run.source.saved);
-  restore_module_settings(run.in, run.source.saved);
+  restore_cluster_settings(run);
 }
 
 }  // namespace dunlin::backup

@@ -1,6 +1,5 @@
 #include "apps/backup/restore_run.hpp"
 
-#include "apps/backup/file_buckets.hpp"
 #include "messages/account.hpp"
 
 #include <fmt/format.h>
@@ -48,13 +47,41 @@ bool restore_run::is_readable(const reviver& by, const v1::SavedVersion& one) {
 
 void restore_run::pass_over(const reviver& by, const v1::SavedVersion& one, std::uint64_t& total,
                             std::string_view why) {
-  in.tell(fmt::format("{:?} is left out: {}", by.saved.record().name() + "/" + one.key(), why));
+  pass_over(by.saved.record().name() + "/" + one.key(), total, why);
+}
+
+void restore_run::pass_over(const std::string& name, std::uint64_t& total, std::string_view why) {
+  in.tell(fmt::format("{:?} is left out: {}", name, why));
   const std::scoped_lock held{guard};
   ++total;
 }
 
-void restore_run::count(const v1::SavedVersion& one) {
-  const auto added = amount_of(one);
+void restore_run::report_losses(const v1::SavedBucket& bucket,
+                                const std::function<bool(const std::string&)>& is_wanted) {
+  const auto& name = bucket.record().name();
+  for (const auto& key : bucket.unreadable_names())
+    if (is_wanted(key)) pass_over(name + "/" + key, done.lost, lost_before);
+  const auto unnamed = bucket.unreadable() - bucket.unreadable_names().size();
+  if (unnamed == 0) return;
+  in.tell(fmt::format("{} versions of {} were lost before this backup, which does not name them",
+                      unnamed, name));
+  const std::scoped_lock held{guard};
+  done.lost += unnamed;
+}
+
+void restore_run::miss_setting(const std::string& sentence) {
+  const std::scoped_lock held{guard};
+  if (!missed.insert(sentence).second) return;
+  in.tell(sentence);
+  ++done.missing_settings;
+}
+
+void restore_run::report_unknown(const google::protobuf::Message& saved, const std::string& what) {
+  if (!saved.GetReflection()->GetUnknownFields(saved).empty())
+    miss_setting(fmt::format("the backup says more about {} than this release understands", what));
+}
+
+void restore_run::count(const saved_amount& added) {
   in.advance(added.objects, added.bytes);
   const std::scoped_lock held{guard};
   done.versions += added.objects;

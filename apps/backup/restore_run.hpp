@@ -2,6 +2,7 @@
 #pragma once
 
 #include "apps/backup/crew.hpp"
+#include "apps/backup/file_buckets.hpp"
 #include "apps/backup/restoring.hpp"
 #include "apps/backup/reviver.hpp"
 #include "apps/backup/shared_directory.hpp"
@@ -13,6 +14,8 @@ namespace dunlin::backup {
 inline constexpr auto missing_key =
     "its sealing key is not on every access node; add the former cluster's lines to the file "
     "sealing-keys, and run dunlin restart";
+inline constexpr auto lost_before =
+    "the cluster had lost its bytes before this backup; choose an older one with --at";
 
 std::optional<v1::BucketRecord> bucket_now(surroundings& in, const std::string& name);
 /// Throws if the backup has no bucket of that name.
@@ -26,7 +29,9 @@ struct restore_run {
   surroundings& in;
   const restore_source& source;
   std::optional<shared_directory> shared{};
-  std::mutex guard{};  ///< protects `done` while the workers run
+  std::optional<v1::SavedSettings> settings{};  ///< are read when they are first needed
+  std::set<std::string> missed{};               ///< what has been told about settings
+  std::mutex guard{};                           ///< protects `done` while the workers run
   restored done{};
   crew workers{in.jobs(), [this] { in.heed(); }};  // last: its jobs use the others
 
@@ -37,7 +42,15 @@ struct restore_run {
   bool is_readable(const reviver& by, const v1::SavedVersion& one);
   void pass_over(const reviver& by, const v1::SavedVersion& one, std::uint64_t& total,
                  std::string_view why);
-  void count(const v1::SavedVersion& one);
+  void pass_over(const std::string& name, std::uint64_t& total, std::string_view why);
+  /// Names what the backup had to leave out of the bucket, as far as `is_wanted` accepts its key.
+  void report_losses(const v1::SavedBucket& bucket,
+                     const std::function<bool(const std::string&)>& is_wanted);
+  void miss_setting(const std::string& sentence);
+  /// Reports that a later release has saved more about `what` than this one understands.
+  void report_unknown(const google::protobuf::Message& saved, const std::string& what);
+  void count(const v1::SavedVersion& one) { count(amount_of(one)); }
+  void count(const saved_amount& added);
   /// If `work` meets a damaged file, this reports the damage followed by `so`, and returns.
   void unless_damaged(const std::function<void()>& work, const std::string& so = {});
 };
@@ -46,11 +59,23 @@ struct restore_run {
 /// Restores the users, the policies, the modules' root rows and the settings of the cluster.
 void restore_root(restore_run& run);
 
+// restore_cluster_settings.cpp
+/// Restores the classes, the stores, the history and the settings of [balance] and of modules.
+void restore_cluster_settings(restore_run& run);
+/// Names the classes and the standby that the restored `bucket` lacks.
+void report_missing_settings(restore_run& run, const v1::SavedBucket& saved,
+                             const v1::BucketRecord& bucket);
+
+// restore_files.cpp
+restored restore_files(surroundings& in, const restore_source& source, const v1::BucketRecord& into,
+                       const object_wish& wish, bool is_prefix);
+
 // restore_settings.cpp
 /// Throws if the name is taken, before anything is written.
 void expect_room(restore_run& run, const v1::SavedBucket& bucket, const std::string& as);
-/// Its partition is ready before any client can find it. Gives its id.
-std::string make_bucket(restore_run& run, const v1::SavedBucket& bucket, const std::string& as);
+/// Its partition is ready before any client can find it.
+v1::BucketRecord make_bucket(restore_run& run, const v1::SavedBucket& bucket,
+                             const std::string& as);
 /// Last: a quota may be less than what there was, and an old version that expires at once would
 /// shut out the newer ones.
 void set_limits(restore_run& run, const v1::SavedBucket& bucket, const std::string& as,

@@ -43,7 +43,41 @@ void expect_room(restore_run& run, const v1::SavedBucket& bucket, const std::str
       as, bucket.record().name())};
 }
 
-std::string make_bucket(restore_run& run, const v1::SavedBucket& bucket, const std::string& as) {
+/// A pin outranks the saved policy: that of the backup, and that of an original which has one now.
+static void keep_pinned(restore_run& run, const v1::SavedBucket& saved, const v1::ClusterMap& map,
+                        v1::BucketRecord& record) {
+  using setting = v1::BucketSetting;
+  v1::ChangeBucket change;
+  const auto original =
+      record.name() == saved.record().name() || find_setting(record, setting::PINNED)
+          ? std::nullopt
+          : bucket_now(run.in, saved.record().name());
+  if (original && find_setting(*original, setting::PINNED)) {
+    run.in.tell(fmt::format("{} is pinned, as {} is now", record.name(), original->name()));
+    change.add_set()->set_kind(setting::PINNED);
+    replace_settings(record, change);
+  }
+  if (!find_setting(record, setting::PINNED)) return;
+  const auto policy = classes::policy_of(record);
+  auto inside = policy;
+  inside.clear_tiers();
+  for (const auto& tier : policy.tiers())
+    if (const auto* of =
+            classes::find_class(map, classes::active_id(map, tier.class_name()).value_or(0));
+        of != nullptr && of->has_store())
+      run.miss_setting(fmt::format("{} is pinned, so its {} objects do not go to the store {}",
+                                   record.name(), tier.storage_class(), of->name()));
+    else
+      *inside.add_tiers() = tier;
+  if (inside.tiers_size() == policy.tiers_size()) return;
+  auto& changed = *change.add_set();
+  changed.set_kind(setting::PROTECTION);
+  changed.set_value(inside.SerializeAsString());
+  replace_settings(record, change);
+}
+
+v1::BucketRecord make_bucket(restore_run& run, const v1::SavedBucket& bucket,
+                             const std::string& as) {
   const auto doing = "making bucket " + as;
   auto record = bucket.record();
   v1::Command command;
@@ -76,13 +110,15 @@ std::string make_bucket(restore_run& run, const v1::SavedBucket& bucket, const s
   }
   record.set_name(as);
   if (run.shared) run.shared->keep_rights(record);
-  record.set_region(read_map(run.in).region());
+  const auto map = read_map(run.in);
+  record.set_region(map.region());
+  keep_pinned(run, bucket, map, record);
   drop_setting(record, v1::BucketSetting::LIFECYCLE);
   if (drop_setting(record, v1::BucketSetting::FILES))
     *record.add_settings() = closed_for_restore(bucket.record());
   *command.mutable_revival()->mutable_bucket() = record;
   run.revive_at_root(command, doing);
-  return record.id();
+  return record;
 }
 
 static void set_notifications(restore_run& run, const v1::SavedBucket& bucket,
@@ -111,7 +147,7 @@ void set_limits(restore_run& run, const v1::SavedBucket& bucket, const std::stri
       said = order(run.in, routed(to_bucket(id), command), doing,
                    {status::TOO_MUCH_AT_ONCE, status::IN_PIECES});
     if (said == status::IN_PIECES)
-      run.in.tell(as + " gets no quota: it has been split among partitions meanwhile");
+      run.miss_setting(as + " gets no quota: it has been split among partitions meanwhile");
   }
   const auto* lifecycle = find_setting(bucket.record(), v1::BucketSetting::LIFECYCLE);
   if (lifecycle == nullptr) return;

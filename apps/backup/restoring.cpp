@@ -37,10 +37,14 @@ static void restore_key(restore_run& run, const reviver& by,
 static void restore_contents(restore_run& run, const v1::SavedBucket& bucket,
                              const std::string& as) {
   const auto there = bucket_now(run.in, as);
-  if (is_open_tree(there)) return run.in.tell(as + " was restored before, and stays as it is");
+  run.report_losses(bucket, [](const std::string&) { return true; });
+  if (is_open_tree(there)) {
+    report_missing_settings(run, bucket, *there);
+    return run.in.tell(as + " was restored before, and stays as it is");
+  }
   const auto damaged_before = run.done.damaged;
-  const reviver by{run.in, run.source.from, bucket,
-                   there ? there->id() : make_bucket(run, bucket, as)};
+  const auto record = there ? *there : make_bucket(run, bucket, as);
+  const reviver by{run.in, run.source.from, bucket, record.id(), classes::policy_of(record)};
   std::vector<v1::SavedVersion> of_key;
   const auto hand_out = [&] {
     run.workers.add([&run, by, goes_on = there.has_value(), all = std::exchange(of_key, {})] {
@@ -67,10 +71,9 @@ static void restore_contents(restore_run& run, const v1::SavedBucket& bucket,
     });
   run.workers.finish();
   set_limits(run, bucket, as, by.bucket_id);
-  if (bucket.had_standby())
-    run.in.tell(as + " is restored without its standby: add one with dunlin standby add");
   if (files::is_file_bucket(bucket.record()))
-    open_files(run, as, run.done.damaged > damaged_before);
+    open_files(run, as, run.done.damaged > damaged_before || bucket.unreadable() > 0);
+  report_missing_settings(run, bucket, record);
   ++run.done.buckets;
 }
 

@@ -4,6 +4,8 @@
 
 #include "apps/backup/archive.hpp"
 #include "apps/backup/surroundings.hpp"
+#include "messages/classes/orders.pb.h"
+#include "messages/damage/damage.pb.h"
 
 #include <set>
 #include <stdexcept>
@@ -14,6 +16,8 @@ struct restore_source {
   const archive& from;
   const v1::SavedCluster& saved;
   std::set<std::string> sealing_keys;  ///< names of those that the cluster has
+  /// Reaches the cluster's class manager. Without it, classes are reported as missing.
+  std::function<classes::ClassReport(const classes::ClassOrder&)> order_class{};
 };
 
 struct restored {
@@ -21,6 +25,10 @@ struct restored {
   std::uint64_t damaged = 0;     ///< files of the archive; each is told, and all else is restored
   std::uint64_t left_out = 0;    ///< versions and uploads, for other reasons; each is told
   std::uint64_t superseded = 0;  ///< objects without versions that clients have written meanwhile
+  std::uint64_t lost = 0;        ///< versions and files whose bytes the backup lacks; they are told
+  std::uint64_t missing_settings = 0;  ///< each is told
+
+  bool is_complete() const { return damaged + left_out + lost + missing_settings == 0; }
 };
 
 /// The restore of this file bucket has finished already, so clients may have changed it.
@@ -42,10 +50,18 @@ struct object_wish {
   std::string bucket, key;
   std::string as;  ///< the key that it gets
 };
-/// What the key held is written anew, into the bucket of that name.
+/// What the key held is written anew, into the bucket of that name and by its present policy. In a
+/// file bucket, the key is the path of a file, or of a directory with all that it holds.
 restored restore_object(surroundings& in, const restore_source& source, const object_wish& wish);
 /// The same for all keys that begin with `wish.key`, which `wish.as` replaces.
 restored restore_prefix(surroundings& in, const restore_source& source, const object_wish& wish);
+
+using loss = dunlin::damage::Loss;
+/// Returns "bucket/key" in quotes, with the version if it has an id.
+std::string name_of_loss(const loss& one);
+/// Gives the listed versions and files their bytes back, out of any backup that has them. Nothing
+/// else about them changes. It passes over those that are readable or deleted by now.
+restored restore_damaged(surroundings& in, const archive& from, const std::vector<loss>& losses);
 
 /// Visits the versions of all keys with the prefix, by key and the newest first.
 void each_version(const archive& from, const v1::SavedBucket& bucket, const std::string& prefix,

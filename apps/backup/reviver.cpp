@@ -1,7 +1,6 @@
 #include "apps/backup/reviver.hpp"
 
 #include "apps/backup/file_buckets.hpp"
-#include "messages/classes/policy.hpp"
 #include "messages/module_call.hpp"
 #include "runtime/crypto/hash.hpp"
 
@@ -19,12 +18,7 @@ std::string restoring(const v1::Item& item) { return fmt::format("restoring {:?}
 
 v1::Layout written_again(const reviver& by, const v1::Item& item, const v1::Layout& before,
                          std::string_view storage_class = {}) {
-  const auto placement =
-      classes::placement_in(classes::policy_of(by.saved.record()), storage_class);
-  v1::Layout now;
-  for (const auto& one : pieces_of(before))
-    now.MergeFrom(write_piece(by.in, item, by.from.get(by.from.name_of(one)), placement));
-  return now;
+  return write_again(by.in, by.from, item, before, classes::placement_in(by.policy, storage_class));
 }
 
 template <class Command>
@@ -87,6 +81,14 @@ v1::ObjectRecord stored_version(const reviver& by, const std::string& key,
 
 std::uint64_t place_of(const v1::ObjectRecord& record) {
   return record.place() != 0 ? record.place() : record.tick();
+}
+
+v1::Layout write_again(surroundings& in, const archive& from, const v1::Item& item,
+                       const v1::Layout& saved, const v1::Placement& placement) {
+  v1::Layout now;
+  for (const auto& one : pieces_of(saved))
+    now.MergeFrom(write_piece(in, item, from.get(from.name_of(one)), placement));
+  return now;
 }
 
 std::uint64_t reviver::place_in_cluster(const v1::SavedVersion& version) const {

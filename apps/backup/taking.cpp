@@ -5,7 +5,10 @@
 #include "apps/backup/crew.hpp"
 #include "apps/backup/file_buckets.hpp"
 #include "apps/backup/moment.hpp"
+#include "apps/backup/saved_settings.hpp"
+#include "apps/backup/saved_tree.hpp"
 #include "messages/account.hpp"
+#include "messages/replication/rules.hpp"
 #include "runtime/crypto/hash.hpp"
 
 #include <fmt/format.h>
@@ -21,6 +24,7 @@ namespace {
 using named_rows = google::protobuf::RepeatedPtrField<v1::SavedBucket::Rows>;
 
 constexpr std::size_t rows_bytes_max = 4U << 20U;
+constexpr int named_losses_max = 100;
 
 template <class Record>
 Record record_in(const v1::RangePage::Row& row) {
@@ -101,17 +105,25 @@ public:
         *saved.add_buckets()->mutable_record() = std::move(bucket);
     });
     if (!wanted.empty()) throw std::runtime_error{"the cluster has no bucket " + *wanted.begin()};
+    const auto links = moment_.release() >= release_of_replication ? read_replication(in_)
+                                                                   : replication::RootReply();
+    if (const auto settings = settings_to_save(map, links, moment_.history());
+        settings.ByteSizeLong() > 0)
+      saved.add_identities(store_rows(as_rows(settings)));
+    const auto of_settings = saved.identities_size();
     if (saved.whole()) save_identities(saved);
+    const auto has_identities = saved.identities_size() > of_settings;
     if (auto* meter = in_.meter())
       for (const auto& bucket : saved.buckets())
         count_work(bucket.record().id(), *meter);
     for (auto& bucket : *saved.mutable_buckets())
       save_bucket(bucket);
+    const auto stranded = note_standbys(links, saved);
     crew_.finish();
     moment_.confirm();
     claim_.confirm();
     auto name = archive_.add_backup(saved);
-    return {std::move(name), std::move(saved), new_bytes_};
+    return {std::move(name), std::move(saved), new_bytes_, has_identities, stranded};
   }
 
 private:
@@ -174,6 +186,44 @@ private:
     if (bytes > 0) saved.add_identities(store_rows(rows));
   }
 
+  /// Returns the number of stranded buckets, which no region's backup reads.
+  std::uint64_t note_standbys(const replication::RootReply& links, v1::SavedCluster& saved) const {
+    std::uint64_t stranded = 0;
+    std::map<std::string, const replication::Pair*> pairs;
+    for (const auto& pair : links.pairs()) {
+      pairs[pair.bucket_id()] = &pair;
+      if (!saved.whole() || pair.stage() != replication::Pair::STRANDED) continue;
+      in_.tell(fmt::format(
+          "left out: the stranded writes of bucket {}. Salvage or discard them, see dunlin standby "
+          "stranded",
+          pair.name()));
+      ++stranded;
+    }
+    for (auto& bucket : *saved.mutable_buckets())
+      if (const auto found = pairs.find(bucket.record().id()); found != pairs.end()) {
+        bucket.set_standby_region(found->second->peer());
+        bucket.set_standby_synchronous(found->second->synchronous());
+      }
+    return stranded;
+  }
+
+  void leave_out(v1::SavedBucket& bucket, const std::string& key) const {
+    in_.tell(fmt::format("left out, the cluster has lost its bytes: {:?}",
+                         bucket.record().name() + "/" + key));
+    bucket.set_unreadable(bucket.unreadable() + 1);
+    if (bucket.unreadable_names_size() < named_losses_max) bucket.add_unreadable_names(key);
+  }
+
+  /// A segment does not know its file, so the saved tree is searched.
+  void name_damaged_files(v1::SavedBucket& bucket) {
+    crew_.finish();
+    const saved_tree tree(archive_, bucket, [this] { keep_alive(); });
+    tree.walk([&](const std::string& path, const files::Entry& entry) {
+      if (!entry.directory() && !tree.is_whole(tree.inode(entry.number()))) leave_out(bucket, path);
+      return true;
+    });
+  }
+
   void count_work(const std::string& bucket_id, progress& meter) {
     for (const auto partition : moment_.partitions_of(bucket_id))
       moment_.each_row(partition, table::objects, keys::bucket(bucket_id), [&](const auto& row) {
@@ -200,6 +250,7 @@ private:
     for (const auto partition : partitions)
       for (const auto where : moment_.module_tables(partition))
         save_table(where, {partition}, bucket, *bucket.mutable_uploads());
+    if (std::exchange(has_lost_segments_, false)) name_damaged_files(bucket);
   }
 
   void save_table(table where, const std::vector<partition_id>& partitions, v1::SavedBucket& bucket,
@@ -256,9 +307,10 @@ private:
       in_.advance(version.has_record() ? 1 : 0, record.body().bytes().size());
       if (lost.contains(place++) || (record.has_body() && record.body().bytes().empty())) {
         moment_.confirm();
-        in_.tell(fmt::format("left out, the cluster has lost its bytes: {:?}",
-                             bucket.record().name() + "/" + version.key()));
-        bucket.set_unreadable(bucket.unreadable() + 1);
+        if (version.row().table() == files::segment_table)
+          has_lost_segments_ = true;
+        else
+          leave_out(bucket, version.key());
         continue;
       }
       bucket.set_versions(bucket.versions() + amount_of(version).objects);
@@ -284,7 +336,8 @@ private:
   std::atomic<std::uint64_t> new_bytes_ = 0;
   std::mutex guard_;
   std::set<std::size_t> lost_;
-  crew crew_;  // last: its jobs use the others
+  bool has_lost_segments_ = false;  ///< in the bucket that is being saved
+  crew crew_;                       // last: its jobs use the others
 };
 
 }  // namespace

@@ -35,7 +35,8 @@ using backup::time_of_backup;
 
 struct reached_cluster {
   std::unique_ptr<backup::surroundings> surroundings;
-  std::set<std::string> sealing_keys;  ///< names of those that all access nodes have
+  std::set<std::string> sealing_keys;         ///< names of those that all access nodes have
+  std::uint32_t oldest_release = UINT32_MAX;  ///< of the nodes that answer
 };
 /// From now on SIGINT and SIGTERM end the work in order. Throws if the cluster cannot do backups,
 /// or keep a history where that is wanted.

@@ -1,9 +1,11 @@
 #include "apps/backup/moment.hpp"
 #include "apps/backup/restoring.hpp"
+#include "apps/backup/saved_tree.hpp"
 #include "apps/backup/taking.hpp"
 #include "apps/backup/upkeep.hpp"
 #include "apps/cluster_view/room_view.hpp"
 #include "apps/dunlin/archive_access.hpp"
+#include "apps/dunlin/damage_line.hpp"
 #include "apps/dunlin/load.hpp"
 #include "messages/files/protocol.hpp"
 #include "runtime/crypto/hash.hpp"
@@ -88,6 +90,25 @@ backup::taken take(backup::surroundings& in, const backup::archive& into, const 
                                        told_history(backup::read_history(in), file))};
 }
 
+/// A backup does not read what the archive has already, so only the cluster's list shows such
+/// losses.
+int report_listed_losses(const order_client& client, const v1::SavedCluster& saved) {
+  const auto listed = list_damage(client);
+  if (!listed.refusal().empty())
+    return complain("the list of lost objects cannot be read: " + listed.refusal());
+  std::uint64_t count = 0;
+  for (const auto& one : listed.losses())
+    if (!one.accepted() && !one.in_standby() && backup::find_bucket(saved, one.bucket())) {
+      complain("the cluster has lost " + backup::name_of_loss(one));
+      ++count;
+    }
+  if (count == 0) return done;
+  return complain(fmt::format(
+      "the cluster has lost {} versions or files. Unless they were left out, the archive still has "
+      "them: run dunlin restore with --damaged",
+      count));
+}
+
 int create_backup(const std::string& file, const archive_arguments& where,
                   const backup_wish& wish) {
   if (!wish.at.empty()) {
@@ -106,11 +127,12 @@ int create_backup(const std::string& file, const archive_arguments& where,
   std::cout << fmt::format("backup {}: {} buckets, {} versions, {}; {} new in the archive\n",
                            time_of_backup(taken.name), all.buckets.size(), all.versions,
                            amount(all.bytes), amount(taken.new_bytes));
-  if (!opened.archive.is_encrypted() && !taken.saved.identities().empty())
+  if (!opened.archive.is_encrypted() && taken.has_identities)
     std::cout << "It holds the secret keys of users, and is not encrypted (--key-file).\n";
   if (all.sealed)
     std::cout << "Encrypted objects need the file sealing-keys, which is not in it.\n";
-  if (all.unreadable == 0) return done;
+  const auto listed = report_listed_losses({*cluster, *token}, taken.saved);
+  if (all.unreadable == 0) return taken.stranded > 0 ? failed : listed;
   return complain(fmt::format("{} versions could not be read, and are not in it", all.unreadable));
 }
 
@@ -181,6 +203,28 @@ std::string key_line(const std::string& bucket, const v1::SavedVersion& one, boo
                      sealed_by.empty() ? "" : " needs sealing key " + sealed_by);
 }
 
+/// Shows each regular file as the current version of its path.
+void each_file(const backup::archive& from, const v1::SavedBucket& bucket,
+               const std::string& prefix,
+               const std::function<void(const v1::SavedVersion&, bool is_newest)>& visit) {
+  const backup::saved_tree tree(from, bucket, [] {});
+  tree.walk([&](const std::string& path, const files::Entry& entry) {
+    if (!path.starts_with(prefix)) return prefix.starts_with(path + "/");
+    if (const auto file = tree.inode(entry.number());
+        file.type() == files::REGULAR && tree.is_whole(file)) {
+      constexpr std::int64_t end_of_year_9999 = 253'402'300'799;
+      v1::SavedVersion shown;
+      shown.set_key(path);
+      shown.mutable_record()->set_size(file.size());
+      shown.mutable_record()->set_modified_ms(
+          std::clamp<std::int64_t>(file.mtime().seconds(), 0, end_of_year_9999) * 1000 +
+          file.mtime().nanos() / 1'000'000);
+      visit(shown, true);
+    }
+    return true;
+  });
+}
+
 int list_keys(const archive_arguments& where, const listing_wish& wish) {
   const auto opened = open_archive(where);
   const auto in = without_cluster(1);
@@ -188,17 +232,12 @@ int list_keys(const archive_arguments& where, const listing_wish& wish) {
       opened.archive.backup(backup::choose_backup(opened.archive, wish, in->now_ms()));
   for (const auto& bucket : saved.buckets())
     if (wish.bucket.empty() || wish.bucket == bucket.record().name())
-      backup::each_version(
+      (files::is_file_bucket(bucket.record()) ? each_file : backup::each_version)(
           opened.archive, bucket, wish.prefix, [&](const auto& one, bool is_newest) {
             in->heed();
             std::cout << key_line(bucket.record().name(), one, is_newest, wish.as_json) << "\n";
           });
-  auto code = done;
-  for (const auto& bucket : saved.buckets())
-    if (const auto& name = bucket.record().name();
-        files::is_file_bucket(bucket.record()) && (wish.bucket.empty() || wish.bucket == name))
-      code = complain(name + " is left out: the files of a file bucket cannot be listed");
-  return std::cout.flush() ? code : complain("the list could not be written");
+  return std::cout.flush() ? done : complain("the list could not be written");
 }
 
 int plan_pruning(const archive_arguments& where, std::size_t keep) {
@@ -254,7 +293,8 @@ void add_backup_list(CLI::App& backup, action& chosen) {
 }
 
 void add_backup_keys(CLI::App& backup, action& chosen) {
-  auto* command = backup.add_subcommand("keys", "List the objects and versions in a backup.");
+  auto* command =
+      backup.add_subcommand("keys", "List the objects, versions and files in a backup.");
   auto where = archive_argument(*command);
   auto wish = std::make_shared<listing_wish>();
   choice_options(*command, *wish);

@@ -109,9 +109,12 @@ reached_cluster reach(const topology::cluster& of, const std::string& token, std
   const auto answers = ask_nodes(of, token, std::chrono::seconds(3));
   std::vector<std::string> urls;
   std::string silence = "the cluster has none";
+  std::uint32_t oldest = UINT32_MAX;
   for (std::size_t i = 0; i < answers.size(); ++i) {
     const auto& node = of.nodes[i];
-    if (answers[i].status && release_of(answers[i].status->version) < needed)
+    if (answers[i].status)
+      oldest = std::min<std::uint32_t>(oldest, release_of(answers[i].status->version));
+    if (oldest < needed)
       throw std::runtime_error{fmt::format("{} runs a release without {}: dunlin upgrade {}",
                                            node.name, with_history ? "a history" : "backups",
                                            of.file)};
@@ -124,8 +127,8 @@ reached_cluster reach(const topology::cluster& of, const std::string& token, std
     if (!silence.empty()) silence = fmt::format("{}: {}", node.name, answers[i].error);
   }
   if (!silence.empty()) throw std::runtime_error{"no access node answers; " + silence};
-  return {std::make_unique<porter_line>(std::move(urls), token, jobs),
-          shared_sealing_keys(answers)};
+  return {std::make_unique<porter_line>(std::move(urls), token, jobs), shared_sealing_keys(answers),
+          oldest};
 }
 
 std::unique_ptr<backup::surroundings> without_cluster(std::size_t jobs) {

@@ -3,7 +3,9 @@
 #include "apps/backup/restoring.hpp"
 #include "apps/cluster_view/room_view.hpp"
 #include "apps/dunlin/archive_access.hpp"
+#include "apps/dunlin/damage_line.hpp"
 #include "apps/dunlin/load.hpp"
+#include "messages/files/protocol.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -15,9 +17,11 @@ namespace dunlin::commands {
 namespace {
 
 constexpr std::size_t object_key_bytes_max = 1024;
+constexpr std::uint32_t release_of_file_restores = 18;
 
 struct restore_wish : backup::choice {
   std::string file, key, prefix, as;
+  bool damaged = false;
   bool writes_anew() const { return !key.empty() || !prefix.empty(); }
 };
 
@@ -41,6 +45,58 @@ backup::restored restore_from(backup::surroundings& in, const backup::restore_so
                                 {wish.bucket, wish.key, wish.as.empty() ? wish.key : wish.as});
 }
 
+classes::ClassReport order_class(order_client client, const classes::ClassOrder& order) {
+  client.prefer_access_nodes();
+  return client.send<classes::ClassReport>(order_call("/v1/classes", order),
+                                           std::chrono::seconds(20));
+}
+
+damage::DamageReport checked_losses(const order_client& client, const std::string& bucket) {
+  damage::DamageOrder order;
+  order.set_action(damage::DamageOrder::CHECK);
+  order.set_bucket(bucket);
+  auto report = ask_about_damage(client, order);
+  if (!report.refusal().empty())
+    throw std::runtime_error{"the list of lost objects cannot be checked: " + report.refusal()};
+  return report;
+}
+
+int restore_listed(const order_client& client, backup::surroundings& in,
+                   const backup::archive& from, const std::string& bucket) {
+  const auto before = checked_losses(client, bucket);
+  if (before.losses().empty()) {
+    std::cout << "the cluster lists no lost objects; dunlin scrub looks for them\n";
+    return done;
+  }
+  const auto all =
+      backup::restore_damaged(in, from, {before.losses().begin(), before.losses().end()});
+  std::cout << fmt::format("restored {} of {} lost versions and files, {}\n", all.versions,
+                           before.losses_size(), amount(all.bytes));
+  const auto after = checked_losses(client, bucket);
+  if (!after.losses().empty())
+    return complain(fmt::format(
+        "{} versions or files are still lost: try another archive, or see dunlin damage",
+        after.losses_size()));
+  if (after.counts().overflowed())
+    return complain("more is lost than the list could hold: run dunlin scrub, and restore again");
+  return done;
+}
+
+int report_gaps(const backup::restored& all, const std::string& time) {
+  const auto incomplete = [](std::uint64_t count, const std::string& what) {
+    if (count > 0) complain(fmt::format("the restore is incomplete: {} {}", count, what));
+  };
+  if (all.superseded > 0)
+    std::cout << fmt::format("{} objects keep what clients have written since\n", all.superseded);
+  incomplete(all.lost, "versions or files were lost before this backup was taken");
+  incomplete(
+      all.left_out,
+      "versions or uploads are left out. To add them later, repeat the command with --at " + time);
+  incomplete(all.damaged, "files of the archive cannot be used");
+  incomplete(all.missing_settings, "settings are missing");
+  return all.is_complete() ? done : failed;
+}
+
 int restore(const restore_wish& wish, const archive_arguments& where) {
   if (!wish.as.empty() && !(wish.writes_anew() ? wish.as.size() <= object_key_bytes_max
                                                : s3::valid_bucket_name(wish.as)))
@@ -51,37 +107,33 @@ int restore(const restore_wish& wish, const archive_arguments& where) {
   if (!token) return failed;
   const auto opened = open_archive(where);
   const auto reached = reach(*cluster, *token, where.jobs);
+  const order_client client{*cluster, *token};
+  if (wish.damaged)
+    return restore_listed(client, *reached.surroundings, opened.archive, wish.bucket);
   const auto name = backup_for(*reached.surroundings, opened.archive, wish);
   const auto time = time_of_backup(name);
   const auto saved = opened.archive.backup(name);
+  if (const auto* bucket = backup::find_bucket(saved, wish.bucket);
+      bucket && wish.writes_anew() && files::is_file_bucket(bucket->record()) &&
+      reached.oldest_release < release_of_file_restores)
+    return complain("single files can be restored once all nodes run release 18: dunlin upgrade");
   std::cout << fmt::format("restoring from backup {} of cluster {}", time, saved.cluster())
             << std::endl;
-  const auto all =
-      restore_from(*reached.surroundings, {opened.archive, saved, reached.sealing_keys}, wish);
+  const auto all = restore_from(
+      *reached.surroundings,
+      {opened.archive, saved, reached.sealing_keys, std::bind_front(order_class, client)}, wish);
   std::cout << fmt::format("restored {} buckets, {} users and policies, {} versions, {}\n",
                            all.buckets, all.identities, all.versions, amount(all.bytes));
-  for (const auto& one : saved.buckets())
-    if (one.unreadable() > 0 && (wish.bucket.empty() || wish.bucket == one.record().name()))
-      complain(fmt::format("{} versions of {} were lost before this backup was taken",
-                           one.unreadable(), one.record().name()));
-  if (all.superseded > 0)
-    std::cout << fmt::format("{} objects keep what clients have written since\n", all.superseded);
-  if (all.left_out > 0)
-    complain(
-        fmt::format("the restore is incomplete: {} versions or uploads are left out. To add them "
-                    "later, repeat the command with --at {}",
-                    all.left_out, time));
-  if (all.damaged == 0) return all.left_out > 0 ? failed : done;
-  return complain(fmt::format("the restore is incomplete: {} files of the archive cannot be used",
-                              all.damaged));
+  return report_gaps(all, time);
 }
 
 }  // namespace
 
 void add_restore(CLI::App& app, action& chosen) {
-  auto* command = app.add_subcommand("restore",
-                                     "Restore a cluster, a bucket or objects from a backup. A "
-                                     "whole cluster can be restored only into a new one.");
+  auto* command =
+      app.add_subcommand("restore",
+                         "Restore a cluster, a bucket, objects or files from a backup. A "
+                         "whole cluster can be restored only into a new one.");
   auto wish = std::make_shared<restore_wish>();
   auto file = file_argument(*command);
   auto where = archive_argument(*command);
@@ -89,11 +141,16 @@ void add_restore(CLI::App& app, action& chosen) {
   const auto within_bucket = [&](const char* name, std::string& into, const char* help) {
     return command->add_option(name, into, help)->needs("--bucket")->check(mistake_if_empty);
   };
-  within_bucket("--key", wish->key, "restore only this object, as a new version");
+  within_bucket("--key", wish->key,
+                "restore only this object, as a new version, or this file or directory");
   within_bucket("--prefix", wish->prefix,
-                "restore only the objects with this prefix, as new versions")
+                "restore only the objects or files with this prefix, as new versions")
       ->excludes("--key");
   within_bucket("--as", wish->as, "another name for the bucket, the object or the prefix");
+  command
+      ->add_flag("--damaged", wish->damaged,
+                 "restore exactly what `dunlin damage` lists, from any backup that has it")
+      ->excludes("--at", "--from", "--key", "--prefix", "--as");
   jobs_option(*command, *where);
   command->callback([=, &chosen] {
     wish->file = *file;

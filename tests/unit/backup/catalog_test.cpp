@@ -41,6 +41,12 @@ std::vector<std::string> chosen_of(const catalog& all, const choice& wanted = {}
 
 }  // namespace
 
+TEST(Catalog, TheLastCompleteBackupOutlivesThoseThatLackLostObjects) {
+  catalog all{taken_on(89, 1, 1), taken_on(90, 1, 2), taken_on(91, 1, 3), taken_on(92, 1, 4)};
+  all[2].incomplete = all[3].incomplete = true;
+  EXPECT_EQ(kept_of(all, 1), on_days({92, 90}));
+}
+
 TEST(Catalog, TheClustersOwnOrderBeatsAWrongClock) {
   const catalog ahead{taken_on(90, 1, 1), taken_on(456, 1, 2), taken_on(92, 1, 3)};
   EXPECT_EQ(kept_of(ahead, 1), on_days({92}));
