@@ -139,19 +139,16 @@ steward_shell start_steward(const node_context& of, const partition_router_actor
   options.map = of.map;
   options.board = of.board;
   options.counts = of.ports.counts;
-  options.lost_after = file.lost_after;
-  options.free_min = file.free_min;
+  options.healing = file.sections.get<topology::healing_keys>();
   options.classes = declared_classes(file);
   options.budget = file.repair_per_second;
   options.page_bytes = range_page_bytes(of);
   if (const auto given = of.options.tuning.survey_interval; given.count() > 0)
     options.rest_interval = given;
-  options.ranges = {file.split_bytes, file.split_rate, 6 * options.rest_interval,
-                    60 * options.rest_interval};
+  options.ranges = {.busy_for = 6 * options.rest_interval, .calm_for = 60 * options.rest_interval};
   // Else a node that is to be lost after seconds would be so after twenty.
-  if (file.lost_after.count() > 0)
-    options.rest_interval =
-        std::clamp(file.lost_after / 4, options.busy_interval, options.rest_interval);
+  if (const auto span = options.healing.lost_after; span && span->count() > 0)
+    options.rest_interval = std::clamp(*span / 4, options.busy_interval, options.rest_interval);
   options.pools = file.sections.get<topology::pool_list>();
   options.clock = of.ports.clock;
   options.access_nodes = [nodes = of.nodes] {

@@ -1,1 +1,286 @@
-// Tests.
+// The verdict, the number of failures that a cluster survives, and whether a node can be stopped.
+#include "apps/admin/admin.hpp"
+#include "apps/cluster_view/redundancy.hpp"
+#include "tests/trials/classes/class_world.hpp"
+#include "tests/trials/role_orders.hpp"
+#include "tests/trials/tenants/tenant_world.hpp"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+namespace dunlin::testkit {
+namespace {
+
+using namespace std::chrono_literals;
+using commands::verdict;
+using testing::Contains;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+using testing::Key;
+
+/// What the nodes of the first region say now. A test may change their answers.
+struct look {
+  explicit look(virtual_cluster& cluster) : file(cluster.topology()) {
+    for (const auto& node : file.nodes)
+      if (auto& answer = answers.emplace_back(); cluster.runs(node.name))
+        answer.status = assembly::bare_status(node, cluster.status(node.name));
+  }
+
+  commands::cluster_view view() const { return commands::view_of(file, answers); }
+  auto kinds() const { return count_troubles(view()); }
+  commands::stop_answer stop(const node_id& name) const {
+    return can_stop(view(), groups_of(file, view()), name);
+  }
+  void report(std::size_t node, const std::string& notice) {
+    answers[node].status->troubles.push_back("about " + notice);
+    answers[node].status->trouble_kinds.push_back(commands::kind_of_notice(notice));
+  }
+
+  topology::cluster file;
+  std::vector<commands::node_answer> answers;
+};
+
+/// Each node has all roles.
+struct plain_cluster : virtual_cluster {
+  plain_cluster(int nodes, int voters, int copies)
+      : virtual_cluster(1, text(nodes, voters, copies)) {
+    start_all();
+    EXPECT_TRUE(wait_until_ready(30s));
+    EXPECT_EQ(call("n1", "PUT", "/data").status, 200);
+    time().run_for(10s);
+  }
+
+  static std::string text(int nodes, int voters, int copies) {
+    auto all = fmt::format(
+        "[cluster]\nname = 'plain'\n[metadata]\npartitions = 1\nreplicas = {}\n"
+        "[objects]\nreplicas = {}\npage_bytes = '64KiB'\n",
+        voters, copies);
+    for (int number = 1; number <= nodes; ++number)
+      all += class_world::node_table(fmt::format("n{}", number),
+                                     "'database', 'storage', 'access', 'queue'", number) +
+             fmt::format("s3 = '127.0.0.1:{}'\n", 9000 + number);
+    return all;
+  }
+
+  void add_class(const std::string& name, const std::string& definition) {
+    const auto through = roles("n1").find<classes::manager_actor>("class manager");
+    const auto said = wait_for_callback<classes::ClassReport>(*this, [&](auto done) {
+      order_role(*this, through, adding_class(name, definition), classes::ClassReport(),
+                 std::function<void(const classes::ClassReport&)>(done));
+    });
+    EXPECT_EQ(said.refusal(), "");
+    time().run_for(20s);
+  }
+};
+
+TEST(Survival, ThreeNodesSurviveOneFailureAndThenNone) {
+  plain_cluster cluster(3, 3, 3);
+  const look whole(cluster);
+  EXPECT_EQ(whole.view().health, verdict::ok) << whole.view().reason;
+  EXPECT_EQ(whole.view().survives.failures, 1U);
+  EXPECT_THAT(whole.stop("n1").obstacles, IsEmpty());
+  EXPECT_THAT(whole.stop("n1").outages, IsEmpty());
+
+  cluster.crash("n3");
+  cluster.time().run_for(10s);
+  const look weak(cluster);
+  EXPECT_EQ(weak.view().survives.failures, 0U);
+  EXPECT_EQ(weak.view().survives.by_class.at("base"), 0U) << "although two copies are left";
+  EXPECT_THAT(to_text(weak.view()), HasSubstr("nodes that may fail: 0 (limited by the metadata"));
+  EXPECT_THAT(weak.stop("n1").obstacles, ElementsAre(HasSubstr("while n3 is down")));
+  EXPECT_THAT(weak.stop("n3").obstacles, IsEmpty());
+}
+
+TEST(Survival, TheWeakestClassCountsAndTheNumberIsTrue) {
+  plain_cluster cluster(5, 5, 3);
+  EXPECT_EQ(look(cluster).view().survives.failures, 2U);
+  cluster.add_class("coded", "data: 4 parity: 1 per_domain: 1");
+  const auto survives = look(cluster).view().survives;
+  EXPECT_EQ(survives.failures, 1U);
+  EXPECT_EQ(survives.limited_by, "the data of class coded");
+  EXPECT_EQ(survives.by_class.at("base"), 2U);
+
+  const std::string body(200'000, 'b');
+  for (int key = 0; key < 8; ++key)
+    ASSERT_EQ(cluster.call("n1", "PUT", fmt::format("/data/{}", key), "", body).status, 200);
+  cluster.time().run_for(1s);
+  cluster.crash("n4");
+  cluster.crash("n5");
+  cluster.time().run_for(10s);
+  for (int key = 0; key < 8; ++key)
+    EXPECT_TRUE(cluster.call("n1", "GET", fmt::format("/data/{}", key)).body == body) << key;
+  EXPECT_EQ(look(cluster).view().survives.by_class.at("base"), 0U);
+}
+
+TEST(Survival, ANodeThatLacksCopiesDoesNotCount) {
+  plain_cluster cluster(5, 5, 3);
+  auto said = cluster.status("n2");
+  said.mutable_storage()->set_lacking(7);
+  look now(cluster);
+  now.answers[1].status = assembly::bare_status(now.file.nodes[1], said);
+  EXPECT_EQ(now.view().survives.failures, 1U);
+  EXPECT_THAT(now.stop("n1").obstacles, ElementsAre(HasSubstr("n2 reports: 7 copies")));
+  EXPECT_THAT(now.stop("n2").obstacles, IsEmpty());
+}
+
+TEST(CanStop, OnlyTroublesAboutCopiesAreObstacles) {
+  plain_cluster cluster(3, 3, 3);
+  for (const auto* notice : {"event target hook", "~job replicate", "abandoned versions", "regions",
+                             "external store far", "a name of the future"}) {
+    look now(cluster);
+    now.report(1, notice);
+    now.answers[0].status->partitions[0].facts.lost_objects = 1;
+    EXPECT_EQ(now.view().health, verdict::degraded) << notice;
+    EXPECT_THAT(now.stop("n1").obstacles, IsEmpty()) << notice;
+  }
+  for (const auto* notice : {"disk of partition 1", "hanging disk /a", "metadata of partition 0",
+                             "rows of partition 1"}) {
+    look now(cluster);
+    now.report(1, notice);
+    EXPECT_THAT(now.stop("n1").obstacles, Contains(HasSubstr(notice)));
+    EXPECT_EQ(now.view().survives.failures, 0U) << notice;
+  }
+}
+
+TEST(CanStop, NodesOfRelease17AreJudgedByTheirTexts) {
+  plain_cluster cluster(5, 3, 3);
+  look now(cluster);
+  for (auto& one : now.answers)
+    one.status->roster.sets.clear();
+  auto& troubles = now.answers[4].status->troubles;
+  troubles = {
+      R"(the replication of b needs attention: "pages are still": the role may not read it)",
+      "the event target hook has a backlog of 3 (0 % full, 400 s old)"};
+  EXPECT_THAT(now.stop("n1").obstacles, IsEmpty());
+  troubles.emplace_back("pages are still to be compared with n2");
+  EXPECT_THAT(now.stop("n1").obstacles, ElementsAre(HasSubstr("n5 reports: pages are still")));
+}
+
+TEST(CanStop, TheOnlyNodeMayStopWithAWarning) {
+  plain_cluster cluster(1, 1, 1);
+  const look now(cluster);
+  EXPECT_EQ(now.view().health, verdict::ok);
+  EXPECT_EQ(now.view().survives.failures, 0U);
+  EXPECT_THAT(now.stop("n1").obstacles, IsEmpty());
+  EXPECT_THAT(now.stop("n1").outages, Contains(HasSubstr("fewer than 3 replicas")));
+}
+
+TEST(Verdict, ThreeNodesWithOneCopyOfEverythingAreNotOk) {
+  plain_cluster cluster(3, 1, 1);
+  EXPECT_THAT(look(cluster).kinds(), ElementsAre(Key("single_copy")));
+  EXPECT_THAT(look(cluster).stop("n1").obstacles, IsEmpty());
+  cluster.add_class("safe", "copies: 3 per_domain: 1");
+  const auto view = look(cluster).view();
+  EXPECT_EQ(view.health, verdict::ok) << view.reason;
+  EXPECT_THAT(view.warnings, ElementsAre(HasSubstr("one copy of some metadata")));
+}
+
+TEST(Verdict, AClassThatRefusesObjectsIsFull) {
+  class_world world(1, {});
+  world.use(adding_class("racked", "copies: 2 per_domain: 1 labels: 'rack=r1'"));
+  world.put("fits", 100'000);
+  world.cluster.time().run_for(10s);
+  EXPECT_THAT(look(world.cluster).kinds(), IsEmpty());
+  world.cluster.fill_disk("s1", 1U << 20U);
+  world.cluster.time().run_for(5s);
+  EXPECT_EQ(world.cluster.call("a1", "PUT", "/data/more", "", world.random_bytes(100'000)).status,
+            507);
+  const auto view = look(world.cluster).view();
+  EXPECT_EQ(view.health, verdict::degraded);
+  EXPECT_THAT(view.reason,
+              HasSubstr("all new objects of class racked are refused, the disks of s1 are full"));
+}
+
+TEST(Verdict, ItWarnsBeforeADiskIsFull) {
+  plain_cluster cluster(1, 1, 1);
+  EXPECT_THAT(look(cluster).view().nodes[0].warnings, IsEmpty());
+  cluster.fill_disk("n1", cluster.status("n1").folder_size_bytes() / 100 * 8);
+  const auto view = look(cluster).view();
+  EXPECT_EQ(view.health, verdict::ok) << view.reason;
+  EXPECT_THAT(view.nodes[0].warnings, ElementsAre(HasSubstr("less than 10 % of the space")));
+}
+
+TEST(Verdict, ARemovedNodeInAnOutdatedFileGetsNoWarning) {
+  plain_cluster cluster(3, 3, 3);
+  look now(cluster);
+  now.file.nodes.emplace_back(now.file.nodes[0]).name = "gone";
+  for (auto& one : now.answers)
+    one.status->roster.removed = {"gone"};
+  EXPECT_EQ(now.view().nodes[3].state, "removed");
+  EXPECT_THAT(now.view().nodes[3].warnings, IsEmpty());
+}
+
+TEST(Verdict, ANewHomeReportsTheBucketsOfTheLostOne) {
+  standby_world world(1);
+  world.make_versioned(first_site, "data");
+  world.time().run_for(3s);
+  world.lose(first_site);
+  world.order_region(second_site, "promote", first_site);
+  world.time().run_for(4s);
+  EXPECT_THAT(world.troubles_in(second_site), HasSubstr("readmitted or replaced: data"));
+}
+
+/// The rule's role has no permissions.
+void add_failing_rule(tenant_world& world, const customer& who) {
+  const auto copies = who.bucket + "-copies";
+  world.must_as(who.root, "PUT", "/" + copies);
+  for (const auto& bucket : {who.bucket, copies})
+    world.must_as(who.root, "PUT", "/" + bucket + "?versioning=",
+                  "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
+  world.must_iam(
+      who.root, "CreateRole",
+      {{"RoleName", "weak"},
+       {"AssumeRolePolicyDocument",
+        allowing(R"("Action": "sts:AssumeRole", "Principal": {"Service": "s3.amazonaws.com"})")}});
+  world.must_as(who.root, "PUT", "/" + who.bucket + "?replication=",
+                fmt::format("<ReplicationConfiguration><Role>arn:aws:iam::{}:role/weak</Role>{}"
+                            "</ReplicationConfiguration>",
+                            who.account, replication_rule(copies)));
+  world.must_as(who.root, "PUT", "/" + who.bucket + "/key", "x");
+  world.time().run_for(90s);
+}
+
+TEST(Verdict, ATenantsMistakeIsAWarningAndAnOperatorCanDisableTheRule) {
+  tenant_world world(1);
+  const auto tenant = world.add_customer("one");
+  add_failing_rule(world, tenant);
+  EXPECT_THAT(look(world).kinds(), IsEmpty());
+  EXPECT_THAT(world.status("n1").warnings(), Contains(HasSubstr("of-one needs attention")));
+
+  auto order = standby_order(ReplicationOrder::DISABLE, tenant.bucket);
+  order.set_rule("other");
+  EXPECT_THAT(world.ask(first_site, order).refusal(), HasSubstr("has no replication rule"));
+  order.set_rule("r1");
+  world.must(first_site, order);
+  world.time().run_for(30s);
+  EXPECT_THAT(world.must_as(tenant.root, "GET", "/of-one?replication=").body,
+              HasSubstr("</Priority><Status>Disabled"));
+  EXPECT_THAT(look(world).kinds(), IsEmpty());
+  EXPECT_THAT(world.status("n1").warnings(), testing::Not(Contains(HasSubstr("needs attention"))));
+}
+
+TEST(Verdict, AVersionThatWasGivenUpOutlastsARestartUntilItIsAccepted) {
+  tenant_world world(1);
+  const auto own = world.add_customer("default");
+  add_failing_rule(world, own);
+  EXPECT_THAT(look(world).kinds(), ElementsAre(Key("replication")));
+  EXPECT_THAT(look(world).stop("n1").obstacles, IsEmpty());
+
+  world.must(first_site, standby_order(ReplicationOrder::DISABLE, own.bucket));
+  world.time().run_for(30s);
+  world.crash("n1");
+  world.start("n1");
+  world.time().run_for(30s);
+  EXPECT_THAT(look(world).kinds(), ElementsAre(Key("abandoned_versions")));
+  EXPECT_THAT(look(world).view().reason, HasSubstr("1 version of of-default will not be"));
+
+  const auto accepting = standby_order(ReplicationOrder::ACCEPT, own.bucket);
+  world.must(first_site, accepting);
+  world.time().run_for(2s);
+  EXPECT_THAT(look(world).kinds(), IsEmpty());
+  EXPECT_THAT(world.ask(first_site, accepting).refusal(), HasSubstr("no version"));
+}
+
+}  // namespace
+}  // namespace dunlin::testkit

@@ -8,7 +8,7 @@ import urllib.request
 from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
-from tests.support.cluster import Cluster, can_mount, content, dunlin, wait_for  # noqa: E402
+from tests.support.cluster import Cluster, can_mount, content, dunlin, free_ports, wait_for  # noqa: E402
 
 
 def reason(file):
@@ -48,7 +48,7 @@ class HonestStatus(unittest.TestCase):
             self.assertIn(f'dunlin_cluster_verdict{{verdict="{verdict}"}} 1', metrics())
             script = Path(cluster.folder, "look.lua")
             script.write_text(f"expect(status()[1].survives == {failures}, 'the shell has another number')")
-            done = dunlin("run", cluster.file, str(script))
+            done = dunlin("run", cluster.file, str(script), "--live")
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
         expect(1, "ok")
@@ -57,6 +57,21 @@ class HonestStatus(unittest.TestCase):
         cluster.wait_verdict("degraded")
         expect(0, "degraded")
         self.assertIn('dunlin_cluster_troubles{kind="node_down"} 1', metrics())
+
+    def test_a_dead_webhook_does_not_block_a_restart(self):
+        cluster = self.make(nodes=1, partitions=1, extra=f'[[target]]\nname = "hook"\nurl = "http://127.0.0.1:{free_ports(1)[0]}/"\n'
+                            'secret_file = "secret"\nbuckets = ["*"]\nbacklog_max = "1KiB"')
+        Path(cluster.folder, "secret").touch(0o600)
+        Path(cluster.folder, "secret").write_text("5" * 64)
+        cluster.up()
+        s3 = cluster.s3("n1")
+        s3.create_bucket(Bucket="data")
+        s3.put_bucket_notification_configuration(Bucket="data", SkipDestinationValidation=True, NotificationConfiguration={
+            "QueueConfigurations": [{"QueueArn": "arn:aws:sqs:us-east-1:000000000000:hook", "Events": ["s3:ObjectCreated:*"]}]})
+        s3.put_object(Bucket="data", Key="k" * 500, Body=b"x")
+        wait_for("the backlog is named", 30, lambda: "event target hook" in reason(cluster.file))
+        done = dunlin("restart", cluster.file)
+        self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_a_sealing_key_is_missed_for_as_long_as_an_object_needs_it(self):
         cluster = self.make(nodes=1)
