@@ -96,6 +96,12 @@ v1::RecoveryPlan::Partition judge(partition_id id, const group& now) {
     made.set_obstacle("no replica has survived. Restore a backup into a new cluster");
     return made;
   }
+  if (std::ranges::all_of(now.replicas, [](const auto& one) {
+        return one.second.role() == "damaged" || one.second.last_index() == 0;
+      })) {
+    made.set_obstacle("every surviving replica is damaged. Restore a backup into a new cluster");
+    return made;
+  }
   const auto& voters = best->second.configuration();
   if (now.has_majority(voters.members()) && now.has_majority(voters.outgoing())) return made;
   made.set_source(best->first);

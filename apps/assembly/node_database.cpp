@@ -25,6 +25,8 @@ sqlite_options store_options(const node_context& of) {
   sqlite_options options;
   const auto share = cache_bytes_of_node / (of.cluster.options.partitions + 1);
   options.cache_bytes = std::clamp<std::uint64_t>(share, 1u << 20, 8u << 20);
+  options.adds_checksums = true;
+  options.reserve_bytes = disk_reserve(of.ports.storage);
   // Rows that can name pages hold short contents themselves.
   for (const auto& spec : machine::catalog())
     options.long_values[spec.number()] = spec.pages == machine::pages_of::row;
@@ -48,7 +50,7 @@ result<std::shared_ptr<kv_store>> open_state(disk& storage, std::uint32_t seat,
   const auto path = state_file(seat);
   if (auto done = storage.make_folder(folder_of(path)); !done) return done.error();
   auto opened = open_store(storage, path, config);
-  if (!opened)
+  if (!opened && opened.error() != ec::damaged)  // The replica reports damage.
     log::error("partition.state_not_opened",
                {{"file", path}, {"reason", to_string(opened.error())}});
   return opened;
@@ -79,6 +81,13 @@ state_keeper_actor start_keeper(const node_context& of, const links::page_link_s
   };
   options.open_received = [storage](const std::string& path) { return open_store(*storage, path); };
   options.reserve_bytes = disk_reserve(*storage);
+  options.verify_pause_max = of.cluster.options.scrub_interval;
+  options.verified_all =
+      [&passes = of.ports.counts->counter(
+           "dunlin_partition_verifications_total",
+           "Passes that have verified the checksums of all replicas of this node")] {
+        passes.add();
+      };
   if (const auto bytes = of.options.tuning.snapshot_piece_bytes; bytes > 0)
     options.step_bytes = options.piece_bytes = bytes;
   return of.options.own_threads ? of.system.spawn<caf::detached>(state_keeper, std::move(options))
@@ -104,6 +113,17 @@ std::function<void(const v1::PartitionQuery&)> count_lookups(metrics& into) {
   return [counters](const v1::PartitionQuery& query) {
     if (const auto found = counters.find(type_of(query)); found != counters.end())
       found->second->add();
+  };
+}
+
+std::function<void(bool)> count_damage(metrics& into, partition_id id) {
+  auto& found = into.counter("dunlin_partition_damage_found_total",
+                             "Times that a replica of this node has found its metadata damaged");
+  return [&into, &found, id](bool damaged) {
+    if (damaged) found.add();
+    into.gauge("dunlin_partition_damaged", "1 while the replica's metadata is damaged",
+               {{"partition", std::to_string(id)}})
+        .set(damaged ? 1 : 0);
   };
 }
 
@@ -138,9 +158,10 @@ result<partition_replica_actor> start_replica(const node_context& of, const layo
                                               const v1::PartitionRecord& is) {
   const partition_id id = is.id();
   const auto seat = maps::seat_of(is, of.self.name);
-  auto store = open_state(of.ports.storage, seat, store_options(of));
-  if (!store) return store.error();
-  if (of.options.opened_state) of.options.opened_state(id, *store);
+  const auto opened = open_state(of.ports.storage, seat, store_options(of));
+  if (!opened && opened.error() != ec::damaged) return opened.error();
+  const auto store = opened ? *opened : nullptr;
+  if (of.options.opened_state) of.options.opened_state(id, store);
   partition_replica_options options;
   options.id = id;
   options.seat = seat;
@@ -150,7 +171,7 @@ result<partition_replica_actor> start_replica(const node_context& of, const layo
   options.voters.assign(is.nodes().begin(), is.nodes().end());
   options.life = life_on(seat, of.life);
   options.founding = seat < maps::first_seat ? of.life.founding : is.founding();
-  options.store = *store;
+  options.store = store;
   // Once the node runs, a seat that has no replica yet is new.
   if (log.log) options.recovered = log.log->take_recovered(seat);
   options.writer = log.writer;
@@ -182,6 +203,7 @@ result<partition_replica_actor> start_replica(const node_context& of, const layo
     name_office(*actors, id, leader, announcer);
   };
   options.board = of.board;
+  options.damage_changed = count_damage(*of.ports.counts, id);
   options.events_waiting = std::bind_front(made.events_waiting, id);
   if (of.ports.calls) options.holds = of.holds;
   options.went_back = [folder = of.folder](const auto& evidence) { folder->went_back(evidence); };

@@ -23,13 +23,33 @@ constexpr std::size_t owner_bytes_max = 256;
 
 using owned_extents = std::unique_ptr<extents::extent_store>;
 
+/// Fails with ec::damaged if any page of the index has a wrong checksum.
+result<std::unique_ptr<sqlite_store>> open_index(disk& where, std::uint64_t reserve_bytes) try {
+  constexpr std::uint64_t step_bytes = 1U << 20U;
+  auto index = sqlite_store::open(where, page_index_file,
+                                  {.adds_checksums = true, .reserve_bytes = reserve_bytes});
+  if (!index) return index;
+  const auto files = (*index)->background();
+  for (std::optional<std::uint64_t> at = 0; at;)
+    at = files->verify(*at, step_bytes);
+  return index;
+} catch (const store_error& error) {
+  return error.code();
+}
+
 /// `failure`: the event by which that is logged.
 result<owned_extents> open_extents(disk& where, const node_ports& ports,
                                    const extents::extent_options& options,
                                    std::string_view& failure) {
   failure = "storage.index_not_opened";
   if (auto done = where.make_folder("pages"); !done) return done.error();
-  auto index = sqlite_store::open(where, page_index_file);
+  auto index = open_index(where, options.reserve_bytes_max);
+  if (!index && index.error() == ec::damaged) {
+    // The headers of the pages hold all that the index does, so the extents fill an empty one.
+    log::warn("storage.index_damaged", {{"file", page_index_file}});
+    remove_database(where, page_index_file);
+    index = open_index(where, options.reserve_bytes_max);
+  }
   if (!index) return index.error();
   failure = "storage.extents_not_opened";
   return extents::extent_store::open(where, std::move(*index), *ports.clock, *ports.random,

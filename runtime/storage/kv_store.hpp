@@ -91,6 +91,12 @@ public:
   /// Frees its caches, because the owner expects to be idle.
   virtual void release_memory() {}
 
+  /// Whether the store verifies what it reads. A mismatch throws ec::damaged.
+  virtual bool has_checksums() const { return true; }
+  /// Promises that no release without checksums will write this store again, so that every later
+  /// opening relies on them. This belongs to the open transaction. False: nothing has changed.
+  virtual bool require_checksums() { return false; }
+
   /// Null: this kind of store has none.
   virtual std::unique_ptr<store_background> background() { return nullptr; }
 };
@@ -118,6 +124,12 @@ public:
   /// Of all that is committed now, to the file `path`, which must not exist. Throws store_error;
   /// the store goes on.
   virtual std::unique_ptr<store_copy> copy_to(const std::string& path) = 0;
+
+  /// Verifies about `bytes_max` of the store's files, from the position `from`. A pass begins at 0.
+  /// Returns the next position, or none at the end. Throws store_error, ec::damaged for a mismatch.
+  virtual std::optional<std::uint64_t> verify(std::uint64_t /*from*/, std::uint64_t /*bytes_max*/) {
+    return std::nullopt;
+  }
 };
 
 }  // namespace dunlin

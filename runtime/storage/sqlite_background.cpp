@@ -1,6 +1,7 @@
 #include "runtime/storage/sqlite_background.hpp"
 
 #include "runtime/storage/sqlite_copy.hpp"
+#include "runtime/storage/sqlite_page_scan.hpp"
 
 #include <utility>
 
@@ -47,6 +48,16 @@ void sqlite_background::move_pages(sqlite_connection& connection) {
 
 std::unique_ptr<store_copy> sqlite_background::copy_to(const std::string& path) {
   return std::make_unique<sqlite_copy>(storage_, shared_, path_, path, config_);
+}
+
+std::optional<std::uint64_t> sqlite_background::verify(std::uint64_t from,
+                                                       std::uint64_t bytes_max) {
+  if (shared_->checks != page_checks::verified || shared_->sync_failed) return std::nullopt;
+  const auto frozen = shared_->freeze();
+  if (!frozen) return from;
+  const auto thaw = [](sqlite_shared* shared) { shared->thaw(); };
+  const std::unique_ptr<sqlite_shared, decltype(thaw)> guard(shared_.get(), thaw);
+  return sqlite_page_scan(storage_, path_, *frozen).verify(from, bytes_max);
 }
 
 }  // namespace dunlin

@@ -13,6 +13,7 @@ public:
 
   void checkpoint() override;
   std::unique_ptr<store_copy> copy_to(const std::string& path) override;
+  std::optional<std::uint64_t> verify(std::uint64_t from, std::uint64_t bytes_max) override;
 
 private:
   void move_pages(sqlite_connection& connection);

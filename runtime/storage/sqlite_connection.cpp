@@ -11,8 +11,9 @@ sqlite_connection::sqlite_connection(disk& storage, std::shared_ptr<sqlite_share
 sqlite_connection::~sqlite_connection() { sqlite3_close(db_); }
 
 void sqlite_connection::open(const std::string& path, bool make) {
-  // NOMUTEX: a connection belongs to one thread at a time.
-  const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | (make ? SQLITE_OPEN_CREATE : 0);
+  // NOMUTEX: a connection belongs to one thread at a time. URI: VACUUM INTO names another VFS.
+  const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_URI |
+                    (make ? SQLITE_OPEN_CREATE : 0);
   need(sqlite3_open_v2(path.c_str(), &db_, flags, vfs_.name()));
   sqlite3_extended_result_codes(db_, 1);
   // Each connection would keep the modules of virtual tables, such as full-text search, in memory.
@@ -24,6 +25,11 @@ void sqlite_connection::open(const std::string& path, bool make) {
   run("PRAGMA secure_delete=OFF");  // Debian's default overwrites what is erased with zeros
   run("PRAGMA cell_size_check=ON");
   run("PRAGMA wal_autocheckpoint=0");
+}
+
+void sqlite_connection::reserve_stamps() {
+  int bytes = stamp_bytes;
+  need(sqlite3_file_control(db_, "main", SQLITE_FCNTL_RESERVE_BYTES, &bytes));
 }
 
 void sqlite_connection::limit_cache(std::uint64_t bytes) {
@@ -39,7 +45,10 @@ ec sqlite_connection::code_of(int sqlite_code) const {
   }
 }
 
-void sqlite_connection::stop(int sqlite_code) { stop(code_of(sqlite_code), sqlite3_errmsg(db_)); }
+void sqlite_connection::stop(int sqlite_code) {
+  const auto is_mismatch = vfs_.last_error() == ec::damaged;
+  stop(code_of(sqlite_code), is_mismatch ? "a page has a wrong checksum" : sqlite3_errmsg(db_));
+}
 
 void sqlite_connection::stop(ec code, const std::string& reason) {
   broken_ = code;

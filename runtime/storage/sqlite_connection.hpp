@@ -28,6 +28,8 @@ public:
 
   /// `make`: if it is missing.
   void open(const std::string& path, bool make);
+  /// Asks for room for a stamp in each page of a new database, or of a copy that VACUUM makes.
+  void reserve_stamps();
   /// Also parses the schema, which a connection that only moves pages does not need.
   void limit_cache(std::uint64_t bytes);
 

@@ -28,6 +28,7 @@ sqlite_copy::sqlite_copy(disk& storage, std::shared_ptr<sqlite_shared> shared,
       config_(config),
       source_(std::make_unique<sqlite_connection>(storage, shared_)),
       target_(std::make_unique<sqlite_connection>(storage, std::make_shared<sqlite_shared>())) {
+  if (shared_->checks != page_checks::none) target_->shared().checks = page_checks::written;
   const auto there = storage_.exists(path_);
   need(there, "look for an older one");
   if (*there) throw store_error(ec::already_exists, "copy: " + path_ + " is there");

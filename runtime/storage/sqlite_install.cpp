@@ -2,6 +2,7 @@
 
 #include "runtime/disk/path.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/storage/sqlite_stamp.hpp"
 #include "runtime/storage/sqlite_store.hpp"
 
 #include <bit>
@@ -9,27 +10,20 @@
 namespace dunlin {
 namespace {
 
-/// Of a database's first bytes (https://www.sqlite.org/fileformat2.html, 1.3): big endian.
-std::uint64_t number_at(std::string_view header, std::size_t offset, std::size_t bytes) {
-  std::uint64_t number = 0;
-  for (const auto one : header.substr(offset, bytes))
-    number = number << 8 | static_cast<std::uint8_t>(one);
-  return number;
-}
-
+/// The header is described in https://www.sqlite.org/fileformat2.html, 1.3.
 result<void> check_header(std::string_view header, std::uint64_t file_bytes) {
   constexpr std::string_view magic("SQLite format 3\0", 16);
   if (header.size() < 100 || !header.starts_with(magic)) return ec::damaged;
-  const auto page_bytes = number_at(header, 16, 2);
+  const std::uint64_t page_bytes = sqlite_number(header, 16, 2);
   if (page_bytes < 512 || !std::has_single_bit(page_bytes)) return ec::damaged;
   // The number of pages counts only if whoever wrote it wrote the change counter too.
-  if (number_at(header, 24, 4) != number_at(header, 92, 4)) return ec::damaged;
-  if (number_at(header, 28, 4) * page_bytes != file_bytes) return ec::damaged;
-  if (number_at(header, 68, 4) != static_cast<std::uint32_t>(sqlite_application_id))
+  if (sqlite_number(header, 24, 4) != sqlite_number(header, 92, 4)) return ec::damaged;
+  if (sqlite_number(header, 28, 4) * page_bytes != file_bytes) return ec::damaged;
+  if (sqlite_number(header, 68, 4) != static_cast<std::uint32_t>(sqlite_application_id))
     return ec::damaged;
-  const auto tables = number_at(header, 60, 4);
+  const auto tables = sqlite_number(header, 60, 4);
   if (tables == 0) return ec::damaged;
-  if (tables > sqlite_counted_tables) return ec::unsupported;
+  if (tables > sqlite_counted_tables && tables != sqlite_checked_version) return ec::unsupported;
   return {};
 }
 
@@ -63,6 +57,13 @@ result<void> install(disk& storage, const std::string& received, const std::stri
   if (auto done = finish_install(storage, path); !done) return done;
   if (folder_of(received) == folder_of(path)) return {};
   return storage.sync_folder(folder_of(received));
+}
+
+// SQLite discards a log that it finds without its database, so the database goes first.
+void remove_database(disk& storage, const std::string& path) {
+  if (storage.remove(path) && !storage.sync_folder(folder_of(path))) return;
+  for (const auto* suffix : {"-wal", "-journal", "-synced"})
+    (void)storage.remove(path + suffix);
 }
 
 result<void> finish_install(disk& storage, const std::string& path) {

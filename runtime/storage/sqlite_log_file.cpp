@@ -1,11 +1,12 @@
 #include "runtime/storage/sqlite_log_file.hpp"
 
+#include "runtime/storage/sqlite_stamp.hpp"
+
 #include <algorithm>
 
 namespace dunlin {
 namespace {
 
-constexpr std::size_t frame_head_bytes = 24;
 constexpr std::size_t gathered_bytes_max = 256u << 10;
 constexpr std::uint64_t unsent_bytes_max = 512u << 10;
 
@@ -24,7 +25,7 @@ result<void> sqlite_log_file::pwrite(std::uint64_t offset, std::string_view data
     if (auto flushed = flush(); !flushed) return flushed;
   if (gathered_.empty()) start_ = offset;
   gathered_ += data;
-  if (data.size() == frame_head_bytes) {
+  if (data.size() == sqlite_frame_head_bytes) {
     const auto pages_after_commit = data.substr(4, 4);
     ends_commit_ = std::ranges::any_of(pages_after_commit, [](char c) { return c != 0; });
     // One that was read before may be written anew for itself: checksums, after a frame was

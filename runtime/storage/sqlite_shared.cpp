@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstring>
+#include <utility>
 
 namespace dunlin {
 
@@ -14,6 +16,9 @@ static constexpr int checkpoint_lock = 1;
 // From here on, held all at once: by whoever lets the log start over.
 static constexpr int restart_locks = 4;
 static constexpr std::size_t index_header_bytes = 136;
+// Places in that header (https://www.sqlite.org/walformat.html, 2.1).
+static constexpr std::size_t index_frames_at = 16, index_pages_at = 20, index_salt_at = 32,
+                             index_moved_at = 96;
 
 bool sqlite_shared::lock_file(holder& who, int level) {
   const std::lock_guard held(mutex_);
@@ -128,6 +133,10 @@ bool sqlite_shared::lock(holder& who, int first, int count, bool exclusively) {
 void sqlite_shared::unlock(holder& who, int first, int count) {
   DUNLIN_ASSERT(first >= 0 && count > 0 && first + count <= lock_count);
   const std::lock_guard held(mutex_);
+  // Only the holder of the first lock changes the header.
+  if ((who.exclusive & 1U) != 0 && !regions_.empty())
+    committed_ = {std::string(regions_.front().get() + index_salt_at, 8),
+                  index_word(index_frames_at), index_word(index_pages_at)};
   for (int i = first; i < first + count; ++i) {
     const auto bit = static_cast<std::uint16_t>(1u << i);
     if ((who.exclusive & bit) != 0)
@@ -138,6 +147,37 @@ void sqlite_shared::unlock(holder& who, int first, int count) {
     who.shared &= static_cast<std::uint16_t>(~bit);
   }
   if (locks_[checkpoint_lock] == 0) checkpoint_ended_.notify_all();
+}
+
+std::uint32_t sqlite_shared::index_word(std::size_t offset) const {
+  std::uint32_t value = 0;
+  if (!regions_.empty()) std::memcpy(&value, regions_.front().get() + offset, sizeof value);
+  return value;
+}
+
+sqlite_shared::log_end sqlite_shared::committed() {
+  const std::lock_guard held(mutex_);
+  return committed_;
+}
+
+bool sqlite_shared::is_news_for_mark(const log_end& end) {
+  const std::lock_guard held(mutex_);
+  return std::exchange(marked_, end) != end;
+}
+
+std::optional<sqlite_shared::log_end> sqlite_shared::freeze() {
+  const std::lock_guard held(mutex_);
+  if (locks_[checkpoint_lock] != 0 || meets_the_other({}, checkpoint_lock, 1)) return std::nullopt;
+  locks_[checkpoint_lock] = -1;
+  auto end = committed_;
+  end.moved = index_word(index_moved_at);
+  return end;
+}
+
+void sqlite_shared::thaw() {
+  const std::lock_guard held(mutex_);
+  locks_[checkpoint_lock] = 0;
+  checkpoint_ended_.notify_all();
 }
 
 void sqlite_shared::wait_for_checkpoint() {

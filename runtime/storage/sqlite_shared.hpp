@@ -8,6 +8,7 @@
 #pragma once
 
 #include "messages/vocabulary.hpp"
+#include "runtime/storage/sqlite_stamp.hpp"
 
 #include <array>
 #include <atomic>
@@ -56,6 +57,26 @@ public:
   /// Orders all memory accesses before it and after it, for every connection.
   void barrier();
 
+  // ---- checksums ----
+
+  page_checks checks = page_checks::none;  ///< is set before the first connection opens
+
+  struct log_end {
+    std::string salt;          ///< differs each time that the log starts over
+    std::uint32_t frames = 0;  ///< that are committed
+    std::uint32_t pages = 0;   ///< of the database after these frames
+    std::uint32_t moved = 0;   ///< frames that the database has too; only freeze() knows them
+    friend bool operator==(const log_end&, const log_end&) = default;
+  };
+  /// Returns the end of the log as its last writer has left it.
+  log_end committed();
+  /// Returns false if this end is the one that was passed last.
+  bool is_news_for_mark(const log_end& end);
+
+  /// Until thaw(), nobody moves pages, and the log does not start over. None: somebody is at it.
+  std::optional<log_end> freeze();
+  void thaw();
+
   // ---- names that the file system may still forget ----
 
   void name_made(const std::string& folder);
@@ -90,6 +111,7 @@ private:
 
   std::span<std::uint32_t> pages_after_header();
   void unpack_index();
+  std::uint32_t index_word(std::size_t offset) const;
 
   struct word {
     std::uint32_t at, value;
@@ -101,6 +123,7 @@ private:
   std::size_t region_bytes_ = 0;
   std::optional<std::vector<word>> packed_;  // of pages_after_header(), the words that are not zero
   std::array<int, lock_count> locks_{};      // holders; -1: one, exclusively
+  log_end committed_, marked_;
   int file_readers_ = 0;
   const holder* file_reserved_ = nullptr;
   const holder* file_pending_ = nullptr;            // no further reader may come

@@ -6,7 +6,9 @@
 #include "runtime/storage/sqlite_background.hpp"
 #include "runtime/storage/sqlite_connection.hpp"
 #include "runtime/storage/sqlite_install.hpp"
+#include "runtime/storage/sqlite_log_mark.hpp"
 #include "runtime/storage/sqlite_renewal.hpp"
+#include "runtime/storage/sqlite_upgrade.hpp"
 
 #include <algorithm>
 #include <array>
@@ -62,6 +64,7 @@ struct sqlite_store::parts {
   std::array<std::optional<bool>, tables_max>
       created;  ///< whether a module's table exists, once that is known
   bool in_transaction = false;
+  bool requires_checksums = false;
   std::int64_t page_bytes = page_bytes_of_new;
 
   void begin() {
@@ -129,6 +132,8 @@ sqlite3* empty_store() {
   thread_local const auto made = [] {
     sqlite3* opened = nullptr;
     DUNLIN_ASSERT(sqlite3_open(":memory:", &opened) == SQLITE_OK);
+    int reserved = stamp_bytes;
+    sqlite3_file_control(opened, "main", SQLITE_FCNTL_RESERVE_BYTES, &reserved);
     auto steps = tables_from(0);
     steps.insert(steps.begin(), {page_size_of_new, "PRAGMA auto_vacuum=INCREMENTAL"});
     for (const auto& text : steps)
@@ -191,6 +196,7 @@ void sqlite_store::parts::learn_page_size() {
 
 void sqlite_store::parts::setup() {
   connection.open(file, true);
+  if (shared->checks != page_checks::none) connection.reserve_stamps();
   connection.limit_cache(options.cache_bytes);
   connection.run(page_size_of_new);
   connection.run("PRAGMA journal_mode=WAL");
@@ -212,7 +218,11 @@ void sqlite_store::parts::setup() {
 }
 
 void sqlite_store::parts::make_tables() {
-  const auto known = connection.number("PRAGMA user_version");
+  auto known = connection.number("PRAGMA user_version");
+  if (const auto whole = check_log_mark(storage, file, shared->committed().frames); !whole)
+    connection.stop(whole.error(), "the log cannot be read up to its synced end");
+  requires_checksums = known == sqlite_checked_version;
+  if (requires_checksums) known = sqlite_counted_tables;
   if (known > sqlite_counted_tables) connection.stop(ec::unsupported, "made by a later release");
   const auto owner = connection.number("PRAGMA application_id");
   if (owner != 0 && owner != sqlite_application_id)
@@ -221,7 +231,8 @@ void sqlite_store::parts::make_tables() {
     connection.run(table_of_bodies);
     return bound_log();
   }
-  if (known == 0 && page_bytes == page_bytes_of_new) return copy_empty();
+  if (known == 0 && page_bytes == page_bytes_of_new && shared->checks != page_checks::none)
+    return copy_empty();
   begin();
   for (const auto& text : tables_from(known))
     connection.run(text);
@@ -269,12 +280,18 @@ result<std::unique_ptr<sqlite_store>> sqlite_store::open(disk& storage, const st
   if (!stays_below_root(path)) return ec::invalid_argument;
   if (auto whole = finish_install(storage, path); !whole) return whole.error();
   if (auto renewed = renew_database(storage, path); !renewed) return renewed.error();
+  const auto checks = prepare_checksums(storage, path, config);
+  if (!checks) return checks.error();
   auto state = std::make_unique<parts>(storage, path, config);
+  state->shared->checks = *checks;
   try {
     state->setup();
   } catch (const store_error& error) {
-    // A disk that is closed has crashed in a simulation, which is no news.
-    if (error.code() != ec::closed)
+    // The owner repairs damage. A disk that is closed has crashed in a simulation, which is no
+    // news.
+    if (error.code() == ec::damaged)
+      dunlin::log::warn("storage.refused_database", {{"file", path}, {"reason", error.what()}});
+    else if (error.code() != ec::closed)
       dunlin::log::error("storage.refused_database", {{"file", path}, {"reason", error.what()}});
     return error.code();
   }
@@ -362,6 +379,15 @@ void sqlite_store::release_memory() {
   state_->connection.forget_schema();
   state_->connection.release_memory();
   state_->shared->pack_index();
+}
+
+bool sqlite_store::has_checksums() const { return state_->shared->checks == page_checks::verified; }
+
+bool sqlite_store::require_checksums() {
+  if (!has_checksums() || std::exchange(state_->requires_checksums, true)) return false;
+  state_->begin();
+  state_->connection.run("PRAGMA user_version=" + std::to_string(sqlite_checked_version));
+  return true;
 }
 
 std::unique_ptr<store_background> sqlite_store::background() {

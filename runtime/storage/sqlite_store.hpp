@@ -1,7 +1,7 @@
 /// A KEY-VALUE STORE in one SQLite database on the DISK port (decision 9): write-ahead mode with
 /// the log's index in the memory of the process (docs/decisions/0008), synchronous=NORMAL, so a
-/// commit costs no sync and only a checkpoint does. Files: `path`, `path`-wal, and `path`-new while
-/// one is installed.
+/// commit costs no sync and only a checkpoint does. Files: `path`, `path`-wal, `path`-synced, and
+/// `path`-new while one is installed. Every page has a checksum (docs/decisions/0057).
 ///
 /// The store is used by one thread at a time; each background() by one thread of its own beside it.
 /// All backgrounds and copies of a store must be gone before its database is opened anew. A
@@ -34,6 +34,10 @@ struct sqlite_options {
   std::uint32_t log_pages_of_copy = 16000;
   /// The tables of modules whose values may span several pages. It matters when one is created.
   std::bitset<tables_max> long_values{};
+  /// Whether opening gives checksums to a database that a release without them may have written.
+  /// Otherwise such a database stays as it is, and is not verified.
+  bool adds_checksums = false;
+  std::uint64_t reserve_bytes = 0;  ///< of the disk, which a rewrite leaves free
 };
 
 /// In the header of every database of ours ("DUNL").
@@ -41,11 +45,14 @@ inline constexpr std::int32_t sqlite_application_id = 0x44554e4c;
 /// Its `user_version`: a release that knows fewer tables refuses the file. That of bodies is not
 /// counted, so that an upgrade can be taken back until the partition has agreed to it.
 inline constexpr int sqlite_counted_tables = table_count - 1;
+/// Its `user_version` after require_checksums(), which releases without checksums refuse. No single
+/// flipped bit turns it into a version that they accept.
+inline constexpr int sqlite_checked_version = 1000 + sqlite_counted_tables;
 
 class sqlite_store final : public kv_store {
 public:
-  /// Makes the database if it is missing; its folder must exist. ec::damaged: not a database of
-  /// ours; ec::unsupported: made by a later release.
+  /// Makes the database if it is missing; its folder must exist. ec::damaged: damaged, or not a
+  /// database of ours; ec::unsupported: made by a later release.
   static result<std::unique_ptr<sqlite_store>> open(disk& storage, const std::string& path,
                                                     sqlite_options config = {});
 
@@ -66,6 +73,8 @@ public:
   /// A database that was made before release 4 cannot.
   bool shrink() override;
   void release_memory() override;
+  bool has_checksums() const override;
+  bool require_checksums() override;
   std::unique_ptr<store_background> background() override;
 
 private:
@@ -79,5 +88,8 @@ private:
 /// durable as it was, or the new one. Once this succeeds, the new one. `received` is gone then.
 /// ec::damaged: not a whole database of ours; ec::unsupported: made by a later release.
 result<void> install(disk& storage, const std::string& received, const std::string& path);
+
+/// Removes a database that nobody has open, and the files beside it, as far as the disk allows.
+void remove_database(disk& storage, const std::string& path);
 
 }  // namespace dunlin

@@ -2,9 +2,11 @@
 
 #include "runtime/disk/path.hpp"
 #include "runtime/storage/sqlite_log_file.hpp"
+#include "runtime/storage/sqlite_log_mark.hpp"
 
 #include <algorithm>
 #include <atomic>
+#include <bit>
 #include <chrono>
 #include <cstring>
 #include <new>
@@ -20,6 +22,10 @@ struct vfs_file {
   std::string* path;
   sqlite_shared::holder* locks;
   std::uint64_t unsynced_bytes;  // of a database; its log has another way
+  bool has_stamps = false;
+  // The head of the frame that SQLite has written last says which page follows it.
+  std::uint64_t next_page_at = 0;
+  std::uint32_t next_page = 0;
 };
 
 // A sync of much at once holds up every other sync of the disk, those of the node's log above all.
@@ -42,9 +48,80 @@ struct vfs_calls {
     return SQLITE_OK;
   }
 
+  /// SQLite's first access of such a size is a whole page.
+  static bool is_page(const vfs_file& in, std::size_t size) {
+    if (!in.has_stamps || size < 512 || !std::has_single_bit(size)) return false;
+    in.owner->page_bytes_ = std::max(in.owner->page_bytes_, size);
+    return size == in.owner->page_bytes_;
+  }
+  static bool is_log(const vfs_file& in) { return in.bytes == in.owner->log_; }
+
+  /// Returns memory of the thread's own, so that an idle database holds none.
+  static std::span<char> scratch(std::size_t size) {
+    thread_local std::vector<char> bytes;
+    if (bytes.size() < size) bytes.resize(size);
+    return {bytes.data(), size};
+  }
+
+  static int read_page(vfs_file& in, std::span<char> page, std::uint64_t offset) {
+    const auto head = is_log(in) ? sqlite_frame_head_bytes : 0;
+    const auto whole = is_log(in) ? scratch(head + page.size()) : page;
+    const auto got = in.bytes->pread(offset - head, whole.data(), whole.size());
+    if (!got) return in.owner->fail(got.error(), SQLITE_IOERR_READ);
+    std::ranges::fill(whole.subspan(*got), '\0');
+    auto number = static_cast<std::uint32_t>(offset / page.size() + 1);
+    // SQLite may read a page that the open transaction has added, and that was never written.
+    if (*got == 0 && !is_log(in) && number > in.owner->shared_->committed().pages)
+      return SQLITE_IOERR_SHORT_READ;
+    if (is_log(in)) {
+      number = sqlite_number({whole.data(), head}, 0);
+      std::memcpy(page.data(), &whole[head], page.size());
+    }
+    if (in.owner->shared_->checks == page_checks::verified &&
+        !is_stamped({page.data(), page.size()}, number))
+      return in.owner->fail(ec::damaged, SQLITE_IOERR_DATA);
+    // SQLite computes the checksums of its log as if these bytes were zeros.
+    std::ranges::fill(page.last(stamp_bytes), '\0');
+    return SQLITE_OK;
+  }
+
+  /// SQLite 3.45 and 3.46 read the start of an overflow page past their cache.
+  static int read_start_of_page(vfs_file& in, std::span<char> part, std::uint64_t offset) {
+    const auto page = scratch(in.owner->page_bytes_);
+    const auto code = read_page(in, page, offset);
+    std::memcpy(part.data(), page.data(), part.size());
+    return code;
+  }
+
+  static result<void> write_stamped(vfs_file& to, std::string_view bytes, std::uint64_t offset) {
+    if (is_log(to) && bytes.size() == sqlite_frame_head_bytes) {
+      to.next_page_at = offset + bytes.size();
+      to.next_page = sqlite_number(bytes, 0);
+    }
+    if (!is_page(to, bytes.size())) return to.bytes->pwrite(offset, bytes);
+    auto number = static_cast<std::uint32_t>(offset / bytes.size() + 1);
+    if (is_log(to) && offset == to.next_page_at) {
+      number = to.next_page;
+    } else if (is_log(to)) {  // The transaction replaces a page that it has written before.
+      const auto head = to.bytes->pread(offset - sqlite_frame_head_bytes, 4);
+      if (!head) return head.error();
+      number = sqlite_number(*head, 0);
+    }
+    const auto page = scratch(bytes.size());
+    std::memcpy(page.data(), bytes.data(), bytes.size());
+    stamp_page(page, number);
+    return to.bytes->pwrite(offset, {page.data(), page.size()});
+  }
+
   static int read(sqlite3_file* handle, void* target, int size, sqlite3_int64 offset) {
     auto* bytes = static_cast<char*>(target);
     const auto wanted = static_cast<std::size_t>(size);
+    if (is_page(of(handle), wanted))
+      return read_page(of(handle), {bytes, wanted}, static_cast<std::uint64_t>(offset));
+    if (const auto page_bytes = of(handle).owner->page_bytes_;
+        wanted < page_bytes && !is_log(of(handle)) && of(handle).has_stamps && offset > 0 &&
+        static_cast<std::uint64_t>(offset) % page_bytes == 0)
+      return read_start_of_page(of(handle), {bytes, wanted}, static_cast<std::uint64_t>(offset));
     const auto got = of(handle).bytes->pread(static_cast<std::uint64_t>(offset), bytes, wanted);
     if (!got) return of(handle).owner->fail(got.error(), SQLITE_IOERR_READ);
     if (*got == wanted) return SQLITE_OK;
@@ -54,11 +131,10 @@ struct vfs_calls {
 
   static int write(sqlite3_file* handle, const void* data, int size, sqlite3_int64 offset) {
     const std::string_view bytes(static_cast<const char*>(data), static_cast<std::size_t>(size));
-    const auto written = of(handle).bytes->pwrite(static_cast<std::uint64_t>(offset), bytes);
+    const auto written = write_stamped(of(handle), bytes, static_cast<std::uint64_t>(offset));
     if (!written) return of(handle).owner->fail(written.error(), SQLITE_IOERR_WRITE);
     auto& to = of(handle);
-    if (to.bytes == to.owner->log_ || (to.unsynced_bytes += bytes.size()) < unsynced_bytes_max)
-      return SQLITE_OK;
+    if (is_log(to) || (to.unsynced_bytes += bytes.size()) < unsynced_bytes_max) return SQLITE_OK;
     to.unsynced_bytes = 0;
     if (const auto synced = sync_bytes(to); !synced)
       return to.owner->fail(synced.error(), SQLITE_IOERR_WRITE);
@@ -81,11 +157,17 @@ struct vfs_calls {
 
   static int sync(sqlite3_file* handle, int) {
     auto& owner = *of(handle).owner;
+    const auto end = owner.shared_->committed();
     if (auto synced = sync_bytes(of(handle)); !synced)
       return owner.fail(synced.error(), SQLITE_IOERR_FSYNC);
     // SQLite trusts a synced file to be there after a crash, so its name has to be.
     if (auto named = owner.sync_new_names(folder_of(*of(handle).path)); !named)
       return owner.fail(named.error(), SQLITE_IOERR_DIR_FSYNC);
+    if (!is_log(of(handle)) || owner.shared_->checks != page_checks::verified || end.frames == 0 ||
+        !owner.shared_->is_news_for_mark(end))
+      return SQLITE_OK;
+    if (auto marked = mark_log(owner.disk_, *of(handle).path, *of(handle).bytes, end); !marked)
+      return owner.fail(marked.error(), SQLITE_IOERR_FSYNC);
     return SQLITE_OK;
   }
 
@@ -153,6 +235,8 @@ struct vfs_calls {
     if (!opened) return owner.fail(opened.error(), SQLITE_CANTOPEN);
     if (!*there) owner.shared_->name_made(folder_of(name));
     auto* made = new (handle) vfs_file{{&methods}, &owner, nullptr, nullptr, nullptr, 0};
+    made->has_stamps = owner.shared_->checks != page_checks::none &&
+                       (flags & (SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_WAL)) != 0;
     made->locks = new sqlite_shared::holder;
     made->path = new std::string(name);
     if ((flags & SQLITE_OPEN_WAL) != 0)

@@ -39,6 +39,7 @@ private:
   disk& disk_;
   std::shared_ptr<sqlite_shared> shared_;
   sqlite_log_file* log_ = nullptr;  // owned by SQLite's handle
+  std::size_t page_bytes_ = 0;      // 0 until SQLite has read or written a page
   std::string name_;
   sqlite3_vfs vfs_{};
   std::optional<ec> last_error_;

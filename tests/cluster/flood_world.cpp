@@ -137,6 +137,7 @@ partition_replica_actor::behavior_type replica(partition_replica_actor::pointer,
       [](const rest_call&) {},
       [](const v1::ForceVoters&) {},
       [](const state_installed&) {},
+      [](const state_damaged&) {},
       [](const step_aside&) {},
       [](caf::tick_atom) {},
   };

@@ -1,5 +1,6 @@
 """Clusters that released versions have stored (tests/released) open with this build, whole; they take writes, and are whole
 again after a restart."""
+import glob
 import json
 import os
 import subprocess
@@ -61,6 +62,9 @@ class ReleasedData(Opening):
         s3.create_bucket(Bucket="written-later")
         s3.put_object(**where, Body=body)
         self.assertEqual(dunlin("down", file).returncode, 0)
+        for database in glob.glob(f"{folder}/data/**/*.sqlite", recursive=True):
+            with open(database, "rb") as stored:
+                self.assertEqual(stored.read(21)[20], 12, f"{database} has no room for checksums")
         self.up(file)
         self.assertEqual(s3.get_object(**where)["Body"].read(), body)
         s3.delete_object(**where)

@@ -1,5 +1,6 @@
 #include "tests/trials/trial.hpp"
 
+#include "apps/testkit/faults/metadata_rot.hpp"
 #include "runtime/observe/reached.hpp"
 #include "tests/trials/clock_check.hpp"
 #include "tests/trials/hang_check.hpp"
@@ -241,6 +242,8 @@ private:
     }
     if (!mix_.cluster->wait_until_ready(15s))
       mix_.found.add("progress", "not every node is ready 15 s after the last fault");
+    if (mix_.faults.counts().contains("flip_metadata"))
+      mix_.found.add_all("metadata", await_sound_metadata(*mix_.cluster, 60s));
     mix_.clients.stop();
     mix_.buckets.stop();
     mix_.users.stop();

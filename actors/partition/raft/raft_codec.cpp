@@ -99,6 +99,7 @@ v1::RaftMessage encode(const message& from, partition_id partition) {
   to.set_regrouped(from.regrouped);
   to.set_acknowledged(from.acknowledged);
   to.set_rest(from.rest);
+  to.set_needs_state_at(from.needs_state_at);
   if (from.snapshot) encode(*from.snapshot, *to.mutable_snapshot());
   to.mutable_entries()->Reserve(static_cast<int>(from.entries.size()));
   for (const auto& e : from.entries) {
@@ -135,6 +136,7 @@ std::optional<message> decode(const v1::RaftMessage& from) {
   to.regrouped = from.regrouped();
   to.acknowledged = from.acknowledged();
   to.rest = from.rest();
+  to.needs_state_at = from.needs_state_at();
   if (from.has_snapshot()) to.snapshot = decode(from.snapshot());
   to.entries.reserve(static_cast<std::size_t>(from.entries_size()));
   for (const auto& e : from.entries()) {

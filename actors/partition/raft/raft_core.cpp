@@ -33,6 +33,8 @@ raft_core::raft_core(options config, std::function<std::uint64_t()> random, rest
   DUNLIN_ASSERT(hard_.term >= log_.last_term());
   DUNLIN_ASSERT(from.applied >= log_.snapshot_index() && from.applied <= log_.last_index());
   commit_ = handed_to_apply_ = applied_ = from.applied;
+  lacks_state_ = from.lacks_state;
+  knows_voters_ = !from.lacks_state;
   keep_former_promise();
   reset_election_timer();
 }
@@ -65,7 +67,10 @@ void raft_core::tick_leader() {
   if (!transferee_.empty() && ++transfer_elapsed_ >= config_.election_ticks) {
     DUNLIN_REACHED("raft.transfer_given_up");
     transferee_.clear();
+    if (lacks_state_) return become_follower(hard_.term, {});
   }
+  if (lacks_state_) leave_leadership();
+  if (!leads()) return;
   accept_newcomer();
   follow_order();
   count_quiet_tick();
@@ -103,7 +108,10 @@ void raft_core::step(message incoming) {
   if (!is_plausible(incoming)) return;
   if (incoming.term > hard_.term && !admit_higher_term(incoming)) return;
   if (incoming.term < hard_.term) return answer_stale(incoming);
-  if (leads()) follow_life(incoming);
+  if (leads()) {
+    follow_life(incoming);
+    follow_need(incoming);
+  }
   switch (incoming.kind) {
     case message_kind::append: return on_append(incoming);
     case message_kind::append_reply: return on_append_reply(incoming);
@@ -180,6 +188,7 @@ message raft_core::make(message_kind kind, const node_id& to) const {
   m.term = hard_.term;
   m.life = config_.life;
   m.regrouped = roster_.in_force().order > 0;
+  if (lacks_state_) m.needs_state_at = oldest_useful_state();
   return m;
 }
 
@@ -230,13 +239,14 @@ void raft_core::on_applied(index_t index) {
 }
 
 void raft_core::compact(index_t index) {
-  DUNLIN_ASSERT(index <= applied_);
+  DUNLIN_ASSERT(index <= (lacks_state_ ? commit_ : applied_));
+  if (lacks_state_) handed_to_apply_ = applied_ = std::max(applied_, index);
   log_.compact(index);
 }
 
-// A state that is being replaced takes no entries.
+// A state that is damaged or being replaced takes no entries.
 index_t raft_core::ready_to_apply() const {
-  return installing_ ? handed_to_apply_ : std::min(commit_, log_.stored());
+  return installing_ || lacks_state_ ? handed_to_apply_ : std::min(commit_, log_.stored());
 }
 
 bool raft_core::has_ready() const {
@@ -285,7 +295,7 @@ bool raft_core::needs_snapshot(const node_id& peer) const {
 }
 
 bool raft_core::anybody_needs_snapshot() const {
-  return std::ranges::any_of(peers_, [](const auto& peer) { return peer.second.needs_snapshot(); });
+  return std::ranges::any_of(peers_, [](const auto& peer) { return peer.second.needs_state(); });
 }
 
 bool raft_core::is_reachable(const node_id& peer) const {

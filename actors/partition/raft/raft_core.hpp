@@ -95,7 +95,8 @@ public:
   bool has_ready() const;
   ready take_ready();
 
-  /// Forgets entries up to `index` (<= applied): the owner has a durable state there.
+  /// Forgets entries up to `index` (<= applied): the owner has a durable state there. A replica
+  /// that lacks its state may forget any committed entries.
   void compact(index_t index);
 
   // ---- snapshots, as the leader (decision 9) ----
@@ -125,6 +126,13 @@ public:
   /// It could not be fetched, was not what it was said to be, or there is no room. The leader
   /// offers again later.
   void on_snapshot_failed(const std::string& identity);
+
+  // ---- a damaged state (docs/decisions/0057) ----
+
+  /// The owner's state is unusable. The replica keeps its log, term and vote, so it still votes and
+  /// stores entries. It applies nothing, gives up leading, and asks the leader for a snapshot.
+  void lose_state();
+  bool lacks_state() const { return lacks_state_; }
 
   role current_role() const { return role_; }
   term_t term() const { return hard_.term; }
@@ -250,10 +258,18 @@ private:
 
   // raft_snapshots.cpp
   bool is_useful(const snapshot_ptr& offer) const;
+  bool serves(const progress& peer) const;
   void on_snapshot(const message& m);
   void want(const message& m);
   void on_snapshot_reply(const message& m);
   void offer_to(const node_id& name, progress& peer);
+
+  // raft_damage.cpp
+  index_t oldest_useful_state() const;
+  bool may_campaign() const;
+  void follow_need(const message& m);
+  void leave_leadership();
+  void regain_state(index_t at);
 
   // raft_lease.cpp
   void keep_former_promise();
@@ -329,6 +345,11 @@ private:
   node_id wanted_from_;
   bool fetch_unhanded_ = false;
   bool installing_ = false;
+
+  // A replica whose state is damaged.
+  bool lacks_state_ = false;
+  bool knows_voters_ = true;        // false: only the damaged state recorded them
+  bool outruns_candidate_ = false;  // it has refused a candidate whose log is shorter
 
   // What the owner has to do.
   std::uint64_t token_issued_ = 0;

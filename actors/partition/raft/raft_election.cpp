@@ -14,7 +14,15 @@ bool raft_core::in_lease() const {
 void raft_core::campaign(bool transfer) {
   if (role_ == role::candidate) DUNLIN_REACHED("raft.vote_split");
   reset_election_timer();
-  if (!is_member()) return leader_.clear();
+  // A leader that rests hears of the damage from this message.
+  if (lacks_state_)
+    for (const auto& peer : voters())
+      if (auto call = make(message_kind::snapshot_reply, peer); peer != config_.self) {
+        call.reject = true;
+        send(std::move(call));
+      }
+  if (!is_member() || !may_campaign()) return leader_.clear();
+  outruns_candidate_ = false;
   if (transfer) return become_candidate(true);
   role_ = role::pre_candidate;
   leader_.clear();
@@ -65,6 +73,7 @@ void raft_core::on_pre_vote(const message& m) {
     reply.term = m.term;
     give_way(m);
   } else if (!covered && role_ == role::follower) {
+    outruns_candidate_ = true;
     // It cannot win, we can: why wait for our own timeout?
     election_timeout_ = std::min(election_timeout_, election_elapsed_ + 1);
   }
@@ -175,7 +184,7 @@ void raft_core::step_aside(const node_id& only_for) {
   const std::pair<const node_id, progress>* best = nullptr;
   for (const auto& candidate : peers_)
     if (counts(candidate) && roster_.in_force().voters.contains(candidate.first) &&
-        is_reachable(candidate.first) && !candidate.second.needs_snapshot() &&
+        is_reachable(candidate.first) && !candidate.second.needs_state() &&
         (only_for.empty() || candidate.first == only_for) &&
         (!best || candidate.second.match() > best->second.match()))
       best = &candidate;

@@ -35,6 +35,7 @@ void raft_invariants::observe(const node_id& node, const raft_core& core) {
   before.commit = core.commit();
   before.as = core.current_role();
   before.in_force = core.in_force();
+  if (core.lacks_state()) before.applied = 0;  // Any committed state may replace a damaged one.
 }
 
 void raft_invariants::check_progress(const node_id& node, const seen& before,

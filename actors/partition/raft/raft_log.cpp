@@ -102,7 +102,7 @@ void raft_log::compact(index_t through) {
 }
 
 bool raft_log::restore(position at) {
-  DUNLIN_ASSERT(at.index > snapshot_index_);
+  DUNLIN_ASSERT(at.index >= snapshot_index_);
   const auto agrees = term_at(at.index) == at.term;
   if (!agrees && last_index() > snapshot_index_) truncate_from(first_index());
   // The state itself holds what is below, so it is as good as stored.

@@ -58,6 +58,7 @@ bool raft_core::force_voters(const configuration& next, term_t term, position la
       last != position{log_.last_term(), log_.last_index()})
     return false;
   DUNLIN_REACHED("raft.voters_forced");
+  knows_voters_ = true;
   become_follower(term, {});
   append({term, last.index + 1, entry_kind::configuration, roster_.encode(next)});
   return true;

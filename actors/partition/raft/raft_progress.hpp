@@ -33,7 +33,9 @@ public:
   /// The log no longer holds `next()`. Nothing but an accepted place ends it.
   void want_snapshot();
   bool needs_snapshot() const { return mode_ == mode::snapshot; }
-  bool offer_is_due() const { return needs_snapshot() && offer_wait_ == 0; }
+  /// Its log is too short, or its state is damaged.
+  bool needs_state() const { return needs_snapshot() || needs_state_at > 0; }
+  bool offer_is_due() const { return needs_state() && offer_wait_ == 0; }
   /// Nothing is offered again before so many ticks.
   void postpone_offer(int ticks) { offer_wait_ = ticks; }
   void tick() { offer_wait_ -= offer_wait_ > 0 ? 1 : 0; }
@@ -44,6 +46,7 @@ public:
   std::uint64_t read_context = 0;  ///< newest ReadIndex round that it confirmed
   lease_time lease_until{};        ///< its promise holds so long, by the leader's clock
   bool rests = false;              ///< its newest answer agreed to rest
+  index_t needs_state_at = 0;      ///< as its newest message said
 
 private:
   void become(mode next_mode, index_t next);

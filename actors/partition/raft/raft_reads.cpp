@@ -10,7 +10,7 @@
 namespace dunlin::raft {
 
 result<std::uint64_t> raft_core::read() {
-  if (!leads()) return ec::not_leader;
+  if (!leads() || lacks_state_) return ec::not_leader;
   if (has_lease()) {
     DUNLIN_REACHED("raft.read_under_lease");
     reads_done_.push_back({++read_id_, commit_});

@@ -30,6 +30,7 @@ void raft_core::on_append(message& m) {
   if (role_ != role::follower) become_follower(hard_.term, m.from);
   leader_ = m.from;
   leader_commit_ = m.commit;
+  outruns_candidate_ = false;
   election_elapsed_ = 0;
   const auto expected = m.log_index + m.entries.size();
   if (m.log_index < log_.snapshot_index()) {
@@ -164,7 +165,7 @@ void raft_core::commit_to(index_t index) {
   commit_ = index;
   roster_.on_committed(index);
   // It came by other ways, or so far that nothing of the state is new.
-  if (wanted_ && !installing_ && wanted_->at.index <= commit_) {
+  if (wanted_ && !installing_ && !lacks_state_ && wanted_->at.index <= commit_) {
     wanted_ = nullptr;
     fetch_unhanded_ = false;
   }

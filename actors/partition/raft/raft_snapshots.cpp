@@ -16,17 +16,22 @@ bool raft_core::is_useful(const snapshot_ptr& offer) const {
   return offer && offer->at.index + 1 >= log_.first_index();
 }
 
+bool raft_core::serves(const progress& peer) const {
+  return is_useful(offered_) && offered_->at.index >= peer.needs_state_at;
+}
+
 bool raft_core::wants_snapshot() const {
-  if (!leads() || is_useful(offered_)) return false;
+  if (!leads() || lacks_state_) return false;
   return std::any_of(peers_.begin(), peers_.end(), [&](const auto& peer) {
-    return peer.second.needs_snapshot() && is_reachable(peer.first);
+    return peer.second.needs_state() && !serves(peer.second) &&
+           applied_ >= peer.second.needs_state_at && is_reachable(peer.first);
   });
 }
 
 bool raft_core::snapshot_in_use() const {
   if (!leads() || !is_useful(offered_)) return false;
   return std::any_of(peers_.begin(), peers_.end(), [&](const auto& peer) {
-    return peer.second.needs_snapshot() && is_reachable(peer.first);
+    return peer.second.needs_state() && is_reachable(peer.first);
   });
 }
 
@@ -40,7 +45,7 @@ void raft_core::offer_snapshot(snapshot_ptr offer) {
 }
 
 void raft_core::offer_to(const node_id& name, progress& peer) {
-  if (!is_useful(offered_)) return;
+  if (!serves(peer)) return;
   auto offer = make(message_kind::snapshot, name);
   offer.log_index = offered_->at.index;
   offer.log_term = offered_->at.term;
@@ -69,7 +74,9 @@ void raft_core::on_snapshot(const message& m) {
   election_elapsed_ = 0;
   // What a leader offers is committed, so a log that goes through it needs no state.
   if (log_.term_at(m.log_index) == m.log_term) commit_to(m.log_index);
-  if (m.log_index > commit_) return want(m);
+  const auto repairs = lacks_state_ && m.log_index >= oldest_useful_state() &&
+                       !planted<"damaged_replica_not_rebuilt">();
+  if (m.log_index > commit_ || repairs) return want(m);
   auto reply = make(message_kind::snapshot_reply, m.from);
   reply.log_index = std::max(m.log_index, std::min(commit_, log_.stored()));
   if (reply.log_index <= log_.stored()) return send(std::move(reply));
@@ -88,7 +95,7 @@ void raft_core::want(const message& m) {
 bool raft_core::begin_install(const std::string& identity) {
   // A leader has every entry, so it needs no state, even if it has not counted so far yet.
   if (!wanted_ || wanted_->identity != identity || installing_ || leads()) return false;
-  DUNLIN_ASSERT(wanted_->at.index > handed_to_apply_);
+  DUNLIN_ASSERT(wanted_->at.index >= (lacks_state_ ? oldest_useful_state() : handed_to_apply_ + 1));
   installing_ = true;
   return true;
 }
@@ -112,6 +119,7 @@ void raft_core::on_snapshot_installed(std::optional<configuration> accepted) {
   }
   if (forgets_rest_) roster_.on_truncated(at.index);
   roster_.restore(std::move(accepted), at.index);
+  if (lacks_state_) regain_state(at.index);
   commit_ = std::max(commit_, at.index);
   roster_.on_committed(commit_);
   handed_to_apply_ = applied_ = at.index;

@@ -105,8 +105,9 @@ struct message {
   lease_time promise{};
   snapshot_ptr snapshot;  ///< snapshot: what is offered; null in all others
   bool regrouped = false;
-  index_t acknowledged = 0;  ///< heartbeats: what `life_of_receiver` has reported as durable
-  bool rest = false;         ///< a heartbeat offers to rest, and its answer agrees
+  index_t acknowledged = 0;    ///< heartbeats: what `life_of_receiver` has reported as durable
+  bool rest = false;           ///< a heartbeat offers to rest, and its answer agrees
+  index_t needs_state_at = 0;  ///< above 0: the sender needs a snapshot of at least this index
 };
 
 /// Returns how long a replica promises to help no other to lead, if its options say `wanted`.
@@ -155,6 +156,7 @@ struct restored {
   index_t applied = 0;  ///< the state machine's own applied index
   std::vector<entry> entries;
   std::optional<configuration> accepted;  ///< as the state machine has it
+  bool lacks_state = false;  ///< the state is damaged, so `applied` is `snapshot_index`
 };
 
 /// The state machine holds all up to `at`, beyond what the log may know of: it was installed, and

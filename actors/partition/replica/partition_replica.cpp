@@ -36,6 +36,7 @@ partition_replica_actor::behavior_type partition_replica(replica_turns::self_poi
       [&it](const state_copied& done) { it.on_copied(done); },
       [&it](const state_fetched& done) { it.on_fetched(done); },
       [&it](const state_installed& done) { it.on_installed(done); },
+      [&it](const state_damaged& found) { it.on_damaged(found); },
       [&it](const step_aside& wish) { it.on_step_aside(wish.successor); },
       [&it](const replica_duty& duty) { it.on_duty(duty); },
       [&it](const retire&) { it.on_retire(); },

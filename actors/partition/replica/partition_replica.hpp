@@ -9,7 +9,8 @@
 /// background; the log is then cut up to what every voter has on disk, and further where it has
 /// grown beyond what is kept for those who lag: they get a snapshot (docs/decisions/0009).
 ///
-/// While it takes a snapshot itself it has no state: it answers as one that does not lead.
+/// While it takes a snapshot itself it has no state: it answers as one that does not lead. The same
+/// holds from the moment when it finds its state damaged until a snapshot has replaced that state.
 #pragma once
 
 #include "actors/partition/announcer/announcer.hpp"
@@ -42,8 +43,8 @@ struct partition_replica_options {
   raft::life_t life = 0;        ///< of this node's log
   bool founding = false;        ///< that log began with the cluster
 
-  std::shared_ptr<kv_store> store;
-  wal::group_state recovered;  ///< of this group, from the node's log
+  std::shared_ptr<kv_store> store;  ///< null: it is so damaged that it cannot be opened
+  wal::group_state recovered;       ///< of this group, from the node's log
   log_writer_actor writer;
   /// The replica of this partition on another node; null: not to be reached.
   std::function<partition_actor(const node_id&)> peer;
@@ -98,6 +99,8 @@ struct partition_replica_options {
   announcing_options announcing;
   /// Where what people should know of this replica is posted; null: nowhere.
   std::shared_ptr<notices> board;
+  /// Is told when the state is found to be damaged, and when that is over. It may be null.
+  std::function<void(bool damaged)> damage_changed;
   /// Is told when a leader proves that the log has lost entries. The replica stops afterwards.
   std::function<void(const std::string& evidence)> went_back;
   /// Sees every query that this replica answers as the leader (Q24). Null: nobody counts.

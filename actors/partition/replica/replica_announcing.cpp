@@ -154,7 +154,7 @@ void replica_turns::on_announced(const rows_announced& done) try {
   offer_room_ += done.rows;
   offer_rows();
 } catch (const store_error& error) {
-  stop("announce", error.code(), error.what());
+  on_store_error("announce", error);
 }
 
 }  // namespace dunlin

@@ -30,8 +30,8 @@ void replica_turns::apply_all(const raft::ready& work) {
     bytes += raft::bytes_of(e);
   if (bytes > long_apply_bytes) scheduling::others_may_go_on();  // above all, what was just sent
   for (const auto& e : work.committed)
-    apply(e);
-  if (!work.committed.empty()) core_->on_applied(work.committed.back().index);
+    if (has_state()) apply(e);
+  if (has_state() && !work.committed.empty()) core_->on_applied(work.committed.back().index);
 }
 
 void replica_turns::apply(const raft::entry& e) {
@@ -56,7 +56,7 @@ void replica_turns::apply(const raft::entry& e) {
   if (++uncommitted_entries_ >= options_.commit_entries_max ||
       uncommitted_bytes_ >= commit_bytes_max) {
     commit();
-    if (!stopped_ && options_.keeper && options_.store->wants_checkpoint()) checkpoint();
+    if (has_state() && options_.keeper && options_.store->wants_checkpoint()) checkpoint();
   }
 }
 
@@ -80,7 +80,7 @@ void replica_turns::commit() try {
   options_.store->commit();
   store_changed_ = true;
 } catch (const store_error& error) {
-  stop("commit", error.code(), error.what());
+  on_store_error("commit", error);
 }
 
 }  // namespace dunlin

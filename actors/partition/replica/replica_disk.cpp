@@ -55,19 +55,19 @@ bool replica_turns::take_room_for_body(const v1::Command& command) try {
       meant.put_object().record().body().bytes().size() + meant.module().body_bytes();
   return bytes == 0 || body_room_.take(bytes, [this] { return find_room_for_bodies(); });
 } catch (const store_error& error) {
-  stop("room", error.code(), error.what());
+  on_store_error("room", error);
   return false;
 }
 
 // Not beside a copy for a snapshot, which gives way to a log that grows.
 void replica_turns::give_back_room() try {
-  if (installing_ || copy_floor_ != 0 || full()) return;
+  if (!machine_ || copy_floor_ != 0 || full()) return;
   const auto goes_on = std::exchange(store_changed_, false) && options_.store->shrink();
   if (goes_on) ++uncommitted_entries_;
   shrunk_ = shrunk_ || goes_on;
   if (shrunk_ && (!goes_on || options_.store->wants_checkpoint())) checkpoint();
 } catch (const store_error& error) {
-  stop("shrink", error.code(), error.what());
+  on_store_error("shrink", error);
 }
 
 // Heartbeats need no disk: a leader whose disk hangs would lead on, and nothing written would ever

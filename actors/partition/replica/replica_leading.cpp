@@ -12,10 +12,11 @@
 namespace dunlin {
 
 void replica_turns::follow_role() {
-  const auto leads = core_->leads();
+  const auto leads = core_->leads() && !core_->lacks_state();
   if (leader_ && (!leads || led_term_ != core_->term())) {
     log::info("partition.leadership_lost", {{"partition", options_.id}, {"term", led_term_}});
-    self_->send(leader_, leadership_lost{core_->leader()});
+    self_->send(leader_,
+                leadership_lost{core_->leads() ? core_->transfer_target() : core_->leader()});
     leader_ = nullptr;
     stop_announcing();
     proposals_.clear();
@@ -32,6 +33,7 @@ void replica_turns::follow_role() {
   options.term = led_term_;
   options.replica = self_;
   options.clock = options_.clock;
+  options.own_clock = own_clock_;
   options.limits.bytes_max = options_.entry_bytes_max;
   options.client_lifetime = options_.client_lifetime;
   options.self = options_.self;
@@ -71,7 +73,7 @@ static caf::error standby_unheard() {
 }
 
 caf::result<v1::CommandReply> replica_turns::on_command(const v1::PartitionCommand& wish) {
-  if (!leader_) return make_error(ec::not_leader, core_->leader());
+  if (!leader_) return not_leader();
   wake();
   if (is_held(replication::bucket_written_by(wish.command()))) return standby_unheard();
   if (full()) {
@@ -81,7 +83,7 @@ caf::result<v1::CommandReply> replica_turns::on_command(const v1::PartitionComma
   }
   // As before release 4: its sender writes pages instead, for which other disks may have room.
   if (!take_room_for_body(wish.command()))
-    return make_error(ec::unsupported, "no room for small bodies");
+    return leader_ ? make_error(ec::unsupported, "no room for small bodies") : not_leader();
   requests_.add(wish.command());
   return self_->delegate(leader_, wish);
 }
@@ -112,7 +114,7 @@ void replica_turns::answer_applied(const raft::entry& e, std::vector<v1::Command
 
 caf::result<v1::QueryReply> replica_turns::on_query(const v1::PartitionQuery& wish) {
   const turn_mark mark{*turns_};
-  if (wish.has_get_body()) {
+  if (wish.has_get_body() || wish.of_replica()) {
     auto reply = look_up(wish);
     if (!reply) return make_error(reply.error());
     return std::move(*reply);
@@ -123,7 +125,8 @@ caf::result<v1::QueryReply> replica_turns::on_query(const v1::PartitionQuery& wi
     if (!core_->has_lease()) wake();
   }
   const auto id = core_->read();
-  if (!id) return make_error(id.error(), core_->leader());
+  if (!id)
+    return id.error() == ec::not_leader ? not_leader() : make_error(id.error(), core_->leader());
   auto promise = self_->make_response_promise<v1::QueryReply>();
   reads_.add(*id, {promise, wish});
   turn();
@@ -132,11 +135,16 @@ caf::result<v1::QueryReply> replica_turns::on_query(const v1::PartitionQuery& wi
 
 void replica_turns::answer_reads(const raft::ready& work) {
   for (const auto id : work.reads_failed)
-    reads_.fail(id, make_error(ec::not_leader, core_->leader()));
+    reads_.fail(id, not_leader());
   for (const auto& done : work.reads)
     reads_.on_confirmed(done.id, done.index);
   while (auto one = reads_.take_due(core_->applied()))
-    answer(*one);
+    try {
+      answer(*one);
+    } catch (const store_error& error) {
+      on_store_error("read", error);
+      one->promise.deliver(stopped_ ? make_error(ec::stopping) : not_leader());
+    }
 }
 
 void replica_turns::answer(waiting_reads::read& one) {

@@ -51,7 +51,7 @@ void replica_turns::scrub_bodies() try {
   if (!machine_) return;
   counts_keys_ = machine_->count_sealing_keys();
   if (!lost_bodies_.empty()) tell_of_lost_bodies();
-  if (stopped_ || options_.scrub_interval.count() == 0) return;
+  if (!has_state() || options_.scrub_interval.count() == 0) return;
   if (machine_->agreed_release() < release_of_small_bodies) return;
   if (scrub_from_.empty()) {
     if (now() < scrub_next_) return;
@@ -65,7 +65,7 @@ void replica_turns::scrub_bodies() try {
       tick_while_needed();
     });
 } catch (const store_error& error) {
-  stop("scrub", error.code(), error.what());
+  on_store_error("scrub", error);
 }
 
 void replica_turns::verify_bodies() try {
@@ -83,7 +83,7 @@ void replica_turns::verify_bodies() try {
       of->again = of->again || !settled || !is_damaged(row);
     });
 } catch (const store_error& error) {
-  stop("verify", error.code(), error.what());
+  on_store_error("verify", error);
 }
 
 bool replica_turns::is_damaged(const std::string& row) {
@@ -165,7 +165,7 @@ bool replica_turns::take_body(const std::string& row, const v1::QueryReply& said
   tick_while_needed();
   return true;
 } catch (const store_error& error) {
-  stop("mend", error.code(), error.what());
+  on_store_error("mend", error);
   return false;
 }
 
@@ -173,8 +173,8 @@ result<v1::QueryReply> replica_turns::look_up(const v1::PartitionQuery& query) t
   if (stopped_ || !machine_) return ec::unavailable;
   return machine_->answer(query);
 } catch (const store_error& error) {
-  stop("read", error.code(), error.what());
-  return ec::stopping;
+  on_store_error("read", error);
+  return stopped_ ? ec::stopping : ec::unavailable;
 }
 
 }  // namespace dunlin

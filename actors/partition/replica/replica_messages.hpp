@@ -64,7 +64,7 @@ using partition_replica_actor = partition_actor::extend<
     caf::reacts_to<log_stored>, caf::reacts_to<log_refused>, caf::reacts_to<log_share>,
     caf::reacts_to<propose_round>, caf::reacts_to<rows_announced>,
     caf::reacts_to<state_checkpointed>, caf::reacts_to<state_copied>, caf::reacts_to<state_fetched>,
-    caf::reacts_to<state_installed>,
+    caf::reacts_to<state_installed>, caf::reacts_to<state_damaged>,
     // Best effort; nothing to do for one that does not lead.
     caf::reacts_to<step_aside>, caf::reacts_to<replica_duty>, caf::reacts_to<retire>,
     caf::reacts_to<v1::ForceVoters>, caf::reacts_to<rest_call>,

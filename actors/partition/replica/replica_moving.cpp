@@ -114,8 +114,9 @@ void replica_turns::on_retire() {
   options_.store = nullptr;
   if (options_.keeper) self_->send(options_.keeper, discard_state{seat()});
   if (options_.board)
-    for (const auto* about : {"voters", "disk", "room", "bodies"})
+    for (const auto* about : {"voters", "disk", "room", "bodies", "checksums"})
       options_.board->withdraw(about + (" of partition " + std::to_string(options_.id)));
+  if (core_->lacks_state()) end_damage();
   end({});
 }
 
@@ -137,7 +138,7 @@ void replica_turns::describe_for_steward(v1::ReplicaStatus& to) try {
   if (!ticking_) resting_bytes_ = bytes;
   to.set_bytes(bytes);
 } catch (const store_error& error) {
-  stop("status", error.code(), error.what());
+  on_store_error("status", error);
 }
 
 }  // namespace dunlin

@@ -19,6 +19,29 @@ void replica_turns::open_state() {
   machine_ = std::make_unique<partition_machine>(*options_.store, options_.id, options_.first_hash,
                                                  options_.last_hash, options_.release);
   remember_changes();
+  tell_of_checksums();
+}
+
+void replica_turns::close_state() {
+  machine_ = nullptr;
+  options_.store = nullptr;
+  if (options_.store_changed) options_.store_changed(nullptr);
+}
+
+/// Returns what is damaged, and then there is no machine.
+std::string replica_turns::open_state_at_start() try {
+  if (!options_.store) throw store_error(ec::damaged, "the database cannot be opened");
+  open_state();
+  // The log is cut only below a durable state, so this one has lost changes.
+  if (machine_->applied() < checkpointed_)
+    throw store_error(ec::damaged, "the store has applied " + std::to_string(machine_->applied()) +
+                                       ", but the log begins after " +
+                                       std::to_string(checkpointed_));
+  return {};
+} catch (const store_error& error) {
+  if (error.code() != ec::damaged || !options_.keeper) throw;
+  close_state();
+  return error.what();
 }
 
 // An applied entry is in the log, or was, in every life but one that a crash ended between
@@ -60,21 +83,22 @@ void replica_turns::cut_log(bool force) try {
   if (catch_up_bytes_ > 0 && copy_floor_ == 0 &&
       core_->lowest_reachable_match() >= core_->index_keeping(options_.laggard_bytes_max / 2))
     catch_up_bytes_ = 0;
-  const auto through = cut_index(force);
+  const auto through = machine_ ? cut_index(force) : cut_index_without_state(force);
   if (through < core_->first_index()) return;
   if (through > core_->settled()) DUNLIN_REACHED("partition.log_cut_past_a_laggard");
   const auto term = *core_->term_at(through);
   core_->compact(through);
   self_->send(options_.writer, log_compact{seat(), through, term});
 } catch (const store_error& error) {
-  stop("checkpoint", error.code(), error.what());
+  on_store_error("checkpoint", error);
 }
 
 void replica_turns::checkpoint() {
   if (checkpointing_) return;
   commit();
+  if (!has_state()) return;
   const auto applied = machine_->applied();
-  if (stopped_ || (applied == checkpointed_ && !shrunk_ && mends_ == mends::durable)) return;
+  if (applied == checkpointed_ && !shrunk_ && mends_ == mends::durable) return;
   shrunk_ = false;
   bytes_since_checkpoint_ = 0;
   if (options_.keeper) {
@@ -90,6 +114,7 @@ void replica_turns::checkpoint() {
 
 void replica_turns::on_checkpointed(const state_checkpointed& done) {
   checkpointing_ = false;
+  if (done.failure == ec::damaged) return on_damaged({"a checkpoint has met a wrong checksum"});
   if (done.failure) return stop("checkpoint", *done.failure, "in the background");
   checkpointed_ = std::max(checkpointed_, done.through);
   if (mends_ == mends::in_checkpoint) mends_ = mends::durable;
@@ -145,18 +170,18 @@ void replica_turns::follow_snapshots() {
 
 void replica_turns::make_copy() try {
   commit();
-  if (stopped_ || installing_) return;
+  if (!has_state()) return;
   copy_next_ = now() + options_.copy_interval;
   copy_.clear();
   copy_floor_ = std::max<raft::index_t>(machine_->applied(), 1);
   catch_up_bytes_ = options_.store->used_bytes();
   self_->send(options_.keeper, copy_state{seat(), options_.random->bytes(identity_bytes)});
 } catch (const store_error& error) {
-  stop("snapshot", error.code(), error.what());
+  on_store_error("snapshot", error);
 }
 
 void replica_turns::on_copied(const state_copied& done) {
-  if (!done.copy) {
+  if (!done.copy || core_->lacks_state()) {
     copy_floor_ = 0;
     return;
   }
@@ -189,7 +214,8 @@ void replica_turns::refuse_fetch(const raft::snapshot& offered) {
 }
 
 void replica_turns::on_fetched(const state_fetched& done) {
-  if (!fetching_ || fetching_->identity != done.identity) return;
+  commit();  // The state may be opened again.
+  if (stopped_ || !fetching_ || fetching_->identity != done.identity) return;
   if (done.refusal) {
     fetching_ = nullptr;
     refuse_fetch({{}, {}, 0, 0, {}, done.identity});
@@ -201,19 +227,20 @@ void replica_turns::on_fetched(const state_fetched& done) {
     return;
   }
   installing_ = true;
-  commit();  // it may be opened again
-  if (stopped_) return;
   // Confirmed in a former leadership: the state that they wait for will not pass here.
   reads_.fail_all(make_error(ec::unavailable, "takes a snapshot"));
-  machine_ = nullptr;
-  options_.store = nullptr;
-  if (options_.store_changed) options_.store_changed(nullptr);
+  close_state();
   self_->send(options_.keeper, install_state{seat()});
 }
 
 void replica_turns::on_installed(const state_installed& done) try {
   DUNLIN_ASSERT(installing_ && fetching_);
-  if (!done.store) return stop("install", done.refusal.value_or(ec::io_error), "a snapshot");
+  if (!done.store) throw store_error(done.refusal.value_or(ec::io_error), "a snapshot");
+  const auto was_damaged = core_->lacks_state();
+  if (was_damaged && done.refusal) {
+    refuse_fetch(*fetching_);
+    return lose_state("install", "a snapshot");
+  }
   options_.store = done.store;
   if (options_.store_changed) options_.store_changed(options_.store);
   open_state();
@@ -237,9 +264,10 @@ void replica_turns::on_installed(const state_installed& done) try {
   scrub_next_ = {};
   verifying_ = std::make_shared<verification>();
   core_->on_snapshot_installed(accepted());
+  if (was_damaged) report_repair();
   turn();
 } catch (const store_error& error) {
-  stop("install", error.code(), error.what());
+  on_store_error("install", error);
 }
 
 }  // namespace dunlin

@@ -32,11 +32,14 @@ std::chrono::microseconds replica_turns::now_us() const {
 }
 
 void replica_turns::start() try {
-  open_state();
+  own_clock_.observe(*options_.clock, now());
   checkpointed_ = options_.recovered.compacted_index;
-  auto restored = restored_from(std::exchange(options_.recovered, {}), machine_->applied());
-  restored.accepted = accepted();
-  if (!begin_where_log_and_state_agree(restored)) return;
+  const auto damage = open_state_at_start();
+  auto restored = restored_from(std::exchange(options_.recovered, {}),
+                                machine_ ? machine_->applied() : checkpointed_);
+  restored.lacks_state = !machine_;
+  if (machine_) restored.accepted = accepted();
+  if (machine_ && !begin_where_log_and_state_agree(restored)) return;
   raft::options config;
   config.self = options_.self;
   config.voters = options_.voters;
@@ -56,12 +59,14 @@ void replica_turns::start() try {
   core_ = std::make_unique<raft::raft_core>(std::move(config), random, std::move(restored));
   step_aside_wait_ = options_.room_interval;
   if (options_.keeper)
-    self_->send(options_.keeper,
-                keep_state{seat(), self_, options_.store->background(), options_.id});
+    self_->send(
+        options_.keeper,
+        keep_state{seat(), self_, machine_ ? options_.store->background() : nullptr, options_.id});
+  if (!machine_) report_damage("start", damage);
   self_->send(options_.writer, log_join{self_});
   arm_tick();
 } catch (const store_error& error) {
-  stop("start", error.code(), error.what());
+  on_store_error("start", error);
 }
 
 void replica_turns::stop(const char* step, ec reason, const std::string& detail) {
@@ -156,6 +161,7 @@ void replica_turns::on_tick() {
   if (!stopped_) scrub_bodies();
   if (!stopped_) verify_bodies();
   if (!stopped_) give_back_room();
+  if (!stopped_) watch_checksums();
   if (!stopped_) commit();
   rest_if_agreed();
   tick_while_needed();
@@ -188,7 +194,7 @@ void replica_turns::turn() {
     while (!stopped_ && core_->has_ready())
       perform(core_->take_ready());
   } catch (const store_error& error) {
-    return stop("apply", error.code(), error.what());
+    return on_store_error("apply", error);
   }
   if (stopped_) return;
   follow_role();
@@ -237,9 +243,11 @@ v1::ReplicaStatus replica_turns::status() {
     case raft::role::pre_candidate:
     case raft::role::candidate: now.set_role("candidate"); break;
   }
-  const auto learner = !core_->is_member() || checkpointed_ < configured_;
+  const auto learner = !core_->is_member() || core_->lacks_state() || checkpointed_ < configured_;
   if (learner && !core_->leads()) now.set_role("learner");
   if (installing_ || core_->wanted()) now.set_role("catching up");
+  if (core_->lacks_state()) now.set_role("damaged");
+  now.set_release(options_.release);
   now.set_learner(learner);
   now.set_known_commit(core_->known_commit());
   now.set_leader(core_->leader());
@@ -253,6 +261,7 @@ v1::ReplicaStatus replica_turns::status() {
   if (machine_) now.set_tick(machine_->tick());
   if (machine_) machine_->describe(now);  // for the leader, as is the next
   now.set_clock_ms(options_.clock->now_ms());
+  own_clock_.observe(*options_.clock, this->now());
   for (const auto& voter : core_->voters())
     now.add_members(voter);
   now.set_first_hash(options_.first_hash);

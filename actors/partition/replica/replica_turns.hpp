@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/partition/announcer/change_memory.hpp"
+#include "actors/partition/leader/steady_watch.hpp"
 #include "actors/partition/replica/body_room.hpp"
 #include "actors/partition/replica/disk_watch.hpp"
 #include "actors/partition/replica/partition_replica.hpp"
@@ -24,7 +25,7 @@ public:
   replica_turns(self_pointer self, partition_replica_options options);
   ~replica_turns();
 
-  /// Ends the actor if its store is broken, or does not belong to its log.
+  /// Ends the actor if its store fails, or is ahead of its log.
   void start();
   /// Ends the actor; what waits is told.
   void stop(const char* step, ec reason, const std::string& detail);
@@ -44,6 +45,8 @@ public:
   void on_propose(const propose_round& wish);
   // replica_resting.cpp
   void on_rest_call(const rest_call& call);
+  // replica_damage.cpp
+  void on_damaged(const state_damaged& found);
   // replica_disk.cpp
   void on_refused(const log_refused& no);
   // replica_announcing.cpp
@@ -131,6 +134,20 @@ private:
   bool take_body(const std::string& row, const v1::QueryReply& said);
   result<v1::QueryReply> look_up(const v1::PartitionQuery& query);
 
+  // replica_damage.cpp
+  /// Afterwards the replica has either stopped or no machine.
+  void on_store_error(const char* step, const store_error& error);
+  void lose_state(const char* step, const std::string& detail);
+  void report_damage(const char* step, const std::string& detail);
+  void report_repair();
+  void end_damage();
+  void tell_of_damage() const;
+  void tell_of_checksums() const;
+  void watch_checksums();
+  raft::index_t cut_index_without_state(bool force) const;
+  caf::error not_leader() const;
+  bool has_state() const { return !stopped_ && machine_; }
+
   // replica_disk.cpp
   void watch_disk();
   void tell_of_disk() const;
@@ -160,6 +177,8 @@ private:
   void fetch(const raft::ready& work);
   void refuse_fetch(const raft::snapshot& offered);
   void open_state();
+  void close_state();
+  std::string open_state_at_start();
   void arm_tick();
   std::chrono::milliseconds now() const;
   std::chrono::microseconds now_us() const;
@@ -189,6 +208,7 @@ private:
   std::uint64_t requests_before_rest_ = 0;
   std::chrono::milliseconds scrub_alarm_{};
 
+  steady_watch own_clock_;  // observed at the start, and whenever somebody asks for the status
   partition_leader_actor leader_;  // of led_term_; null: this replica does not lead
   raft::term_t led_term_ = 0;
   std::vector<node_id> led_voters_;      // as the leader was told
@@ -215,7 +235,8 @@ private:
     bool again = false;  ///< some peer was not heard, or some body mended
   };
   std::shared_ptr<verification> verifying_ = std::make_shared<verification>();
-  /// Of mended bodies. They are in no log, so only a checkpoint takes them over a power failure.
+  /// Of mended bodies and required checksums. They are in no log, so only a checkpoint takes them
+  /// over a power failure.
   enum class mends : std::uint8_t { durable, waiting, in_checkpoint };
   mends mends_ = mends::durable;
 

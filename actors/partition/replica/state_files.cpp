@@ -10,7 +10,7 @@
 namespace dunlin {
 
 void remove_state(disk& storage, const std::string& path) {
-  for (const auto* suffix : {"", "-wal", "-journal", "-shm"})
+  for (const auto* suffix : {"", "-wal", "-journal", "-shm", "-synced"})
     (void)storage.remove(path + suffix);
 }
 

@@ -33,6 +33,8 @@ public:
   result<bool> step(std::uint64_t bytes_max, const inspect_state& inspect);
   const raft::snapshot& descriptor() const { return made_; }
   bool complete() const { return complete_; }
+  /// False: all pages of the state are copied, so a later error concerns the copy alone.
+  bool reads_state() const { return copy_ != nullptr; }
 
   /// Errors: not_found (not made yet), invalid_argument (beyond the end), io_error.
   result<std::string> read(std::uint64_t offset, std::size_t bytes);

@@ -2,17 +2,22 @@
 
 #include "messages/error.hpp"
 #include "messages/state_transfer.hpp"
+#include "runtime/ask.hpp"
 #include "runtime/disk/crc32c.hpp"
 #include "runtime/disk/path.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace dunlin {
 
 using self_pointer = state_keeper_actor::stateful_pointer<state_keeper_state>;
 using kept = state_keeper_state::kept;
+
+/// By then the node's replicas have reported their states.
+static constexpr std::chrono::milliseconds first_verification_after{1000};
 
 std::string mark_of(const std::string& path) { return path + "-installed"; }
 
@@ -38,14 +43,50 @@ static void checkpoint(self_pointer self, const checkpoint_state& wish) {
   self->send(of.owner, done);
 }
 
+// ---- verifying ----
+
+/// Verifies the next bytes of one state. False: the pass has ended.
+static bool verify_step(self_pointer self) {
+  auto& state = self->state;
+  auto& at = state.verifying;
+  const auto found = std::find_if(state.states.lower_bound(at.seat), state.states.end(),
+                                  [](const auto& one) { return one.second.background != nullptr; });
+  if (found == state.states.end()) return false;
+  const auto from = found->first == at.seat ? at.position : 0;
+  std::optional<std::uint64_t> next;
+  try {
+    next = found->second.background->verify(from, state.options.verify_bytes);
+  } catch (const store_error& error) {
+    // After any other error, the next pass tries again.
+    if (error.code() == ec::damaged) self->send(found->second.owner, state_damaged{error.what()});
+  }
+  at = {next ? found->first : found->first + 1, next.value_or(0), at.steps + 1};
+  return true;
+}
+
+static void verify_after(self_pointer self, std::chrono::milliseconds pause) {
+  call_later(self, pause, [self] {
+    const auto& options = self->state.options;
+    if (verify_step(self)) return verify_after(self, options.verify_step_interval);
+    const auto took = std::exchange(self->state.verifying, {}).steps * options.verify_step_interval;
+    if (options.verified_all) options.verified_all();
+    verify_after(self,
+                 std::min(std::max<std::chrono::milliseconds>(100 * took, options.verify_pause_min),
+                          options.verify_pause_max));
+  });
+}
+
 // ---- copies ----
 
 static void give_up_copy(self_pointer self, kept& of, ec reason) {
   DUNLIN_REACHED("partition.snapshot_not_made");
   log::warn("partition.snapshot_not_made",
             {{"partition", of.partition}, {"reason", to_string(reason)}});
+  const auto was_reading_state = !of.copy || of.copy->reads_state();
   of.copy.reset();
   self->send(of.owner, state_copied{});
+  if (reason == ec::damaged && was_reading_state)
+    self->send(of.owner, state_damaged{"a copy has met a wrong checksum"});
 }
 
 static void begin_copy(self_pointer self, const copy_state& wish) {
@@ -214,7 +255,9 @@ static result<void> mark(self_pointer self, partition_id id, const incoming_stat
 static void reopen(self_pointer self, partition_id id, state_installed done) {
   auto& of = self->state.states.at(id);
   of.incoming.reset();
-  if (auto opened = self->state.options.open(id)) {
+  if (auto opened = self->state.options.open(id); !opened) {
+    done.refusal = opened.error();
+  } else {
     try {
       of.background = (*opened)->background();
       done.store = std::move(*opened);
@@ -296,11 +339,14 @@ static void remove_leftovers(const state_keeper_options& options) {
 state_keeper_actor::behavior_type state_keeper(self_pointer self, state_keeper_options options) {
   self->state.options = std::move(options);
   remove_leftovers(self->state.options);
+  if (self->state.options.verify_pause_max.count() > 0)
+    verify_after(self, first_verification_after);
   return {
       [self](const page_transfer& wish) { return serve(self, wish); },
       [self](const keep_state& what) {
         self->state.states[what.id] = {what.owner, what.background, nullptr, std::nullopt,
                                        what.partition};
+        start_waiting(self);
       },
       [self](const discard_state& wish) { discard(self, wish.id); },
       [self](const checkpoint_state& wish) { checkpoint(self, wish); },

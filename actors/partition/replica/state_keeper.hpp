@@ -1,7 +1,7 @@
 /// STATE KEEPER: one a node; the slow half of its partitions' states (decision 9): checkpoints in
 /// the background, copies for laggards and the serving of their bytes, fetching such a copy from a
-/// leader, and putting it in the place of the own state. Blocks on the disk, so production runs it
-/// detached; replicas only ask, and go on.
+/// leader, putting it in the place of the own state, and verifying checksums. Blocks on the disk,
+/// so production runs it detached; replicas only ask, and go on.
 ///
 /// Bounded: a copy and a fetch a partition, `fetches_max` fetches at a time, one piece of each in
 /// flight. A full disk refuses a copy or a fetch; what was made of it is removed.
@@ -45,13 +45,19 @@ struct state_installed {
   std::shared_ptr<kv_store> store;
   std::optional<ec> refusal;
 };
+/// The background verification or a copy has found a page with a wrong checksum.
+struct state_damaged {
+  std::string detail;
+};
 using state_owner_actor =
     caf::typed_actor<caf::reacts_to<state_checkpointed>, caf::reacts_to<state_copied>,
-                     caf::reacts_to<state_fetched>, caf::reacts_to<state_installed>>;
+                     caf::reacts_to<state_damaged>, caf::reacts_to<state_fetched>,
+                     caf::reacts_to<state_installed>>;
 
 // ---- what a replica asks; `id` is its seat ----
 
-/// First of all. The store has no other background than this.
+/// First of all. The store has no other background than this. The owner sends it again, without a
+/// background, when it has closed a damaged state.
 struct keep_state {
   partition_id id = 0;
   state_owner_actor owner;
@@ -129,6 +135,14 @@ struct state_keeper_options {
   std::chrono::milliseconds retry_interval{500};
   int retries_max = 20;  ///< in a row; more and the fetch fails until it is asked for again
   std::size_t fetches_max = 2;
+
+  /// The keeper verifies all states in turn, so many bytes in each step.
+  std::uint64_t verify_bytes = 256u << 10;
+  std::chrono::milliseconds verify_step_interval{50};
+  /// The pause after a pass is a hundred times its length, within these bounds. A maximum of 0
+  /// turns the verification off.
+  std::chrono::milliseconds verify_pause_min{60'000}, verify_pause_max{0};
+  std::function<void()> verified_all;  ///< is called after each pass; it may be null
 };
 
 struct state_keeper_state {
@@ -147,6 +161,12 @@ struct state_keeper_state {
     std::optional<fetch> incoming;
     partition_id partition = 0;
   };
+  struct verification {
+    partition_id seat = 0;
+    std::uint64_t position = 0;
+    std::uint32_t steps = 0;  ///< of this pass
+  };
+  verification verifying;
   state_keeper_options options;
   std::map<partition_id, kept> states;
 };
@@ -162,6 +182,7 @@ std::string mark_of(const std::string& path);
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::state_checkpointed)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::state_copied)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::state_damaged)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::state_fetched)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::state_installed)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::keep_state)

@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::array<std::string_view, 41> names = {
+constexpr std::array<std::string_view, 42> names = {
     "crash",           "silent_crash",   "crash_at_call",  "crash_leader",    "crash_all",
     "crash_staggered", "crash_loop",     "away_long",      "pause",           "cut_one_way",
     "cut_both",        "isolate_leader", "halves",         "bridge",          "sees_some",
@@ -20,8 +20,8 @@ constexpr std::array<std::string_view, 41> names = {
     "full_disks",      "last_byte",      "disk_error",     "disk_errors",     "slow_disk",
     "flip_bits",       "failed_sync",    "hung_disk",      "emptied_disk",    "late_node",
     "clock_year",      "old_release",    "foreign_folder", "swapped_folders", "old_folder",
-    "missing_mount"};
-static_assert(names.size() == static_cast<std::size_t>(fault::missing_mount) + 1);
+    "missing_mount",   "flip_metadata"};
+static_assert(names.size() == static_cast<std::size_t>(fault::flip_metadata) + 1);
 
 }  // namespace
 
@@ -79,6 +79,8 @@ void chaos::end() {
     cluster_.mend_disk(name);
     cluster_.disk(name).cancel_crash();
   }
+  // A node verifies its metadata when it starts. Its next pass might be minutes away.
+  if (!rotting_.empty() && cluster_.runs(rotting_)) cluster_.crash(rotting_);
   dark_.clear();
   cluster_.start_all();
 }
@@ -145,6 +147,7 @@ void chaos::dispatch(fault what) {
     case fault::swapped_folders: return swap_folders(victim);
     case fault::old_folder: return void(put_back_later(victim));
     case fault::missing_mount: return lose_mount();
+    case fault::flip_metadata: return flip_metadata();
   }
 }
 

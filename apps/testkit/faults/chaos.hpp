@@ -59,6 +59,7 @@ enum class fault : std::uint8_t {
   swapped_folders,  ///< two nodes are started on each other's folders
   old_folder,       ///< a copy of a node's folder is put back
   missing_mount,    ///< a node runs on an empty folder, and then its own is back
+  flip_metadata,    ///< in the SQLite files of one replica
 };
 
 std::string_view to_string(fault what);
@@ -127,6 +128,7 @@ private:
   void fail_disk(const node_id& victim, bool once);
   void slow_disk(const node_id& victim);
   void flip_bits();
+  void flip_metadata();
   void flip_bodies(kv_store& state);
   void fail_sync(const node_id& victim);
   void hang_disk(const node_id& victim);
@@ -189,6 +191,7 @@ private:
   std::mt19937_64 random_;
   std::vector<node_id> nodes_;
   node_id unlucky_;
+  node_id rotting_;  // whose metadata is damaged; empty: nobody's so far
   milliseconds greatest_lead_{};
   std::set<node_id> dark_;  // without power, until chaos gives it back
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

@@ -1,5 +1,6 @@
 // What chaos does to disks.
 #include "apps/testkit/faults/chaos.hpp"
+#include "apps/testkit/faults/metadata_rot.hpp"
 
 #include <fmt/format.h>
 
@@ -67,7 +68,26 @@ void chaos::flip_bits() {
     if (const auto state = cluster_.state(unlucky_, id)) flip_bodies(*state);
 }
 
-/// Through the store: in its file the bit might as well be of a row, which has no checksum.
+/// The unlucky node is hit, or always the same other one if the unlucky node holds no metadata.
+void chaos::flip_metadata() {
+  if (cluster_.topology().options.partition_replicas < 3) return;
+  const auto all = cluster_.partitions();
+  const auto partition = all[random_() % all.size()];
+  const auto voters = cluster_.partition_nodes(partition);
+  if (voters.size() < 3) return;
+  auto victim = rotting_.empty() ? voters[random_() % voters.size()] : rotting_;
+  for (const auto& node : cluster_.topology().nodes)
+    if (node.name == unlucky_ && node.roles.contains(topology::role::database)) victim = unlucky_;
+  const auto places = flip_metadata_bits(cluster_, victim, partition, random_);
+  if (places.empty()) return;
+  rotting_ = victim;
+  tell(fmt::format("bits of partition {} flip at {}: {}", partition, victim, places));
+  // Without its caches the replica meets the damage soon.
+  if (const auto state = cluster_.state(victim, partition); state && random_() % 2 == 0)
+    state->release_memory();
+}
+
+/// Through the store, so that the page's checksum is right and only the body's own is wrong.
 void chaos::flip_bodies(kv_store& state) try {
   std::map<std::string, std::string> struck;
   state.scan(table::bodies, "", [&](std::string_view row, std::string_view bytes) {

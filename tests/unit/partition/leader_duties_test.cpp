@@ -76,6 +76,7 @@ partition_replica_actor::behavior_type own_replica(partition_replica_actor::poin
       [](const rest_call&) {},
       [](const v1::ForceVoters&) {},
       [](const state_installed&) {},
+      [](const state_damaged&) {},
       [](caf::tick_atom) {},
   };
 }

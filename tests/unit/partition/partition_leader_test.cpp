@@ -40,6 +40,7 @@ partition_replica_actor::behavior_type fake_replica(partition_replica_actor::poi
       [](const rest_call&) {},
       [](const v1::ForceVoters&) {},
       [](const state_installed&) {},
+      [](const state_damaged&) {},
       [](caf::tick_atom) {},
   };
 }

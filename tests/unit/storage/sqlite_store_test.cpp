@@ -234,7 +234,7 @@ TEST_F(SqliteStore, NeedsItsFolder) {
   EXPECT_EQ(sqlite_store::open(storage, "../state.db").error(), ec::invalid_argument);
 }
 
-TEST_F(SqliteStore, LeavesNoFilesButTheDatabaseAndItsLog) {
+TEST_F(SqliteStore, LeavesNoFilesButTheDatabaseItsLogAndItsMark) {
   auto store = open();
   for (int i = 0; i < 5000; ++i)  // more than the cache holds
     store->put(table::objects, std::to_string(i * 7919 % 5000), std::string(500, 'x'));
@@ -242,7 +242,8 @@ TEST_F(SqliteStore, LeavesNoFilesButTheDatabaseAndItsLog) {
   EXPECT_EQ(storage.list("").value(), (std::vector<std::string>{"state.db", "state.db-wal"}));
   store->scan(table::objects, "", [](std::string_view, std::string_view) { return true; });
   store->checkpoint();
-  EXPECT_EQ(storage.list("").value(), (std::vector<std::string>{"state.db", "state.db-wal"}));
+  EXPECT_EQ(storage.list("").value(),
+            (std::vector<std::string>{"state.db", "state.db-synced", "state.db-wal"}));
 }
 
 TEST_F(SqliteStore, ManyOfThemShareAProcess) {
