@@ -3,6 +3,7 @@
 #include "apps/admin/admin_backup.hpp"
 #include "apps/admin/admin_balance.hpp"
 #include "apps/admin/admin_cache.hpp"
+#include "apps/admin/admin_clock.hpp"
 #include "apps/admin/admin_faults.hpp"
 #include "apps/admin/admin_http.hpp"
 #include "apps/admin/admin_inspect.hpp"
@@ -170,6 +171,11 @@ std::vector<admin_route>& admin_routes() {
            show_requests}),
       in_console({"GET", "/v1/jobs", reading, "Lists the node's background jobs as a `JobReport`.",
                   show_jobs}),
+      in_console({"GET", "/v1/clock", reading,
+                  "Lists the partitions that doubt their time as a `ClockReport`.", show_clock}),
+      {"POST", "/v1/clock/accept", admin,
+       "Accepts the time after a jump. It takes a `ClockOrder` and returns a `ClockReport`.",
+       accept_clock},
       in_console({"GET", "/traffic", reading,
                   "Returns how many S3 and NFS requests the node has served and failed.",
                   show_traffic}),

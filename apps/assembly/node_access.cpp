@@ -120,7 +120,8 @@ access_part start_access(const node_context& of, const partition_router_actor& r
                                         of.map,
                                         offered.find<classes::store_link_actor>("store link"),
                                         of.ports.counts});
-  made.porter = spawn_porter(of.system, {router, made.coordinator, of.cluster.options.page_bytes});
+  made.porter = spawn_porter(of.system, {router, made.coordinator, of.cluster.options.page_bytes,
+                                         of.ports.random, of.map});
 
   s3_gateway_parts parts;
   parts.world = region.world;

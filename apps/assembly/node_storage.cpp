@@ -64,6 +64,9 @@ storage_service_options options_of(const node_context& of) {
   options.node.counts = of.ports.counts;
   options.repair.self = of.self.name;
   options.repair.board = of.board;
+  using cluster_io::suspect_board;
+  options.repair.on_lost_disk = std::bind_front(&suspect_board::report_lost_disk, of.suspects);
+  options.repair.on_lost_page = std::bind_front(&suspect_board::report_lost_page, of.suspects);
   options.repair.storage_at = of.storage_at();
   options.repair.peers = of.connected_peers();
   options.repair.fetches.bytes_per_second = objects.repair_per_second;

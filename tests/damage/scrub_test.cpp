@@ -187,12 +187,10 @@ TEST(ScrubSchedule, StartsOneForALostNodeAnOpenQuestionOrAnOldResult) {
   EXPECT_EQ(due_scrub(known), std::nullopt);
 }
 
-#if 0
 TEST(DamageTrial, TheListIsExact) {
   for (const auto seed : seeds(3))
     EXPECT_THAT(run_damage_trial({.seed = seed}).failures, IsEmpty()) << "seed " << seed;
 }
 
-#endif
 }  // namespace
 }  // namespace dunlin::testkit

@@ -5,7 +5,7 @@ dunlin_library(trials NODE COLD
     piece_workload.cpp quota_check.cpp quota_workload.cpp ticket_workload.cpp version_workload.cpp recovery_check.cpp
     files/chain_races.cpp files/file_storms.cpp files/file_checks.cpp files/file_model.cpp files/file_races.cpp files/file_workload.cpp files/virtual_mount.cpp files/reader_crowd.cpp
     class_checks.cpp classes/class_orders.cpp classes/class_scenes.cpp classes/class_workload.cpp classes/class_world.cpp
-    damage/damage_world.cpp
+    damage/damage_trial.cpp damage/damage_world.cpp
     events/event_ledger.cpp events/event_workload.cpp
     regions/proxy_reader.cpp regions/region_trial.cpp regions/site_clients.cpp regions/standby_world.cpp
     tenants/pool_scene.cpp tenants/tenant_trial.cpp tenants/tenant_world.cpp scenes.cpp state_watch.cpp

@@ -1,6 +1,7 @@
 #include "tests/trials/scenes.hpp"
 
 #include "tests/trials/classes/class_scenes.hpp"
+#include "tests/trials/damage/damage_trial.hpp"
 #include "tests/trials/directed/directed_trials.hpp"
 #include "tests/trials/events/event_workload.hpp"
 #include "tests/trials/files/file_races.hpp"
@@ -33,6 +34,7 @@ findings run_opening_trials(std::uint64_t seed) {
   };
   if (seed % regions_every == 0) add(run_region_trial({.seed = seed}));
   if (seed % regions_every == regions_every / 2) add(run_tenant_trial({.seed = seed}));
+  if (seed % regions_every == regions_every / 4) add(run_damage_trial({.seed = seed}));
   return found;
 }
 

@@ -147,11 +147,7 @@ private:
   /// The list is read before the objects, because a failed read would put its object there.
   void judge(bool may_have_lost) {
     world_.settle();
-    world_.await("sound metadata", [&] {
-      return std::ranges::all_of(world_.cluster.partitions(), [&](partition_id id) {
-        return is_metadata_sound(world_.cluster, id);
-      });
-    });
+    found_.add_all("metadata", await_sound_metadata(world_.cluster, 180s));
     if (std::exchange(has_silent_damage_, false) && !is_regular_) world_.scrub("", true);
     watch(is_regular_ ? 40s : 15s);
     const auto listed = world_.listed();
