@@ -77,10 +77,6 @@ coro::task<void> rounds::run_after(time wait, std::uint64_t alarm) {
 coro::task<bool> rounds::one_round() {
   const auto map = co_await at_.read_map();
   at_.healing = at_.options.healing.in_force(map.founding_release());
-  if (at_.options.lost_after > time{}) at_.healing.lost_after = at_.options.lost_after;  // PHASE1
-  if (at_.options.free_min > 0) at_.healing.free_min = at_.options.free_min;             // PHASE1
-  if (at_.options.ranges.bytes > 0) at_.healing.split_bytes = at_.options.ranges.bytes;  // PHASE1
-  if (at_.options.ranges.rate > 0) at_.healing.split_rate = at_.options.ranges.rate;     // PHASE1
   ranges_.set_thresholds(at_.healing.split_bytes, at_.healing.split_rate);
   if (map.has_handover() && !std::exchange(hands_over_, true))
     at_.work.start(see_through(map.handover()));

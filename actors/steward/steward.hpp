@@ -43,12 +43,10 @@ struct steward_options {
   std::shared_ptr<metrics> counts;
 
   topology::healing_keys healing;
-  std::chrono::milliseconds lost_after{0};  // PHASE1
-  double free_min = 0;                      // PHASE1
-  std::uint64_t budget = 0;                 ///< bytes a second that a node takes in
-  steward::range_watch::limits ranges;      ///< only its times count; `healing` has the thresholds
-  std::vector<v1::ClassChange> classes;     ///< of the topology file
-  std::uint32_t page_bytes = 256u << 10;    ///< of rows in one entry of a taker's log
+  std::uint64_t budget = 0;               ///< bytes a second that a node takes in
+  steward::range_watch::limits ranges;    ///< only its times count; `healing` has the thresholds
+  std::vector<v1::ClassChange> classes;   ///< of the topology file
+  std::uint32_t page_bytes = 256u << 10;  ///< of rows in one entry of a taker's log
   std::vector<topology::pool_settings> pools;  ///< they need the next two
   std::function<std::set<node_id>()> access_nodes;
   std::shared_ptr<const wall_clock> clock;

@@ -27,7 +27,7 @@ void read_cluster_section(file_reader& file) {
   from.flag("allow_wildcard", file.into.allow_wildcard);
   if (auto span = recommended_healing.lost_after;
       from.duration("lost_after", span, std::chrono::milliseconds{0}, std::chrono::hours(24 * 365)))
-    to.sections.edit<healing_keys>().lost_after = to.lost_after = span;
+    to.sections.edit<healing_keys>().lost_after = span;
   from.finish();
 }
 

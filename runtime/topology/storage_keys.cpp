@@ -17,9 +17,9 @@ void read_metadata_section(file_reader& file) {
   auto& given = to.sections.edit<healing_keys>();
   if (auto bytes = recommended_healing.split_bytes;
       from.size("split_bytes", bytes, 0, std::uint64_t(1) << 40))
-    given.split_bytes = to.split_bytes = bytes;
+    given.split_bytes = bytes;
   if (auto rate = recommended_healing.split_rate; from.number("split_rate", rate, 0, 10'000'000))
-    given.split_rate = to.split_rate = rate;
+    given.split_rate = rate;
   from.finish();
 }
 
@@ -47,7 +47,7 @@ void read_objects_section(file_reader& file) {
   from.size("small_bytes", to.small_bytes, 0, 128u << 10);
   from.size("repair_per_second", to.repair_per_second, 1u << 20, std::uint64_t(1) << 40);
   if (auto share = recommended_healing.free_min; from.real("free_min", share, 0, 0.4))
-    to.sections.edit<healing_keys>().free_min = to.free_min = share;
+    to.sections.edit<healing_keys>().free_min = share;
   from.size("recode_per_second", to.recode_per_second, 1U << 20U, std::uint64_t(1) << 40U);
   if (auto factor = HUGE_VAL; from.real("oversubscription", factor, 0, 1000))
     to.oversubscription = factor;
