@@ -69,6 +69,8 @@ task<void> answer_call(embassy& at, http::exchange_ptr exchange);
 /// Exchanges news with all joined regions at the home's root leader, and reports those that do not
 /// answer. Never ends.
 task<void> keep_probing(embassy& at);
+/// Reports the buckets of revoked regions at the root leader of each region. Never ends.
+task<void> keep_showing_unavailable(embassy& at);
 std::vector<v1::Region> other_joined_regions(const v1::WorldState& state);
 /// Returns the first region that does not confirm that all its nodes know tenants.
 task<std::string> region_without_tenants(embassy& at);

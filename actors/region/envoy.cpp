@@ -85,6 +85,7 @@ envoy_shell::behavior_type envoy(envoy_shell::stateful_pointer<envoy_state> self
   at->work.start(region::keep_following(*at));
   at->work.start(region::keep_probing(*at));
   at->work.start(region::keep_names_right(*at));
+  at->work.start(region::keep_showing_unavailable(*at));
   return {
       [self, at](const envoy_wish& wish) {
         auto promise = self->make_response_promise<envoy_answer>();

@@ -97,10 +97,20 @@ void expect_terms_known(const std::string& region, std::uint32_t release) {
                     release_of_promotions));
 }
 
+task<void> keep_showing_unavailable(embassy& at) {
+  for (listing_mark listed_at;;) {
+    const auto state = at.options.world->get();
+    const auto tells = at.leads && state && has_whole_directory(*state) &&
+                       has_joined(find_region(state->world(), state->self()));
+    auto showing = show_unavailable(at, tells ? state : nullptr, listed_at);
+    co_await showing;
+    co_await at.work.sleep(standby_interval);
+  }
+}
+
 task<void> keep_probing(embassy& at) {
   auto& term = at.options.counts->gauge("dunlin_region_term",
                                         "The term of the home region, as the node knows it.");
-  listing_mark listed_at;
   for (std::set<std::string> silent;;) {
     const auto before = std::exchange(silent, {});
     const auto state = at.options.world->get();
@@ -109,8 +119,6 @@ task<void> keep_probing(embassy& at) {
     show_successor(*at.options.board, probes ? state->world().successor() : "");
     if (probes) silent = co_await find_silent(at, state);
     show_silent(*at.options.board, before, silent);
-    auto showing = show_unavailable(at, probes ? state : nullptr, listed_at);
-    co_await showing;
     const auto pause = probes ? probe_interval : standby_interval;
     co_await at.work.sleep(pause);
   }

@@ -164,10 +164,14 @@ task<void> promote(embassy& at, const v1::RegionOrder& order, v1::RegionReport& 
   if (lost.empty()) co_return;
   const auto saved = co_await take_standbys(at, order, to);
   auto listing = buckets_in(at, {lost}, saved, lost_buckets_shown_max);
-  if (const auto names = co_await listing; !names.empty())
-    to.add_consequences(fmt::format(
-        "These buckets are unavailable until {} returns or is restored from its backup: {}.", lost,
-        names));
+  const auto names = co_await listing;
+  if (names.empty()) co_return;
+  to.add_consequences(fmt::format(
+      "These buckets are unavailable until {} returns or is restored from its backup: {}.", lost,
+      names));
+  // The root leader notices within this time, so a status that follows the order is not ok.
+  constexpr std::chrono::milliseconds shown_within{1600};
+  if (order.action() != "plan") co_await at.work.sleep(shown_within);
 }
 
 }  // namespace dunlin::region

@@ -1,6 +1,7 @@
 // The verdict, the number of failures that a cluster survives, and whether a node can be stopped.
 #include "apps/admin/admin.hpp"
 #include "apps/cluster_view/redundancy.hpp"
+#include "tests/regions/fixture.hpp"
 #include "tests/trials/classes/class_world.hpp"
 #include "tests/trials/role_orders.hpp"
 #include "tests/trials/tenants/tenant_world.hpp"
@@ -15,7 +16,6 @@ using namespace std::chrono_literals;
 using commands::verdict;
 using testing::Contains;
 using testing::ElementsAre;
-using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Key;
 
@@ -211,14 +211,13 @@ TEST(Verdict, ARemovedNodeInAnOutdatedFileGetsNoWarning) {
   EXPECT_THAT(now.view().nodes[3].warnings, IsEmpty());
 }
 
-TEST(Verdict, ANewHomeReportsTheBucketsOfTheLostOne) {
-  standby_world world(1);
-  world.make_versioned(first_site, "data");
-  world.time().run_for(3s);
-  world.lose(first_site);
-  world.order_region(second_site, "promote", first_site);
-  world.time().run_for(4s);
-  EXPECT_THAT(world.troubles_in(second_site), HasSubstr("readmitted or replaced: data"));
+TEST(Verdict, EachRegionReportsTheBucketsOfALostOne) {
+  joined_world world(south);
+  world.lose(west);
+  EXPECT_EQ(world.order("n1", "promote", west).refusal(), "");
+  EXPECT_THAT(world.troubles_in(east), HasSubstr("readmitted or replaced: far")) << "at once";
+  world.time().run_for(5s);
+  EXPECT_THAT(world.troubles_in(south), HasSubstr("readmitted or replaced: far"));
 }
 
 /// The rule's role has no permissions.

@@ -30,7 +30,8 @@ key_names keys_named(std::vector<std::string> names) { return names; }
 TEST(AccessView, ANodeWithoutTheKeyThatAnotherSealsWithIsInTrouble) {
   const auto nodes = compared({keys_named({"a"}), keys_named({}), std::nullopt});
   EXPECT_THAT(nodes[0].troubles, ::testing::IsEmpty());
-  EXPECT_THAT(nodes[1].troubles, ::testing::ElementsAre(::testing::HasSubstr("what n1 encrypts")));
+  EXPECT_THAT(nodes[1].troubles, ::testing::ElementsAre(::testing::Field(
+                                     &trouble::text, ::testing::HasSubstr("what n1 encrypts"))));
   EXPECT_THAT(nodes[2].troubles, ::testing::IsEmpty()) << "it does not tell";
   for (const auto& node : compared({keys_named({"a"}), keys_named({"b"})}))
     EXPECT_EQ(node.troubles.size(), 1u);

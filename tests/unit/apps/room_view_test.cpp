@@ -20,14 +20,16 @@ topology::cluster storage_nodes(std::size_t count) {
   return made;
 }
 
-/// Of all nodes; '#' is full, '.' has room, '?' does not answer.
+/// Of all nodes; '#' is full, '+' has less room than a page, '.' has room, '?' does not answer.
 std::string told(const std::string& disks) {
   std::vector<commands::node_answer> answers;
   for (const auto disk : disks) {
     auto& answer = answers.emplace_back();
     if (disk != '?') answer.status.emplace().storage["full"] = disk == '#';
+    if (disk == '+') answer.status->storage["room"] = 1000;
   }
-  return commands::want_of_room(storage_nodes(disks.size()), answers);
+  const auto all = commands::want_of_room(storage_nodes(disks.size()), answers, {});
+  return all.empty() ? "" : all.front();
 }
 
 }  // namespace
@@ -40,6 +42,7 @@ TEST(RoomView, OneFullDiskOfThreeRefusesNobody) {
 TEST(RoomView, WithoutAQuorumThatHasRoomEveryObjectIsRefused) {
   EXPECT_THAT(told("#.#"), StartsWith("all new objects are refused, the disks of n1, n3 are full"));
   EXPECT_THAT(told("###"), HasSubstr("about ten minutes"));
+  EXPECT_THAT(told("++."), StartsWith("all new objects are refused"));
 }
 
 TEST(RoomView, InALargerClusterSomeSetsAreFullBeforeOthers) {
