@@ -24,6 +24,10 @@ public:
         [this](const ClassOrder& order) { return at_->work.respond(answer(order)); },
         [this](caf::update_atom) {
           if (runs_jobs() && recoder_.has_new_orders()) at_->work.wake("recode");
+          // The reclaimer probes the stores, so the status follows a new URL at once.
+          if (const auto before = std::exchange(store_urls_, store_urls());
+              runs_jobs() && !before.empty() && before != store_urls_)
+            at_->work.wake("reclaim");
         },
         [this](const errand_turn& turn) { at_->work.take(turn); },
     };
@@ -31,6 +35,14 @@ public:
 
 private:
   bool runs_jobs() const { return static_cast<bool>(at_->options.cluster->coordinator); }
+
+  std::vector<std::string> store_urls() const {
+    std::vector<std::string> all;
+    if (const auto map = at_->options.cluster->map->get())
+      for (const auto& one : map->classes().all())
+        if (one.has_store()) all.push_back(one.store().url());
+    return all;
+  }
 
   void add_jobs() {
     const auto interval = at_->options.interval;
@@ -41,13 +53,11 @@ private:
                             .retry = {std::chrono::seconds(1), recoder::retry_interval}},
                    .step = std::bind_front(&recoder::run_round, &recoder_)});
     // The first round tells at once whether the stores belong to this cluster.
-    const auto map = at_->options.cluster->map->get();
-    const auto has_stores =
-        map && std::ranges::any_of(map->classes().all(), &v1::StorageClass::has_store);
-    at_->work.add(
-        {.name = "reclaim",
-         .pace = {.interval = interval, .first_pause = has_stores ? round_pause_min : interval},
-         .step = std::bind_front(&reclaimer::run_round, &reclaimer_)});
+    store_urls_ = store_urls();
+    at_->work.add({.name = "reclaim",
+                   .pace = {.interval = interval,
+                            .first_pause = store_urls_.empty() ? interval : round_pause_min},
+                   .step = std::bind_front(&reclaimer::run_round, &reclaimer_)});
   }
 
   task<ClassReport> answer(const ClassOrder& order) {
@@ -63,6 +73,7 @@ private:
   }
 
   std::optional<office> at_;
+  std::vector<std::string> store_urls_;
   recoder recoder_{*at_};
   reclaimer reclaimer_{*at_};
 };

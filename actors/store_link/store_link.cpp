@@ -12,6 +12,8 @@ constexpr std::chrono::seconds probe_interval{2};
 /// The class manager probes each store every minute, so a store that nobody calls has been removed.
 constexpr std::chrono::minutes forgotten_after{3};
 
+std::string notice_about(const v1::StorageClass& store) { return "external store " + store.name(); }
+
 class store_link final : public store_link_shell::base {
 public:
   store_link(caf::actor_config& config, store_link_options options)
@@ -43,11 +45,14 @@ private:
     v1::StorageClass newest;
     std::chrono::milliseconds called_at{};
     bool is_down = false;
+    std::string failing_url;  ///< an outage is not shown once the store has another URL
   };
 
   coro::task<void> answer(store_call call, caf::typed_response_promise<store_answer> promise) {
     // A store that is being enrolled has the id 0.
     auto& store = stores_[call.in.id()];
+    if (store.is_down && call.in.store().url() != store.failing_url)
+      options_.board->withdraw(notice_about(call.in));
     store.newest = call.in;
     store.called_at = work_->now();
     store_answer said{"too many calls wait for it", ec::overloaded};
@@ -56,11 +61,11 @@ private:
       said = co_await call_store(*work_, options_, call);
       --store.calls;
     }
-    if (call.what != store_call::verb::enroll) note_outcome(store, said);
+    if (call.what != store_call::verb::enroll) note_outcome(store, call, said);
     promise.deliver(std::move(said));
   }
 
-  void note_outcome(store_state& store, const store_answer& said) {
+  void note_outcome(store_state& store, const store_call& call, const store_answer& said) {
     const auto& name = store.newest.name();
     options_.counts
         ->counter("dunlin_store_calls_total", "Calls to an external store, not counting retries.",
@@ -69,19 +74,23 @@ private:
     if (said.bytes || said.bytes.error() == ec::overloaded || store.is_down) return;
     if (said.bytes.error() == ec::refused) return;  // the session has posted a warning
     log::warn("store.call_failed", {{"class", name}, {"reason", said.why}});
-    if (said.bytes.error() == ec::unavailable) work_->start(watch_outage(store, said.why));
+    if (said.bytes.error() != ec::unavailable) return;
+    store.failing_url = call.in.store().url();
+    work_->start(watch_outage(store, said.why));
   }
 
   coro::task<void> watch_outage(store_state& store, std::string why) {
-    const auto about = "external store " + store.newest.name();
+    const auto about = notice_about(store.newest);
     for (store.is_down = true; !why.empty() && work_->now() - store.called_at < forgotten_after;) {
-      options_.board->post(about, notices::weight::trouble,
-                           fmt::format("the {} fails: {}", about, why));
+      if (store.failing_url == store.newest.store().url())
+        options_.board->post(about, notices::weight::trouble,
+                             fmt::format("the {} fails: {}", about, why));
       auto pausing = work_->sleep(probe_interval);
       co_await pausing;
       const store_call probe{.in = store.newest};
       const auto said = co_await call_store(*work_, options_, probe);
       why = said.why;
+      store.failing_url = probe.in.store().url();
     }
     store.is_down = false;
     options_.board->withdraw(about);

@@ -133,6 +133,7 @@ std::string without_slashes(const std::string& path) {
 std::string refusal_text(files::Error code) {
   if (code == files::ERR_EXIST || code == files::ERR_NOTDIR || code == files::ERR_NOTEMPTY)
     return "something of another type has its name, or the name of one of its directories";
+  if (code == files::ERR_BADNAME) return "a file cannot have that path";
   if (code == files::ERR_DQUOT) return "the bucket's quota is used up";
   return "the cluster answers " + files::Error_Name(code);
 }
@@ -150,7 +151,10 @@ public:
       const auto marked = entry.directory() ? path + "/" : path;
       const auto is_wanted =
           is_prefix ? marked.starts_with(prefix) : path == prefix || path.starts_with(prefix + "/");
-      if (is_wanted) restore_entry(without_slashes(as + marked.substr(prefix.size())), entry);
+      if (is_wanted) {
+        const auto target = as + marked.substr(prefix.size());
+        restore_entry(entry.directory() ? without_slashes(target) : target, entry);
+      }
       const auto is_above = !is_wanted && entry.directory() && prefix.starts_with(marked);
       if (is_above) ancestors_[marked] = tree_.inode(entry.number());
       has_found = has_found || is_wanted;
@@ -185,7 +189,8 @@ private:
 
   void restore_entry(const std::string& path, const files::Entry& entry) {
     attempt(path, [&] {
-      files::require(!files::components_of(path).empty(), files::ERR_BADNAME);
+      files::require(!files::components_of(path).empty() && !path.ends_with('/'),
+                     files::ERR_BADNAME);
       const auto saved = tree_.inode(entry.number());
       if (entry.directory()) return static_cast<void>(open_directory(path + "/", saved));
       if (!tree_.is_whole(saved))

@@ -218,10 +218,13 @@ private:
   void name_damaged_files(v1::SavedBucket& bucket) {
     crew_.finish();
     const saved_tree tree(archive_, bucket, [this] { keep_alive(); });
+    const auto before = bucket.unreadable();
     tree.walk([&](const std::string& path, const files::Entry& entry) {
-      if (!entry.directory() && !tree.is_whole(tree.inode(entry.number()))) leave_out(bucket, path);
+      const auto file = tree.get(files::rows::inode / entry.number());
+      if (file && !tree.is_whole(*file)) leave_out(bucket, path);
       return true;
     });
+    if (bucket.unreadable() == before) leave_out(bucket, "(a file without a name)");
   }
 
   void count_work(const std::string& bucket_id, progress& meter) {

@@ -6,6 +6,7 @@
 #include "apps/dunlin/damage_line.hpp"
 #include "apps/dunlin/load.hpp"
 #include "messages/files/protocol.hpp"
+#include "runtime/crypto/hash.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -45,7 +46,12 @@ backup::restored restore_from(backup::surroundings& in, const backup::restore_so
                                 {wish.bucket, wish.key, wish.as.empty() ? wish.key : wish.as});
 }
 
-classes::ClassReport order_class(order_client client, const classes::ClassOrder& order) {
+classes::ClassReport order_class(order_client client, classes::ClassOrder order) {
+  // The node reads bytes in Base64, but order_call() passes them as they are.
+  if (order.definition().has_store()) {
+    auto& sealed = *order.mutable_definition()->mutable_store()->mutable_sealed_secret();
+    sealed = crypto::base64(sealed);
+  }
   client.prefer_access_nodes();
   return client.send<classes::ClassReport>(order_call("/v1/classes", order),
                                            std::chrono::seconds(20));

@@ -407,6 +407,10 @@ TEST_F(LostFiles, AFileReplacesItsSuccessorButNoDirectory) {
   EXPECT_TRUE(s3("GET", "dir/one").body == bytes);
   EXPECT_THAT(run(client.list(run(client.look_up(root, "dir")))).names,
               testing::UnorderedElementsAre("one", "two", "newer"));
+  EXPECT_EQ(
+      backup::restore_prefix(desk->porters, {desk->archive, saved, {}}, {"home", "dir/one", "x/"})
+          .left_out,
+      1U);
   EXPECT_THROW(restore(saved, "dir/on", "x"), std::runtime_error);
   EXPECT_THROW(restore(saved, "dir/one", "../x"), std::runtime_error);
 }

@@ -112,7 +112,12 @@ TEST_F(SharedStore, ItsUrlChangesOnlyToAnAddressWithAllPages) {
 
   copy_store("moved");
   std::erase_if(store.objects, [](const auto& one) { return one.first.starts_with("prefix/"); });
+  store.trouble = virtual_store::fault::refuses;
+  store.is_spared = [](const std::string& url) { return url.starts_with("https://new.invalid"); };
+  EXPECT_EQ(world.s3("GET", "one").status, 503);
+  EXPECT_THAT(world.troubles(), HasSubstr("external store far fails"));
   EXPECT_THAT(world.order(order).changes(), testing::ElementsAre(HasSubstr("new.invalid")));
+  EXPECT_EQ(world.troubles(), "");
   world.cluster.time().run_for(3s);
   EXPECT_THAT(world.unreadable(), IsEmpty());
   EXPECT_EQ(pages_after_deleting("one"), 1U);
