@@ -38,6 +38,17 @@ struct page_answer {
 /// Errors: refused (ticket), not_found, damaged, disk_full, already_exists (other bytes), io_error.
 using page_transfers_actor = caf::typed_actor<caf::replies_to<page_transfer>::with<page_answer>>;
 
+/// Returns how long the read of one page may wait in queues that make progress.
+inline std::chrono::milliseconds read_wait_max(const v1::ReadHint& hint) {
+  return std::chrono::seconds(hint.background() ? 120 : 25);
+}
+
+inline v1::ReadHint background_hint() {
+  v1::ReadHint hint;
+  hint.set_background(true);
+  return hint;
+}
+
 struct exchange_page {
   node_id node;  ///< whose storage node is meant
   page_transfer transfer;
@@ -46,8 +57,9 @@ struct exchange_page {
 
 /// PAGE LINK: one a node; takes a page transfer to a storage node: straight to the local one,
 /// without a socket, else over the bulk link. Fills the checksum of what is written, checks that of
-/// what was read (damaged). The peer's failures come back as errors; answers within about
-/// `timeout`.
+/// what was read (damaged). The peer's failures come back as errors. A write is answered within
+/// about `timeout`. A read fails when the node has been silent for `timeout`, and otherwise waits
+/// for at most read_wait_max().
 using page_link_actor = caf::typed_actor<caf::replies_to<exchange_page>::with<page_answer>>;
 
 // ---- inside one access node ----

@@ -8,9 +8,6 @@
 namespace dunlin {
 namespace {
 
-constexpr std::chrono::milliseconds slow_after_min{100};
-constexpr std::int64_t slow_over_usual = 4, stripes_averaged = 16;
-
 /// Orders the repair of missing fragments, and spares later stripes the nodes that did not answer.
 void note_rebuild(caf::scheduled_actor* self, object_reader_state& reader,
                   const coding::stripe_fetch& job) {
@@ -20,8 +17,9 @@ void note_rebuild(caf::scheduled_actor* self, object_reader_state& reader,
         .add();
   const auto nodes = classes::nodes_of(*job.map, job.first_column);
   for (const auto& one : job.core.awaited())
-    reader.suspects.insert(nodes[one.column]);
+    reader.pace().note_slow(nodes[one.column], hop_time(self));
   for (const auto& [column, why] : job.core.failures()) {
+    if (why == ec::timed_out) reader.pace().note_slow(nodes[column], hop_time(self));
     if (why != ec::not_found && why != ec::damaged) {
       reader.suspects.insert(nodes[column]);
       continue;
@@ -46,8 +44,7 @@ void read_stripe(caf::scheduled_actor* self, object_reader_state& reader, const 
   const auto stripe_bytes = std::min(run.page_bytes, run.length - (what.page * run.page_bytes));
   const auto done = [self, &reader, answer,
                      began = hop_time(self)](const coding::stripe_fetch& job) {
-    auto& usual = *reader.context->parts.stripe_us;
-    usual += ((hop_time(self) - began) / std::chrono::microseconds(1) - usual) / stripes_averaged;
+    if (*job.core.outcome()) reader.pace().note_duration(hop_time(self) - began);
     if (job.core.has_rebuilt()) note_rebuild(self, reader, job);
     answer(*job.core.outcome());
   };
@@ -60,18 +57,22 @@ void read_stripe(caf::scheduled_actor* self, object_reader_state& reader, const 
       .storage_at = parts.storage_at,
       .link = parts.link,
       .timeout = reader.context->options.read_timeout,
-      .slow_after = std::max(slow_after_min,
-                             std::chrono::milliseconds(slow_over_usual * *parts.stripe_us / 1000)),
+      .slow_after = reader.pace().patience(),
       .done = done,
+      .further_wait =
+          [self, &reader, began = hop_time(self)] {
+            return reader.pace().delay_of_second_request(hop_time(self) - began, hop_time(self));
+          },
       .hint = reader.hint,
       .trace_id = reader.trace_id,
       .tickets = reader.tickets,
       .stripes_left = what.pages_left};
   job.hint.set_position(job.hint.position() + what.planned);
-  coding::fetch_stripe(self, std::move(job),
-                       [&reader, up = reader.context->up()](const node_id& node) {
-                         return !up.contains(node) || reader.suspects.contains(node);
-                       });
+  const auto up = reader.context->up();
+  const auto slow = reader.pace().slow_nodes(hop_time(self));
+  coding::fetch_stripe(self, std::move(job), [&](const node_id& node) {
+    return !up.contains(node) || slow.contains(node) || reader.suspects.contains(node);
+  });
 }
 
 void read_from_store(caf::scheduled_actor* self, const object_reader_state& reader,

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/coordinator/at_hand.hpp"
+#include "actors/coordinator/node_pace.hpp"
 #include "actors/coordinator/object_map.hpp"
 #include "actors/coordinator/placement.hpp"
 #include "actors/coordinator/read_core.hpp"
@@ -45,7 +46,7 @@ struct coordinator_options {
   std::chrono::milliseconds map_timeout{5000};
   std::chrono::milliseconds control_timeout{2000};
   std::chrono::milliseconds write_timeout{10'000};  ///< one page at one replica
-  std::chrono::milliseconds read_timeout{2000};     ///< one page from one replica
+  std::chrono::milliseconds read_timeout{2000};     ///< for the silence of one replica
   std::chrono::milliseconds grace{50};  ///< for the last replica, when the quorum has everything
   std::chrono::milliseconds linger{10'000};  ///< for stragglers, behind the answer
   std::chrono::milliseconds idle{120'000};   ///< a client that says nothing is gone
@@ -68,9 +69,7 @@ struct coordinator_parts {
   std::shared_ptr<const map_board> newest{};  ///< null: nothing ever moves
   classes::store_link_actor stores{};
   std::shared_ptr<metrics> counts{};  ///< null: nobody counts
-  /// A moving average of the microseconds that it takes to read a stripe.
-  std::shared_ptr<std::atomic<std::int64_t>> stripe_us =
-      std::make_shared<std::atomic<std::int64_t>>();
+  std::shared_ptr<transfer_paces> paces = std::make_shared<transfer_paces>();
 };
 
 struct object_context {
@@ -148,11 +147,16 @@ struct object_reader_state {
   performer<read_core::effect> effects;
   v1::ReadHint hint;
   std::shared_ptr<coding::ticket_book> tickets;
-  std::set<node_id> suspects;  ///< have failed to deliver a fragment in time
+  std::set<node_id> suspects;  ///< have failed to deliver a fragment
   std::string trace_id;
   std::optional<caf::typed_response_promise<object_bytes>> waiting;
   std::chrono::nanoseconds heard{};
   bool monitoring = false;
+
+  node_pace& pace() const {
+    auto& all = *context->parts.paces;
+    return hint.background() ? all.background_reads : all.reads;
+  }
 };
 
 object_reader_service::behavior_type object_reader(

@@ -18,11 +18,12 @@ std::optional<replica_set> object_map::place(const v1::Placement& wish,
                                              const classes::write_plan& plan, std::uint64_t length,
                                              const std::set<node_id>& up,
                                              const std::set<std::uint32_t>& tried,
-                                             std::uint64_t random) const {
+                                             std::uint64_t random,
+                                             const std::set<node_id>& slow) const {
   using classes::set_kind;
   const auto choose = [&](std::uint32_t class_id, set_kind kind) {
     const auto found = sets_.find(classes::set_id(class_id, kind));
-    return found == sets_.end() ? std::nullopt : choose_set(found->second, up, tried, random);
+    return found == sets_.end() ? std::nullopt : choose_set(found->second, up, tried, random, slow);
   };
   const auto kind = plan.kind_for(length);
   auto chosen = choose(plan.class_id, kind);
@@ -30,10 +31,12 @@ std::optional<replica_set> object_map::place(const v1::Placement& wish,
   if (kind == set_kind::external)
     return chosen || !wish.spills() ? chosen
                                     : choose(whole->classes().default_id(), set_kind::copies);
-  const auto is_up = [&](const node_id& node) { return up.contains(node); };
+  if (!chosen || !tried.empty()) return choose(plan.class_id, set_kind::copies);
+  // Copies need a smaller quorum, so they avoid a few slow nodes. If most are slow, nothing does.
+  const auto slow_ones = count_among(chosen->nodes, slow);
+  const auto avoided = 2 * slow_ones < std::ssize(chosen->nodes) ? slow_ones : 0;
   const auto has_quorum =
-      chosen && tried.empty() &&
-      std::ranges::count_if(chosen->nodes, is_up) >= classes::shape_of(*whole, chosen->id).quorum;
+      count_among(chosen->nodes, up) - avoided >= classes::shape_of(*whole, chosen->id).quorum;
   return has_quorum ? chosen : choose(plan.class_id, set_kind::copies);
 }
 

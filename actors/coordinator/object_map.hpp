@@ -15,8 +15,8 @@ public:
   /// with one node, and a coded set has its nodes in the order of its columns.
   std::optional<replica_set> place(const v1::Placement& wish, const classes::write_plan& plan,
                                    std::uint64_t length, const std::set<node_id>& up,
-                                   const std::set<std::uint32_t>& tried,
-                                   std::uint64_t random) const;
+                                   const std::set<std::uint32_t>& tried, std::uint64_t random,
+                                   const std::set<node_id>& slow) const;
   /// unavailable: a set that this map does not have; unsupported: a placement of a later release.
   result<std::vector<resolved_run>> resolve(const v1::Layout& layout) const;
 

@@ -23,19 +23,19 @@ static std::string page_of(self_pointer self, const segment& what) {
 
 /// Hands the outcome of one try to the core.
 static auto answer_of(self_pointer self, const core::fetch& wish, std::chrono::nanoseconds began) {
-  return [self, sequence = wish.sequence, node = wish.node, began](result<buffer> outcome) {
+  return [self, sequence = wish.sequence, attempt = wish.attempt, node = wish.node,
+          began](result<buffer> outcome) {
     add_page_hop(self, "read", node, sequence - 1, began, outcome ? ec{} : outcome.error());
     if (!outcome)
       log::debug("coordinator.read_failed_over",
                  {{"node", node}, {"error", to_string(outcome.error())}});
-    perform_all(self, self->state.core->on_fetched(sequence, std::move(outcome)));
+    perform_all(self, self->state.core->on_fetched(sequence, attempt, std::move(outcome)));
   };
 }
 
 static void exchange(self_pointer self, const core::fetch& wish, const v1::Ticket& ticket,
                      std::chrono::nanoseconds began) {
-  const auto timeout = options_of(self).read_timeout;
-  exchange_page message{wish.node, {}, timeout};
+  exchange_page message{wish.node, {}, options_of(self).read_timeout};
   message.transfer.head.set_ticket(ticket.secret());
   message.transfer.head.set_operation(v1::OpenTransfer::READ);
   message.transfer.head.set_page(page_of(self, wish.what));
@@ -46,9 +46,23 @@ static void exchange(self_pointer self, const core::fetch& wish, const v1::Ticke
   hint.set_insists(wish.insists);
   const auto answer = answer_of(self, wish, began);
   ask(
-      self, self->state.context->parts.link, timeout + std::chrono::seconds(1), std::move(message),
-      [answer](const page_answer& page) { answer(page.body); },
+      self, self->state.context->parts.link, read_wait_max(self->state.hint), std::move(message),
+      [self, answer, began](const page_answer& page) {
+        self->state.pace().note_duration(hop_time(self) - began);
+        answer(page.body);
+      },
       [answer](const caf::error& error) { answer(code_of(error)); });
+}
+
+static void ask_another_later(self_pointer self, const core::fetch& wish,
+                              std::chrono::nanoseconds began, std::chrono::milliseconds delay) {
+  call_later(self, delay, [self, wish, began] {
+    if (!self->state.core->waits_for(wish.sequence, wish.attempt)) return;
+    const auto now = hop_time(self);
+    const auto more = self->state.pace().delay_of_second_request(now - began, now);
+    if (more.count() > 0) return ask_another_later(self, wish, began, more);
+    perform_all(self, self->state.core->on_slow(wish.sequence, wish.attempt));
+  });
 }
 
 static void perform(self_pointer self, const core::fetch& wish) {
@@ -58,7 +72,7 @@ static void perform(self_pointer self, const core::fetch& wish) {
   if (classes::is_coded(set)) return read_stripe(self, self->state, wish.what, answer);
   if (classes::is_external(set)) return read_from_store(self, self->state, wish.what, answer);
   const auto& parts = self->state.context->parts;
-  if (parts.at_hand && wish.node == options_of(self).self)
+  if (parts.at_hand && !self->state.hint.background() && wish.node == options_of(self).self)
     if (auto bytes = parts.at_hand(page_of(self, wish.what), wish.what.offset, wish.what.length))
       return answer(std::move(bytes));
   const auto node = parts.storage_at(wish.node);
@@ -69,11 +83,21 @@ static void perform(self_pointer self, const core::fetch& wish) {
   message.set_pages(1);
   message.set_replica_set(self->state.core->run(wish.what.run).replica_set);
   message.set_trace_id(self->state.trace_id);
-  message.set_lifetime_ms(static_cast<std::uint32_t>(2 * options_of(self).read_timeout.count()));
+  message.set_lifetime_ms(static_cast<std::uint32_t>(read_wait_max(self->state.hint).count()));
+  if (wish.has_spare) ask_another_later(self, wish, began, self->state.pace().patience());
   ask(
       self, node, options_of(self).control_timeout, std::move(message),
       [self, wish, began](const v1::Ticket& ticket) { exchange(self, wish, ticket, began); },
       [answer](const caf::error& error) { answer(code_of(error)); });
+}
+
+static void perform(self_pointer self, const core::overtaken& slow) {
+  self->state.pace().note_slow(slow.node, hop_time(self));
+  if (const auto& counts = self->state.context->parts.counts)
+    counts
+        ->counter("dunlin_coordinator_overtaken_reads_total",
+                  "Reads of a copy that a second request to another node has overtaken.")
+        .add();
 }
 
 static void perform(self_pointer self, const core::deliver& what) {
@@ -120,12 +144,14 @@ object_reader_service::behavior_type object_reader(self_pointer self, shared_con
                                                    std::vector<resolved_run> runs, open_read wish) {
   self->state.effects.start([self](auto&& effect) { perform(self, std::move(effect)); });
   auto& state = self->state;
-  auto order = [context](const resolved_run& of, const std::map<node_id, std::uint32_t>& failures) {
+  auto order = [self, context](const resolved_run& of,
+                               const std::map<node_id, std::uint32_t>& failures) {
     if (classes::kind_of(of.replica_set) != classes::set_kind::copies) return of.nodes;
     // A download may last longer than its set stays where it was.
     const auto moved = context->newer_set(of.replica_set);
     return reading_order(moved ? maps::sources(*moved) : of.nodes, context->options.self,
-                         context->up(), failures, context->parts.random->next());
+                         context->up(), failures, context->parts.random->next(),
+                         self->state.pace().slow_nodes(hop_time(self)));
   };
   auto limits = context->options.reading;
   // A stripe is as slow as its slowest node, so more of them are fetched ahead.

@@ -33,7 +33,8 @@ static void perform(self_pointer self, const core::place& wish) {
   auto& state = self->state;
   const auto& context = *state.context;
   auto chosen = context.map->place(state.placement, state.plan, state.core->received(),
-                                   context.up(), wish.excluded, context.parts.random->next());
+                                   context.up(), wish.excluded, context.parts.random->next(),
+                                   context.parts.paces->writes.slow_nodes(now(self)));
   if (!chosen) return perform_all(self, state.core->on_no_set());
   const auto replicas = chosen->nodes.size();
   const auto id = chosen->id;
@@ -128,6 +129,12 @@ static void perform(self_pointer self, const core::open_ticket& wish) {
       [answer](const caf::error& error) { answer(code_of(error)); });
 }
 
+static void note_pace(self_pointer self, const node_id& node, std::chrono::nanoseconds began) {
+  auto& pace = self->state.context->parts.paces->writes;
+  if (now(self) - began > pace.patience()) pace.note_slow(node, now(self));
+  pace.note_duration(now(self) - began);
+}
+
 static void perform(self_pointer self, const core::send_page& wish) {
   auto& state = self->state;
   const auto& attempt = state.attempts.at(wish.attempt);
@@ -144,13 +151,17 @@ static void perform(self_pointer self, const core::send_page& wish) {
     perform_all(self, self->state.core->on_page(attempt, replica, index, outcome));
   };
   if (classes::is_external(attempt.set.id)) return send_under_reservation(self, wish, answer);
+  const auto timed = [self, answer, node = message.node, began = now(self)](result<void> outcome) {
+    if (outcome || outcome.error() == ec::timed_out) note_pace(self, node, began);
+    answer(outcome);
+  };
   // The link answers by itself within the timeout; a second more tells of a dead link.
   ask(
       self, state.context->parts.link, timeout + std::chrono::seconds(1), std::move(message),
-      [answer](const page_answer&) { answer(result<void>()); },
-      [answer, node = attempt.set.nodes[wish.replica]](const caf::error& error) {
+      [timed](const page_answer&) { timed(result<void>()); },
+      [timed, node = attempt.set.nodes[wish.replica]](const caf::error& error) {
         log::debug("coordinator.replica_failed", {{"node", node}, {"error", render(error)}});
-        answer(code_of(error));
+        timed(code_of(error));
       });
 }
 

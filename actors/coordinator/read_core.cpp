@@ -2,6 +2,7 @@
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace dunlin {
 
@@ -28,6 +29,14 @@ std::optional<segment> read_plan::next() {
   return part;
 }
 
+void read_core::ask_next(effects& out, fetching& of) {
+  if (of.asked == of.candidates.size()) return;
+  const auto attempt = of.asked++;
+  of.awaited[attempt] = of.insists;
+  out.push_back(fetch{of.sequence, of.what, of.candidates[attempt], of.insists, attempt,
+                      of.asked < of.candidates.size()});
+}
+
 void read_core::read_ahead(effects& out) {
   while (!planned_ && !broken_ && segments_.size() < limits_.ahead_max) {
     const auto part = plan_.next();
@@ -37,11 +46,9 @@ void read_core::read_ahead(effects& out) {
     of.sequence = ++sequences_;
     of.what = *part;
     of.candidates = order_(plan_.run(part->run), failures_);
-    if (of.candidates.empty()) {
-      broken_ = ec::unavailable;
-      return;
-    }
-    out.push_back(fetch{of.sequence, of.what, of.candidates.front()});
+    of.unreachable = of.candidates.empty();
+    broken_ = of.unreachable;
+    ask_next(out, of);
     segments_.push_back(std::move(of));
   }
 }
@@ -49,10 +56,9 @@ void read_core::read_ahead(effects& out) {
 void read_core::answer(effects& out) {
   if (!wanted_) return;
   if (segments_.empty() || !segments_.front().bytes) {
-    if (broken_ &&
-        (segments_.empty() || segments_.front().tried >= segments_.front().candidates.size())) {
+    if (!segments_.empty() && segments_.front().has_failed()) {
       wanted_.reset();
-      out.push_back(failed{*broken_});
+      out.push_back(failed{verdict(segments_.front())});
     } else if (segments_.empty() && planned_) {
       wanted_.reset();
       out.push_back(deliver{std::make_shared<const std::string>()});
@@ -88,39 +94,57 @@ ec read_core::verdict(const fetching& of) const {
   return of.damaged ? ec::damaged : ec::not_found;
 }
 
-void read_core::fail_over(effects& out, fetching& of, ec why) {
+void read_core::fail_over(effects& out, fetching& of, std::size_t attempt, ec why) {
   DUNLIN_REACHED("coordinator.second_replica_read");
-  const auto node = of.candidates[of.tried];
-  // A node that has only refused may be the last one that has the page.
-  if (why == ec::overloaded && of.tried == 0) of.candidates.push_back(node);
+  const auto node = of.candidates[attempt];
+  const auto has_insisted = of.awaited.extract(attempt).mapped();
   if (why == ec::not_found || why == ec::damaged) {
     of.lacking.push_back(node);
     of.damaged = of.damaged || why == ec::damaged;
   } else {
-    of.unreachable = true;
     ++failures_[node];  // the rest of the object asks it last
+    // A node that has only refused may be the last one that has the page.
+    if (why == ec::overloaded && !has_insisted)
+      of.candidates.push_back(node);
+    else
+      of.unreachable = true;
   }
-  if (++of.tried < of.candidates.size())
-    out.push_back(fetch{of.sequence, of.what, of.candidates[of.tried], true});
-  else
-    broken_ = verdict(of);
-  if (broken_) DUNLIN_REACHED("coordinator.no_replica_has_page");
+  of.insists = true;
+  // Otherwise a later request has already taken this one's place.
+  if (of.awaited.upper_bound(attempt) == of.awaited.end()) ask_next(out, of);
+  if (!of.has_failed()) return;
+  DUNLIN_REACHED("coordinator.no_replica_has_page");
+  broken_ = true;
 }
 
-read_core::effects read_core::on_fetched(std::uint64_t sequence, result<buffer> outcome) {
+read_core::fetching* read_core::awaiting(std::uint64_t sequence, std::size_t attempt) {
+  const auto at = std::ranges::find(segments_, sequence, &fetching::sequence);
+  return at != segments_.end() && at->awaited.contains(attempt) ? &*at : nullptr;
+}
+
+read_core::effects read_core::on_fetched(std::uint64_t sequence, std::size_t attempt,
+                                         result<buffer> outcome) {
   effects out;
-  const auto at = std::find_if(segments_.begin(), segments_.end(),
-                               [&](const fetching& of) { return of.sequence == sequence; });
-  if (at == segments_.end() || at->bytes || at->tried >= at->candidates.size()) return out;
+  auto* at = awaiting(sequence, attempt);
+  if (at == nullptr) return out;
   if (outcome && *outcome && (*outcome)->size() == at->what.length) {
     at->bytes = *outcome;
+    for (const auto& one : std::exchange(at->awaited, {}))
+      if (one.first < attempt) out.push_back(overtaken{at->candidates[one.first]});
     if (!at->lacking.empty()) DUNLIN_REACHED("coordinator.replica_reported_for_repair");
     for (const auto& node : at->lacking)
-      out.push_back(repair{node, at->what, at->candidates[at->tried]});
+      out.push_back(repair{node, at->what, at->candidates[attempt]});
   } else {
-    fail_over(out, *at, outcome ? ec::damaged : outcome.error());
+    fail_over(out, *at, attempt, outcome ? ec::damaged : outcome.error());
   }
   answer(out);
+  return out;
+}
+
+read_core::effects read_core::on_slow(std::uint64_t sequence, std::size_t attempt) {
+  effects out;
+  if (auto* at = awaiting(sequence, attempt); at != nullptr && attempt + 1 == at->asked)
+    ask_next(out, *at);
   return out;
 }
 

@@ -1,5 +1,6 @@
 /// READ: the bytes of one range of an object, in order, from whichever replica has them (K4). Reads
-/// one page ahead, fails over, reports replicas that lack a page. Knows no clock, no actor.
+/// one page ahead, fails over, asks a further replica if one is slow, and reports replicas that
+/// lack a page. Knows no clock, no actor.
 #pragma once
 
 #include "messages/vocabulary.hpp"
@@ -62,6 +63,12 @@ public:
     segment what;
     node_id node;
     bool insists = false;  ///< a congested node must not refuse it
+    std::size_t attempt = 0;
+    bool has_spare = false;  ///< call on_slow() if the answer takes long
+  };
+  /// A node that was asked later has answered first.
+  struct overtaken {
+    node_id node;
   };
   struct deliver {
     buffer bytes;  ///< empty: the end
@@ -74,7 +81,7 @@ public:
     segment what;
     node_id source;
   };
-  using effect = std::variant<fetch, deliver, failed, repair>;
+  using effect = std::variant<fetch, deliver, failed, repair, overtaken>;
   using effects = std::vector<effect>;
 
   /// Puts the replicas of a run in the order to try them, knowing how often each has failed here.
@@ -86,7 +93,13 @@ public:
 
   /// The client wants up to `size` bytes; one wish at a time.
   effects on_want(std::size_t size);
-  effects on_fetched(std::uint64_t sequence, result<buffer> outcome);
+  /// A segment fails with not_found or damaged only if every replica has answered so.
+  effects on_fetched(std::uint64_t sequence, std::size_t attempt, result<buffer> outcome);
+  bool waits_for(std::uint64_t sequence, std::size_t attempt) {
+    return awaiting(sequence, attempt) != nullptr;
+  }
+  /// Asks the next replica too. The first good answer counts.
+  effects on_slow(std::uint64_t sequence, std::size_t attempt);
 
   const resolved_run& run(std::size_t index) const { return plan_.run(index); }
 
@@ -95,15 +108,21 @@ private:
     std::uint64_t sequence = 0;
     segment what;
     std::vector<node_id> candidates;
-    std::size_t tried = 0;  // candidates[tried] is asked now
+    std::size_t asked = 0;                // of the candidates, from the first
+    std::map<std::size_t, bool> awaited;  // by attempt: whether it insists
+    bool insists = false;
     std::vector<node_id> lacking;
     bool unreachable = false;
     bool damaged = false;
     buffer bytes;
+
+    bool has_failed() const { return !bytes && awaited.empty(); }
   };
+  fetching* awaiting(std::uint64_t sequence, std::size_t attempt);
+  static void ask_next(effects& out, fetching& of);
   void read_ahead(effects& out);
   void answer(effects& out);
-  void fail_over(effects& out, fetching& of, ec why);
+  void fail_over(effects& out, fetching& of, std::size_t attempt, ec why);
   ec verdict(const fetching& of) const;
 
   limits limits_;
@@ -114,7 +133,7 @@ private:
   std::uint64_t sequences_ = 0;
   std::uint64_t taken_ = 0;  // of the first segment
   std::optional<std::size_t> wanted_;
-  std::optional<ec> broken_;
+  bool broken_ = false;  // a segment has failed
   bool planned_ = false;
 };
 

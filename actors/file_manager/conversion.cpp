@@ -1,6 +1,7 @@
 // Converts an object bucket into a file bucket. The bucket's record has the phase and the last key
 // that is done, and every step can be repeated (docs/decisions/0046).
 #include "actors/file_manager/order_steps.hpp"
+#include "messages/classes/policy.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/files/adoption.hpp"
 #include "runtime/files/segments.hpp"
@@ -25,6 +26,7 @@ public:
   task<std::string> check_page(std::string after) {
     if (after.empty()) co_await check_settings();
     auto next = co_await each_key(after, &converter::check_key);
+    co_await check_uploads(after, next);
     std::sort(report_.mutable_obstacles()->begin(), report_.mutable_obstacles()->end());
     co_return next;
   }
@@ -69,12 +71,17 @@ private:
     return query;
   }
 
-  using key_work = task<void> (converter::*)(const std::string&, const v1::ObjectRecord&);
-
-  task<void> with_record(const std::string& key, key_work work) {
+  v1::PartitionQuery lookup(const std::string& key) const {
     v1::PartitionQuery query;
     query.mutable_get_object()->set_bucket_id(bucket_.id());
     query.mutable_get_object()->set_key(key);
+    return query;
+  }
+
+  using key_work = task<void> (converter::*)(const std::string&, const v1::ObjectRecord&);
+
+  task<void> with_record(const std::string& key, key_work work) {
+    const auto query = lookup(key);
     const auto found = co_await ask(query);
     if (found.has_object()) co_await (this->*work)(key, found.object());
   }
@@ -103,6 +110,85 @@ private:
       report_.add_obstacles("the bucket has lifecycle rules");
     if (find_setting(bucket_, v1::BucketSetting::ENCRYPTION))
       report_.add_obstacles("the bucket encrypts by default");
+    const auto has_events = !found.rules().notifications().empty();
+    const auto policy = classes::policy_of(bucket_);
+    const auto has_tiers = std::ranges::any_of(policy.tiers(), [](const auto& one) {
+      return one.storage_class() != classes::tier_names[0];
+    });
+    if (has_events || has_tiers) co_await check_release();
+    report_.add_consequences("Writes get the status 503 until the conversion has finished.");
+    report_.add_consequences(
+        "Multipart objects lose their part numbers, and the metadata proxy refuses the bucket.");
+    if (has_events)
+      report_.add_consequences(
+          "The conversion causes no events. Afterwards NFS clients cause events too.");
+    if (has_tiers)
+      report_.add_consequences(
+          "Existing objects keep their storage classes. New files and rewritten parts of files are "
+          "STANDARD.");
+  }
+
+  /// A partition of an earlier release would report each object as deleted, and forget its class.
+  task<void> check_release() {
+    Command without_effect;
+    without_effect.mutable_step();
+    without_effect.add_data()->set_storage_class(std::string(classes::tier_names[0]));
+    try {
+      co_await send(cluster_, bucket_.id(), 0, without_effect);
+    } catch (const unanswered& silence) {
+      if (silence.code != ec::unsupported) throw;
+      report_.add_obstacles(fmt::format(
+          "the bucket has event rules or storage tiers, so all database nodes must run release {}",
+          release_of_quiet_conversions));
+    }
+  }
+
+  /// Checks the uploads whose keys lie in the same page as the objects. An empty `last` is no
+  /// bound.
+  task<void> check_uploads(const std::string& after, const std::string& last) {
+    v1::PartitionQuery query;
+    auto& wish = *query.mutable_list_uploads();
+    wish.set_bucket_id(bucket_.id());
+    wish.set_key_marker(after);
+    wish.set_items_max(keys_per_step);
+    for (auto more = true; more;) {
+      auto page = co_await ask(query);
+      const auto beyond = std::ranges::find_if(
+          page.uploads(), [&](const auto& one) { return !last.empty() && one.key() > last; });
+      const auto count = static_cast<std::size_t>(beyond - page.uploads().begin());
+      auto checking = coro::side_by_side(count, [&](std::size_t index) {
+        return check_upload(page.uploads(static_cast<int>(index)));
+      });
+      co_await checking;
+      report_.set_open_uploads(report_.open_uploads() + count);
+      more = page.truncated() && beyond == page.uploads().end();
+      wish.set_key_marker(page.next_after());
+      wish.set_upload_id_marker(page.next_upload_id());
+    }
+  }
+
+  task<void> check_upload(const v1::ListedUpload& upload) {
+    const auto& key = upload.key();
+    const auto object = [&](const char* why) {
+      report_.add_obstacles(
+          fmt::format("an open upload to {:?} {}; complete or abort it", key, why));
+    };
+    if (upload.record().has_encryption()) co_return object("is encrypted");
+    if (components_of(key).empty() || key.ends_with('/')) co_return object("names no file");
+    const auto is_directory = co_await has_keys_below(key);
+    if (is_directory) co_return object("names the directory of other keys");
+    for (auto end = key.find('/'); end != std::string::npos; end = key.find('/', end + 1)) {
+      const auto query = lookup(key.substr(0, end));
+      const auto found = co_await ask(query);
+      if (found.has_object()) co_return object("lies below a key that becomes a file");
+    }
+  }
+
+  task<bool> has_keys_below(const std::string& key) {
+    if (key.ends_with('/') || key.size() >= 1024) co_return false;
+    const auto query = listing(key + "/", "", 1);
+    const auto below = co_await ask(query);
+    co_return !below.objects().empty();
   }
 
   task<void> check_key(const std::string& key, const v1::ObjectRecord& record) {
@@ -113,21 +199,24 @@ private:
     if (record.has_encryption()) object("is encrypted");
     if (components_of(key).empty()) co_return object("is not a path");
     if (key.ends_with('/') && record.size() > 0) object("names a directory, but has contents");
-    if (key.ends_with('/') || key.size() >= 1024) co_return;
-    const auto query = listing(key + "/", "", 1);
-    const auto below = co_await ask(query);
-    if (!below.objects().empty()) object("is also the directory of other keys");
+    const auto pages = co_await pages_of(key, record);
+    if (std::ranges::any_of(pages.runs(), classes::is_external, &v1::PageRun::replica_set)) {
+      report_.set_external_objects(report_.external_objects() + 1);
+      report_.set_external_bytes(report_.external_bytes() + record.size());
+    }
+    const auto is_directory = co_await has_keys_below(key);
+    if (is_directory) object("is also the directory of other keys");
   }
 
-  task<v1::Layout> pages_of(const v1::Item& item, const v1::ObjectRecord& record) {
+  task<v1::Layout> pages_of(const std::string& key, const v1::ObjectRecord& record) {
     auto pages = record.layout();
     v1::PartitionQuery query;
     auto& wish = *query.mutable_list_parts();
-    wish.set_bucket_id(item.bucket_id());
-    wish.set_key(item.key());
-    wish.set_upload_id(item.upload_id());
+    wish.set_bucket_id(bucket_.id());
+    wish.set_key(key);
+    wish.set_upload_id(record.upload_id());
     wish.set_items_max(1000);
-    for (auto more = pages.runs().empty() && !item.upload_id().empty(); more;) {
+    for (auto more = pages.runs().empty() && !record.upload_id().empty(); more;) {
       const auto page = co_await ask(query);
       more = page.truncated();
       for (const auto& part : page.parts()) {
@@ -152,7 +241,7 @@ private:
     item.set_bucket_id(bucket_.id());
     item.set_key(key);
     item.set_upload_id(record.upload_id());
-    const auto pages = co_await pages_of(item, record);
+    const auto pages = co_await pages_of(key, record);
     auto bytes = body.size();
     for (const auto& run : pages.runs())
       bytes += run.length();

@@ -72,6 +72,7 @@ private:
     while (!node_.fragments.empty()) {
       if (auto run = node_.fragments.take(node_.now())) {
         auto cluster = new_client();
+        cluster.read_hint = background_hint();
         auto rewriting = consolidate_run(node_, cluster, std::move(*run));
         co_await rewriting;
       } else {

@@ -1,6 +1,9 @@
 #include "actors/porter/porter.hpp"
 
+#include "messages/classes/protocol.hpp"
 #include "messages/piece.hpp"
+#include "runtime/client/actor_client.hpp"
+#include "runtime/files/calls.hpp"
 #include "runtime/jobs/context.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -35,7 +38,8 @@ bool is_for_backups(const v1::RoutedCommand& wish) {
   return !it.has_client() &&
          (it.has_moment() || it.has_revival() || it.has_create_upload() || it.has_put_part() ||
           it.has_abort_upload() || it.has_set_bucket_rules() || it.has_set_quota() ||
-          it.has_change_bucket() || it.has_set_balance() || it.has_note_facts());
+          it.has_change_bucket() || it.has_set_balance() || it.has_note_facts() ||
+          it.module().module() == classes::protocol.id);
 }
 
 coro::task<v1::PorterAnswer> ask_partition(porter_state& at, v1::RoutedQuery wish) {
@@ -72,15 +76,15 @@ coro::task<v1::PorterAnswer> tell_partitions(porter_state& at, v1::PorterCall ca
 
 coro::task<v1::PorterAnswer> read_piece(porter_state& at, v1::PorterCall::Read wish) {
   if (wish.length() > piece_bytes_max) co_return failed(ec::invalid_argument);
-  open_read range{{}, wish.offset(), wish.length(), {}};
+  open_read range{{}, wish.offset(), wish.length(), {}, background_hint()};
   *range.layout.add_runs() = wish.run();
   auto opening = at.work->request<object_reader_actor>(at.options.coordinator, role_timeout, range);
   const auto reader = co_await opening;
   if (!reader) co_return failed(reader.error());
   v1::PorterAnswer answer;
   for (;;) {
-    auto reading =
-        at.work->request<object_bytes>(*reader, role_timeout, next_bytes{at.options.page_bytes});
+    auto reading = at.work->request<object_bytes>(*reader, read_wait_max(range.hint),
+                                                  next_bytes{at.options.page_bytes});
     const auto next = co_await reading;
     if (!next) co_return failed(next.error());
     if (!next->bytes || next->bytes->empty()) co_return answer;
@@ -110,7 +114,27 @@ coro::task<v1::PorterAnswer> write_piece(porter_state& at, v1::PorterCall::Write
   co_return answer;
 }
 
+template <class Message>
+coro::task<v1::PorterAnswer> call_files(porter_state& at, std::string bucket_id,
+                                        std::string payload) {
+  Message wish;
+  if (!wish.ParseFromString(payload)) co_return failed(ec::invalid_argument);
+  auto cluster = at.work->new_client();
+  v1::PorterAnswer answer;
+  try {
+    const auto reply = co_await files::call(cluster, bucket_id, wish);
+    answer.set_files(reply.SerializeAsString());
+  } catch (const jobs::failure&) {
+    answer = failed(ec::unavailable);
+  }
+  co_return answer;
+}
+
 coro::task<v1::PorterAnswer> errand_for(porter_state& at, v1::PorterCall& call) {
+  if (const auto& wish = call.files(); wish.has_command())
+    return call_files<files::Command>(at, wish.bucket_id(), wish.command());
+  if (const auto& wish = call.files(); wish.has_query())
+    return call_files<files::Query>(at, wish.bucket_id(), wish.query());
   if (call.has_query()) return ask_partition(at, call.query());
   if (call.has_read()) return read_piece(at, call.read());
   if (call.has_write()) return write_piece(at, std::move(*call.mutable_write()));
@@ -125,8 +149,13 @@ coro::task<void> deliver(coro::task<v1::PorterAnswer> errand,
 
 porter_shell::behavior_type porter(porter_shell::stateful_pointer<porter_state> self,
                                    porter_options options) {
+  const auto cluster = std::make_shared<const cluster_io::setup>(
+      cluster_io::setup{.router = options.router,
+                        .coordinator = options.coordinator,
+                        .random = options.random,
+                        .map = options.map});
   self->state.options = std::move(options);
-  auto* work = &self->state.work.emplace(self);
+  auto* work = &self->state.work.emplace(self, cluster);
   return {
       [self, work](v1::PorterCall& call) {
         auto promise = self->make_response_promise<v1::PorterAnswer>();

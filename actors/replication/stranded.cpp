@@ -12,7 +12,9 @@ namespace {
 class copy_client final : public cluster_io::actor_client {
 public:
   explicit copy_client(site& at)
-      : actor_client(at.work.actor(), at.options.cluster, "", [&at] { at.work.tidy(); }) {}
+      : actor_client(
+            at.work.actor(), at.options.cluster, "", [&at] { at.work.tidy(); }, background_hint()) {
+  }
   cluster_io::answer<v1::QueryReply> ask(v1::Route to, v1::PartitionQuery query) override {
     query.set_of_copy(true);
     return actor_client::ask(std::move(to), std::move(query));

@@ -1,5 +1,6 @@
 #include "actors/storage_node/extent_actors.hpp"
 
+#include "actors/storage_node/client_activity.hpp"
 #include "actors/storage_node/compare_core.hpp"
 #include "messages/error.hpp"
 #include "messages/page_id.hpp"
@@ -59,8 +60,12 @@ static void sync_all(writer_pointer self) {
 static void tend(writer_pointer self) {
   sync_all(self);
   const auto store = self->state.store.get();
-  const auto again = store->tend(std::chrono::duration_cast<std::chrono::milliseconds>(
-      self->clock().now().time_since_epoch()));
+  const auto began = self->clock().now().time_since_epoch();
+  auto again = store->tend(std::chrono::duration_cast<std::chrono::milliseconds>(began));
+  if (const auto& clients = self->state.options.clients; again && clients) {
+    const auto now = self->clock().now().time_since_epoch();
+    again = std::max(*again, clients->rest_after(now - began, now));
+  }
   if (const auto why = store->index_failure()) return end_with_index(self, *why);
   if (again) self->delayed_send(self, *again, caf::update_atom::value);
 }
@@ -178,6 +183,8 @@ extent_writer_actor::behavior_type extent_writer(writer_pointer self, late_store
 }
 
 static constexpr std::size_t list_max = 1000;
+/// Each item is read from its page's header, so a slow disk gives the sweeper shorter lists.
+static constexpr std::chrono::milliseconds items_time_max{200};
 
 static v1::Item to_message(const extents::page_item& item) {
   v1::Item message;
@@ -196,9 +203,11 @@ static void add_page(extents::page_store& store, const v1::ListPages& wish,
   if (const auto item = store.item_of(page.page)) *held.mutable_item() = to_message(*item);
 }
 
-static caf::result<v1::ListPagesReply> list_pages(extents::page_store& store,
-                                                  const wall_clock& clock,
+static caf::result<v1::ListPagesReply> list_pages(reader_pointer self, extents::page_store& store,
                                                   const v1::ListPages& wish) {
+  const auto& clock = *self->state.clock;
+  const auto is_sweep = wish.with_items() && wish.older_than_s() > 0;
+  const auto deadline = self->clock().now() + items_time_max;
   auto items_max = std::min<std::size_t>(wish.items_max(), list_max);
   if (items_max == 0) items_max = list_max;
   // One more than asked for tells whether there are more.
@@ -215,7 +224,8 @@ static caf::result<v1::ListPagesReply> list_pages(extents::page_store& store,
     for (const auto& page : *listed) {
       if (!wish.last().empty() && page.page > wish.last()) return reply;
       if (page.written_ms > newest_ms) continue;
-      if (static_cast<std::size_t>(reply.pages_size()) == items_max) {
+      const auto is_late = is_sweep && !reply.pages().empty() && self->clock().now() > deadline;
+      if (is_late || static_cast<std::size_t>(reply.pages_size()) == items_max) {
         reply.set_truncated(true);
         return reply;
       }
@@ -258,12 +268,12 @@ static v1::ListPagesReply hash_of(extents::page_store& store, const std::string&
   return reply;
 }
 
-static caf::result<v1::ListPagesReply> survey(extents::page_store& store, const wall_clock& clock,
+static caf::result<v1::ListPagesReply> survey(reader_pointer self, extents::page_store& store,
                                               const v1::ListPages& wish) {
   if (!wish.hash_of().empty()) return hash_of(store, wish.hash_of());
   if (!wish.sets().empty()) return compare_sets(store, wish);
   if (wish.ranges()) return digest_ranges_of(store, wish.replica_set());
-  return list_pages(store, clock, wish);
+  return list_pages(self, store, wish);
 }
 
 static caf::result<extents::page_range> range_of(extents::page_store& store,
@@ -309,7 +319,7 @@ extent_reader_actor::behavior_type extent_reader(reader_pointer self, late_store
       },
       [self](const v1::ListPages& wish) {
         return with_store<v1::ListPagesReply>(
-            self, [&](auto& store) { return survey(store, *self->state.clock, wish); });
+            self, [&](auto& store) { return survey(self, store, wish); });
       },
       [self](const find_missing& wish) {
         return with_store<missing_pages>(self,

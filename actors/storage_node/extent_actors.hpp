@@ -20,6 +20,8 @@
 
 namespace dunlin {
 
+class client_activity;
+
 struct store_page {
   extents::new_page page;
 };
@@ -74,6 +76,7 @@ struct extent_writer_options {
   store_opener open;                         ///< null: the store is open, or somebody else's task
   std::size_t free_pages_max = 8;            ///< in one step, for which new pages wait
   std::chrono::milliseconds free_rest{10};   ///< between two steps, while pages are being written
+  std::shared_ptr<const client_activity> clients{};  ///< moves yield to them; null: they do not
 };
 
 struct extent_writer_state {

@@ -65,6 +65,7 @@ static void look_at_disks(self_pointer self) {
   const auto store = state.store.get();
   const auto losses = store ? store->losses() : 0;
   if (std::exchange(state.losses, losses) == losses) return;
+  if (state.options.on_lost_disk) state.options.on_lost_disk();
   for (const auto& [id, nodes] : state.sets)
     state.comparing.doubt(id, repairing::now(self));
 }
@@ -73,7 +74,8 @@ static repair_progress progress(const repair_state& state) {
   const auto& uncompared = state.comparing.uncompared();
   return {state.fetches.lacking() + state.comparing.behind(),
           state.fetches.untried(),
-          {uncompared.begin(), uncompared.end()}};
+          {uncompared.begin(), uncompared.end()},
+          std::min<std::uint64_t>(state.unrepairable.size(), state.fetches.lacking())};
 }
 
 repair_actor::behavior_type repair(self_pointer self, repair_options options, repair_parts parts) {
@@ -106,7 +108,8 @@ repair_actor::behavior_type repair(self_pointer self, repair_options options, re
         self->delayed_send(self, self->state.options.look_interval, look_atom::value);
         look_at_disks(self);
         repairing::review_differing(self);
-        repairing::review_unreadable(self);
+        std::erase_if(self->state.unrepairable,
+                      [&](const auto& page) { return !self->state.fetches.is_known(page, 1); });
         repairing::look_for_peers(self);
       },
   };

@@ -40,6 +40,7 @@ struct repair_progress {
   std::uint64_t lacking = 0;
   std::uint64_t untried = 0;  ///< of these, what nobody has failed to give yet
   std::vector<node_id> uncompared;
+  std::uint64_t unrepairable = 0;  ///< of `lacking`, what no node can give
 };
 
 using look_atom = caf::atom_constant<caf::atom("look")>;
@@ -70,6 +71,9 @@ struct repair_options {
   std::shared_ptr<notices> board;
   /// Returns whether a set is known not to be this node's any more. Null: none is.
   std::function<bool(std::uint32_t)> has_left{};
+  /// These two start the search for the objects that are lost. They may be null.
+  std::function<void()> on_lost_disk{};
+  std::function<void(const std::string& page, bool is_damaged)> on_lost_page{};
 };
 
 struct repair_state {
@@ -89,9 +93,8 @@ struct repair_state {
   std::uint64_t losses = 0;                    // of the store, at the last look
   std::map<std::string, checked_page> differing;  // pages of which a peer has other bytes
   std::size_t hashes_asked = 0;
-  shared_map newest;                           // from which `sets` was made
-  std::map<std::string, v1::Item> unreadable;  // some stripes that have too few fragments, by page
-  std::map<std::string, std::string> bucket_names;  // of these, by id
+  shared_map newest;                   // from which `sets` was made
+  std::set<std::string> unrepairable;  // some pages of which all nodes together have too little
 };
 
 /// What the repair of one node stands on.

@@ -22,6 +22,7 @@ struct search {
   std::size_t asked = 0;
   bool held = false;    // what is here is damaged
   bool unsure = false;  // somebody could not say whether it has the page
+  bool silent = false;  // and not because its copy is damaged
 };
 using search_ptr = std::shared_ptr<search>;
 
@@ -45,6 +46,7 @@ void no_more_sources(self_pointer self, const search& of) {
   if (of.held && !of.unsure && of.what.attempt == 0)
     log::warn("storage_node.no_whole_copy",
               {{"page", page_text(of.what.page)}, {"replica_set", of.what.replica_set}});
+  if (!of.silent) note_unrepairable(self, of.what.page, true);
   end(self, of.what, outcome::failed);
 }
 
@@ -55,6 +57,7 @@ auto failing(self_pointer self, const search_ptr& of, const char* step) {
                                                {"step", step},
                                                {"error", render(error)}});
     if (code_of(error) != ec::not_found) of->unsure = true;
+    if (code_of(error) != ec::not_found && code_of(error) != ec::damaged) of->silent = true;
     ask_next(self, of);
   };
 }
@@ -71,8 +74,9 @@ void exchange(self_pointer self, const search_ptr& of, const v1::Ticket& ticket)
   wish.transfer.head.set_ticket(ticket.secret());
   wish.transfer.head.set_operation(v1::OpenTransfer::READ);
   wish.transfer.head.set_page(of->what.page);
+  *wish.transfer.head.mutable_hint() = background_hint();
   ask(
-      self, self->state.link, 2 * wish.timeout, std::move(wish),
+      self, self->state.link, read_wait_max(background_hint()), std::move(wish),
       [self, of](const page_answer& answer) { write(self, of, answer); },
       failing(self, of, "read"));
 }
@@ -88,7 +92,7 @@ void ask_next(self_pointer self, const search_ptr& of) {
   wish.set_first_page(of->what.page);
   wish.set_pages(1);
   wish.set_replica_set(of->what.replica_set);
-  wish.set_lifetime_ms(static_cast<std::uint32_t>(state.options.page_timeout.count()));
+  wish.set_lifetime_ms(static_cast<std::uint32_t>(read_wait_max(background_hint()).count()));
   ask(
       self, peer, state.options.control_timeout, std::move(wish),
       [self, of](const v1::Ticket& ticket) { exchange(self, of, ticket); }, fail);
@@ -106,7 +110,7 @@ search_ptr begin(const repair_state& state, const repair_core::fetch& what) {
   add(what.source);
   const auto set = state.sets.find(what.replica_set);
   // Without the map nobody knows who else may have it.
-  of->unsure = set == state.sets.end();
+  of->silent = of->unsure = set == state.sets.end();
   if (set != state.sets.end()) std::for_each(set->second.begin(), set->second.end(), add);
   // A rebuild is quicker than waiting for a node that is away.
   if (classes::is_coded(what.replica_set))
@@ -124,6 +128,14 @@ void end(self_pointer self, const repair_core::fetch& what, outcome how, std::ui
   if (!state.fetches.on_done(what, how, bytes, now(self), is_spare(state, what)))
     state.comparing.doubt(what.replica_set, now(self));
   work(self);
+}
+
+void note_unrepairable(self_pointer self, const std::string& page, bool is_damaged) {
+  constexpr std::size_t pages_max = 100'000;
+  auto& state = self->state;
+  if (state.unrepairable.size() < pages_max && state.unrepairable.insert(page).second &&
+      state.options.on_lost_page)
+    state.options.on_lost_page(page, is_damaged);
 }
 
 void store(self_pointer self, const repair_core::fetch& what, const page_answer& answer,

@@ -22,11 +22,11 @@ void end(self_pointer self, const repair_core::fetch& what, repair_core::outcome
 /// Stores the page and ends its repair. `cost` is what was fetched for it.
 void store(self_pointer self, const repair_core::fetch& what, const page_answer& answer,
            std::uint64_t cost);
+/// All nodes have answered, and they cannot give the page. Repair keeps trying.
+void note_unrepairable(self_pointer self, const std::string& page, bool is_damaged);
 
 /// Computes a fragment from the other columns. repair_rebuilding.cpp
 void rebuild(self_pointer self, const repair_core::fetch& what);
-/// Names the objects that cannot be rebuilt in the node's status.
-void review_unreadable(self_pointer self);
 
 /// One question of a comparison. repair_comparing.cpp
 void compare(self_pointer self, const compare_core::question& what);

@@ -1,14 +1,12 @@
 #include "actors/storage_node/storage_node.hpp"
 
+#include "actors/storage_node/page_reads.hpp"
 #include "messages/error.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/ask.hpp"
 #include "runtime/disk/crc32c.hpp"
-#include "runtime/observe/log.hpp"
 
 #include <algorithm>
-#include <deque>
-#include <map>
 
 namespace dunlin {
 
@@ -17,27 +15,8 @@ using answer_promise = caf::typed_response_promise<page_answer>;
 
 static constexpr std::size_t secret_bytes = 16;
 
-struct queued_page_reads {
-  struct read {
-    read_page wish;
-    std::uint32_t replica_set;
-    answer_promise promise;
-    std::chrono::nanoseconds deadline;
-  };
-
-  read_queue order;
-  /// Each reader is listed twice, so that its next read is already in its mailbox.
-  std::deque<std::size_t> free_readers{};
-  std::map<std::uint64_t, read> by_id{};
-  std::uint64_t last_id = 0;
-};
-
 static std::chrono::nanoseconds now(self_pointer self) {
   return self->clock().now().time_since_epoch();
-}
-
-static const extent_reader_actor& next_reader(storage_node_state& state) {
-  return state.parts.readers[state.turn++ % state.parts.readers.size()];
 }
 
 static caf::error not_open() { return make_error(ec::unavailable, "the pages are being opened"); }
@@ -114,101 +93,19 @@ static caf::result<page_answer> write_page(self_pointer self, const page_transfe
   return promise;
 }
 
-static page_answer to_answer(const extents::page_range& range) {
-  page_answer answer;
-  answer.head.set_crc32c(crc32c(*range.bytes));
-  answer.head.set_page_length(range.page_length);
-  answer.head.set_replica_set(range.replica_set);
-  answer.head.mutable_item()->set_bucket_id(range.item.bucket_id);
-  answer.head.mutable_item()->set_key(range.item.key);
-  answer.head.mutable_item()->set_upload_id(range.item.upload_id);
-  answer.body = range.bytes;
-  return answer;
-}
-
-static void read_failed(self_pointer self, const damaged_page& page, const caf::error& error) {
-  if (code_of(error) != ec::damaged && code_of(error) != ec::io_error) return;
-  log::warn("storage_node.page_damaged", {{"page", page_text(page.page)}});
-  self->send(self->state.parts.repair, page);
-}
-
-static void count_congestion(self_pointer self, const char* action) {
-  if (const auto& counts = self->state.options.counts)
-    counts
-        ->counter("dunlin_storage_congested_reads_total",
-                  "Reads of a congested object or file that were preferred or refused.",
-                  {{"action", action}})
-        .add();
-}
-
-static void start_reads(self_pointer self);
-
-static void start_read(self_pointer self, queued_page_reads::read one) {
-  auto fail = fail_transfer(self, one.promise);
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(one.deadline - now(self));
-  if (left.count() <= 0) return fail(make_error(ec::timed_out, "the disk is slow"));
-  auto& idle = self->state.reads->free_readers;
-  const auto reader = idle.front();
-  idle.pop_front();
-  const auto go_on = [self, reader] {
-    self->state.reads->free_readers.push_back(reader);
-    start_reads(self);
-  };
-  const damaged_page page{one.wish.page, one.replica_set};
-  ask(
-      self, self->state.parts.readers[reader], left, std::move(one.wish),
-      [self, go_on, promise = one.promise](const extents::page_range& range) mutable {
-        go_on();
-        --self->state.transfers;
-        promise.deliver(to_answer(range));
-      },
-      [self, go_on, page, fail](const caf::error& error) mutable {
-        read_failed(self, page, error);
-        fail(error);
-        go_on();
-      });
-}
-
-static void start_reads(self_pointer self) {
-  auto& reads = *self->state.reads;
-  while (!reads.free_readers.empty()) {
-    const auto next = reads.order.take(now(self));
-    if (!next) return;
-    if (next->overtakes) count_congestion(self, "preferred");
-    start_read(self, std::move(reads.by_id.extract(next->id).mapped()));
-  }
-}
-
-static caf::result<page_answer> answer_read(self_pointer self, const v1::PageTransfer& head,
-                                            const transfer_grant& grant) {
-  auto& reads = *self->state.reads;
-  const auto& hint = head.hint();
-  if (!reads.order.add({++reads.last_id, head.length(), now(self), hint.stream(), hint.position(),
-                        hint.size(), hint.threshold(), hint.insists()})) {
-    count_congestion(self, "refused");
-    return make_error(ec::overloaded, "reads of this object");
-  }
-  auto promise = self->make_response_promise<page_answer>();
-  ++self->state.transfers;
-  if (const auto store = self->state.parts.store.get()) store->note_use(head.page());
-  reads.by_id[reads.last_id] = {{head.page(), head.offset(), head.length()},
-                                grant.replica_set,
-                                promise,
-                                now(self) + self->state.options.disk_timeout};
-  start_reads(self);
-  return promise;
-}
-
 static caf::result<page_answer> transfer_page(self_pointer self, const page_transfer& transfer) {
   auto& state = self->state;
-  if (state.transfers >= state.options.transfers_max)
-    return make_error(ec::overloaded, "page transfers");
   const auto writes = transfer.head.operation() == v1::OpenTransfer::WRITE;
+  if (!writes)
+    if (auto resumed = state.reads->resume(transfer.head)) return std::move(*resumed);
+  if (state.transfers + state.reads->size() >= state.options.transfers_max)
+    return make_error(ec::overloaded, "page transfers");
   const auto grant = state.tickets.spend(transfer.head.ticket(),
                                          writes ? transfer_kind::write : transfer_kind::read,
                                          transfer.head.page(), now(self));
   if (!grant) return make_error(grant.error(), "ticket");
-  return writes ? write_page(self, transfer, *grant) : answer_read(self, transfer.head, *grant);
+  if (writes) return write_page(self, transfer, *grant);
+  return state.reads->begin(transfer.head, grant->replica_set);
 }
 
 // ---- questions ----
@@ -243,8 +140,11 @@ static v1::StorageStatus to_message(const extents::store_status& status,
   message.set_bytes(status.bytes);
   message.set_free_bytes(status.free_bytes);
   message.set_full(status.full);
+  message.set_room(status.room);
+  message.set_capacity(status.capacity);
   message.set_damaged_total(status.damaged_total);
   message.set_lacking(repairs.lacking);
+  message.set_unrepairable(repairs.unrepairable);
   for (const auto& peer : repairs.uncompared)
     message.add_uncompared(peer);
   for (const auto& disk : status.disks)
@@ -271,11 +171,8 @@ storage_node_service::behavior_type storage_node(self_pointer self, storage_node
                                                  storage_node_parts parts) {
   self->state.tickets = ticket_table(options.tickets);
   self->state.options = options;
-  self->state.reads =
-      std::make_shared<queued_page_reads>(queued_page_reads{read_queue(options.congestion)});
-  for (std::size_t i = 0; i < 2 * parts.readers.size(); ++i)
-    self->state.reads->free_readers.push_back(i % parts.readers.size());
   self->state.parts = std::move(parts);
+  self->state.reads = std::make_shared<queued_page_reads>(self);
   return {
       [self](const v1::OpenTransfer& wish) { return open_transfer(self, wish); },
       [self](const v1::FreePages& wish) {
@@ -287,7 +184,7 @@ storage_node_service::behavior_type storage_node(self_pointer self, storage_node
         return hand_on<v1::FreePagesReply>(self, parts.writer, wish);
       },
       [self](const v1::ListPages& wish) {
-        return hand_on<v1::ListPagesReply>(self, next_reader(self->state), wish);
+        return hand_on<v1::ListPagesReply>(self, self->state.parts.yielding, wish);
       },
       [self](const v1::RepairPages& wish) -> caf::result<v1::RepairPagesReply> {
         if (has_left(self->state, wish.replica_set())) return v1::RepairPagesReply{};

@@ -44,14 +44,15 @@ struct storage_node_parts {
   repair_actor repair;
   std::shared_ptr<std::atomic<std::uint64_t>> repaired;
   random_source* random = nullptr;
+  std::shared_ptr<client_activity> clients{};
+  extent_reader_actor yielding{};  ///< for what no client waits for
 };
 
 struct storage_node_state {
   storage_node_options options;
   storage_node_parts parts;
   ticket_table tickets;
-  std::uint32_t transfers = 0;
-  std::size_t turn = 0;
+  std::uint32_t transfers = 0;  ///< of writes
   std::shared_ptr<struct queued_page_reads> reads;
 };
 

@@ -1,5 +1,7 @@
 #include "actors/storage_node/storage_node.hpp"
 
+#include "actors/storage_node/yielding_reader.hpp"
+
 #include <caf/send.hpp>
 
 namespace dunlin {
@@ -16,19 +18,22 @@ static void spawn_disk_actors(caf::actor_system& system, storage_service& made,
 storage_service spawn_storage_service(caf::actor_system& system, storage_service_options options,
                                       storage_service_parts parts) {
   storage_service made;
+  const auto clients = std::make_shared<client_activity>();
+  options.writer.clients = clients;
   if (options.detached)
     spawn_disk_actors<caf::detached>(system, made, options, parts);
   else
     spawn_disk_actors<caf::no_spawn_options>(system, made, options, parts);
+  const auto yielding = spawn_yielding_reader(system, made.readers.back(), clients);
   const auto repaired = std::make_shared<std::atomic<std::uint64_t>>(0);
-  made.repair = system.spawn(repair, std::move(options.repair),
-                             repair_parts{parts.store, made.writer, made.readers.front(),
-                                          parts.link, parts.map, repaired});
+  made.repair = system.spawn(
+      repair, std::move(options.repair),
+      repair_parts{parts.store, made.writer, yielding, parts.link, parts.map, repaired});
   if (options.scrubbing.interval.count() > 0)
-    system.spawn(scrubber, options.scrubbing, parts.store, made.readers.back(), made.repair);
+    system.spawn(scrubber, options.scrubbing, parts.store, yielding, made.repair);
   made.node = system.spawn(storage_node, options.node,
                            storage_node_parts{parts.store, made.writer, made.readers, made.repair,
-                                              repaired, parts.random});
+                                              repaired, parts.random, clients, yielding});
   return made;
 }
 

@@ -45,6 +45,10 @@
 #include <optional>
 #include <string>
 
+namespace dunlin {
+class disk_watch;
+}
+
 namespace dunlin::raft {
 class raft_core;
 struct ready;
@@ -97,7 +101,9 @@ struct node_ports {
   http::entry* pages = nullptr;                    ///< for clients with tickets; null: none come
   sockets::stream_port* nfs = nullptr;             ///< null: the node has no `nfs` address
   std::shared_ptr<s3_client::transport> stores{};  ///< null: external stores cannot be reached
-  std::shared_ptr<outlets::port> outlets{};        ///< may be null if the topology has no targets
+  /// Times the calls to `storage` and to mounted folders. Null: nothing is timed.
+  std::shared_ptr<disk_watch> disk_times{};
+  std::shared_ptr<outlets::port> outlets{};  ///< may be null if the topology has no targets
 };
 
 /// Sizes and times that no topology file sets. Zero: the part's own default. Small ones let seconds

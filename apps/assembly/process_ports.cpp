@@ -218,13 +218,21 @@ result<void> open_nfs(process_ports& made, const topology::settings& all,
 }
 
 // Where a disk is not mounted its folder is missing: made here, it would fill another disk.
-result<std::shared_ptr<disk>> mount(const std::string& path) {
+result<std::shared_ptr<disk>> mount(const std::shared_ptr<metrics>& counts,
+                                    const std::shared_ptr<disk_watch>& watch,
+                                    const std::string& path) {
+  struct mounted {
+    std::shared_ptr<metrics> counts;
+    std::unique_ptr<disk> folder, timed;
+  };
   std::error_code error;
   if (!std::filesystem::is_directory(path, error)) return ec::not_found;
   auto folder = posix_disk::open(path);
   if (!folder) return folder.error();
   if (auto done = (*folder)->claim(); !done) return done.error();
-  return std::shared_ptr<disk>(std::move(*folder));
+  const auto all = std::make_shared<mounted>(mounted{counts, std::move(*folder)});
+  all->timed = make_timed_disk(*all->folder, *counts, watch->add(path));
+  return std::shared_ptr<disk>(all, all->timed.get());
 }
 
 }  // namespace
@@ -242,7 +250,8 @@ node_ports process_ports::ports() {
   node_ports made{*faulty_storage, *faulty_wires, *faulty_bulk, *identity,
                   s3.get(),        clock,         random,       counts};
   made.faults = faults;
-  made.mount = mount;
+  made.mount = std::bind_front(mount, counts, disk_times);
+  made.disk_times = disk_times;
   made.stores = s3_client::make_transport();
   made.outlets = outlets;
   made.pages = pages.get();
@@ -274,7 +283,8 @@ result<process_ports> open_process_ports(const topology::cluster& of, const topo
   // Before anything is read: recovery cuts logs, and two processes would cut each other's.
   if (auto done = made.folder->claim(); !done)
     return failed("node.folder_taken_by_another_process", self.folder, done.error());
-  made.storage = make_timed_disk(*made.folder, *made.counts);
+  made.disk_times = std::make_shared<disk_watch>();
+  made.storage = make_timed_disk(*made.folder, *made.counts, made.disk_times->add(self.folder));
   if (auto done = open_links(made, of, self, std::move(threads)); !done) return done.error();
   made.faults = std::make_shared<faults::fault_switch>();
   made.faulty_storage = faults::make_faulty_disk(*made.storage, *made.faults);

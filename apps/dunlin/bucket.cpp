@@ -72,6 +72,9 @@ BucketReport give_whole_order(const order_client& client, BucketOrder order) {
   client.each_page<BucketReport>(call_after, bucket_patience, [&](BucketReport& page) {
     page.set_objects(all.objects() + (converts && order.after() != "LINKING" ? 0 : page.objects()));
     page.set_lost_checksums(all.lost_checksums() + page.lost_checksums());
+    page.set_open_uploads(all.open_uploads() + page.open_uploads());
+    page.set_external_objects(all.external_objects() + page.external_objects());
+    page.set_external_bytes(all.external_bytes() + page.external_bytes());
     all.MergeFrom(page);
     if (converts && monotonic_now() - shown_at > std::chrono::seconds(10)) {
       std::cerr << fmt::format("objects converted so far: {}\n", all.objects());
@@ -195,7 +198,8 @@ void add_bucket(CLI::App& app, action& chosen) {
     if (what == BucketOrder::TRANSACTIONS)
       command.add_option("ID", words->transaction, "from an error or the log");
     if (what == BucketOrder::CONVERT)
-      command.add_flag("--plan", words->only_plan, "only list what prevents it");
+      command.add_flag("--plan", words->only_plan,
+                       "only list what prevents it, and what it changes");
     command.add_flag("--json", words->as_json, "print one JSON object");
     command.callback([&chosen, words] {
       chosen = [words] { return with_client(*words->file, std::bind_front(run_bucket, *words)); };

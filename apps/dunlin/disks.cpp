@@ -2,6 +2,7 @@
 #include "apps/cluster_view/room_view.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/poll.hpp"
+#include "runtime/disk/disk_watch.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -30,18 +31,32 @@ std::vector<assembly::disk_status> disks_of(const topology::node& node,
   return {{node.folder, "-", "serving", all["pages"], all["bytes"], all["free_bytes"]}};
 }
 
+bool has_line(const std::vector<std::string>& lines, const std::string& beginning) {
+  return std::ranges::any_of(lines, [&](const auto& one) { return one.starts_with(beginning); });
+}
+
+std::string shown_state(const assembly::disk_status& disk, const assembly::node_status& said) {
+  if (has_line(said.troubles, disk_hangs(disk.folder))) return "hanging";
+  const auto is_slow = has_line(said.warnings, disk_is_slow(disk.folder));
+  return is_slow && disk.state == "serving" ? "slow" : disk.state;
+}
+
 void add_disks_of(const topology::node& node, const assembly::node_status& said, disk_survey& to) {
   for (const auto& one : disks_of(node, said)) {
-    to.table += fmt::format(disk_line, node.name, one.kind, one.state, one.pages, amount(one.bytes),
-                            amount(one.room), one.folder);
+    to.table += fmt::format(disk_line, node.name, one.kind, shown_state(one, said), one.pages,
+                            amount(one.bytes), amount(one.room), one.folder);
     if (one.state == "draining")
       to.under_way.push_back(
           fmt::format("{}: {} must still move off {}", node.name, amount(one.bytes), one.folder));
   }
   for (const auto& one : said.warnings)
     if (one.starts_with("disk ")) to.troubles.push_back(node.name + ": " + one);
-  for (const auto& one : said.troubles)
-    if (one.find("pages") != std::string::npos) to.under_way.push_back(node.name + ": " + one);
+  for (const auto& one : said.troubles) {
+    if (one.starts_with("disk "))
+      to.troubles.push_back(node.name + ": " + one);
+    else if (one.find("pages") != std::string::npos)
+      to.under_way.push_back(node.name + ": " + one);
+  }
 }
 
 disk_survey survey_disks(const topology::cluster& of, const std::string& token) {
@@ -84,7 +99,7 @@ int show_disks(const std::string& file, bool watch) {
 void add_disks(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand("disks",
                                      "Show the disks of all storage nodes. The exit code is 1 if a "
-                                     "disk is missing or cannot drain.");
+                                     "disk is missing, slow or hanging, or cannot drain.");
   auto file = optional_file(*command);
   auto* watch = command->add_flag("--watch")->description(
       "wait until no disk is draining and no copy is missing");

@@ -18,10 +18,15 @@ inline constexpr module_protocol<SessionCommand, SessionQuery, SessionReply> ses
 inline constexpr module_protocol<LoanCommand, Nothing, Reply> loan_protocol{
     3, release_of_spread_files};
 
+/// From this release on, a conversion keeps storage classes and causes no events.
+inline constexpr std::uint32_t release_of_quiet_conversions = 18;
+
 inline std::uint32_t release_of(const Command& command) {
   const auto is_new = command.has_tuning() || command.has_chain() || command.caller().proven() ||
                       command.stamp().host() != 0 || command.body_case() > Command::kBatch;
   auto release = is_new ? release_of_spread_files : release_of_files;
+  for (const auto& one : command.data())
+    if (!one.storage_class().empty()) release = release_of_quiet_conversions;
   for (const auto& one : command.batch().all())
     release = std::max(release, release_of(one));
   return release;

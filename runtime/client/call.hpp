@@ -10,7 +10,8 @@ namespace dunlin::cluster_io {
 template <class Reply>
 void actor_client::end_step(const call_name& name, std::chrono::nanoseconds began,
                             const Reply& reply) {
-  patience_.step_took(std::chrono::duration_cast<patience::time>(hop_time(actor_) - began));
+  if (!read_hint.background())
+    patience_.step_took(std::chrono::duration_cast<patience::time>(hop_time(actor_) - began));
   if (name.what.empty() || !with_->hops) return;
   auto done = hop_since(name, began);
   if constexpr (std::is_same_v<Reply, ec>) done.error = reply;
@@ -30,9 +31,10 @@ answer<Value> actor_client::call(Handle to, std::chrono::milliseconds timeout, M
                         name](typename answer<Value>::resume done) {
     if (!to) return done(ec::unavailable);
     const auto began = hop_time(actor_);
+    const auto yields = std::is_same_v<Reply, object_bytes> && read_hint.background();
     // `done` may destroy this client.
     dunlin::ask(
-        actor_, to, patience_.allows(timeout), message,
+        actor_, to, yields ? read_wait_max(read_hint) : patience_.allows(timeout), message,
         [this, done, convert, name, began, turned = turned_](const Reply& reply) {
           end_step(name, began, reply);
           done(convert(reply));

@@ -54,7 +54,7 @@ struct fragment_fetch {
     auto waiting = covers ? ticket->waiting.lock() : nullptr;
     if (!waiting) {
       ticket = std::make_shared<column_ticket>(
-          column_ticket{job->page, std::min(job->stripes_left, ticket_pages_max)});
+          column_ticket{job->page, is_renewal ? 1 : std::min(job->stripes_left, ticket_pages_max)});
       waiting = request(ticket);
     }
     waiting->emplace_back([*this](const v1::Ticket& granted) { read(granted); });
@@ -68,7 +68,8 @@ struct fragment_fetch {
     wish.set_pages(ticket->pages);
     wish.set_replica_set(set());
     wish.set_trace_id(job->trace_id);
-    wish.set_lifetime_ms(2 * job->timeout.count());
+    // Pages that the read turns out not to need leave their ticket behind, so it is short-lived.
+    wish.set_lifetime_ms((is_renewal ? read_wait_max(job->hint) : 2 * job->timeout).count());
     auto waiting = std::make_shared<column_ticket::takers>();
     ticket->waiting = waiting;
     const auto tell = [ticket, waiting](const v1::Ticket& granted) {
@@ -95,7 +96,7 @@ struct fragment_fetch {
     // A refusal would cost a rebuild, which adds to the congestion.
     (*head.mutable_hint() = job->hint).set_insists(true);
     ask(
-        self, job->link, 2 * job->timeout, std::move(wish),
+        self, job->link, read_wait_max(job->hint), std::move(wish),
         [*this](const page_answer& got) {
           // All fragments of a stripe have the same id, and the node may have another column by
           // now.
@@ -124,6 +125,22 @@ void go_on(caf::scheduled_actor* self, const std::shared_ptr<stripe_fetch>& job)
   }
 }
 
+/// Each wait that ends without an outcome adds further columns, until all have been asked.
+void ask_others_later(caf::scheduled_actor* self, const std::shared_ptr<stripe_fetch>& job,
+                      std::chrono::milliseconds delay) {
+  call_later(self, delay, [self, weak = std::weak_ptr(job)] {
+    const auto slow = weak.lock();
+    if (!slow || slow->core.outcome()) return;
+    if (slow->further_wait)
+      if (const auto more = slow->further_wait(); more.count() > 0)
+        return ask_others_later(self, slow, more);
+    const auto asked = slow->core.awaited().size();
+    slow->core.on_slow();
+    go_on(self, slow);
+    if (slow->core.awaited().size() > asked) ask_others_later(self, slow, slow->slow_after);
+  });
+}
+
 }  // namespace
 
 void fetch_stripe(caf::scheduled_actor* self, stripe_fetch job,
@@ -131,12 +148,7 @@ void fetch_stripe(caf::scheduled_actor* self, stripe_fetch job,
   for (const auto* column : classes::columns_of(*job.map, job.first_column))
     if (is_suspect(column->nodes(0))) job.core.suspect(classes::column_of(column->id()));
   const auto running = std::make_shared<stripe_fetch>(std::move(job));
-  call_later(self, running->slow_after, [self, weak = std::weak_ptr(running)] {
-    const auto slow = weak.lock();
-    if (!slow || slow->core.outcome()) return;
-    slow->core.on_slow();
-    go_on(self, slow);
-  });
+  ask_others_later(self, running, running->slow_after);
   go_on(self, running);
 }
 

@@ -23,10 +23,12 @@ struct stripe_fetch {
   std::string page;
   std::function<storage_node_actor(const node_id&)> storage_at;
   page_link_actor link;
-  std::chrono::milliseconds timeout;     ///< of one request
+  std::chrono::milliseconds timeout;     ///< for the silence of one node
   std::chrono::milliseconds slow_after;  ///< then other columns are asked too
   /// Is called once, when the core has its outcome.
   std::function<void(const stripe_fetch&)> done;
+  /// Is called when that time is over, and returns how much longer to wait. It may be null.
+  std::function<std::chrono::milliseconds()> further_wait{};
   v1::ReadHint hint{};
   std::string trace_id{};
   std::shared_ptr<ticket_book> tickets = std::make_shared<ticket_book>();

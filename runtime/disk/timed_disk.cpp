@@ -1,53 +1,67 @@
 #include "runtime/disk/timed_disk.hpp"
 
-#include <chrono>
+#include "runtime/monotonic.hpp"
+
 #include <utility>
 
 namespace dunlin {
 namespace {
 
-struct timings {
-  explicit timings(metrics& counts)
-      : read(of(counts, "read")), write(of(counts, "write")), sync(of(counts, "sync")) {}
+using call_kind = disk_calls::kind;
 
+class timings {
+public:
+  timings(metrics& counts, std::shared_ptr<disk_calls> calls)
+      : by_kind_{&of(counts, "read"), &of(counts, "write"), &of(counts, "sync")},
+        calls_(std::move(calls)) {}
+
+  timings for_file(const std::string& path) const {
+    auto made = *this;
+    made.is_of_pages_ = path.starts_with("extents/");
+    return made;
+  }
+
+  /// Returns what `call` answers, and notes how long it took.
+  template <class Call>
+  auto timed(call_kind is, Call call) const {
+    const auto running = calls_->begin(is, is_of_pages_, monotonic_exact());
+    auto answer = call();
+    const auto now = monotonic_exact();
+    calls_->end(running, now);
+    by_kind_.at(static_cast<std::size_t>(is))->observe(now - running.began);
+    return answer;
+  }
+
+private:
   static timing& of(metrics& counts, const char* call) {
     return counts.timing("dunlin_disk_seconds", "Duration of file reads, writes and syncs.",
                          {{"call", call}});
   }
 
-  timing& read;
-  timing& write;
-  timing& sync;
+  std::array<timing*, 3> by_kind_;
+  std::shared_ptr<disk_calls> calls_;
+  bool is_of_pages_ = false;
 };
-
-/// What `call` answers; how long it took goes to `to`.
-template <class Call>
-auto timed(timing& to, Call call) {
-  const auto began = std::chrono::steady_clock::now();
-  auto answer = call();
-  to.observe(std::chrono::steady_clock::now() - began);
-  return answer;
-}
 
 class timed_file final : public file {
 public:
   timed_file(std::unique_ptr<file> below, const timings& to) : below_(std::move(below)), to_(to) {}
 
   result<std::string> pread(std::uint64_t offset, std::size_t size) override {
-    return timed(to_.read, [&] { return below_->pread(offset, size); });
+    return to_.timed(call_kind::read, [&] { return below_->pread(offset, size); });
   }
   result<std::size_t> pread(std::uint64_t offset, char* target, std::size_t size) override {
-    return timed(to_.read, [&] { return below_->pread(offset, target, size); });
+    return to_.timed(call_kind::read, [&] { return below_->pread(offset, target, size); });
   }
   // Not timed: it says nothing of the disk.
   std::optional<std::string> pread_at_hand(std::uint64_t offset, std::size_t size) override {
     return below_->pread_at_hand(offset, size);
   }
   result<void> pwrite(std::uint64_t offset, std::string_view data) override {
-    return timed(to_.write, [&] { return below_->pwrite(offset, data); });
+    return to_.timed(call_kind::write, [&] { return below_->pwrite(offset, data); });
   }
   result<void> sync() override {
-    return timed(to_.sync, [&] { return below_->sync(); });
+    return to_.timed(call_kind::sync, [&] { return below_->sync(); });
   }
   void start_writing(std::uint64_t offset, std::uint64_t size) override {
     below_->start_writing(offset, size);
@@ -68,12 +82,13 @@ private:
 
 class timed_disk final : public disk {
 public:
-  timed_disk(disk& below, metrics& counts) : below_(below), to_(counts) {}
+  timed_disk(disk& below, timings to) : below_(below), to_(std::move(to)) {}
 
   result<std::unique_ptr<file>> open(const std::string& path, mode how) override {
     auto opened = below_.open(path, how);
     if (!opened) return opened;
-    return std::unique_ptr<file>(std::make_unique<timed_file>(std::move(*opened), to_));
+    return std::unique_ptr<file>(
+        std::make_unique<timed_file>(std::move(*opened), to_.for_file(path)));
   }
   result<bool> exists(const std::string& path) override { return below_.exists(path); }
   result<void> remove(const std::string& path) override { return below_.remove(path); }
@@ -81,7 +96,7 @@ public:
     return below_.rename(from, to);
   }
   result<void> sync_folder(const std::string& folder) override {
-    return timed(to_.sync, [&] { return below_.sync_folder(folder); });
+    return to_.timed(call_kind::sync, [&] { return below_.sync_folder(folder); });
   }
   result<void> make_folder(const std::string& folder) override {
     return below_.make_folder(folder);
@@ -98,8 +113,9 @@ private:
 
 }  // namespace
 
-std::unique_ptr<disk> make_timed_disk(disk& below, metrics& counts) {
-  return std::make_unique<timed_disk>(below, counts);
+std::unique_ptr<disk> make_timed_disk(disk& below, metrics& counts,
+                                      std::shared_ptr<disk_calls> calls) {
+  return std::make_unique<timed_disk>(below, timings(counts, std::move(calls)));
 }
 
 }  // namespace dunlin

@@ -1,7 +1,9 @@
-/// TIMED DISK: another disk whose reads, writes and syncs are counted as dunlin_disk_seconds{call}.
+/// TIMED DISK: another disk whose reads, writes and syncs are counted as dunlin_disk_seconds{call},
+/// and shown to a disk watch.
 #pragma once
 
 #include "runtime/disk/disk.hpp"
+#include "runtime/disk/disk_watch.hpp"
 #include "runtime/observe/metrics.hpp"
 
 #include <memory>
@@ -9,6 +11,8 @@
 namespace dunlin {
 
 /// `below` and `counts` outlive it and its files.
-std::unique_ptr<disk> make_timed_disk(disk& below, metrics& counts);
+std::unique_ptr<disk> make_timed_disk(
+    disk& below, metrics& counts,
+    std::shared_ptr<disk_calls> calls = std::make_shared<disk_calls>());
 
 }  // namespace dunlin

@@ -48,6 +48,7 @@ task<Reply> adopt(cluster_client& cluster, const v1::Item& lender, const v1::Lay
       segment.set_id(random_number(cluster) | paged_bit);
       *segment.mutable_pages()->add_runs() = *run;
       *segment.mutable_lender() = lender;
+      segment.set_storage_class(put.put_object().record().storage_class());
       bytes += run->length();
     }
     reply = co_await borrow(cluster, lender, draft);

@@ -108,7 +108,7 @@ task<v1::CommandReply> context::execute(v1::Route to, v1::Command command) {
 
 cluster_io::actor_client context::new_client() {
   DUNLIN_ASSERT(cluster_.setup != nullptr);
-  return {self_, cluster_.setup, "", [this] { tidy(); }};
+  return {self_, cluster_.setup, "", [this] { tidy(); }, background_hint()};
 }
 
 task<result<std::string>> context::whole_body(http::exchange_ptr from, std::size_t bytes_max) {

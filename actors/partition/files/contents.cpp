@@ -63,6 +63,7 @@ std::uint64_t add_segment(transaction& tx, const Inode& file, const NewSegment& 
   Segment segment;
   segment.set_slices(static_cast<std::uint32_t>(slices));
   if (data.has_body()) *segment.mutable_body() = data.body();
+  segment.set_storage_class(data.storage_class());
   v1::ModuleRecord record;
   if (!data.pages().runs().empty()) *record.mutable_pages() = data.pages();
   if (data.has_lender()) *record.mutable_lender() = data.lender();

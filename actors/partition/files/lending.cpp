@@ -37,6 +37,12 @@ void drop_objects(machine::module_writer& stored, Reply& reply) {
   auto key = stored.first_key(table::objects, stored.key());
   for (; key && stored.owns(*key); key = stored.first_key(table::objects, *key + '\0')) {
     if (stored.tick() - first_tick >= dropped_objects_max) return reply.set_cursor(*key);
+    if (at.state.release() >= release_of_quiet_conversions) {
+      // The object lives on as a file, so its removal causes no event.
+      const machine::object_name name{stored.bucket_id(), *key};
+      if (const auto row = machine::find_newest(at, name)) machine::drop_version(at, name, *row);
+      continue;
+    }
     v1::DeleteObjects wish;
     wish.set_bucket_id(stored.bucket_id());
     wish.add_keys(*key);

@@ -264,6 +264,7 @@ task<void> complete_file(context& c, const v1::UploadRecord& upload, v1::ObjectR
                          const v1::Layout& pages, const v1::Precondition& wanted) {
   expect_possible_upload(c, upload);
   object.set_owner(upload.owner());
+  object.set_storage_class(upload.storage_class());
   *object.mutable_content_headers() = upload.content_headers();
   *object.mutable_user_metadata() = upload.user_metadata();
   if (upload.has_acl()) *object.mutable_acl() = upload.acl();

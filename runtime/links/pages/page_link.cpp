@@ -1,7 +1,9 @@
 #include "runtime/links/pages/page_link.hpp"
 
 #include "messages/error.hpp"
+#include "runtime/ask.hpp"
 #include "runtime/disk/crc32c.hpp"
+#include "runtime/links/pages/read_lanes.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -10,39 +12,70 @@ namespace dunlin::links {
 
 using page_link_pointer = page_link_service::stateful_pointer<page_link_state>;
 
+/// A read may need several exchanges, because a busy node answers `pending` before it times out.
+struct linked_reads {
+  using time = caf::actor_clock::time_point;
+  struct read {
+    exchange_page wish;
+    std::chrono::milliseconds silence_max;
+    time deadline;
+  };
+  struct peer {
+    read_lanes lanes;
+    time heard{};
+  };
+
+  std::map<std::uint64_t, read> by_call;
+  std::map<node_id, peer> peers;
+  std::map<std::uint64_t, peer*> on_bulk_link;  ///< by call, with writes
+};
+
 namespace {
+
+/// Holds the error, or else the answer.
+struct link_outcome {
+  caf::error failure{};
+  page_answer answer{};
+};
 
 std::string_view view(const buffer& body) {
   return body ? std::string_view(*body) : std::string_view();
 }
 
 /// What came back over the bulk link, checked.
-caf::result<page_answer> checked(const bulk_answered& answered) {
-  if (answered.failure) return make_error(*answered.failure);
+link_outcome checked(const bulk_answered& answered) {
+  if (answered.failure) return {make_error(*answered.failure)};
   page_answer answer;
-  if (!answer.head.ParseFromString(answered.message.head)) return make_error(ec::bad_message);
+  if (!answer.head.ParseFromString(answered.message.head)) return {make_error(ec::bad_message)};
   if (answer.head.has_failure())
-    return make_error(static_cast<ec>(answer.head.failure().code()),
-                      answer.head.failure().detail());
+    return {
+        make_error(static_cast<ec>(answer.head.failure().code()), answer.head.failure().detail())};
   answer.body = answered.message.body;
   if (crc32c(view(answer.body)) != answer.head.crc32c())
-    return make_error(ec::damaged, "on the bulk link");
-  return answer;
+    return {make_error(ec::damaged, "on the bulk link")};
+  return {{}, std::move(answer)};
 }
 
-void deliver(caf::typed_response_promise<page_answer>& promise, caf::result<page_answer> outcome) {
-  if (outcome.flag == caf::rt_error)
-    promise.deliver(std::move(outcome.err));
+void deliver(page_link_pointer self, std::uint64_t call, link_outcome outcome) {
+  self->state.reads->by_call.erase(call);
+  auto open = self->state.open.extract(call);
+  if (!open) return;
+  if (outcome.failure)
+    open.mapped().deliver(std::move(outcome.failure));
   else
-    promise.deliver(outcome.value.get_as<page_answer>(0));
+    open.mapped().deliver(std::move(outcome.answer));
 }
+
+/// `is_silence`: the exchange has timed out without any word from the node.
+void end_exchange(page_link_pointer self, std::uint64_t call, link_outcome outcome,
+                  bool is_silence);
 
 /// Over the bulk link; its callback comes from a foreign thread.
-void send_over_bulk(page_link_pointer self, const exchange_page& wish,
-                    const page_transfer& transfer) {
-  const auto call = self->state.calls;
+void send_over_bulk(page_link_pointer self, std::uint64_t call, const exchange_page& wish) {
   const auto me = caf::actor_cast<page_link_service>(self);
-  self->state.bulk->exchange(wish.node, {transfer.head.SerializeAsString(), transfer.body},
+  self->state.reads->on_bulk_link[call] = &self->state.reads->peers[wish.node];
+  self->state.bulk->exchange(wish.node,
+                             {wish.transfer.head.SerializeAsString(), wish.transfer.body},
                              wish.timeout, [me, call](result<bulk_message> outcome) {
                                bulk_answered answered{call, {}, {}};
                                if (outcome)
@@ -53,18 +86,65 @@ void send_over_bulk(page_link_pointer self, const exchange_page& wish,
                              });
 }
 
-void send_to_local(page_link_pointer self, const exchange_page& wish,
-                   const page_transfer& transfer) {
-  const auto call = self->state.calls;
-  auto finish = [self, call](caf::result<page_answer> outcome) {
-    const auto at = self->state.open.find(call);
-    if (at == self->state.open.end()) return;
-    deliver(at->second, std::move(outcome));
-    self->state.open.erase(at);
-  };
-  self->request(self->state.local, wish.timeout, transfer)
-      .then([finish](const page_answer& answer) { finish(answer); },
-            [finish](const caf::error& error) { finish(error); });
+void begin_exchange(page_link_pointer self, std::uint64_t call, const exchange_page& wish) {
+  if (wish.node != self->state.self_node) return send_over_bulk(self, call, wish);
+  ask(
+      self, self->state.local, wish.timeout, wish.transfer,
+      [self, call](const page_answer& answer) {
+        end_exchange(self, call, {{}, answer}, false);
+      },
+      [self, call](const caf::error& error) { end_exchange(self, call, {error}, false); });
+}
+
+void send_reads(page_link_pointer self, read_lanes& lanes) {
+  while (const auto call = lanes.take()) {
+    const auto& read = self->state.reads->by_call.at(*call);
+    if (self->clock().now() < read.deadline) {
+      begin_exchange(self, *call, read.wish);
+      continue;
+    }
+    lanes.on_answer(read.wish.transfer.head.hint().background());
+    deliver(self, *call, {make_error(ec::timed_out, "the node is too busy")});
+  }
+}
+
+void end_exchange(page_link_pointer self, std::uint64_t call, link_outcome outcome,
+                  bool is_silence) {
+  auto& reads = *self->state.reads;
+  const auto found = reads.by_call.find(call);
+  if (found == reads.by_call.end()) return deliver(self, call, std::move(outcome));
+  auto& read = found->second;
+  auto& peer = reads.peers[read.wish.node];
+  const auto is_background = read.wish.transfer.head.hint().background();
+  peer.lanes.on_answer(is_background);
+  if (is_silence && self->clock().now() - peer.heard >= read.silence_max) {
+    for (const auto waiting : peer.lanes.clear())
+      deliver(self, waiting, outcome);
+    return deliver(self, call, std::move(outcome));
+  }
+  // The node has answered others, so this read has spent its time waiting for a connection.
+  if (is_silence) read.wish.timeout = std::min(2 * read.wish.timeout, 4 * read.silence_max);
+  // A read that insists is refused only by a full queue. This node's own reads may have filled it.
+  const auto is_crowded_out = outcome.failure && code_of(outcome.failure) == ec::overloaded &&
+                              read.wish.transfer.head.hint().insists() && !is_background &&
+                              peer.lanes.are_connections_taken();
+  if (is_silence || is_crowded_out || outcome.answer.head.pending())
+    peer.lanes.add_again(call, is_background);
+  else
+    deliver(self, call, std::move(outcome));
+  send_reads(self, peer.lanes);
+}
+
+void begin_read(page_link_pointer self, std::uint64_t call, exchange_page wish) {
+  auto& reads = *self->state.reads;
+  auto& head = wish.transfer.head;
+  auto& lanes = reads.peers[wish.node].lanes;
+  const auto silence_max = wish.timeout;
+  const auto deadline = self->clock().now() + read_wait_max(head.hint());
+  head.set_pending_after_ms(static_cast<std::uint32_t>(silence_max.count() / 2));
+  lanes.add(call, head.hint().background());
+  reads.by_call.emplace(call, linked_reads::read{std::move(wish), silence_max, deadline});
+  send_reads(self, lanes);
 }
 
 }  // namespace
@@ -73,29 +153,30 @@ page_link_service::behavior_type page_link(page_link_pointer self, node_id self_
                                            bulk_port* bulk) {
   self->state.self_node = std::move(self_node);
   self->state.bulk = bulk;
+  self->state.reads = std::make_shared<linked_reads>();
   return {
-      [self](const exchange_page& wish) -> caf::result<page_answer> {
+      [self](exchange_page wish) -> caf::result<page_answer> {
         auto& state = self->state;
-        const auto local = wish.node == state.self_node;
-        if (local && !state.local) return make_error(ec::unavailable, "no storage role here");
-        auto transfer = wish.transfer;
+        if (wish.node == state.self_node && !state.local)
+          return make_error(ec::unavailable, "no storage role here");
+        auto& head = wish.transfer.head;
         // Writers of large objects bring the checksum, because all pages of a node pass this actor.
-        if (transfer.head.operation() == v1::OpenTransfer::WRITE && transfer.head.crc32c() == 0)
-          transfer.head.set_crc32c(crc32c(view(transfer.body)));
+        if (head.operation() == v1::OpenTransfer::WRITE && head.crc32c() == 0)
+          head.set_crc32c(crc32c(view(wish.transfer.body)));
         auto promise = self->make_response_promise<page_answer>();
         state.open.emplace(++state.calls, promise);
-        if (local)
-          send_to_local(self, wish, transfer);
+        if (head.operation() == v1::OpenTransfer::READ)
+          begin_read(self, state.calls, std::move(wish));
         else
-          send_over_bulk(self, wish, transfer);
+          begin_exchange(self, state.calls, wish);
         return promise;
       },
       [self](const serve_locally& with) { self->state.local = with.transfers; },
       [self](const bulk_answered& answered) {
-        const auto at = self->state.open.find(answered.call);
-        if (at == self->state.open.end()) return;
-        deliver(at->second, checked(answered));
-        self->state.open.erase(at);
+        const auto from = self->state.reads->on_bulk_link.extract(answered.call);
+        if (!from) return;
+        if (!answered.failure) from.mapped()->heard = self->clock().now();
+        end_exchange(self, answered.call, checked(answered), answered.failure == ec::timed_out);
       },
   };
 }

@@ -34,6 +34,7 @@ struct page_link_state {
   page_transfers_actor local;
   std::uint64_t calls = 0;
   std::map<std::uint64_t, caf::typed_response_promise<page_answer>> open;
+  std::shared_ptr<struct linked_reads> reads;
 };
 
 /// `bulk` outlives the actor.

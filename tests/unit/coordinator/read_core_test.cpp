@@ -51,11 +51,21 @@ struct ReadCore : ::testing::Test {
   std::vector<Effect> all() const {
     return support::only<Effect>(seen);
   }
-  void want(std::size_t size) { seen = core.on_want(size); }
-  void good(std::uint64_t sequence, std::size_t size, char letter = 'x') {
-    seen = core.on_fetched(sequence, std::make_shared<const std::string>(size, letter));
+  void take(read_core::effects effects) {
+    seen = std::move(effects);
+    for (const auto& one : all<read_core::fetch>())
+      latest[one.sequence] = one.attempt;
   }
-  void bad(std::uint64_t sequence, ec why) { seen = core.on_fetched(sequence, why); }
+  void want(std::size_t size) { take(core.on_want(size)); }
+  void good(std::uint64_t sequence, std::size_t size, char letter = 'x') {
+    take(core.on_fetched(sequence, latest[sequence],
+                         std::make_shared<const std::string>(size, letter)));
+  }
+  void bad(std::uint64_t sequence, ec why) {
+    take(core.on_fetched(sequence, latest[sequence], why));
+  }
+
+  std::map<std::uint64_t, std::size_t> latest;  ///< the attempt, by sequence
 };
 
 TEST_F(ReadCore, ReadsOnePageAhead) {
@@ -157,6 +167,40 @@ TEST_F(ReadCore, DeliversWhatComesBeforeThePageThatIsLost) {
   EXPECT_EQ(all<read_core::deliver>().size(), 1u);
   want(10);
   EXPECT_EQ(all<read_core::failed>().at(0).why, ec::damaged);
+}
+
+TEST_F(ReadCore, AsksASecondReplicaWhenTheFirstIsSlowAndNamesTheSlowOne) {
+  want(10);
+  take(core.on_slow(1, 0));
+  EXPECT_EQ(all<read_core::fetch>().at(0).node, "b");
+  EXPECT_TRUE(core.on_slow(1, 0).empty());
+  good(1, 10);
+  EXPECT_EQ(all<read_core::overtaken>().at(0).node, "a");
+  EXPECT_EQ(all<read_core::deliver>().size(), 1u);
+  EXPECT_TRUE(core.on_fetched(1, 0, ec::timed_out).empty());
+}
+
+TEST_F(ReadCore, WaitsForASlowReplicaBeforeItCallsAPageLost) {
+  for (const auto& [answer, verdict] :
+       {std::pair{ec::not_found, ec::not_found}, std::pair{ec::timed_out, ec::unavailable}}) {
+    core = over(10);
+    want(10);
+    take(core.on_slow(1, 0));
+    bad(1, ec::not_found);
+    bad(1, ec::not_found);
+    EXPECT_TRUE(seen.empty());
+    take(core.on_fetched(1, 0, answer));
+    EXPECT_EQ(all<read_core::failed>().at(0).why, verdict);
+  }
+}
+
+TEST_F(ReadCore, JudgesEachPageByItsOwnAnswers) {
+  want(10);
+  for (int i = 0; i < 3; ++i)
+    bad(2, ec::not_found);
+  for (int i = 0; i < 3; ++i)
+    bad(1, ec::timed_out);
+  EXPECT_EQ(all<read_core::failed>().at(0).why, ec::unavailable);
 }
 
 TEST_F(ReadCore, IgnoresAnswersItNoLongerWaitsFor) {

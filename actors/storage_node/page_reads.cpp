@@ -1,0 +1,165 @@
+#include "actors/storage_node/page_reads.hpp"
+
+#include "messages/error.hpp"
+#include "messages/page_id.hpp"
+#include "runtime/ask.hpp"
+#include "runtime/disk/crc32c.hpp"
+#include "runtime/observe/log.hpp"
+
+namespace dunlin {
+
+static constexpr std::chrono::milliseconds read_review_interval{200};
+
+static page_answer answer_with(const extents::page_range& range) {
+  page_answer answer;
+  answer.head.set_crc32c(crc32c(*range.bytes));
+  answer.head.set_page_length(range.page_length);
+  answer.head.set_replica_set(range.replica_set);
+  answer.head.mutable_item()->set_bucket_id(range.item.bucket_id);
+  answer.head.mutable_item()->set_key(range.item.key);
+  answer.head.mutable_item()->set_upload_id(range.item.upload_id);
+  answer.body = range.bytes;
+  return answer;
+}
+
+queued_page_reads::queued_page_reads(self_pointer self)
+    : self_(self),
+      turns_(self->state.parts.readers.size(), self->state.options.congestion,
+             self->state.options.disk_timeout, self->state.parts.clients) {}
+
+caf::result<page_answer> queued_page_reads::begin(const v1::PageTransfer& head,
+                                                  std::uint32_t replica_set) {
+  if (turns_.are_all_silent(now())) return make_error(ec::timed_out, "the disk does not answer");
+  const auto& hint = head.hint();
+  const auto id = ++last_id_;
+  if (hint.background()) {
+    turns_.add_background(id);
+  } else if (!turns_.add({id, head.length(), now(), hint.stream(), hint.position(), hint.size(),
+                          hint.threshold(), hint.insists()})) {
+    count_congestion("refused");
+    return make_error(ec::overloaded, "reads of this object");
+  } else if (const auto store = self_->state.parts.store.get()) {
+    store->note_use(head.page());
+  }
+  auto& one = by_id_[id] = {{head.ticket(), head.page(), head.offset(), head.length()},
+                            replica_set,
+                            std::chrono::milliseconds(head.pending_after_ms())};
+  ids_[one.asked] = id;
+  const auto answer = attach(one);
+  start_reads();
+  review_later();
+  return answer;
+}
+
+std::optional<caf::result<page_answer>> queued_page_reads::resume(const v1::PageTransfer& head) {
+  const auto found = ids_.find({head.ticket(), head.page(), head.offset(), head.length()});
+  if (found == ids_.end() || head.pending_after_ms() == 0) return std::nullopt;
+  const auto id = found->second;
+  auto& one = by_id_.at(id);
+  if (one.asker) send_away(one);
+  if (!one.outcome) return attach(one);
+  const auto outcome = std::move(*one.outcome);
+  forget(id);
+  if (!outcome) return make_error(outcome.error());
+  return *outcome;
+}
+
+auto queued_page_reads::attach(read& one) -> promise {
+  one.since = now();
+  return one.asker.emplace(self_->make_response_promise<page_answer>());
+}
+
+void queued_page_reads::send_away(read& one) {
+  page_answer answer;
+  answer.head.set_pending(true);
+  std::exchange(one.asker, std::nullopt)->deliver(std::move(answer));
+  one.since = now();
+}
+
+void queued_page_reads::start_reads() {
+  const auto is_wanted = [this](std::uint64_t id) {
+    const auto found = by_id_.find(id);
+    return found != by_id_.end() && !found->second.outcome;
+  };
+  while (const auto turn = turns_.take(now(), is_wanted)) {
+    if (turn->overtakes) count_congestion("preferred");
+    auto& one = by_id_.at(turn->id);
+    one.reader = turn->reader;
+    const auto& [ticket, page, offset, length] = one.asked;
+    // A reader that hangs keeps its turn, so that its mailbox does not grow.
+    ask(
+        self_, self_->state.parts.readers[turn->reader], caf::infinite,
+        read_page{page, offset, length},
+        [this, turn](const extents::page_range& range) { on_read(*turn, answer_with(range)); },
+        [this, turn, bad = damaged_page{page, one.replica_set}](const caf::error& error) {
+          if (code_of(error) == ec::damaged || code_of(error) == ec::io_error) {
+            log::warn("storage_node.page_damaged", {{"page", page_text(bad.page)}});
+            self_->send(self_->state.parts.repair, bad);
+          }
+          on_read(*turn, code_of(error));
+        });
+  }
+}
+
+void queued_page_reads::on_read(const read_turns::turn& turn, result<page_answer> outcome) {
+  if (const auto rest = turns_.on_done(turn.reader, now()); rest.count() > 0)
+    call_later(self_, rest, [this] { start_reads(); });
+  finish(turn.id, std::move(outcome));
+  start_reads();
+}
+
+void queued_page_reads::finish(std::uint64_t id, result<page_answer> outcome) {
+  const auto found = by_id_.find(id);
+  if (found == by_id_.end()) return;
+  auto& one = found->second;
+  if (!one.asker) {
+    one.outcome = std::move(outcome);
+    return;
+  }
+  if (outcome)
+    one.asker->deliver(std::move(*outcome));
+  else
+    one.asker->deliver(make_error(outcome.error()));
+  forget(id);
+}
+
+void queued_page_reads::forget(std::uint64_t id) { ids_.erase(by_id_.extract(id).mapped().asked); }
+
+void queued_page_reads::review(std::uint64_t id) {
+  auto& one = by_id_.at(id);
+  const auto waited = now() - one.since;
+  if (!one.asker) {
+    // The asker comes back when its older reads are done, unless it has given up by then.
+    if (waited >= read_wait_max({})) forget(id);
+    return;
+  }
+  const auto is_silent =
+      one.reader ? turns_.is_silent(*one.reader, now()) : turns_.are_all_silent(now());
+  const auto knows_pending = one.pending_after.count() > 0;
+  if (is_silent || (!knows_pending && waited >= self_->state.options.disk_timeout))
+    finish(id, ec::timed_out);
+  else if (knows_pending && waited >= one.pending_after)
+    send_away(one);
+}
+
+void queued_page_reads::review_later() {
+  if (by_id_.empty() || std::exchange(is_review_due_, true)) return;
+  call_later(self_, read_review_interval, [this] {
+    is_review_due_ = false;
+    for (auto one = by_id_.begin(); one != by_id_.end();)
+      review(one++->first);
+    start_reads();  // the clients may have gone
+    review_later();
+  });
+}
+
+void queued_page_reads::count_congestion(const char* action) const {
+  if (const auto& counts = self_->state.options.counts)
+    counts
+        ->counter("dunlin_storage_congested_reads_total",
+                  "Reads of a congested object or file that were preferred or refused.",
+                  {{"action", action}})
+        .add();
+}
+
+}  // namespace dunlin
