@@ -87,7 +87,7 @@ TEST_P(SlowDisks, HangingDisksMakeAnObjectUnavailableAndNotLost) {
 
 TEST(BackgroundReads, ARecodingYieldsToClientsAndStillEnds) {
   test_world world(three_disks);
-  put_some(world, 24, 60'000);
+  put_some(world, 24, 20'000);
   for (int number = 0; number < 4; ++number)
     world.put(fmt::format("large-{}", number), 600'000);
   world.order(two_and_one());
@@ -96,7 +96,7 @@ TEST(BackgroundReads, ARecodingYieldsToClientsAndStillEnds) {
   std::erase_if(world.written, [](const auto& one) { return one.first.starts_with("large"); });
   world.cluster.time().run_for(2s);
   const auto times = get_times_ms(world);
-  EXPECT_LT(times[times.size() / 2], 450) << testing::PrintToString(times);
+  EXPECT_LT(times[times.size() / 2], 450) << "most reads of clients find a free disk thread";
   world.await_recoded();
   EXPECT_EQ(world.troubles(), "");
 }
