@@ -1,6 +1,7 @@
 // A replica whose SQLite files are damaged notices, stops answering, and is rebuilt from the others
 // (docs/decisions/0057).
 #include "apps/testkit/faults/metadata_rot.hpp"
+#include "runtime/observe/reached.hpp"
 #include "tests/cluster/topologies.hpp"
 #include "tests/trials/quiet_checks.hpp"
 
@@ -21,6 +22,7 @@ protected:
     knobs shape;
     shape.topology = three_nodes + "\n[metadata]\npartitions = 1\n" + settings;
     shape.checkpoint_bytes = 4u << 10;
+    shape.tuning.laggard_bytes_max = 8u << 10;
     return shape;
   }
 
@@ -173,6 +175,25 @@ TEST_F(DamagedMetadata, NothingIsThrownAwayWhenAllReplicasAreDamaged) {
   }
   EXPECT_NE(cluster.leader_of(0), "");
   EXPECT_EQ(joined(cluster.own_ends()), "");
+}
+
+TEST_F(DamagedMetadata, AReplicaWithoutRoomForASnapshotStillStoresEntriesWithinABound) {
+  const auto cuts_before = reached_places()["partition.log_cut_without_state"];
+  const auto reserve = std::min<std::uint64_t>(64u << 20, cluster.shape().disk_bytes / 20);
+  cluster.crash(others[0]);
+  cluster.disk(others[0]).flip_bit(metadata_file(cluster, others[0], 1), 20, 0);
+  cluster.disk(others[0]).leave_free(reserve * 7 / 8);
+  ASSERT_TRUE(cluster.start(others[0]));
+  cluster.time().run_for(3s);
+  write(leader, 150);
+  cluster.crash(others[1]);
+  cluster.time().run_for(5s);
+  EXPECT_EQ(cluster.call(leader, "PUT", "/work/empty").status, 200);
+  EXPECT_TRUE(complains(others[0], "being rebuilt from " + leader));
+  EXPECT_GT(reached_places()["partition.log_cut_without_state"], cuts_before);
+  cluster.disk(others[0]).give_back();
+  cluster.start_all();
+  expect_repair();
 }
 
 TEST_F(DamagedMetadata, APowerFailureDuringTheRepairOnlyDelaysIt) {

@@ -3,6 +3,7 @@
 #include "apps/testkit/faults/metadata_rot.hpp"
 #include "runtime/observe/reached.hpp"
 #include "tests/trials/clock_check.hpp"
+#include "tests/trials/damage/damage_trial.hpp"
 #include "tests/trials/hang_check.hpp"
 #include "tests/trials/recovery_check.hpp"
 #include "tests/trials/regions/region_trial.hpp"
@@ -303,6 +304,7 @@ private:
 trial_report run_trial(const trial_options& what) {
   if (what.regions) return run_region_trial(what);
   if (what.tenants) return run_tenant_trial(what);
+  if (what.damage) return run_damage_trial(what);
   if (what.scenes) return run_scenes_alone(what.seed);
   trial one(what);
   try {

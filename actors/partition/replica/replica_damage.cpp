@@ -114,6 +114,7 @@ raft::index_t replica_turns::cut_index_without_state(bool force) const {
   const auto kept = 2 * options_.laggard_bytes_max;
   const auto bytes_max = force ? 0 : std::min(kept, log_share_.bytes.value_or(kept));
   if (core_->log_bytes() <= bytes_max) return 0;
+  DUNLIN_REACHED("partition.log_cut_without_state");
   const auto through =
       std::min({core_->commit(), core_->stored_index(), core_->index_keeping(bytes_max / 2)});
   return core_->wanted() ? std::min(through, core_->wanted()->at.index) : through;

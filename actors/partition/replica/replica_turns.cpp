@@ -32,7 +32,6 @@ std::chrono::microseconds replica_turns::now_us() const {
 }
 
 void replica_turns::start() try {
-  own_clock_.observe(*options_.clock, now());
   checkpointed_ = options_.recovered.compacted_index;
   const auto damage = open_state_at_start();
   auto restored = restored_from(std::exchange(options_.recovered, {}),
@@ -40,6 +39,7 @@ void replica_turns::start() try {
   restored.lacks_state = !machine_;
   if (machine_) restored.accepted = accepted();
   if (machine_ && !begin_where_log_and_state_agree(restored)) return;
+  own_clock_.observe(*options_.clock, now());
   raft::options config;
   config.self = options_.self;
   config.voters = options_.voters;
