@@ -24,7 +24,7 @@ class Clock(ClusterTest):
         self.assertEqual(dunlin("check", self.cluster.file).stderr, "")
         elsewhere = Cluster()
         self.addCleanup(elsewhere.close)
-        self.assertIn('cluster.lost_after = "1h"', dunlin("check", elsewhere.file).stderr)
+        self.assertIn('cluster.lost_after = "3600s"', dunlin("check", elsewhere.file).stderr)
 
 
 if __name__ == "__main__":
