@@ -136,6 +136,9 @@ task<void> audit_store(office& at, const std::string& name, ClassReport::Audit& 
   if (!of) throw jobs::refusal(fmt::format("the cluster has no store {:?}", name));
   store_audit audit(at, *of);
   co_await run_audit(at, audit, found);
+  // A scrub puts the objects of missing pages on the list of lost objects.
+  if (const auto& suspects = at.options.cluster->suspects; suspects && found.missing() > 0)
+    suspects->report_lost_disk();
 }
 
 task<void> expect_pages_in(office& at, const v1::StorageClass& moved) {

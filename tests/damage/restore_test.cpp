@@ -1,4 +1,5 @@
 // Restores of lost objects, of single files and of the cluster's settings.
+#include "actors/partition/files/rows.hpp"
 #include "apps/backup/file_buckets.hpp"
 #include "apps/backup/moment.hpp"
 #include "apps/backup/restore_run.hpp"
@@ -7,8 +8,6 @@
 #include "tests/classes/fixture.hpp"
 #include "tests/regions/sites.hpp"
 #include "tests/trials/backup_workload.hpp"
-
-#include <fmt/ranges.h>
 
 namespace dunlin::testkit {
 namespace {
@@ -182,44 +181,6 @@ TEST_F(LostObjects, ABackupThatLacksTheNewestVersionDoesNotPassForComplete) {
 
 using SavedSettings = LostObjects;
 
-TEST_F(SavedSettings, AWholeRestoreBringsClassesStoresAndTheHistoryBack) {
-  world.order(adding_class("two", "copies: 2"));
-  world.order(class_order(ClassOrder::MAKE_DEFAULT, "two"));
-  world.use(adding_store("far"));
-  world.put("key", 200'000);
-  backup::moment(desk.porters).keep_history(1h);
-  const auto saved = desk.take();
-
-  test_world fresh{{.racks = "123"}};
-  ASSERT_EQ(fresh.s3("DELETE", "").status, 204);
-  virtual_surroundings porters(fresh.cluster);
-  const auto done = backup::restore_all(
-      porters, {desk.archive, saved, {}, std::bind_front(order_class, std::ref(fresh.cluster))});
-  EXPECT_TRUE(done.is_complete()) << fmt::format("{}", fmt::join(porters.told(), "\n"));
-  EXPECT_EQ(fresh.stored(), (shares{{"external", 200'000}}));
-  EXPECT_TRUE(fresh.s3("GET", "key").body == world.written["key"]);
-  const auto map = fresh.cluster.layout();
-  EXPECT_EQ(classes::active_id(map, ""), classes::active_id(map, "two"));
-  EXPECT_EQ(backup::read_history(porters).keep_ms(), 3'600'000);
-}
-
-TEST_F(SavedSettings, AClassThatTheClusterCannotHaveIsNamed) {
-  world.use(adding_class("racks", "copies: 3 domain: RACK"));
-  world.put("key", 200'000);
-  const auto saved = desk.take();
-
-  test_world fresh{{.racks = "111"}};
-  ASSERT_EQ(fresh.s3("DELETE", "").status, 204);
-  virtual_surroundings porters(fresh.cluster);
-  const auto done = backup::restore_all(
-      porters, {desk.archive, saved, {}, std::bind_front(order_class, std::ref(fresh.cluster))});
-  EXPECT_FALSE(done.is_complete());
-  EXPECT_THAT(porters.told(),
-              ElementsAre(HasSubstr("class racks (3 copies, 1 per rack) is not restored"),
-                          HasSubstr("data names the class racks")));
-  EXPECT_TRUE(fresh.s3("GET", "key").body == world.written["key"]);
-}
-
 TEST_F(SavedSettings, WhatALaterReleaseHasSavedIsNotPassedOver) {
   auto saved = desk.take();
   auto& bucket = *saved.mutable_buckets(0);
@@ -257,19 +218,77 @@ TEST_F(SavedSettings, NoRestoreTakesDataOfAPinnedBucketToAStore) {
   store.is_spared = nullptr;
 }
 
-TEST(SavedStandby, ARestoreThatLacksItNamesItsRegionAndIsIncomplete) {
-  sites world;
-  world.add_standby("data");
-  backup_desk desk(world);
-  const auto saved = desk.take();
+/// Only one virtual cluster may exist at a time, so the backup outlives that of `take`.
+class NewCluster : public testing::Test {
+protected:
+  void take(virtual_cluster& of) {
+    backup_desk desk(of);
+    saved = desk.take();
+    archive = desk.archive;
+    shelf = std::move(desk.shelf);
+  }
 
-  test_world fresh{{.racks = "123"}};
-  ASSERT_EQ(fresh.s3("DELETE", "").status, 204);
-  virtual_surroundings porters(fresh.cluster);
-  EXPECT_FALSE(
-      backup::restore_bucket(porters, {desk.archive, saved, {}}, "data", "data").is_complete());
+  backup::restored restore() {
+    fresh.emplace(class_layout{.racks = "111"});
+    EXPECT_EQ(fresh->s3("DELETE", "").status, 204);
+    porters.emplace(fresh->cluster);
+    return backup::restore_all(
+        *porters, {*archive, saved, {}, std::bind_front(order_class, std::ref(fresh->cluster))});
+  }
+
+  std::unique_ptr<backup::shelf> shelf;
+  std::optional<backup::archive> archive;
+  v1::SavedCluster saved;
+  std::optional<test_world> fresh;
+  std::optional<virtual_surroundings> porters;
+  std::string bytes;
+};
+
+TEST_F(NewCluster, ItGetsTheClassesStoresAndTheHistory) {
+  {
+    test_world old{{.racks = "123"}};
+    old.order(adding_class("two", "copies: 2"));
+    old.order(class_order(ClassOrder::MAKE_DEFAULT, "two"));
+    old.use(adding_store("far"));
+    old.put("key", 200'000);
+    bytes = old.written["key"];
+    virtual_surroundings of_old(old.cluster);
+    backup::moment(of_old).keep_history(1h);
+    take(old.cluster);
+  }
+  EXPECT_TRUE(restore().is_complete());
+  EXPECT_THAT(porters->told(), IsEmpty());
+  EXPECT_EQ(fresh->stored(), (shares{{"external", 200'000}}));
+  EXPECT_TRUE(fresh->s3("GET", "key").body == bytes);
+  const auto map = fresh->cluster.layout();
+  EXPECT_EQ(classes::active_id(map, ""), classes::active_id(map, "two"));
+  EXPECT_EQ(backup::read_history(*porters).keep_ms(), 3'600'000);
+}
+
+TEST_F(NewCluster, AClassThatItCannotHaveIsNamed) {
+  {
+    test_world old{{.racks = "123"}};
+    old.use(adding_class("racks", "copies: 3 domain: RACK"));
+    old.put("key", 200'000);
+    bytes = old.written["key"];
+    take(old.cluster);
+  }
+  EXPECT_FALSE(restore().is_complete());
+  EXPECT_THAT(porters->told(),
+              ElementsAre(HasSubstr("class racks (3 copies, 1 per rack) is not restored"),
+                          HasSubstr("data names the class racks")));
+  EXPECT_TRUE(fresh->s3("GET", "key").body == bytes);
+}
+
+TEST_F(NewCluster, AMissingStandbyIsNamedWithItsRegion) {
+  {
+    sites old;
+    old.add_standby("data");
+    take(old);
+  }
+  EXPECT_FALSE(restore().is_complete());
   ASSERT_NE(saved.buckets(0).standby_region(), "");
-  EXPECT_THAT(porters.told(),
+  EXPECT_THAT(porters->told(),
               Contains(HasSubstr("standby add FILE data " + saved.buckets(0).standby_region())));
 }
 
@@ -389,6 +408,30 @@ TEST_F(LostFiles, ADirectoryComesBackWithItsAttributesLinksAndHoles) {
   EXPECT_EQ(desk->inode("top/dir2").number(), 0U);
   EXPECT_THAT(s3("HEAD", "top/dir/deep/large").headers,
               Contains(testing::Field(&http::header::value, "text/x-saved")));
+}
+
+TEST_F(LostFiles, ADirectoryWithSeveralLeavesComesBackWhole) {
+  constexpr std::uint32_t names = 60;
+  auto settings = files::settings_of(desk->bucket("home"));
+  settings.set_leaf_entries(8);
+  v1::Command command;
+  command.mutable_change_bucket()->set_name("home");
+  command.mutable_change_bucket()->set_id(desk->bucket("home").id());
+  *command.mutable_change_bucket()->add_set() = files::as_setting(settings);
+  backup::order(desk->porters, backup::routed(backup::to_partition(0), command), "tuning");
+  split_at(128);
+  for (std::uint32_t number = 0; number < names; ++number)
+    put("wide/" + std::to_string(number), 10);
+  const auto is_array = [](const auto& row) {
+    return keys::read_tail(row.first)->rest.starts_with(files::rows::array.suffix);
+  };
+  const auto stored = rows();
+  ASSERT_TRUE(std::ranges::any_of(stored.of(files::tables::maps), is_array));
+
+  EXPECT_EQ(restore(desk->take(), "wide", "again").versions, names);
+  for (std::uint32_t number = 0; number < names; ++number)
+    EXPECT_EQ(s3("GET", "again/" + std::to_string(number)).body,
+              s3("GET", "wide/" + std::to_string(number)).body);
 }
 
 TEST_F(LostFiles, AFileReplacesItsSuccessorButNoDirectory) {

@@ -132,4 +132,3 @@ TEST_F(SharedStore, AnOperatorCanForceAMoveThatLeavesPagesBehind) {
 
 }  // namespace
 }  // namespace dunlin::testkit
-#include "tests/damage/restore_test.cpp"

@@ -3,6 +3,7 @@
 #include "actors/partition/machine/loans.hpp"
 #include "apps/backup/calls.hpp"
 #include "apps/backup/restoring.hpp"
+#include "apps/backup/saved_tree.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/reached.hpp"
 #include "tests/cluster/world_fixture.hpp"
@@ -217,6 +218,12 @@ TEST_F(Spread, ABackupInTheMiddleOfARenameRestoresOneNameAndNoEvent) {
   EXPECT_EQ(cluster.call("a1", "GET", "/copy/from/file").status, 404);
   expect_no_intent_soon();
   EXPECT_EQ(events_added(), 2U);  // The original reports the old name and the new one.
+  std::vector<std::string> paths;
+  backup::saved_tree(archive, saved.buckets(0), [] {}).walk([&](const auto& path, const auto&) {
+    paths.push_back(path);
+    return true;
+  });
+  EXPECT_THAT(paths, testing::UnorderedElementsAre("from", "to", "to/file"));
 }
 
 TEST_F(Spread, ManyAbandonedTransactionsEndSoonOnASlowNetwork) {

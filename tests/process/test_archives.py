@@ -140,14 +140,19 @@ class ReleasedArchive(test_backup.Commands, Opening):
         self.restores("2a9a907")
 
     def test_the_backup_of_format_18_restores(self):
-        self.restores("ee103ea")
+        self.restores("ee103ea", coded=("--code", "2+1"), twice=("--copies", "2"))
 
-    def restores(self, release):
+    def restores(self, release, **classes):
+        """`classes` are those that the buckets name. Backups of that time do not hold them."""
         folder, file = self.open(release)
         for name in "n1", "n2", "n3":
             shutil.rmtree(f"{folder}/data/{name}")
         self.does("init", file, "--found")
         self.up(file)
+        said = self.does("restore", file, f"{folder}/archive", code=1 if classes else 0)
+        for name, definition in classes.items():
+            self.assertIn(f"names the class {name}", said)
+            self.does("class", "add", file, name, "--sets", "3", *definition)
         self.does("restore", file, f"{folder}/archive")
         self.compare(folder, file)
 
