@@ -15,7 +15,8 @@ static constexpr std::string_view hidden_fields =
     "AnswerRecord.payload CommandReply.payload ModuleCall.payload ModuleRecord.payload "
     "QueryReply.payload ExternalStore.sealed_secret OutboxRecord.part CopyPiece.data "
     "ModuleSetting.value SmallBody.bytes StateRow.value Ticket.secret "
-    "WorldCommand.Invite.invitation ";
+    "WorldCommand.Invite.invitation PorterCall.Files.command PorterCall.Files.query "
+    "PorterAnswer.files ";
 
 /// Names, ids, positions and metadata.
 static constexpr std::string_view shown_fields =
@@ -60,7 +61,8 @@ static constexpr std::string_view shown_fields =
     "SavedBucket.sealed_by SavedVersion.key SealBucket.bucket_id Session.managed_policies "
     "Session.policy SetBucketRules.bucket_id SetQuota.bucket_id StateRow.key "
     "UploadRecord.upload_id UserRecord.attached UserRecord.groups UserRecord.inline_policies "
-    "Weigh.from WorldCommand.Settle.name WorldQuery.unsettled_after WorldReply.next_after ";
+    "Weigh.from WorldCommand.Settle.name WorldQuery.unsettled_after WorldReply.next_after "
+    "PorterCall.Files.bucket_id SavedBucket.unreadable_names NodeStatus.sealing_keys ";
 
 field_class class_of(const google::protobuf::FieldDescriptor& field) {
   const auto word = " " + field.full_name().substr(field.file()->package().size() + 1) + " ";

@@ -24,11 +24,9 @@ task<void> loss_watch::run_round(jobs::progress& run) {
 }
 
 task<void> loss_watch::request_scrub(const signs& met) {
+  // A query shows whether the partition knows the command.
   ListQuery state;
   co_await at_.ask(state);
-  // The disks of a new cluster are empty too.
-  const auto buckets = co_await at_.list_buckets();
-  if (buckets.empty()) co_return;
   auto command = at_.starting(Scrub::DAMAGE);
   auto& wish = *command.mutable_start();
   wish.mutable_hints()->set_pages_are_lost(met.has_lost_pages);

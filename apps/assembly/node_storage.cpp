@@ -27,12 +27,12 @@ store_opener opener(const node_context& of) {
     options.extent_bytes_max = of.options.tuning.extent_bytes_max;
   of.board->post("pages", notices::weight::trouble, "its pages are still being opened");
   return [ports = of.ports, cluster = of.cluster.options, self = of.self, options, board = of.board,
-          suspects = of.suspects, founding = of.folder->founding(),
+          suspects = of.suspects, is_new = of.options.may_found, founding = of.folder->founding(),
           tell = of.options.opened_pages]() -> result<shared_store> {
     auto store = open_pages(ports, cluster, self, options, founding);
     if (!store) return store.error();
     if (tell) tell(*store);
-    if (may_have_lost_a_disk((*store)->status())) suspects->report_lost_disk();
+    if (!is_new && may_have_lost_a_disk((*store)->status())) suspects->report_lost_disk();
     board->withdraw("pages");
     return store;
   };

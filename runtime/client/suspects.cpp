@@ -16,13 +16,14 @@ static bool add_signs(std::set<Sign>& to, const std::set<Sign>& more, std::size_
 
 void suspect_board::add(const signs& more, bool wakes) {
   const std::lock_guard lock(guard_);
-  const auto was_empty = waiting_.empty();
+  // A failed read must not wait behind a sign that was put back.
+  const auto is_first = more.reads.empty() ? waiting_.empty() : waiting_.reads.empty();
   if (!add_signs(waiting_.reads, more.reads, reads_max) || more.needs_scrub)
     waiting_.needs_scrub = true;
   if (!add_signs(waiting_.pages, more.pages, pages_max) || more.has_more_pages)
     waiting_.has_more_pages = true;
   if (more.has_lost_pages) waiting_.has_lost_pages = true;
-  if (wakes && was_empty && wake_) wake_();
+  if (wakes && is_first && wake_) wake_();
 }
 
 void suspect_board::report(suspect read) { add({.reads = {std::move(read)}}, true); }

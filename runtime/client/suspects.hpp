@@ -38,7 +38,7 @@ public:
   void report_lost_page(const std::string& page, bool is_damaged);
   void report_lost_disk();
 
-  /// `wake` is called for the first sign after each take(). It must not block.
+  /// `wake` is called when a sign or a failed read is the first that waits. It must not block.
   void listen(std::function<void()> wake);
   signs take();
   /// Keeps signs that could not be followed up for the next take(), and wakes nobody.

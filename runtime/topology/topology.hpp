@@ -248,11 +248,6 @@ struct settings {
   std::uint32_t hops_kept = 32'768;  ///< by each node, for `dunlin explain`; 0: none
   bool joins_by_seed = false;        ///< who has a certificate may join without being in the file
   region_settings among_regions;
-  /// Others take over what a node holds that has not answered for so long; 0: never.
-  std::chrono::milliseconds lost_after{0};
-  std::uint64_t split_bytes = 0;  ///< a larger partition is split; 0: never
-  std::uint32_t split_rate = 0;   ///< so is one with more requests a second; 0: never
-  double free_min = 0;  ///< of a storage node's room: below it sets go to others; 0: never
   nfs_settings nfs;
   console_settings console;
   std::vector<oidc_provider> oidc;

@@ -17,7 +17,7 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 
 struct scrub_world : damage_world {
-  explicit scrub_world(const std::string& scrub_interval = "0s")
+  explicit scrub_world(const std::string& scrub_interval = "28d")
       : damage_world(seeds(1).front(), scrub_interval) {
     std::cout << "DUNLIN_SEED=" << cluster.seed() << "\n";
   }
@@ -74,7 +74,7 @@ TEST(Scrub, RunsRegularly) {
 TEST(Scrub, AFailedReadListsItsObjectAtOnce) {
   scrub_world world;
   item_names lost;
-  for (const auto* bucket : {"kept", "home"}) {
+  for (const auto* bucket : {"kept", "cold", "home"}) {
     const auto name = *lost.insert(world.put_and_lose(bucket, "dir/read")).first;
     EXPECT_EQ(world.get(name).status, 500);
   }

@@ -18,7 +18,7 @@ class damage_trial {
 public:
   damage_trial(const trial_options& what, findings& found, trial_report& report)
       : is_regular_(what.seed / 8 % 2 == 0),
-        world_(what.seed, is_regular_ ? "15s" : "0s"),
+        world_(what.seed, is_regular_ ? "15s" : "28d"),
         found_(found),
         report_(report) {
     report_.knobs["regular scrubs"] = is_regular_ ? "1" : "0";

@@ -20,7 +20,7 @@ public:
   static inline const std::vector<node_id> servers{"n1", "n2", "n3"},
       stores{"s1", "s2", "s3", "s4"};
 
-  explicit damage_world(std::uint64_t seed, const std::string& scrub_interval = "0s");
+  explicit damage_world(std::uint64_t seed, const std::string& scrub_interval = "28d");
 
   /// These repeat a request until it succeeds. They return the item's name.
   std::string put(const std::string& bucket, const std::string& key, std::size_t size);
