@@ -39,4 +39,5 @@ def run(seconds: int, before: str | None = None) -> list[dict]:
                 for port, binary in ((22200, None), (22250, before))]
         with ThreadPoolExecutor() as pool:
             list(pool.map(lambda entry: put_each(entry[0], entry[1], PATHS, SIZE), both))
-        return [compare(both, method, seconds) for method in ("PUT", "GET")]
+        figures = [compare(both, method, seconds) for method in ("PUT", "GET")]
+    return figures
