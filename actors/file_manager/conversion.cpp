@@ -119,6 +119,7 @@ private:
     report_.add_consequences("Writes get the status 503 until the conversion has finished.");
     report_.add_consequences(
         "Multipart objects lose their part numbers, and the metadata proxy refuses the bucket.");
+    report_.add_consequences("Open uploads become files when they are completed.");
     if (has_events)
       report_.add_consequences(
           "The conversion causes no events. Afterwards NFS clients cause events too.");
@@ -160,7 +161,6 @@ private:
         return check_upload(page.uploads(static_cast<int>(index)));
       });
       co_await checking;
-      report_.set_open_uploads(report_.open_uploads() + count);
       more = page.truncated() && beyond == page.uploads().end();
       wish.set_key_marker(page.next_after());
       wish.set_upload_id_marker(page.next_upload_id());
@@ -170,6 +170,7 @@ private:
   task<void> check_upload(const v1::ListedUpload& upload) {
     const auto& key = upload.key();
     const auto object = [&](const char* why) {
+      report_.set_open_uploads(report_.open_uploads() + 1);
       report_.add_obstacles(
           fmt::format("an open upload to {:?} {}; complete or abort it", key, why));
     };

@@ -87,13 +87,13 @@ void show_conversion_plan(const BucketReport& report) {
   if (report.lost_checksums() > 0)
     std::cout << fmt::format("objects that lose their composite checksum: {}\n",
                              report.lost_checksums());
+  if (report.open_uploads() > 0)
+    std::cout << fmt::format("open uploads that could not become files: {}\n",
+                             report.open_uploads());
   if (!report.obstacles().empty()) return;
   if (report.external_objects() > 0)
     std::cout << fmt::format("objects that stay in external stores: {}, with {} bytes\n",
                              report.external_objects(), report.external_bytes());
-  if (report.open_uploads() > 0)
-    std::cout << fmt::format("open uploads, which become files when they are completed: {}\n",
-                             report.open_uploads());
   for (const auto& one : report.consequences())
     std::cout << one << "\n";
 }

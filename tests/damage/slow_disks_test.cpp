@@ -189,7 +189,7 @@ TEST(Conversion, RefusesWhileAnOpenUploadCouldNotBecomeAFile) {
   ASSERT_EQ(world.s3("POST", "sealed", "uploads=", "", {sealed}).status, 200);
   for (const auto only_plan : {true, false}) {
     const auto report = convert(world.cluster, "a1", only_plan);
-    EXPECT_EQ(report.open_uploads(), 5U);
+    EXPECT_EQ(report.open_uploads(), 4U);
     EXPECT_THAT(report.obstacles(), ElementsAre(HasSubstr("\"a//b\" names no file"),
                                                 HasSubstr("\"directory\" names the directory"),
                                                 HasSubstr("\"file/below\" lies below"),

@@ -41,8 +41,11 @@ asio::awaitable<void> peer_pool::run(call_ptr waiting) {
   if (closed_) co_return waiting->done(ec::stopping);
   if (busy_ >= options_.connections_max) {
     if (line_.size() >= options_.waiting_max) co_return waiting->done(ec::overloaded);
+    const auto timeout = waiting->deadline - clock::now();
     const auto mine = co_await wait_for_turn(waiting);
     if (!mine) co_return waiting->done(closed_ ? ec::stopping : ec::timed_out);
+    // With only the rest of its time, the exchange would break off and take the connection with it.
+    waiting->deadline = clock::now() + timeout;
   } else {
     ++busy_;
   }

@@ -161,6 +161,17 @@ TEST_F(HeldBulk, EndsWaitingAndRunningExchangesAtTheirDeadline) {
   EXPECT_TRUE(answers[2]);
 }
 
+TEST_F(HeldBulk, GivesAnExchangeItsWholeTimeAfterTheWaitForAConnection) {
+  client_options = options("n2");
+  client_options->connections_max = 1;
+  serve_held();
+  const auto began = std::chrono::steady_clock::now();
+  ask({"runs", nullptr}, 300ms);
+  ask({"waits", nullptr}, 1000ms);
+  ASSERT_TRUE(answered(2));
+  EXPECT_GE(std::chrono::steady_clock::now() - began, 1250ms);
+}
+
 TEST_F(HeldBulk, TellsThatThePeerWasLost) {
   serve_held();
   ask({"", nullptr});
