@@ -11,6 +11,7 @@ add_subdirectory(classes)
 add_subdirectory(events)
 add_subdirectory(replication)
 add_subdirectory(usage)
+add_subdirectory(damage)
 add_subdirectory(rest)
 
 dunlin_library(announcer_core GROUP partition

@@ -11,9 +11,9 @@ static constexpr std::chrono::seconds census_timeout{5};
 
 /// Returns the id before this one, or nothing for the first id of all.
 static std::string page_before(std::string page) {
-  for (auto& byte : page | std::views::reverse) {
-    byte = static_cast<char>(byte - 1);
-    if (byte != '\xff') return page;
+  for (auto byte = page.rbegin(); byte != page.rend(); ++byte) {
+    *byte = static_cast<char>(*byte - 1);
+    if (*byte != '\xff') return page;
   }
   return {};
 }

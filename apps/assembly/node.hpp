@@ -46,7 +46,7 @@
 #include <string>
 
 namespace dunlin {
-class disk_watch;
+class disk_timings;
 }
 
 namespace dunlin::raft {
@@ -102,7 +102,7 @@ struct node_ports {
   sockets::stream_port* nfs = nullptr;             ///< null: the node has no `nfs` address
   std::shared_ptr<s3_client::transport> stores{};  ///< null: external stores cannot be reached
   /// Times the calls to `storage` and to mounted folders. Null: nothing is timed.
-  std::shared_ptr<disk_watch> disk_times{};
+  std::shared_ptr<disk_timings> disk_times{};
   std::shared_ptr<outlets::port> outlets{};  ///< may be null if the topology has no targets
 };
 

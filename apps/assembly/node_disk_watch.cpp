@@ -1,6 +1,6 @@
 #include "apps/assembly/node_disk_watch.hpp"
 
-#include "runtime/disk/disk_watch.hpp"
+#include "runtime/disk/disk_timings.hpp"
 #include "runtime/monotonic.hpp"
 
 namespace dunlin::assembly {
@@ -9,7 +9,7 @@ namespace {
 constexpr std::chrono::seconds disk_look_interval{2};
 
 struct disk_reporter {
-  std::shared_ptr<disk_watch> watch;
+  std::shared_ptr<disk_timings> watch;
   std::shared_ptr<notices> board;
   std::shared_ptr<metrics> counts;
   std::set<std::string> posted{};

@@ -219,7 +219,7 @@ result<void> open_nfs(process_ports& made, const topology::settings& all,
 
 // Where a disk is not mounted its folder is missing: made here, it would fill another disk.
 result<std::shared_ptr<disk>> mount(const std::shared_ptr<metrics>& counts,
-                                    const std::shared_ptr<disk_watch>& watch,
+                                    const std::shared_ptr<disk_timings>& watch,
                                     const std::string& path) {
   struct mounted {
     std::shared_ptr<metrics> counts;
@@ -283,7 +283,7 @@ result<process_ports> open_process_ports(const topology::cluster& of, const topo
   // Before anything is read: recovery cuts logs, and two processes would cut each other's.
   if (auto done = made.folder->claim(); !done)
     return failed("node.folder_taken_by_another_process", self.folder, done.error());
-  made.disk_times = std::make_shared<disk_watch>();
+  made.disk_times = std::make_shared<disk_timings>();
   made.storage = make_timed_disk(*made.folder, *made.counts, made.disk_times->add(self.folder));
   if (auto done = open_links(made, of, self, std::move(threads)); !done) return done.error();
   made.faults = std::make_shared<faults::fault_switch>();

@@ -19,7 +19,7 @@ struct process_ports {
   std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<random_source> random;
   std::shared_ptr<faults::fault_switch> faults;  ///< to be stopped before the actors end
-  std::shared_ptr<disk_watch> disk_times;
+  std::shared_ptr<disk_timings> disk_times;
   std::unique_ptr<posix_disk> folder;
   std::unique_ptr<disk> storage;  ///< the folder, its calls timed
   crypto::bundle bundle;          ///< watched

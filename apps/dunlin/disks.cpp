@@ -2,7 +2,7 @@
 #include "apps/cluster_view/room_view.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/poll.hpp"
-#include "runtime/disk/disk_watch.hpp"
+#include "runtime/disk/disk_timings.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "runtime/disk/disk.hpp"
-#include "runtime/disk/disk_watch.hpp"
+#include "runtime/disk/disk_timings.hpp"
 #include "runtime/observe/metrics.hpp"
 
 #include <memory>

@@ -1,9 +1,12 @@
 // The scrub and the list of lost objects.
 #include "actors/scrub/scrub_schedule.hpp"
+#include "messages/damage/desk.hpp"
 #include "tests/cluster/topologies.hpp"
 #include "tests/trials/damage/damage_trial.hpp"
 #include "tests/trials/damage/damage_world.hpp"
 #include "tests/trials/files/virtual_mount.hpp"
+#include "tests/trials/regions/standby_world.hpp"
+#include "tests/trials/role_orders.hpp"
 
 #include <gmock/gmock.h>
 
@@ -163,6 +166,81 @@ TEST(Scrub, AnotherNodeContinuesThroughASplitBucketOfManyPages) {
               [&] { return world.order(DamageOrder::STATUS).scrubs(0).progress().done(); });
   EXPECT_EQ(world.order(DamageOrder::STATUS).scrubs(0).progress().objects(), 300U);
   EXPECT_EQ(world.listed(), lost);
+}
+
+TEST(Scrub, TheObjectsOfANodeAreLostOnlyWhenItIsGivenUp) {
+  scrub_world world;
+  for (int number = 0; number < 20; ++number)
+    world.put("copied", std::to_string(number), 20'000);
+  const auto holders = world.cluster.replica_set_nodes(world.cluster.layout().replica_sets(0).id());
+  world.cluster.crash(holders[0]);
+  world.lose_node(holders[1]);
+  world.cluster.time().run_for(20s);
+  EXPECT_THAT(world.listed(), IsEmpty());
+
+  v1::LayoutOrder removal;
+  removal.set_action(v1::LayoutOrder::REMOVE);
+  removal.set_node(holders[0]);
+  removal.set_force(true);
+  ASSERT_EQ(world.cluster.order("n1", removal).refusal(), "");
+  world.await("the list", [&] { return !world.listed().empty(); });
+  world.cluster.time().run_for(20s);
+  const auto listed = world.listed();
+  EXPECT_EQ(listed, world.unreadable());
+}
+
+damage::DamageReport ask_about_damage(virtual_cluster& cluster, const node_id& through,
+                                      DamageOrder::Action action) {
+  DamageOrder order;
+  order.set_action(action);
+  return wait_for_callback<damage::DamageReport>(cluster, [&](auto done) {
+    order_role(cluster, cluster.roles(through).find<damage::desk_actor>("scrub manager"), order,
+               damage::DamageReport(), std::function<void(const damage::DamageReport&)>(done));
+  });
+}
+
+void erase_all_pages(virtual_cluster& cluster, const node_id& name) {
+  const auto store = cluster.pages(name);
+  for (const auto held = store->pages_after("", 100).value(); const auto& one : held)
+    ASSERT_TRUE(store->free(one.page, 1));
+}
+
+TEST(Scrub, AStandbyIsCheckedInItsOwnRegion) {
+  standby_world world(seeds(1).front());
+  world.make_versioned(first_site, "data");
+  world.must(first_site, "PUT", "/data/key", std::string(40'000, 'x'));
+  world.add_standby("data");
+  erase_all_pages(world, "w1");
+  for (const auto* node : {"n1", "w1"})
+    ASSERT_EQ(ask_about_damage(world, node, DamageOrder::SCRUB).refusal(), "");
+  world.time().run_for(5s);
+  EXPECT_THAT(ask_about_damage(world, "n1", DamageOrder::LIST).losses(), IsEmpty());
+  const auto listed = ask_about_damage(world, "w1", DamageOrder::LIST);
+  ASSERT_EQ(listed.losses_size(), 1);
+  EXPECT_EQ(listed.losses(0).target().key(), "key");
+  EXPECT_TRUE(listed.losses(0).in_standby());
+}
+
+TEST(Scrub, AFailedReadWaitsForTheEndOfAnUpgradeWithoutAnyTrouble) {
+  virtual_cluster cluster(seeds(1).front(), three_nodes);
+  cluster.set_release("n3", damage::release - 1);
+  cluster.start_all();
+  ASSERT_TRUE(cluster.wait_until_ready(30s));
+  cluster.call("n1", "PUT", "/data");
+  cluster.call("n1", "PUT", "/data/key", "", std::string(40'000, 'x'));
+  cluster.time().run_for(1s);
+  for (const auto& name : cluster.nodes())
+    erase_all_pages(cluster, name);
+  EXPECT_EQ(cluster.call("n1", "GET", "/data/key").status, 500);
+  cluster.time().run_for(80s);
+  EXPECT_TRUE(ask_about_damage(cluster, "n1", DamageOrder::SCRUB).too_early());
+  EXPECT_THAT(cluster.status("n1").troubles(), IsEmpty());
+
+  cluster.crash("n3");
+  cluster.set_release("n3", damage::release);
+  cluster.start("n3");
+  cluster.time().run_for(30s);
+  EXPECT_EQ(ask_about_damage(cluster, "n2", DamageOrder::LIST).losses_size(), 1);
 }
 
 TEST(ScrubSchedule, StartsOneForALostNodeAnOpenQuestionOrAnOldResult) {

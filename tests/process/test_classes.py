@@ -126,7 +126,9 @@ class Classes(unittest.TestCase):
         self.assertIn("cannot be read now", self.run_ok("policy show", "objects"))
         for name in names[:3]:
             self.cluster.start_node(name)
-        wait_for("the data are named", 60, lambda: "files in bucket files" in (text := self.status_text()) and '" in bucket objects' in text)
+        wait_for("the data are named", 60,
+                 lambda: "bucket files\n  file" in (text := dunlin("damage", self.cluster.file).stdout) and "bucket objects\n  key" in text)
+        self.assertIn("are lost: see `dunlin damage`", self.status_text())
         wait_for("a clear error", 30, lambda: b"Too few intact" in self.request("GET", "/objects/0").body)
         self.assertLessEqual(self.read_all(), {200, 500, 503})
 

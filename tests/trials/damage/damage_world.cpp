@@ -148,8 +148,7 @@ void damage_world::patch(const std::string& path, std::uint64_t offset, std::siz
   virtual_mount mount(cluster, fmt::format("client-{}", random()));
   mount.client.uid = 0;
   auto file = await_in(cluster, mount.client.mount("home"));
-  for (const auto step : std::views::split(path, '/'))
-    file = await_in(cluster, mount.client.look_up(file, {step.begin(), step.end()}));
+  file = await_in(cluster, mount.client.look_up(file, path));
   const auto bytes = random_bytes(size);
   await_in(cluster, mount.client.write(file, offset, bytes));
   await_in(cluster, mount.client.unmount());

@@ -26,7 +26,7 @@ public:
   std::string put(const std::string& bucket, const std::string& key, std::size_t size);
   std::string put_as_upload(const std::string& bucket, const std::string& key, std::size_t size);
   void remove(const std::string& name);
-  /// Overwrites a part of a file through NFS.
+  /// Overwrites a part of a file in the root directory through NFS.
   void patch(const std::string& path, std::uint64_t offset, std::size_t size);
   void split(const std::string& bucket, const std::string& key);
 

@@ -1,4 +1,4 @@
-#include "runtime/disk/disk_watch.hpp"
+#include "runtime/disk/disk_timings.hpp"
 
 #include <fmt/format.h>
 
@@ -53,7 +53,7 @@ auto disk_calls::slow(time now) const -> std::optional<slowness> {
   return std::nullopt;
 }
 
-std::shared_ptr<disk_calls> disk_watch::add(std::string folder) {
+std::shared_ptr<disk_calls> disk_timings::add(std::string folder) {
   auto calls = std::make_shared<disk_calls>();
   const std::scoped_lock held(guard_);
   std::erase_if(disks_, [](const auto& one) { return one.second.expired(); });
@@ -61,7 +61,7 @@ std::shared_ptr<disk_calls> disk_watch::add(std::string folder) {
   return calls;
 }
 
-std::vector<disk_watch::finding> disk_watch::look(disk_calls::time now) const {
+std::vector<disk_timings::finding> disk_timings::look(disk_calls::time now) const {
   static constexpr std::array names{"reads", "writes", "syncs"};
   using seconds = std::chrono::duration<double>;
   const std::scoped_lock held(guard_);

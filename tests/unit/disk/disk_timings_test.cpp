@@ -1,4 +1,4 @@
-#include "runtime/disk/disk_watch.hpp"
+#include "runtime/disk/disk_timings.hpp"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@ namespace dunlin {
 
 using namespace std::chrono_literals;
 
-struct DiskWatch : ::testing::Test {
+struct DiskTimings : ::testing::Test {
   void read(int count, disk_calls::time each, bool of_pages = true) {
     for (; count > 0; --count) {
       const auto call = calls->begin(disk_calls::kind::read, of_pages, now);
@@ -18,12 +18,12 @@ struct DiskWatch : ::testing::Test {
     return found.hanging + found.slow;
   }
 
-  disk_watch watch;
+  disk_timings watch;
   std::shared_ptr<disk_calls> calls = watch.add("/mnt/a");
   disk_calls::time now = 1000s;
 };
 
-TEST_F(DiskWatch, NamesASlowDiskUntilItRecoversOrRests) {
+TEST_F(DiskTimings, NamesASlowDiskUntilItRecoversOrRests) {
   read(4, 1200ms);
   read(100, 1ms, false);
   EXPECT_EQ(said(), "disk /mnt/a is slow: reads take about 1.2 s");
@@ -34,7 +34,7 @@ TEST_F(DiskWatch, NamesASlowDiskUntilItRecoversOrRests) {
   EXPECT_EQ(said(), "");
 }
 
-TEST_F(DiskWatch, IgnoresRareSlowCallsAndOnePauseOfTheProcess) {
+TEST_F(DiskTimings, IgnoresRareSlowCallsAndOnePauseOfTheProcess) {
   for (int round = 0; round < 20; ++round) {
     read(1, 2s);
     read(7, 1ms);
@@ -50,7 +50,7 @@ TEST_F(DiskWatch, IgnoresRareSlowCallsAndOnePauseOfTheProcess) {
   EXPECT_EQ(said(), "");
 }
 
-TEST_F(DiskWatch, NamesAHangingCallAmongQuickOnes) {
+TEST_F(DiskTimings, NamesAHangingCallAmongQuickOnes) {
   const auto stuck = calls->begin(disk_calls::kind::sync, true, now);
   read(190, 100ms);
   EXPECT_EQ(said(), "");

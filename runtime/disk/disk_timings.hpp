@@ -1,4 +1,4 @@
-/// DISK WATCH: finds the slow and the hanging disks of a node. It judges only the time that calls
+/// DISK TIMINGS: finds the slow and the hanging disks of a node. It judges only the time that calls
 /// spend in the operating system, so long queues in a busy node raise no alarm. The caller gives
 /// the time. Any thread may use it.
 #pragma once
@@ -53,7 +53,7 @@ private:
   std::array<std::atomic<time>, slots> running_{};  ///< when each began; zero: the slot is free
 };
 
-class disk_watch {
+class disk_timings {
 public:
   struct finding {
     std::string folder;
