@@ -15,9 +15,12 @@ constexpr std::size_t copies_at_once = 4;
 std::string wish_of(const v1::ClusterMap& map, const v1::ProtectionPolicy& policy,
                     std::uint64_t tick) {
   auto text = std::to_string(tick);
-  for (const auto tier : tier_names)
-    text += fmt::format(
-        " {}", active_id(map, placement_in(policy, tier).class_name()).value_or(UINT32_MAX));
+  for (const auto tier : tier_names) {
+    const auto id = active_id(map, placement_in(policy, tier).class_name());
+    const auto* of = id ? find_class(map, *id) : nullptr;
+    // What has failed at a store's former address says nothing about the new one.
+    text += fmt::format(" {}{}", id.value_or(UINT32_MAX), of ? of->store().url() : "");
+  }
   return text;
 }
 
@@ -99,6 +102,7 @@ task<void> recoder::visit(const v1::BucketRecord& bucket, jobs::progress& run) {
     co_await take_turn(bucket, walk, run);
     run.more = run.more || walk.cursor;
   } catch (const jobs::failure& met) {
+    walk.due = std::min(walk.due, at_.work.now() + retry_interval);
     // A bucket that is being deleted may be sealed.
     if (!met.retryable)
       walk.last_obstacle = met.why;

@@ -93,7 +93,8 @@ task<ListReply> review_page(scrub_calls& at, ListQuery::Page page) {
   *query.mutable_losses() = std::move(page);
   auto listed = co_await at.ask(query);
   if (listed.losses().empty()) co_return listed;
-  span_checker checker(at, co_await jobs::read_map(at.work), true);
+  auto map = co_await jobs::read_map(at.work);
+  span_checker checker(at, std::move(map), true);
   std::vector<judgement> judged(listed.losses_size());
   const auto judge = [&](std::size_t index) -> task<void> {
     judged[index] = co_await review(at, checker, listed.losses(static_cast<int>(index)));

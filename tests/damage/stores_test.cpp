@@ -123,6 +123,20 @@ TEST_F(SharedStore, ItsUrlChangesOnlyToAnAddressWithAllPages) {
   EXPECT_EQ(pages_after_deleting("one"), 1U);
 }
 
+TEST_F(SharedStore, ANewUrlEndsAllTroublesOfTheOldOneAtOnce) {
+  store.trouble = virtual_store::fault::refuses;
+  store.is_spared = [](const std::string& url) { return url.starts_with("https://new.invalid"); };
+  copy_store("moved");
+  // A change of the bucket makes the recoder write its marker again.
+  world.s3("PUT", "", "tagging=", "<Tagging><TagSet/></Tagging>");
+  world.await("the trouble",
+              [&] { return world.troubles().find("policy says") != std::string::npos; });
+  world.cluster.time().run_for(4s);
+  world.order(moving_store("moved"));
+  world.cluster.time().run_for(1s);
+  EXPECT_EQ(world.troubles(), "");
+}
+
 TEST_F(SharedStore, AnOperatorCanForceAMoveThatLeavesPagesBehind) {
   auto order = moving_store("empty");
   order.set_action(ClassOrder::ADD_UNCHECKED);

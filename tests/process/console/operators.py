@@ -20,7 +20,8 @@ USER_PAGES = {"buckets": ("buckets", "kept"), "folder": ("buckets?bucket=kept", 
               "users": ("users", "root"), "replication": ("replication", "No bucket has")}
 OPERATOR_PAGES = {"overview": "Nodes and leaders", "nodes": "certificate until", "partitions": "0x0000000000000000", "caches": "cluster_map",
                   "balance": "All settings in use", "files": "Sessions", "regions": "not connected", "requests": "Refresh",
-                  "actors?name=partition/0": "term:", "log": "node.started", "pools": "No node belongs", "jobs": "recode\tn1"}
+                  "actors?name=partition/0": "term:", "log": "node.started", "pools": "No node belongs", "jobs": "recode\tn1",
+                  "damage": "No object or file is known to be lost"}
 
 
 class Operators(Served):
