@@ -182,7 +182,7 @@ class Degraded(Served):
             os.kill(pids["n2"], signal.SIGKILL)
             self.sign_in()
             page.see("The cluster is down")
-            for name, words in {**OPERATOR_PAGES, "pools": "the root partition does not answer"}.items():
+            for name, words in {**OPERATOR_PAGES, "pools": "the root partition does not answer", "damage": "got no answer"}.items():
                 page.go(name)
                 page.see(words)
                 self.check_looks(name)
