@@ -16,8 +16,8 @@ struct taken {
   std::uint64_t stranded = 0;  ///< buckets whose writes are in no backup; each is told
 };
 
-/// Of these buckets; none: of all, and of users and policies. Versions and files that the cluster
-/// has lost are told, counted and left out. `at_ms`: as they were then; 0: as they are.
+/// Saves these buckets, or without any name all buckets, users and policies. It reports, counts and
+/// leaves out the versions and files that are lost. Unless `at_ms` is 0, it saves that past time.
 taken take_backup(surroundings& in, const archive& into, const std::set<std::string>& buckets,
                   std::int64_t at_ms = 0);
 

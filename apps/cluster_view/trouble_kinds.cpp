@@ -35,7 +35,7 @@ const std::vector<kind_row>& kind_rows() {
       {"foreign_node", any_node, {"layout", "founding of ", "voters of partition "}, {"founded with", "of another cluster"}},
       {"node_certificate", any_node, {}, {"certificate has expired", "CA has expired"}},
       {"s3_certificate"},
-      {"lost_objects", nothing, {"bodies of ", "unreadable stripes", "differing copies"}},
+      {"lost_objects", nothing, {"bodies of ", "differing copies"}},
       {"single_copy"},
       {"full", nothing, {"room of partition "}},
       {"clock", nothing, {"time of "}},

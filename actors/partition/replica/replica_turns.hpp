@@ -235,8 +235,8 @@ private:
     bool again = false;  ///< some peer was not heard, or some body mended
   };
   std::shared_ptr<verification> verifying_ = std::make_shared<verification>();
-  /// Of mended bodies and required checksums. They are in no log, so only a checkpoint takes them
-  /// over a power failure.
+  /// A mended body and the switch to required checksums are in no log, so they survive a power
+  /// failure only after a checkpoint.
   enum class mends : std::uint8_t { durable, waiting, in_checkpoint };
   mends mends_ = mends::durable;
 

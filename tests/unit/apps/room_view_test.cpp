@@ -20,7 +20,8 @@ topology::cluster storage_nodes(std::size_t count) {
   return made;
 }
 
-/// Of all nodes; '#' is full, '+' has less room than a page, '.' has room, '?' does not answer.
+/// Each character is a node: '#' is full, '+' has less room than a page, '.' has room, and '?' does
+/// not answer.
 std::string told(const std::string& disks) {
   std::vector<commands::node_answer> answers;
   for (const auto disk : disks) {
