@@ -2,6 +2,7 @@
 
 #include "messages/account.hpp"
 #include "messages/clock_jump.hpp"
+#include "messages/rights_release.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -168,6 +169,9 @@ static bool came_with_tenants(const v1::Command& command) {
 }
 
 static std::uint32_t release_of_fields(const v1::Command& command) {
+  constexpr std::uint32_t release_of_cluster_tiers = 19;
+  if (!command.change_layout().changed().classes().tiers().empty()) return release_of_cluster_tiers;
+  if (!command.create_upload().record().request_facts().empty()) return release_of_upload_facts;
   if (command.has_accept_clock() || command.range().page().has_clock_jump())
     return release_of_clock_jumps;
   if (came_with_tenants(command)) return release_of_tenants;

@@ -2,6 +2,7 @@
 
 #include "actors/events/delivery_core.hpp"
 #include "actors/events/records.hpp"
+#include "messages/account.hpp"
 #include "runtime/observe/planted.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -32,6 +33,15 @@ struct lane {
        has_ended = false;
 };
 using lane_ptr = std::shared_ptr<lane>;
+
+/// Returns the event's account if the target does not admit it. Rules outlast their target, whose
+/// name may since have passed to another account's.
+std::string stranger_in(const Event& event, const topology::event_target& target) {
+  const std::string account(accounts::is_id(event.owner()) ? event.owner() : accounts::default_id);
+  const auto is_admitted = std::ranges::any_of(
+      target.accounts, [&](const std::string& one) { return one == "*" || one == account; });
+  return is_admitted || event.dropped() > 0 ? "" : account;
+}
 
 class courier final : public courier_shell::base {
 public:
@@ -163,6 +173,12 @@ private:
   }
 
   void publish(const lane_ptr& in, const std::string& at) {
+    if (const auto account = stranger_in(in->events.at(at), *in->target); !account.empty()) {
+      const outlets::outcome refused{outlets::verdict::refused,
+                                     "target.accounts does not list the account " + account};
+      return caf::anon_send(courier_shell(this),
+                            errand_turn{[this, in, at, refused] { settle(in, at, refused); }});
+    }
     auto message = message_of(in->events.at(at), with_->region, with_->node);
     message.topic = in->target->topic;
     with_->port->publish(in->from.target, std::move(message),

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "messages/classes/orders.pb.h"
+#include "messages/dunlin/v1/settings.pb.h"
 #include "runtime/clock.hpp"
 #include "runtime/files/calls.hpp"
 
@@ -15,10 +16,13 @@ struct order_options {
   /// Names an access node that is not known to understand spread file buckets, or returns "".
   std::function<node_id()> outdated_node;
   bool has_keytab = false, has_certificate = false;
+  v1::BucketAcls::Ownership ownership = v1::BucketAcls::BucketOwnerEnforced;  ///< for new buckets
   /// Asks the home region for the name of a new bucket.
   std::function<task<bool>(v1::BucketRecord)> claim{};
   /// Checks the class of a new bucket, and creates the bucket in its external store.
   std::function<task<classes::ClassReport>(classes::ClassOrder)> prepare{};
+  /// Names an access node that is not known to understand signed file handles, or returns "".
+  std::function<node_id()> node_without_signing{};
 };
 
 task<BucketReport> carry_out(cluster_client& cluster, const order_options& options,

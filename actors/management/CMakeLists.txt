@@ -2,5 +2,5 @@
 # the gateway's request actor runs it.
 dunlin_library(management COLD
   SOURCES answer.cpp call.cpp iam_error.cpp keys.cpp manage.cpp policies.cpp user_policies.cpp users.cpp
-    actions.cpp aws_policies.cpp groups.cpp particulars.cpp policy_versions.cpp roles.cpp sessions.cpp
+    actions.cpp aws_policies.cpp groups.cpp particulars.cpp policy_versions.cpp roles.cpp sessions.cpp session_contents.cpp
   LINK dunlin::s3_core dunlin::oidc)

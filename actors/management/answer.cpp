@@ -1,9 +1,9 @@
 #include "actors/management/answer.hpp"
 
-#include "actors/s3_gateway/request_facts.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "runtime/policy/arn.hpp"
+#include "runtime/policy/facts.hpp"
 
 #include <algorithm>
 #include <map>
@@ -33,8 +33,8 @@ void write_holder(s3::xml_writer& xml, std::string_view element, const v1::UserR
   xml.open(element);
   write_particulars(xml, particulars);
   xml.text(name_parameter(kind), policy::plain_name(holder.name()));
-  xml.text(std::string(title_of(kind)) + "Id", s3::unique_id(holder));
-  xml.text("Arn", policy::user_arn(holder.name(), particulars.path()));
+  xml.text(std::string(title_of(kind)) + "Id", policy::unique_id(holder));
+  xml.text("Arn", policy::principal_arn(holder));
   xml.text("CreateDate", s3::iso_time(holder.created_ms()));
   if (kind == policy::holder::role) {
     xml.text("AssumeRolePolicyDocument", s3::percent_encode(particulars.trust(), false));
@@ -56,7 +56,7 @@ std::string version_id(std::uint32_t version) { return "v" + std::to_string(vers
 void write_policy(s3::xml_writer& xml, std::string_view element, const v1::PolicyRecord& policy) {
   xml.open(element);
   xml.text("PolicyName", policy::plain_name(policy.name()));
-  xml.text("PolicyId", s3::unique_id("ANPA", policy.name(), policy.created_ms()));
+  xml.text("PolicyId", policy::unique_id("ANPA", policy.name(), policy.created_ms()));
   xml.text("Arn", policy::policy_arn(policy.name(), policy.particulars().path()));
   write_particulars(xml, policy.particulars());
   xml.text("DefaultVersionId", version_id(policy.version()));

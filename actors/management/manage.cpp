@@ -26,7 +26,7 @@ struct service {
 constexpr service of_iam{"iam", "2010-05-08", name_space};
 constexpr service of_sts{"sts", "2011-06-15", "https://sts.amazonaws.com/doc/2011-06-15/"};
 
-/// What is not understood would be a wish that nobody grants: boundaries, tags of sessions.
+/// What is not understood would be a wish that nobody grants, such as a boundary.
 void check_parameters(const call& at, const action& chosen) {
   std::vector<std::string_view> seen;
   for (const auto& [name, value] : at.parameters) {
@@ -85,8 +85,7 @@ task<s3::permission> subject_of(call& at, about what) {
   const auto has = co_await particulars_of(at, name, of_policy);
   out.resource =
       of_policy ? policy::policy_arn(name, has.path()) : policy::user_arn(name, has.path());
-  for (const auto& tag : has.tags())
-    out.facts.push_back({"aws:resourcetag/" + s3::lower(tag.name()), tag.value()});
+  out.facts = policy::facts_of_resource(has);
   if (of_policy || !at.find("PolicyArn")) co_return out;
   // As the policy is, however the client has spelt its ARN.
   const auto attached = policy_of_arn(at);
@@ -103,10 +102,7 @@ task<void> authorize(call& at, const action& chosen) {
   const auto name = "iam:" + chosen.name;
   auto wanted = co_await subject_of(at, chosen.what);
   wanted.action = name;
-  for (const auto& tag : tags_given(at)) {
-    wanted.facts.push_back({"aws:requesttag/" + s3::lower(tag.name()), tag.value()});
-    wanted.facts.push_back({"aws:tagkeys", tag.name()});
-  }
+  policy::append(wanted.facts, policy::facts_of_request_tags(tags_given(at)));
   for (const auto& key : members(at, "TagKeys"))
     wanted.facts.push_back({"aws:tagkeys", key});
   const bool own = chosen.what == about::own_user && user_name(at, true) == at.c.user;

@@ -1,5 +1,6 @@
 // STS: who has signed, and temporary keys.
 #include "actors/management/actions.hpp"
+#include "actors/management/session_contents.hpp"
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/session.hpp"
@@ -25,6 +26,7 @@ void write_credentials(call& at, v1::Session session, const v1::AccessKeyRecord&
   session.set_parent(parent.access_key());
   session.set_issued_ms(at.c.world.now_ms());
   session.set_end_ms((at.c.world.now_ms() / 1000 + seconds) * 1000);
+  fit_into_token(session);
   const auto keys = s3::seal_session(session, parent.secret());
   at.xml.open("Credentials");
   at.xml.text("AccessKeyId", session.access_key());
@@ -52,6 +54,15 @@ task<bool> is_trusted(call& at, const v1::UserRecord& role, s3::permission wante
   const auto may =
       co_await s3::may_each(at.c, std::move(one), said == policy::verdict::allowed && !who.foreign);
   co_return static_cast<bool>(may.front());
+}
+
+bool trusts_identity(const call& at, const v1::QueryReply& role, const s3::permission& wanted) {
+  const auto trust =
+      policy::read_trust_document_of(role.user().name(), role.user().particulars().trust());
+  const policy::question asked(policy::asker{.name = "", .provider = at.c.session->provider()},
+                               wanted.action, wanted.resource, s3::facts_of(at.c, wanted.facts));
+  return !role.access_keys().empty() && trust.read &&
+         policy::judge(*trust.read, asked) == policy::verdict::allowed;
 }
 
 task<void> limit_session(call& at, v1::Session& session) {
@@ -89,15 +100,14 @@ task<v1::QueryReply> find_role(call& at, s3::permission& wanted) {
   const auto tenant = co_await s3::active_tenant(at.c, account);
   if (!tenant || !s3::is_reachable(at.c, account)) found.Clear();
   wanted.facts.push_back({"aws:resourceaccount", account});
-  if (!found.access_keys().empty())
-    wanted.resource = policy::user_arn(found.user().name(), found.user().particulars().path());
+  policy::append(wanted.facts, policy::facts_of_resource(found.user().particulars()));
+  if (!found.access_keys().empty()) wanted.resource = policy::principal_arn(found.user());
   co_return found;
 }
 
-task<void> grant_role(call& at, const v1::QueryReply& found) {
+task<void> grant_role(call& at, const v1::QueryReply& found, v1::Session session) {
   const auto& role = found.user();
   at.account = accounts::of(role.name());
-  v1::Session session;
   session.set_name(*at.find("RoleSessionName"));
   const bool chained = policy::kind_of(at.c.user) == policy::holder::role;
   const auto most = chained ? hour_seconds : role.particulars().session_seconds_max();
@@ -106,7 +116,7 @@ task<void> grant_role(call& at, const v1::QueryReply& found) {
   co_await limit_session(at, session);
   write_credentials(at, session, found.access_keys(0), seconds);
   at.xml.open("AssumedRoleUser");
-  at.xml.text("AssumedRoleId", s3::unique_id(role) + ":" + session.name());
+  at.xml.text("AssumedRoleId", policy::principal_id(role, &session));
   at.xml.text("Arn", policy::session_arn(role.name(), session.name()));
   at.xml.close();
 }
@@ -133,7 +143,7 @@ task<oidc::verdict> verified_identity(call& at) {
 }  // namespace
 
 task<void> get_caller_identity(call& at) {
-  at.xml.text("Arn", at.c.root_user ? policy::root_arn(at.account) : s3::caller_arn(at.c));
+  at.xml.text("Arn", s3::caller_arn(at.c));
   at.xml.text("UserId", s3::caller_id(at.c));
   at.xml.text("Account", at.account);
   co_return;
@@ -151,31 +161,46 @@ task<void> get_session_token(call& at) {
 task<void> assume_role(call& at) {
   auto wanted = role_wish(at, "sts:AssumeRole");
   if (const auto* id = at.find("ExternalId")) wanted.facts.push_back({"sts:externalid", *id});
+  const auto* before = at.c.session ? &*at.c.session : nullptr;
+  v1::Session session;
+  policy::append(wanted.facts,
+                 add_tags(session, tags_given(at), members(at, "TransitiveTagKeys"), before));
   // Nobody learns which roles there are, or their paths.
-  auto refusal = s3::denied(at.c, wanted);
+  auto shown = wanted;
   const auto found = co_await find_role(at, wanted);
   auto may = !found.access_keys().empty();
-  if (may) may = co_await is_trusted(at, found.user(), std::move(wanted));
-  if (!may) throw std::move(refusal);
-  co_await grant_role(at, found);
+  if (may) may = co_await is_trusted(at, found.user(), wanted);
+  if (may && !session.tags().empty()) {
+    shown.action = wanted.action = "sts:TagSession";
+    may = co_await is_trusted(at, found.user(), wanted);
+  }
+  if (!may) throw s3::denied(at.c, shown);
+  add_origin(session, accounts::of(found.user().name()), at.c.account(), before);
+  co_await grant_role(at, found, session);
 }
 
 task<void> assume_role_with_web_identity(call& at) {
   auto wanted = role_wish(at, "sts:AssumeRoleWithWebIdentity");
   const auto identity = co_await verified_identity(at);
-  // Condition keys have no case, so a claim "SUB" could otherwise pose as the subject.
-  for (const auto& [claim, value] : identity.claims)
-    if (const auto key = s3::lower(claim); key == claim || !identity.claims.contains(key))
-      wanted.facts.push_back({s3::lower(identity.provider) + ":" + key, value});
+  policy::named_values tags;
+  for (const auto& [key, value] : identity.tags) {
+    auto& tag = *tags.Add();
+    tag.set_name(key);
+    tag.set_value(value);
+  }
+  // The trust policy finds the claims where the role's policies will find them.
+  auto& session = at.c.session.emplace();
+  add_claims(session, identity.provider, identity.claims);
+  policy::append(wanted.facts, add_tags(session, tags, identity.transitive_keys, nullptr));
   const auto found = co_await find_role(at, wanted);
-  const auto trust =
-      policy::read_trust_document_of(found.user().name(), found.user().particulars().trust());
-  const policy::question asked(policy::asker{.name = "", .provider = identity.provider},
-                               wanted.action, wanted.resource, s3::facts_of(at.c, wanted.facts));
-  if (found.access_keys().empty() || !trust.read ||
-      policy::judge(*trust.read, asked) != policy::verdict::allowed)
+  if (!trusts_identity(at, found, wanted))
     throw error("AccessDenied", "The role does not exist, or does not trust this identity.");
-  co_await grant_role(at, found);
+  wanted.action = "sts:TagSession";
+  if (!tags.empty() && !trusts_identity(at, found, wanted))
+    throw error("AccessDenied",
+                "The token has session tags, so the role's trust policy must also allow "
+                "sts:TagSession to this identity.");
+  co_await grant_role(at, found, session);
   at.xml.text("SubjectFromWebIdentityToken", identity.subject);
   at.xml.text("Provider", identity.claims.find("iss")->second);
   at.xml.text("Audience", identity.audience);

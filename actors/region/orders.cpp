@@ -3,6 +3,7 @@
 #include "messages/releases.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/policy/read_document.hpp"
 #include "runtime/topology/values.hpp"
 
 namespace dunlin::region {
@@ -57,6 +58,39 @@ v1::Invitation read_invitation(const embassy& at, const std::string& token) {
   return read;
 }
 
+/// After a join, a trust policy means whoever has its names then: a later user of this cluster, or
+/// a user of the other one.
+class trust_survey {
+public:
+  void add(const v1::UserRecord& one) {
+    born_[one.name()] = one.born();
+    auto trust = policy::read_trust_document_of(one.name(), one.particulars().trust());
+    if (!trust.read) return;
+    std::erase_if(trust.read->statements,
+                  [](const policy::statement& in) { return !in.allows && !in.other_principals; });
+    for (const auto& name : policy::users_named(*trust.read))
+      named_.push_back({one.name(), name, one.trust_tick()});
+  }
+
+  void list_former_users(v1::RegionReport& to) const {
+    for (const auto& [role, name, tick] : named_) {
+      const auto found = born_.find(name);
+      // Twelve digits name an account, unless a user has that name.
+      const auto is_former = found == born_.end() ? !accounts::is_id(name) : found->second > tick;
+      if (is_former && to.clashes_size() < clashes_shown_max)
+        to.add_clashes(policy::user_arn(role) + " names the former " + policy::user_arn(name));
+    }
+  }
+
+private:
+  struct mention {
+    std::string role, name;
+    std::uint64_t tick = 0;
+  };
+  std::map<std::string, std::uint64_t> born_;
+  std::vector<mention> named_;
+};
+
 task<void> join(embassy& at, const v1::RegionOrder& order, v1::RegionReport& to) {
   const auto invitation = read_invitation(at, order.token());
   const auto state = co_await at.look();
@@ -66,12 +100,15 @@ task<void> join(embassy& at, const v1::RegionOrder& order, v1::RegionReport& to)
   v1::GateCall::Newcomer who;
   who.set_secret(invitation.secret());
   *who.mutable_region() = at.own_region();
+  trust_survey trusts;
   v1::DirectoryPlace place;
   place.set_listing(v1::DirectoryItem::POLICY);
   while (place.listing() != v1::DirectoryItem::NONE && to.clashes_size() < clashes_shown_max) {
     v1::GateCall wish;
     *wish.mutable_check() = who;
     auto items = co_await own_items(at, place);
+    for (const auto& item : items.all())
+      if (item.has_user()) trusts.add(item.user());
     const auto has_tenants = std::ranges::any_of(items.all(), is_of_a_tenant);
     *wish.mutable_check()->mutable_items() = std::move(items);
     const auto reply = co_await at.call(invitation.home(), std::move(wish));
@@ -83,6 +120,11 @@ task<void> join(embassy& at, const v1::RegionOrder& order, v1::RegionReport& to)
   if (!to.clashes().empty())
     throw cannot(
         "nothing was changed: both clusters have these names; delete or rename each in one");
+  trusts.list_former_users(to);
+  if (!to.clashes().empty())
+    throw cannot(
+        "nothing was changed: these trust policies name deleted users or roles, and would admit "
+        "their namesakes; store each again with aws iam update-assume-role-policy");
   if (order.action() == "check") co_return;
   v1::GateCall wish;
   *wish.mutable_join() = who;

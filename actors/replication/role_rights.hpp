@@ -4,6 +4,7 @@
 
 #include "actors/replication/site.hpp"
 #include "runtime/policy/document.hpp"
+#include "runtime/policy/facts.hpp"
 
 namespace dunlin::replication {
 
@@ -17,17 +18,22 @@ public:
   bool is_assumable() const;
   bool may_read(const std::string& key, const v1::ObjectRecord& version) const;
   bool may_write(const std::string& key, const v1::ObjectRecord& version) const;
+  /// The right to write a version includes its tags, unless a statement denies that.
+  bool may_write_tags(const std::string& key, const v1::ObjectRecord& version) const;
 
 private:
-  policy::question question(policy::asker who, std::string_view action, std::string resource,
-                            const v1::ObjectRecord& version) const;
-  bool may(std::string_view action, const std::string& key, const v1::ObjectRecord& version) const;
+  policy::circumstances circumstances_in(std::string_view account) const;
+  policy::circumstances of_reading(const v1::ObjectRecord& version) const;
+  policy::circumstances of_writing(const v1::ObjectRecord& version) const;
+  /// It refers to this object, and to the version that `of` describes.
+  policy::question question(std::string_view action, const std::string& key,
+                            policy::circumstances of) const;
 
   v1::UserRecord role_;
-  std::string arn_, bucket_;
+  v1::Session session_;  ///< begins when the role is read
+  std::string region_, bucket_, bucket_account_;
   policy::grounds grounds_;
-  bool is_newer_ = false, is_foreign_ = false;
-  std::string bucket_account_;  ///< than the bucket's policy
+  bool is_newer_ = false;  ///< than the bucket's policy
 };
 
 }  // namespace dunlin::replication

@@ -15,24 +15,42 @@ namespace dunlin::s3 {
 
 namespace {
 
+/// Returns whether any of the documents has that flag.
+bool any_asks(const policy::grounds& on, bool policy::document::*about) {
+  const auto asks = [&](const std::vector<policy::document_ptr>& all) {
+    return std::ranges::any_of(all, [&](const auto& one) { return (*one).*about; });
+  };
+  return asks(on.policies) || asks(on.denials) || asks(on.foreign) ||
+         (on.limits && asks(*on.limits));
+}
+
 /// S3 knows an object's tags when it is read or described, not when it is replaced or deleted.
 bool needs_tags(const context& c, const gathered& on, const std::vector<permission>& wanted) {
-  const auto asks = [](const std::vector<policy::document_ptr>& all) {
-    return std::ranges::any_of(all, [](const auto& one) { return one->asks_object_tags; });
-  };
   if (c.judged || c.where.key.empty()) return false;
-  if (!asks(on.grounds.policies) && !asks(on.grounds.denials) && !asks(on.grounds.foreign) &&
-      !(on.grounds.limits && asks(*on.grounds.limits)))
-    return false;
+  if (!any_asks(on.grounds, &policy::document::asks_object_tags)) return false;
   return std::ranges::any_of(wanted, [](const permission& one) {
     return one.action.starts_with("s3:GetObject") || one.action.ends_with("Tagging") ||
            one.action.ends_with("Acl");
   });
 }
 
+/// Returns nothing if the upload that the request names does not exist.
+task<std::optional<v1::UploadRecord>> named_upload(context& c) {
+  try {
+    const auto id = read_upload_id(c.where);
+    auto found = co_await ask_upload(c, id);
+    expect_ok(found.status());
+    co_return std::move(*found.mutable_upload());
+  } catch (const failure& why) {
+    if (why.status >= 500) throw;
+  }
+  co_return std::nullopt;
+}
+
 struct judgement {
   std::vector<bool> may;
   bool sure = true;
+  bool is_denied = false;  ///< by a statement, and not only for want of an Allow
   bool all() const { return std::find(may.begin(), may.end(), false) == may.end(); }
 };
 
@@ -45,28 +63,67 @@ task<judgement> judge_each(context& c, const std::vector<permission>& wanted, bo
   auto who = asker_of(c, c.bucket.policy_tick());
   if (std::ranges::count(c.bucket.reused_names(), who.name) > 0) who.newer = true;
   for (const auto& each : wanted) {
-    const policy::question asked{who, each.action, each.resource, facts_of(c, each.facts)};
+    auto given = each.facts;
+    policy::question asked{who, each.action, each.resource, facts_of(c, given)};
+    if (each.action == "s3:PutObject" && continues_upload(c) &&
+        any_asks(on.grounds, &policy::document::asks_new_object)) {
+      const auto upload = co_await named_upload(c);
+      if (upload) policy::append(given, facts_of_upload(c, *upload));
+      asked.lacks_upload = !upload;
+    }
     bool may = policy::may(on.grounds, asked);
     if (!may && !policy::forbids(on.grounds, asked)) {
       may = co_await acls_allow(c, each, sure);
       if (c.judged && c.judged->record && !c.judged->confirmed) out.sure = false;
+    } else if (!may && policy::denies(on.grounds, asked)) {
+      out.is_denied = true;
     }
     out.may.push_back(may);
   }
   co_return out;
 }
 
+task<judgement> judge_surely(context& c, const std::vector<permission>& wanted, bool own) {
+  const auto judged_before = c.judged;
+  auto said = co_await judge_each(c, wanted, own, false);
+  if (!said.all() && !said.sure && !planted(bug::denied_by_a_cache)) {
+    DUNLIN_REACHED("gateway.access_confirmed_before_a_no");
+    if (!planted(bug::acl_denied_by_a_cache)) c.judged = judged_before;
+    said = co_await judge_each(c, wanted, own, true);
+  }
+  co_return said;
+}
+
+void expect_all(const context& c, const std::vector<permission>& wanted, const judgement& said) {
+  for (std::size_t i = 0; i < wanted.size(); ++i)
+    if (!said.may[i]) throw denied(c, wanted[i]);
+}
+
+permission permission_to_see_key(const context& c) {
+  return {"s3:ListBucket", policy::bucket_arn(c.where.bucket), {{"s3:prefix", c.where.key}}};
+}
+
+/// Throws NoSuchKey if the caller could also learn that from a listing.
+task<void> reveal_absence(context& c) {
+  if (c.where.find("versionId")) co_return;
+  auto asking = may_as_known(c, permission_to_see_key(c));
+  const auto may_list = co_await asking;
+  if (!may_list) co_return;
+  c.judged.reset();
+  try {
+    co_await resolve_object(c, true);
+  } catch (failure& why) {
+    why.headers.clear();  // they would describe a delete marker
+    throw;
+  }
+}
+
 task<bool> began_the_upload(context& c) {
   if (c.anonymous() || c.root_user || c.is_foreign()) co_return false;
-  std::optional<std::string> id;
-  try {
-    id = read_upload_id(c.where);
-  } catch (const failure&) {}
-  if (!id) co_return false;
-  const auto found = co_await ask_upload(c, *id);
-  const auto& upload = found.upload();
-  const bool since_made = upload.initiated_ms() >= c.signed_in.record->user().user().created_ms();
-  co_return since_made && (upload.owner() == c.user);
+  const auto upload = co_await named_upload(c);
+  const auto made_ms = c.signed_in.record->user().user().created_ms();
+  const bool is_own = upload && upload->initiated_ms() >= made_ms && upload->owner() == c.user;
+  co_return is_own;
 }
 
 }  // namespace
@@ -107,20 +164,13 @@ std::vector<permission> permissions_of(const context& c) {
 }
 
 task<std::vector<bool>> may_each(context& c, std::vector<permission> wanted, bool own) {
-  const auto judged_before = c.judged;
-  auto said = co_await judge_each(c, wanted, own, false);
-  if (!said.all() && !said.sure && !planted(bug::denied_by_a_cache)) {
-    DUNLIN_REACHED("gateway.access_confirmed_before_a_no");
-    if (!planted(bug::acl_denied_by_a_cache)) c.judged = judged_before;
-    said = co_await judge_each(c, wanted, own, true);
-  }
+  auto said = co_await judge_surely(c, wanted, own);
   co_return std::move(said.may);
 }
 
 task<void> expect_rights(context& c, std::vector<permission> wanted, bool own) {
-  const auto may = co_await may_each(c, wanted, own);
-  for (std::size_t i = 0; i < wanted.size(); ++i)
-    if (!may[i]) throw denied(c, wanted[i]);
+  const auto said = co_await judge_surely(c, wanted, own);
+  expect_all(c, wanted, said);
 }
 
 task<bool> may_as_known(context& c, permission wanted) {
@@ -133,13 +183,15 @@ task<void> authorize(context& c) {
   c.judged.reset();
   if (c.what->rights == rights_check::by_verb) co_return;
   if (c.what->rights == rights_check::spares_root && c.root_user && !c.is_foreign()) co_return;
-  auto wanted = permissions_of(c);
+  const auto wanted = permissions_of(c);
   bool own = false;
   if (c.what->rights == rights_check::or_who_began) {
     const bool may = co_await may_as_known(c, wanted.front());
     if (!may) own = co_await began_the_upload(c);
   }
-  co_await expect_rights(c, std::move(wanted), own);
+  const auto said = co_await judge_surely(c, wanted, own);
+  if (!said.all() && !said.is_denied && c.what->serves_cached_object) co_await reveal_absence(c);
+  expect_all(c, wanted, said);
 }
 
 bool asks_to_bypass(const http::request& request) {
@@ -155,8 +207,7 @@ task<bool> bypasses_governance(context& c) {
 
 task<failure> hiding_absence(context& c, failure met) {
   if (met.code != "NoSuchKey" && met.code != "NoSuchVersion") co_return met;
-  permission listing{"s3:ListBucket", policy::bucket_arn(c.where.bucket)};
-  listing.facts.push_back({"s3:prefix", c.where.key});
+  const auto listing = permission_to_see_key(c);
   std::vector<permission> wanted(1, listing);
   try {
     const auto may = co_await may_each(c, std::move(wanted));

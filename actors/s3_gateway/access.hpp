@@ -26,7 +26,8 @@ permission permission_of(const operation& what, const target& where);
 /// That, and what its headers ask for besides.
 std::vector<permission> permissions_of(const context& c);
 
-/// Throws AccessDenied unless the user may do context::what. Nothing where the verb decides.
+/// Throws AccessDenied unless the user may do context::what. Nothing where the verb decides. A
+/// reader who lacks only the Allow, and may list the bucket, gets NoSuchKey for a missing object.
 task<void> authorize(context& c);
 
 /// Throws AccessDenied for the first that the user may not. `own`: it is about what is the user's,

@@ -29,9 +29,10 @@ task<result<v1::CommandReply>> send_command(context& c, v1::Route to, v1::Comman
   if (release_needed(command) >= release_of_versions) again = command;
   auto keys = cluster_io::keys_written_by(command);
   auto reply = co_await c.world.execute(to, std::move(command));
-  if (!reply && reply.error() == ec::unsupported && again) {
+  while (!reply && reply.error() == ec::unsupported && again &&
+         release_needed(*again) >= release_of_versions) {
     again = older_form(std::move(*again));
-    if (again) reply = co_await c.world.execute(to, std::move(*again));
+    if (again) reply = co_await c.world.execute(to, *again);
   }
   if (reply && reply->standby_ms() != 0) {
     auto waiting =

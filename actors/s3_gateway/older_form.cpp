@@ -17,6 +17,10 @@ static std::optional<v1::Command> as_keys(const v1::RemoveVersions& versions) {
 }
 
 std::optional<v1::Command> older_form(v1::Command command) {
+  if (!command.create_upload().record().request_facts().empty()) {
+    command.mutable_create_upload()->mutable_record()->clear_request_facts();
+    return command;
+  }
   if (release_needed(command) >= release_of_acls) return std::nullopt;
   switch (command.body_case()) {
     case v1::Command::kPutObject: {

@@ -8,9 +8,13 @@ namespace dunlin::s3 {
 static constexpr std::size_t seal_bytes = 32;
 static constexpr std::size_t session_secret_letters = 40;
 
-static session_keys keys_of_session(const std::string& said, std::string_view parent_secret) {
-  const auto secret = crypto::hmac_sha256(parent_secret, "secret of a session " + said);
-  const auto seal = crypto::hmac_sha256(parent_secret, "token of a session " + said);
+/// Releases before 19 would ignore tags, and so the Deny statements that depend on them. They
+/// compute another seal for such a session, and refuse it.
+static session_keys keys_of_session(const v1::Session& what, const std::string& said,
+                                    std::string_view parent_secret) {
+  const auto subject = (what.tags().empty() ? " of a session " : " of a tagged session ") + said;
+  const auto secret = crypto::hmac_sha256(parent_secret, "secret" + subject);
+  const auto seal = crypto::hmac_sha256(parent_secret, "token" + subject);
   return {crypto::base64(secret).substr(0, session_secret_letters), crypto::base64(seal + said)};
 }
 
@@ -22,7 +26,7 @@ static std::string said_by(std::string_view token) {
 }
 
 session_keys seal_session(const v1::Session& what, std::string_view parent_secret) {
-  return keys_of_session(what.SerializeAsString(), parent_secret);
+  return keys_of_session(what, what.SerializeAsString(), parent_secret);
 }
 
 v1::Session read_session(std::string_view token, std::string_view access_key) {
@@ -36,7 +40,7 @@ v1::Session read_session(std::string_view token, std::string_view access_key) {
 
 std::string open_session(const v1::Session& claimed, std::string_view token,
                          std::string_view parent_secret, std::int64_t now_ms) {
-  auto right = keys_of_session(said_by(token), parent_secret);
+  auto right = keys_of_session(claimed, said_by(token), parent_secret);
   if (!crypto::constant_time_equal(right.token, token)) throw error("InvalidToken");
   if (now_ms >= claimed.end_ms()) throw error("ExpiredToken");
   return std::move(right.secret);

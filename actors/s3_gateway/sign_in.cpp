@@ -60,6 +60,11 @@ bool signature_fits(context& c, const std::string& secret) {
   return v2 ? v2_signature_fits(c, secret) : v4_signature_fits(c, secret);
 }
 
+/// A user knows the secret that seals its own sessions, so it could make up any of these.
+bool has_fields_of_roles(const v1::Session& session) {
+  return !session.tags().empty() || !session.provider().empty() || !session.via_accounts().empty();
+}
+
 /// Signs the client in, or says why not.
 std::optional<failure> sign_in(context& c, const cache_answer& said) {
   if (!said.record) return unknown_key(c);
@@ -69,6 +74,7 @@ std::optional<failure> sign_in(context& c, const cache_answer& said) {
   if ((key.revoked() && !of_role) || key.secret().empty() ||
       !is_reachable(c, accounts::of(key.user())))
     return unknown_key(c);
+  if (c.session && !of_role && has_fields_of_roles(*c.session)) return error("InvalidToken");
   try {
     auto secret = c.session
                       ? open_session(*c.session, c.proof.token, key.secret(), c.world.now_ms())
@@ -115,6 +121,11 @@ task<void> prove(context& c) {
   auto finding = active_tenant(c, std::string(c.account()));
   c.tenant = co_await finding;
   if (!c.tenant) throw error("AccessDenied", "Your account is suspended.");
+  for (int index = 0; c.session && index < c.session->via_accounts_size(); ++index) {
+    auto checking = active_tenant(c, c.session->via_accounts(index));
+    const auto origin = co_await checking;
+    if (!origin) throw error("AccessDenied", "The account that assumed this role is suspended.");
+  }
 }
 
 task<void> authenticate(context& c) {

@@ -2,6 +2,7 @@
 
 #include "actors/file_manager/file_manager.hpp"
 #include "actors/nfs_gateway/nfs_gateway.hpp"
+#include "actors/s3_gateway/acl/grants.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/services.hpp"
@@ -11,11 +12,11 @@
 
 namespace dunlin::assembly {
 
-static node_id node_without_files(const links::node_links& links, const node_roster& nodes) {
+static node_id access_node_before(std::uint32_t release, const links::node_links& links,
+                                  const node_roster& nodes) {
   std::set<node_id> older;
   for (const auto& peer : links.peers())
-    if (peer.release < release_of_spread_files && !nodes.is_removed(peer.node) &&
-        !nodes.is_spare(peer.node))
+    if (peer.release < release && !nodes.is_removed(peer.node) && !nodes.is_spare(peer.node))
       older.insert(peer.node);
   for (const auto& one : nodes.all())
     if (one.roles.contains(topology::role::access) && older.contains(one.name)) return one.name;
@@ -25,16 +26,22 @@ static node_id node_without_files(const links::node_links& links, const node_ros
 result<void> keep_file_manager(node_state& node) {
   const auto& of = node.of;
   const auto& set = of.cluster.options;
-  files::order_options orders{
-      set.region,
-      set.nfs.clients,
-      of.ports.random,
-      [](std::string_view name) {
-        return s3::valid_bucket_name(name) && s3::valid_new_bucket_name(name);
-      },
-      [links = of.links, nodes = of.nodes] { return node_without_files(*links, *nodes); },
-      !set.nfs.keytab.empty(),
-      !set.nfs.certificate.empty()};
+  files::order_options orders{set.region,
+                              set.nfs.clients,
+                              of.ports.random,
+                              [](std::string_view name) {
+                                return s3::valid_bucket_name(name) &&
+                                       s3::valid_new_bucket_name(name);
+                              },
+                              [links = of.links, nodes = of.nodes] {
+                                return access_node_before(release_of_spread_files, *links, *nodes);
+                              },
+                              !set.nfs.keytab.empty(),
+                              !set.nfs.certificate.empty(),
+                              s3::ownership_named(set.object_ownership).value()};
+  orders.node_without_signing = [links = of.links, nodes = of.nodes] {
+    return access_node_before(files::release_of_guards, *links, *nodes);
+  };
   auto cluster = std::make_shared<cluster_io::setup>(*node.client_setup());
   cluster->hops = nullptr;
   node.keep_and_offer(

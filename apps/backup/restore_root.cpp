@@ -55,12 +55,13 @@ static void restore_identities(restore_run& run) {
     expect_no_strangers(run, all);
   }
   note_restore(run.in, "", run.source.saved.taken_ms());
-  for (auto& item : all) {
-    if (item.user().has_home_born()) {  // its trust counted the ticks of another region
-      item.mutable_user()->clear_home_born();
-      item.mutable_user()->set_trust_tick(run.source.saved.root_tick());
-    }
+  // Trust policies may count the ticks of a former home, and later users must be newer than those.
+  std::uint64_t highest = 0;
+  for (const auto& item : all)
+    highest = std::max({highest, item.user().home_born(), item.user().trust_tick()});
+  for (const auto& item : all) {
     v1::Command command;
+    command.mutable_revival()->set_above_tick(highest);
     *command.mutable_revival()->mutable_identity() = item;
     if (run.revive_at_root(command, "restoring " + item.user().name() + item.policy().name()))
       ++run.done.identities;

@@ -97,7 +97,8 @@ void restore_run::unless_damaged(const std::function<void()>& work, const std::s
 }
 
 bool restore_run::revive_at_root(v1::Command& command, const std::string& doing) const {
-  command.mutable_revival()->set_above_tick(source.saved.root_tick());
+  command.mutable_revival()->set_above_tick(
+      std::max(command.revival().above_tick(), source.saved.root_tick()));
   const auto said = order(in, routed(to_partition(0), command), doing,
                           {status::ALREADY_EXISTS, status::BUCKET_STATE, status::NO_SUCH_KEY});
   if (said == status::NO_SUCH_KEY)

@@ -44,7 +44,8 @@ static void restore_contents(restore_run& run, const v1::SavedBucket& bucket,
   }
   const auto damaged_before = run.done.damaged;
   const auto record = there ? *there : make_bucket(run, bucket, as);
-  const reviver by{run.in, run.source.from, bucket, record.id(), classes::policy_of(record)};
+  const reviver by{run.in, run.source.from, bucket, record.id(),
+                   classes::policy_in(read_map(run.in), record)};
   std::vector<v1::SavedVersion> of_key;
   const auto hand_out = [&] {
     run.workers.add([&run, by, goes_on = there.has_value(), all = std::exchange(of_key, {})] {
@@ -84,7 +85,7 @@ const v1::SavedBucket* find_bucket(const v1::SavedCluster& in, const std::string
 }
 
 restored restore_all(surroundings& in, const restore_source& source) {
-  restore_run run{in, source, shared_directory::find(in, source)};
+  restore_run run{in, source, shared_directory::find(in, source, source.saved.whole())};
   std::vector<const v1::SavedBucket*> buckets;
   std::set<std::string> names;
   for (const auto& bucket : source.saved.buckets()) {
@@ -109,7 +110,7 @@ restored restore_all(surroundings& in, const restore_source& source) {
 
 restored restore_bucket(surroundings& in, const restore_source& source, const std::string& bucket,
                         const std::string& as) {
-  restore_run run{in, source, shared_directory::find(in, source)};
+  restore_run run{in, source, shared_directory::find(in, source, false)};
   expect_room(run, saved_bucket(source, bucket), as);
   if (is_open_tree(bucket_now(in, as)) && unfinished_restore(in, as).empty())
     throw restored_before{

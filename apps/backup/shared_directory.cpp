@@ -30,11 +30,13 @@ std::vector<std::string> unclaimed_among(surroundings& in, const std::set<std::s
 }  // namespace
 
 std::optional<shared_directory> shared_directory::find(surroundings& in,
-                                                       const restore_source& source) {
+                                                       const restore_source& source,
+                                                       bool has_users) {
   v1::PartitionQuery question;
   question.mutable_world();
   const auto own = ask(in, to_partition(0), question).world();
-  if (!is_away_from_home(own.state()) && own.state().world().term() == 0) return std::nullopt;
+  if (!is_away_from_home(own.state()) && own.state().world().term() == 0)
+    return has_users ? std::nullopt : std::optional(shared_directory(in, source));
   if (own.release() < release_of_promotions)
     throw std::runtime_error{
         "only the home region can restore buckets before release 15: finish the upgrade"};
@@ -48,11 +50,15 @@ shared_directory::shared_directory(surroundings& in, const restore_source& sourc
     : in_(in),
       is_same_cluster_(source.saved.founding() != 0 &&
                        source.saved.founding() == read_root(in).facts().founding()) {
-  for (const auto& name : source.saved.identities()) {
-    const auto rows = source.from.rows(name);
-    for (const auto& one : rows.identities())
-      if (one.has_user()) saved_users_[one.user().name()] = one.user();
-  }
+  if (is_same_cluster_) return;
+  for (const auto& name : source.saved.identities())
+    try {
+      const auto rows = source.from.rows(name);
+      for (const auto& one : rows.identities())
+        if (one.has_user()) saved_users_[one.user().name()] = one.user();
+    } catch (const damage&) {
+      in.tell(name + " of the archive is damaged, so some users of the backup are unknown");
+    }
 }
 
 bool shared_directory::is_reused(const std::string& name, std::uint64_t saved_tick) const {

@@ -1,5 +1,5 @@
-/// What a restore does differently in a region that has its users from another one
-/// (docs/decisions/0050).
+/// What a restore does differently if the cluster's users do not come from the backup: in a region
+/// that has them from another one (docs/decisions/0050), or when only buckets are restored.
 #pragma once
 
 #include "apps/backup/restoring.hpp"
@@ -10,9 +10,10 @@ namespace dunlin::backup {
 
 class shared_directory {
 public:
-  /// Returns nothing if the cluster has always kept its own users. Throws if it is not ready for
-  /// buckets.
-  static std::optional<shared_directory> find(surroundings& in, const restore_source& source);
+  /// Returns nothing if the restore `has_users` and the cluster takes them. Throws if the cluster
+  /// is not ready for buckets.
+  static std::optional<shared_directory> find(surroundings& in, const restore_source& source,
+                                              bool has_users);
 
   /// Makes the policy and the owner mean the same users as in the backup.
   void keep_rights(v1::BucketRecord& bucket) const;

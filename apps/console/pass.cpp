@@ -73,7 +73,9 @@ std::optional<http::request> unwrap(const http::request& outer) {
                       outer.id};
   for (const auto& [given, value] : outer.headers) {
     auto name = boost::algorithm::to_lower_copy(given);
-    if (name.starts_with("x-forwarded-")) inner.headers.push_back({name, value});
+    // Policies may ask about these, so they come from the browser and not from the page.
+    if (name.starts_with("x-forwarded-") || name == "user-agent" || name == "referer")
+      inner.headers.push_back({name, value});
     if (!name.starts_with(header_prefix)) continue;
     name.erase(0, header_prefix.size());
     if (!may_pass(name) || inner.find(name)) return std::nullopt;

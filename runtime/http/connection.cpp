@@ -225,7 +225,7 @@ connection::task connection::begin_request(std::size_t head_bytes) {
   request.id = host_->request_id();
   body_ = make_body_reader(*made, request.content_length);
   without_body_ = without_body;
-  expects_continue_ = !made->http_1_0 && request.find("Expect") != nullptr;
+  expects_continue_ = !made->http_1_0 && http::expects_continue(request);
   // Without a body nobody would ask to go on, but botocore keeps waiting for it: it reads the
   // answer in its place and then takes the next one on this connection for a body without end.
   if (expects_continue_ && body_->done()) {

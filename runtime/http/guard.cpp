@@ -96,7 +96,8 @@ std::optional<refusal> check_length(request& parsed, bool http_1_0) {
 }
 
 std::optional<refusal> check_expect(const request& parsed) {
-  const auto wishes = values_of(parsed, "Expect");
+  auto wishes = values_of(parsed, "Expect");
+  std::erase(wishes, std::string_view());
   if (wishes.empty() || (wishes.size() == 1 && same_name(wishes[0], "100-continue")))
     return std::nullopt;
   return refusal{417, "ExpectationFailed", "The only expectation understood is 100-continue."};
@@ -129,6 +130,12 @@ std::optional<refusal> check_request(request& parsed, bool http_1_0) {
   if (auto wrong = check_target(parsed)) return wrong;
   if (auto wrong = check_length(parsed, http_1_0)) return wrong;
   return check_expect(parsed);
+}
+
+bool expects_continue(const request& checked) {
+  return std::ranges::any_of(checked.headers, [](const header& one) {
+    return !one.value.empty() && same_name(one.name, "Expect");
+  });
 }
 
 }  // namespace dunlin::http

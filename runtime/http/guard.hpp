@@ -29,4 +29,7 @@ std::optional<refusal> check_lines(std::string_view head, std::size_t headers_ma
 /// origin form.
 std::optional<refusal> check_request(request& parsed, bool http_1_0);
 
+/// Whether the client waits for 100 Continue. An empty Expect header asks for nothing.
+bool expects_continue(const request& checked);
+
 }  // namespace dunlin::http

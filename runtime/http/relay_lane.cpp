@@ -1,6 +1,7 @@
 #include "runtime/http/relay_lane.hpp"
 
 #include "messages/unfilled.hpp"
+#include "runtime/http/guard.hpp"
 #include "runtime/http/response_head.hpp"
 #include "runtime/http/text.hpp"
 
@@ -104,7 +105,7 @@ relay_lane::step relay_lane::send_head(trip_ptr trip) {
   const auto sent = co_await stream_->write(net::buffer(text));
   if (!sent || trip != trip_) co_return;
   // The client is told to go on by reading from it, so only after the other side has said so.
-  const bool waits = order.head.find("Expect") && order.body_read.empty() && !told_to_go_on_;
+  const bool waits = expects_continue(order.head) && order.body_read.empty() && !told_to_go_on_;
   sending_ = whole ? sending::done : waits ? sending::waits : sending::body;
   if (sending_ == sending::body) co_await send_body(trip);
 }

@@ -1,11 +1,10 @@
 #include "runtime/oidc/key_source.hpp"
 
 #include "runtime/oidc/token.hpp"
+#include "runtime/text.hpp"
 
 #include <curl/curl.h>
 #include <boost/json.hpp>
-
-#include <fstream>
 
 namespace dunlin::oidc {
 
@@ -65,11 +64,9 @@ boost::json::object discover_keys(const topology::oidc_provider& provider) {
 }
 
 boost::json::object read_key_file(const std::string& path) {
-  std::ifstream in(path);
-  if (!in) throw std::runtime_error(path + " cannot be read");
-  std::string text(document_bytes_max, '\0');
-  text.resize(in.read(text.data(), document_bytes_max).gcount());
-  return parse_document(text, path);
+  const auto text = plain_text::read_file(path, document_bytes_max);
+  if (!text) throw std::runtime_error(path + " cannot be read, or is larger than 256 KiB");
+  return parse_document(*text, path);
 }
 
 }  // namespace

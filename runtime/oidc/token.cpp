@@ -16,13 +16,23 @@ static auto imported(const std::string& compact) {
       cjose_jws_import(compact.data(), compact.size(), nullptr), cjose_jws_release);
 }
 
+/// Returns "RSA", the name of a curve, or "" if the algorithm is not accepted (RFC 7518,
+/// section 3.1).
+static std::string_view key_type_for(std::string_view algorithm) {
+  for (const auto* one : {"RS256", "RS384", "RS512", "PS256", "PS384", "PS512"})
+    if (algorithm == one) return "RSA";
+  if (algorithm == "ES256") return "P-256";
+  if (algorithm == "ES384") return "P-384";
+  return algorithm == "ES512" ? "P-521" : "";
+}
+
 static bool suits(const json::value& key, const std::string& algorithm, const std::string& id) {
   const auto is_absent_or = [&](const char* name, const std::string& wanted) {
     return text_in(key, name).empty() || text_in(key, name) == wanted;
   };
-  const auto has_type =
-      algorithm == "RS256" ? text_in(key, "kty") == "RSA" : text_in(key, "crv") == "P-256";
-  return has_type && is_absent_or("use", "sig") && is_absent_or("alg", algorithm) &&
+  const auto type = text_in(key, "kty");
+  return (type == "EC" ? text_in(key, "crv") : type) == key_type_for(algorithm) &&
+         is_absent_or("use", "sig") && is_absent_or("alg", algorithm) &&
          (id.empty() || is_absent_or("kid", id));
 }
 
@@ -41,7 +51,7 @@ token::token(std::string compact) : compact_(std::move(compact)) {
   if (const auto* text = cjose_header_get(header, "kid", nullptr)) key_id_ = text;
   const std::unique_ptr<char, cjose_dealloc_fn_t> extensions(
       cjose_header_get_raw(header, "crit", nullptr), cjose_get_dealloc());
-  if (extensions || (algorithm_ != "RS256" && algorithm_ != "ES256")) return;
+  if (extensions || key_type_for(algorithm_).empty()) return;
   json::error_code ignored;
   const auto read = json::parse({reinterpret_cast<const char*>(payload), size}, ignored);
   if (read.is_object()) claims_ = read.get_object();
@@ -51,7 +61,7 @@ std::vector<std::string> token::texts(std::string_view claim) const {
   std::vector<std::string> all;
   const auto add = [&](const json::value& one) {
     if (one.is_string()) all.emplace_back(one.get_string());
-    if (one.is_bool()) all.push_back(json::serialize(one));
+    if (one.is_bool() || one.is_int64()) all.push_back(json::serialize(one));
   };
   const auto* found = claims_.if_contains(claim);
   if (found) add(*found);
@@ -66,7 +76,8 @@ bool token::is_signed_by(const json::array& keys) const {
     const std::unique_ptr<cjose_jwk_t, decltype(&cjose_jwk_release)> key(
         cjose_jwk_import(text.data(), text.size(), nullptr), cjose_jwk_release);
     return key &&
-           (algorithm_ == "ES256" || cjose_jwk_get_keysize(key.get(), nullptr) >= rsa_bits_min) &&
+           (algorithm_.starts_with("ES") ||
+            cjose_jwk_get_keysize(key.get(), nullptr) >= rsa_bits_min) &&
            cjose_jws_verify(imported(compact_).get(), key.get(), nullptr);
   });
 }

@@ -16,9 +16,10 @@ class token {
 public:
   explicit token(std::string compact);
 
-  /// It is empty unless the token is well formed and names RS256 or ES256. Nothing in it is proved.
+  /// It is empty unless the token is well formed and names an RSA or ECDSA algorithm. Nothing
+  /// in it is proved.
   const boost::json::object& claims() const { return claims_; }
-  /// Returns the values of a claim that is a string, a truth value or a list of strings.
+  /// Returns the values of a claim that is a string, an integer, a truth value or a list of these.
   std::vector<std::string> texts(std::string_view claim) const;
   /// `keys` is the list in a JWK Set.
   bool is_signed_by(const boost::json::array& keys) const;

@@ -63,6 +63,44 @@ private:
   bool has_failed_ = false;
 };
 
+/// The tags stand in one nested claim, or in a claim each. Returns false if one is malformed: it
+/// must not be dropped, because a Deny may depend on it.
+static bool read_session_tags(const boost::json::object& claims, verdict& into) {
+  const std::string root = "https://aws.amazon.com/tags", flat = root + "/principal_tags/";
+  auto is_sound = true;
+  const auto texts_of = [&](const boost::json::value& given) {
+    std::vector<std::string> all;
+    for (const auto& one : given.is_array() ? given.get_array() : boost::json::array(1, given))
+      if (one.is_string())
+        all.emplace_back(one.get_string());
+      else
+        is_sound = false;
+    return all;
+  };
+  const auto add_tag = [&](std::string_view key, const boost::json::value& given) {
+    const auto values = texts_of(given);
+    is_sound = is_sound && values.size() == 1;
+    if (is_sound) into.tags.emplace_back(key, values.front());
+  };
+  const auto add_keys = [&](const boost::json::value* given) {
+    if (given) std::ranges::move(texts_of(*given), std::back_inserter(into.transitive_keys));
+  };
+  for (const auto& one : claims)
+    if (const std::string_view name = one.key(); name.starts_with(flat))
+      add_tag(name.substr(flat.size()), one.value());
+  add_keys(claims.if_contains(root + "/transitive_tag_keys"));
+  const auto* nested = claims.if_contains(root);
+  if (!nested) return is_sound;
+  if (!nested->is_object()) return false;
+  add_keys(nested->get_object().if_contains("transitive_tag_keys"));
+  const auto* tags = nested->get_object().if_contains("principal_tags");
+  if (!tags) return is_sound;
+  if (!tags->is_object()) return false;
+  for (const auto& one : tags->get_object())
+    add_tag(one.key(), one.value());
+  return is_sound;
+}
+
 static verdict judge_claims(const token& given, const topology::oidc_provider& by, double now_s) {
   const auto *end = given.claims().if_contains("exp"), *begin = given.claims().if_contains("nbf");
   verdict said{verdict::valid};
@@ -77,6 +115,8 @@ static verdict judge_claims(const token& given, const topology::oidc_provider& b
   const auto accepted = std::ranges::find_first_of(audiences, by.audiences);
   if (accepted == audiences.end())
     return {verdict::invalid, "The token's audience is not in oidc.audiences."};
+  if (!read_session_tags(given.claims(), said))
+    return {verdict::invalid, "Each session tag in the token must have one string as its value."};
   said.audience = *accepted;
   said.provider = by.issuer.substr(by.issuer.find("//") + 2);
   if (said.provider.ends_with('/')) said.provider.pop_back();
@@ -96,7 +136,9 @@ verifier::verifier(const std::vector<topology::oidc_provider>& providers,
 verdict verifier::check(const std::string& compact, std::int64_t now_ms) const {
   const token given(compact);
   if (given.claims().empty())
-    return {verdict::invalid, "The token is not a JWT with the algorithm RS256 or ES256."};
+    return {verdict::invalid,
+            "The token is not a JWT with one of the algorithms RS256, PS256 and ES256, or their "
+            "forms with 384 or 512 bits."};
   const auto found = by_issuer_.find(text_in(given.claims(), "iss"));
   if (found == by_issuer_.end())
     return {verdict::invalid, "The topology file does not name the token's issuer."};

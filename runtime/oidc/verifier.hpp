@@ -19,6 +19,9 @@ struct verdict {
   std::string subject{}, audience{};
   /// The claim `aud` holds only the audience that the verifier accepted.
   std::multimap<std::string, std::string> claims{};
+  /// The session tags, from the claims in which AWS expects them.
+  std::vector<std::pair<std::string, std::string>> tags{};
+  std::vector<std::string> transitive_keys{};
 };
 
 class verifier {

@@ -2,6 +2,7 @@
 
 #include "messages/vocabulary.hpp"
 #include "runtime/observe/planted.hpp"
+#include "runtime/policy/condition_keys.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -42,9 +43,11 @@ static bool is_about(const statement& in, const question& asked) {
   const auto arn = asked.resource();
   const bool resource_named = std::ranges::any_of(
       in.resources, [&](const auto& pattern) { return pattern.matches(arn, asked.known()); });
-  return resource_named != in.other_resources &&
-         std::ranges::all_of(in.conditions,
-                             [&](const condition& one) { return one.holds(asked.known()); });
+  const auto holds = [&](const condition& one) {
+    const auto is_open = asked.lacks_upload && describes_new_object(one.keys().front());
+    return is_open ? in.allows : one.holds(asked.known());
+  };
+  return resource_named != in.other_resources && std::ranges::all_of(in.conditions, holds);
 }
 
 verdict statement::judge(const question& asked) const {
@@ -112,14 +115,19 @@ static verdict judge(const std::vector<document_ptr>& all, const question& asked
   return out;
 }
 
+bool denies(const grounds& on, const question& asked) {
+  const auto does = [&](const std::vector<document_ptr>& all) {
+    return judge(all, asked) == verdict::denied;
+  };
+  return does(on.policies) || does(on.foreign) || does(on.denials) ||
+         (on.limits && does(*on.limits));
+}
+
 bool forbids(const grounds& on, const question& asked) {
-  const auto own = judge(on.policies, asked);
-  if (asked.who().foreign && !on.root && own != verdict::allowed &&
+  if (asked.who().foreign && !on.root && judge(on.policies, asked) != verdict::allowed &&
       !planted<"bucket_allow_suffices">())
     return true;
-  return own == verdict::denied || judge(on.foreign, asked) == verdict::denied ||
-         judge(on.denials, asked) == verdict::denied ||
-         (on.limits && judge(*on.limits, asked) != verdict::allowed);
+  return denies(on, asked) || (on.limits && judge(*on.limits, asked) != verdict::allowed);
 }
 
 bool may(const grounds& on, const question& asked) {

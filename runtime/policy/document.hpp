@@ -37,6 +37,10 @@ public:
   arn_parts resource() const;
   const facts& known() const { return known_; }
 
+  /// The request continues an upload that does not exist. The conditions on how that upload began
+  /// are then decided in the asker's favour.
+  bool lacks_upload = false;
+
 private:
   asker who_;
   std::string action_;
@@ -75,6 +79,7 @@ struct statement {
 struct document {
   std::vector<statement> statements;
   bool asks_object_tags = false;  ///< which the gateway must read before it decides
+  bool asks_new_object = false;   ///< for a part, the gateway must then read the upload
 };
 using document_ptr = std::shared_ptr<const document>;
 
@@ -103,6 +108,9 @@ struct grounds {
   std::vector<document_ptr> denials{};  ///< policies of which only the Deny statements count
   std::vector<document_ptr> foreign{};  ///< of a bucket of another account
 };
+
+/// Whether a Deny statement applies.
+bool denies(const grounds& on, const question& asked);
 
 /// Whether a denial or a session's limits rule it out, whatever an ACL may grant. For a foreign
 /// caller, so does the lack of an Allow in its own account.

@@ -1,6 +1,8 @@
 #include "runtime/policy/read_document.hpp"
 
+#include "runtime/policy/condition_keys.hpp"
 #include "runtime/policy/mistake.hpp"
+#include "runtime/text.hpp"
 
 #include <fmt/format.h>
 #include <boost/json.hpp>
@@ -410,8 +412,10 @@ document read_root(const json::value& root, subject of) {
     const auto* each = one.if_object();
     if (!each) wrong("Statement {} must be an object.", number);
     out.statements.push_back(statement_reader(*each, number, of).read(sids));
-    for (const auto& key : out.statements.back().keys())
+    for (const auto& key : out.statements.back().keys()) {
       if (key.starts_with("s3:existingobjecttag/")) out.asks_object_tags = true;
+      if (describes_new_object(key)) out.asks_new_object = true;
+    }
   };
   if (const auto* list = statements->if_array())
     for (const auto& each : *list)
@@ -452,6 +456,8 @@ reading read_trust_document_of(std::string_view stored_role, std::string_view te
 }
 
 std::string within(std::size_t bytes_max, std::string text) {
+  if (text.starts_with(plain_text::byte_order_mark))
+    text.erase(0, plain_text::byte_order_mark.size());
   if (text.size() <= bytes_max) return text;
   try {
     return json::serialize(parse(text));

@@ -32,7 +32,7 @@ reading read_trust_document(std::string_view json);
 reading read_trust_document_of(std::string_view stored_role, std::string_view json);
 
 /// White space does not count towards the limits of a document: one that is too long with it is
-/// kept without.
+/// kept without. A byte order mark is dropped.
 std::string within(std::size_t bytes_max, std::string json);
 
 }  // namespace dunlin::policy

@@ -1,5 +1,6 @@
 #include "runtime/policy/vocabulary.hpp"
 
+#include "runtime/policy/condition_keys.hpp"
 #include "runtime/policy/iam_actions.hpp"
 
 #include <fmt/format.h>
@@ -44,34 +45,6 @@ constexpr std::string_view on_the_account =
 constexpr auto other_features = std::to_array<std::string_view>(
     {"accessgrant", "accesspoint", "annotation", "job", "logdelivery", "metadata", "storagelens"});
 
-/// Those that end in a slash go on with the name of a tag.
-constexpr std::string_view keys_of_aws =
-    "CurrentTime EpochTime MultiFactorAuthPresent PrincipalAccount PrincipalArn "
-    "PrincipalIsAWSService PrincipalTag/ PrincipalType Referer RequestedRegion ResourceAccount "
-    "SecureTransport SourceIp SourceVpce TokenIssueTime UserAgent ViaAWSService userid username ";
-constexpr std::string_view keys_of_s3 =
-    "ExistingObjectTag/ "
-    "ObjectCreationOperation RequestObjectTag/ RequestObjectTagKeys ResourceAccount VersionId "
-    "authType delimiter if-match if-none-match max-keys object-lock-legal-hold object-lock-mode "
-    "object-lock-remaining-retention-days object-lock-retain-until-date prefix signatureAge "
-    "signatureversion x-amz-acl x-amz-content-sha256 x-amz-copy-source x-amz-grant-full-control "
-    "x-amz-grant-read x-amz-grant-read-acp x-amz-grant-write x-amz-grant-write-acp "
-    "x-amz-metadata-directive x-amz-object-ownership x-amz-server-side-encryption "
-    "x-amz-server-side-encryption-aws-kms-key-id x-amz-server-side-encryption-customer-algorithm "
-    "x-amz-storage-class x-amz-website-redirect-location ";
-constexpr std::string_view keys_of_iam_and_sts =
-    "iam:PolicyARN sts:ExternalId sts:RoleSessionName ";
-/// These have values in requests to IAM and STS only.
-constexpr std::string_view keys_of_tags = "aws:RequestTag/ aws:ResourceTag/ aws:TagKeys ";
-/// AWS has these keys too, but no request here has a value for them.
-constexpr std::string_view keys_without_value =
-    "aws:CalledVia aws:CalledViaFirst aws:CalledViaLast aws:FederatedProvider "
-    "aws:MultiFactorAuthAge aws:PrincipalOrgID aws:PrincipalOrgPaths aws:PrincipalServiceName "
-    "aws:PrincipalServiceNamesList aws:ResourceOrgID aws:ResourceOrgPaths aws:SourceAccount "
-    "aws:SourceArn aws:SourceIdentity aws:SourceOrgID aws:SourceOrgPaths aws:SourceOwner "
-    "aws:SourceVpc aws:VpcSourceIp s3:AccessPointNetworkOrigin "
-    "s3:DataAccessPointAccount s3:DataAccessPointArn iam:AWSServiceName iam:PassedToService ";
-
 template <class Fits>
 bool any_word(std::string_view words, Fits fits) {
   for (std::size_t end; (end = words.find(' ')) != words.npos; words.remove_prefix(end + 1))
@@ -79,21 +52,10 @@ bool any_word(std::string_view words, Fits fits) {
   return false;
 }
 
-bool is_among(std::string_view key, std::string_view words, const std::string& service = {}) {
-  return any_word(words, [&](const std::string& word) {
-    return word.ends_with('/') ? key.starts_with(service + word) : key == service + word;
-  });
-}
-
-bool has_value(std::string_view key) {
-  return is_among(key, keys_of_aws, "aws:") || is_among(key, keys_of_s3, "s3:") ||
-         is_among(key, keys_of_iam_and_sts) || is_among(key, keys_of_tags);
-}
-
 bool is_key(std::string_view key) {
   for (const auto* service : {"aws:", "s3:", "iam:", "sts:"})
-    if (key.starts_with(service)) return has_value(key) || is_among(key, keys_without_value);
-  return key.find(':') != key.npos;  // of a service that is not here
+    if (key.starts_with(service) && !names_a_claim(key)) return find_condition_key(key) != nullptr;
+  return key.find(':') != key.npos;  // of an issuer, or of a service that is not here
 }
 
 bool covers_service(const statement& in, const std::string& service) {
@@ -107,8 +69,19 @@ bool covers_service(const statement& in, const std::string& service) {
 bool is_blind_to(const statement& in, std::string_view key) {
   for (const auto& provider : in.providers)
     if (key.starts_with(in_lower_case(provider) + ":")) return false;
-  if (covers_service(in, "s3")) return !has_value(key) || is_among(key, keys_of_tags);
-  return !has_value(key) && (covers_service(in, "iam") || covers_service(in, "sts"));
+  const auto covers_s3 = covers_service(in, "s3");
+  const auto covers_management = covers_service(in, "iam") || covers_service(in, "sts");
+  if (names_a_claim(key) || (!covers_s3 && !covers_management)) return false;
+  const auto* row = find_condition_key(key);
+  if (!row || row->source == key_source::none) return true;
+  switch (row->scope) {
+    case key_scope::any: return false;
+    case key_scope::management: return !covers_management;
+    case key_scope::tagging: return covers_s3;
+    case key_scope::services: break;
+  }
+  return std::ranges::none_of(in.providers,
+                              [](const std::string& one) { return one.starts_with("service:"); });
 }
 
 /// What an action is done to, or a resource can be.

@@ -170,7 +170,7 @@ void request_tracker::end_head() {
   if (!made || http::check_request(made->parsed, made->http_1_0)) return lose();
   const auto& request = made->parsed;
   head_requests_ = request.method == "HEAD" ? head_requests_ | bit : head_requests_ & ~bit;
-  expects_ = request.find("Expect") != nullptr;
+  expects_ = http::expects_continue(request);
   const auto asks = request.method == "GET" || request.method == "HEAD";
   if (request.content_length == 0u) {
     only_head_ = asks;

@@ -52,6 +52,50 @@ class WebIdentity(unittest.TestCase):
         except ClientError as refusal:
             return refusal.response["Error"]["Code"]
 
+    def session(self, token, role):
+        keys = self.sts.assume_role_with_web_identity(RoleArn=ROLES + role, RoleSessionName="pod", WebIdentityToken=token)["Credentials"]
+        self.assertLess(len(keys["SessionToken"]), 8000)
+        return boto3.client("s3", "us-east-1", endpoint_url=self.cluster.url("n1"), aws_access_key_id=keys["AccessKeyId"],
+                            aws_secret_access_key=keys["SecretAccessKey"], aws_session_token=keys["SessionToken"])
+
+    def role_with_bucket(self, name, *statements, actions="sts:AssumeRoleWithWebIdentity"):
+        self.create_role(name, {**self.main.trust(aud="dunlin"), "Action": actions})
+        self.iam.put_role_policy(RoleName=name, PolicyName="own", PolicyDocument=json.dumps({"Version": "2012-10-17", "Statement": statements}))
+        self.cluster.s3("n1").create_bucket(Bucket=name)
+
+    def test_all_rsa_and_ecdsa_algorithms_count(self):
+        self.assertEqual({name: self.outcome(self.main.token(name)) for name in self.main.keys}, dict.fromkeys(self.main.keys, "alice"))
+        forged = [self.main.token(name, key) for name, key in self.filed.keys.items()]
+        self.assertEqual({self.outcome(one) for one in forged}, {"InvalidIdentityToken"})
+
+    def test_claims_are_policy_variables(self):
+        self.role_with_bucket("home", {"Effect": "Allow", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::home/${%s:sub}/*" % self.main.name})
+        for sub, other in ("alice", "bob"), ("*", "alice"):
+            s3 = self.session(self.main.token(sub=sub, picture="x" * 9000), "home")
+            s3.put_object(Bucket="home", Key=f"{sub}/k", Body=b"")
+            self.assertRaisesRegex(ClientError, "AccessDenied", s3.put_object, Bucket="home", Key=f"{other}/k", Body=b"")
+
+    def test_a_deny_on_a_claim_holds_even_if_the_claim_is_too_large_for_the_session(self):
+        guests = {"ForAnyValue:StringEquals": {f"{self.main.name}:groups": "guests"}}
+        self.role_with_bucket("staff", {"Effect": "Allow", "Action": "s3:*", "Resource": "*"},
+                              {"Effect": "Deny", "Action": "s3:*", "Resource": "*", "Condition": guests})
+        self.session(self.main.token(groups=["dev"]), "staff").list_objects_v2(Bucket="staff")
+        for groups, text in (["dev", "guests"], "not authorized"), ([f"{n:030}" for n in range(300)] + ["guests"], "too large"):
+            self.assertRaisesRegex(ClientError, text, self.session(self.main.token(groups=groups), "staff").list_objects_v2, Bucket="staff")
+
+    def test_session_tags_in_a_token_hold(self):
+        root, guests = "https://aws.amazon.com/tags", {"StringEquals": {"aws:PrincipalTag/team": "guests"}}
+        self.role_with_bucket("tagged", {"Effect": "Allow", "Action": "s3:*", "Resource": "*"},
+                              {"Effect": "Deny", "Action": "s3:*", "Resource": "*", "Condition": guests},
+                              actions=["sts:AssumeRoleWithWebIdentity", "sts:TagSession"])
+        for claims in (lambda team: {root: {"principal_tags": {"Team": [team]}, "transitive_tag_keys": ["Team"]}},
+                       lambda team: {root + "/principal_tags/Team": team}):
+            self.session(self.main.token(**claims("dev")), "tagged").list_objects_v2(Bucket="tagged")
+            self.assertRaisesRegex(ClientError, "AccessDenied", self.session(self.main.token(**claims("guests")), "tagged").list_objects_v2, Bucket="tagged")
+            self.assertEqual(self.outcome(self.main.token(**claims("dev")), "job"), "AccessDenied")
+        for wrong in "text", {"principal_tags": []}, {"principal_tags": {"a": ["b", "c"]}}, {"principal_tags": {"a": 1}}, {"transitive_tag_keys": [1]}:
+            self.assertEqual(self.outcome(self.main.token(**{root: wrong}), "tagged"), "InvalidIdentityToken")
+
     def test_a_token_file_buys_keys_with_the_rights_of_the_role(self):
         self.iam.attach_role_policy(RoleName="job", PolicyArn="arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess")
         self.cluster.s3("n1").create_bucket(Bucket="data")

@@ -16,6 +16,13 @@ def unpadded(raw):
     return base64.urlsafe_b64encode(raw).rstrip(b"=").decode()
 
 
+def public_jwk(key):
+    if isinstance(key, rsa.RSAPublicKey):
+        return json.loads(jwt.algorithms.RSAAlgorithm.to_jwk(key))
+    point, size = key.public_numbers(), (key.key_size + 7) // 8
+    return {"kty": "EC", "crv": f"P-{key.key_size}", "x": unpadded(point.x.to_bytes(size, "big")), "y": unpadded(point.y.to_bytes(size, "big"))}
+
+
 class Routes(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_):
         pass
@@ -64,13 +71,12 @@ class Issuer(http.server.ThreadingHTTPServer):
         self.server_close()
 
     def rotate(self):
-        self.keys = {"RS256": rsa.generate_private_key(65537, 2048), "ES256": ec.generate_private_key(ec.SECP256R1())}
+        self.keys = dict.fromkeys(["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"], rsa.generate_private_key(65537, 2048))
+        for name, curve in ("ES256", ec.SECP256R1), ("ES384", ec.SECP384R1), ("ES512", ec.SECP521R1):
+            self.keys[name] = ec.generate_private_key(curve())
 
     def key_set(self):
-        point = self.keys["ES256"].public_key().public_numbers()
-        return {"keys": [
-            {"kid": "RS256", **json.loads(jwt.algorithms.RSAAlgorithm.to_jwk(self.keys["RS256"].public_key()))},
-            {"kid": "ES256", "kty": "EC", "crv": "P-256", "x": unpadded(point.x.to_bytes(32, "big")), "y": unpadded(point.y.to_bytes(32, "big"))}]}
+        return {"keys": [{"kid": name, **public_jwk(key.public_key())} for name, key in self.keys.items()]}
 
     def token(self, algorithm="RS256", key=None, **claims):
         """A claim with the value None is left out."""

@@ -47,6 +47,8 @@ bool follows_a_home(const context& at);
 bool is_for_the_home(const context& at, const v1::Command& command);
 
 // succession.cpp
+/// Trust policies tell users apart by the home's ticks, so those never repeat or run backwards.
+void rise_above_former_home(context& at);
 v1::CommandReply name_successor(context& at, v1::WorldState state, const std::string& name);
 v1::CommandReply promote(context& at, v1::WorldState state, const v1::WorldCommand::Promote& wish);
 v1::CommandReply adopt(context& at, v1::WorldState state, const v1::World& newer);
@@ -71,6 +73,8 @@ void store_elsewhere(context& at, const v1::BucketRecord& bucket);
 v1::CommandReply copy(context& at, v1::WorldState state, const v1::DirectoryPage& page);
 v1::CommandReply settle(context& at, const v1::WorldCommand::Settle& outcome);
 v1::CommandReply leave(context& at);
+/// Afterwards each trust policy means the users who have its names now.
+void forget_home_ticks(context& at);
 /// For a home that becomes a follower: its own rows are its first copy.
 void turn_into_copy(context& at);
 /// For a follower that becomes the home: decides the open claims, and drops the rows of names.

@@ -4,6 +4,7 @@
 #include "actors/partition/machine/directory.hpp"
 #include "actors/partition/machine/pair_rows.hpp"
 #include "messages/releases.hpp"
+#include "messages/rights_release.hpp"
 
 #include <set>
 
@@ -192,6 +193,17 @@ void turn_into_directory(context& at, const std::string& self) {
   erase_names(at);
 }
 
+void forget_home_ticks(context& at) {
+  const auto now = at.state.tick();
+  for (const auto& name : held_keys(at, copied_item::USER, {})) {
+    auto user = find_user_named(at, name).value();
+    if (!user.has_home_born() && at.state.release() >= release_of_kept_trust) continue;
+    user.clear_home_born();
+    user.set_trust_tick(now);
+    store_user(at, user);
+  }
+}
+
 v1::CommandReply leave(context& at) {
   if (has_pairs(at)) return reply(status::IN_USE);
   erase_names(at);
@@ -200,13 +212,10 @@ v1::CommandReply leave(context& at) {
     bucket.set_state(v1::BucketRecord::ACTIVE);
     own ? store_bucket(at, bucket) : erase_bucket(at, bucket);
   }
-  const auto now = at.state.tick();
-  for (const auto& name : held_keys(at, copied_item::USER, {})) {
-    auto user = *find_user_named(at, name);
-    user.clear_home_born();
-    user.set_trust_tick(now);
-    store_user(at, user);
-  }
+  if (at.state.release() >= release_of_kept_trust)
+    rise_above_former_home(at);
+  else
+    forget_home_ticks(at);
   forget_world(at);
   return reply(status::OK);
 }

@@ -10,17 +10,6 @@ namespace {
 /// A lost home has used fewer ticks than this since the last user that it passed on.
 constexpr std::uint64_t lost_ticks_max = 1ULL << 36U;
 
-/// Trust policies tell users apart by the home's ticks, so those never repeat or run backwards.
-void rise_above_former_home(context& at) {
-  auto highest = at.state.tick();
-  at.store.scan(table::users, {}, [&](std::string_view, std::string_view value) {
-    const auto user = context::parse<v1::UserRecord>(value);
-    highest = std::max({highest, user.home_born(), user.trust_tick()});
-    return true;
-  });
-  at.state.set_tick(highest + lost_ticks_max);
-}
-
 bool may_promote(const v1::WorldState& state, const v1::WorldCommand::Promote& wish) {
   const auto& world = state.world();
   if (state.importing() || world.term() != wish.if_term() ||
@@ -31,6 +20,16 @@ bool may_promote(const v1::WorldState& state, const v1::WorldCommand::Promote& w
 }
 
 }  // namespace
+
+void rise_above_former_home(context& at) {
+  auto highest = at.state.tick();
+  at.store.scan(table::users, {}, [&](std::string_view, std::string_view value) {
+    const auto user = context::parse<v1::UserRecord>(value);
+    highest = std::max({highest, user.home_born(), user.trust_tick()});
+    return true;
+  });
+  at.state.set_tick(highest + lost_ticks_max);
+}
 
 bool meets_succession(const context& at, const v1::Command& command) {
   const auto& wish = command.world();

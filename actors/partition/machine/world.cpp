@@ -1,6 +1,7 @@
 // Which regions there are, and which of them this cluster is.
 #include "actors/partition/machine/directory.hpp"
 #include "messages/releases.hpp"
+#include "messages/rights_release.hpp"
 
 #include <algorithm>
 
@@ -149,6 +150,8 @@ v1::CommandReply enter(context& at, const v1::WorldCommand::Enter& wish) {
   *state.mutable_world() = wish.world();
   state.set_self(wish.self());
   if (is_home(state) || !region_named(state, wish.self())) return reply(status::INVALID);
+  // The envoy has made sure that no trust policy names a former user.
+  if (at.state.release() >= release_of_kept_trust) forget_home_ticks(at);
   state.set_importing(true);
   state.set_heard_ms(at.state.leader_time_ms());
   store_world(at, state);

@@ -42,7 +42,7 @@ task<void> take_tags(context& c, copy_source& source, v1::ObjectRecord& copy) {
   if (copy.tags().empty()) co_return;
   co_await source.expect_tags_readable();
   std::vector<permission> wanted(1, permission_for("s3:PutObjectTagging", c.where));
-  wanted.front().facts = facts_of_tags(copy.tags());
+  wanted.front().facts = policy::facts_of_tags(copy.tags());
   co_await expect_rights(c, std::move(wanted));
 }
 

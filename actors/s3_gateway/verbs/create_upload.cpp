@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/expiry.hpp"
 #include "actors/s3_gateway/files/file_bucket.hpp"
 #include "actors/s3_gateway/listing.hpp"
+#include "actors/s3_gateway/request_facts.hpp"
 #include "actors/s3_gateway/store.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 
@@ -22,6 +23,11 @@ task<void> create_upload(context& c) {
   record.set_owner(c.user);
   const auto key = describe_new(c, record);
   expect_possible_upload(c, record);
+  for (const auto& one : facts_of_new_object(c)) {
+    auto& kept = *record.add_request_facts();
+    kept.set_name(one.key);
+    kept.set_value(one.value);
+  }
   std::vector<http::header> headers;
   add_encryption(headers, c, key.stored);
   add_abort_date(headers, c, c.world.now_ms());

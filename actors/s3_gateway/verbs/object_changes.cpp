@@ -72,7 +72,7 @@ task<void> put_object_tags(context& c) {
   const auto tagging = co_await read_body_as(c, "Tagging");
   v1::ChangeObject change;
   *change.mutable_tags()->mutable_all() = read_tags(child_of(tagging, "TagSet"), object_tags_max);
-  auto facts = facts_of_tags(change.tags().all());
+  auto facts = policy::facts_of_tags(change.tags().all());
   co_await expect_right_with(c, std::move(facts));
   co_await change_version(c, std::move(change), 200);
 }
@@ -108,7 +108,7 @@ task<void> put_retention(context& c) {
     retention =
         read_retention(*mode, trimmed(child_of(wanted, "RetainUntilDate").text), c.world.now_ms());
   }
-  auto facts = facts_of_retention(retention, c.world.now_ms());
+  auto facts = policy::facts_of_retention(retention, c.world.now_ms());
   co_await expect_right_with(c, std::move(facts));
   const bool bypass = co_await bypasses_governance(c);
   change.set_bypass_governance(bypass);
@@ -133,8 +133,7 @@ task<void> put_legal_hold(context& c) {
   expect_children(wanted, {"Status"});
   const auto hold = legal_hold(trimmed(wanted.text_of("Status")));
   if (!hold) throw malformed_xml("The Status must be ON or OFF.");
-  further_facts facts;
-  facts.push_back({"s3:object-lock-legal-hold", std::string(word_of(*hold))});
+  auto facts = policy::facts_of_legal_hold(*hold);
   co_await expect_right_with(c, std::move(facts));
   v1::ChangeObject change;
   change.set_legal_hold(*hold);

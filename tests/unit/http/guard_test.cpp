@@ -119,6 +119,7 @@ INSTANTIATE_TEST_SUITE_P(
         request_case{"CONNECT", "CONNECT", "a:80", host_and(), false, 405},
         request_case{"TRACE", "TRACE", "/", host_and(), false, 405},
         request_case{"100-continue", "PUT", "/", host_and({{"Expect", "100-continue"}}), false, 0},
+        request_case{"empty expectation", "PUT", "/", host_and({{"Expect", ""}}), false, 0},
         request_case{"other expectation", "PUT", "/", host_and({{"Expect", "coffee"}}), false,
                      417}));
 

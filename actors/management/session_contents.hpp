@@ -1,0 +1,31 @@
+/// SESSION CONTENTS: what the session of a role carries besides its keys and policies. Pure; the
+/// functions throw `failure`.
+#pragma once
+
+#include "messages/dunlin/v1/settings.pb.h"
+#include "runtime/policy/facts.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace dunlin::iam {
+
+/// Gives the session the transitive tags of the session `before`, if there is one, and the tags
+/// that are passed. Returns what conditions may ask about the latter.
+policy::fact_list add_tags(v1::Session& to, policy::named_values passed,
+                           const std::vector<std::string>& transitive_keys,
+                           const v1::Session* before);
+
+/// Records the tenants whose suspension ends the session, besides that of the role.
+void add_origin(v1::Session& to, std::string_view role_account, std::string_view caller_account,
+                const v1::Session* before);
+
+void add_claims(v1::Session& to, const std::string& provider,
+                const std::multimap<std::string, std::string>& claims);
+
+/// The token must fit into a header. This drops the largest claims, and throws if that is not
+/// enough.
+void fit_into_token(v1::Session& session);
+
+}  // namespace dunlin::iam
