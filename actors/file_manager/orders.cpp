@@ -27,7 +27,7 @@ void add_bucket(const cluster_client& cluster, BucketReport& report,
   auto& shown = *report.add_buckets();
   shown.set_name(bucket.name());
   shown.set_partitions(1 + piece_with(cluster, bucket.id(), shard_count - 1));
-  if (is_file_bucket(bucket)) *shown.mutable_files() = settings_of(bucket);
+  if (is_file_bucket(bucket)) *shown.mutable_files() = without_key(settings_of(bucket));
 }
 
 task<v1::CommandReply> change_root(cluster_client& cluster, const v1::Command& command) {
@@ -78,9 +78,18 @@ task<void> create_bucket(cluster_client& cluster, const order_options& options,
   wish.set_owner(owner);
   wish.set_region(options.region);
   if (order.has_files()) {
-    *wish.add_settings() = as_setting(wanted_settings(options, order));
+    auto settings = wanted_settings(options, order);
     // An older node would take the bucket for an empty object bucket.
     co_await require_release(cluster, options, wish.id());
+    co_await sign_if_possible(cluster, options, wish.id(), settings);
+    *wish.add_settings() = as_setting(settings);
+  }
+  if (options.ownership != v1::BucketAcls::BucketOwnerEnforced) {
+    v1::BucketAcls acls;
+    acls.set_ownership(options.ownership);
+    auto& setting = *wish.add_settings();
+    setting.set_kind(v1::BucketSetting::ACLS);
+    setting.set_value(acls.SerializeAsString());
   }
   if (!order.class_name().empty()) co_await choose_class(options, order.class_name(), wish);
   const auto reply = co_await change_root(cluster, command);
@@ -123,6 +132,8 @@ task<void> run_on_bucket(cluster_client& cluster, const order_options& options,
   auto bucket = co_await ordered_bucket(cluster, order);
   if (order.action() == BucketOrder::EXPORT) {
     co_await change_export(cluster, options, order, bucket);
+  } else if (order.action() == BucketOrder::SIGN_HANDLES) {
+    co_await refuse_unsigned_handles(cluster, options, bucket);
   } else if (order.action() == BucketOrder::TUNE) {
     co_await tune_bucket(cluster, options, bucket, order, report);
   } else if (order.action() == BucketOrder::CONVERT) {
@@ -140,16 +151,54 @@ task<void> list_buckets(cluster_client& cluster, BucketReport& report) {
     add_bucket(cluster, report, bucket);
 }
 
+task<std::string> tenant_name(cluster_client& cluster, std::string account) {
+  v1::PartitionQuery query;
+  query.mutable_get_access_key()->set_access_key(accounts::row_of(account));
+  auto asking = answered(cluster.ask(cluster_io::to_root(), query));
+  const auto found = co_await asking;
+  co_return found.has_user() ? found.user().tenant().name() : account;
+}
+
+task<void> list_all_buckets(cluster_client& cluster, const BucketOrder& order,
+                            BucketReport& report) {
+  constexpr std::uint32_t page_buckets = 250;
+  const auto owner = co_await owner_for(cluster, order.tenant());
+  v1::PartitionQuery query;
+  query.mutable_list_buckets()->set_items_max(page_buckets);
+  query.mutable_list_buckets()->set_after(cursor_of(order));
+  auto asking = answered(cluster.ask(cluster_io::to_root(), query));
+  const auto page = co_await asking;
+  if (page.status() != v1::CommandReply::OK) throw unanswered{ec::unavailable};
+  std::map<std::string, std::string> names{{std::string(accounts::default_id), ""}};
+  for (const auto& bucket : page.buckets()) {
+    const std::string account(accounts::of(bucket.owner()));
+    if (bucket.state() == v1::BucketRecord::CLAIMING ||
+        (!order.tenant().empty() && account != accounts::of(owner)))
+      continue;
+    if (!names.contains(account)) {
+      auto name = co_await tenant_name(cluster, account);
+      names[account] = std::move(name);
+    }
+    add_bucket(cluster, report, bucket);
+    auto& shown = *report.mutable_buckets()->rbegin();
+    shown.set_tenant(names[account]);
+    if (bucket.state() == v1::BucketRecord::ELSEWHERE) shown.set_region(bucket.region());
+  }
+  if (page.truncated()) report.set_next(crypto::hex(page.next_after()));
+}
+
 task<void> run_order(cluster_client& cluster, const order_options& options,
                      const BucketOrder& order, BucketReport& report) {
   switch (order.action()) {
     case BucketOrder::LIST: return list_buckets(cluster, report);
+    case BucketOrder::LIST_ALL: return list_all_buckets(cluster, order, report);
     case BucketOrder::CREATE: return create_bucket(cluster, options, order, report);
     case BucketOrder::SESSIONS: return list_sessions(cluster, order.after(), report);
     case BucketOrder::EXPORT:
     case BucketOrder::LOCKS:
     case BucketOrder::TRANSACTIONS:
     case BucketOrder::GRAPHS:
+    case BucketOrder::SIGN_HANDLES:
     case BucketOrder::TUNE:
     case BucketOrder::CONVERT: return run_on_bucket(cluster, options, order, report);
     default: throw jobs::refusal("this node does not know that action");
@@ -224,7 +273,8 @@ task<BucketReport> carry_out(cluster_client& cluster, const order_options& optio
   } catch (const unanswered& silence) {
     const auto changes = order.action() == BucketOrder::CREATE ||
                          order.action() == BucketOrder::EXPORT ||
-                         (order.action() >= BucketOrder::TUNE && !order.only_plan());
+                         (order.action() >= BucketOrder::TUNE &&
+                          order.action() != BucketOrder::LIST_ALL && !order.only_plan());
     report.set_for_now(silence.code == ec::unsupported);
     report.set_refusal(
         report.for_now() ? fmt::format("file buckets need release {} on all database nodes",

@@ -1,5 +1,6 @@
 #include "apps/admin/admin.hpp"
 
+#include "apps/admin/admin_account.hpp"
 #include "apps/admin/admin_backup.hpp"
 #include "apps/admin/admin_balance.hpp"
 #include "apps/admin/admin_cache.hpp"
@@ -136,6 +137,10 @@ std::vector<admin_route>& admin_routes() {
       in_console(route<tenants::TenantOrder, tenants::TenantReport, tenants::desk_actor>(
           "POST", "/v1/tenants", admin, "tenant manager",
           "Creates, changes and deletes tenants, and sets prices.")),
+      {"POST", "/v1/accounts", admin,
+       "Makes one IAM call, or looks for or deletes a bucket, as the root user of an account. It "
+       "takes an `AccountOrder` and returns an `AccountReport`. Only access nodes serve it.",
+       act_as_root},
       in_console({"GET", "/tenants/", reading,
                   "Lists the tenants as a `TenantReport`. Append its `next` for another page.",
                   show_tenants}),

@@ -6,6 +6,7 @@
 #include "runtime/crypto/pem_files.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/crypto/shown_certificate.hpp"
+#include "runtime/text.hpp"
 
 #include <fmt/format.h>
 
@@ -13,6 +14,7 @@
 #include <charconv>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <sstream>
 
 namespace dunlin::assembly {
@@ -33,10 +35,40 @@ constexpr std::string_view base32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 constexpr std::string_view url64 =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-std::string_view trim(std::string_view text) {
-  const auto first = text.find_first_not_of(" \t\r\n");
-  if (first == text.npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
+using plain_text::trimmed;
+
+/// Says whether the rest of a line is blank or a comment.
+bool ends_line(std::string_view rest) {
+  rest = trimmed(rest);
+  return rest.empty() || rest.front() == '#' || rest.front() == ';';
+}
+
+/// Removes quotes, also those of a word processor, and a comment that follows a blank.
+std::string_view value_in(std::string_view text) {
+  using quotes = std::pair<std::string_view, std::string_view>;
+  text = trimmed(text);
+  for (const auto& [open, close] : {quotes{"\"", "\""}, {"'", "'"}, {"“", "”"}, {"‘", "’"}}) {
+    if (!text.starts_with(open)) continue;
+    for (auto at = text.find(close, open.size()); at != text.npos; at = text.find(close, at + 1))
+      if (ends_line(text.substr(at + close.size())))
+        return text.substr(open.size(), at - open.size());
+  }
+  for (auto at = text.find_first_of("#;"); at != text.npos; at = text.find_first_of("#;", at + 1))
+    if (const auto before = trimmed(text.substr(0, at)); before.size() < at) return before;
+  return text;
+}
+
+/// Adds quotes if the value would not be read back without them.
+std::string as_written(const std::string& value) {
+  for (const auto* quote : {"", "\"", "'"})
+    if (auto text = quote + value + quote; value_in(text) == value) return text;
+  return "“" + value + "”";
+}
+
+std::string in_lower_case(std::string_view text) {
+  std::string made(trimmed(text));
+  std::ranges::transform(made, made.begin(), [](unsigned char c) { return std::tolower(c); });
+  return made;
 }
 
 bool there(const std::string& path) {
@@ -125,21 +157,27 @@ std::string make_token(random_source& random) { return spell(random, 43, url64);
 
 std::string render(const credentials& keys) {
   return fmt::format("[default]\naws_access_key_id = {}\naws_secret_access_key = {}\n",
-                     keys.access_key, keys.secret_key);
+                     as_written(keys.access_key), as_written(keys.secret_key));
 }
 
 result<credentials> parse_credentials(std::string_view text) {
-  credentials keys;
+  std::map<std::string, credentials> profiles;
+  std::string profile = "default";
   while (!text.empty()) {
-    const auto line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
-    const auto equals = line.find('=');
-    if (equals == line.npos) continue;
-    const auto key = trim(line.substr(0, equals));
-    const auto value = std::string(trim(line.substr(equals + 1)));
-    if (key == "aws_access_key_id") keys.access_key = value;
-    if (key == "aws_secret_access_key") keys.secret_key = value;
+    const auto line = trimmed(text.substr(0, text.find_first_of("\r\n")));
+    text.remove_prefix(std::min(text.find_first_of("\r\n"), text.size() - 1) + 1);
+    if (line.starts_with('[')) {
+      profile = in_lower_case(line.substr(1, line.find(']') - 1));
+      if (profile == "profile default") profile = "default";
+    } else if (const auto equals = line.find_first_of("=:"); equals != line.npos) {
+      auto key = in_lower_case(line.substr(0, equals));
+      if (key.starts_with("export ")) key = in_lower_case(key.substr(key.find(' ')));
+      const auto value = value_in(line.substr(equals + 1));
+      if (key == "aws_access_key_id") profiles[profile].access_key = value;
+      if (key == "aws_secret_access_key") profiles[profile].secret_key = value;
+    }
   }
+  const auto keys = profiles.size() == 1 ? profiles.begin()->second : profiles["default"];
   if (keys.access_key.empty() || keys.secret_key.empty()) return ec::damaged;
   return keys;
 }
@@ -163,21 +201,20 @@ result<credentials> read_credentials(const topology::cluster& of) {
 result<std::string> read_token(const topology::cluster& of) {
   const auto text = crypto::read_secret_file(token_file(of));
   if (!text) return text.error();
-  const auto token = std::string(trim(*text));
-  if (token.empty()) return ec::damaged;
+  const auto token = std::string(trimmed(*text));
+  if (token.empty() || token.find_first_of("\r\n") != token.npos) return ec::damaged;
   return token;
 }
 
 result<std::vector<std::string>> read_sealing_keys(const topology::cluster& of) {
   std::vector<std::string> keys;
   if (!there(sealing_keys_file(of))) return keys;
-  auto text = crypto::read_secret_file(sealing_keys_file(of));
+  const auto text = crypto::read_secret_file(sealing_keys_file(of));
   if (!text) return text.error();
-  if (text->starts_with("\xef\xbb\xbf")) text->erase(0, 3);
   std::istringstream lines(*text);
   for (std::string line; std::getline(lines, line);) {
-    if (trim(line).empty() || trim(line).starts_with('#')) continue;
-    auto key = crypto::from_base64(trim(line));
+    if (ends_line(line)) continue;
+    auto key = crypto::from_base64(value_in(line));
     if (!key || key->size() != crypto::key_bytes) return ec::damaged;
     keys.push_back(std::move(*key));
   }

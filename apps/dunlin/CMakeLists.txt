@@ -16,8 +16,14 @@ set(without_cli11
     apply_plan.cpp balance_view.cpp cache_view.cpp card.cpp class_view.cpp coherence_view.cpp damage_line.cpp damage_view.cpp jobs_view.cpp
     hold.cpp launch.cpp light_transfers.cpp log_rotation.cpp moves_view.cpp order_client.cpp own_cluster.cpp poll.cpp porter_line.cpp process.cpp prompt.cpp
     restart_policy.cpp rollout.cpp run_processes.cpp steward_line.cpp supervisor.cpp watch.cpp)
-dunlin_library(commands COLD SOURCES ${with_cli11} ${without_cli11}
-  LINK dunlin::tenant_orders_protocol dunlin::backup_web dunlin::cluster_files dunlin::crc32c dunlin::crypto dunlin::file_messages dunlin::http dunlin::layout
+list(APPEND with_cli11 account_client.cpp file_word.cpp grants.cpp spellings.cpp users.cpp)
+set(more_libraries dunlin::account_orders_protocol dunlin::assembly dunlin::s3_client pugixml::pugixml)
+file(GLOB parts CONFIGURE_DEPENDS *.cmake)
+foreach(part ${parts})
+  include(${part})
+endforeach()
+dunlin_library(commands COLD SOURCES ${with_cli11} ${without_cli11} preflight.cpp
+  LINK ${more_libraries} dunlin::tenant_orders_protocol dunlin::backup_web dunlin::cluster_files dunlin::crc32c dunlin::crypto dunlin::file_messages dunlin::http dunlin::layout
     dunlin::node_status dunlin::observe dunlin::progress dunlin::proxy_process dunlin::s3_gateway dunlin::scenario dunlin::topology
     dunlin::clock_protocol dunlin::cluster_view dunlin::console dunlin::damage_protocol dunlin::job_report_protocol dunlin::what_if Boost::json CLI11::CLI11 CURL::libcurl PkgConfig::EDIT fmt::fmt)
 # CLI11 consists of headers, so each unit that includes it compiles all of it. The unity build has only one such unit.

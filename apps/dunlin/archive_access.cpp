@@ -49,10 +49,10 @@ std::unique_ptr<backup::shelf> shelf_at(const std::string& place, bool may_make)
   return backup::shelf_on_disk(std::move(*folder), place);
 }
 
-/// As any editor may have saved it.
+/// UTF-16 is not decoded, because existing archives are encrypted with its bytes.
 std::string phrase_in(const std::string& file) {
   if (file.empty()) return {};
-  const auto read = crypto::read_secret_file(file);
+  const auto read = crypto::read_secret_bytes(file);
   if (!read)
     throw std::runtime_error{fmt::format("cannot read {}: {}", file, to_string(read.error()))};
   auto phrase = *read;

@@ -1,5 +1,6 @@
-// dunlin bucket: file buckets, their exports and their clients.
+// dunlin bucket: creates, lists and deletes buckets, and manages the exports of file buckets.
 #include "apps/assembly/proto_json.hpp"
+#include "apps/dunlin/account_client.hpp"
 #include "apps/dunlin/bucket_view.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/order_client.hpp"
@@ -33,10 +34,13 @@ struct bucket_words {
   bool tls = false, only_plan = false, apply = false;
   std::vector<std::uint32_t> stripes;
   bool files = false, closed = false, read_only = false, trust_root = false, as_json = false;
+  bool only_files = false;
 
   BucketOrder order() const {
     BucketOrder made;
-    made.set_action(action);
+    // Nodes before release 19 know only LIST.
+    const auto lists_files = action == BucketOrder::LIST_ALL && only_files;
+    made.set_action(lists_files ? BucketOrder::LIST : action);
     made.set_bucket(bucket);
     made.set_transaction(transaction);
     made.set_only_plan(only_plan);
@@ -114,6 +118,12 @@ int run_bucket(const bucket_words& words, const order_client& client) {
     order.set_only_plan(false);
     all = give_whole_order(client, order);
   }
+  if (order.action() == BucketOrder::LIST_ALL &&
+      all.refusal().find("LIST_ALL") != std::string::npos) {
+    complain("this node's release lists only file buckets");
+    order.set_action(BucketOrder::LIST);
+    all = give_whole_order(client, order);
+  }
   if (!all.refusal().empty()) return complain(all.refusal());
   if (const auto why = spread_bucket({client}, words); !why.empty())
     return complain("the bucket exists, but in fewer partitions: " + why);
@@ -176,17 +186,30 @@ void take_export_words(CLI::App& command, bucket_words& words) {
         ->needs(files);
 }
 
+void add_bucket_delete(CLI::App& parent, action& chosen) {
+  const auto name = std::make_shared<std::string>();
+  const auto run = [name](const account_client& account) {
+    account.delete_bucket(*name);
+    return account_output{"deleted the bucket " + *name + "\n", {{"deleted", *name}}};
+  };
+  add_account_command(parent, chosen, "delete", "Delete an empty bucket.", run)
+      .add_option("BUCKET", *name, "its name")
+      ->required();
+}
+
 }  // namespace
 
 void add_bucket(CLI::App& app, action& chosen) {
-  auto& parent = *app.add_subcommand("bucket", "Create and export file buckets (docs/files.md).");
+  auto& parent = *app.add_subcommand("bucket",
+                                     "Create, list and delete buckets. File buckets can also be "
+                                     "exported through NFS (docs/files.md).");
   parent.require_subcommand(1);
   const auto add = [&](const char* name, BucketOrder::Action what, const char* about) {
     auto& command = *parent.add_subcommand(name, about);
     const auto words = std::make_shared<bucket_words>();
     words->action = what;
     words->file = file_argument(command);
-    if (what != BucketOrder::LIST && what != BucketOrder::SESSIONS)
+    if (what != BucketOrder::LIST_ALL && what != BucketOrder::SESSIONS)
       command.add_option("BUCKET", words->bucket, "its name")->required();
     if (what == BucketOrder::CREATE || what == BucketOrder::EXPORT || what == BucketOrder::CONVERT)
       take_export_words(command, *words);
@@ -194,6 +217,9 @@ void add_bucket(CLI::App& app, action& chosen) {
       command.add_option("--class", words->class_name, "its storage class (docs/durability.md)");
       command.add_option("--tenant", words->tenant, "its owner (docs/tenants.md)");
     }
+    if (what == BucketOrder::LIST_ALL)
+      command.add_flag("--files", words->only_files, "only the file buckets")
+          ->excludes(command.add_option("--tenant", words->tenant, "only this tenant's buckets"));
     if (what == BucketOrder::TUNE) take_tuning_words(command, *words);
     if (what == BucketOrder::TRANSACTIONS)
       command.add_option("ID", words->transaction, "from an error or the log");
@@ -206,8 +232,9 @@ void add_bucket(CLI::App& app, action& chosen) {
     });
   };
   add("create", BucketOrder::CREATE, "Create a bucket. With --files, NFS clients can mount it.");
+  add("list", BucketOrder::LIST_ALL, "List all buckets, with their tenants and exports.");
+  add_bucket_delete(parent, chosen);
   add("export", BucketOrder::EXPORT, "Replace the rules for a file bucket's NFS clients.");
-  add("list", BucketOrder::LIST, "List the file buckets and their exports.");
   add("sessions", BucketOrder::SESSIONS, "List the NFS clients and the nodes that serve them.");
   add("locks", BucketOrder::LOCKS, "List the byte-range locks in a file bucket.");
   add("transactions", BucketOrder::TRANSACTIONS,
@@ -215,6 +242,8 @@ void add_bucket(CLI::App& app, action& chosen) {
   add("graphs", BucketOrder::GRAPHS, "List the directories of a file bucket that have split.");
   add("tune", BucketOrder::TUNE,
       "Show a file bucket's settings and the optimizer's proposals, or change them.");
+  add("sign-handles", BucketOrder::SIGN_HANDLES,
+      "Make a file bucket from before release 19 refuse unsigned NFS handles.");
   add("convert", BucketOrder::CONVERT,
       "Turn an object bucket into a file bucket for good, or resume that.");
 }

@@ -16,15 +16,17 @@ using files::BucketReport;
 
 std::string export_text(const BucketReport::Bucket& bucket) {
   const auto& set = bucket.files();
+  if (!bucket.region().empty()) return "bucket";  // this region does not know its kind
   if (!bucket.has_files()) return "object bucket";
   if (set.restoring()) return "closed until its restore is finished";
   if (set.conversion() != files::FileSettings::DONE)
     return "closed until `dunlin bucket convert` is finished";
   if (set.clients().empty()) return "closed to NFS; open it with `dunlin bucket export`";
-  return fmt::format("{} for {}, root {}{}{}{}", set.read_only() ? "read-only" : "read-write",
+  return fmt::format("{} for {}, root {}{}{}{}{}", set.read_only() ? "read-only" : "read-write",
                      fmt::join(set.clients(), ", "), set.trust_root() ? "trusted" : "squashed",
                      set.security().empty() ? "" : ", only with ",
-                     fmt::join(set.security(), " or "), set.needs_tls() ? ", only over TLS" : "");
+                     fmt::join(set.security(), " or "), set.needs_tls() ? ", only over TLS" : "",
+                     set.unsigned_handles() ? ", accepts unsigned handles" : "");
 }
 
 void show_exports(const topology::cluster& of, const BucketOrder& order,
@@ -32,7 +34,9 @@ void show_exports(const topology::cluster& of, const BucketOrder& order,
   for (const auto& one : report.buckets()) {
     const auto spread =
         one.partitions() > 1 ? fmt::format("; in {} partitions", one.partitions()) : "";
-    std::cout << fmt::format("{}: {}{}\n", one.name(), export_text(one), spread);
+    std::cout << fmt::format("{}: {}{}{}{}\n", one.name(), export_text(one), spread,
+                             one.tenant().empty() ? "" : "; of tenant " + one.tenant(),
+                             one.region().empty() ? "" : "; in region " + one.region());
     if (!order.has_files() || one.files().clients().empty()) continue;
     auto mount = mount_command(of, one.name());
     if (!mount.empty() && one.files().needs_tls())
@@ -104,6 +108,7 @@ void show_bucket_report(const topology::cluster& of, const BucketOrder& order,
                         const BucketReport& report) {
   static const std::map<BucketOrder::Action, const char*> nothing{
       {BucketOrder::LIST, "no file buckets"},
+      {BucketOrder::LIST_ALL, "no buckets"},
       {BucketOrder::SESSIONS, "no NFS clients"},
       {BucketOrder::LOCKS, "no locks"},
       {BucketOrder::TRANSACTIONS, "no open or recovered transactions"},

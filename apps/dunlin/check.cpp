@@ -1,5 +1,6 @@
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/dunlin/load.hpp"
+#include "apps/dunlin/preflight.hpp"
 #include "apps/dunlin/regions.hpp"
 #include "runtime/topology/doubts.hpp"
 #include "runtime/topology/healing.hpp"
@@ -24,15 +25,27 @@ static void recommend_healing(const topology::cluster& of, const std::string& fi
       fmt::join(lines, ", "));
 }
 
-static int check(const std::string& file) {
+static int check(const std::string& file, const node_id& only) {
   const auto cluster = load(file);
-  if (!cluster || !fits_data(*cluster)) return called_wrongly;
-  for (const auto& sentence : topology::doubts(*cluster))
+  if (!cluster || !narrowed(*cluster, only) || !fits_data(*cluster)) return called_wrongly;
+  auto found = preflight(*cluster, only);
+  std::ranges::move(topology::doubts(*cluster), std::back_inserter(found.warnings));
+  if (const auto trouble = assembly::certificate_warning(*cluster);
+      trouble && std::ranges::count(found.failures, *trouble) == 0)
+    found.warnings.push_back(*trouble);
+  for (const auto& sentence : found.warnings)
     std::cerr << file << ": warning: " << sentence << "\n";
   recommend_healing(*cluster, file);
+  for (const auto& sentence : found.notes)
+    std::cerr << file << ": note: " << sentence << "\n";
+  for (const auto& sentence : found.failures)
+    std::cerr << file << ": " << sentence << "\n";
+  if (const auto count = found.failures.size(); count > 0) {
+    complain(
+        fmt::format("{} {} to correct before a start", count, count == 1 ? "fault" : "faults"));
+    return called_wrongly;
+  }
   const auto& to = cluster->options;
-  if (const auto trouble = assembly::certificate_warning(*cluster))
-    std::cerr << file << ": warning: " << *trouble << "\n";
   std::cout << fmt::format(
       "{}: cluster '{}', {} {}, root + {} partitions x {}, {} replica sets x {}, write quorum {}\n",
       file, to.name, cluster->nodes.size(), cluster->nodes.size() == 1 ? "node" : "nodes",
@@ -40,17 +53,20 @@ static int check(const std::string& file) {
   return done;
 }
 
-static int check_all(const std::string& file) {
-  const auto code = for_each_region(file, check);
+static int check_all(const std::string& file, const node_id& only) {
+  const auto code = for_each_region(file, [&](const auto& one) { return check(one, only); });
   const auto files = topology::read_world_file(file);
   return code == done && files && load_regions(*files).empty() ? called_wrongly : code;
 }
 
 void add_check(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
-      "check", "Check a topology file. Each mistake is shown with its line and a correction.");
-  auto file = optional_file(*command);
-  command->callback([&chosen, file] { chosen = [file] { return check_all(*file); }; });
+      "check",
+      "Find what would stop a node. It shows each mistake in FILE with its line and a correction, "
+      "and reads the certificates, secrets and folders of the nodes on this machine.");
+  auto file = file_argument(*command), node = std::make_shared<std::string>();
+  command->add_option("--node", *node, "check this node's files, whichever machine it belongs to");
+  command->callback([=, &chosen] { chosen = [=] { return check_all(*file, *node); }; });
 }
 
 }  // namespace dunlin::commands

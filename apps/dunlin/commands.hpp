@@ -7,6 +7,17 @@
 #include <functional>
 #include <string>
 
+#if __has_include("apps/dunlin/serve_rows.hpp")
+#include "apps/dunlin/serve_rows.hpp"
+#else
+#define DUNLIN_SERVE_ROWS(ROW)
+#endif
+#if __has_include("apps/dunlin/kube_rows.hpp")
+#include "apps/dunlin/kube_rows.hpp"
+#else
+#define DUNLIN_KUBE_ROWS(ROW)
+#endif
+
 namespace CLI {
 class App;
 }
@@ -33,8 +44,12 @@ using node_runner = std::function<int(const topology::cluster&, const node_id&)>
   ROW("Start", add_check)                                                \
   ROW("Start", add_init)                                                 \
   ROW("Start", add_node)                                                 \
+  ROW("Start", add_version)                                              \
   ROW("Use", add_console)                                                \
   ROW("Use", add_bucket)                                                 \
+  ROW("Use", add_user)                                                   \
+  ROW("Use", add_key)                                                    \
+  ROW("Use", add_grant)                                                  \
   ROW("Use", add_region)                                                 \
   ROW("Use", add_members)                                                \
   ROW("Use", add_register)                                               \
@@ -67,7 +82,9 @@ using node_runner = std::function<int(const topology::cluster&, const node_id&)>
   ROW("Troubleshoot", add_recover)                                       \
   ROW("Develop", add_shell)                                              \
   ROW("Develop", add_run)                                                \
-  ROW("Develop", add_faults)
+  ROW("Develop", add_faults)                                             \
+  DUNLIN_SERVE_ROWS(ROW)                                                 \
+  DUNLIN_KUBE_ROWS(ROW)
 
 #define DUNLIN_DECLARE_COMMAND(group, add) void add(CLI::App& app, action& chosen);
 DUNLIN_COMMANDS(DUNLIN_DECLARE_COMMAND)

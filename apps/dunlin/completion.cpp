@@ -1,6 +1,9 @@
 #include "apps/dunlin/completion.hpp"
 
+#include "apps/dunlin/file_word.hpp"
+#include "apps/dunlin/own_cluster.hpp"
 #include "runtime/topology/topology.hpp"
+#include "runtime/topology/values.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -14,7 +17,8 @@ namespace {
 std::vector<std::string> node_names(const std::vector<std::string>& words) {
   std::vector<std::string> names;
   for (const auto& word : words)
-    if (const auto found = topology::read_file(word); found.read)
+    if (const auto found = topology::read_file(topology_file_in(topology::with_home(".", word)));
+        found.read)
       for (const auto& node : found.read->nodes)
         names.push_back(node.name);
   return names;
@@ -42,6 +46,12 @@ const CLI::App* subcommand_named(const CLI::App& command, const std::string& wor
   for (const auto* one : subcommands_of(command))
     if (one->get_name() == word) return one;
   return nullptr;
+}
+
+/// Classes and stores have a NAME too.
+bool is_about_nodes(const CLI::App& command) {
+  return command.get_name() == "node" ||
+         (command.get_parent() != nullptr && is_about_nodes(*command.get_parent()));
 }
 
 /// What the next positional of the command is called: FILE, NAME, TYPE, …
@@ -72,14 +82,19 @@ std::vector<std::string> completions(const CLI::App& app, const std::vector<std:
   }
   const auto last = words.empty() ? std::string() : words.back();
   std::vector<std::string> found;
-  if (open != nullptr ? open->check_name("--node")
-                      : next_positional(*command, given.size()) == "NAME")
-    found = node_names(given);
-  else if (open == nullptr && last.starts_with("-"))
+  const auto takes_file = next_positional(*command, 0) == "FILE";
+  const auto lacks_file = takes_file && (given.empty() || !is_file_word(*command, given[0], 1));
+  // An empty first word is left to the shell, which knows the files.
+  const auto is_file = takes_file && given.empty() && last.empty();
+  const auto wants_node =
+      open != nullptr
+          ? open->check_name("--node")
+          : !is_file && !last.starts_with("-") && is_about_nodes(*command) &&
+                next_positional(*command, given.size() + (lacks_file ? 1 : 0)) == "NAME";
+  if (wants_node) found = node_names(lacks_file ? default_cluster_files(true) : given);
+  if (open == nullptr && last.starts_with("-"))
     found = options_of(*command);
-  else if (open == nullptr && given.empty() &&
-           !(last.empty() &&
-             next_positional(*command, 0) == "FILE"))  // files, of which the shell knows
+  else if (open == nullptr && given.empty() && !is_file)
     for (const auto* one : subcommands_of(*command))
       found.push_back(one->get_name());
   std::erase_if(found, [&](const std::string& word) { return !word.starts_with(last); });

@@ -1,7 +1,9 @@
 #include "apps/dunlin/commands.hpp"
 #include "apps/dunlin/completion.hpp"
 
+#include "apps/dunlin/file_word.hpp"
 #include "apps/dunlin/help.hpp"
+#include "apps/dunlin/spellings.hpp"
 #include "runtime/observe/version.hpp"
 
 #include <fmt/format.h>
@@ -31,10 +33,17 @@ static void add_commands(CLI::App& app, action& chosen) {
     command->group(group);
 }
 
+void add_version(CLI::App& app, action& chosen) {
+  app.add_subcommand("version", "Print the version of this program.")->callback([&] {
+    chosen = [&app] { return std::cout << app.version() << "\n", done; };
+  });
+}
+
 int dispatch(int argc, char** argv, node_runner run) {
   CLI::App app{
-      "Dunlin is a distributed, S3-compatible object store.\nFILE is a topology file, for example "
-      "tools/topologies/laptop.toml (docs/topology.md).",
+      "Dunlin is a distributed, S3-compatible object store.\nFILE is a topology file, or the "
+      "folder of `dunlin serve`. Without FILE, a command uses\n$DUNLIN_CLUSTER or your cluster on "
+      "this machine (docs/command-line.md).",
       "dunlin"};
   app.set_version_flag("--version", fmt::format("dunlin {}", version()));
   app.require_subcommand(1);
@@ -42,6 +51,8 @@ int dispatch(int argc, char** argv, node_runner run) {
   action chosen;
   add_commands(app, chosen);
   add_foreground_run(*app.get_subcommand("node"), chosen, std::move(run));
+  accept_common_spellings(app);
+  show_file_as_optional(app);
   const std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
   if (!words.empty() && words.front() == "complete") {
     for (const auto& word : completions(app, {std::next(words.begin()), words.end()}))
@@ -52,9 +63,10 @@ int dispatch(int argc, char** argv, node_runner run) {
   if (const auto code = offer_help(app, words)) return *code;
 
   try {
-    app.parse(argc, argv);
+    parse_with_default_file(app, words);
     return chosen();
   } catch (const CLI::ParseError& error) {
+    show_file_as_optional(app);
     return app.exit(error) == 0 ? done : called_wrongly;
   } catch (const std::exception& error) {
     std::cerr << "dunlin: " << error.what() << "\n";

@@ -1,7 +1,6 @@
 #include "apps/worlds/explain.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "apps/dunlin/load.hpp"
-#include "apps/dunlin/own_cluster.hpp"
 #include "apps/dunlin/worlds.hpp"
 
 #include <fmt/format.h>
@@ -14,8 +13,7 @@ namespace dunlin::commands {
 
 namespace {
 
-constexpr std::string_view explain_forms =
-    "[FILE] REQUEST-ID, or [FILE] GET s3://BUCKET/KEY (or HEAD)";
+constexpr std::string_view explain_forms = "REQUEST-ID, or GET s3://BUCKET/KEY (or HEAD)";
 
 bool is_request_id(const std::string& word) {
   return word.size() == 16 &&
@@ -46,20 +44,20 @@ std::string make_request(worlds::world& world, const std::string& method, const 
   return {};
 }
 
-int explain_request(std::vector<std::string> words) {
+int explain_request(const std::string& file, std::vector<std::string> words) {
   // Packet traces show the transaction id of an NFS call like this.
   if (auto& xid = words.back(); xid.size() == 10 && xid.starts_with("0x"))
     xid.replace(0, 2, 8, '0');
   const auto names_object = words.size() >= 2 && words.back().starts_with("s3://");
   const std::size_t own_words = names_object ? 2 : 1;
   const auto& first = words[words.size() - own_words];
-  if (words.size() > own_words + 1 ||
+  if (words.size() > own_words ||
       (names_object ? first != "GET" && first != "HEAD" : !is_request_id(first))) {
     complain(
         fmt::format("explain takes {}; an id is the 16 digits of x-amz-request-id", explain_forms));
     return called_wrongly;
   }
-  const auto cluster = load_world(words.size() > own_words ? words.front() : own_cluster_file());
+  const auto cluster = load_world(file);
   if (cluster.empty()) return called_wrongly;
   const auto world = live_world_of(cluster);
   if (!world) return failed;
@@ -88,8 +86,9 @@ void add_explain(CLI::App& app, action& chosen) {
   auto* command =
       app.add_subcommand("explain", "Trace one request through nodes, caches and attempts.");
   auto words = std::make_shared<std::vector<std::string>>();
-  command->add_option("FILE", *words, std::string(explain_forms))->required();
-  command->callback([&chosen, words] { chosen = [words] { return explain_request(*words); }; });
+  auto file = file_argument(*command);
+  command->add_option("REQUEST", *words, std::string(explain_forms))->required();
+  command->callback([=, &chosen] { chosen = [=] { return explain_request(*file, *words); }; });
 }
 
 }  // namespace dunlin::commands

@@ -3,15 +3,18 @@
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/dunlin/load.hpp"
 #include "runtime/monotonic.hpp"
+#include "runtime/topology/values.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <ifaddrs.h>
 #include <netdb.h>
 #include <sys/file.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
@@ -126,54 +129,94 @@ supervisor_options supervision_of(const topology::cluster& of, const std::string
 
 namespace {
 
-/// Why the address cannot be bound; empty if it can.
-std::string bind_error(const topology::endpoint& where) {
+using resolved_addresses = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
+
+/// Returns null if the name does not resolve, and then sets `error`.
+resolved_addresses resolve_to_bind(const topology::endpoint& where, int& error) {
   addrinfo hints{};
   hints.ai_flags = AI_PASSIVE | AI_NUMERICSERV;
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* raw = nullptr;
   const auto host = where.host == "*" ? nullptr : where.host.c_str();
-  if (const auto error = getaddrinfo(host, std::to_string(where.port).c_str(), &hints, &raw);
-      error != 0)
-    return gai_strerror(error);
-  const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> found{raw, freeaddrinfo};
+  error = getaddrinfo(host, std::to_string(where.port).c_str(), &hints, &raw);
+  return {raw, freeaddrinfo};
+}
+
+/// The sentence is empty if the address can be bound.
+address_trouble bind_error(const topology::endpoint& where, bool listens) {
+  int error = 0;
+  const auto found = resolve_to_bind(where, error);
+  if (!found) return {gai_strerror(error)};
   const auto socket = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (socket < 0) return std::strerror(errno);
+  if (socket < 0) return {std::strerror(errno)};
   const int on = 1;
   ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  std::string error;
+  address_trouble met;
   // Two sockets with SO_REUSEADDR may bind alike; only listening tells a taken port.
-  if (::bind(socket, found->ai_addr, found->ai_addrlen) != 0 || ::listen(socket, 1) != 0)
-    error = errno == EADDRINUSE      ? "another process listens there"
-            : errno == EADDRNOTAVAIL ? "it is not an address of this machine; for a cluster on "
-                                       "several machines, run `dunlin node FILE NAME` on each"
-                                     : std::strerror(errno);
+  if (::bind(socket, found->ai_addr, found->ai_addrlen) != 0 ||
+      (listens && ::listen(socket, 1) != 0))
+    met = {errno == EADDRINUSE      ? "another process listens there"
+           : errno == EADDRNOTAVAIL ? "it is not an address of this machine; for a cluster on "
+                                      "several machines, run `dunlin node FILE NAME` on each"
+                                    : std::strerror(errno),
+           errno == EADDRINUSE || errno == EACCES};
   ::close(socket);
-  return error;
+  return met;
+}
+
+/// Returns an empty text for an address that is not of IP.
+std::string numeric_host(const sockaddr* address) {
+  std::array<char, NI_MAXHOST> text{};
+  if (address != nullptr)
+    ::getnameinfo(address,
+                  address->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6),
+                  text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
+  return text.data();
 }
 
 }  // namespace
 
+// A trial bind would not tell, because ip_nonlocal_bind lets it succeed for any address.
+bool is_on_this_machine(const topology::node& node) {
+  if (node.control.loopback() || topology::wildcard(node.control)) return true;
+  int error = 0;
+  const auto found = resolve_to_bind(node.control, error);
+  ifaddrs* raw = nullptr;
+  if (!found || ::getifaddrs(&raw) != 0) return false;
+  const std::unique_ptr<ifaddrs, decltype(&freeifaddrs)> own{raw, freeifaddrs};
+  const topology::endpoint where{numeric_host(found->ai_addr)};
+  for (const auto* one = raw; one != nullptr; one = one->ifa_next)
+    if (numeric_host(one->ifa_addr) == where.host) return true;
+  return where.loopback();
+}
+
+std::vector<address_trouble> address_troubles(const topology::node& node, bool listens) {
+  std::vector<address_trouble> all;
+  const auto look = [&](std::string_view plane, const std::optional<topology::endpoint>& where) {
+    if (!where) return;
+    if (const auto met = bind_error(*where, listens); !met.sentence.empty())
+      all.push_back({fmt::format("cannot use {} ({} of node {}): {}", where->text(), plane,
+                                 node.name, met.sentence),
+                     met.may_pass});
+  };
+  look("control", node.control);
+  look("bulk", node.bulk);
+  look("admin", node.admin);
+  look("s3", node.s3);
+  look("leg", node.leg);
+  look("balancer", node.balancer);
+  look("gate", node.gate);
+  look("pages", node.pages);
+  look("nfs", node.nfs);
+  look("console", node.console);
+  return all;
+}
+
 std::vector<std::string> unusable_addresses(const topology::cluster& of) {
   std::vector<std::string> sentences;
-  const auto look = [&](const topology::node& node, std::string_view plane,
-                        const topology::endpoint& where) {
-    if (const auto error = bind_error(where); !error.empty())
-      sentences.push_back(
-          fmt::format("cannot use {} ({} of node {}): {}", where.text(), plane, node.name, error));
-  };
-  for (const auto& node : of.nodes) {
-    look(node, "control", node.control);
-    look(node, "bulk", node.bulk);
-    look(node, "admin", node.admin);
-    if (node.s3) look(node, "s3", *node.s3);
-    if (node.leg) look(node, "leg", *node.leg);
-    if (node.balancer) look(node, "balancer", *node.balancer);
-    if (node.gate) look(node, "gate", *node.gate);
-    if (node.pages) look(node, "pages", *node.pages);
-    if (node.nfs) look(node, "nfs", *node.nfs);
-    if (node.console) look(node, "console", *node.console);
-  }
+  for (const auto& node : of.nodes)
+    for (auto& one : address_troubles(node, true))
+      sentences.push_back(std::move(one.sentence));
   return sentences;
 }
 

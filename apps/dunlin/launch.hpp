@@ -48,6 +48,16 @@ bool signal_supervisor(const topology::cluster& of, int signal);
 supervisor_options supervision_of(const topology::cluster& of, const std::string& binary,
                                   bool restart);
 
+/// Says whether the node's control address is loopback, or one of this machine's.
+bool is_on_this_machine(const topology::node& node);
+
+struct address_trouble {
+  std::string sentence;
+  bool may_pass = false;  ///< the port is in use, or needs a privilege
+};
+/// Unless it `listens`, the trial cannot keep a node that starts meanwhile from its ports.
+std::vector<address_trouble> address_troubles(const topology::node& node, bool listens);
+
 /// One sentence for each address that cannot be bound now: in use, or not of this machine.
 std::vector<std::string> unusable_addresses(const topology::cluster& of);
 

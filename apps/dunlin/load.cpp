@@ -5,6 +5,7 @@
 #include "apps/dunlin/own_cluster.hpp"
 #include "apps/dunlin/poll.hpp"
 #include "runtime/crypto/random.hpp"
+#include "runtime/text.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -20,22 +21,20 @@ namespace dunlin::commands {
 
 std::shared_ptr<std::string> file_argument(CLI::App& subcommand) {
   auto file = std::make_shared<std::string>();
-  subcommand.add_option("FILE", *file, "topology file of the cluster")->required();
+  subcommand.add_option("FILE", *file, "topology file of the cluster, or folder of `dunlin serve`");
   return file;
 }
 
 std::shared_ptr<std::string> optional_file(CLI::App& subcommand) {
-  auto file = std::make_shared<std::string>(own_cluster_file());
-  subcommand.add_option("FILE", *file, "topology file of the cluster; default: " + *file);
-  return file;
+  return file_argument(subcommand);
 }
 
 std::optional<topology::cluster> load(const std::string& file) {
   std::error_code error;
   if (file == own_cluster_file() && !std::filesystem::exists(file, error)) {
     complain(
-        "no FILE was given, and you have no default cluster on this machine yet; create one: "
-        "dunlin up --detach");
+        "no FILE was given, and you have no default cluster on this machine yet; name a FILE, "
+        "set DUNLIN_CLUSTER, or create one: dunlin up --detach");
     return {};
   }
   auto outcome = topology::read_file(file);
@@ -118,7 +117,8 @@ std::optional<topology::cluster> narrowed(topology::cluster of, const std::strin
 }
 
 std::optional<std::string> load_token(const topology::cluster& of, const std::string& file) {
-  if (const auto* given = std::getenv("DUNLIN_TOKEN"); given && *given) return given;
+  if (const auto* given = std::getenv("DUNLIN_TOKEN"); given && *given)
+    return std::string(plain_text::trimmed(given));
   auto token = assembly::read_token(of);
   if (token) return std::move(*token);
   const auto path = assembly::token_file(of);

@@ -9,10 +9,8 @@
 
 namespace dunlin::commands {
 
-/// Adds the FILE argument, required, to a subcommand.
+/// Adds FILE as the first argument. Users may leave it out (file_word.hpp).
 std::shared_ptr<std::string> file_argument(CLI::App& subcommand);
-
-/// FILE may be left out: then the own cluster of this machine's user is meant.
 std::shared_ptr<std::string> optional_file(CLI::App& subcommand);
 
 /// The cluster, its file's path made absolute; or none, with every mistake told on stderr.

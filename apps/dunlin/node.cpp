@@ -124,13 +124,10 @@ void add_node(CLI::App& app, action& chosen) {
 void add_foreground_run(CLI::App& command, action& chosen, node_runner run) {
   auto file = file_argument(command);
   auto name = name_argument(command);
-  // Both are required all the same: CLI11 would take "stop" for a required FILE.
-  for (auto* positional :
-       command.get_options([](const auto* one) { return one->get_positional(); }))
-    positional->required(false);
+  // It is required all the same: CLI11 would take "stop" for a required argument.
+  command.get_option("NAME")->required(false);
   command.callback([&chosen, &command, file, name, run = std::move(run)] {
     if (!command.get_subcommands().empty()) return;
-    if (file->empty()) throw CLI::RequiredError("FILE");
     if (name->empty()) throw CLI::RequiredError("NAME");
     chosen = [file, name, run] { return node(*file, *name, run); };
   });

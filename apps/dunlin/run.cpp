@@ -2,13 +2,13 @@
 #include "apps/dunlin/run_processes.hpp"
 #include "apps/dunlin/worlds.hpp"
 #include "runtime/observe/version.hpp"
+#include "runtime/text.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <iostream>
 #include <sstream>
 #include <thread>
@@ -33,18 +33,11 @@ struct run_wishes : stage_wishes {
 /// None, with the reason told.
 std::optional<std::string> read_scenario(const std::string& path) {
   std::error_code error;
-  std::ifstream in{path, std::ios::binary};
-  if (!std::filesystem::is_regular_file(path, error) || !in ||
-      std::filesystem::file_size(path, error) > scenario_bytes_max) {
-    complain(fmt::format("{} is not a readable file of at most 1 MiB", path));
-    return {};
-  }
-  std::ostringstream text;
-  text << in.rdbuf();
-  if (!text.view().starts_with("\xff\xfe") && !text.view().starts_with("\xfe\xff"))
-    return std::move(text).str();
-  complain(path + " is UTF-16; save it as UTF-8");
-  return {};
+  auto text = std::filesystem::is_regular_file(path, error)
+                  ? plain_text::read_file(path, scenario_bytes_max)
+                  : std::nullopt;
+  if (!text) complain(fmt::format("{} is not a readable text file of at most 1 MiB", path));
+  return text;
 }
 
 /// As a POSIX shell reads it back.
@@ -163,7 +156,7 @@ void add_run(CLI::App& app, action& chosen) {
       "run", "Run a scenario on a simulated or live cluster. See docs/scenarios.md.");
   command->footer("Exit codes: 0 passed, 1 failed or undecided, 2 wrong usage.");
   auto wish = std::make_shared<run_wishes>();
-  command->add_option("FILE", wish->file, "topology file of the cluster")->required();
+  const auto file = file_argument(*command);
   command->add_option("SCENARIO", wish->scenario, "Lua file")->required();
   wish->add_to(*command);
   auto* seeds =
@@ -181,7 +174,10 @@ void add_run(CLI::App& app, action& chosen) {
       ->check(CLI::Range(1, 1'000'000).description(""));
   command->add_flag("--live", wish->live, "run against the live cluster")
       ->excludes(seeds, log, command->get_option("--seed"));
-  command->callback([&chosen, wish] { chosen = [wish] { return run_scenario(*wish); }; });
+  command->callback([&chosen, wish, file] {
+    wish->file = *file;
+    chosen = [wish] { return run_scenario(*wish); };
+  });
 }
 
 }  // namespace dunlin::commands

@@ -1,16 +1,15 @@
 #include "apps/dunlin/store_words.hpp"
 
 #include "apps/dunlin/load.hpp"
-
-#include <fstream>
+#include "runtime/text.hpp"
 
 namespace dunlin::commands {
 
 void take_store_address(CLI::App& command, v1::ExternalStore& into,
                         const std::function<void()>& allow_plain_http) {
   const auto read_authorities = [&into](const std::string& path) {
-    auto& pem = *into.mutable_ca_pem() = std::string(32U << 10U, '\0');
-    pem.resize(std::ifstream(path).read(pem.data(), std::ssize(pem)).gcount());
+    auto& pem = *into.mutable_ca_pem() = plain_text::read_file(path, 1U << 20U).value_or("");
+    pem.resize(std::min<std::size_t>(pem.size(), 32U << 10U));
     if (pem.find("-----BEGIN CERTIFICATE") == std::string::npos ||
         pem.find("PRIVATE KEY") != std::string::npos)
       throw CLI::ValidationError("--ca-file", "it must hold PEM certificates, and no key");

@@ -1,12 +1,12 @@
 #include "apps/scenario/primitives.hpp"
 
 #include "apps/scenario/binding.hpp"
+#include "runtime/text.hpp"
 #include "runtime/topology/spelling.hpp"
 
 #include <fmt/format.h>
 
 #include <filesystem>
-#include <fstream>
 #include <sstream>
 #include <utility>
 
@@ -68,9 +68,9 @@ int read_included(lua_State* lua, backstage& of) {
       !fs::is_regular_file(file, error) || fs::file_size(file, error) > included_bytes_max)
     throw impossible(fmt::format(
         "'{}' is no .lua file of at most 1 MiB in or below the scenario's folder", name));
-  std::ostringstream text;
-  text << std::ifstream{file}.rdbuf();
-  return give(lua, text.str());
+  const auto text = plain_text::read_file(file, included_bytes_max);
+  if (!text) throw impossible(fmt::format("'{}' cannot be read as text", name));
+  return give(lua, *text);
 }
 
 int save(lua_State* lua, backstage& of) {

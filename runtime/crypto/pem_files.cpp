@@ -1,5 +1,7 @@
 #include "runtime/crypto/pem_files.hpp"
 
+#include "runtime/text.hpp"
+
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -115,7 +117,7 @@ result<void> write_secret_folder(const std::string& folder, const std::vector<se
   return {};
 }
 
-result<std::string> read_secret_file(const std::string& path) {
+result<std::string> read_secret_bytes(const std::string& path) {
   const descriptor file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
   if (file.number < 0) return errno == ENOENT ? ec::not_found : ec::io_error;
   std::string bytes(secret_bytes_max + 1, '\0');
@@ -130,6 +132,14 @@ result<std::string> read_secret_file(const std::string& path) {
   if (filled > secret_bytes_max) return ec::damaged;
   bytes.resize(filled);
   return bytes;
+}
+
+result<std::string> read_secret_file(const std::string& path) {
+  auto bytes = read_secret_bytes(path);
+  if (!bytes) return bytes;
+  auto text = plain_text::decoded(std::move(*bytes));
+  if (!text) return ec::damaged;
+  return std::move(*text);
 }
 
 }  // namespace dunlin::crypto

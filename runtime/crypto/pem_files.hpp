@@ -21,6 +21,8 @@ struct secret_file {
 result<void> write_secret_folder(const std::string& folder, const std::vector<secret_file>& files);
 
 /// ec::not_found, or ec::io_error; files over 64 KiB are refused as ec::damaged.
+result<std::string> read_secret_bytes(const std::string& path);
+/// The same for text: it drops a byte order mark and decodes UTF-16.
 result<std::string> read_secret_file(const std::string& path);
 
 }  // namespace dunlin::crypto

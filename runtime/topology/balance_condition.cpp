@@ -33,12 +33,12 @@ condition read_comparison(condition::kind what, const toml::node& from, report& 
     read_resource(from, made, mistakes);
     return made;
   }
-  if (list->size() != 2 || !(*list)[1].is_number()) {
+  if (list->size() != 2 || !real_in((*list)[1])) {
     mistakes.add(at(from.source()), "a comparison is a resource and a number", mend);
     return made;
   }
   read_resource((*list)[0], made, mistakes);
-  made.limit = *(*list)[1].value<double>();
+  made.limit = *real_in((*list)[1]);
   return made;
 }
 
@@ -73,18 +73,18 @@ condition read_condition(const toml::node& from, report& mistakes) {
 
 balance::step read_step(const toml::node& from, report& mistakes) {
   balance::step made;
-  if (from.is_number()) {
-    made.threshold = *from.value<double>();
+  if (const auto alone = real_in(from)) {
+    made.threshold = *alone;
     return made;
   }
   const auto* table = from.as_table();
   const auto* threshold = table ? table->get("threshold") : nullptr;
-  if (!threshold || !threshold->is_number()) {
+  if (!threshold || !real_in(*threshold)) {
     mistakes.add(at(from.source()), "this is not a row of thresholds",
                  "write 1.06, or {threshold = 0.6, when = {all = [\"cpu\", \"net\"]}}");
     return made;
   }
-  made.threshold = *threshold->value<double>();
+  made.threshold = *real_in(*threshold);
   for (const auto& [key, value] : *table)
     if (key == "when")
       made.when = read_condition(value, mistakes);

@@ -1,5 +1,5 @@
 // Reads a file, parses it as TOML, and hands it to the readers of its sections.
-#include "runtime/topology/encoding.hpp"
+#include "runtime/text.hpp"
 #include "runtime/topology/file_reader.hpp"
 
 #include <algorithm>
@@ -86,14 +86,13 @@ std::optional<std::vector<std::string>> regions_in(const std::string& text) {
 
 std::optional<std::vector<std::string>> read_world_file(const std::string& path) {
   std::error_code error;
-  std::ostringstream text;
-  std::ifstream in{path};
-  if (fs::file_size(path, error) > file_bytes_max || !(text << in.rdbuf())) return {};
-  const auto readable = to_utf8(text.str());
+  if (!fs::is_regular_file(path, error)) return {};  // a pipe can be read only once
+  const auto readable = plain_text::read_file(path, file_bytes_max);
+  const auto folder = fs::path(path).parent_path();
   auto files = readable ? regions_in(*readable) : std::nullopt;
   if (files)
     for (auto& one : *files)
-      one = (fs::path(path).parent_path() / one).lexically_normal().string();
+      one = (folder / with_home(folder, one)).lexically_normal().string();
   return files;
 }
 
@@ -103,7 +102,7 @@ outcome read_text(const std::string& text, const std::string& path) {
   file.value.file = path;
   if (text.size() > file_bytes_max) {
     mistakes.add({}, "the file is larger than 1MiB", "is it a topology file?");
-  } else if (const auto readable = to_utf8(text); !readable) {
+  } else if (const auto readable = plain_text::decoded(text); !readable) {
     mistakes.add({}, "the file is UTF-16, but truncated", "save it as UTF-8");
   } else if (regions_in(*readable)) {
     mistakes.add({}, "the file names regions, but this command works on one cluster",

@@ -32,6 +32,12 @@ inline std::string_view kind(const toml::node& value) {
   }
 }
 
+/// Reads a number, or a percentage such as "70%".
+inline std::optional<double> real_in(const toml::node& value) {
+  if (const auto* words = value.as_string()) return parse_percentage(words->get());
+  return value.is_number() ? value.value<double>() : std::nullopt;
+}
+
 /// Takes the known keys of one table and complains of the rest.
 class table_reader {
 public:
@@ -91,9 +97,9 @@ public:
   bool fraction(const std::string& key, double& into) {
     const auto* value = find(key);
     if (!value) return false;
-    const auto read = value->value<double>();
-    if (!read || !value->is_number()) {
-      take(key, toml::node_type::floating_point, "a fraction, for example 0.1");
+    const auto read = real_in(*value);
+    if (!read) {
+      take(key, toml::node_type::floating_point, R"(a fraction, for example 0.1 or "10%")");
       return false;
     }
     if (!(*read >= 0 && *read < 1))
@@ -109,8 +115,8 @@ public:
       *row = {fmt::format("{} to {}", least, most), fmt::format("{}", into)};
     const auto* value = find(key);
     if (!value) return false;
-    const auto read = value->value<double>();
-    if (!read || !value->is_number()) {
+    const auto read = real_in(*value);
+    if (!read) {
       take(key, toml::node_type::floating_point, "a number, for example 1.5");
       return false;
     }

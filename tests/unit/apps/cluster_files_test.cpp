@@ -123,6 +123,11 @@ TEST(ClusterFiles, CredentialsReadBackAsWritten) {
   EXPECT_EQ(read->secret_key, "s3cret");
 }
 
+TEST(ClusterFiles, ASecretThatLooksLikeQuotesOrACommentIsReadBackWhole) {
+  for (const auto* secret : {"pass #1", "\"quoted\"", " blank ", "#first", "a=b:c", "a\" #b' ;c"})
+    EXPECT_EQ(assembly::parse_credentials(assembly::render({"AKID", secret}))->secret_key, secret);
+}
+
 TEST(ClusterFiles, CredentialsWithoutBothKeysAreDamaged) {
   for (const auto* text : {"", "[default]", "aws_access_key_id = x\n",
                            "aws_access_key_id =\naws_secret_access_key = y"})

@@ -91,6 +91,17 @@ TEST(BalanceChange, B13LaterChangesLieOverEarlierOnes) {
   EXPECT_EQ(applied(forms).rebalance.when->what, kind::any);
 }
 
+TEST(BalanceChange, IsStoredAsRelease18ReadsIt) {
+  const auto stored = topology::merge_balance(
+      "", topology::balance_text({{"rebalance.trigger", "108%"},
+                                  {"load.history", "1m30s"},
+                                  {"rebalance.when", R"({above = ["cpu", "50%"]})"}}));
+  EXPECT_EQ(stored.find('%'), std::string::npos) << stored;
+  EXPECT_NE(stored.find("90s"), std::string::npos) << stored;
+  EXPECT_EQ(applied(stored).rebalance.trigger, 1.08);
+  EXPECT_EQ(applied(stored).rebalance.when->limit, 0.5);
+}
+
 TEST(BalanceChange, KeysMayBeNamedAsMistakesNameThem) {
   EXPECT_EQ(topology::balance_text({{"balance.rebalance.trigger", "1.1"}}),
             "rebalance.trigger = 1.1\n");

@@ -195,7 +195,7 @@ INSTANTIATE_TEST_SUITE_P(
                     "t.toml:8:16: objects.write_quorum is text; give a whole number"},
         one_mistake{"SectionIsNoTable", "[cluster]", "wal = 3\n[cluster]",
                     "t.toml:1:7: wal is a whole number; give [wal]"},
-        one_mistake{"NoFraction", "[objects]", "[faults]\ncache_update_loss = \"10%\"\n[objects]",
+        one_mistake{"NoFraction", "[objects]", "[faults]\ncache_update_loss = \"some\"\n[objects]",
                     "t.toml:7:21: faults.cache_update_loss is text; give a fraction"},
         one_mistake{"FractionOutOfRange", "[objects]", "[faults]\ncache_update_loss = 1\n[objects]",
                     "faults.cache_update_loss 1 is out of range; give 0 or more, and less than 1"},

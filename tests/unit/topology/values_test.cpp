@@ -14,8 +14,8 @@ TEST(Values, ReadDurationsWithTheirUnit) {
   EXPECT_EQ(parse_duration("28d"), 28 * 24h);
   EXPECT_EQ(parse_duration("5min"), 5min);
   EXPECT_EQ(parse_duration("10 sec"), 10s);
-  for (const auto* bad :
-       {"", "5", "s", "-1s", "1.5s", "1w", "1s ", "99999999999999999999s", "9999999999999999m"})
+  for (const auto* bad : {"", "5", "s", "-1s", "1,5s", "1.s", "0.5ms", "1M", "1h30", "30m1h",
+                          "1s1s", "99999999999999999999s", "9999999999999999m"})
     EXPECT_FALSE(parse_duration(bad)) << bad;
 }
 
@@ -29,6 +29,24 @@ TEST(Values, ReadSizesInBytesOrWithAUnit) {
   EXPECT_EQ(parse_size("1GB"), 1'000'000'000u);
   for (const auto* bad : {"", "KiB", "1Kb", "-1", "1e3", "99999999999GiB"})
     EXPECT_FALSE(parse_size(bad)) << bad;
+}
+
+TEST(Values, ReadAmountsAsOtherProgramsWriteThem) {
+  EXPECT_EQ(parse_duration("1h30m"), 90min);
+  EXPECT_EQ(parse_duration("1 week 2 days "), 9 * 24h);
+  EXPECT_EQ(parse_duration("1.5s"), 1500ms);
+  EXPECT_EQ(parse_duration("0"), 0ms);
+  EXPECT_EQ(parse_size("1.5TB"), 1'500'000'000'000u);
+  EXPECT_EQ(parse_size("64Mi"), 64u << 20);
+  EXPECT_EQ(parse_size("0.25\u00a0gib"), 256u << 20);
+  EXPECT_EQ(parse_size("1.1KiB"), 1126u);
+  EXPECT_EQ(parse_size("8191.999999999PiB"), 9'223'372'036'853'649'908u);
+  for (const auto* bad : {"1.5", "1,5TB", "100Mb", "8192PiB", "1GB1MB", "1.5%"})
+    EXPECT_FALSE(parse_size(bad)) << bad;
+  EXPECT_EQ(parse_percentage("70%"), 0.7);
+  EXPECT_EQ(parse_percentage("106.1 %"), 1.061);
+  for (const auto* bad : {"70", "%", "-5%", "7o%", "70%%"})
+    EXPECT_FALSE(parse_percentage(bad)) << bad;
 }
 
 TEST(Values, ReadAddresses) {

@@ -1,0 +1,135 @@
+#include "apps/dunlin/account_client.hpp"
+
+#include "apps/dunlin/load.hpp"
+#include "runtime/s3_client/web.hpp"
+
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+#include <boost/json/serialize.hpp>
+#include <pugixml.hpp>
+
+#include <iostream>
+
+namespace dunlin::commands {
+
+namespace {
+
+using tenants::AccountOrder;
+using tenants::AccountReport;
+
+constexpr std::chrono::seconds account_patience{10};
+
+pugi::xml_document xml_of(const AccountReport& answer) {
+  pugi::xml_document read;
+  read.load_buffer(answer.body().data(), answer.body().size());
+  return read;
+}
+
+void expect_success(const AccountReport& answer) {
+  if (answer.status() / 100 == 2) return;
+  const auto read = xml_of(answer);
+  const auto error = read.select_node("//Error").node();
+  if (error.empty()) throw std::runtime_error(fmt::format("HTTP status {}", answer.status()));
+  throw std::runtime_error(
+      fmt::format("{} ({})", error.child_value("Message"), error.child_value("Code")));
+}
+
+/// An element without children is its own field, with an empty name.
+xml_fields fields_of(const pugi::xml_node& element) {
+  xml_fields fields{{"", element.child_value()}};
+  for (const auto& child : element.children())
+    if (child.type() == pugi::node_element) fields[child.name()] = child.child_value();
+  return fields;
+}
+
+AccountOrder order_on_bucket(AccountOrder::Action what, const std::string& name) {
+  AccountOrder order;
+  order.set_action(what);
+  order.set_bucket(name);
+  return order;
+}
+
+}  // namespace
+
+account_client::account_client(order_client through, std::string tenant)
+    : through_{std::move(through)}, tenant_{std::move(tenant)} {
+  std::erase_if(through_.of.nodes,
+                [](const auto& one) { return !one.roles.contains(topology::role::access); });
+  if (through_.of.nodes.empty()) throw std::runtime_error("the cluster has no access node");
+}
+
+AccountReport account_client::send(AccountOrder order) const {
+  order.set_tenant(tenant_);
+  auto answer = through_.send<AccountReport>(order_call("/v1/accounts", order), account_patience);
+  if (!answer.refusal().empty()) throw std::runtime_error(answer.refusal());
+  return answer;
+}
+
+std::vector<xml_fields> account_client::iam(const std::string& action_name,
+                                            const xml_fields& parameters,
+                                            const std::string& element) const {
+  auto form = "Action=" + action_name;
+  for (const auto& [name, value] : parameters)
+    form += "&" + name + "=" + s3_client::url_encoded(value);
+  // A tag is a member too, but a deeper one.
+  const auto path =
+      fmt::format("/*/{}Result/{}", action_name,
+                  element == "member" ? "*/member" : "descendant-or-self::" + element);
+  std::vector<xml_fields> all;
+  std::string marker;
+  do {
+    AccountOrder order;
+    order.set_form(marker.empty() ? form : form + "&Marker=" + s3_client::url_encoded(marker));
+    const auto answer = send(std::move(order));
+    expect_success(answer);
+    const auto page = xml_of(answer);
+    for (const auto& one : page.select_nodes(path.c_str()))
+      all.push_back(fields_of(one.node()));
+    marker = page.select_node("/*/*/Marker").node().child_value();
+  } while (!marker.empty());
+  return all;
+}
+
+bool account_client::has_bucket(const std::string& name) const {
+  const auto answer = send(order_on_bucket(AccountOrder::HEAD_BUCKET, name));
+  if (answer.status() >= 500) expect_success(answer);
+  return answer.status() != 404;
+}
+
+void account_client::delete_bucket(const std::string& name) const {
+  const auto answer = send(order_on_bucket(AccountOrder::DELETE_BUCKET, name));
+  const std::string code = xml_of(answer).select_node("//Error/Code").node().child_value();
+  if (code == "NoSuchBucket") throw std::runtime_error("there is no bucket " + name);
+  if (code == "BucketNotEmpty")
+    throw std::runtime_error("the bucket " + name +
+                             " is not empty; delete its objects, versions or files first");
+  if (code == "PermanentRedirect")
+    throw std::runtime_error("the bucket " + name +
+                             " is in another region; give that region's FILE");
+  try {
+    expect_success(answer);
+  } catch (const std::runtime_error& why) {
+    if (code != "AccessDenied" || !tenant_.empty()) throw;
+    throw std::runtime_error(std::string(why.what()) + "; a tenant's bucket needs --tenant");
+  }
+}
+
+CLI::App& add_account_command(CLI::App& parent, action& chosen, const std::string& name,
+                              const std::string& about, account_action run) {
+  auto& command = *parent.add_subcommand(name, about);
+  const auto file = file_argument(command), tenant = std::make_shared<std::string>();
+  const auto as_json = std::make_shared<bool>(false);
+  // An unset shell variable must not select the default account.
+  command.add_option("--tenant", *tenant, "act in this tenant's account (docs/tenants.md)")
+      ->check([](const std::string& word) { return word.empty() ? "the name is empty" : ""; });
+  command.add_flag("--json", *as_json, "print one JSON object");
+  const auto use = [=](const order_client& client) {
+    const auto output = run({client, *tenant});
+    std::cout << (*as_json ? boost::json::serialize(output.json) + "\n" : output.text);
+    return done;
+  };
+  command.callback([=, &chosen] { chosen = [=] { return with_client(*file, use); }; });
+  return command;
+}
+
+}  // namespace dunlin::commands

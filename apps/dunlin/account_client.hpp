@@ -1,0 +1,49 @@
+/// ACCOUNT CLIENT: makes IAM and S3 requests as the root user of an account. An access node signs
+/// them (apps/admin/admin_account.hpp), so the command needs only the admin token.
+#pragma once
+
+#include "apps/dunlin/commands.hpp"
+#include "apps/dunlin/order_client.hpp"
+#include "messages/tenants/account_orders.pb.h"
+
+#include <boost/json/object.hpp>
+
+#include <map>
+#include <memory>
+
+namespace dunlin::commands {
+
+/// The children of one XML element that have text, by name.
+using xml_fields = std::map<std::string, std::string>;
+
+/// Every function throws std::runtime_error with a sentence for the user.
+class account_client {
+public:
+  account_client(order_client through, std::string tenant);
+
+  /// Returns the elements called `element` from all pages of the answer.
+  std::vector<xml_fields> iam(const std::string& action_name, const xml_fields& parameters,
+                              const std::string& element = "member") const;
+  bool has_bucket(const std::string& name) const;
+  void delete_bucket(const std::string& name) const;
+
+private:
+  tenants::AccountReport send(tenants::AccountOrder order) const;
+
+  order_client through_;
+  std::string tenant_;
+};
+
+/// What a command prints: the text, or the object with --json.
+struct account_output {
+  std::string text;
+  boost::json::object json;
+};
+
+using account_action = std::function<account_output(const account_client&)>;
+
+/// Adds a command that has FILE, --tenant and --json. The caller adds the other arguments.
+CLI::App& add_account_command(CLI::App& parent, action& chosen, const std::string& name,
+                              const std::string& about, account_action run);
+
+}  // namespace dunlin::commands

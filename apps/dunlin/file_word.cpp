@@ -1,0 +1,141 @@
+#include "apps/dunlin/file_word.hpp"
+
+#include "apps/dunlin/own_cluster.hpp"
+#include "runtime/topology/spelling.hpp"
+#include "runtime/topology/topology.hpp"
+#include "runtime/topology/values.hpp"
+
+#include <CLI/CLI.hpp>
+
+#include <algorithm>
+#include <filesystem>
+
+namespace dunlin::commands {
+
+namespace {
+
+std::vector<const CLI::Option*> positionals_of(const CLI::App& command) {
+  return command.get_options([](const CLI::Option* one) { return one->get_positional(); });
+}
+
+bool has_file(const CLI::App& command) {
+  const auto all = positionals_of(command);
+  return !all.empty() && all.front()->get_name(true) == "FILE";
+}
+
+bool is_topology(const std::string& path) {
+  std::error_code error;
+  const auto file = topology_file_in(path);
+  return std::filesystem::is_regular_file(file, error) &&
+         (topology::read_file(file).read || topology::read_world_file(file));
+}
+
+/// "prod.toml", "prod.tmol" and "prod,toml" all do.
+bool ends_like_toml(const std::string& word) {
+  const auto lower = CLI::detail::to_lower(word);
+  const auto dot = lower.rfind('.');
+  return lower.ends_with("toml") ||
+         (dot != lower.npos && topology::edit_distance(lower.substr(dot + 1), "toml") <= 1);
+}
+
+/// Says whether a topology in the working folder has almost this name, apart from its extension.
+bool resembles_a_topology(const std::string& word) {
+  const auto is_near = [&](const std::string& name) {
+    return topology::edit_distance(word, name) <= (name.size() > 4 ? 2U : 1U);
+  };
+  std::error_code error;
+  for (std::filesystem::directory_iterator at{".", error}; !error && at != decltype(at){};
+       at.increment(error))
+    if ((is_near(at->path().filename()) || is_near(at->path().stem())) && is_topology(at->path()))
+      return true;
+  return false;
+}
+
+/// CLI11 must know that FILE is there: an option with many values leaves a word for each required
+/// argument. `dunlin node` requires none, or CLI11 would take the name of a subcommand for FILE.
+void require_files(CLI::App& app) {
+  for (auto* command : commands_in(app))
+    if (has_file(*command) &&
+        std::ranges::any_of(positionals_of(*command), &CLI::Option::get_required))
+      command->get_option("FILE")->required();
+}
+
+/// Sorts the words into commands and options. The first callback throws, so no other one runs.
+void sort_words(CLI::App& app, const std::vector<std::string>& words) {
+  auto* stop = app.add_flag_callback("--only-sort", [] { throw CLI::Success(); });
+  std::vector reversed(words.rbegin(), words.rend());
+  reversed.emplace_back("--only-sort");
+  try {
+    app.parse(reversed);
+  } catch (const CLI::ParseError&) {  // the second pass reports a real mistake
+  }
+  app.remove_option(stop);
+}
+
+}  // namespace
+
+std::vector<CLI::App*> commands_in(CLI::App& command) {
+  std::vector all{&command};
+  for (auto* child : command.get_subcommands({}))
+    std::ranges::copy(commands_in(*child), std::back_inserter(all));
+  return all;
+}
+
+void show_file_as_optional(CLI::App& app) {
+  for (auto* command : commands_in(app))
+    if (has_file(*command)) command->get_option("FILE")->required(false);
+}
+
+bool is_file_word(const CLI::App& command, const std::string& first, std::size_t count) {
+  const auto all = positionals_of(command);
+  if (!has_file(command) || count == 0) return false;
+  if (all.size() == 1 || ends_like_toml(first)) return true;
+  if (count >= all.size() && all.back()->get_items_expected_max() == 1) return true;
+  const auto path = topology::with_home(".", first);
+  std::error_code error;
+  const auto required =
+      std::count_if(all.begin() + 1, all.end(), std::mem_fn(&CLI::Option::get_required));
+  // Both readings are complete, and the one with FILE is the older. Only a plain word changes it.
+  if (std::cmp_greater(count, required))
+    return std::filesystem::is_regular_file(topology_file_in(path), error) ||
+           first.substr(0, first.find('=') == first.npos ? first.npos : 0).find_first_of("./\\~") !=
+               first.npos ||
+           first.empty() || resembles_a_topology(first);
+  // With FILE an argument would be missing, so the word must clearly be a file.
+  if (first.find('/') == first.npos)
+    return first.empty() || (std::filesystem::is_regular_file(path, error) && is_topology(path));
+  const auto next = all[1]->get_name(true);
+  return is_topology(path) || (next != "ARCHIVE" && next != "SCENARIO" &&
+                               std::string_view("/.~").find(first.front()) != first.npos);
+}
+
+void parse_with_default_file(CLI::App& app, std::vector<std::string> words) {
+  require_files(app);
+  sort_words(app, words);
+  const auto* command = &app;
+  auto after_names = words.begin();
+  while (!command->get_subcommands().empty()) {
+    command = command->get_subcommands().front();
+    after_names = std::find_if(after_names, words.end(),
+                               [&](const auto& word) { return command->check_name(word); });
+    if (after_names != words.end()) ++after_names;
+  }
+  std::vector<std::string> given;
+  for (const auto* one : positionals_of(*command))
+    std::ranges::copy(one->results(), std::back_inserter(given));
+  if (has_file(*command) && command->get_help_ptr()->empty() &&
+      (given.empty() || !is_file_word(*command, given.front(), given.size()))) {
+    // `up` starts a cluster, so it never means a `dunlin serve` that runs already.
+    const auto files = default_cluster_files(command->get_name() != "up");
+    if (files.size() > 1)
+      throw CLI::ValidationError("FILE",
+                                 "several `dunlin serve` are running; name one, or set "
+                                 "DUNLIN_CLUSTER: " +
+                                     CLI::detail::join(files, ", "));
+    words.insert(after_names, files.front());
+  }
+  std::ranges::reverse(words);
+  app.parse(words);
+}
+
+}  // namespace dunlin::commands

@@ -1,0 +1,114 @@
+// dunlin user and dunlin key (docs/command-line.md).
+#include "apps/dunlin/account_client.hpp"
+
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+
+namespace dunlin::commands {
+namespace {
+
+struct user_words {
+  std::string user, key;
+
+  xml_fields named() const { return {{"UserName", user}}; }
+};
+
+boost::json::object user_json(const xml_fields& user) {
+  return {
+      {"name", user.at("UserName")}, {"arn", user.at("Arn")}, {"created", user.at("CreateDate")}};
+}
+
+account_output create_user(const user_words& words, const account_client& account) {
+  const auto made = account.iam("CreateUser", words.named(), "User").at(0);
+  return {fmt::format("created the user {}, who has no key and no rights yet: see `dunlin key "
+                      "create` and `dunlin grant add`\n",
+                      words.user),
+          {{"user", user_json(made)}}};
+}
+
+account_output list_users(const user_words&, const account_client& account) {
+  std::string text;
+  boost::json::array all;
+  for (const auto& one : account.iam("ListUsers", {{"MaxItems", "1000"}})) {
+    text += one.at("UserName") + "\n";
+    all.push_back(user_json(one));
+  }
+  return {all.empty() ? "no users\n" : text, {{"users", all}}};
+}
+
+/// IAM deletes only a user who has nothing. The keys go first, so an interruption leaves no access.
+account_output delete_user(const user_words& words, const account_client& account) {
+  if (account.iam("GetUser", words.named(), "User").at(0).at("UserName") == "root")
+    throw std::runtime_error("the root user cannot be deleted");
+  struct belonging {
+    const char *list, *field, *remove, *parameter;
+  };
+  for (const auto& [list, field, remove, parameter] :
+       {belonging{"ListAccessKeys", "AccessKeyId", "DeleteAccessKey", "AccessKeyId"},
+        {"ListUserPolicies", "", "DeleteUserPolicy", "PolicyName"},
+        {"ListAttachedUserPolicies", "PolicyArn", "DetachUserPolicy", "PolicyArn"},
+        {"ListGroupsForUser", "GroupName", "RemoveUserFromGroup", "GroupName"}})
+    for (const auto& one : account.iam(list, words.named()))
+      account.iam(remove, {{"UserName", words.user}, {parameter, one.at(field)}});
+  account.iam("DeleteUser", words.named());
+  return {fmt::format("deleted the user {}\n", words.user), {{"deleted", words.user}}};
+}
+
+account_output create_key(const user_words& words, const account_client& account) {
+  const auto made = account.iam("CreateAccessKey", words.named(), "AccessKey").at(0);
+  const auto &id = made.at("AccessKeyId"), &secret = made.at("SecretAccessKey");
+  return {fmt::format("# The secret is shown only now.\nAWS_ACCESS_KEY_ID={}\n"
+                      "AWS_SECRET_ACCESS_KEY={}\n",
+                      id, secret),
+          {{"user", words.user}, {"access_key", id}, {"secret_key", secret}}};
+}
+
+account_output list_access_keys(const user_words& words, const account_client& account) {
+  std::string text;
+  boost::json::array all;
+  for (const auto& one : account.iam("ListAccessKeys", words.named())) {
+    const auto is_active = one.at("Status") == "Active";
+    text += fmt::format("{}  {:<8}  created {}\n", one.at("AccessKeyId"),
+                        is_active ? "active" : "inactive", one.at("CreateDate"));
+    all.push_back(boost::json::object{{"access_key", one.at("AccessKeyId")},
+                                      {"active", is_active},
+                                      {"created", one.at("CreateDate")}});
+  }
+  return {all.empty() ? words.user + " has no keys\n" : text, {{"keys", all}}};
+}
+
+account_output delete_key(const user_words& words, const account_client& account) {
+  account.iam("DeleteAccessKey", {{"UserName", words.user}, {"AccessKeyId", words.key}});
+  return {fmt::format("deleted the key {}\n", words.key), {{"deleted", words.key}}};
+}
+
+void add_user_command(CLI::App& parent, action& chosen, const char* name, const char* about,
+                      account_output (*run)(const user_words&, const account_client&)) {
+  const auto words = std::make_shared<user_words>();
+  auto& command = add_account_command(parent, chosen, name, about,
+                                      [=](const auto& account) { return run(*words, account); });
+  if (run != list_users) command.add_option("USER", words->user, "the user's name")->required();
+  if (run == delete_key) command.add_option("KEY", words->key, "the access key id")->required();
+}
+
+}  // namespace
+
+void add_user(CLI::App& app, action& chosen) {
+  auto& user = *app.add_subcommand("user", "Create, list and delete users (docs/command-line.md).");
+  user.require_subcommand(1);
+  add_user_command(user, chosen, "create", "Create a user without keys or rights.", create_user);
+  add_user_command(user, chosen, "list", "List the users.", list_users);
+  add_user_command(user, chosen, "delete",
+                   "Delete a user, with the user's keys, grants and memberships.", delete_user);
+}
+
+void add_key(CLI::App& app, action& chosen) {
+  auto& key = *app.add_subcommand("key", "Create, list and delete the access keys of a user.");
+  key.require_subcommand(1);
+  add_user_command(key, chosen, "create", "Create a key, and print its secret once.", create_key);
+  add_user_command(key, chosen, "list", "List a user's keys, without their secrets.",
+                   list_access_keys);
+  add_user_command(key, chosen, "delete", "Delete a key.", delete_key);
+}
+
+}  // namespace dunlin::commands
