@@ -4,5 +4,5 @@ dunlin_library(admission_cores LEAN GROUP balance_cores SOURCES admission_core.c
 dunlin_library(admission GROUP balancing SOURCES admission.cpp admission_moves.cpp admission_offers.cpp admission_words.cpp
     connection/connection.cpp connection/connection_table.cpp
   LINK dunlin::admission_cores dunlin::leg_table dunlin::topology dunlin::messages dunlin::observe)
-dunlin_library(process_load LEAN GROUP balance_cores SOURCES process_load.cpp LINK dunlin::leg_table dunlin::balance)
+dunlin_library(process_load LEAN GROUP balance_cores SOURCES process_load.cpp LINK dunlin::observe dunlin::leg_table dunlin::balance)
 dunlin_library(balance_records GROUP balancing SOURCES record_files.cpp LINK dunlin::vocabulary dunlin::protocol)

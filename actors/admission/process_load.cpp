@@ -1,12 +1,13 @@
 #include "actors/admission/process_load.hpp"
 
+#include "runtime/observe/resource_limits.hpp"
+
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <fstream>
 #include <string>
-#include <thread>
 #include <utility>
 
 namespace dunlin {
@@ -37,9 +38,8 @@ double resident_bytes() {
 /// Of the machine, or less if the process lives in a control group with a bound.
 double memory_bytes_max() {
   const auto machine = static_cast<double>(sysconf(_SC_PHYS_PAGES)) * page_bytes();
-  std::ifstream file{"/sys/fs/cgroup/memory.max"};
-  double bound = 0;
-  return file >> bound && bound > 0 ? std::min(bound, machine) : machine;
+  const auto bound = static_cast<double>(own_limits().memory_bytes);
+  return bound > 0 ? std::min(bound, machine) : machine;
 }
 
 /// That reached the disk: what the page cache answered is memory's.
@@ -82,7 +82,7 @@ std::vector<balance::resource_sample> legs_load::sample(std::chrono::millisecond
 process_load::process_load(process_load_options options)
     : legs_{options},
       disk_per_second_{static_cast<double>(options.disk_per_second)},
-      cores_{static_cast<double>(std::max(1u, std::thread::hardware_concurrency()))},
+      cores_{usable_processors()},
       memory_bytes_{memory_bytes_max()} {}
 
 std::vector<balance::resource_sample> process_load::sample(std::chrono::milliseconds since,

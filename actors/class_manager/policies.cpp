@@ -20,6 +20,13 @@ task<void> submit_policy(office& at, const v1::BucketRecord& bucket,
   co_await at.tell_steward(order);
 }
 
+v1::ChangeBucket change_to(const v1::ProtectionPolicy& policy) {
+  v1::ChangeBucket change;
+  change.add_set()->set_kind(v1::BucketSetting::PROTECTION);
+  change.mutable_set(0)->set_value(policy.SerializeAsString());
+  return change;
+}
+
 /// Sums up a bucket's bytes by the way in which they are stored.
 class share_counter {
 public:
@@ -72,7 +79,7 @@ void describe_wishes(const v1::ClusterMap& map, const std::string& bucket_id,
       fewest = std::min(fewest, one.nodes_size());
   report.set_metadata_copies(fewest);
   if (shown.metadata_copies() == 0)
-    shown.set_metadata_copies(map.has_classes() ? map.classes().founded_voters() : fewest);
+    shown.set_metadata_copies(map.has_classes() ? usual_voters(map) : fewest);
 }
 
 }  // namespace
@@ -81,19 +88,22 @@ task<void> show_policy(office& at, const ClassOrder& order, ClassReport& report)
   std::optional<WalkCursor> cursor(std::in_place);
   if (const auto raw = crypto::from_hex(order.after()); !raw || !cursor->ParseFromString(*raw))
     throw jobs::refusal("`after` is not the `next` of an earlier report");
-  const auto bucket = co_await at.served_bucket(order.bucket());
+  auto bucket = co_await at.served_bucket(order.bucket());
   const auto map = co_await jobs::read_map(at.work);
   const auto layout = co_await at.tell_steward(v1::LayoutOrder::default_instance());
   const auto policy = changed_policy(policy_of(bucket), order.policy());
   *report.mutable_classes() = layout.classes();
   describe_wishes(map, bucket.id(), policy, report);
+  replace_settings(bucket, change_to(policy));
+  *report.mutable_inherited() = inherited_tiers(map, bucket).tiers();
+  const auto followed = policy_in(map, bucket);
   share_counter counter(map, layout);
   for (int pages = 0; cursor && pages < walk_pages_per_report; ++pages) {
     const auto page = co_await at.walk(bucket.id(), cursor);
     counter.add_rows(page.bytes_in_rows());
     for (const auto& one : page.holdings()) {
       const auto is_met =
-          plan_of(map, placement_in(policy, one.storage_class()), at.options.page_bytes)
+          plan_of(map, placement_in(followed, one.storage_class()), at.options.page_bytes)
               .is_met_by(one.layout());
       for (const auto& run : one.layout().runs())
         counter.add(run, !is_met);
@@ -142,12 +152,10 @@ task<void> set_policy(office& at, const ClassOrder& order) {
                           " is an external store");
   }
   v1::Command command;
-  auto& change = *command.mutable_change_bucket();
+  auto& change = *command.mutable_change_bucket() = change_to(policy);
   change.set_name(bucket.name());
   change.set_id(bucket.id());
   change.set_if_tick(bucket.tick());
-  change.add_set()->set_kind(v1::BucketSetting::PROTECTION);
-  change.mutable_set(0)->set_value(policy.SerializeAsString());
   *bucket.mutable_settings() = change.set();
   co_await admit_promise(at, bucket, std::nullopt);
   if (order.only_plan()) co_return;
@@ -175,7 +183,7 @@ task<void> prepare_bucket(office& at, const ClassOrder& order) {
 
 task<void> reconcile_voters(office& at, const v1::ClusterMap& map,
                             const std::vector<v1::BucketRecord>& buckets) {
-  const auto usual = map.has_classes() ? map.classes().founded_voters() : map.root_nodes_size();
+  const auto usual = map.has_classes() ? usual_voters(map) : map.root_nodes_size();
   std::map<std::string, std::uint32_t> planned;
   for (const auto& one : map.classes().voters())
     planned[one.bucket_id()] = one.count();

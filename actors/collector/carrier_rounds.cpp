@@ -362,7 +362,8 @@ coro::task<void> go_through_own(const carrier_round& at) {
 
 // A disk that was away is rid of what was deleted meanwhile before anybody copies from it.
 coro::task<void> carry(carrier_round round) {
-  co_await go_through_own(round);
+  // A node that catches up is one of the set already, and has just checked its own pages.
+  if (!maps::has(round.job.nodes, round.options.self)) co_await go_through_own(round);
   if (round.job.what != carrying::task::fetch) co_return;
   for (const auto& node : round.job.nodes)
     co_await fetch_from(round, node);

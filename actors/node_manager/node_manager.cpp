@@ -78,6 +78,8 @@ static void look_for_leaders(manager_pointer self) {
   const auto one_is_ready = [self, waiting] {
     if (*waiting > 0 && --*waiting > 0) return;
     if (self->state.state != v1::NodeStatus::STARTING) return;
+    if (const auto& is_prepared = self->state.options.is_prepared; is_prepared && !is_prepared())
+      return;
     self->state.state = v1::NodeStatus::READY;
     log::info("node.became_ready");
   };
@@ -93,6 +95,14 @@ static void look_for_leaders(manager_pointer self) {
                 one_is_ready();
             },
             [](const caf::error&) {});
+}
+
+/// A node that is ready at once says so at once, and one that must wait does not ask all the time.
+static std::chrono::nanoseconds pause_before_look(manager_pointer self) {
+  const auto& options = self->state.options;
+  const auto pause = std::max<std::chrono::nanoseconds>((now(self) - self->state.started) / 4,
+                                                        options.look_interval_min);
+  return std::min<std::chrono::nanoseconds>(pause, options.look_interval);
 }
 
 /// One answer of many: the promise is kept when the last role has answered or failed to.
@@ -238,7 +248,7 @@ node_manager_shell::behavior_type node_manager(manager_pointer self, node_manage
           look_for_seed(self);
         else
           look_for_leaders(self);
-        self->delayed_send(self, self->state.options.look_interval, caf::tick_atom_v);
+        self->delayed_send(self, pause_before_look(self), caf::tick_atom_v);
       },
   };
 }

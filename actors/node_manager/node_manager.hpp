@@ -41,9 +41,12 @@ struct node_manager_options {
   std::function<bool(partition_id)> is_leaving = [](partition_id) { return false; };
   std::function<result<disk_space>()> space;  ///< measures the file system of the node's folder
   bool waits = false;                         ///< it cannot become ready in this life
+  /// The node does not become ready until this returns true. May be null.
+  std::function<bool()> is_prepared;
   /// What an empty root partition is seeded with; none on nodes that may not seed.
   std::optional<v1::SeedCluster> seed;
-  std::chrono::milliseconds look_interval{500};
+  /// The pauses between looks grow from the first of these to the second.
+  std::chrono::milliseconds look_interval_min{500}, look_interval{500};
   std::chrono::milliseconds answer_timeout{2000};
 };
 

@@ -65,7 +65,7 @@ host_reading read_host(std::string_view header, const endpoint_names& known) {
       !site.empty() && (bucket.empty() || site.size() < bucket.size()))
     return {.bucket = std::move(site), .website = true};
   out.bucket = std::move(bucket);
-  if (!out.bucket.empty()) return out;
+  if (!out.bucket.empty() || known.any_host) return out;
   out.rivals = front_parts(name);
   out.in_doubt = valid_bucket_name(name.substr(0, name.find('.')));
   return out;

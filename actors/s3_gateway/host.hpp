@@ -17,6 +17,7 @@ struct endpoint_names {
   std::vector<std::string> domains;     ///< a bucket may stand before each of them
   std::vector<std::string> nodes;       ///< of the nodes' addresses
   std::vector<std::string> websites{};  ///< domains under which buckets are served as websites
+  bool any_host = false;                ///< a name outside the domains never stands for a bucket
 };
 
 struct host_reading {

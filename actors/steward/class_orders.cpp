@@ -167,14 +167,53 @@ void check_policy(const v1::ClusterMap& draft, const survey& said,
     throw refusal{"a page has 64KiB to 4MiB"};
 }
 
+/// An older recoder would move the objects back to the class of STANDARD.
+void check_release_of_tiers(const v1::ClusterMap& draft, const survey& said) {
+  constexpr auto needed = classes::release_of_cluster_tiers;
+  for (const auto& [name, holds] : said.answers())
+    if (holds.release() < needed)
+      throw refusal{
+          fmt::format("the mapping needs release {} on all nodes: upgrade {}", needed, name)};
+  for (const auto& one : maps::all_partitions(draft))
+    if (const auto* leader = said.leader(one); !leader || leader->agreed_release() < needed)
+      throw refusal{
+          fmt::format(
+              "partition {} has not agreed to release {} yet: upgrade and start all its nodes",
+              one.id(), needed),
+          true};
+}
+
+std::string map_tier(v1::ClusterMap& draft, const v1::ProtectionPolicy::Tier& wanted) {
+  const auto& name = wanted.storage_class();
+  if (!classes::is_colder_tier(name))
+    throw refusal{fmt::format(
+        "{:?} is not one of {}; dunlin class default chooses the class of STANDARD", name,
+        fmt::join(classes::tier_names.begin() + 1, classes::tier_names.end(), ", "))};
+  auto& all = *draft.mutable_classes()->mutable_tiers();
+  if (const auto known = std::ranges::find(all, name, &v1::ClassTable::Tier::storage_class);
+      known != all.end())
+    all.erase(known);
+  if (wanted.class_name().empty())
+    return fmt::format("* {} objects are stored like STANDARD, unless their bucket maps {}", name,
+                       name);
+  refuse_if_any(shortage_of(draft, active_class(draft, wanted.class_name())));
+  auto& added = *all.Add();
+  added.set_storage_class(name);
+  added.set_class_name(wanted.class_name());
+  return fmt::format("* {} objects move to {}, unless their bucket maps {}", name,
+                     wanted.class_name(), name);
+}
+
 void plan_voters(v1::ClusterMap& draft, const v1::LayoutOrder& order) {
   const auto count = order.classes().policy().metadata_copies(),
-             least = draft.classes().founded_voters();
+             least = classes::usual_voters(draft);
   auto& all = *draft.mutable_classes()->mutable_voters();
   const auto known =
       std::ranges::find(all, order.classes().bucket_id(), &v1::ClassTable::Voters::bucket_id);
   if (known != all.end()) all.erase(known);
-  if (count == 0 || count == least) return;
+  // A policy may be older than the growth of the cluster.
+  if (count == 0 || (count % 2 == 1 && count >= draft.classes().founded_voters() && count <= least))
+    return;
   if (count % 2 == 0 || count < least || count > voters_max ||
       order.classes().bucket_id().size() != spot::id_bytes)
     throw refusal{
@@ -189,6 +228,23 @@ void plan_voters(v1::ClusterMap& draft, const v1::LayoutOrder& order) {
   added.set_bucket_id(order.classes().bucket_id());
   added.set_bucket(order.bucket());
   added.set_count(count);
+}
+
+void expect_nodes(const v1::ClusterMap& draft, bool (*takes)(const v1::Member&),
+                  std::string_view role, std::uint32_t copies) {
+  if (const auto nodes = std::ranges::count_if(draft.members(), takes); nodes < copies)
+    throw refusal{fmt::format("{0} copies need {0} {1} nodes that serve, and the cluster has {2}",
+                              copies, role, nodes)};
+}
+
+void expect_release_of_growth(const v1::ClusterMap& draft, const survey& said) {
+  for (const auto& [name, holds] : said.answers())
+    if (holds.release() < classes::release_of_growth)
+      throw refusal{fmt::format("more copies need release {} on all nodes: upgrade {}",
+                                classes::release_of_growth, name)};
+  for (const auto& one : draft.members())
+    if (one.state() == v1::Member::SERVING && said.of(one.name()) == nullptr)
+      throw refusal{one.name() + " does not answer: start it, or remove it", true};
 }
 
 /// Each node refuses new pages from the epoch of the removal on.
@@ -227,10 +283,18 @@ std::vector<std::string> change_classes(v1::ClusterMap& draft, const v1::LayoutO
     table.set_default_id(chosen.id());
     told.push_back("* buckets that name no class move to " + chosen.name());
   }
+  if (!change.tiers().empty()) check_release_of_tiers(draft, said);
+  for (const auto& tier : change.tiers())
+    told.push_back(map_tier(draft, tier));
   if (!change.remove().empty()) {
     const auto id = active_class(draft, change.remove()).id();
     if (id == 0 || id == table.default_id())
       throw refusal{"the class base and the default class cannot be removed"};
+    for (const auto& tier : table.tiers())
+      if (tier.class_name() == change.remove())
+        throw refusal{
+            fmt::format("the cluster maps {} to this class: change that with dunlin class map",
+                        tier.storage_class())};
     auto& going = *class_named(draft, change.remove());
     going.set_state(v1::StorageClass::REMOVING);
     going.set_order(draft.epoch());
@@ -240,6 +304,30 @@ std::vector<std::string> change_classes(v1::ClusterMap& draft, const v1::LayoutO
   if (change.has_policy()) {
     check_policy(draft, said, change.policy());
     plan_voters(draft, order);
+  }
+  return told;
+}
+
+std::vector<std::string> raise_copies(v1::ClusterMap& draft, std::uint32_t copies,
+                                      const survey& said) {
+  if (copies % 2 == 0 || copies > voters_max)
+    throw refusal{fmt::format("give an odd number of copies, up to {}", voters_max)};
+  const auto voters = draft.has_classes() ? classes::usual_voters(draft)
+                                          : static_cast<std::uint32_t>(draft.root_nodes_size());
+  const auto raises_voters = copies > voters, raises_pages = copies > classes::base_copies(draft);
+  if (!raises_voters && !raises_pages) return {};
+  if (raises_voters) expect_nodes(draft, takes_partitions, "database", copies);
+  if (raises_pages) expect_nodes(draft, takes_sets, "storage", copies);
+  expect_release_of_growth(draft, said);
+  open_table(draft, said);
+  std::vector<std::string> told;
+  if (raises_voters) {
+    draft.mutable_classes()->set_raised_voters(copies);
+    told.push_back(fmt::format("* the metadata get {} copies", copies));
+  }
+  if (raises_pages) {
+    draft.mutable_classes()->set_raised_copies(copies);
+    told.push_back(fmt::format("* class {} gets {} copies", classes::base_name, copies));
   }
   return told;
 }

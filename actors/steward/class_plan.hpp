@@ -23,6 +23,10 @@ bool is_clear_of_siblings(const v1::ClusterMap& map, const survey& said, std::ui
                           const node_id& node);
 /// Returns whether some pages of the set may be readable only with nodes that are lost.
 bool depends_on_lost(const v1::ClusterMap& map, const v1::ReplicaSetRecord& set);
+/// Returns the lost nodes that may have pages which the set's node that catches up must fetch.
+std::vector<node_id> awaited_sources(const v1::ClusterMap& map, const v1::ReplicaSetRecord& set);
+/// Returns how many nodes the goal of a set lacks since the copies of class 0 were raised.
+std::size_t vacancies_in(const v1::ClusterMap& map, const v1::ReplicaSetRecord& set);
 /// Returns the most that any of the partition's buckets wants. The root partition serves them all.
 std::size_t voters_wanted(const v1::ClusterMap& map, const v1::PartitionRecord& of);
 
@@ -30,6 +34,9 @@ std::size_t voters_wanted(const v1::ClusterMap& map, const v1::PartitionRecord& 
 /// Throws refusal.
 std::vector<std::string> change_classes(v1::ClusterMap& draft, const v1::LayoutOrder& order,
                                         const survey& said);
+/// Raises the voters of all partitions and the copies of class 0. Throws refusal.
+std::vector<std::string> raise_copies(v1::ClusterMap& draft, std::uint32_t copies,
+                                      const survey& said);
 /// Adds the classes of the topology file that the map lacks. Returns why it could not.
 std::optional<refusal> add_declared(v1::ClusterMap& draft,
                                     const std::vector<v1::ClassChange>& declared,

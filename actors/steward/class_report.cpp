@@ -33,6 +33,8 @@ void report_class(const v1::ClusterMap& draft, const survey& said, const v1::Sto
   state.set_name(of.name());
   state.set_description(classes::describe(of));
   state.set_is_default(of.id() == draft.classes().default_id());
+  for (const auto& tier : draft.classes().tiers())
+    if (tier.class_name() == of.name()) state.add_storage_classes(tier.storage_class());
   state.set_external(of.has_store());
   state.set_overhead(static_cast<double>(shape.width) / shape.needed);
   state.set_tolerates(shape.tolerates());
@@ -63,12 +65,17 @@ void report_classes(const v1::ClusterMap& draft, const survey& said, v1::LayoutR
     to.add_troubles(
         fmt::format("some sets of class {} break its placement rule, and no node can take them",
                     classes::find_class(draft, id)->name()));
+  const auto is_short = [&](const auto& one) { return vacancies_in(draft, one) > 0; };
+  if (std::ranges::any_of(draft.replica_sets(), is_short))
+    to.add_troubles(fmt::format("class {} wants {} copies, but too few storage nodes can take them",
+                                classes::base_name, classes::base_copies(draft)));
   for (const auto& one : maps::all_partitions(draft))
     if (const auto wanted = voters_wanted(draft, one);
         goal_of(one).size() < wanted &&
         std::cmp_less(std::ranges::count_if(draft.members(), takes_partitions), wanted))
-      return to.add_troubles(fmt::format(
-          "a bucket wants {} metadata copies, but there are too few database nodes", wanted));
+      return to.add_troubles(
+          fmt::format("{} wants {} metadata copies, but there are too few database nodes",
+                      wanted > classes::usual_voters(draft) ? "a bucket" : "the cluster", wanted));
 }
 
 }  // namespace dunlin::steward

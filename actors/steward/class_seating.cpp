@@ -111,9 +111,24 @@ bool depends_on_lost(const v1::ClusterMap& map, const v1::ReplicaSetRecord& set)
   return classes::is_coded(set.id()) ? lost > shape.tolerates() : lost >= shape.quorum;
 }
 
+std::vector<node_id> awaited_sources(const v1::ClusterMap& map, const v1::ReplicaSetRecord& set) {
+  std::vector<node_id> all;
+  if (set.catching_up().empty()) return all;
+  for (const auto& name : set.nodes())
+    if (name != set.catching_up() && maps::is_lost(map, name) &&
+        !maps::find_member(map, name)->given_up())
+      all.push_back(name);
+  return all;
+}
+
+std::size_t vacancies_in(const v1::ClusterMap& map, const v1::ReplicaSetRecord& set) {
+  const std::size_t wanted = classes::class_of(set.id()) == 0 ? map.classes().raised_copies() : 0;
+  return wanted == 0 ? 0 : wanted - std::min(wanted, goal_of(set).size());
+}
+
 std::size_t voters_wanted(const v1::ClusterMap& map, const v1::PartitionRecord& of) {
   if (!map.has_classes() || maps::is_empty(maps::range_of(of))) return goal_of(of).size();
-  auto most = map.classes().founded_voters();
+  auto most = classes::usual_voters(map);
   for (const auto& one : map.classes().voters())
     if (of.id() == 0 || maps::touches(maps::range_of(of), one.bucket_id()))
       most = std::max(most, one.count());

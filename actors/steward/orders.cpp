@@ -35,6 +35,8 @@ public:
       case v1::LayoutOrder::MERGE: return {begin_merge(draft_, order_.partition())};
       case v1::LayoutOrder::CLASSES: return change_classes(draft_, order_, said_);
       case v1::LayoutOrder::ABORT: call_off(); return std::move(changes_);
+      case v1::LayoutOrder::ADMIT: admit_all(); return std::move(changes_);
+      case v1::LayoutOrder::GROW: changes_ = raise_copies(draft_, order_.copies(), said_); break;
       case v1::LayoutOrder::APPLY: apply(); break;
       case v1::LayoutOrder::DRAIN: drain(named()); break;
       case v1::LayoutOrder::RESUME: resume(named()); break;
@@ -45,6 +47,7 @@ public:
     sort_members(draft_);
     expect_classes_fit(before);
     plan_all(draft_, said_);
+    if (order_.action() == v1::LayoutOrder::GROW) expect_room_for_copies();
     expect_takers(std::move(before));
     return std::move(changes_);
   }
@@ -86,6 +89,13 @@ private:
           fmt::join(left, ", "))};
   }
 
+  void expect_room_for_copies() const {
+    const auto is_short = [&](const auto& one) { return vacancies_in(draft_, one) > 0; };
+    if (std::ranges::any_of(draft_.replica_sets(), is_short))
+      throw refusal{fmt::format("the storage nodes have too little space for {} copies",
+                                classes::base_copies(draft_))};
+  }
+
   void expect_classes_fit(const v1::ClusterMap& before) const {
     for (const auto& one : draft_.classes().all())
       if (auto why = shortage_of(draft_, one); !why.empty() &&
@@ -123,6 +133,17 @@ private:
       tell("* node {} has weight {}, no longer {}", wanted.name(), wanted.weight(),
            known->weight());
     *known = std::move(wanted);
+  }
+
+  /// Two machines that join at once may have chosen the same name, and only one of them gets it.
+  void admit_all() {
+    for (const auto& one : order_.members()) {
+      if (const auto* known = find(one.name());
+          known != nullptr && known->about() != one.about() && !order_.force())
+        throw refusal{fmt::format("the cluster has another node '{}'", one.name())};
+      admit(one);
+    }
+    sort_members(draft_);
   }
 
   void apply() {

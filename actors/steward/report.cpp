@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <climits>
 
 namespace dunlin::steward {
 
@@ -24,6 +25,7 @@ public:
       add(one);
     for (const auto& one : draft_.replica_sets())
       add(one);
+    count_fewest();
     add_handover();
     add_troubles();
     report_classes(draft_, said_, made_);
@@ -100,6 +102,19 @@ private:
       if (maps::is_lost(draft_, name) && depends_on_lost(draft_, one) &&
           !maps::find_member(draft_, name)->given_up())
         needed_.insert(name);
+    for (auto& name : awaited_sources(draft_, one))
+      needed_.insert(std::move(name));
+  }
+
+  void count_fewest() {
+    auto voters = draft_.root_nodes_size(), copies = INT_MAX;
+    for (const auto& one : draft_.partitions())
+      if (!maps::is_empty(maps::range_of(one))) voters = std::min(voters, one.nodes_size());
+    for (const auto& one : draft_.replica_sets())
+      if (classes::class_of(one.id()) == 0)
+        copies = std::min(copies, one.nodes_size() - (one.catching_up().empty() ? 0 : 1));
+    made_.set_fewest_voters(voters);
+    made_.set_fewest_copies(copies);
   }
 
   /// A set of a class counts like a founded set with as many silent nodes, while it can be read.
@@ -108,13 +123,15 @@ private:
     const auto silent = static_cast<int>(
         std::ranges::count(nodes, nullptr, [&](const node_id& name) { return said_.of(name); }));
     const auto needed = classes::shape_of(draft_, set.id()).needed;
-    const auto full = draft_.replica_sets(0).nodes_size();
+    const auto raised = static_cast<int>(draft_.classes().raised_copies());
+    const auto full = std::max(draft_.replica_sets(0).nodes_size(), raised);
+    const auto present = raised > 0 && classes::class_of(set.id()) == 0 ? set.nodes_size() : full;
     std::uint64_t bytes = 0;
     for (const auto* column : classes::columns_of(draft_, set.id()))
       bytes = std::max(bytes, said_.bytes(*column) * needed);
     auto& by_copies = *made_.mutable_bytes_by_copies();
     by_copies.Resize(full + 1, 0);
-    by_copies[nodes.size() - silent < needed ? 0 : std::max(full - silent, 1)] += bytes;
+    by_copies[nodes.size() - silent < needed ? 0 : std::max(present - silent, 1)] += bytes;
   }
 
   void add_handover() {

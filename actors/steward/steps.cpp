@@ -86,6 +86,32 @@ void swap_in_coming(const v1::ClusterMap& draft, v1::ReplicaSetRecord& set) {
   DUNLIN_REACHED("steward.set_changed");
 }
 
+/// The set grows. No node leaves it that would hand over the pages written meanwhile.
+void add_coming(const v1::ClusterMap& draft, v1::ReplicaSetRecord& set) {
+  erase_items(*set.mutable_going(), [&](const auto& name) { return name == set.coming(); });
+  set.add_nodes(set.coming());
+  set.set_catching_up(set.coming());
+  set.clear_coming();
+  set.set_order(draft.epoch());
+}
+
+/// The added node fetches a second time, once every writer knows of it.
+void catch_up(const v1::ClusterMap& draft, const survey& said, v1::ReplicaSetRecord& set) {
+  const auto name = set.catching_up();
+  const auto has_fetched =
+      !set.coming().empty() && has_carried(said, name, set) && awaited_sources(draft, set).empty();
+  if (has_fetched || maps::is_lost(draft, name)) {
+    set.clear_catching_up();
+    set.clear_coming();
+    set.set_order(draft.epoch());
+  } else if (!awaited_sources(draft, set).empty()) {
+    set.clear_coming();  // a fetch without them does not count, so it begins again afterwards
+  } else if (set.coming().empty() && said.oldest_epoch() >= set.order()) {
+    set.set_coming(name);
+    set.set_order(draft.epoch());
+  }
+}
+
 void choose_coming(const v1::ClusterMap& draft, const survey& said, v1::ReplicaSetRecord& set) {
   for (const auto& name : set.target()) {
     const auto* holds = said.of(name);
@@ -104,6 +130,7 @@ void choose_coming(const v1::ClusterMap& draft, const survey& said, v1::ReplicaS
 void step_set(const v1::ClusterMap& draft, const survey& said, v1::ReplicaSetRecord& set) {
   const auto before = set;
   erase_items(*set.mutable_going(), [&](auto& name) { return may_go(draft, said, before, name); });
+  if (!set.catching_up().empty()) return catch_up(draft, said, set);
   if (set.coming().empty()) return choose_coming(draft, said, set);
   if (!maps::has(set.target(), set.coming()) || maps::is_lost(draft, set.coming())) {
     DUNLIN_REACHED("steward.coming_called_off");
@@ -111,7 +138,7 @@ void step_set(const v1::ClusterMap& draft, const survey& said, v1::ReplicaSetRec
     return set.set_order(draft.epoch());
   }
   if (has_carried(said, set.coming(), set) || planted(bug::coming_taken_unfilled))
-    swap_in_coming(draft, set);
+    set.nodes_size() < set.target_size() ? add_coming(draft, set) : swap_in_coming(draft, set);
   if (same_names(set.nodes(), set.target())) set.clear_target();
 }
 

@@ -93,7 +93,8 @@ bool is_moving(const v1::PartitionRecord& one) {
 }
 
 bool is_moving(const v1::ReplicaSetRecord& one) {
-  return !one.target().empty() || !one.coming().empty() || !one.going().empty();
+  return !one.target().empty() || !one.coming().empty() || !one.going().empty() ||
+         !one.catching_up().empty();
 }
 
 bool is_moving(const v1::ClusterMap& map) {

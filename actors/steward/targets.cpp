@@ -88,6 +88,7 @@ std::vector<group> groups_of_sets(const v1::ClusterMap& draft, const survey& sai
     if (classes::column_of(id) == 0) groups.push_back({.rule = rule});
     auto& made = groups.back();
     auto own = group_of(one, said, from);
+    if (classes::class_of(id) == 0) add_vacancies(own, draft.classes().raised_copies());
     std::ranges::move(own.nodes, std::back_inserter(made.nodes));
     made.bytes = std::max(made.bytes, own.bytes);
     made.familiar.merge(own.familiar);
@@ -97,7 +98,8 @@ std::vector<group> groups_of_sets(const v1::ClusterMap& draft, const survey& sai
   return groups;
 }
 
-void aim_sets(v1::ClusterMap& draft, const survey& said, const std::vector<group>& groups) {
+void aim_sets(v1::ClusterMap& draft, const survey& said, std::vector<group> groups) {
+  std::ranges::for_each(groups, drop_vacancies);
   auto set = draft.mutable_replica_sets()->begin();
   for (const auto& one : groups)
     if (!classes::is_coded(set->id()))
@@ -122,7 +124,7 @@ void seat_sets(v1::ClusterMap& draft, const survey& said, basis from, seater sea
           *at.room -= std::min(*at.room, one.bytes);
     first = std::ranges::move(alike, first).out;
   }
-  aim_sets(draft, said, groups);
+  aim_sets(draft, said, std::move(groups));
 }
 
 /// With what it is about to free.
@@ -153,7 +155,9 @@ void mend_targets(v1::ClusterMap& draft, const survey& said) {
   const auto has_its_voters = [&](const auto& one) {
     return goal_of(one).size() == voters_wanted(draft, one);
   };
-  if (unrelieved(draft).empty() && misplaced_classes(draft).empty() &&
+  const auto has_its_copies = [&](const auto& one) { return vacancies_in(draft, one) == 0; };
+  if (std::ranges::all_of(draft.replica_sets(), has_its_copies) && unrelieved(draft).empty() &&
+      misplaced_classes(draft).empty() &&
       std::ranges::all_of(maps::all_partitions(draft), has_its_voters))
     return;
   seat_partitions(draft, said, basis::targets, fill_seats);

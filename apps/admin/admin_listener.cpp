@@ -39,7 +39,7 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
     return ec::not_found;
   }
   http::server_options options;
-  options.listen = to_socket(self.admin);
+  options.listen = bound_socket(self, self.admin);
   options.wildcard = true;  // the topology's rules have decided
   options.connections_max = 64;
   options.render_error = render_admin_error;

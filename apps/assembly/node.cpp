@@ -14,6 +14,7 @@
 #include "apps/assembly/node_regions.hpp"
 #include "apps/assembly/nodes_status.hpp"
 #include "apps/assembly/roles.hpp"
+#include "messages/classes/classes.hpp"
 #include "runtime/jobs/registry.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/outlets/outlet.hpp"
@@ -301,6 +302,8 @@ result<std::unique_ptr<node>> node::start(caf::actor_system& system, const topol
   const auto map = std::make_shared<map_board>();
   linking.release_min = [map] {
     const auto newest = map->get();
+    if (newest && newest->classes().raised_voters() + newest->classes().raised_copies() > 0)
+      return classes::release_of_growth;
     if (newest && newest->with_tenants()) return release_of_tenants;
     return newest && newest->has_classes() ? release_of_classes : 0;
   };

@@ -155,6 +155,12 @@ struct node_options {
   /// The node has learnt from others where it belongs, and must be started again; on a thread of
   /// the actors. Null: it never asks, and does not start where it would have to.
   std::function<void()> start_again;
+  /// The node stays `starting` until this returns true. Null: nothing else is waited for.
+  std::function<bool()> is_prepared;
+  /// Sees each request at the S3 port first, and returns true if it has taken it. May be null.
+  std::function<bool(const http::exchange_ptr&)> before_s3;
+  /// What the process may use, by the limit of its cgroup. 0: there is no limit.
+  std::uint64_t memory_bytes = 0;
   /// A role died or the log failed: the node must stop (decision 0003). On a thread of the actors.
   std::function<void(const std::string& role, const std::string& reason)> on_fatal;
   /// Sees every replica's core after each step, and what it wants done; for simulation.

@@ -22,6 +22,8 @@ namespace {
 /// By which names clients may come, besides numeric addresses.
 s3::endpoint_names names_of(const topology::cluster& cluster) {
   s3::endpoint_names out{cluster.options.s3_domains, {}, cluster.options.website_domains};
+  out.any_host = cluster.options.s3_any_host;
+  out.nodes = cluster.options.console.hosts;  // the console signs for the name that it has itself
   const auto add = [&](const topology::endpoint& at) { out.nodes.push_back(s3::lower(at.host)); };
   for (const auto& node : cluster.nodes) {
     for (const auto& at : {node.control, node.bulk, node.admin})

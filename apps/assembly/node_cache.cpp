@@ -51,6 +51,18 @@ topology::cache_settings settings_of(const topology::cluster& of, const std::str
   return settings;
 }
 
+/// A node has about ten caches. Unless the file sizes them, they share a sixth of a memory limit.
+/// The cache of the cluster map must hold the whole map.
+topology::cache_settings fitted_settings(const node_context& of, const std::string& type) {
+  constexpr std::uint64_t shares = 64, bytes_min = 1U << 20U;
+  auto settings = settings_of(of.cluster, type);
+  if (const auto limit = of.options.memory_bytes;
+      limit > 0 && type != cached::cluster_map &&
+      settings.bytes_max == topology::cache_settings().bytes_max)
+    settings.bytes_max = std::clamp(limit / shares, bytes_min, settings.bytes_max);
+  return settings;
+}
+
 /// A cache of files that asks the leader every time gains nothing from new attributes.
 bool is_subscribed(const topology::cluster& of, const std::string& type) {
   return cached::is_announced(type) || !of.options.caches.at(type).validated;
@@ -239,7 +251,7 @@ near_caches start_caches(const node_context& of, const partition_router_actor& r
     near_cache_options options;
     options.type = find_cached_type(type);
     options.service = service;
-    options.parameters = parameters_of(settings_of(of.cluster, type));
+    options.parameters = parameters_of(fitted_settings(of, type));
     options.router = router;
     if (cached::is_announced(type)) options.sampler = sampler;
     // So that one that is much asked does not take all of the node's samples.

@@ -9,13 +9,13 @@
 #include "runtime/disk/timed_disk.hpp"
 #include "runtime/faults/faulty_ports.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/observe/resource_limits.hpp"
 #include "runtime/outlets/outlet.hpp"
 #include "runtime/rpc/start_tls.hpp"
 #include "runtime/s3_client/transport.hpp"
 
 #include <algorithm>
 #include <filesystem>
-#include <thread>
 
 namespace dunlin::assembly {
 
@@ -36,9 +36,7 @@ std::map<node_id, sockets::endpoint> addresses(const topology::cluster& of,
 
 /// Each kind of socket gets a thread for every second processor, because its bytes are copied and
 /// encrypted there.
-int socket_threads() {
-  return static_cast<int>(std::clamp(std::thread::hardware_concurrency() / 2, 1u, 8u));
-}
+int socket_threads() { return static_cast<int>(std::clamp(usable_threads() / 2, 1u, 8u)); }
 
 /// What nodes show each other on legs; null: legs are plain.
 result<sockets::tls_context> leg_tls(const topology::cluster& of, const crypto::bundle& own) {
@@ -64,7 +62,8 @@ result<void> open_links(process_ports& made, const topology::cluster& of,
 
   links::tls_wire_options wire;
   wire.self = self.name;
-  wire.listen = to_socket(self.control);
+  wire.listen = bound_socket(self, self.control);
+  wire.wildcard = !self.bind.empty();
   wire.peers = addresses(of, &topology::node::control);
   wire.identity = tls;
   wire.threads = std::move(threads);
@@ -75,7 +74,8 @@ result<void> open_links(process_ports& made, const topology::cluster& of,
 
   links::tls_bulk_options bulk;
   bulk.self = self.name;
-  bulk.listen = to_socket(self.bulk);
+  bulk.listen = bound_socket(self, self.bulk);
+  bulk.wildcard = wire.wildcard;
   bulk.peers = addresses(of, &topology::node::bulk);
   bulk.identity = tls;
   bulk.threads = socket_threads();
@@ -245,6 +245,10 @@ void process_ports::stop_gates_and_pages() {
 }
 
 sockets::endpoint to_socket(const topology::endpoint& from) { return {from.host, from.port}; }
+
+sockets::endpoint bound_socket(const topology::node& self, const topology::endpoint& address) {
+  return {self.bind.empty() ? address.host : self.bind, address.port};
+}
 
 node_ports process_ports::ports() {
   node_ports made{*faulty_storage, *faulty_wires, *faulty_bulk, *identity,

@@ -57,5 +57,7 @@ result<process_ports> open_process_ports(const topology::cluster& of, const topo
                                          std::shared_ptr<sockets::io_threads> threads = {});
 
 sockets::endpoint to_socket(const topology::endpoint& from);
+/// Returns where the node listens for its control, bulk or admin address.
+sockets::endpoint bound_socket(const topology::node& self, const topology::endpoint& address);
 
 }  // namespace dunlin::assembly

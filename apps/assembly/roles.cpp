@@ -118,7 +118,10 @@ result<void> start_manager(node_state& node) {
   };
   options.waits = node.asks_others();
   if (const auto given = node.of.options.tuning.ready_interval; given.count() > 0)
-    options.look_interval = given;
+    options.look_interval_min = options.look_interval = given;
+  else if (node.of.options.own_threads)
+    options.look_interval_min = std::chrono::milliseconds(10);
+  options.is_prepared = node.of.options.is_prepared;
   // A seed may be large, and those who lead or elect the root partition are enough to propose it.
   if (node.of.options.seed && !options.waits && !node.of.map->get() &&
       node.database.replicas->all().contains(0)) {
@@ -266,7 +269,10 @@ result<void> listen_for_s3(node_state& node) {
       !done)
     return done;
   if (!of.ports.s3) return {};
-  auto done = of.ports.s3->serve(requests);
+  auto done =
+      of.ports.s3->serve([requests, before = of.options.before_s3](http::exchange_ptr exchange) {
+        if (!before || !before(exchange)) requests(std::move(exchange));
+      });
   if (!done)
     log::error("node.s3_not_listening",
                {{"address", of.self.s3 ? of.self.s3->text() : of.self.leg->text()},

@@ -106,7 +106,7 @@ std::vector<trouble> cluster_troubles(const topology::cluster& of, const cluster
   if (const single_copies has(of, view); has.of_metadata && has.of_objects)
     all.push_back({"single_copy",
                    "the nodes hold only one copy of everything, so the loss of any disk loses "
-                   "data: see \"One copy\" in docs/operating.md"});
+                   "data: run `dunlin grow`"});
   std::erase_if(all, [](const trouble& one) { return one.text.empty(); });
   return all;
 }
@@ -114,9 +114,8 @@ std::vector<trouble> cluster_troubles(const topology::cluster& of, const cluster
 std::vector<std::string> cluster_warnings(const topology::cluster& of, const cluster_view& view) {
   const single_copies has(of, view);
   if (has.of_metadata == has.of_objects) return {};
-  return {
-      fmt::format("the cluster holds only one copy of {}: see \"One copy\" in docs/operating.md",
-                  has.of_metadata ? "some metadata" : "its objects")};
+  return {fmt::format("the cluster holds only one copy of {}: run `dunlin grow`",
+                      has.of_metadata ? "some metadata" : "its objects")};
 }
 
 }  // namespace dunlin::commands

@@ -14,6 +14,12 @@ std::string balancer_url(const topology::cluster& in, const topology::node& of);
 /// Returns the URL of the first balancer, or else of the first node that serves S3.
 std::string first_s3_url(const topology::cluster& of);
 
+/// Returns the URL to put into a link or a client's settings: `region.endpoint`, or else the S3
+/// port of the preferred node under a name that the certificate covers. `browser_host` is the name
+/// by which a browser has reached that node.
+std::string public_s3_url(const topology::cluster& of, const topology::node* preferred = nullptr,
+                          const std::string& browser_host = {});
+
 std::string console_url(const topology::cluster& in, const topology::node& of);
 
 }  // namespace dunlin::commands

@@ -4,6 +4,7 @@
 #include "apps/console/assets.hpp"
 #include "runtime/policy/network.hpp"
 
+#include <boost/algorithm/string/case_conv.hpp>
 #include <boost/algorithm/string/predicate.hpp>
 
 namespace dunlin::console {
@@ -27,11 +28,18 @@ static void send_asset(const http::exchange_ptr& to, const asset& file,
               [to](result<void>) {});
 }
 
+std::string host_name_in(const std::string& header) {
+  return boost::algorithm::to_lower_copy(header.starts_with('[')
+                                             ? header.substr(1, header.find(']') - 1)
+                                             : header.substr(0, header.find(':')));
+}
+
 /// A foreign site can point its own name at this address, but it cannot use a numeric one.
 static bool is_own_host(const std::string& host, const std::vector<std::string>& names) {
-  const auto name =
-      host.starts_with('[') ? host.substr(1, host.find(']') - 1) : host.substr(0, host.find(':'));
-  const auto is_it = [&](const std::string& known) { return boost::iequals(name, known); };
+  const auto name = host_name_in(host);
+  const auto is_it = [&](const std::string& known) {
+    return known == "*" || boost::iequals(name, known);
+  };
   return is_it("localhost") || policy::network_of(name) || std::ranges::any_of(names, is_it);
 }
 

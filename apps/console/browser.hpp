@@ -14,4 +14,7 @@ bool admit_browser(const http::exchange_ptr& exchange, const std::vector<std::st
 void serve_asset(const http::exchange_ptr& exchange, const std::string& path,
                  const std::string& origins = "");
 
+/// Returns the name or address in a Host header, without its port.
+std::string host_name_in(const std::string& header);
+
 }  // namespace dunlin::console

@@ -35,13 +35,9 @@ struct site {
            (self.console->loopback() && of.options.console.hosts.empty());
   }
 
-  /// Downloads go there. This node is known to be up, so its own address is the best guess.
-  std::string public_s3() const {
-    if (const auto& given = of.options.among_regions.endpoint; !given.empty()) return given;
-    auto own = self.balancer ? self.balancer : self.s3;
-    if (!own) return commands::first_s3_url(of);
-    if (topology::wildcard(*own)) own->host = self.control.host;
-    return of.s3_scheme() + "://" + own->text();
+  /// Downloads go there. This node is known to be up, so it is the best guess.
+  std::string public_s3(const http::request& request) const {
+    return commands::public_s3_url(of, &self, host_name_in(*request.find("Host")));
   }
 
   boost::json::array providers() const {
@@ -64,7 +60,7 @@ struct site {
   void serve(const http::exchange_ptr& exchange) const {
     const auto& request = exchange->request();
     auto names = of.options.console.hosts;
-    names.push_back(self.console->host);
+    if (!topology::wildcard(*self.console)) names.push_back(self.console->host);
     if (!admit_browser(exchange, names)) return;
     const auto path = request.target.substr(0, request.target.find('?'));
     if (path.starts_with("/api/")) return serve_operator(exchange, path.substr(4));
@@ -75,7 +71,7 @@ struct site {
           exchange, boost::json::serialize(boost::json::object{{"cluster", of.options.name},
                                                                {"node", self.name},
                                                                {"region", of.options.region},
-                                                               {"s3", public_s3()},
+                                                               {"s3", public_s3(request)},
                                                                {"gates", of.gated()},
                                                                {"providers", providers()},
                                                                {"operators", takes_operators()}}));

@@ -37,7 +37,7 @@ std::string exports(const topology::cluster& of, const assembly::credentials& ke
   return fmt::format(
       "export AWS_ACCESS_KEY_ID={} AWS_SECRET_ACCESS_KEY={} AWS_ENDPOINT_URL={} "
       "AWS_DEFAULT_REGION={}",
-      shell_word(keys.access_key), shell_word(keys.secret_key), first_s3_url(of),
+      shell_word(keys.access_key), shell_word(keys.secret_key), shell_word(public_s3_url(of)),
       shell_word(of.options.region));
 }
 
@@ -56,6 +56,15 @@ std::string console_link(const topology::cluster& of, const topology::node& at,
   const auto end_ms = crypto::system_wall_clock().now_ms() + console::code_life_ms;
   return console_url(of, at) +
          "/#code=" + console::seal({may_change, end_ms}, admin_token, at.name);
+}
+
+std::string serve_card(const topology::cluster& of) {
+  const auto& self = of.nodes.front();
+  const auto folder = shell_word(of.options.folder);
+  auto card = fmt::format("Node {} serves {}.\n", self.name, of.options.folder);
+  if (self.s3) card += fmt::format("  S3         {}\n", public_s3_url(of, &self));
+  if (self.console) card += fmt::format("  Console    {}\n", console_url(of, self));
+  return card + fmt::format("  Root keys  eval \"$(dunlin env {})\"\n", folder);
 }
 
 std::string start_up_card(const topology::cluster& of, const std::string& binary) {

@@ -22,4 +22,7 @@ std::string start_up_card(const topology::cluster& of, const std::string& binary
 /// Returns an empty text if no node serves NFS.
 std::string mount_command(const topology::cluster& of, const std::string& bucket);
 
+/// Returns what `dunlin serve` prints when its node, the first of the cluster, is ready.
+std::string serve_card(const topology::cluster& of);
+
 }  // namespace dunlin::commands

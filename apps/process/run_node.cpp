@@ -1,13 +1,17 @@
 #include "apps/process/run_node.hpp"
 
+#include "actors/s3_gateway/s3_request.hpp"
 #include "apps/admin/admin_listener.hpp"
 #include "apps/assembly/life.hpp"
 #include "apps/assembly/node.hpp"
 #include "apps/assembly/process_ports.hpp"
 #include "apps/assembly/spare_memory.hpp"
 #include "apps/console/console.hpp"
+#include "apps/process/health_paths.hpp"
+#include "apps/process/preparer.hpp"
 #include "runtime/monotonic.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/observe/resource_limits.hpp"
 #include "runtime/observe/version.hpp"
 #include "runtime/scheduling/frugal_scheduler.hpp"
 
@@ -24,6 +28,7 @@
 #include <cerrno>
 #include <cstring>
 #include <ctime>
+#include <fstream>
 #include <future>
 #include <thread>
 
@@ -68,7 +73,7 @@ private:
 
 caf::actor_system_config system_config() {
   caf::actor_system_config config;
-  const auto threads = std::clamp<std::size_t>(std::thread::hardware_concurrency(), 2, 16);
+  const auto threads = std::clamp<std::size_t>(usable_threads(), 2, 16);
   scheduling::use_frugal_scheduler(config, threads);
   return config;
 }
@@ -93,15 +98,21 @@ void drain(node& running, process_ports& ports) {
 }
 
 /// The same process, from the beginning: a supervisor knows it by its id.
-[[noreturn]] void start_over(const topology::cluster& of, const topology::node& self) {
+[[noreturn]] void start_over() {
+  std::vector<std::string> words;
+  std::ifstream command_line("/proc/self/cmdline");
+  for (std::string word; std::getline(command_line, word, '\0');)
+    words.push_back(word);
+  std::vector<char*> arguments(words.size() + 1);
+  std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
   ::close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
-  ::execl("/proc/self/exe", "dunlin", "node", of.file.c_str(), self.name.c_str(), nullptr);
+  ::execv("/proc/self/exe", arguments.data());
   log::error("node.not_started_again", {{"reason", std::strerror(errno)}});
   std::_Exit(1);
 }
 
 int run(stop_signals& signals, spare_memory& memory, const topology::cluster& of,
-        const topology::node& self) {
+        const topology::node& self, std::optional<preparation> steps) {
   auto ports = open_process_ports(of, self);
   if (!ports) return 1;
   auto config = system_config();
@@ -116,20 +127,38 @@ int run(stop_signals& signals, spare_memory& memory, const topology::cluster& of
     again = true;
     stop_signals::give_up();
   };
+  options.memory_bytes = own_limits().memory_bytes;
+  health_paths health(of);
+  std::optional<preparer> preparing;
+  if (steps) {
+    preparing.emplace(system, of, std::move(*steps), options.on_fatal);
+    options.is_prepared = [&preparing] { return preparing->advance(); };
+  }
+  options.before_s3 = [&](const http::exchange_ptr& exchange) {
+    if (health.answer(exchange)) return true;
+    if (!preparing || preparing->is_done()) return false;
+    // Clients repeat after a 503, but not after the 403 or 404 of a missing key or bucket.
+    refuse_s3_request(exchange);
+    return true;
+  };
   // Roles that were started already would keep the actor system, and so the process, alive.
   auto running = begin_life(system, of, self.name, ports->ports(), std::move(options));
   if (!running) std::_Exit(1);
   http::acceptor routes;
   auto admin = start_admin(system, *ports, of, self, **running, &routes);
   if (!admin) std::_Exit(1);
+  health.use(routes);
   const auto web = console::start(system, *ports, of, self, **running, routes);
   if (!web) std::_Exit(1);
   log::info("node.started", {{"version", version()},
                              {"incarnation", (*running)->incarnation()},
                              {"control", self.control.text()},
-                             {"s3", self.s3 ? self.s3->text() : "none"}});
+                             {"s3", self.s3 ? self.s3->text() : "none"},
+                             {"processors", usable_threads()},
+                             {"memory_limit", own_limits().memory_bytes}});
+  if (preparing) preparing->use(**running);
   const bool asked = signals.wait([&memory] { memory.look(); });
-  if (!asked && again && !fatal) start_over(of, self);
+  if (!asked && again && !fatal) start_over();
   if (!asked) {
     // A disk or role that failed may hold a thread for ever: nothing is flushed at the end anyway.
     log::error("node.ended_by_failure");
@@ -148,15 +177,24 @@ int run(stop_signals& signals, spare_memory& memory, const topology::cluster& of
   std::_Exit(0);
 }
 
-}  // namespace
-
-int run_node(const topology::cluster& of, const node_id& name) {
+int run_by_name(const topology::cluster& of, const node_id& name,
+                std::optional<preparation> steps) {
   spare_memory memory;
   const auto* self = of.find(name);
   if (!self) return 1;
   stop_signals signals;
   log::set_node(name);
-  return run(signals, memory, of, *self);
+  return run(signals, memory, of, *self, std::move(steps));
+}
+
+}  // namespace
+
+int run_node(const topology::cluster& of, const node_id& name) {
+  return run_by_name(of, name, std::nullopt);
+}
+
+int run_prepared_node(const topology::cluster& of, const node_id& name, preparation steps) {
+  return run_by_name(of, name, std::move(steps));
 }
 
 }  // namespace dunlin::assembly

@@ -14,8 +14,8 @@ const v1::StorageClass* find_class(const v1::ClusterMap& map, std::uint32_t id) 
 std::vector<v1::StorageClass> all_classes(const v1::ClusterMap& map) {
   std::vector<v1::StorageClass> all(1);
   all[0].set_name(std::string(base_name));
-  all[0].set_copies(map.object_replicas());
-  all[0].set_per_domain(map.object_replicas());
+  all[0].set_copies(base_copies(map));
+  all[0].set_per_domain(base_copies(map));
   all.insert(all.end(), map.classes().all().begin(), map.classes().all().end());
   return all;
 }
@@ -46,7 +46,12 @@ shape shape_of(const v1::StorageClass& of, set_kind kind) {
 
 shape shape_of(const v1::ClusterMap& map, std::uint32_t set) {
   if (const auto* of = find_class(map, class_of(set))) return shape_of(*of, kind_of(set));
-  return {map.object_replicas(), 1, std::max(map.write_quorum(), 1U), map.object_replicas()};
+  const auto quorum = std::max(map.write_quorum(), 1U);
+  const auto* raised = map.classes().raised_copies() > 0 ? maps::find_set(map, set) : nullptr;
+  if (raised == nullptr) return {map.object_replicas(), 1, quorum, map.object_replicas()};
+  // A set gains its nodes one by one. An even number on the way needs no more than the odd one did.
+  const auto width = static_cast<std::uint32_t>(raised->nodes_size());
+  return {width, 1, std::max(quorum, (width + 1) / 2), base_copies(map)};
 }
 
 std::vector<const v1::ReplicaSetRecord*> columns_of(const v1::ClusterMap& map, std::uint32_t set) {

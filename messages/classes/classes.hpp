@@ -11,6 +11,18 @@ inline constexpr std::string_view base_name = "base";
 /// A stripe and an external page are no longer than this, so that copies can take their place.
 inline constexpr std::uint32_t stripe_bytes_max = 4U << 20U;
 
+/// Older nodes would not follow the numbers that `dunlin grow` raises.
+inline constexpr std::uint32_t release_of_growth = 19;
+
+/// Returns the copies that class 0 is to have.
+inline std::uint32_t base_copies(const v1::ClusterMap& map) {
+  return std::max(map.object_replicas(), map.classes().raised_copies());
+}
+/// Returns the voters of a partition whose buckets want no more. The map must have classes.
+inline std::uint32_t usual_voters(const v1::ClusterMap& map) {
+  return std::max(map.classes().founded_voters(), map.classes().raised_voters());
+}
+
 /// Returns null for class 0, and for a class that is newer than the map.
 const v1::StorageClass* find_class(const v1::ClusterMap& map, std::uint32_t id);
 /// Includes class 0 and removed classes, so the position of each is its id.

@@ -108,6 +108,8 @@ setting_words described(const settings& what) {
   if (what.signature_v2) into["s3.signature_v2"] = show(true);
   if (what.lifecycle_day != settings{}.lifecycle_day)
     into["s3.lifecycle_day"] = show_duration(what.lifecycle_day);
+  if (what.s3_any_host) into["s3.any_host"] = show(true);
+  if (what.console.insecure) into["console.insecure"] = show(true);
   if (what.console.operators) into["console.operators"] = "true";
   if (!what.console.hosts.empty())
     into["console.hosts"] = fmt::format("{}", fmt::join(what.console.hosts, ", "));

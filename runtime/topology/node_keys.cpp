@@ -35,6 +35,7 @@ public:
     read_address("nfs", node_.value.nfs);
     read_address("console", node_.value.console);
     read_address("seed", node_.value.seed);
+    read_bind();
     if (from_.real("capacity", node_.value.capacity, 0.01, 1000))
       node_.places["capacity"] = from_.where("capacity");
     from_.size("network_per_second", node_.value.network_per_second, 1u << 10,
@@ -116,6 +117,18 @@ private:
     } else if (from_.has(key)) {
       node_.places[key + " refused"] = from_.where(key);
     }
+  }
+
+  void read_bind() {
+    auto& host = node_.value.bind;
+    if (!from_.text("bind", host)) return;
+    if (!wildcard({host, 1}))
+      from_.refuse("bind", fmt::format("'{}' is not a wildcard", host),
+                   R"(give "0.0.0.0" or "::")");
+    else if (!into_.allow_wildcard || !into_.admin_insecure || into_.value.options.plain_transport)
+      from_.refuse("bind", "opens control, bulk and admin on every address of the machine",
+                   "say allow_wildcard = true under [cluster] and insecure = true under [admin], "
+                   "and leave plain_transport out");
   }
 
   void read_peer_group() {

@@ -47,6 +47,7 @@ void read_s3_section(file_reader& file) {
     if (std::ranges::count(to.s3_domains, name) > 0)
       from.refuse("website_domain", fmt::format("'{}' is also in s3.domain", name),
                   "give websites a name of their own");
+  from.flag("any_host", to.s3_any_host);
   read_networks(from, "trusted_proxies", to.trusted_proxies);
   if (auto& mode = to.object_ownership; from.text("object_ownership", mode) &&
                                         mode != "BucketOwnerEnforced" &&
@@ -77,11 +78,12 @@ void read_console_section(file_reader& file) {
   auto& to = file.options().console;
   from.texts("hosts", to.hosts);
   for (const auto& host : to.hosts)
-    if (host.empty() ||
-        host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-") != host.npos)
+    if (host != "*" && (host.empty() || host.find_first_not_of(
+                                            "abcdefghijklmnopqrstuvwxyz0123456789.-") != host.npos))
       from.refuse("hosts", fmt::format("'{}' is not a host name", host),
                   "write it in lower case, without a scheme or a port");
   from.flag("operators", to.operators);
+  from.flag("insecure", to.insecure);
   from.finish();
 }
 

@@ -20,9 +20,9 @@ using namespace std::chrono_literals;
 /// Clients come through a1 and a2, which hold nothing.
 inline std::string topology_of(int holders, const std::string& lost_after) {
   auto text = fmt::format(
-      "[cluster]\nname = \"virtual\"\nfolder = \"/virtual\"\nlost_after = \"{}\"\n"
-      "[metadata]\npartitions = 2\n[objects]\nreplica_sets = 8\n",
-      lost_after);
+      "[cluster]\nname = \"virtual\"\nfolder = \"/virtual\"\nlost_after = \"{0}\"\n"
+      "[metadata]\npartitions = 2\nreplicas = {1}\n[objects]\nreplica_sets = 8\nreplicas = {1}\n",
+      lost_after, holders == 1 ? 1 : 3);
   for (int i = 1; i <= holders + 2; ++i) {
     const auto holds = i <= holders;
     text += fmt::format(

@@ -1,4 +1,4 @@
-"""Headless Chromium for the tests of the console. It resolves no host names."""
+"""Headless Chromium for the tests of the console. It resolves only the name store.test, to loopback."""
 import os
 import shutil
 
@@ -15,7 +15,8 @@ class Browser:
         options = webdriver.ChromeOptions()
         options.binary_location = shutil.which("chromium")
         for flag in ["headless", "disable-gpu", "disable-quic", "no-first-run", "disable-background-networking", "disable-component-update",
-                     "disable-sync", "disable-dev-shm-usage", "no-proxy-server", "host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                     "disable-sync", "disable-dev-shm-usage", "no-proxy-server",
+                     "host-resolver-rules=MAP store.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
                      *(["no-sandbox"] if os.geteuid() == 0 else [])]:
             options.add_argument("--" + flag)
         options.set_capability("goog:loggingPrefs", {"browser": "ALL"})

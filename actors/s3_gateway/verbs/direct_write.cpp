@@ -5,6 +5,7 @@
 #include "actors/s3_gateway/store.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "messages/bucket_settings.hpp"
+#include "messages/classes/classes.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/page_id.hpp"
 
@@ -30,7 +31,7 @@ constexpr std::int64_t receipt_life_ms = 5 * 60 * 1000;
 const v1::ReplicaSetRecord* choose_set(context& c, const v1::ClusterMap& map) {
   const auto& direct = *c.world.options().direct;
   const v1::ReplicaSetRecord* best = nullptr;
-  std::int64_t most = std::max<std::int64_t>(map.write_quorum(), 1) - 1;
+  std::int64_t most = 0;
   if (is_metered(c)) return nullptr;
   // Clients can write only plain copies.
   if (map.classes().default_id() != 0 || find_setting(c.bucket, v1::BucketSetting::PROTECTION))
@@ -44,6 +45,7 @@ const v1::ReplicaSetRecord* choose_set(context& c, const v1::ClusterMap& map) {
     const auto open = std::ranges::count_if(set.nodes(), [&](const auto& node) {
       return !direct.door_of(node).empty() && direct.is_up(node);
     });
+    if (open < classes::shape_of(map, set.id()).quorum) continue;
     if (open > std::exchange(most, std::max<std::int64_t>(most, open))) best = &set;
   }
   return best;
@@ -69,7 +71,7 @@ json::object plan_of(context& c, const v1::ClusterMap& map, std::uint64_t size) 
           {"ticket", set.direct->seals.seal(grant)},
           {"page_bytes", run.page_bytes()},
           {"pages", tickets::pages_of(run)},
-          {"quorum", map.write_quorum()},
+          {"quorum", classes::shape_of(map, chosen->id()).quorum},
           {"nodes", doors_of(c, *chosen)}};
 }
 
@@ -112,7 +114,7 @@ void expect_receipts(const context& c, const v1::ClusterMap& map, const v1::Page
       crcs.push_back(receipt->crc32c);
       newest = std::max(newest, receipt->written_ms);
     }
-    if (crcs.size() < std::max(map.write_quorum(), 1u) ||
+    if (crcs.size() < classes::shape_of(map, set->id()).quorum ||
         std::ranges::adjacent_find(crcs, std::not_equal_to{}) != crcs.end())
       throw bad_commit("page " + std::to_string(index - 1) + " lacks receipts for the same bytes.");
   }

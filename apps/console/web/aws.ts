@@ -80,7 +80,7 @@ export async function call(method: string, path: string, options: Options = {}):
 
 /** Replaces a subresource such as `policy` or `tagging`. An empty body deletes it. */
 export async function configure(path: string, name: string, body: string): Promise<void> {
-  const query = {[name]: ""}, checksum = btoa(String.fromCharCode(...new Uint8Array(await sha256(body))));
+  const query = {[name]: ""}, checksum = btoa(String.fromCharCode(...await sha256(body)));
   await (body.trim() ? call("PUT", path, {query, body, headers: {"x-amz-checksum-sha256": checksum}}) : call("DELETE", path, {query}));
 }
 

@@ -18,6 +18,7 @@ async function discover(issuer: string): Promise<oauth.AuthorizationServer> {
 }
 
 export async function leaveForProvider(provider: Provider): Promise<void> {
+  if (!isSecureContext) throw new Error("A sign-in with a provider needs HTTPS. Use an access key.");
   const target = new URL((await discover(provider.issuer)).authorization_endpoint ?? "");
   if (target.protocol !== new URL(provider.issuer).protocol) throw new Error("The provider's sign-in page has another scheme than its issuer.");
   const attempt: Attempt = {...provider, state: oauth.generateRandomState(), nonce: oauth.generateRandomNonce(), verifier: oauth.generateRandomCodeVerifier()};
@@ -42,5 +43,5 @@ export async function returnFromProvider(query: URLSearchParams): Promise<Signer
   const claims = oauth.getValidatedIdTokenClaims(tokens);
   const name = String(claims?.email ?? claims?.sub).replace(/[^\w+=,.@-]/g, "-").slice(0, 64).padEnd(2, "-");
   const keys = await assumeRole(attempt.role, name, tokens.id_token ?? "");
-  return {...await signerFor(text(keys, "AccessKeyId"), text(keys, "SecretAccessKey")), token: text(keys, "SessionToken"), ends: Date.parse(text(keys, "Expiration"))};
+  return {...signerFor(text(keys, "AccessKeyId"), text(keys, "SecretAccessKey")), token: text(keys, "SessionToken"), ends: Date.parse(text(keys, "Expiration"))};
 }

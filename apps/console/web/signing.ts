@@ -1,26 +1,30 @@
-// Signature Version 4 over WebCrypto. A key such as "a/../b" never passes through the browser's URL parser.
+// Signature Version 4. A key such as "a/../b" never passes through the browser's URL parser.
+import {hmac as keyedHash} from "@noble/hashes/hmac.js";
+import {sha256 as plainHash} from "@noble/hashes/sha2.js";
 import {site, type Signer} from "./session";
 
 export type Fields = Record<string, string>;
 
 const utf8 = (text: string): Uint8Array<ArrayBuffer> => new TextEncoder().encode(text);
 const stamp = (ms: number): string => new Date(ms).toISOString().replace(/[-:]|\.\d+/g, "");
-export const hex = (bytes: ArrayBuffer): string => Array.from(new Uint8Array(bytes), one => one.toString(16).padStart(2, "0")).join("");
-export const sha256 = async (bytes: Blob | string): Promise<ArrayBuffer> =>
-  crypto.subtle.digest("SHA-256", typeof bytes === "string" ? utf8(bytes) : await bytes.arrayBuffer());
+export const hex = (bytes: Uint8Array): string => Array.from(bytes, one => one.toString(16).padStart(2, "0")).join("");
 export const escape = (text: string): string => encodeURIComponent(text).replace(/[!'()*]/g, one => `%${one.charCodeAt(0).toString(16).toUpperCase()}`);
 export const queryText = (query: Fields): string => Object.keys(query).sort().map(name => `${escape(name)}=${escape(query[name])}`).join("&");
 
-async function hmac(key: BufferSource, text: string): Promise<ArrayBuffer> {
-  return crypto.subtle.sign("HMAC", await crypto.subtle.importKey("raw", key, {name: "HMAC", hash: "SHA-256"}, false, ["sign"]), utf8(text));
+/** Web Crypto is faster, but browsers offer it only over HTTPS and at loopback. */
+export async function sha256(data: Blob | string): Promise<Uint8Array> {
+  const bytes = typeof data === "string" ? utf8(data) : new Uint8Array(await data.arrayBuffer());
+  return isSecureContext ? new Uint8Array(await crypto.subtle.digest("SHA-256", bytes)) : plainHash(bytes);
 }
 
+const hmac = (key: Uint8Array, text: string): Uint8Array => keyedHash(plainHash, key, utf8(text));
+
 /** The result signs for at least eight hours. */
-export async function signerFor(accessKey: string, secret: string): Promise<Signer> {
+export function signerFor(accessKey: string, secret: string): Signer {
   const days: Fields = {};
   for (const hours of [0, 8]) {
     const day = stamp(Date.now() + hours * 3_600_000).slice(0, 8);
-    days[day] = hex(await hmac(utf8(`AWS4${secret}`), day));
+    days[day] = hex(hmac(utf8(`AWS4${secret}`), day));
   }
   return {accessKey, days};
 }
@@ -43,8 +47,8 @@ export class Signature {
     if (!digits || Date.now() > (this.signer.ends ?? Infinity)) throw new Error("The session has ended. Sign out, and sign in again.");
     const canonical = [method, path, queryText(query), ...names.map(name => `${name}:${headers[name]}`), "", names.join(";"), payload];
     const text = ["AWS4-HMAC-SHA256", this.time, this.scope.join("/"), hex(await sha256(canonical.join("\n")))].join("\n");
-    let key = Uint8Array.from(digits, pair => parseInt(pair, 16)).buffer;
-    for (const part of [...rest, text]) key = await hmac(key, part);
+    let key: Uint8Array = Uint8Array.from(digits, pair => parseInt(pair, 16));
+    for (const part of [...rest, text]) key = hmac(key, part);
     return hex(key);
   }
 }

@@ -8,8 +8,7 @@ import {replaceSession, site} from "../session";
 import {signerFor, type Fields} from "../signing";
 
 async function withKeys({access, secret}: Fields): Promise<void> {
-  if (!isSecureContext) throw new Error("Browsers sign requests only over HTTPS or at loopback.");
-  const signer = await signerFor(access.trim(), secret.trim());
+  const signer = signerFor(access.trim(), secret.trim());
   await iam("GetCallerIdentity", {Version: "2011-06-15"}, {service: "sts", signer});
   replaceSession({signer});
 }
@@ -20,6 +19,7 @@ export function SignIn({problem}: {problem: string}): VNode {
   return <main class="stack entrance">
     <Brand/>
     {problem && <Notice tone="bad">{problem}</Notice>}
+    {!isSecureContext && <p class="muted">This connection is not encrypted. Use it only in a network that you trust.</p>}
     {site.providers?.map(one => <Card title={`Use your account at ${new URL(one.issuer).hostname}`}>
       <Form label="Continue" fields={{role: {label: "Role", value: one.role}}} run={({role}) => leaveForProvider({...one, role: role.trim()})}/>
     </Card>)}

@@ -1,0 +1,263 @@
+// dunlin grow: takes in new nodes, and raises the number of copies (docs/growing.md).
+#include "apps/cluster_view/redundancy.hpp"
+#include "apps/dunlin/invitation.hpp"
+#include "apps/dunlin/load.hpp"
+#include "apps/dunlin/moves_view.hpp"
+#include "apps/dunlin/steward_line.hpp"
+#include "messages/classes/classes.hpp"
+#include "runtime/topology/values.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <CLI/CLI.hpp>
+
+#include <filesystem>
+#include <iostream>
+
+namespace dunlin::commands {
+
+namespace {
+
+struct grow_words {
+  std::uint32_t copies = 3, nodes = 0;
+  std::string invitation;
+  std::optional<std::chrono::milliseconds> timeout;
+};
+
+/// What a step still waits for.
+struct grow_wait {
+  std::string text;
+  bool is_obstacle = false;  ///< it may never end by itself
+};
+using grow_step = std::optional<grow_wait>;
+
+/// Keeps no state that matters: the cluster map says how far the growth has come.
+class grower {
+public:
+  grower(steward_line line, grow_words said)
+      : line_(std::move(line)),
+        said_(std::move(said)),
+        is_served_(read_membership(line_.of.options.folder).has_value()) {}
+
+  int run() {
+    if (const auto why = flaw(); !why.empty()) return complain(why), called_wrongly;
+    const auto is_done =
+        (is_served_ ? await(&grower::invite) : await(&grower::admit) && await(&grower::hear_all)) &&
+        await(&grower::order_copies) && await(&grower::see_copies);
+    if (!is_done) return failed;
+    if (is_served_) std::filesystem::remove(own_invitation());
+    return sum_up();
+  }
+
+private:
+  static constexpr std::chrono::seconds obstacle_patience{60};
+
+  std::string own_invitation() const { return line_.of.options.folder + "/invitation"; }
+
+  std::string flaw() const {
+    if (said_.copies % 2 == 0)
+      return "--copies: give an odd number, because metadata need a majority";
+    if (is_served_) return {};
+    if (!said_.invitation.empty()) return "--invitation is for a cluster of `dunlin serve`";
+    if (const auto lacking = nodes_lacking([](const node_id&) { return true; }); lacking > 0)
+      return fmt::format(
+          "add {} more [[node]] with the roles database and storage to {}, and run this again",
+          lacking, line_.of.file);
+    return {};
+  }
+
+  bool await(grow_step (grower::*step)()) {
+    std::string shown;
+    for (auto since = monotonic_now();;
+         std::this_thread::sleep_for(std::chrono::milliseconds(250))) {
+      if (is_served_) reload();
+      const auto open = (this->*step)();
+      if (!open) return true;
+      if (std::exchange(shown, open->text) != open->text) {
+        std::cout << shown << std::endl;
+        since = monotonic_now();
+      }
+      const auto is_stuck = open->is_obstacle && monotonic_now() - since > obstacle_patience;
+      if (is_stuck || (said_.timeout && monotonic_now() - began_ > *said_.timeout)) {
+        complain(fmt::format("the growth is not finished; run `dunlin grow` again to continue: {}",
+                             shown));
+        return false;
+      }
+    }
+  }
+
+  /// `dunlin serve` adds to the file the nodes that join.
+  void reload() {
+    if (auto outcome = topology::read_file(line_.of.file); outcome.read)
+      line_.of = std::move(*outcome.read);
+  }
+
+  /// Returns the refusal, if there is one.
+  grow_step ask(const v1::LayoutOrder& order) {
+    report_ = line_.ask(order, std::chrono::seconds(0));
+    for (const auto& one : report_.changes())
+      std::cout << one << std::endl;
+    if (report_.refusal().empty()) return {};
+    if (!report_.for_now() && !report_.refusal().starts_with("no node answers"))
+      throw std::runtime_error(report_.refusal());
+    return grow_wait{report_.refusal(), true};
+  }
+
+  const v1::MemberReport* member(const node_id& name) const {
+    const auto found = std::ranges::find(report_.members(), name, &v1::MemberReport::name);
+    return found == report_.members().end() ? nullptr : &*found;
+  }
+
+  std::uint32_t nodes_lacking(const std::function<bool(const node_id&)>& counts) const {
+    std::uint32_t lacking = 0;
+    const auto want = [&](std::uint32_t wanted, const std::vector<node_id>& names) {
+      const auto present = static_cast<std::uint32_t>(std::ranges::count_if(names, counts));
+      lacking = std::max(lacking, wanted - std::min(wanted, present));
+    };
+    std::vector<node_id> all;
+    for (const auto& one : line_.of.nodes)
+      all.push_back(one.name);
+    want(said_.nodes, all);
+    want(said_.copies, line_.of.nodes_with(topology::role::database));
+    want(said_.copies, line_.of.nodes_with(topology::role::storage));
+    return lacking;
+  }
+
+  grow_step invite() {
+    if (auto refused = ask({})) return refused;
+    const auto lacking = nodes_lacking([&](const node_id& name) {
+      const auto* one = member(name);
+      return one != nullptr && one->state() == "serving" && one->answers();
+    });
+    if (lacking == 0 && said_.invitation.empty()) return {};
+    const auto path = said_.invitation.empty() ? own_invitation() : said_.invitation;
+    keep_file(std::filesystem::absolute(path).string(), invitation_to(line_.of));
+    if (lacking == 0) return {};
+    if (!std::exchange(has_invited_, true)) explain_invitation(path);
+    return grow_wait{
+        fmt::format("waiting for {} more {}", lacking, lacking == 1 ? "node" : "nodes")};
+  }
+
+  void explain_invitation(const std::string& path) const {
+    std::cout << fmt::format(
+        "{} holds all secrets of the cluster. Copy it safely to each new machine, and run there:\n"
+        "  dunlin serve FOLDER --listen 0.0.0.0 --join {}\n",
+        path, std::filesystem::path(path).filename().string());
+    if (line_.of.nodes.front().control.loopback())
+      std::cout
+          << "warning: this node listens only on loopback. For other machines, restart it with "
+             "--listen 0.0.0.0, and copy the invitation afterwards.\n";
+  }
+
+  grow_step admit() {
+    if (auto refused = ask({})) return refused;
+    const auto is_new = [&](const topology::node& one) { return member(one.name) == nullptr; };
+    if (std::ranges::any_of(line_.of.nodes, is_new) && !make_bundles(line_.of))
+      throw std::runtime_error("no node was added");
+    v1::LayoutOrder order;
+    order.set_action(v1::LayoutOrder::ADMIT);
+    order.set_force(true);
+    for (const auto& one : line_.of.nodes)
+      *order.add_members() = assembly::to_member(one);
+    return ask(order);
+  }
+
+  std::vector<node_id> silent_members() const {
+    std::vector<node_id> all;
+    for (const auto& one : report_.members())
+      if (one.state() == "serving" && !one.answers()) all.push_back(one.name());
+    return all;
+  }
+
+  grow_step hear_all() {
+    if (auto refused = ask({})) return refused;
+    const auto silent = silent_members();
+    if (silent.empty()) return {};
+    return grow_wait{
+        fmt::format("waiting for {0}: start each with `dunlin up {1}`, or with `dunlin "
+                    "node {1} NAME` on its machine",
+                    fmt::join(silent, ", "), line_.of.file)};
+  }
+
+  grow_step order_copies() {
+    if (auto refused = ask({})) return refused;
+    if (const auto silent = silent_members(); !silent.empty())
+      return grow_wait{fmt::format("{0} does not answer: start it, or run `dunlin node remove {0}`",
+                                   silent.front()),
+                       true};
+    v1::LayoutOrder order;
+    order.set_action(v1::LayoutOrder::GROW);
+    order.set_copies(said_.copies);
+    return ask(order);
+  }
+
+  grow_step see_copies() {
+    if (auto refused = ask({})) return refused;
+    if (!report_.troubles().empty())
+      return grow_wait{fmt::format("trouble: {}", fmt::join(report_.troubles(), "; ")), true};
+    if (report_.sets_to_move() + report_.partitions_to_move() > 0) {
+      const auto line = progress_line(report_);
+      return grow_wait{line.substr(0, line.size() - 1), !silent_members().empty()};
+    }
+    if (std::min(report_.fewest_voters(), report_.fewest_copies()) < said_.copies)
+      return grow_wait{"some data still have too few copies", true};
+    const auto view = view_of(line_.of, ask_nodes(line_.of, line_.token, std::chrono::seconds(3)));
+    for (const auto& node : view.nodes)
+      if (auto why = why_incomplete(node); node.is_member() && !why.empty())
+        return grow_wait{std::move(why), true};
+    return {};
+  }
+
+  int sum_up() const {
+    std::cout << fmt::format("the metadata have {} copies, and the data of class {} have {}\n",
+                             report_.fewest_voters(), classes::base_name, report_.fewest_copies());
+    auto outcome = done;
+    for (const auto& one : report_.classes())
+      if (said_.copies > 1 && !one.external() && one.tolerates() == 0 &&
+          (one.state() != "removing" || one.raw_bytes() > 0))
+        outcome = complain(fmt::format(
+            "class {0} still has one copy, because a class never changes: move its buckets with "
+            "`dunlin policy set` or `dunlin class default`, and run `dunlin class remove {0}`",
+            one.name()));
+    return outcome;
+  }
+
+  steward_line line_;
+  grow_words said_;
+  bool is_served_, has_invited_ = false;
+  v1::LayoutReport report_;
+  decltype(monotonic_now()) began_ = monotonic_now();
+};
+
+}  // namespace
+
+void add_grow(CLI::App& app, action& chosen) {
+  auto* command = app.add_subcommand(
+      "grow",
+      "Take in new nodes, give all data more copies, and wait until they have them. You can "
+      "interrupt the command, and run it again.");
+  const auto file = file_argument(*command);
+  const auto said = std::make_shared<grow_words>();
+  command
+      ->add_option("--copies", said->copies, "of the metadata and of class base; never lowers them")
+      ->check(CLI::Range(1, 9))
+      ->capture_default_str();
+  command->add_option("--nodes", said->nodes, "wait until this many nodes run (default: --copies)");
+  command->add_option("--invitation", said->invitation,
+                      "write the invitation for `dunlin serve --join` to this file, and keep it");
+  command->add_option_function<std::string>(
+      "--timeout",
+      [said](const std::string& text) {
+        said->timeout = topology::parse_duration(text);
+        if (!said->timeout) throw CLI::ValidationError("--timeout", "write for example 10m");
+      },
+      "fail after this long, such as 10m; the copying goes on");
+  command->callback([=, &chosen] {
+    chosen = [=] {
+      return with_client(*file,
+                         [&](const order_client& client) { return grower({client}, *said).run(); });
+    };
+  });
+}
+
+}  // namespace dunlin::commands

@@ -1,0 +1,169 @@
+#include "apps/dunlin/invitation.hpp"
+
+#include "apps/assembly/cluster_files.hpp"
+#include "apps/dunlin/steward_line.hpp"
+#include "runtime/crypto/cluster_ca.hpp"
+#include "runtime/crypto/pem_files.hpp"
+#include "runtime/crypto/renewal.hpp"
+#include "runtime/observe/log.hpp"
+#include "runtime/topology/describe.hpp"
+
+#include <fmt/format.h>
+#include <boost/algorithm/string/trim.hpp>
+#include <boost/json.hpp>
+
+#include <algorithm>
+
+namespace dunlin::commands {
+
+namespace {
+
+constexpr std::array invited_files{"admin-token", "credentials", "sealing-keys",
+                                   "tls/ca/certificate.pem", "tls/ca/key.pem"};
+constexpr std::array invited_settings{
+    "cluster.name",         "metadata.partitions",  "metadata.replicas", "objects.replicas",
+    "objects.replica_sets", "objects.write_quorum", "s3.region"};
+constexpr std::size_t invited_peers_max = 16;
+
+/// One attempt to join.
+class join_attempt {
+public:
+  join_attempt(const steward_line& line, topology::node self)
+      : line_(line), self_(std::move(self)) {}
+
+  /// Returns why the node has not been admitted yet, or nothing.
+  std::string run() {
+    if (auto why = learn_nodes(); !why.empty()) return why;
+    report_ = line_.ask({}, std::chrono::seconds(0));
+    if (!report_.refusal().empty()) return report_.refusal();
+    v1::LayoutOrder order;
+    order.set_action(v1::LayoutOrder::ADMIT);
+    order.set_force(take_former_name());
+    for (int number = 2; self_.name.empty(); ++number)
+      if (auto name = fmt::format("n{}", number); member_named(name) == nullptr) self_.name = name;
+    *order.add_members() = assembly::to_member(self_);
+    return line_.ask(order, std::chrono::seconds(0)).refusal();
+  }
+
+  const node_id& name() const { return self_.name; }
+  const std::vector<topology::node>& nodes() const { return nodes_; }
+
+private:
+  std::string learn_nodes() {
+    const auto answers = ask_topology(line_.of, line_.token, std::chrono::seconds(3));
+    const auto found = std::ranges::find_if(answers, [](const auto& one) { return !!one.status; });
+    if (found == answers.end() && std::ranges::count(answers, 401, &nodes_answer::refused) > 0)
+      throw std::runtime_error(
+          "the cluster refuses the invitation's admin token: get a new one with `dunlin grow`");
+    if (found == answers.end())
+      return fmt::format("no node answers; {}: {}", line_.of.nodes.front().admin.text(),
+                         answers.front().error);
+    for (auto [name, keys] : found->status->nodes) {
+      keys["name"] = name;
+      if (auto node = assembly::parse_node(boost::json::serialize(boost::json::value_from(keys))))
+        nodes_.push_back(std::move(*node));
+    }
+    return {};
+  }
+
+  const v1::MemberReport* member_named(const node_id& name) const {
+    const auto found = std::ranges::find(report_.members(), name, &v1::MemberReport::name);
+    return found == report_.members().end() ? nullptr : &*found;
+  }
+
+  /// Returns whether the cluster knows this node already.
+  bool take_former_name() {
+    for (const auto& one : nodes_) {
+      if (one.control.text() != self_.control.text()) continue;
+      if (!self_.name.empty() && self_.name != one.name)
+        throw std::runtime_error(
+            fmt::format("node {} has the address {}", one.name, one.control.text()));
+      self_.name = one.name;
+    }
+    const auto* known = member_named(self_.name);
+    if (known != nullptr && known->answers())
+      throw std::runtime_error(fmt::format(
+          "the running node {} has this node's name, or its address {}: give this one its own with "
+          "--advertise or --address",
+          self_.name, self_.control.text()));
+    if (known != nullptr && known->state() == "removed")
+      throw std::runtime_error(
+          fmt::format("node {} was removed from the cluster: choose another name", self_.name));
+    return known != nullptr;
+  }
+
+  const steward_line& line_;
+  topology::node self_;
+  std::vector<topology::node> nodes_;
+  v1::LayoutReport report_;
+};
+
+}  // namespace
+
+std::string invitation_to(const topology::cluster& of) {
+  if (crypto::step_of_ca(assembly::tls_folder(of)) != crypto::ca_step::none)
+    throw std::runtime_error("the CA is being renewed; finish that first: dunlin renew ca");
+  membership told{.peers = of.nodes};
+  told.peers.resize(std::min(told.peers.size(), invited_peers_max));
+  const auto settings = topology::described(of.options);
+  for (const auto* key : invited_settings)
+    told.settings[key] = settings.at(key);
+  boost::json::object files;
+  for (const auto* name : invited_files) {
+    const auto path = of.options.folder + "/" + name;
+    const auto bytes = crypto::read_secret_file(path);
+    if (!bytes)
+      throw std::runtime_error(fmt::format("an invitation needs {}, which cannot be read: {}", path,
+                                           to_string(bytes.error())));
+    files[name] = *bytes;
+  }
+  auto whole = to_object(told);
+  whole["files"] = std::move(files);
+  return boost::json::serialize(whole) + "\n";
+}
+
+std::optional<invitation> read_invitation(const std::string& path) {
+  const auto bytes = crypto::read_secret_file(path);
+  if (!bytes && bytes.error() == ec::not_found) return {};
+  if (!bytes)
+    throw std::runtime_error(fmt::format("cannot read the invitation {}: {}; check its owner", path,
+                                         to_string(bytes.error())));
+  try {
+    const auto whole = boost::json::parse(*bytes);
+    invitation made{membership_in(whole).value(), {}};
+    for (const auto* name : invited_files)
+      made.files[name] = boost::json::value_to<std::string>(whole.at("files").at(name));
+    if (!made.cluster.peers.empty()) return made;
+  } catch (const std::exception&) {
+    // The sentence below says more than the parser's.
+  }
+  throw std::runtime_error(
+      path + " is not a complete invitation: copy the file that `dunlin grow` has written");
+}
+
+membership ask_to_join(const invitation& given, topology::node self) {
+  if (self.control.loopback() && !given.cluster.peers.front().control.loopback())
+    throw std::runtime_error(
+        "the other nodes cannot reach a node on loopback: add --listen 0.0.0.0, and --advertise if "
+        "this machine has several addresses");
+  steward_line line;
+  line.of.nodes = given.cluster.peers;
+  line.token = boost::trim_copy(given.files.at("admin-token"));
+  for (std::string shown;; std::this_thread::sleep_for(std::chrono::milliseconds(250))) {
+    join_attempt attempt(line, self);
+    const auto why = attempt.run();
+    if (why.empty()) return {attempt.name(), given.cluster.settings, attempt.nodes()};
+    if (std::exchange(shown, why) != why) log::warn("serve.waits_to_join", {{"reason", why}});
+  }
+}
+
+void keep_secrets(const invitation& given, const std::string& folder, const node_id& name) {
+  for (const auto& [path, bytes] : given.files)
+    keep_file(fmt::format("{}/{}", folder, path), bytes);
+  const auto authority = crypto::cluster_ca::load(folder + "/tls");
+  if (!authority || !authority->write_bundle(name))
+    throw std::runtime_error(
+        fmt::format("cannot make a certificate in {}/tls from the invitation's CA", folder));
+}
+
+}  // namespace dunlin::commands

@@ -1,0 +1,199 @@
+#include "apps/dunlin/serve_settings.hpp"
+
+#include "actors/s3_gateway/target.hpp"
+#include "runtime/text.hpp"
+#include "runtime/topology/values.hpp"
+
+#include <arpa/inet.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <unistd.h>
+#include <boost/algorithm/string.hpp>
+
+#include <algorithm>
+#include <array>
+
+namespace dunlin::commands {
+
+namespace {
+
+constexpr std::uint16_t usual_s3_port = 9000;
+/// The other ports follow that of S3 in this order.
+enum port_offset : std::uint8_t { console_offset = 1, control_offset, bulk_offset, admin_offset };
+
+std::string variable_named(const std::string& name) {
+  const auto* value = std::getenv(name.c_str());
+  return value != nullptr ? value : "";
+}
+
+std::string text_of_file(const std::string& path, const std::string& named_by) {
+  auto text = plain_text::read_file(path, 1U << 20U);
+  if (!text) throw wrong_setting(fmt::format("{}: cannot read the file {}", named_by, path));
+  return std::move(*text);
+}
+
+struct key_setting {
+  std::string variable, value;
+};
+
+/// Dunlin's own variable wins over MinIO's.
+std::optional<key_setting> key_from(const std::string& own, const std::string& of_minio) {
+  for (const auto& name : {own, of_minio}) {
+    const auto value = variable_named(name), file = variable_named(name + "_FILE");
+    if (!value.empty() && !file.empty())
+      throw wrong_setting(fmt::format("{0} and {0}_FILE are both set: keep one", name));
+    if (!value.empty()) return key_setting{name, value};
+    if (file.empty()) continue;
+    const auto text = text_of_file(file, name + "_FILE");
+    return key_setting{name + "_FILE", std::string(plain_text::trimmed(text))};
+  }
+  return {};
+}
+
+void expect_key(const key_setting& key, std::size_t least, std::string_view forbidden) {
+  constexpr std::size_t most = 128;
+  const auto is_allowed = [&](char c) {
+    return c > ' ' && c <= '~' && forbidden.find(c) == std::string_view::npos;
+  };
+  if (key.value.size() < least || key.value.size() > most ||
+      !std::ranges::all_of(key.value, is_allowed))
+    throw wrong_setting(fmt::format("{} needs {} to {} ASCII characters, without spaces{}{}",
+                                    key.variable, least, most,
+                                    forbidden.empty() ? "" : " or any of ", forbidden));
+}
+
+std::optional<assembly::credentials> root_keys_given() {
+  const auto access = key_from("DUNLIN_ROOT_ACCESS_KEY", "MINIO_ROOT_USER");
+  const auto secret = key_from("DUNLIN_ROOT_SECRET_KEY", "MINIO_ROOT_PASSWORD");
+  if (!access && !secret) return {};
+  if (!access || !secret)
+    throw wrong_setting(fmt::format("{} is set, so set {} too",
+                                    (access ? access : secret)->variable,
+                                    access ? "DUNLIN_ROOT_SECRET_KEY" : "DUNLIN_ROOT_ACCESS_KEY"));
+  expect_key(*access, 3, "/,=:~");
+  expect_key(*secret, 8, "");
+  return assembly::credentials{access->value, secret->value};
+}
+
+std::vector<std::string> buckets_given() {
+  std::vector<std::string> names;
+  boost::split(names, variable_named("DUNLIN_BUCKETS"), boost::is_any_of(", \n"));
+  std::erase(names, "");
+  for (const auto& name : names)
+    if (!s3::valid_bucket_name(name))
+      throw wrong_setting(fmt::format(
+          "DUNLIN_BUCKETS: {:?} is not a valid bucket name: use 3 to 63 lower-case letters, "
+          "digits, dots and dashes",
+          name));
+  return names;
+}
+
+std::string first_machine_address() {
+  std::string found = "127.0.0.1";
+  ifaddrs* all = nullptr;
+  if (::getifaddrs(&all) != 0) return found;
+  for (const auto* one = all; one != nullptr; one = one->ifa_next) {
+    if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != AF_INET ||
+        (one->ifa_flags & (IFF_UP | IFF_LOOPBACK)) != IFF_UP)
+      continue;
+    std::array<char, INET_ADDRSTRLEN> text{};
+    found = ::inet_ntop(AF_INET, &reinterpret_cast<const sockaddr_in*>(one->ifa_addr)->sin_addr,
+                        text.data(), text.size());
+    break;
+  }
+  ::freeifaddrs(all);
+  return found;
+}
+
+std::string host_given(const std::string& flag, const std::string& text) {
+  const auto bare = boost::trim_copy_if(text, boost::is_any_of("[]"));
+  const auto read = topology::parse_endpoint(topology::endpoint{bare, 1}.text());
+  if (!read) throw wrong_setting(fmt::format("{}: {:?} is not a host without a port", flag, text));
+  return read->host;
+}
+
+/// As with MinIO, ":9000" means all addresses.
+topology::endpoint address_given(const std::string& flag, const std::string& text) {
+  const auto read = topology::parse_endpoint(text.starts_with(':') ? "0.0.0.0" + text : text);
+  if (!read) throw wrong_setting(fmt::format("{}: write HOST:PORT or :PORT, not {:?}", flag, text));
+  return *read;
+}
+
+void add_addresses(const serve_words& said, topology::layers& to) {
+  const auto listen = host_given("--listen", said.listen);
+  const auto is_open = topology::wildcard({listen, 1});
+  auto told = is_open ? first_machine_address() : listen;
+  if (!said.advertise.empty()) told = host_given("--advertise", said.advertise);
+  const auto s3 = said.address.empty() ? topology::endpoint{listen, usual_s3_port}
+                                       : address_given("--address", said.address);
+  if (s3.port > UINT16_MAX - admin_offset)
+    throw wrong_setting("--address: choose a lower port, because the node needs the next four too");
+  const auto after_s3 = [&](const std::string& host, port_offset offset) {
+    return topology::endpoint{host, static_cast<std::uint16_t>(s3.port + offset)}.text();
+  };
+  to.defaults.push_back({"node.control", after_s3(told, control_offset)});
+  to.defaults.push_back({"node.bulk", after_s3(told, bulk_offset)});
+  to.defaults.push_back({"node.admin", after_s3(told, admin_offset)});
+  if (is_open) to.defaults.push_back({"node.bind", listen});
+  if (std::ranges::count(said.roles, "access") == 0) return;
+  (said.address.empty() ? to.defaults : to.overrides)
+      .push_back({"node.s3", s3.text(), "--address"});
+  to.defaults.push_back({"node.console", after_s3(listen, console_offset)});
+  if (const auto* flag = "--console-address"; !said.console_address.empty())
+    to.overrides.push_back(
+        {"node.console", address_given(flag, said.console_address).text(), flag});
+}
+
+std::vector<topology::assignment> keys_of_environment() {
+  std::vector<std::string> all;
+  for (auto* const* one = environ; *one != nullptr; ++one) {
+    const auto& text = all.emplace_back(*one);
+    const auto name = text.substr(0, text.find('='));
+    if (const auto meant = topology::variable_meant_by(name))
+      throw wrong_setting(fmt::format("{} is not a setting; did you mean {}?", name, *meant));
+  }
+  return topology::assignments_in(all);
+}
+
+}  // namespace
+
+serve_settings::serve_settings(const serve_words& said)
+    : root_keys(root_keys_given()), buckets(buckets_given()), folder_(said.folder) {
+  // To choose an address beyond loopback is the consent that a topology file gives with these keys.
+  layers_.defaults = {{"cluster.name", "dunlin"},
+                      {"cluster.folder", "."},
+                      {"cluster.allow_wildcard", "true"},
+                      {"admin.insecure", "true"},
+                      {"console.insecure", "true"},
+                      {"s3.insecure", "true"},
+                      {"s3.any_host", "true"},
+                      {"console.hosts", "*"},
+                      {"console.operators", "true"},
+                      {"metadata.replicas", "1"},
+                      {"objects.replicas", "1"},
+                      {"node.roles", fmt::format(R"(["{}"])", fmt::join(said.roles, R"(", ")"))}};
+  layers_.settings_file = said.settings_file;
+  if (!said.settings_file.empty())
+    layers_.settings = text_of_file(said.settings_file, "--settings");
+  layers_.overrides = keys_of_environment();
+  add_addresses(said, layers_);
+}
+
+topology::composition serve_settings::topology_of(const membership& as) const {
+  auto all = layers_;
+  all.defaults.push_back({"node.name", topology::as_toml_text(as.name)});
+  for (const auto& [key, value] : as.settings) {
+    const auto is_text = key == "cluster.name" || key == "s3.region";
+    all.defaults.push_back({key, is_text ? topology::as_toml_text(value) : value});
+  }
+  all.peers = as.peers;
+  auto made = topology::compose(all, served_topology(folder_));
+  if (!made.read) throw wrong_setting(fmt::format("{}", fmt::join(made.mistakes, "\n")));
+  if (made.read->options.folder != folder_)
+    throw wrong_setting("cluster.folder is the FOLDER of `dunlin serve`: leave the key out");
+  return made;
+}
+
+}  // namespace dunlin::commands

@@ -1,0 +1,42 @@
+/// SERVE SETTINGS: what the flags and the environment of `dunlin serve` mean (docs/serve.md).
+#pragma once
+
+#include "apps/assembly/cluster_files.hpp"
+#include "apps/dunlin/served_folder.hpp"
+#include "runtime/topology/layers.hpp"
+
+#include <stdexcept>
+
+namespace dunlin::commands {
+
+/// The command ends with the exit code for wrong usage.
+struct wrong_setting : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+struct serve_words {
+  std::string folder;
+  std::string listen = "127.0.0.1", advertise, address, console_address;
+  std::string settings_file, invitation;
+  std::vector<std::string> roles{"database", "storage", "access", "queue"};
+  bool may_found = false;
+};
+
+/// Reads the flags, the settings file and the environment once. It throws wrong_setting.
+class serve_settings {
+public:
+  /// The folder in `said` must be absolute.
+  explicit serve_settings(const serve_words& said);
+
+  /// Returns a valid topology whose first node is this one. A setting may override the name.
+  topology::composition topology_of(const membership& as) const;
+
+  std::optional<assembly::credentials> root_keys;
+  std::vector<std::string> buckets;
+
+private:
+  std::string folder_;
+  topology::layers layers_;
+};
+
+}  // namespace dunlin::commands

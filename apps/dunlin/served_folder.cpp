@@ -1,0 +1,112 @@
+#include "apps/dunlin/served_folder.hpp"
+
+#include "runtime/crypto/pem_files.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <unistd.h>
+#include <boost/json.hpp>
+
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
+namespace dunlin::commands {
+
+static std::string membership_file(const std::string& folder) { return folder + "/membership"; }
+
+static std::optional<std::string> all_bytes_of(const std::string& path) {
+  std::ifstream in(path, std::ios::binary);
+  std::ostringstream bytes;
+  return in && bytes << in.rdbuf() ? std::optional(bytes.str()) : std::nullopt;
+}
+
+boost::json::object to_object(const membership& of) {
+  boost::json::array peers;
+  for (const auto& one : of.peers)
+    peers.push_back(boost::json::parse(assembly::to_json(one)));
+  return {{"name", of.name}, {"settings", boost::json::value_from(of.settings)}, {"peers", peers}};
+}
+
+std::optional<membership> membership_in(const boost::json::value& from) try {
+  membership made{boost::json::value_to<std::string>(from.at("name")),
+                  boost::json::value_to<assembly::described_keys>(from.at("settings"))};
+  for (const auto& one : from.at("peers").as_array()) {
+    auto peer = assembly::parse_node(boost::json::serialize(one));
+    if (!peer) return {};
+    made.peers.push_back(std::move(*peer));
+  }
+  return made;
+} catch (const std::exception&) {
+  return {};
+}
+
+std::optional<membership> read_membership(const std::string& folder) {
+  const auto path = membership_file(folder);
+  if (!std::filesystem::exists(path)) return {};
+  const auto bytes = all_bytes_of(path);
+  if (!bytes)
+    throw std::runtime_error(
+        fmt::format("user {} cannot read {}, or it is empty: run as the owner of the folder",
+                    ::geteuid(), path));
+  boost::system::error_code ignored;
+  auto found = membership_in(boost::json::parse(*bytes, ignored));
+  if (!found) throw std::runtime_error(path + " is damaged: restore it from a copy of the folder");
+  return found;
+}
+
+void write_membership(const std::string& folder, const membership& of) {
+  keep_file(membership_file(folder), boost::json::serialize(to_object(of)) + "\n");
+}
+
+void take_folder(const std::string& folder) {
+  const auto fail = [&](const std::string& reason) {
+    throw std::runtime_error(fmt::format(
+        "user {0} cannot write to {1}: {2}; name another folder, or give this one to that user: "
+        "chown -R {0} {1}",
+        ::geteuid(), folder, reason));
+  };
+  std::error_code error;
+  std::filesystem::create_directories(folder, error);
+  if (error) fail(error.message());
+  const int held = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (held < 0 || ::faccessat(held, ".", W_OK | X_OK, AT_EACCESS) != 0) fail(std::strerror(errno));
+  if (::flock(held, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    throw std::runtime_error("another `dunlin serve` uses " + folder);
+}
+
+void expect_unused(const std::string& folder) {
+  if (std::filesystem::exists(folder + "/.minio.sys"))
+    throw std::runtime_error(folder +
+                             " holds the data of MinIO, which Dunlin cannot read: serve an empty "
+                             "folder, and copy the objects with `mc mirror` or `rclone sync`");
+  if (std::filesystem::exists(served_topology(folder)) || std::filesystem::exists(folder + "/tls"))
+    throw std::runtime_error(fmt::format(
+        "{} holds a cluster, but no file `membership` from `dunlin serve`: start that cluster with "
+        "`dunlin up`, or serve an empty folder",
+        folder));
+}
+
+void keep_file(const std::string& path, const std::string& bytes) {
+  if (all_bytes_of(path) == bytes) return;
+  if (const auto wrote = crypto::write_secret_file(path, bytes); !wrote)
+    throw std::runtime_error(
+        fmt::format("cannot write {}: {}; check the permissions and the free space", path,
+                    to_string(wrote.error())));
+}
+
+std::vector<topology::node> stored_members(const topology::node& of) {
+  const auto map =
+      assembly::parse_layout(all_bytes_of(of.folder + "/" + assembly::layout_file()).value_or(""));
+  std::vector<topology::node> all;
+  if (!map) return all;
+  for (const auto& one : map->members())
+    if (auto node = assembly::parse_node(one.about()); node && one.state() != v1::Member::REMOVED)
+      all.push_back(std::move(*node));
+  return all;
+}
+
+}  // namespace dunlin::commands

@@ -1,0 +1,135 @@
+// A cluster of one copy grows to three while clients write and read.
+#include "apps/assembly/nodes_status.hpp"
+#include "tests/cluster/busy_cluster.hpp"
+#include "tests/cluster/topologies.hpp"
+#include "tests/trials/quiet_checks.hpp"
+
+namespace dunlin::testkit {
+namespace {
+
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+class growing_cluster : public busy_cluster {
+public:
+  explicit growing_cluster(std::uint64_t seed) : busy_cluster(seed, 1) {}
+
+  void admit(int number) {
+    const auto name = fmt::format("n{}", number);
+    const auto text = fmt::format(
+        "[[node]]\nname = \"{0}\"\nroles = [\"database\", \"storage\"]\n"
+        "control = \"127.0.0.1:6{1}01\"\nbulk = \"127.0.0.1:6{1}02\"\nadmin = "
+        "\"127.0.0.1:6{1}03\"\n",
+        name, number);
+    order what;
+    what.set_action(order::ADMIT);
+    *what.add_members() = assembly::to_member(cluster.nodes_with(text).back());
+    ASSERT_EQ(cluster.order("a1", what).refusal(), "");
+    cluster.add_nodes(text);
+    cluster.start(name);
+    cluster.time().run_for(8s);
+  }
+
+  v1::LayoutReport grow(std::uint32_t copies) {
+    order what;
+    what.set_action(order::GROW);
+    what.set_copies(copies);
+    return cluster.order("a1", what);
+  }
+
+  void expect_copies(std::uint32_t copies) {
+    const auto report = settle();
+    EXPECT_EQ(report.fewest_voters(), copies);
+    EXPECT_EQ(report.fewest_copies(), copies);
+    EXPECT_THAT(report.troubles(), IsEmpty());
+  }
+};
+
+TEST(Growth, NothingIsLostWithTheFounderOnceNothingMoves) {
+  for (const auto seed : seeds(3)) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    growing_cluster it(seed);
+    it.admit(2);
+    it.admit(3);
+    EXPECT_EQ(it.member("n2").sets() + it.member("n2").partitions(), 0U);
+    ASSERT_EQ(it.grow(3).refusal(), "");
+    it.expect_copies(3);
+    EXPECT_THAT(it.failed, IsEmpty());
+    it.cluster.crash("n1");
+    it.cluster.time().run_for(10s);
+    it.expect_all_kept();
+  }
+}
+
+TEST(Growth, ItGoesOnAfterAnyNodeHasCrashed) {
+  for (const auto seed : seeds(6)) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    growing_cluster it(seed);
+    it.admit(2);
+    it.admit(3);
+    ASSERT_EQ(it.grow(3).refusal(), "");
+    it.cluster.time().run_for(std::chrono::milliseconds(it.random() % 2500));
+    const auto victim = fmt::format("n{}", 1 + (seed % 3));
+    it.cluster.crash(victim);
+    it.cluster.time().run_for(3s);
+    it.cluster.renew_file(victim);
+    ASSERT_TRUE(it.cluster.start(victim));
+    it.expect_copies(3);
+    it.cluster.time().run_for(10s);
+    it.expect_all_kept();
+    EXPECT_THAT(check_pages(it.cluster, 3), IsEmpty());
+  }
+}
+
+TEST(Growth, AWriteThenNeedsTwoOfTheThreeCopies) {
+  growing_cluster it(1);
+  it.admit(2);
+  it.admit(3);
+  ASSERT_EQ(it.grow(3).refusal(), "");
+  it.expect_copies(3);
+  it.expect_all_kept();
+  const auto status = it.cluster.status("n2");
+  ASSERT_EQ(status.roster().sets_size(), 1);
+  EXPECT_EQ(status.roster().sets(0).quorum(), 2U);
+}
+
+TEST(Growth, ItIsRefusedUntilEnoughNodesOfThisReleaseAnswer) {
+  growing_cluster it(1);
+  it.admit(2);
+  EXPECT_THAT(it.grow(3).refusal(), HasSubstr("need 3 database nodes"));
+  it.admit(3);
+  EXPECT_THAT(it.grow(2).refusal(), HasSubstr("odd number"));
+  it.cluster.crash("n3");
+  it.cluster.time().run_for(5s);
+  EXPECT_THAT(it.grow(3).refusal(), HasSubstr("n3 does not answer"));
+  it.cluster.set_release("n3", 18);
+  it.cluster.start("n3");
+  it.cluster.time().run_for(5s);
+  EXPECT_THAT(it.grow(3).refusal(), HasSubstr("upgrade n3"));
+  EXPECT_EQ(it.give(v1::LayoutOrder::SHOW).fewest_copies(), 1U);
+}
+
+TEST(Growth, TwoMachinesCannotJoinUnderOneName) {
+  growing_cluster it(1);
+  it.admit(2);
+  auto other = it.cluster.nodes_with("").back();
+  other.control.port = 6999;
+  v1::LayoutOrder what;
+  what.set_action(v1::LayoutOrder::ADMIT);
+  *what.add_members() = assembly::to_member(other);
+  EXPECT_THAT(it.cluster.order("a1", what).refusal(), HasSubstr("another node 'n2'"));
+}
+
+TEST(Growth, ItChangesNothingInAClusterThatHasItsCopies) {
+  busy_cluster it(1, 3);
+  v1::LayoutOrder what;
+  what.set_action(v1::LayoutOrder::GROW);
+  what.set_copies(3);
+  const auto report = it.cluster.order("a1", what);
+  EXPECT_THAT(report.changes(), IsEmpty());
+  EXPECT_EQ(report.epoch(), 1U);
+  EXPECT_EQ(report.fewest_copies(), 3U);
+}
+
+}  // namespace
+}  // namespace dunlin::testkit
