@@ -309,6 +309,7 @@ task<void> convert_bucket(cluster_client& cluster, const order_options& options,
     auto settings = wanted_settings(options, order);
     settings.set_conversion(FileSettings::CHECKING);
     co_await require_release(cluster, options, bucket.id());
+    co_await sign_if_possible(cluster, options, bucket.id(), settings);
     co_await store_settings(cluster, bucket, &settings);
   } else if (settings_of(bucket).conversion() != FileSettings::DONE) {
     co_await work.take_step();

@@ -1,7 +1,10 @@
 #include "actors/file_manager/file_manager.hpp"
 
 #include "actors/file_manager/janitor.hpp"
+#include "actors/file_manager/order_steps.hpp"
 #include "runtime/observe/log.hpp"
+
+#include <fmt/format.h>
 
 namespace dunlin::files {
 
@@ -64,7 +67,7 @@ private:
   /// Each term has a new janitor, so all leases begin again after an election.
   void lead(std::uint64_t term) {
     if (std::exchange(led_term_, term) == term) return;
-    if (term == 0) show_closed({});
+    if (term == 0) show({});
     janitor_ = std::make_shared<janitor>(round_interval(), *options_.counts);
     work_->wake(cleaning_job);
     work_->wake(takeover_job);
@@ -86,10 +89,10 @@ private:
   task<void> clean(std::shared_ptr<janitor> cleaner, jobs::progress& run) {
     auto cluster = work_->new_client();
     co_await cleaner->run_round(cluster, run);
-    if (cleaner == janitor_) show_closed(cleaner->buckets());
-    auto tuning = jobs::for_each_bucket(cleaner->buckets(), run,
-                                        [&](const auto& one) { return tune_if_due(cluster, one); });
-    co_await tuning;
+    if (cleaner == janitor_) show(cleaner->buckets());
+    auto adjusting = jobs::for_each_bucket(cleaner->buckets(), run,
+                                           [&](const auto& one) { return adjust(cluster, one); });
+    co_await adjusting;
   }
 
   task<void> watch_chains(std::shared_ptr<janitor> cleaner, jobs::progress& run) {
@@ -99,6 +102,16 @@ private:
                             return !one.from().empty();
                           });
     co_await cleaner->chains.run_round(cluster, has_cuts, run);
+  }
+
+  task<void> adjust(cluster_client& cluster, v1::BucketRecord bucket) const {
+    try {
+      if (bucket.state() == v1::BucketRecord::ACTIVE)
+        co_await upgrade_bucket(cluster, options_.orders, bucket);
+    } catch (const jobs::failure&) {
+      // The cluster is not upgraded yet, or does not answer. The warning stays until a later round.
+    }
+    co_await tune_if_due(cluster, bucket);
   }
 
   /// This also lets a bucket of release 12 spread, once the cluster is upgraded.
@@ -112,6 +125,30 @@ private:
     const auto report = co_await carry_out(cluster, options_.orders, order);
     if (!report.refusal().empty() && !report.for_now())
       log::warn("files.tuning_refused", {{"bucket", bucket.name()}, {"reason", report.refusal()}});
+  }
+
+  void show(const std::vector<v1::BucketRecord>& buckets) const {
+    show_closed(buckets);
+    show_unsigned(buckets);
+  }
+
+  void show_unsigned(const std::vector<v1::BucketRecord>& buckets) const {
+    constexpr auto about = "nfs unsigned handles";
+    const auto is_exposed = [](const v1::BucketRecord& one) {
+      const auto settings = settings_of(one);
+      return !settings.clients().empty() && accepts_unsigned_handles(settings);
+    };
+    const auto first = std::ranges::find_if(buckets, is_exposed);
+    if (first == buckets.end()) return options_.board->withdraw(about);
+    const auto others = std::ranges::count_if(buckets, is_exposed) - 1;
+    options_.board->post(
+        about, notices::weight::warning,
+        fmt::format("the file bucket {}{} accepts unsigned NFS handles, which users can guess: {}, "
+                    "then run `dunlin bucket sign-handles`",
+                    first->name(), others > 0 ? fmt::format(", like {} more,", others) : "",
+                    settings_of(*first).handle_key().empty()
+                        ? "finish the upgrade, mount it again on each client"
+                        : "mount it again on each client"));
   }
 
   void show_closed(const std::vector<v1::BucketRecord>& buckets) const {

@@ -20,6 +20,16 @@ task<void> store_settings(cluster_client& cluster, v1::BucketRecord& bucket,
                           const FileSettings* settings);
 std::string cursor_of(const BucketOrder& order);
 
+// handles.cpp
+/// Gives the settings of a bucket that nobody has mounted a key, unless an upgrade is unfinished.
+task<void> sign_if_possible(cluster_client& cluster, const order_options& options,
+                            const std::string& bucket_id, FileSettings& settings);
+/// Counts the extended attributes of a bucket without a key, and then gives it one for new mounts.
+task<void> upgrade_bucket(cluster_client& cluster, const order_options& options,
+                          v1::BucketRecord& bucket);
+task<void> refuse_unsigned_handles(cluster_client& cluster, const order_options& options,
+                                   v1::BucketRecord& bucket);
+
 // reports.cpp
 task<void> list_sessions(cluster_client& cluster, std::string_view after, BucketReport& report);
 /// Lists locks, transactions or directory graphs.

@@ -16,13 +16,13 @@ static constexpr std::string_view hidden_fields =
     "QueryReply.payload ExternalStore.sealed_secret OutboxRecord.part CopyPiece.data "
     "ModuleSetting.value SmallBody.bytes StateRow.value Ticket.secret "
     "WorldCommand.Invite.invitation PorterCall.Files.command PorterCall.Files.query "
-    "PorterAnswer.files ";
+    "PorterAnswer.files BucketSetting.value ";
 
 /// Names, ids, positions and metadata.
 static constexpr std::string_view shown_fields =
     " AbortUpload.bucket_id AbortUpload.key AbortUpload.upload_id ArchiveHead.key_name "
     "AttachPolicy.policy BeginDeleteBucket.name BindPage.page BucketRecord.id "
-    "BucketRecord.policy BucketSetting.value CacheUpdate.key ChangeBucket.id ChangeBucket.name "
+    "BucketRecord.policy CacheUpdate.key ChangeBucket.id ChangeBucket.name "
     "ChangeObject.bucket_id ChangeObject.key ChangePolicy.name Checksum.value "
     "ClassChange.bucket_id ClassTable.Voters.bucket_id BucketRules.notifications "
     "CachedPart.attributes BucketRules.replication CopyPiece.Refusal.message "

@@ -67,7 +67,8 @@ constexpr attribute attribute_table[]{
     {attr::symlink_support, always<1>},
     {attr::named_attr, always<0>},
     {attr::fsid, [](sink out, source of) { of.in ? out.fixed(of.in->id) : out.u64(0).u64(0); }},
-    {attr::unique_handles, always<1>},
+    {attr::unique_handles,
+     [](sink out, source of) { out.flag(!of.in || !of.in->settings.unsigned_handles()); }},
     {attr::lease_time, [](sink out, source of) { out.u32(of.server.lease.count() / 1000); }},
     {attr::rdattr_error, always<0>},
     {attr::aclsupport, always<0>},
@@ -75,7 +76,10 @@ constexpr attribute attribute_table[]{
     {attr::case_insensitive, always<0>},
     {attr::case_preserving, always<1>},
     {attr::chown_restricted, always<1>},
-    {attr::filehandle, [](sink out, source of) { out.opaque(handle_of(of.in, of.file.number())); }},
+    {attr::filehandle,
+     [](sink out, source of) {
+       out.opaque(handle_of(of.in, of.file.number(), of.in_unsigned_mount));
+     }},
     {attr::fileid, [](sink out, source of) { out.u64(of.file.number()); }},
     {attr::files_avail, write_free_files},
     {attr::files_free, write_free_files},

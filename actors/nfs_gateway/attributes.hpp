@@ -11,6 +11,7 @@ struct attribute_source {
   const Inode& file;
   const v1::Quota& quota;
   std::uint32_t minor;
+  bool in_unsigned_mount;
 };
 
 /// Reads the attributes that a client asks for. Refuses those that can only be set.

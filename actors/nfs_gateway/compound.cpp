@@ -38,6 +38,12 @@ volume_ptr reuse_volume(compound& c, const std::string& name, const std::string&
   return recent.is;
 }
 
+bool reserve_room(compound& c, std::size_t bytes) {
+  const auto needed = c.out.bytes.size() + bytes;
+  if (needed > c.reply_room && c.request.reserve(needed - c.reply_room)) c.reply_room = needed;
+  return needed <= c.reply_room;
+}
+
 /// A client that is gone loses its state to the first one that needs it.
 task<void> handle_conflict(compound& c, const volume& in, const Reply& reply) {
   const auto& other = reply.conflict();
@@ -96,11 +102,15 @@ task<Reply> call_about(compound& c, const file_ref& about, Message& message) {
 
 }  // namespace
 
-task<volume_ptr> find_volume(compound& c, std::string name, std::string id, Error missing) {
+task<volume_ptr> find_volume(compound& c, std::string name, std::string id, Error missing,
+                             bool needs_key) {
   constexpr std::size_t bucket_name_bytes_max = 63;
   require(!name.empty() && name.size() <= bucket_name_bytes_max, missing);
   if (!c.tenant) co_await enter_tenant(c);
-  if (auto recent = reuse_volume(c, name, id)) co_return recent;
+  const auto suits = [needs_key](const volume& one) {
+    return !needs_key || !one.settings.handle_key().empty();
+  };
+  if (auto recent = reuse_volume(c, name, id); recent && suits(*recent)) co_return recent;
   const auto asked_at = c.node.now();
   // A cache alone never causes a refusal.
   for (auto confirmed = false;; confirmed = true) {
@@ -109,13 +119,14 @@ task<volume_ptr> find_volume(compound& c, std::string name, std::string id, Erro
     const auto exists = said.record && is_served(said.record->bucket()) &&
                         accounts::of(said.record->bucket().owner()) == c.account() &&
                         (id.empty() || id == said.record->bucket().id());
-    if (auto found = exists ? volume_for(c, said.record->bucket()) : nullptr) {
+    auto found = exists ? volume_for(c, said.record->bucket()) : nullptr;
+    if (found && suits(*found)) {
       if (c.node.volumes.size() == recent_volumes_max) c.node.volumes.clear();
       c.node.volumes[name] = {found, asked_at + std::min(volume_reuse, said.age_max - said.age),
                               c.request.peer};
       co_return found;
     }
-    require(!confirmed, exists ? ERR_ACCESS : missing);
+    require(!confirmed, exists && !found ? ERR_ACCESS : missing);
   }
 }
 
@@ -126,13 +137,6 @@ task<std::vector<volume_ptr>> list_volumes(compound& c) {
   for (const auto& bucket : buckets)
     if (auto one = volume_for(c, bucket)) all.push_back(std::move(one));
   co_return all;
-}
-
-std::string handle_of(const volume* in, std::uint64_t inode) {
-  rpc::writer out;
-  out.flag(in != nullptr);
-  if (in) out.fixed(in->id).u64(inode).opaque(in->name);
-  return std::move(out.bytes);
 }
 
 Caller caller_in(const compound& c, const volume* in) {
@@ -155,6 +159,7 @@ task<Reply> ask(compound& c, const file_ref& about, Query& query) {
 
 task<Reply> change(compound& c, const file_ref& about, Command& command) {
   (*command.mutable_stamp() = c.stamp).set_operation(c.position);
+  stamp_by_port(c, command);
   if (about.in) tune(c.cluster, about.in->settings, command);
   if (c.current) c.current->known.reset();
   if (c.saved) c.saved->known.reset();
@@ -167,8 +172,17 @@ task<Reply> change(compound& c, const file_ref& about, Command& command) {
   throw unanswered{ec::overloaded};
 }
 
+void require_room(compound& c, std::size_t bytes) { require(reserve_room(c, bytes), ERR_DELAY); }
+
+std::size_t room_for(compound& c, std::size_t wanted) {
+  constexpr std::size_t later_results_bytes = 2048, unit = 4096;
+  if (reserve_room(c, wanted + later_results_bytes)) return wanted;
+  const auto used = std::min(c.reply_room, c.out.bytes.size() + later_results_bytes);
+  return std::min(wanted, std::max(unit, (c.reply_room - used) / unit * unit));
+}
+
 void enter(compound& c, const Inode& file) {
-  c.current = file_ref{c.file().in, file.number(), file};
+  c.current = file_ref{c.file().in, file.number(), file, {}, c.file().in_unsigned_mount};
 }
 
 std::string read_name(compound& c) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/nfs_gateway/gateway.hpp"
+#include "actors/nfs_gateway/handles.hpp"
 #include "runtime/nfs/wire.hpp"
 
 namespace dunlin::nfs {
@@ -19,6 +20,7 @@ struct file_ref {
   std::uint64_t number = root_inode;
   std::optional<Inode> known{};    ///< as an earlier operation of this request has seen it
   std::optional<StateId> state{};  ///< the current stateid
+  bool in_unsigned_mount = false;  ///< the request has reached it from an unsigned handle
 };
 
 struct compound {
@@ -32,6 +34,8 @@ struct compound {
   batch_member batching{cluster};
   request_summary summary{};
   Caller credential{};
+  std::string principal{};  ///< empty without Kerberos
+  std::size_t reply_room = request.reply_room;
   std::uint32_t position = 0, operations = 0;
   session_table::entry session{};
   std::uint32_t minor = minor_version;
@@ -57,10 +61,11 @@ struct compound {
 };
 
 /// Refuses with `missing` if there is no such file bucket, or if an id is given and differs.
-task<volume_ptr> find_volume(compound& c, std::string name, std::string id, Error missing);
+/// With `needs_key`, it also refuses a bucket that signs no handles.
+task<volume_ptr> find_volume(compound& c, std::string name, std::string id, Error missing,
+                             bool needs_key = false);
 task<std::vector<volume_ptr>> list_volumes(compound& c);
 
-std::string handle_of(const volume* in, std::uint64_t inode);
 /// Returns the caller after root squashing.
 Caller caller_in(const compound& c, const volume* in);
 void require_writable(const file_ref& file);
@@ -68,10 +73,20 @@ void require_writable(const file_ref& file);
 /// Makes the session that of `compound::client`, and renews its lease. minor_zero.cpp defines it.
 task<void> attach_client(compound& c);
 
+/// An NFSv4.0 WRITE or SETATTR without a state names no client, and two programs on one host may
+/// send the same one with the same xid. Running it twice does less harm than leaving it out, so it
+/// counts as a repeat only if it also comes from the same port. minor_zero.cpp defines it.
+void stamp_by_port(const compound& c, Command& command);
+
 /// These add the caller, and throw the reply's error unless it is an internal one.
 task<Reply> ask(compound& c, const file_ref& about, Query& query);
 /// The partition runs the command once, also if the client repeats it through another node.
 task<Reply> change(compound& c, const file_ref& about, Command& command);
+
+/// Refuses with ERR_DELAY unless the node has memory for so many more bytes of the reply.
+void require_room(compound& c, std::size_t bytes);
+/// For results that may be shorter than the client has asked for. Returns how long they may be.
+std::size_t room_for(compound& c, std::size_t wanted);
 
 /// Makes a file of the same bucket the current one.
 void enter(compound& c, const Inode& file);

@@ -113,7 +113,7 @@ task<void> ops::read(compound& c) {
   Query query;
   *query.mutable_state() = read_state(c);
   query.mutable_read()->set_offset(c.in.u64());
-  query.mutable_read()->set_length(std::min(c.in.u32(), io_bytes_max));
+  query.mutable_read()->set_length(room_for(c, std::min(c.in.u32(), io_bytes_max)));
   const auto reply = co_await map_for_reading(c, query);
   const auto& map = reply->map();
   const auto begin = std::min(query.read().offset(), map.end());
@@ -202,6 +202,8 @@ task<void> ops::copy(compound& c) {
   require(!c.saved->in || c.saved->in->id != c.file().in->id || c.saved->number != c.file().number,
           ERR_INVAL);
   query.mutable_read()->set_length(std::min(count - 1, copied_bytes_max - 1) + 1);
+  // A repeat must copy as many bytes as the first attempt, so a copy is never shortened.
+  require_room(c, 2 * query.read().length());
   // An earlier attempt may have staged the bytes, and the source may have changed since.
   std::string bytes;
   std::uint64_t length = 0;

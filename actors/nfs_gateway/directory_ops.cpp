@@ -1,5 +1,6 @@
 // The operations that change or list a directory.
 #include "actors/nfs_gateway/operations.hpp"
+#include "actors/nfs_gateway/tenancy.hpp"
 
 namespace dunlin::nfs {
 
@@ -19,7 +20,7 @@ struct listing {
   bool add(std::uint64_t cookie, const std::string& name, const volume* in, const Inode& file) {
     const auto before = c.out.bytes.size();
     write_attributes(c.out.flag(true).u64(cookie).opaque(name), wanted,
-                     {c.node.options, in, file, quota, c.minor});
+                     {c.node.options, in, file, quota, c.minor, c.file().in_unsigned_mount});
     const auto fits = c.out.bytes.size() + trailer_bytes <= end;
     require(fits || !is_empty, ERR_TOOSMALL);
     if (!fits) c.out.bytes.resize(before);
@@ -57,6 +58,10 @@ task<bool> list_entries(listing& page) {
   query.mutable_list()->set_after(page.after);
   query.mutable_list()->set_items_max(page.end / usual_entry_bytes);
   const auto reply = co_await ask(page.c, directory, query);
+  // Without the right to search, a caller gets what readdir(3) shows, and above all no handles.
+  if (!permits(caller_in(page.c, directory.in.get()), reply.inode(), may_execute))
+    page.wanted &=
+        bitmap_of({attr::type, attr::rdattr_error, attr::fileid, attr::mounted_on_fileid});
   for (const auto& one : reply.entries())
     if (!page.add(one.cookie(), one.name(), directory.in.get(), one.inode())) co_return false;
   co_return !reply.more();
@@ -75,6 +80,7 @@ task<void> ops::create(compound& c) {
   require(type >= DIRECTORY && type <= FIFO, ERR_BADTYPE);
   require(wish.target().size() <= target_bytes_max, ERR_NAMETOOLONG);
   require_writable(c.file());
+  if (type == SYMLINK && c.turn) co_await require_space(c);
   wish.set_type(static_cast<Type>(type));
   const auto reply = co_await change(c, c.file(), command);
   enter(c, reply.inode());
@@ -119,7 +125,8 @@ task<void> ops::readdir(compound& c) {
   require(cookie != 1 && cookie != 2, ERR_BAD_COOKIE);
   require(bytes >= 8 + listing::trailer_bytes, ERR_TOOSMALL);
   const std::size_t reply_bytes = c.session->record.channel().reply_bytes();
-  listing page{c, cookie, std::min(c.out.bytes.size() + bytes, reply_bytes), wanted, quota};
+  const auto end = c.out.bytes.size() + room_for(c, std::min(bytes, reply_bytes));
+  listing page{c, cookie, std::min(end, reply_bytes), wanted, quota};
   c.out.u64(0);
   auto writing = c.file().in ? list_entries(page) : list_exports(page);
   const auto at_end = co_await writing;

@@ -134,7 +134,9 @@ task<Error> run_patiently(compound& c, const operation& what) {
   int unreadable = 0;
   for (auto pause = retry_pause_min;; pause = std::min(2 * pause, retry_pause_max)) {
     try {
-      if (c.turn && (what.code == op::write || what.code == op::copy)) co_await require_space(c);
+      require_room(c, 0);
+      if (c.turn && (what.code == op::write || what.code == op::copy || what.code == op::setxattr))
+        co_await require_space(c);
       co_await what.run(c);
       co_return judge_reply_size(c);
     } catch (const refusal& why) {

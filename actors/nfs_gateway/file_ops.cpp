@@ -9,7 +9,8 @@ task<void> write_current_attributes(compound& c, const bitmap& wanted, rpc::writ
   co_await load_inode(c, c.file());
   const auto quota = co_await quota_for(c, wanted);
   write_attributes(out, wanted,
-                   {c.node.options, c.file().in.get(), *c.file().known, quota, c.minor});
+                   {c.node.options, c.file().in.get(), *c.file().known, quota, c.minor,
+                    c.file().in_unsigned_mount});
 }
 
 task<void> compare_attributes(compound& c, bool must_equal) {

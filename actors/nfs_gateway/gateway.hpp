@@ -59,6 +59,8 @@ struct gateway {
   consolidator fragments{};
   /// The near cache has vouched for these a moment ago. They are indexed by name.
   std::map<std::string, recent_volume> volumes{};
+  /// Some bucket has a key, so all access nodes understand the handles of signed mounts.
+  bool knows_signing = false;
   /// Until then, the gateway assumes that the file cache is in validated mode.
   milliseconds validates_until{};
   /// Bucket ids by account and by the tag that stateids carry.
@@ -94,7 +96,8 @@ task<void> consolidate_run(gateway& node, cluster_client& cluster, consolidator:
 /// Returns the operations that the gateway implements, by code.
 std::map<std::uint32_t, std::string> operation_names();
 
-/// Returns how many bytes the call wants to read, if it is a plain READ.
+/// Returns how many bytes the call wants to read, if it has a usual form. Any other call reserves
+/// its memory while it runs.
 std::size_t bytes_to_read(std::string_view record);
 
 }  // namespace dunlin::nfs

@@ -54,6 +54,7 @@ void set_caller(compound& c, const std::string& principal) {
   c.credential.set_gid(ids.at(1));
   c.credential.mutable_groups()->Add(ids.begin() + 2, ids.end());
   c.credential.set_proven(true);
+  c.principal = principal;
 }
 
 void count_context(compound& c, const char* outcome) {

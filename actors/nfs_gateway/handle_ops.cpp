@@ -5,25 +5,6 @@ namespace dunlin::nfs {
 
 namespace {
 
-struct handle_parts {
-  std::string id, name;  // empty for the directory of exports
-  std::uint64_t inode = root_inode;
-};
-
-handle_parts parse_handle(std::string_view handle) try {
-  rpc::reader in(handle);
-  handle_parts parts;
-  if (in.flag()) {
-    parts.id = in.fixed(16);
-    parts.inode = in.u64();
-    parts.name = in.opaque();
-  }
-  require(in.left() == 0, ERR_BADHANDLE);
-  return parts;
-} catch (const rpc::bad_xdr&) {
-  throw refusal{ERR_BADHANDLE};
-}
-
 bool allows(const volume* in, std::uint32_t security) {
   return !in || in->settings.security().empty() ||
          std::ranges::count(in->settings.security(), security_names[security]) > 0;
@@ -47,9 +28,17 @@ void write_flavors(compound& c, const volume_ptr& in) {
   if (c.minor > 0) c.current.reset();
 }
 
+void count_unproven_handle(const compound& c, bool is_accepted) {
+  c.node.options.counts
+      ->counter("dunlin_nfs_unsigned_handles_total",
+                "File handles without a valid signature that clients have sent, by outcome.",
+                {{"outcome", is_accepted ? "accepted" : "refused"}})
+      .add();
+}
+
 task<file_ref> find_named(compound& c) {
   const auto name = read_name(c);
-  file_ref found{c.file().in};
+  file_ref found{.in = c.file().in, .in_unsigned_mount = c.file().in_unsigned_mount};
   if (found.in) {
     auto finding = find_name(c, name);
     const auto reply = co_await finding;
@@ -65,21 +54,33 @@ task<file_ref> find_named(compound& c) {
 }  // namespace
 
 task<void> ops::putrootfh(compound& c) {
-  c.current = file_ref{};
-  co_return;
+  if (!c.node.knows_signing) {
+    const auto buckets = co_await list_file_buckets(c.cluster);
+    for (const auto& one : buckets)
+      if (!settings_of(one).handle_key().empty()) c.node.knows_signing = true;
+  }
+  c.current = file_ref{.in_unsigned_mount = !c.node.knows_signing};
 }
 
 task<void> ops::putfh(compound& c) {
-  const auto parts = parse_handle(c.in.opaque(handle_bytes_max));
+  const auto handle = c.in.opaque(handle_bytes_max);
+  const auto parts = parse_handle(handle);
   volume_ptr in;
-  if (!parts.id.empty()) in = co_await find_volume(c, parts.name, parts.id, ERR_STALE);
+  if (!parts.id.empty()) {
+    in = co_await find_volume(c, parts.name, parts.id, ERR_STALE, parts.is_signed);
+    const auto is_accepted = accepts(*in, handle, parts);
+    if (!is_accepted || (!parts.is_signed && accepts_unsigned_handles(in->settings)))
+      count_unproven_handle(c, is_accepted);
+    // This error makes a client look the file up again, and does not show whether it exists.
+    require(is_accepted, ERR_STALE);
+  }
   const auto asks_for_flavors = c.in.left() >= 4 && rpc::reader(c.in).u32() == op::secinfo_no_name;
   if (in && !asks_for_flavors) require_security(c, *in);
-  c.current = file_ref{in, parts.inode};
+  c.current = file_ref{.in = in, .number = parts.inode, .in_unsigned_mount = !parts.is_signed};
 }
 
 task<void> ops::getfh(compound& c) {
-  c.out.opaque(handle_of(c.file().in.get(), c.file().number));
+  c.out.opaque(handle_of(c.file().in.get(), c.file().number, c.file().in_unsigned_mount));
   co_return;
 }
 
@@ -103,7 +104,7 @@ task<void> ops::lookup(compound& c) {
 task<void> ops::lookupp(compound& c) {
   require(c.file().in != nullptr, ERR_NOENT);
   if (c.file().number == root_inode) {
-    c.current = file_ref{};
+    c.current = file_ref{.in_unsigned_mount = c.file().in_unsigned_mount};
     co_return;
   }
   Query query;

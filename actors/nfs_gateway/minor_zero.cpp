@@ -26,12 +26,18 @@ void begin_without_session(compound& c) {
   c.session = std::make_shared<served_session>();
   c.session->record = hidden_session(c, 0);
   c.session->informed_at = c.node.now();
-  c.stamp.set_host(bucket_hash(c.request.peer.substr(0, c.request.peer.rfind(':'))) | paged_bit);
+  c.stamp.set_host(bucket_hash(host_of(c.request.peer)) | paged_bit);
   c.stamp.set_session((bucket_hash(rpc::reader(c.in).fixed(c.in.left() & ~std::size_t{3})) +
                        2ULL * c.credential.uid()) |
                       1U);
   c.stamp.set_slot(c.summary.xid % host_slots);
   c.stamp.set_sequence(c.summary.xid);
+}
+
+void stamp_by_port(const compound& c, Command& command) {
+  const auto sets_values = command.has_write_at() || command.has_set();
+  if (c.minor == 0 && sets_values && command.state().number() == 0)
+    command.mutable_stamp()->set_session((c.stamp.session() ^ bucket_hash(c.request.peer)) | 1U);
 }
 
 task<void> attach_client(compound& c) {
@@ -71,7 +77,7 @@ task<void> ops::setclientid(compound& c) {
 task<void> ops::setclientid_confirm(compound& c) {
   const auto client = c.in.u64();
   require(c.in.u64() == ~client && client <= UINT32_MAX, ERR_STALE_CLIENTID);
-  co_await require_own_client(c, client, ERR_STALE_CLIENTID);
+  co_await require_own_client(c, client, ERR_STALE_CLIENTID, ERR_CLID_INUSE);
   SessionCommand command;
   *command.mutable_create()->mutable_session() = hidden_session(c, client);
   command.mutable_create()->set_sequence(1);

@@ -6,7 +6,7 @@
 namespace dunlin::nfs {
 
 static constexpr std::chrono::seconds slow_request{1}, log_interval{1};
-static constexpr auto failure_notice = "nfs requests";
+static constexpr auto failure_notice = "nfs requests", shared_name_notice = "nfs client names";
 
 static std::string describe(const request_summary& request) {
   auto text = "NFS" + request.operations;
@@ -19,6 +19,24 @@ static std::string describe(const request_summary& request) {
   if (request.sent_by != request.xid)
     text.append(", in the batch of ").append(request_id(request.sent_by));
   return text;
+}
+
+void reporter::warn_of(const name_conflict& shared, const std::string& peer, time now) {
+  constexpr std::size_t shown_bytes_max = 128;
+  counts_
+      ->counter("dunlin_nfs_shared_names_total",
+                "NFS clients that have registered under the name of another machine.")
+      .add();
+  if (name_shared_at_ && now - *name_shared_at_ < log_interval) return;
+  name_shared_at_ = now;
+  const auto name = fmt::format("{:?}", shared.name.substr(0, shown_bytes_max));
+  const std::string outcome = shared.is_refused ? "was refused" : "takes the other's place";
+  log::warn("nfs.client_name_shared",
+            {{"name", name}, {"client", peer}, {"other", shared.other_peer}, {"outcome", outcome}});
+  board_->post(shared_name_notice, notices::weight::warning,
+               fmt::format("the NFS clients at {} and {} both use the name {}, and the second {}: "
+                           "give each machine its own host name or nfs4_unique_id",
+                           shared.other_peer, peer, name, outcome));
 }
 
 void reporter::finished(const request_summary& request, const std::string& peer, time began,
@@ -37,6 +55,7 @@ void reporter::finished(const request_summary& request, const std::string& peer,
                 .detail = describe(request),
                 .began = began,
                 .ended = now});
+  if (request.shared_name) warn_of(*request.shared_name, peer, now);
   if (has_failed) {
     failed_at_ = now;
     board_->post(failure_notice, notices::weight::trouble,
@@ -54,6 +73,10 @@ void reporter::finished(const request_summary& request, const std::string& peer,
 }
 
 void reporter::withdraw_old_trouble(time now) {
+  if (name_shared_at_ && now - *name_shared_at_ >= shared_name_time) {
+    name_shared_at_.reset();
+    board_->withdraw(shared_name_notice);
+  }
   if (!failed_at_ || now - *failed_at_ < trouble_time) return;
   failed_at_.reset();
   board_->withdraw(failure_notice);

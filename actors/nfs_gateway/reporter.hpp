@@ -1,5 +1,5 @@
-/// REPORTER: shows finished NFS requests to `explain`, and slow or failed ones to the log and to
-/// `dunlin status`.
+/// REPORTER: shows finished NFS requests to `explain`, and slow or failed ones and shared client
+/// names to the log and to `dunlin status`.
 #pragma once
 
 #include "messages/files/files.pb.h"
@@ -12,12 +12,19 @@
 
 namespace dunlin::nfs {
 
+/// Another machine has been using the name under which a client registers.
+struct name_conflict {
+  std::string name, other_peer;
+  bool is_refused = false;  ///< false: the other machine loses its opens and locks
+};
+
 struct request_summary {
   std::uint32_t xid = 0;
   std::uint32_t sent_by = 0;  ///< the request whose batch has carried this one's call
   std::string operations, bucket;
   std::uint64_t inode = 0;
   std::optional<files::Error> status = files::OK;  ///< nothing: the cluster did not answer
+  std::optional<name_conflict> shared_name;
 };
 
 class reporter {
@@ -25,6 +32,7 @@ public:
   using time = std::chrono::nanoseconds;
   /// A failure stays in the node's status for this long.
   static constexpr std::chrono::seconds trouble_time{30};
+  static constexpr std::chrono::minutes shared_name_time{10};
 
   /// `hops` may be null.
   reporter(std::shared_ptr<hop_log> hops, std::shared_ptr<notices> board,
@@ -33,14 +41,16 @@ public:
 
   void finished(const request_summary& request, const std::string& peer, time began, time now);
   void withdraw_old_trouble(time now);
-  bool has_trouble() const { return failed_at_.has_value(); }
+  bool has_trouble() const { return failed_at_ || name_shared_at_; }
 
 private:
+  void warn_of(const name_conflict& shared, const std::string& peer, time now);
+
   std::shared_ptr<hop_log> hops_;
   std::shared_ptr<notices> board_;
   std::shared_ptr<metrics> counts_;
   timing* durations_ = nullptr;
-  std::optional<time> failed_at_, logged_at_;
+  std::optional<time> failed_at_, logged_at_, name_shared_at_;
 };
 
 }  // namespace dunlin::nfs

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::uint32_t groups_max = 16, bad_credential = 1;
 constexpr std::uint32_t call_accepted = 0, call_denied = 1, rpc_mismatch = 0, auth_error = 1;
-constexpr std::size_t usual_reply_bytes = 400;
+constexpr std::size_t usual_reply_bytes = 400, spare_reply_bytes_max = 8192;
 
 enum accept_status : std::uint32_t {
   executed,
@@ -111,7 +111,11 @@ task<served> serve(gateway& node, cluster_client& cluster, const rpc::call& requ
     c.summary.bucket = c.current->in->name;
     c.summary.inode = c.current->number;
   }
-  served done{{std::move(c.out.bytes), std::move(c.tail)}, std::move(c.summary)};
+  // A failed operation may have left a large buffer, and the server counts only the reply's size.
+  if (c.out.bytes.capacity() - c.out.bytes.size() > spare_reply_bytes_max)
+    c.out.bytes.shrink_to_fit();
+  served done{{std::move(c.out.bytes), std::move(c.tail), c.reply_room - request.reply_room},
+              std::move(c.summary)};
   co_return done;
 }
 
@@ -121,16 +125,25 @@ std::size_t bytes_to_read(std::string_view record) try {
   if (has_gss_credential(in)) return io_bytes_max / 4;  // the arguments may be encrypted
   if (Caller who; !read_credential(in, who)) return 0;
   in.opaque();
-  const auto has_sequence = in.u32() > 0;
-  in.fixed(has_sequence ? 40 : 4);
-  if (in.u32() != op::putfh) return 0;
-  in.opaque();
-  const auto code = in.u32();
-  if (code == op::savefh && in.u32() == op::putfh && !in.opaque().empty() && in.u32() == op::copy)
-    return 2 * copied_bytes_max;
-  if (code != op::read) return 0;
-  in.fixed(24);  // the stateid and the offset
-  return std::min(in.u32(), io_bytes_max);
+  in.u32();
+  for (auto left = in.u32(operations_max); left > 0; --left)
+    switch (in.u32()) {
+      case op::sequence: in.fixed(32); break;
+      case op::putfh:
+      case op::lookup: in.opaque(); break;
+      case op::getattr: read_bitmap(in); break;
+      case op::access: in.u32(); break;
+      case op::putrootfh:
+      case op::getfh:
+      case op::savefh:
+      case op::restorefh: break;
+      case op::copy: return 2 * copied_bytes_max;
+      case op::read:
+        in.fixed(24);  // the stateid and the offset
+        return std::min(in.u32(), io_bytes_max);
+      default: return 0;
+    }
+  return 0;
 } catch (const rpc::bad_xdr&) {
   return 0;
 }

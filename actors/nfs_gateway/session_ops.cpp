@@ -63,6 +63,20 @@ task<SessionReply> change_sessions(compound& c, const SessionCommand& command) {
   co_return reply;
 }
 
+task<SessionReply> send_exchange(compound& c, SessionCommand& command) {
+  auto& wish = *command.mutable_exchange()->mutable_client();
+  wish.set_principal(c.principal);
+  try {
+    auto reply = co_await call(c.cluster, command);
+    co_return reply;
+  } catch (const unanswered& silence) {
+    if (silence.code != ec::unsupported) throw;
+  }
+  wish.clear_principal();  // the root partition is not upgraded yet
+  auto reply = co_await call(c.cluster, command);
+  co_return reply;
+}
+
 session_table::entry find_own(compound& c, const SessionId& id) {
   auto session = c.node.sessions.find(id);
   return session && session->account == c.account() ? session : nullptr;
@@ -119,7 +133,9 @@ task<SessionReply> register_client(compound& c, SessionCommand& command) {
   wish.set_owner(accounts::qualified(c.account(), wish.owner()));
   wish.set_address(c.request.peer);
   wish.set_lease_ms(c.node.options.lease.count());
-  auto reply = co_await call(c.cluster, command);
+  auto reply = co_await send_exchange(c, command);
+  if (!reply.namesake().empty())
+    c.summary.shared_name = {wish.owner(), reply.namesake(), reply.error() != OK};
   co_return reply;
 }
 
@@ -168,7 +184,7 @@ task<void> ops::create_session(compound& c) {
   require(std::min(fore.request_bytes(), fore.reply_bytes()) >= message_bytes_min, ERR_TOOSMALL);
   *wish.mutable_session() = served_here(c, id);
   *wish.mutable_session()->mutable_channel() = fore;
-  co_await require_own_client(c, id.client(), ERR_STALE_CLIENTID);
+  co_await require_own_client(c, id.client(), ERR_STALE_CLIENTID, ERR_CLID_INUSE);
   const auto now = c.node.now();
   const auto reply = co_await change_sessions(c, command);
   const auto& made = reply.session();
@@ -222,6 +238,7 @@ task<void> ops::bind_conn_to_session(compound& c) {
   const auto id = read_session_id(c.in);
   const auto direction = c.in.u32();
   c.in.flag();  // RDMA
+  co_await require_own_client(c, id.client(), ERR_BADSESSION, ERR_WRONG_CRED);
   co_await adopt(c, id, c.node.now());
   require(direction == fore || direction == fore_or_both, ERR_INVAL);
   write_session_id(c.out, id).u32(fore).flag(false);
@@ -247,7 +264,7 @@ task<void> ops::destroy_session(compound& c) {
   SessionCommand command;
   const auto& id = *command.mutable_destroy_session() = read_session_id(c.in);
   require(c.position + 1 == c.operations || c.node.sessions.find(id) != c.session, ERR_NOT_ONLY_OP);
-  co_await require_own_client(c, id.client(), ERR_BADSESSION);
+  co_await require_own_client(c, id.client(), ERR_BADSESSION, ERR_WRONG_CRED);
   co_await change_sessions(c, command);
   c.node.sessions.erase(id);
 }
@@ -255,7 +272,7 @@ task<void> ops::destroy_session(compound& c) {
 task<void> ops::destroy_clientid(compound& c) {
   SessionCommand command;
   command.set_destroy_client(c.in.u64());
-  co_await require_own_client(c, command.destroy_client(), ERR_STALE_CLIENTID);
+  co_await require_own_client(c, command.destroy_client(), ERR_STALE_CLIENTID, ERR_WRONG_CRED);
   co_await change_sessions(c, command);
 }
 

@@ -32,12 +32,14 @@ task<void> require_space(compound& c) {
   require(!*is_full, ERR_DQUOT);
 }
 
-task<void> require_own_client(compound& c, std::uint64_t client, Error missing) {
+task<void> require_own_client(compound& c, std::uint64_t client, Error missing, Error foreign) {
   SessionQuery query;
   query.set_find(client);
   const auto found = co_await call(c.cluster, query);
   require(!found.clients().empty() && accounts::of(found.clients(0).owner()) == c.account(),
           missing);
+  const auto& principal = found.clients(0).principal();
+  require(foreign == OK || principal.empty() || principal == c.principal, foreign);
 }
 
 void note_call(compound& c, std::uint32_t code, std::string_view name, std::size_t result) {

@@ -28,6 +28,7 @@ task<void> ops::getxattr(compound& c) {
   Query query;
   query.set_get_xattr(read_xattr_name(c));
   const auto reply = co_await ask(c, c.file(), query);
+  require_room(c, reply.xattrs(0).value().size());
   c.out.opaque(reply.xattrs(0).value());
 }
 
@@ -68,6 +69,7 @@ task<void> ops::listxattrs(compound& c) {
     names += name;
   }
   require(!names.empty() || next == reply.xattrs_size(), ERR_TOOSMALL);
+  require_room(c, names.size());
   c.out.u64(next).u32(next - first).fixed(names).flag(next == reply.xattrs_size());
 }
 

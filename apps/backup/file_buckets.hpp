@@ -37,6 +37,7 @@ void drop_pending_events(v1::ModuleRow& row);
 inline v1::BucketSetting closed_for_restore(const v1::BucketRecord& bucket) {
   auto settings = files::settings_of(bucket);
   settings.set_restoring(true);
+  settings.clear_unsigned_handles();  // the bucket gets a new id, so it has no older mounts
   return files::as_setting(settings);
 }
 

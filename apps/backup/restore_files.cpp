@@ -300,8 +300,9 @@ private:
   }
 
   void copy_object_metadata(const files::Inode& saved, const std::string& key) const {
-    const auto record = tree_.get(files::rows::object / saved.number());
+    auto record = tree_.get(files::rows::object / saved.number());
     if (!record) return;
+    if (record->tick() != saved.content_tick()) files::forget_former_contents(*record);
     files::Command command;
     auto& wish = *command.mutable_change_object();
     wish.set_key(key);

@@ -20,6 +20,9 @@ inline constexpr module_protocol<LoanCommand, Nothing, Reply> loan_protocol{
 
 /// From this release on, a conversion keeps storage classes and causes no events.
 inline constexpr std::uint32_t release_of_quiet_conversions = 18;
+/// From this release on, handles are signed, hard links are protected, clients have principals and
+/// extended attributes count as space.
+inline constexpr std::uint32_t release_of_guards = 19;
 
 inline std::uint32_t release_of(const Command& command) {
   const auto is_new = command.has_tuning() || command.has_chain() || command.caller().proven() ||
@@ -27,6 +30,7 @@ inline std::uint32_t release_of(const Command& command) {
   auto release = is_new ? release_of_spread_files : release_of_files;
   for (const auto& one : command.data())
     if (!one.storage_class().empty()) release = release_of_quiet_conversions;
+  if (command.has_count_xattrs()) release = release_of_guards;
   for (const auto& one : command.batch().all())
     release = std::max(release, release_of(one));
   return release;
@@ -62,6 +66,9 @@ inline bool is_debt(std::uint32_t table, std::string_view suffix) {
   return table == task_table && suffix.starts_with('b');
 }
 
+/// Returns a client's "address:port" without the port.
+inline std::string_view host_of(std::string_view peer) { return peer.substr(0, peer.rfind(':')); }
+
 inline bool is_internal(Error code) { return code >= ERR_FOLD_NEEDED; }
 inline bool must_repeat(const Reply& reply) {
   return reply.error() == ERR_ELSEWHERE || reply.error() == ERR_BUSY;
@@ -87,6 +94,15 @@ inline void copy_attributes(const Inode& from, Inode& to) {
   *to.mutable_ctime() = from.ctime();
 }
 
+/// An object's record describes the bytes that were uploaded with it. Programs keep times and
+/// checksums in the user metadata, which would be wrong for other bytes.
+inline void forget_former_contents(v1::ObjectRecord& record) {
+  record.clear_user_metadata();
+  auto& all = *record.mutable_content_headers();
+  const auto is_encoding = [](const v1::Header& one) { return one.name() == "Content-Encoding"; };
+  all.erase(std::remove_if(all.begin(), all.end(), is_encoding), all.end());
+}
+
 inline bool needs_locks(const Member& member) {
   return !member.writes().empty() || !std::ranges::all_of(member.reads(), &Read::unlocked);
 }
@@ -98,6 +114,17 @@ inline bool is_file_bucket(const v1::BucketRecord& bucket) {
 /// An object bucket gets the defaults, which admit no client.
 inline FileSettings settings_of(const v1::BucketRecord& bucket) {
   return setting_of<FileSettings>(bucket, v1::BucketSetting::FILES).value_or(FileSettings());
+}
+
+inline bool accepts_unsigned_handles(const FileSettings& settings) {
+  return settings.handle_key().empty() || settings.unsigned_handles();
+}
+
+/// Returns the settings as people may see them.
+inline FileSettings without_key(FileSettings settings) {
+  settings.set_unsigned_handles(accepts_unsigned_handles(settings));
+  settings.clear_handle_key();
+  return settings;
 }
 
 inline v1::BucketSetting as_setting(const FileSettings& settings) {

@@ -130,6 +130,8 @@ task<SessionReply> call(cluster_client& cluster, const SessionCommand& command) 
   auto outer = session_protocol.command("", "", command);
   if (command.body_case() > SessionCommand::kExpire)
     outer.mutable_module()->set_release(release_of_spread_files);
+  if (command.exchange().client().has_principal())
+    outer.mutable_module()->set_release(release_of_guards);
   return unwrapped<SessionReply>(cluster.execute(cluster_io::to_root(), std::move(outer)));
 }
 

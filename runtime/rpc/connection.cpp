@@ -15,6 +15,8 @@ namespace {
 constexpr std::size_t open_calls_max = 64;
 constexpr std::size_t connection_bytes_max = 8U << 20U, node_bytes_max = 24U << 20U;
 constexpr std::size_t small_bytes = 64U << 10U;
+/// Each call gets this beside the service's estimate.
+constexpr std::size_t usual_reply_bytes = 8U << 10U;
 constexpr std::size_t reads_per_turn = 16;
 constexpr auto first_call_timeout = 10s;
 /// A client renews its lease before this, because no lease is longer.
@@ -61,8 +63,11 @@ void connection::spawn(task (connection::*work)(), bool& is_running) {
 
 /// Each connection may always have one call, so a busy one cannot starve the others.
 bool connection::has_room() const {
-  return open_calls_ == 0 || (open_calls_ < open_calls_max && held_bytes_ < connection_bytes_max &&
-                              among_->held_bytes < node_bytes_max);
+  return open_calls_ == 0 || (open_calls_ < open_calls_max && has_memory());
+}
+
+bool connection::has_memory() const {
+  return held_bytes_ < connection_bytes_max && among_->held_bytes < node_bytes_max;
 }
 
 void connection::hold(std::size_t more, std::size_t less) {
@@ -102,7 +107,14 @@ void connection::take(std::string_view bytes) {
 }
 
 void connection::begin_call() {
-  const auto reserved = record_.size() + among_->reply_bytes(record_);
+  const auto reply_room = usual_reply_bytes + among_->reply_bytes(record_);
+  const auto reserved = record_.size() + reply_room;
+  auto reserve = [weak = weak_from_this(), is_first = open_calls_ == 0](std::size_t more) {
+    const auto self = weak.lock();
+    if (!self || !(is_first || self->has_memory())) return false;
+    self->hold(more, 0);
+    return true;
+  };
   hold(reserved, 0);
   ++open_calls_;
   account_.be_busy(true);
@@ -115,10 +127,11 @@ void connection::begin_call() {
                         self.end_call(reserved, std::move(said));
                       });
                   },
-                  is_secure_, stream_->label});
+                  is_secure_, stream_->label, reply_room, std::move(reserve)});
 }
 
 void connection::end_call(std::size_t reserved, reply said) {
+  reserved += said.reserved_later;
   if (said.head.empty()) close();
   if (is_closed_) {
     hold(0, reserved);

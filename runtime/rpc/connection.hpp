@@ -55,6 +55,8 @@ private:
   void post(std::function<void(connection&)> work);
   void spawn(task (connection::*work)(), bool& is_running);
   bool has_room() const;
+  /// These two may be called on any thread.
+  bool has_memory() const;
   void hold(std::size_t more, std::size_t less);
   task read();
   void take(std::string_view bytes);
@@ -75,7 +77,8 @@ private:
   record_scanner scanner_;
   std::string unscanned_, record_;
   std::deque<reply> replies_;
-  std::size_t open_calls_ = 0, held_bytes_ = 0;  // until the replies are written
+  std::size_t open_calls_ = 0;  // until the replies are written
+  std::atomic<std::size_t> held_bytes_ = 0;
   std::uint64_t forwarded_ = 0;
   std::function<void(result<std::string>)> handed_over_;
   bool is_reading_ = false, is_writing_ = false, is_closed_ = false;

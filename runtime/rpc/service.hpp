@@ -13,6 +13,7 @@ namespace dunlin::rpc {
 struct reply {
   std::string head;
   std::shared_ptr<const std::string> tail{};
+  std::size_t reserved_later = 0;  ///< the sum that `call::reserve` has granted
 
   std::size_t size() const { return head.size() + (tail ? tail->size() : 0); }
 };
@@ -24,8 +25,11 @@ struct call {
   /// Must be called once, on any thread. An empty reply closes the connection, which is the only
   /// way to make an NFSv4 client repeat a call.
   std::function<void(reply)> respond{};
-  bool secure = false;     ///< the client speaks TLS
-  std::string endpoint{};  ///< as in http::request
+  bool secure = false;                ///< the client speaks TLS
+  std::string endpoint{};             ///< as in http::request
+  std::size_t reply_room = SIZE_MAX;  ///< the memory that the server has reserved for the reply
+  /// Reserves so many more bytes if the server can spare them. Any thread may call it.
+  std::function<bool(std::size_t)> reserve{};
 };
 
 /// Both functions are called on the threads of connections.

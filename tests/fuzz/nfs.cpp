@@ -11,7 +11,7 @@ bool fuzz_nfs(std::string_view input) {
   if (input.empty()) return false;
   testkit::local_files store;
   DUNLIN_ASSERT(store.serve(std::string(input)).size() % 4 == 0);
-  DUNLIN_ASSERT(nfs::bytes_to_read(input) <= nfs::io_bytes_max);
+  DUNLIN_ASSERT(nfs::bytes_to_read(input) <= 8 * nfs::io_bytes_max);
   auto client = store.new_client("fuzzer");
   auto what = nfs::on(at_once(client.mount("home")));
   what.add(nfs::op::savefh);

@@ -34,7 +34,7 @@ std::vector<std::string> check_quotas(const partition_rows& rows) {
                                    [&](const auto& one) {
                                      files::Inode file;
                                      file.ParseFromString(one.payload());
-                                     bytes += file.size();
+                                     bytes += file.size() + file.xattr_bytes();
                                      if (file.number() != files::root_inode) ++objects;
                                    });
     if (bytes != quota.bytes() || objects != quota.objects())

@@ -58,7 +58,7 @@ State locks_of_owner(transaction& tx, const Command& command, const State& open,
 void lock_range(transaction& tx, const Command& command, Reply& reply) {
   const auto& range = command.lock().range();
   require_regular(tx.inode(command.inode()));
-  auto locks = find_state(tx, command.caller(), command.state(), command.inode());
+  auto locks = state_to_change(tx, command);
   require(command.lock().has_owner() == (locks.open() == 0), ERR_BAD_STATEID);
   const auto held = states_in(tx, rows::lock, command.inode());
   if (locks.open() == 0) locks = locks_of_owner(tx, command, locks, held);
@@ -70,7 +70,7 @@ void lock_range(transaction& tx, const Command& command, Reply& reply) {
 }
 
 void unlock_range(transaction& tx, const Command& command, Reply& reply) {
-  auto locks = find_state(tx, command.caller(), command.state(), command.inode());
+  auto locks = state_to_change(tx, command);
   require(locks.open() != 0, ERR_BAD_STATEID);
   set_range(locks, command.unlock(), false);
   *reply.mutable_state() = store_state(tx, locks);

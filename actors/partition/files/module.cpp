@@ -69,7 +69,7 @@ status::Status answer_from_files(const machine::module_reader& stored, const Que
 machine::usage inode_in_quota(std::string_view value) {
   using machine::context;
   const auto file = context::parse<Inode>(context::parse<v1::ModuleRecord>(value).payload());
-  return {file.size(), file.number() == root_inode ? 0U : 1U};
+  return {file.size() + file.xattr_bytes(), file.number() == root_inode ? 0U : 1U};
 }
 
 }  // namespace
@@ -102,6 +102,7 @@ void run_command(transaction& tx, const Command& command, Reply& reply) {
     case Command::kForgetDebts: return forget_debts(tx, command);
     case Command::kAddUsage: return add_usage(tx, command.add_usage());
     case Command::kReleaseOwner: return release_owner(tx, command);
+    case Command::kCountXattrs: return count_xattrs(tx, command.inode());
     case Command::kRecode: return recode_segment(tx, command);
     case Command::kStep:
     case Command::kBatch:

@@ -32,6 +32,15 @@ void require_removable(const view& in, const Caller& who, const Inode& directory
     require(owns(who, directory) || owns(who, in.named_inode(entry.number())), ERR_PERM);
 }
 
+/// The rule of Linux's `protected_hardlinks`. A link would outlast the owner's removal of the file,
+/// and would give it a key that another S3 policy covers.
+bool may_link(const Caller& who, const Inode& file) {
+  constexpr auto runs_as_group = set_gid | 0010U;
+  return owns(who, file) || (file.type() == REGULAR && (file.mode() & set_uid) == 0 &&
+                             (file.mode() & runs_as_group) != runs_as_group &&
+                             permits(who, file, may_read | may_write));
+}
+
 /// The locks on the ancestors keep a concurrent move from closing a cycle.
 void require_outside(const view& in, std::uint64_t directory, std::uint64_t moved) {
   const unlocked_reads unlocked(in, planted(bug::ancestors_not_locked));
@@ -93,6 +102,7 @@ void link_file(transaction& tx, const Command& command, Reply& reply) {
   auto& file = *reply.mutable_inode() = tx.inode(command.link().file());
   const auto directory = directory_to_extend(tx, command, command.link().name());
   require(file.type() != DIRECTORY, ERR_ISDIR);
+  require(!tx.has_guards() || may_link(command.caller(), file), ERR_PERM);
   require(file.links() > 0, ERR_NOENT);
   require(file.links() < links_max, ERR_MLINK);
   add_entry(tx, directory.number(), command.link().name(), file);

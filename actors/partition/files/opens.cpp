@@ -57,8 +57,8 @@ void prepare_close_event(transaction& tx, const Command& command, State& state, 
     tx.put(rows::inode / file.number(), file);
 }
 
-State find_open(const view& in, const Command& command) {
-  auto state = find_state(in, command.caller(), command.state(), command.inode());
+State find_open(const transaction& tx, const Command& command) {
+  auto state = state_to_change(tx, command);
   require(state.open() == 0, ERR_BAD_STATEID);
   return state;
 }
@@ -76,6 +76,7 @@ void open_file(transaction& tx, const Command& command, Reply& reply) {
   const auto truncates = !reply.created() && wish.create().has_size() && wish.create().size() == 0;
   const auto access = wish.access() | (truncates ? share_write : 0);
   auto state = open_of_owner(tx, command, file);
+  require_own_state(tx, state);
   if (!reply.created()) require_open_permission(command.caller(), file, access);
   for (const auto& other :
        states_in(tx, wish.deny() != 0 ? rows::open : rows::denial, file.number()))

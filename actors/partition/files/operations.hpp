@@ -22,6 +22,7 @@ void deallocate(transaction& tx, const Command& command, Reply& reply);
 
 // xattrs.cpp
 void set_xattr(transaction& tx, const Command& command, Reply& reply);
+void count_xattrs(transaction& tx, std::uint64_t inode);
 void get_xattrs(const view& in, const Query& query, Reply& reply);
 
 // survey.cpp

@@ -122,6 +122,7 @@ public:
     return source_.here().rows(source_.here().addressed());
   }
   bool has_events() const { return stored().partition().state.release() >= release_of_events; }
+  bool has_guards() const { return stored().partition().state.release() >= release_of_guards; }
   std::uint64_t last_tick() const { return stored().tick(); }
   std::int64_t now_ms() const { return stored().now_ms(); }
   Time now() const;

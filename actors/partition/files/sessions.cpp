@@ -57,15 +57,34 @@ void drop_client(transaction& tx, std::uint64_t id) {
   tx.erase(client_rows / id);
 }
 
-Client exchange_id(transaction& tx, const SessionCommand::Exchange& wish) {
+/// Only the user id is known of a client that an earlier release has registered.
+bool is_same_principal(const Client& known, const Client& other) {
+  if (!known.has_principal() || !other.has_principal()) return known.uid() == other.uid();
+  return known.principal() == other.principal() &&
+         (!known.principal().empty() || known.uid() == other.uid());
+}
+
+/// A reboot keeps the address as a rule, and never brings an earlier verifier back.
+bool is_another_machine(const Client& known, const Client& other) {
+  return !is_same_principal(known, other) || known.former_verifier() == other.verifier() ||
+         host_of(known.address()) != host_of(other.address());
+}
+
+Client exchange_id(transaction& tx, const SessionCommand::Exchange& wish, SessionReply& reply) {
   auto client = wish.client();
   const auto known = tx.get(owner_row(client)).value_or(ClientsOfOwner());
   const auto confirmed = tx.get(client_rows / known.confirmed());
-  const auto same_user = confirmed && confirmed->uid() == client.uid();
+  const auto same_user = confirmed && is_same_principal(*confirmed, client);
   if (same_user && confirmed->verifier() == client.verifier()) return *confirmed;
   require(!wish.update(), !confirmed ? ERR_NOENT : !same_user ? ERR_PERM : ERR_NOT_SAME);
+  if (confirmed && client.has_principal()) {
+    if (is_another_machine(*confirmed, client) && !confirmed->sessions().empty())
+      reply.set_namesake(confirmed->address());
+    client.set_former_verifier(confirmed->verifier());
+  }
   if (confirmed && !same_user) {
-    require(confirmed->sessions().empty(), ERR_CLID_INUSE);
+    // A client keeps its locks while it replaces its session.
+    require(confirmed->sessions().empty() && confirmed->principal().empty(), ERR_CLID_INUSE);
     drop_client(tx, confirmed->id());
   }
   drop_client(tx, known.unconfirmed());
@@ -162,7 +181,7 @@ void put_context(transaction& tx, const SecurityContext& added) {
 void run(transaction& tx, const SessionCommand& command, SessionReply& reply) {
   using is = SessionCommand;
   switch (command.body_case()) {
-    case is::kExchange: *reply.add_clients() = exchange_id(tx, command.exchange()); return;
+    case is::kExchange: *reply.add_clients() = exchange_id(tx, command.exchange(), reply); return;
     case is::kCreate:
       *reply.mutable_session() = create_session(tx, command.create(), reply);
       return;

@@ -38,6 +38,18 @@ State find_state(const view& in, const Caller& who, const StateId& id, std::uint
   return std::move(*state);
 }
 
+void require_own_state(const transaction& tx, const State& state) {
+  const auto& who = tx.command().caller();
+  if (tx.command().stamp().host() != 0 && state.has_proven_uid() && tx.has_guards())
+    require(who.proven() && who.uid() == state.proven_uid(), ERR_ACCESS);
+}
+
+State state_to_change(const transaction& tx, const Command& command) {
+  auto state = find_state(tx, command.caller(), command.state(), command.inode());
+  require_own_state(tx, state);
+  return state;
+}
+
 std::vector<State> states_in(const view& in, const row<Nothing>& index, std::uint64_t inode,
                              std::uint64_t client) {
   const auto of_file = index / inode;

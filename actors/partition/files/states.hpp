@@ -15,6 +15,12 @@ struct conflict {
 /// Refuses a state that is unknown, outdated or of another file. Inode 0 stands for any file.
 State find_state(const view& in, const Caller& who, const StateId& id, std::uint64_t inode);
 
+/// Refuses the command's caller if the state is another Kerberos user's. Only NFSv4.0 needs this,
+/// because anybody can name a client there.
+void require_own_state(const transaction& tx, const State& state);
+/// Returns the command's state of the command's file, if the caller may change it.
+State state_to_change(const transaction& tx, const Command& command);
+
 /// Returns the states of a file in one of the indexes `rows::open`, `rows::denial` and
 /// `rows::lock`. Client 0 stands for all clients.
 std::vector<State> states_in(const view& in, const row<Nothing>& index, std::uint64_t inode,

@@ -21,6 +21,7 @@ address surveyed_rows(Survey::Kind kind, std::uint32_t shard) {
     case Survey::OLD_TAKEOVERS: return rows::takeover;
     case Survey::LOCKS: return rows::lock;
     case Survey::ARRAYS: return rows::array;
+    case Survey::XATTRS: return rows::xattrs;
     default: throw refusal{ERR_INVAL};
   }
 }
@@ -33,16 +34,20 @@ bool is_too_young(const view& in, Survey::Kind kind, const std::string& rest) {
   return age < (kind == Survey::OLD_DECISIONS ? decision_life_ms : takeover_life_ms);
 }
 
-bool is_worth_a_command(const view& in, std::uint64_t inode) try {
-  return is_due(in, inode);
+bool is_worth_a_command(const view& in, Survey::Kind kind, const std::string& rest) try {
+  if (kind == Survey::CHORES) return is_due(in, keys::read_number(rest));
+  if (kind != Survey::XATTRS) return true;
+  const auto file = in.get(rows::inode / keys::read_number(rest));
+  return file && file->xattr_bytes() == 0;
 } catch (const busy&) {
-  return false;
+  return kind == Survey::XATTRS;  // a later round finds a chore again
 }
 
 /// Leaves out what is large and of no use to the caller.
 std::string shown_payload(const view& in, Survey::Kind kind, const Row& row) {
   using machine::context;
-  if (kind == Survey::OLD_DECISIONS || kind == Survey::OLD_TAKEOVERS) return {};
+  if (kind == Survey::OLD_DECISIONS || kind == Survey::OLD_TAKEOVERS || kind == Survey::XATTRS)
+    return {};
   if (kind == Survey::INTENTS) {
     auto intent = context::parse<Intent>(row.payload());
     intent.clear_locks();
@@ -77,8 +82,7 @@ bool survey_shard(const view& in, Survey::Kind kind, std::uint32_t shard, const 
         return false;
       }
       bytes += survey_bytes_max / batch_rows;
-      if (kind == Survey::CHORES && !is_worth_a_command(in, keys::read_number(one.suffix())))
-        continue;
+      if (!is_worth_a_command(in, kind, one.suffix())) continue;
       auto& found = *reply.add_found();
       found.set_shard(shard);
       found.set_rest(one.suffix());

@@ -9,6 +9,13 @@ static Xattrs xattrs_of(const view& in, const Inode& file) {
   return file.has_xattrs() ? in.get(rows::xattrs / file.number()).value_or(Xattrs()) : Xattrs();
 }
 
+static std::uint32_t bytes_in(const Xattrs& stored) {
+  std::size_t sum = 0;
+  for (const auto& one : stored.all())
+    sum += one.name().size() + one.value().size();
+  return static_cast<std::uint32_t>(sum);
+}
+
 void set_xattr(transaction& tx, const Command& command, Reply& reply) {
   const auto& wish = command.set_xattr();
   auto& file = *reply.mutable_inode() = tx.inode(command.inode());
@@ -29,9 +36,20 @@ void set_xattr(transaction& tx, const Command& command, Reply& reply) {
   all.empty() ? tx.erase(rows::xattrs / file.number())
               : tx.put(rows::xattrs / file.number(), stored);
   file.set_has_xattrs(!all.empty());
+  // Attributes that are not counted yet can be removed from a full bucket too.
+  tx.obeys_quota = wish.xattr().has_value();
+  if (tx.has_guards()) file.set_xattr_bytes(bytes_in(stored));
   reply.mutable_directory()->set_before(file.change());
   tx.touch(file);
   reply.mutable_directory()->set_after(file.change());
+}
+
+void count_xattrs(transaction& tx, std::uint64_t inode) {
+  auto file = tx.get(rows::inode / inode);
+  if (!file) return;
+  file->set_xattr_bytes(bytes_in(xattrs_of(tx, *file)));
+  tx.obeys_quota = false;
+  tx.put(rows::inode / inode, *file);
 }
 
 void get_xattrs(const view& in, const Query& query, Reply& reply) {

@@ -53,6 +53,8 @@ def draw(pick):
         (write, one, os.O_CREAT | pick((0, os.O_EXCL, os.O_TRUNC)), mode, pick((0, 4094))), (lambda: sorted(os.listdir(one)),)])
 
 
+with open("/proc/sys/fs/protected_hardlinks", "w") as setting:
+    setting.write("1")
 os.umask(0)
 os.setgroups([3000])
 for place in PLACES:

@@ -1,0 +1,25 @@
+/// FILE HANDLES. A handle proves that its holder has looked the file up, so it is signed with the
+/// bucket's key (docs/decisions/0062).
+#pragma once
+
+#include "actors/nfs_gateway/volume.hpp"
+
+namespace dunlin::nfs {
+
+struct handle_parts {
+  std::string id, name;  ///< empty for the directory of exports
+  std::uint64_t inode = files::root_inode;
+  bool is_signed = false;
+};
+
+/// A client takes a file with another handle for another file. So a mount that has begun with
+/// unsigned handles gets unsigned ones for as long as the bucket accepts them.
+std::string handle_of(const volume* in, std::uint64_t inode, bool in_unsigned_mount);
+
+/// Refuses with ERR_BADHANDLE. It does not check the signature.
+handle_parts parse_handle(std::string_view handle);
+
+/// Returns whether the bucket takes the handle, which has these parts.
+bool accepts(const volume& in, std::string_view handle, const handle_parts& parts);
+
+}  // namespace dunlin::nfs
