@@ -27,7 +27,7 @@ std::string encoded_key(const std::string& key) {
 
 json::object object_of(const Event& event) {
   json::object made{{"key", encoded_key(event.key())}};
-  if (event.kind() <= COMPLETION || event.kind() == TRANSITION) made["size"] = event.size();
+  if (event.kind() <= COMPLETION || event.kind() >= TRANSITION) made["size"] = event.size();
   if (event.kind() <= COMPLETION || event.kind() >= TAGS_PUT) made["eTag"] = event.etag();
   if (event.has_version())
     made["versionId"] = event.version() == 0 ? "null" : fmt::format("{:016x}", event.version());
@@ -35,10 +35,30 @@ json::object object_of(const Event& event) {
   return made;
 }
 
+/// Returns the member that follows "s3" in the record, with its comma.
+std::string replication_data_of(const Event& event) {
+  if (!event.has_replication()) return {};
+  const auto& about = event.replication();
+  return R"(,"replicationEventData":)" +
+         json::serialize(
+             json::object{{"replicationRuleId", about.rule()},
+                          {"destinationBucket", "arn:aws:s3:::" + about.destination()},
+                          {"s3Operation", about.is_marker() ? "OBJECT_DELETE" : "OBJECT_PUT"},
+                          {"requestTime", event_time(about.since_ms())},
+                          {"failureReason", about.reason()}});
+}
+
+/// Returns the version of the record's structure in which AWS has introduced the kind.
+const char* record_version_of(Kind kind) {
+  if (kind == REPLICATION_FAILED) return "2.2";
+  return kind <= DELETION_MARKER ? "2.1" : "2.3";
+}
+
 /// Most of a record is constant, so a pattern is much cheaper than a tree of JSON values.
 std::string record_of(const Event& event, const std::string& region, const std::string& host) {
   const auto text = [](std::string_view raw) { return json::serialize(json::string_view(raw)); };
-  const auto by_service = event.cause().operation() == v1::Cause::LIFECYCLE;
+  const auto by_service =
+      event.cause().operation() == v1::Cause::LIFECYCLE || event.has_replication();
   constexpr std::string_view service = "s3.amazonaws.com";
   return fmt::format(
       R"({{"Records":[{{"eventVersion":"{}","eventSource":"aws:s3","awsRegion":{},)"
@@ -46,12 +66,13 @@ std::string record_of(const Event& event, const std::string& region, const std::
       R"("requestParameters":{{"sourceIPAddress":{}}},)"
       R"("responseElements":{{"x-amz-request-id":{},"x-amz-id-2":{}}},)"
       R"("s3":{{"s3SchemaVersion":"1.0","configurationId":{},)"
-      R"("bucket":{{"name":{},"ownerIdentity":{{"principalId":{}}},"arn":{}}},"object":{}}}}}]}})",
-      event.kind() <= DELETION_MARKER ? "2.1" : "2.3", text(region), event_time(event.time_ms()),
+      R"("bucket":{{"name":{},"ownerIdentity":{{"principalId":{}}},"arn":{}}},"object":{}}}{}}}]}})",
+      record_version_of(event.kind()), text(region), event_time(event.time_ms()),
       name_of(event.kind()), text(by_service ? service : event.cause().principal()),
       text(by_service ? service : event.cause().address()), text(event.request()), text(host),
       text(event.rule()), text(event.bucket()), text(event.owner()),
-      text("arn:aws:s3:::" + event.bucket()), json::serialize(object_of(event)));
+      text("arn:aws:s3:::" + event.bucket()), json::serialize(object_of(event)),
+      replication_data_of(event));
 }
 
 json::object notice_of(const Event& event) {
@@ -96,7 +117,7 @@ outlets::message test_message(const std::string& bucket, const std::string& requ
                                                  {"Bucket", bucket},
                                                  {"RequestId", request},
                                                  {"HostId", host}});
-  return {.id = crypto::hex(crypto::sha256::of(body)), .body = body};
+  return {.id = crypto::hex(crypto::sha256::of(body)), .body = body, .is_test = true};
 }
 
 std::string updates_record(const v1::TypeUpdates& changes, const bucket_names& names) {

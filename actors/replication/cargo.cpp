@@ -1,5 +1,6 @@
 #include "actors/replication/cargo.hpp"
 
+#include "actors/replication/replica_keys.hpp"
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/side_by_side.hpp"
 
@@ -10,18 +11,28 @@ namespace {
 constexpr std::uint64_t transfer_bytes = 4U << 20U;
 constexpr int transfer_attempts = 3, probed_at_once = 500;
 
-verdict verdict_of(int outcome) {
-  const auto failed = [](const char* why) { return verdict{v1::ObjectRecord::FAILED, why}; };
+verdict verdict_of(int outcome, bool is_marker) {
+  const auto failed = [](const char* why, const char* code = verdict().code) {
+    return verdict{v1::ObjectRecord::FAILED, why, code};
+  };
   switch (outcome) {
     case LANDED: return {};
     case LACKING: return {v1::ObjectRecord::PENDING, "the destination lacks some of its bytes"};
     case LOCKED: return failed("it is under retention by the destination's clock");
-    case NO_ROOM: return failed("the destination's quota or event backlog is full");
-    case NO_VERSIONING: return failed("the destination does not have versioning enabled");
-    case NO_LOCK: return failed("the destination has no object lock");
+    case NO_ROOM:
+      return failed("the destination's quota or event backlog is full", "DstQuotaExceeded");
+    case NO_SPACE:
+      return failed("the destination's account has reached its space limit", "DstQuotaExceeded");
+    case NO_VERSIONING:
+      return failed("the destination does not have versioning enabled", "DstBucketUnversioned");
+    case NO_LOCK:
+      return failed("the destination has no object lock", "DstBucketObjectLockConfigMissing");
     case EXISTS: return failed("the destination has that key already, and no versioning");
-    case DENIED: return failed("the role may not replicate to the destination");
+    case DENIED: return denial("the role may not replicate to the destination", is_marker);
     case NO_SEALING_KEY: return failed("the destination has no sealing key");
+    case NO_PLACE:
+      return {v1::ObjectRecord::ABANDONED,
+              "the destination has a newer version, and no free version id below it"};
     default: return failed("its key or its record is too long for the destination");
   }
 }
@@ -29,7 +40,15 @@ verdict verdict_of(int outcome) {
 class cargo {
 public:
   cargo(site& at, const cargo_route& to, std::vector<Parcel> parcels)
-      : at_(at), to_(to), parcels_(std::move(parcels)), said_(parcels_.size()) {}
+      : keys(parcels.size()),
+        at_(at),
+        to_(to),
+        parcels_(std::move(parcels)),
+        said_(parcels_.size()) {}
+
+  std::vector<std::string>
+      keys;  ///< by parcel; unless it is empty, the parcel is encrypted with it
+  std::optional<v1::ObjectRecord> parts_of;
 
   task<verdicts> send() {
     for (std::size_t index = 0; index < parcels_.size(); ++index)
@@ -48,15 +67,19 @@ private:
     std::size_t parcel;
     Entry* entry;
     v1::Layout source;
+    std::string nonce;  ///< empty: its bytes travel as they are
     bool is_lacking = false;
   };
 
   void prepare(std::size_t index) {
     try {
       for (auto& entry : *parcels_[index].mutable_entries()) {
-        if (entry.length() > 0) paged_.push_back({index, &entry, entry.pages()});
-        entry.clear_pages();
         if (auto* sealed = sealed_encryption(entry)) sealed->set_wrapped_key(unseal(at_, *sealed));
+        const auto nonce = keys[index].empty() ? "" : encrypt_entry(entry, keys[index]);
+        if (entry.length() > 0) paged_.push_back({index, &entry, entry.pages(), nonce});
+        entry.clear_pages();
+        if (entry.has_upload() && to_.release < release_of_ordered_replicas)
+          entry.mutable_upload()->clear_request_facts();
       }
     } catch (const jobs::failure& met) {
       said_[index] = {v1::ObjectRecord::PENDING, met.why};
@@ -64,6 +87,8 @@ private:
   }
 
   task<Answer> ask_about(Call call, int parcels) {
+    call.set_release(std::min(to_.release, release_of_ordered_replicas));
+    if (parts_of) *call.mutable_parts_of() = *parts_of;
     auto asking = to_.call(std::move(call));
     auto answer = co_await asking;
     if (answer.outcomes_size() != parcels)
@@ -84,7 +109,7 @@ private:
     for (const auto outcome : answer.outcomes()) {
       auto& one = paged_[first++];
       one.is_lacking = outcome == LACKING;
-      if (outcome != LACKING && outcome != LANDED) said_[one.parcel] = verdict_of(outcome);
+      if (outcome != LACKING && outcome != LANDED) said_[one.parcel] = verdict_of(outcome, false);
     }
   }
 
@@ -96,6 +121,8 @@ private:
     Call call;
     auto& write = *call.mutable_write();
     *write.mutable_bytes() = co_await reading;
+    if (!one.nonce.empty())
+      crypto::apply_keystream(keys[one.parcel], one.nonce, offset, *write.mutable_bytes());
     *write.mutable_item() = owner_of(destination_id_, parcels_[one.parcel].key(), *one.entry);
     write.set_storage_class(one.entry->version().storage_class());
     auto writing = to_.call(std::move(call));
@@ -122,16 +149,21 @@ private:
     Call call;
     call.set_bucket_id(destination_id_);
     call.mutable_land()->set_mode(to_.mode);
-    for (std::size_t index = 0; index < parcels_.size(); ++index)
-      if (said_[index].why.empty())
-        *call.mutable_land()->add_parcels() = std::move(parcels_[index]);
+    std::vector<bool> are_markers;
+    for (std::size_t index = 0; index < parcels_.size(); ++index) {
+      if (!said_[index].why.empty()) continue;
+      are_markers.push_back(parcels_[index].entries(0).version().delete_marker());
+      *call.mutable_land()->add_parcels() = std::move(parcels_[index]);
+    }
     const auto count = call.land().parcels_size();
     if (count == 0) co_return;
     auto asking = ask_about(std::move(call), count);
     const auto answer = co_await asking;
-    auto outcome = answer.outcomes().begin();
-    for (auto& one : said_)
-      if (one.why.empty()) one = verdict_of(*outcome++);
+    for (int sent = 0; auto& one : said_) {
+      if (!one.why.empty()) continue;
+      one = verdict_of(answer.outcomes(sent), are_markers[sent]);
+      ++sent;
+    }
   }
 
   site& at_;
@@ -142,10 +174,21 @@ private:
   std::string destination_id_;
 };
 
+/// Returns what policies see of the version, without its key and its list of parts.
+v1::ObjectRecord outline_of(Entry entry, const std::string& key) {
+  if (!key.empty()) encrypt_entry(entry, key);
+  auto& version = *entry.mutable_version();
+  if (version.has_encryption())
+    version.mutable_encryption()->mutable_wrapped_key()->assign(crypto::key_bytes, '\0');
+  version.clear_parts();
+  return std::move(version);
+}
+
 task<verdict> send_parts(site& at, const cargo_route& to, const Parcel& of,
-                         const std::string& source_key) {
+                         const std::string& source_key, const std::string& key) {
   constexpr std::size_t parts_at_once = 8;
   const auto& version = of.entries(0).version();
+  const auto outline = outline_of(of.entries(0), key);
   auto parts = co_await list_parts(at, to.bucket_id, source_key, version);
   while (!parts.empty()) {
     std::vector<Parcel> some(1);
@@ -159,31 +202,56 @@ task<verdict> send_parts(site& at, const cargo_route& to, const Parcel& of,
       entry.set_allocated_pages(parts.back().release_layout());
       *entry.mutable_part() = parts.back();
     }
-    const auto said = co_await send_cargo(at, to, some);
+    cargo load(at, to, std::move(some));
+    load.keys[0] = key;
+    load.parts_of = outline;
+    const auto said = co_await load.send();
     if (!said[0].why.empty()) co_return said[0];
   }
   co_return verdict();
 }
 
+/// Returns an empty key if the version travels as it is.
+std::string choose_key(site& at, const cargo_route& to, const std::string& seed, const Parcel& of) {
+  const auto& version = of.entries(0).version();
+  if (seed.empty() || version.delete_marker() || !version.encryption().wrapped_key().empty())
+    return {};
+  return version.upload_id().empty() ? at.options.cluster->random->bytes(crypto::key_bytes)
+                                     : derive_replica_key(seed, to.bucket_id, of);
+}
+
 }  // namespace
+
+verdict denial(std::string why, bool is_marker) {
+  return {v1::ObjectRecord::FAILED, std::move(why),
+          is_marker ? "DstDelObjNotPermitted" : "DstPutObjectNotPermitted"};
+}
 
 task<verdicts> send_cargo(site& at, const cargo_route& to, std::vector<Parcel> parcels) {
   cargo load(at, to, std::move(parcels));
   co_return co_await load.send();
 }
 
-task<verdicts> send_versions(site& at, const cargo_route& to, std::vector<Parcel> parcels,
+task<verdicts> send_versions(site& at, cargo_route to, std::vector<Parcel> parcels,
                              std::vector<std::string> source_keys) {
+  Call greeting;
+  greeting.mutable_probe()->set_mode(to.mode);
+  const auto terms = co_await to.call(greeting);
+  to.release = terms.release();
   verdicts of_parts(parcels.size());
+  std::vector<std::string> keys;
   for (std::size_t index = 0; index < parcels.size(); ++index) {
+    keys.push_back(choose_key(at, to, terms.key_seed(), parcels[index]));
     const auto& entry = parcels[index].entries(0);
     if (entry.is_new() && !entry.version().upload_id().empty())
-      of_parts[index] = co_await send_parts(at, to, parcels[index], source_keys[index]);
+      of_parts[index] =
+          co_await send_parts(at, to, parcels[index], source_keys[index], keys[index]);
   }
-  auto sending = send_cargo(at, to, std::move(parcels));
-  auto said = co_await sending;
+  cargo load(at, to, std::move(parcels));
+  load.keys = std::move(keys);
+  auto said = co_await load.send();
   for (std::size_t index = 0; index < said.size(); ++index)
-    if (!of_parts[index].why.empty()) said[index] = of_parts[index];
+    if (!of_parts[index].why.empty() && !said[index].why.empty()) said[index] = of_parts[index];
   co_return said;
 }
 

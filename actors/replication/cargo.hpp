@@ -11,8 +11,11 @@ namespace dunlin::replication {
 struct verdict {
   v1::ObjectRecord::Replication status = v1::ObjectRecord::COMPLETED;
   std::string why{};
+  const char* code = "ReplicationFailed";  ///< the failureReason of its event, as AWS names it
 };
 using verdicts = std::vector<verdict>;
+/// The destination does not allow the version.
+verdict denial(std::string why, bool is_marker);
 
 struct cargo_route {
   std::string bucket_id;  ///< of the source
@@ -20,13 +23,15 @@ struct cargo_route {
   std::function<task<Answer>(Call)> call;
   /// Replaces the reading of an entry's pages.
   std::function<task<std::string>(std::uint64_t offset, std::uint64_t length)> read{};
+  std::uint32_t release = 0;  ///< as in Answer
 };
 
 /// Throws if the destination cannot be used at all.
 task<verdicts> send_cargo(site& at, const cargo_route& to, std::vector<Parcel> parcels);
 /// Does the same for a destination that gets no parts otherwise. Each parcel has one version, and
-/// `source_keys` says where its parts are.
-task<verdicts> send_versions(site& at, const cargo_route& to, std::vector<Parcel> parcels,
+/// `source_keys` says where its parts are. A plain version is encrypted if the destination wants
+/// that.
+task<verdicts> send_versions(site& at, cargo_route to, std::vector<Parcel> parcels,
                              std::vector<std::string> source_keys);
 
 task<std::string> read_pages(site& at, v1::Layout pages, std::uint64_t offset,

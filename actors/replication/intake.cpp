@@ -2,10 +2,14 @@
 
 #include "actors/replication/cargo.hpp"
 #include "actors/replication/role_rights.hpp"
+#include "messages/bucket_settings.hpp"
 #include "messages/classes/policy.hpp"
+#include "messages/dunlin/v1/settings.pb.h"
 #include "messages/files/protocol.hpp"
 #include "runtime/crypto/cipher.hpp"
+#include "runtime/crypto/hash.hpp"
 #include "runtime/side_by_side.hpp"
+#include "runtime/tenancy/lookup.hpp"
 
 namespace dunlin::replication {
 namespace {
@@ -17,7 +21,7 @@ task<Answer> write_pages(site& at, const v1::BucketRecord& bucket, const Call::W
   if (wish.item().bucket_id() != bucket.id() || wish.bytes().empty())
     throw jobs::failure{"the destination has been replaced"};
   auto cluster = at.work.new_client();
-  cluster.placement = classes::placement_in(classes::policy_of(bucket), wish.storage_class());
+  cluster.placement = classes::placement_of(bucket, wish.storage_class());
   auto opening = granted(cluster.open_write(wish.item()), "writing pages");
   co_await opening;
   for (std::size_t done = 0; done < wish.bytes().size(); done += at.options.page_bytes) {
@@ -104,8 +108,9 @@ private:
     for (const auto index : group)
       *some.add_parcels() = shipment.parcels(index);
     const auto& key = some.parcels(0).key();
-    auto sending = call_.has_land() ? at_.tell_piece(answer.bucket_id(), key, command)
-                                    : at_.ask_piece(answer.bucket_id(), key, query);
+    auto sending = call_.has_land()
+                       ? at_.tell_piece(answer.bucket_id(), key, command, call_.release())
+                       : at_.ask_piece(answer.bucket_id(), key, query);
     const auto reply = co_await sending;
     for (int place = 0; const auto index : group)
       answer.set_outcomes(index, reply.outcomes(place++));
@@ -115,18 +120,85 @@ private:
   const Call& call_;
 };
 
-void adapt_to(const v1::BucketRecord& bucket, Shipment& shipment) {
-  const auto policy = classes::policy_of(bucket);
+void adapt_to(const v1::BucketRecord& bucket, Shipment& shipment, v1::ObjectRecord& parts_of) {
+  const auto adapt = [&](v1::ObjectRecord& version) {
+    version.set_owner(bucket.owner());
+    version.clear_acl();
+    if (!classes::is_colder_tier(version.storage_class())) version.clear_storage_class();
+  };
+  adapt(parts_of);
   for (auto& parcel : *shipment.mutable_parcels())
+    for (auto& entry : *parcel.mutable_entries())
+      if (entry.has_version()) adapt(*entry.mutable_version());
+}
+
+v1::EncryptionRule encryption_of(const v1::BucketRecord& bucket) {
+  return setting_of<v1::EncryptionRule>(bucket, v1::BucketSetting::ENCRYPTION)
+      .value_or(v1::EncryptionRule());
+}
+
+/// Tells a sender what the bucket can take, and whether it wants its versions encrypted.
+task<Answer> offer_terms(site& at, const v1::BucketRecord& bucket) {
+  const auto found = co_await at.survey(bucket.id());
+  Answer answer;
+  answer.set_bucket_id(bucket.id());
+  answer.set_release(found.release);
+  if (found.release < release_of_ordered_replicas || !encryption_of(bucket).by_default())
+    co_return answer;
+  if (at.options.sealing_keys.empty()) throw refusal("the destination has no sealing key");
+  answer.set_key_seed(
+      crypto::hmac_sha256(at.options.sealing_keys[0], "keys of replicas " + bucket.id()));
+  co_return answer;
+}
+
+task<bool> is_out_of_space(site& at, const v1::BucketRecord& bucket) {
+  if (!accounts::is_tenants(bucket.owner())) co_return false;
+  auto finding = at.find_user(accounts::row_of(accounts::of(bucket.owner())));
+  const auto row = co_await finding;
+  auto cluster = at.work.new_client();
+  auto asking = tenants::is_out_of_space(cluster, at.options.tenants.get(),
+                                         std::make_shared<const v1::Tenant>(row.tenant()));
+  const auto is_full = co_await asking;
+  if (!is_full) throw jobs::failure{"the space of the destination's account cannot be read"};
+  co_return *is_full;
+}
+
+/// Pages are asked for by a probe, so only such a version needs space when it lands.
+bool is_new_without_pages(const Entry& entry) {
+  const auto& version = entry.version();
+  return entry.is_new() && entry.length() == 0 && version.upload_id().empty() &&
+         !version.delete_marker();
+}
+
+/// A replica needs the rights of the rule's role, and meets the same limits as a client's write.
+task<Answer> take_replicas(site& at, const v1::BucketRecord& bucket, const Call& call,
+                           distribution& parcels) {
+  const auto rights = co_await role_rights::read(at, call.role());
+  const auto there = rights.in(bucket);
+  const auto is_full = co_await is_out_of_space(at, bucket);
+  const auto blocks_customer_keys = encryption_of(bucket).customer_keys_blocked();
+  for (int index = 0; auto& parcel : *parcels.shipment.mutable_parcels()) {
     for (auto& entry : *parcel.mutable_entries()) {
-      if (!entry.has_version()) continue;
-      auto& version = *entry.mutable_version();
-      version.set_owner(bucket.owner());
-      version.clear_acl();
-      if (version.storage_class() == classes::tier_names[0] ||
-          !classes::has_tier(policy, version.storage_class()))
-        version.clear_storage_class();
+      const auto& version = entry.has_part() ? call.parts_of() : entry.version();
+      const auto& key = version.encryption();
+      const auto is_blocked = blocks_customer_keys && (entry.is_new() || entry.has_part()) &&
+                              !key.wrapped_key().empty() && key.sealed_by().empty();
+      if (is_blocked || !there.may_write(parcel.key(), version))
+        parcels.answer.set_outcomes(index, DENIED);
+      else if (is_full && is_new_without_pages(entry))
+        parcels.answer.set_outcomes(index, NO_SPACE);
+      if (entry.has_version() && !there.may_write_tags(parcel.key(), version)) {
+        entry.mutable_version()->clear_tags();
+        entry.set_keeps_tags(call.release() >= release_of_ordered_replicas);
+      }
     }
+    ++index;
+  }
+  auto answer = co_await parcels.run();
+  if (is_full && call.has_probe())
+    std::replace(answer.mutable_outcomes()->begin(), answer.mutable_outcomes()->end(), LACKING,
+                 NO_SPACE);
+  co_return answer;
 }
 
 }  // namespace
@@ -149,24 +221,23 @@ task<Answer> take_for_bucket(site& at, Call& call) {
   if (bucket.name().empty() || bucket.state() != v1::BucketRecord::ACTIVE ||
       (!call.bucket_id().empty() && call.bucket_id() != bucket.id()))
     throw jobs::failure{fmt::format("the bucket {:?} is not served in that region", call.bucket())};
+  if (!call.account().empty() && call.account() != accounts::of(bucket.owner()))
+    throw refusal(bucket.name() + " belongs to another account than the rule expects");
   if (files::is_file_bucket(bucket))
     throw refusal(bucket.name() + " is a file bucket, which takes no copies of versions");
   if (call.pinned() && !find_setting(bucket, v1::BucketSetting::PINNED))
     throw refusal("the bucket is pinned, but " + bucket.name() + " is not");
   if (call.has_write()) co_return co_await write_pages(at, bucket, call.write());
+  // A revoked region may still compare, and must not get the seed of keys.
+  if (call.has_probe() && call.probe().parcels().empty() &&
+      call.probe().mode() != Shipment::COMPARE)
+    co_return co_await offer_terms(at, bucket);
   distribution parcels(at, bucket.id(), call);
-  if (parcels.shipment.mode() != Shipment::COMPARE) adapt_to(bucket, parcels.shipment);
-  if (parcels.shipment.mode() == Shipment::REPLICA) {
-    const auto rights = co_await role_rights::read(at, call.role());
-    const auto there = rights.in(bucket);
-    for (int index = 0; const auto& parcel : parcels.shipment.parcels()) {
-      for (const auto& entry : parcel.entries())
-        if (!there.may_write(parcel.key(), entry.version()))
-          parcels.answer.set_outcomes(index, DENIED);
-      ++index;
-    }
-  }
-  co_return co_await parcels.run();
+  const auto mode = parcels.shipment.mode();
+  if (mode != Shipment::COMPARE) adapt_to(bucket, parcels.shipment, *call.mutable_parts_of());
+  auto taking =
+      mode == Shipment::REPLICA ? take_replicas(at, bucket, call, parcels) : parcels.run();
+  co_return co_await taking;
 }
 
 }  // namespace dunlin::replication

@@ -119,6 +119,10 @@ task<Answer> update_copy(site& at, const Pair& own, Call& call) {
   } else {
     answer = co_await take_for_standby(at, call);
   }
+  if (call.has_open() || call.has_progress()) {
+    const auto found = co_await at.survey(own.bucket_id());
+    answer.set_release(found.release);
+  }
   co_return answer;
 }
 

@@ -12,6 +12,10 @@
 #include "runtime/observe/notices.hpp"
 #include "runtime/s3_client/transport.hpp"
 
+namespace dunlin::tenants {
+class board;
+}
+
 namespace dunlin::replication {
 
 struct replicator_options {
@@ -22,6 +26,7 @@ struct replicator_options {
   std::shared_ptr<http::relay> calls;
   std::shared_ptr<s3_client::transport> stores;
   std::shared_ptr<hold_board> holds;
+  std::shared_ptr<tenants::board> tenants;  ///< null on a node that serves no clients
   /// Returns the access nodes that are connected, including this one. They share the buckets.
   std::function<std::vector<node_id>()> workers;
   /// Returns the replicators of the other nodes that are connected.
@@ -34,6 +39,7 @@ struct replicator_options {
   std::shared_ptr<jobs::registry> job_states;
   std::uint32_t page_bytes = 0;
   std::uint64_t bytes_per_second = 0;
+  std::string region{};
 };
 
 struct replicator_handles {

@@ -4,6 +4,7 @@
 #include "actors/replication/role_rights.hpp"
 #include "messages/account.hpp"
 #include "messages/bucket_settings.hpp"
+#include "runtime/policy/arn.hpp"
 
 namespace dunlin::replication {
 namespace {
@@ -22,8 +23,11 @@ public:
     if (source_.id() != job_->pair.bucket_id() || source_.state() != v1::BucketRecord::ACTIVE)
       throw jobs::failure{"the bucket is not served here"};
     const auto role = co_await role_rights::read(at_, rules_.role());
+    // This follows the reading of the rights, so those are not the rights of a successor.
+    const auto is_same_role = co_await has_same_role();
+    if (!is_foreign()) bucket_ = co_await at_.find_bucket(destination_);
     verdicts said(fetched.parcels_size());
-    choose(fetched, role, said);
+    choose(fetched, role, is_same_role, said);
     if (chosen_.empty()) co_return said;
     auto sending = is_foreign() ? send_to_store(at_, source_.id(),
                                                 destination_.substr(store_prefix.size()), chosen_)
@@ -38,8 +42,34 @@ private:
   bool is_foreign() const { return destination_.starts_with(store_prefix); }
   bool is_pinned() const { return find_setting(source_, v1::BucketSetting::PINNED) != nullptr; }
 
+  std::string region() const {
+    return bucket_.state() == v1::BucketRecord::ELSEWHERE ? bucket_.region() : "";
+  }
+
+  /// Whoever stored the rules was allowed to pass one role, and not each that takes its name.
+  task<bool> has_same_role() {
+    if (!rules_.has_role_created_ms()) co_return true;
+    auto finding = at_.find_user(policy::holder_of_arn(policy::holder::role, rules_.role()));
+    const auto role = co_await finding;
+    co_return role.created_ms() == rules_.role_created_ms();
+  }
+
+  verdict check_destination(const Rule& rule, bool is_marker) const {
+    if (!is_foreign() && bucket_.name().empty())
+      return {v1::ObjectRecord::FAILED, "the destination does not exist", "DstBucketNotFound"};
+    if (is_pinned() && (is_foreign() || !region().empty()))
+      return {v1::ObjectRecord::FAILED, "the bucket is pinned"};
+    if (is_foreign() || is_meant(rule, source_, bucket_)) return {};
+    // The event has the code of any denial, so it does not tell a tenant who owns the bucket.
+    return denial(rule.bound_account().empty() && rule.account().empty()
+                      ? "the rule is older than release 19, and the destination may have passed to "
+                        "another account: check its owner, and store the rule again"
+                      : "the destination belongs to another account than the rule expects",
+                  is_marker);
+  }
+
   /// Only the oldest pending version of each key goes, so the destination gets them in order.
-  void choose(PieceReply& fetched, const role_rights& role, verdicts& said) {
+  void choose(PieceReply& fetched, const role_rights& role, bool is_same_role, verdicts& said) {
     v1::BucketRecord store;
     store.set_name(destination_);
     const auto here = role.in(source_), there = role.in(store);
@@ -52,50 +82,59 @@ private:
       const auto* rule = rule_for(rules_, destination_, parcel.key(), version);
       if (!rule)
         said[index] = {v1::ObjectRecord::ABANDONED, "no rule covers it any more"};
-      else if (!is_assumable)
+      else if (!is_assumable || !is_same_role)
         said[index] = {v1::ObjectRecord::FAILED,
-                       "the role does not exist, or does not trust s3.amazonaws.com"};
+                       is_assumable
+                           ? "another role has taken the role's name: store the rules again"
+                           : "the role does not exist, or does not trust s3.amazonaws.com",
+                       "AssumeRoleNotPermitted"};
       else if (!here.may_read(parcel.key(), version))
-        said[index] = {v1::ObjectRecord::FAILED, "the role may not read it"};
-      else if (is_foreign() && (is_pinned() || !there.may_write(parcel.key(), version)))
-        said[index] = {
-            v1::ObjectRecord::FAILED,
-            is_pinned() ? "the bucket is pinned" : "the role may not replicate to the destination"};
+        said[index] = {v1::ObjectRecord::FAILED, "the role may not read it",
+                       "SrcGetObjectNotPermitted"};
+      else if (is_foreign() && !there.may_write(parcel.key(), version))
+        said[index] =
+            denial("the role may not replicate to the destination", version.delete_marker());
+      else
+        said[index] = check_destination(*rule, version.delete_marker());
       if (!said[index].why.empty()) continue;
+      // Of a version that a store has already, only the tags would be sent.
+      const auto is_untagged = is_foreign() && !there.may_write_tags(parcel.key(), version);
+      if (is_untagged && !parcel.entries(0).is_new()) continue;
       places_.push_back(index);
       auto& sent = *chosen_.emplace_back(parcel).mutable_entries(0)->mutable_version();
+      if (is_untagged) sent.clear_tags();
       if (is_foreign() || !rule->storage_class().empty())
         sent.set_storage_class(rule->storage_class());
     }
   }
 
+  /// Each call names the bucket that was checked, because the name may pass on at any time.
   task<verdicts> send_to_bucket() {
-    const auto bucket = co_await at_.find_bucket(destination_);
-    const auto region = bucket.state() == v1::BucketRecord::ELSEWHERE ? bucket.region() : "";
-    if (bucket.name().empty() || (is_pinned() && !region.empty())) {
-      const verdict failed{v1::ObjectRecord::FAILED, bucket.name().empty()
-                                                         ? "the destination does not exist"
-                                                         : "the bucket is pinned"};
-      co_return verdicts(chosen_.size(), failed);
-    }
     const cargo_route route{source_.id(), Shipment::REPLICA, [&](Call call) {
                               job_->expect_running();
                               call.set_bucket(destination_);
+                              call.set_bucket_id(bucket_.id());
+                              call.set_account(std::string(accounts::of(bucket_.owner())));
                               call.set_role(rules_.role());
                               call.set_pinned(is_pinned());
-                              return at_.call(region, std::move(call));
+                              return at_.call(region(), std::move(call));
                             }};
     std::vector<std::string> keys;
     for (const auto& one : chosen_)
       keys.push_back(one.key());
-    co_return co_await send_versions(at_, route, chosen_, keys);
+    try {
+      co_return co_await send_versions(at_, route, chosen_, keys);
+    } catch (const jobs::failure& met) {
+      if (met.retryable) throw;
+      co_return verdicts(chosen_.size(), verdict{v1::ObjectRecord::FAILED, met.why});
+    }
   }
 
   job_ptr job_;
   site& at_;
   std::string destination_;
   Rules rules_;
-  v1::BucketRecord source_;
+  v1::BucketRecord source_, bucket_;  ///< the second is the destination, unless that is a store
   std::vector<Parcel> chosen_;
   std::vector<int> places_;  ///< of the chosen parcels among the fetched ones
 };

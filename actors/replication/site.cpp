@@ -140,8 +140,9 @@ task<PieceReply> site::ask_piece(const std::string& bucket_id, const std::string
 }
 
 task<PieceReply> site::tell_piece(const std::string& bucket_id, const std::string& key,
-                                  const PieceCommand& command) {
+                                  const PieceCommand& command, std::uint32_t release) {
   auto outer = piece_protocol.command(bucket_id, key, command);
+  if (release > piece_protocol.release) outer.mutable_module()->set_release(release);
   if (command.has_land()) outer.mutable_module()->set_body_bytes(outer.module().payload().size());
   return work.call<PieceReply>(cluster_io::to_bucket(bucket_id), std::move(outer));
 }
@@ -177,6 +178,7 @@ task<bucket_survey> site::survey(std::string bucket_id) {
   std::string key;
   do {
     const auto piece = co_await ask_piece(bucket_id, key, query);
+    all.release = all.pieces == 0 ? piece.release() : std::min(all.release, piece.release());
     if (all.pieces++ == 0) all.rules = piece.rules();
     for (const auto& one : piece.lags())
       add_lag(all.lags[one.lane()], one);

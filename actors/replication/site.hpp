@@ -28,10 +28,13 @@ struct bucket_survey {
   std::map<std::string, Lag> lags;
   std::uint64_t tick = 0, pieces = 0;
   std::int64_t time_ms = 0;
+  std::uint32_t release = 0;  ///< the lowest one; 0: a piece has not agreed to release 19
   bool recovered = false;
 
   Lag standby_lag() const;
 };
+
+class open_uploads;
 
 class site {
 public:
@@ -53,8 +56,9 @@ public:
 
   task<PieceReply> ask_piece(const std::string& bucket_id, const std::string& key,
                              const PieceQuery& query);
+  /// The piece refuses the command until it has agreed to `release`.
   task<PieceReply> tell_piece(const std::string& bucket_id, const std::string& key,
-                              const PieceCommand& command);
+                              const PieceCommand& command, std::uint32_t release = 0);
   /// Repeats the command in each piece until it is done. Returns false if `steps_max` end first.
   task<bool> tell_pieces(const std::string& bucket_id, const PieceCommand& command,
                          std::size_t steps_max = SIZE_MAX);
@@ -80,6 +84,7 @@ public:
   std::uint64_t shipped_keys = 0, shipped_bytes = 0;  ///< that the job report lacks so far
   std::function<void()> on_pair_changed;
   std::function<NodeState()> own_state;
+  std::shared_ptr<open_uploads> uploads;  ///< to other stores; made at the first one
 
 private:
   jobs::permit_counter buffers_;

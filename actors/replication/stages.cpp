@@ -187,8 +187,9 @@ task<void> take_over(site& at, Pair pair) {
     co_await erase_in_pieces(at, pair, PieceCommand::HOLDS);
   }
   // Version ids and inode numbers come from ticks, and must not be given twice.
-  command.set_raise_tick(std::max(pair.source_tick(), copy.source_tick()) +
-                         (pair.failover() ? lost_owner_ticks : 0));
+  const auto known = std::max(pair.source_tick(), copy.source_tick());
+  command.set_raise_tick(
+      pair.failover() ? std::max(known, tick_of_time(at.wall_ms())) + lost_owner_ticks : known);
   co_await at.tell_pieces(pair.bucket_id(), command);
   auto catching_up = at.urge_envoy(envoy_wish::kind::catch_up);
   co_await catching_up;

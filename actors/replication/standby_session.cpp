@@ -55,12 +55,14 @@ task<void> standby_session::open() {
   } while (answer.more());
   session_ = answer.standby().session();
   run_ = answer.standby().shipper_since();
+  release_ = answer.release();
 }
 
 task<cargo_route> standby_session::open_route() {
   co_await open();
   cargo_route route{job_->pair.bucket_id(), Shipment::STANDBY,
                     std::bind_front(&standby_session::call, shared_from_this(), run_)};
+  route.release = release_;
   co_return route;
 }
 
@@ -71,8 +73,11 @@ task<Answer> standby_session::call(std::uint64_t run, Call what) {
   *what.mutable_pair() = job_->pair;
   what.set_session(used);
   try {
+    const auto is_report = what.has_progress();
     auto calling = job_->at.call(job_->pair.peer(), std::move(what));
-    co_return co_await calling;
+    auto answer = co_await calling;
+    if (is_report) release_ = answer.release();
+    co_return answer;
   } catch (const jobs::failure&) {
     if (session_ == used) session_ = 0;
     throw;

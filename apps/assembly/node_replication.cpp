@@ -23,6 +23,7 @@ result<void> keep_replicator(node_state& node) {
                   .calls = of.ports.calls,
                   .stores = of.ports.stores,
                   .holds = of.holds,
+                  .tenants = node.offered.find<std::shared_ptr<tenants::board>>("tenant board"),
                   .workers = connected_access_nodes(of),
                   .fellows = fellows,
                   .is_upgraded = [older = of.node_older_than(
@@ -33,7 +34,8 @@ result<void> keep_replicator(node_state& node) {
                   .board = of.board,
                   .job_states = of.job_states,
                   .page_bytes = of.cluster.options.page_bytes,
-                  .bytes_per_second = of.cluster.options.among_regions.replication_per_second});
+                  .bytes_per_second = of.cluster.options.among_regions.replication_per_second,
+                  .region = of.cluster.options.region});
   node.keep_and_offer("replicator", made.desk);
   node.offer("shipments", made.gate);
   of.links->serve("replicator", 0, made.fellow);

@@ -19,7 +19,8 @@ static constexpr std::array<std::string_view, Kind_ARRAYSIZE> kind_names{
     "ObjectTagging:Put",
     "ObjectTagging:Delete",
     "ObjectAcl:Put",
-    "LifecycleTransition"};
+    "LifecycleTransition",
+    "Replication:OperationFailedReplication"};
 
 std::string_view name_of(Kind kind) { return kind_names.at(Kind_IsValid(kind) ? kind : NO_KIND); }
 

@@ -1,5 +1,6 @@
 #include "messages/replication/rules.hpp"
 
+#include "messages/account.hpp"
 #include "messages/files/protocol.hpp"
 #include "messages/subject.hpp"
 
@@ -32,6 +33,17 @@ std::set<std::string> destinations_of(const Rules& rules) {
   for (const auto& one : rules.all())
     if (one.enabled()) all.insert(one.destination());
   return all;
+}
+
+bool is_meant(const Rule& rule, const v1::BucketRecord& source,
+              const v1::BucketRecord& destination) {
+  const auto owner = accounts::of(destination.owner());
+  if (!rule.bound_account().empty()) return owner == rule.bound_account();
+  // An earlier release has stored the rule. The default account also has a name that is no id.
+  if (const std::string_view named = rule.account(); !named.empty())
+    return owner == (accounts::is_id(named) ? named : accounts::default_id);
+  // A bucket that is older than the source had its name when the rule was stored.
+  return owner == accounts::of(source.owner()) || destination.created_ms() < source.created_ms();
 }
 
 std::string_view bucket_written_by(const v1::Command& command) {

@@ -5,6 +5,7 @@
 #include "messages/releases.hpp"
 #include "messages/replication/shipping.pb.h"
 
+#include <algorithm>
 #include <set>
 
 namespace dunlin::replication {
@@ -15,6 +16,9 @@ inline constexpr module_protocol<RootCommand, RootQuery, RootReply> root_protoco
     7, release_of_replication};
 /// From this release on, the root partition records the versions that rules have given up.
 inline constexpr std::uint32_t release_of_abandonments = 18;
+/// From this release on, replicas are ordered by their time, encrypted by the destination's
+/// default, and cause an event when they fail.
+inline constexpr std::uint32_t release_of_ordered_replicas = 19;
 
 /// A lane is the queue of a bucket's changes for one destination. A standby has these three: for
 /// objects, for the rows of files, and for the shards whose rows it has staged but not applied.
@@ -22,6 +26,13 @@ inline constexpr std::uint32_t release_of_abandonments = 18;
 inline constexpr const char *object_lane = "#objects", *file_lane = "#files",
                             *staged_lane = "#staged";
 inline bool is_standby_lane(std::string_view lane) { return lane.starts_with('#'); }
+
+/// From release 19 on, the tick of a version is at least this, so that the ids of two buckets
+/// mostly have the order of their times. The bound keeps a wrong clock away from the bits of inode
+/// numbers.
+inline std::uint64_t tick_of_time(std::int64_t ms) {
+  return std::clamp<std::int64_t>(ms, 0, 1LL << 44U);
+}
 
 inline constexpr std::string_view store_prefix = "store:";
 
@@ -34,6 +45,9 @@ inline bool is_shipping(Pair::Stage stage) {
 const Rule* rule_for(const Rules& rules, std::string_view destination, std::string_view key,
                      const v1::ObjectRecord& version);
 std::set<std::string> destinations_of(const Rules& rules);
+/// Returns whether the rule of `source` means this bucket, and not a stranger's that has its name.
+bool is_meant(const Rule& rule, const v1::BucketRecord& source,
+              const v1::BucketRecord& destination);
 
 /// These return the id of the bucket whose data a client changes or reads, or nothing. The upkeep
 /// of pages does not count, because a standby needs it too.

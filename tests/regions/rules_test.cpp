@@ -123,7 +123,9 @@ TEST(ReplicationRules, WrongConfigurationsAreRefused) {
       {replication_rule("far") + replication_rule("near"), "ID of its own"},
       {replication_rule("far", "<Tag><Key>a</Key><Value>b</Value></Tag>"),
        "cannot replicate delete markers"},
-      {"<Rule><ExistingObjectReplication/></Rule>", "NotImplemented"}};
+      {"<Rule><ExistingObjectReplication><Status>Enabled</Status></ExistingObjectReplication></"
+       "Rule>",
+       "NotImplemented"}};
   for (const auto& [rules, why] : refusals)
     EXPECT_THAT(world.set_rules(rules).body, HasSubstr(why));
   EXPECT_THAT(world.set_rules(replication_rule("far"), "bare").body,

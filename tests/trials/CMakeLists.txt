@@ -7,7 +7,7 @@ dunlin_library(trials NODE COLD
     class_checks.cpp classes/class_orders.cpp classes/class_scenes.cpp classes/class_workload.cpp classes/class_world.cpp
     damage/damage_trial.cpp damage/damage_world.cpp
     events/event_ledger.cpp events/event_workload.cpp
-    regions/proxy_reader.cpp regions/region_trial.cpp regions/site_clients.cpp regions/standby_world.cpp
+    regions/proxy_reader.cpp regions/region_trial.cpp regions/site_clients.cpp regions/standby_world.cpp regions/two_way_workload.cpp
     tenants/pool_scene.cpp tenants/tenant_trial.cpp tenants/tenant_world.cpp scenes.cpp state_watch.cpp
     directed/cache_scripts.cpp directed/directed_trials.cpp directed/page_scripts.cpp directed/partition_scripts.cpp directed/steps.cpp
     trial_checks.cpp rows/contents.cpp rows/identities.cpp rows/outbox.cpp rows/ticks.cpp

@@ -12,6 +12,7 @@
 #include "actors/partition/machine/undo_log.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
+#include "messages/replication/rules.hpp"
 #include "runtime/observe/planted.hpp"
 
 namespace dunlin {
@@ -177,7 +178,11 @@ void partition_machine::skip(std::uint64_t index, std::uint64_t term) {
 /// have seen. The partition goes on far above them, and tells caches to drop what they hold.
 static void pass_lost_changes(context& at) {
   constexpr std::uint64_t lost_changes_max = 1ULL << 36U;
-  at.state.set_tick(at.state.tick() + lost_changes_max);
+  // A lost version may have raised the tick to its time.
+  const auto floor = at.state.release() >= replication::release_of_ordered_replicas && !at.root()
+                         ? replication::tick_of_time(at.state.leader_time_ms())
+                         : 0;
+  at.state.set_tick(std::max(at.state.tick(), floor) + lost_changes_max);
   const auto types =
       at.root() ? std::vector{cached::bucket, cached::cluster_map, cached::policy, cached::user}
                 : std::vector{cached::object};

@@ -177,6 +177,27 @@ void retain_by_default(const context& at, const v1::BucketRules::Lock& lock,
   record.mutable_retention()->set_until_ms(end_of_default(lock, at.state.leader_time_ms()));
 }
 
+std::uint64_t next_place(context& at, const std::optional<current_object>& newest,
+                         std::int64_t time_ms) {
+  // One place stays free for each millisecond between the two versions, within these bounds.
+  constexpr std::int64_t room_min = 16, room_max = 60'000;
+  auto place = std::max(at.next_tick(), replication::tick_of_time(time_ms));
+  if (newest)
+    place =
+        std::max(place, place_of(newest->record) +
+                            std::clamp(time_ms - newest->record.modified_ms(), room_min, room_max));
+  at.state.set_tick(place);
+  return place;
+}
+
+/// Other buckets order replicas by their times, so those must not run backwards within a key.
+static std::int64_t time_above(const context& at, const std::optional<current_object>& newest,
+                               const v1::BucketRules& rules) {
+  const auto is_compared = newest && (!rules.replication().empty() ||
+                                      newest->record.replication() == v1::ObjectRecord::REPLICA);
+  return std::max(at.state.leader_time_ms(), is_compared ? newest->record.modified_ms() : 0);
+}
+
 v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord record,
                              const std::optional<current_object>& newest,
                              const v1::BucketRules& rules) {
@@ -187,9 +208,11 @@ v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord rec
     if (newest_stays) forget_noncurrent(at, name, replaced->record);
     bury_version(at, name, *replaced);
   }
-  const auto tick = at.next_tick();
+  const auto is_ordered = at.state.release() >= replication::release_of_ordered_replicas &&
+                          rules.versioning() != v1::BucketRules::NEVER;
+  record.set_modified_ms(is_ordered ? time_above(at, newest, rules) : at.state.leader_time_ms());
+  const auto tick = is_ordered ? next_place(at, newest, record.modified_ms()) : at.next_tick();
   record.set_tick(tick);
-  record.set_modified_ms(at.state.leader_time_ms());
   record.set_version(enabled ? tick : 0);
   record.clear_place();
   record.set_null_place(enabled && newest ? null_place_of(newest->record) : 0);

@@ -29,6 +29,11 @@ std::uint64_t place_of(const v1::ObjectRecord& record);
 /// Where the null version is or was; 0: there is none.
 std::uint64_t null_place_of(const v1::ObjectRecord& newest);
 
+/// Takes the tick for a version of that time above `newest`. It leaves places free between the two,
+/// for replicas that arrive late (docs/decisions/0063).
+std::uint64_t next_place(context& at, const std::optional<current_object>& newest,
+                         std::int64_t time_ms);
+
 /// Makes `record` the newest version, at a new tick, and announces it. It takes the place of the
 /// null version unless versioning is enabled. Answers with it.
 v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord record,

@@ -47,6 +47,13 @@ bool has_part(const context& at, const v1::Item& item, const v1::PartRecord& par
          is_completed(at, upload_row(item));
 }
 
+v1::ObjectRecord as_replica(v1::ObjectRecord shipped) {
+  shipped.mutable_origin()->set_place(shipped.place());
+  shipped.mutable_origin()->set_tick(shipped.tick());
+  shipped.set_replication(v1::ObjectRecord::REPLICA);
+  return shipped;
+}
+
 /// Returns the version that has the bytes of the shipped one.
 std::optional<current_object> find_twin(const context& at, object_name name, const Entry& entry,
                                         Shipment::Mode mode) {
@@ -59,13 +66,19 @@ std::optional<current_object> find_twin(const context& at, object_name name, con
   if (auto found = find_at(at, name, shipped.place()); found && is_twin(found->record))
     return found;
   if (is_same_bucket) return std::nullopt;
-  // A replica with another id has a higher place than its origin.
+  // A replica with another id has a higher place than its origin, unless it has come late.
+  const auto replica = as_replica(shipped);
+  const auto newest = orders_replicas(at) ? find_newest(at, name) : std::nullopt;
+  const auto is_late = newest && !ranks_below(newest->record, replica);
+  if (auto older = is_late ? find_gap(at, name, replica).older : std::nullopt;
+      older && is_twin(older->record))
+    return older;
   std::optional<current_object> found;
   std::size_t seen = 0;
   each(at.store, table::objects, keys::object_key(name.bucket_id, name.key),
        [&](std::string_view row, std::string_view value) {
          auto one = context::parse<v1::ObjectRecord>(value);
-         if (place_of(one) < shipped.place()) return false;
+         if (!is_late && place_of(one) < shipped.place()) return false;
          if (is_twin(one)) found = {std::string(row), std::move(one)};
          return !found && ++seen < items_max;
        });
@@ -167,11 +180,7 @@ private:
   }
 
   Outcome put_version(v1::ObjectRecord record) {
-    if (mode_ != Shipment::STANDBY) {
-      record.mutable_origin()->set_place(record.place());
-      record.mutable_origin()->set_tick(record.tick());
-      record.set_replication(v1::ObjectRecord::REPLICA);
-    }
+    if (mode_ != Shipment::STANDBY) record = as_replica(std::move(record));
     if (mode_ == Shipment::REPLICA && names_a_lock(record) && !rules_.has_lock()) return NO_LOCK;
     if (auto twin = find_twin(at_, name_, entry_, mode_))
       return update(std::move(*twin), std::move(record));
@@ -179,7 +188,7 @@ private:
     if (entry_.length() > 0) *record.mutable_layout() = entry_.pages();
     if (!has_bytes_of(record)) return LACKING;
     if (!small_enough(record, record.body().bytes().size())) return MALFORMED;
-    const auto outcome = mode_ == Shipment::STANDBY ? insert_same(record) : insert_newest(record);
+    const auto outcome = mode_ == Shipment::STANDBY ? insert_same(record) : insert_copy(record);
     if (outcome != LANDED || record.upload_id().empty()) return outcome;
     const auto upload = item_of(name_.bucket_id, name_.key, record.upload_id());
     bury_parts(at_, upload, [&](std::uint32_t number) {
@@ -215,6 +224,12 @@ private:
       record.set_storage_class(twin.record.storage_class());
       if (record.legal_hold() == v1::HOLD_UNSET) record.set_legal_hold(twin.record.legal_hold());
     }
+    if (entry_.keeps_tags()) *record.mutable_tags() = twin.record.tags();
+    if (mode_ != Shipment::STANDBY && orders_replicas(at_)) {
+      // The bucket's default encryption may have changed since the bytes arrived.
+      record.clear_encryption();
+      record.set_upload_id(twin.record.upload_id());
+    }
     twin.record = merged_with(twin.record, std::move(record));
     rewrite_version(at_, name_, std::move(twin));
     return LANDED;
@@ -225,8 +240,7 @@ private:
     return add_former_version(at_, name_, record).status() == status::OK ? LANDED : MALFORMED;
   }
 
-  /// A replica keeps its id, unless the key already has a version with a higher one.
-  Outcome insert_newest(v1::ObjectRecord& record) {
+  Outcome insert_copy(v1::ObjectRecord& record) {
     const auto newest = find_newest(at_, name_);
     if (newest && rules_.versioning() != v1::BucketRules::ENABLED) return EXISTS;
     const notifier notes(at_, name_.bucket_id, rules_);
@@ -234,7 +248,12 @@ private:
     if (notes.refusal(event, name_.key) ||
         (!record.delete_marker() && !version_fits(at_, name_, usage_of(record).bytes)))
       return NO_ROOM;
-    if (newest && place_of(newest->record) >= record.place()) record.set_place(at_.next_tick());
+    if (mode_ == Shipment::REPLICA && orders_replicas(at_)) {
+      record.set_place(choose_place(at_, name_, record));
+      if (record.place() == 0) return NO_PLACE;
+    } else if (newest && place_of(newest->record) >= record.place()) {
+      record.set_place(at_.next_tick());
+    }
     record.set_version(record.place());
     retain_by_default(at_, rules_.lock(), record);
     const auto done = mode_ == Shipment::SALVAGE ? add_version(at_, name_, record, newest, rules_)

@@ -121,6 +121,7 @@ status::Status read_piece(const module_reader& rows, const PieceQuery& query, Pi
   const auto& id = rows.bucket_id();
   if (id.empty()) return status::INVALID;
   if (query.has_awaited() && standby_role(at, id) == StandbyRule::STRANDED) return status::FENCED;
+  if (orders_replicas(at)) reply.set_release(at.state.release());
   if (query.has_survey() || query.has_fetch()) *reply.mutable_rules() = rules_of(at, id);
   switch (query.body_case()) {
     case PieceQuery::kSurvey: survey(at, id, reply); break;

@@ -5,12 +5,17 @@
 #include "actors/partition/machine/module_rows.hpp"
 #include "actors/partition/machine/pending_rows.hpp"
 #include "actors/partition/machine/replication_watch.hpp"
+#include "actors/partition/machine/versions.hpp"
 
 namespace dunlin::replication {
 
 using machine::context;
 using machine::status;
 using stored_rows = std::vector<std::pair<std::string, std::string>>;
+
+inline bool orders_replicas(const context& at) {
+  return at.state.release() >= release_of_ordered_replicas;
+}
 
 // backlog.cpp: what the source reads
 void survey(const context& at, const std::string& bucket_id, PieceReply& reply);
@@ -50,6 +55,16 @@ void probe(const context& at, const std::string& bucket_id, const Shipment& ship
 void land(context& at, const std::string& bucket_id, const Shipment& shipment, PieceReply& reply);
 /// Whether the entry brings all its pages, and the sweeper has claimed none of them.
 bool has_usable_pages(const context& at, const v1::Item& item, const Entry& entry);
+
+// ordering.cpp: the order of a key's versions by their creation
+bool ranks_below(const v1::ObjectRecord& one, const v1::ObjectRecord& other);
+/// Two versions that follow each other. Either may be missing.
+struct version_gap {
+  std::optional<machine::current_object> older, newer;
+};
+version_gap find_gap(const context& at, machine::object_name name, const v1::ObjectRecord& replica);
+/// Returns the replica's own place if that keeps the order, and 0 if no place is free.
+std::uint64_t choose_place(context& at, machine::object_name name, const v1::ObjectRecord& replica);
 
 // staging.cpp: the rows of files at a standby
 bool has_pages_of_row(const context& at, const v1::Item& item);

@@ -29,6 +29,57 @@ void refuse_elements(const xml_element& in, const names& unbuilt) {
                   std::string(name) + " is not implemented for replication rules.");
 }
 
+/// Tools send some options although they are switched off. `span` names a child with Minutes.
+replica_rule::Disabled read_disabled(const xml_element& in, std::string_view span = {}) {
+  expect_children(in, {"Status", span});
+  if (has_enabled_status(in))
+    throw error("NotImplemented", in.name + " is not implemented, so its Status must be Disabled.");
+  replica_rule::Disabled option;
+  const auto* time = in.child(span);
+  if (!time) return option;
+  expect_children(*time, {"Minutes"});
+  const auto minutes = number_in(*time, "Minutes");
+  if (minutes && (*minutes < 0 || *minutes > INT32_MAX))
+    throw error("InvalidArgument", "Minutes are 0 to 2147483647.");
+  if (minutes) option.set_minutes(*minutes);
+  return option;
+}
+
+void write_disabled(xml_writer& xml, std::string_view name, const replica_rule::Disabled& option,
+                    std::string_view span = {}) {
+  xml.open(name);
+  xml.text("Status", "Disabled");
+  if (option.has_minutes()) {
+    xml.open(span);
+    xml.number("Minutes", option.minutes());
+    xml.close();
+  }
+  xml.close();
+}
+
+void read_replica_selection(const xml_element& in, replica_rule& rule) {
+  if (const auto* option = in.child("ExistingObjectReplication"))
+    *rule.mutable_existing_objects() = read_disabled(*option);
+  const auto* criteria = in.child("SourceSelectionCriteria");
+  if (!criteria) return;
+  expect_children(*criteria, {"SseKmsEncryptedObjects", "ReplicaModifications"});
+  if (const auto* option = criteria->child("SseKmsEncryptedObjects"))
+    *rule.mutable_kms_objects() = read_disabled(*option);
+  if (const auto* option = criteria->child("ReplicaModifications"))
+    *rule.mutable_replica_modifications() = read_disabled(*option);
+}
+
+void write_replica_selection(xml_writer& xml, const replica_rule& rule) {
+  if (rule.has_existing_objects())
+    write_disabled(xml, "ExistingObjectReplication", rule.existing_objects());
+  if (!rule.has_kms_objects() && !rule.has_replica_modifications()) return;
+  xml.open("SourceSelectionCriteria");
+  if (rule.has_kms_objects()) write_disabled(xml, "SseKmsEncryptedObjects", rule.kms_objects());
+  if (rule.has_replica_modifications())
+    write_disabled(xml, "ReplicaModifications", rule.replica_modifications());
+  xml.close();
+}
+
 void read_replica_filter(const xml_element& in, replica_rule& rule) {
   const auto* filter = in.child("Filter");
   const auto* markers = in.child("DeleteMarkerReplication");
@@ -60,9 +111,12 @@ void read_replica_filter(const xml_element& in, replica_rule& rule) {
 }
 
 void read_replica_destination(const xml_element& in, replica_rule& rule) {
-  refuse_elements(
-      in, {"AccessControlTranslation", "EncryptionConfiguration", "ReplicationTime", "Metrics"});
-  expect_children(in, {"Bucket", "StorageClass", "Account"});
+  refuse_elements(in, {"AccessControlTranslation", "EncryptionConfiguration"});
+  expect_children(in, {"Bucket", "StorageClass", "Account", "ReplicationTime", "Metrics"});
+  if (const auto* option = in.child("ReplicationTime"))
+    *rule.mutable_replication_time() = read_disabled(*option, "Time");
+  if (const auto* option = in.child("Metrics"))
+    *rule.mutable_metrics() = read_disabled(*option, "EventThreshold");
   const auto arn = trimmed(child_of(in, "Bucket").text);
   if (arn.starts_with(destination_arn))
     rule.set_destination(std::string(arn.substr(destination_arn.size())));
@@ -81,10 +135,11 @@ void read_replica_destination(const xml_element& in, replica_rule& rule) {
 }
 
 replica_rule read_replica_rule(const xml_element& in) {
-  refuse_elements(in, {"SourceSelectionCriteria", "ExistingObjectReplication"});
-  expect_children(in, {"ID", "Priority", "Prefix", "Filter", "Status", "Destination",
-                       "DeleteMarkerReplication"});
+  expect_children(
+      in, {"ID", "Priority", "Prefix", "Filter", "Status", "Destination", "DeleteMarkerReplication",
+           "SourceSelectionCriteria", "ExistingObjectReplication"});
   replica_rule rule;
+  read_replica_selection(in, rule);
   rule.set_enabled(has_enabled_status(in));
   if (const auto priority = number_in(in, "Priority")) {
     if (*priority < 0 || *priority > INT32_MAX)
@@ -153,10 +208,14 @@ std::string replication_document(const replication::Rules& rules) {
     if (rule.has_priority()) xml.number("Priority", rule.priority());
     xml.text("Status", rule.enabled() ? "Enabled" : "Disabled");
     write_replica_filter(xml, rule);
+    write_replica_selection(xml, rule);
     xml.open("Destination");
     xml.text("Bucket", std::string(destination_arn) + rule.destination());
     if (!rule.account().empty()) xml.text("Account", rule.account());
     if (!rule.storage_class().empty()) xml.text("StorageClass", rule.storage_class());
+    if (rule.has_replication_time())
+      write_disabled(xml, "ReplicationTime", rule.replication_time(), "Time");
+    if (rule.has_metrics()) write_disabled(xml, "Metrics", rule.metrics(), "EventThreshold");
     xml.close();
     xml.close();
   }

@@ -7,6 +7,7 @@
 #include "actors/s3_gateway/replication/configuration.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "messages/bucket_settings.hpp"
+#include "runtime/policy/facts.hpp"
 
 namespace dunlin::s3 {
 
@@ -15,7 +16,8 @@ static task<v1::QueryReply> ask_root_about(context& c, v1::PartitionQuery query)
 }
 
 /// Neither owning the bucket nor its policy allows this, and the role's true ARN is judged.
-static task<void> expect_role_passed(context& c, const std::string& arn) {
+/// Returns when the role was created.
+static task<std::int64_t> expect_role_passed(context& c, const std::string& arn) {
   v1::PartitionQuery query;
   query.mutable_get_user()->set_name(policy::holder_of_arn(policy::holder::role, arn));
   if (c.is_foreign() || accounts::of(query.get_user().name()) != c.account())
@@ -27,14 +29,18 @@ static task<void> expect_role_passed(context& c, const std::string& arn) {
                                                               found.user().particulars().path())
                                            : arn});
   wanted[0].facts.push_back({"iam:passedtoservice", "s3.amazonaws.com"});
+  for (const auto& one : policy::facts_of_resource(found.user().particulars()))
+    wanted[0].facts.push_back({one.key, one.value});
   auto without_bucket = c;
   without_bucket.what = &no_operation;
   co_await expect_rights(without_bucket, wanted);
   if (!found.has_user()) throw invalid_argument("Role", arn, "There is no such role.");
+  co_return found.user().created_ms();
 }
 
-static task<void> expect_destination(context& c, const std::string& name,
-                                     const std::string& account) {
+/// Returns the account of the destination, or nothing for a store.
+static task<std::string> expect_destination(context& c, const std::string& name,
+                                            const std::string& account) {
   const auto is_store = name.starts_with(replication::store_prefix);
   v1::PartitionQuery query;
   query.mutable_get_bucket()->set_name(name);
@@ -48,7 +54,8 @@ static task<void> expect_destination(context& c, const std::string& name,
     throw error("InvalidRequest", "Destination bucket must exist.");
   if (name == c.bucket.name())
     throw error("InvalidRequest", "The destination cannot be the bucket itself.");
-  const auto is_outside = is_store || accounts::of(found.buckets(0).owner()) != c.account();
+  const std::string owner(is_store ? "" : accounts::of(found.buckets(0).owner()));
+  const auto is_outside = owner != c.account();
   // A closer comparison would let the caller find out who owns a bucket.
   if (!account.empty() && !is_store &&
       (policy::account_named(account) == c.account()) == is_outside)
@@ -58,12 +65,29 @@ static task<void> expect_destination(context& c, const std::string& name,
     throw error(
         "InvalidRequest",
         "The bucket is pinned, so its destination must be a pinned bucket of the same region.");
-  if (is_outside || found.buckets(0).state() == v1::BucketRecord::ELSEWHERE) co_return;
+  if (is_outside || found.buckets(0).state() == v1::BucketRecord::ELSEWHERE) co_return owner;
   query.mutable_get_bucket_rules()->set_bucket_id(found.buckets(0).id());
   auto asking = ask(c, to_bucket(found.buckets(0).id()), query);
   const auto there = co_await asking;
   if (there.rules().versioning() != v1::BucketRules::ENABLED)
     throw error("InvalidRequest", "Destination bucket must have versioning enabled.");
+  co_return owner;
+}
+
+/// Storing a configuration again must not hand its versions to whoever has taken the name since.
+static void bind_to_account(replication::Rule& rule, const std::string& owner,
+                            const replication::Rules& former) {
+  const auto is_named = !rule.account().empty();
+  rule.set_bound_account(is_named ? std::string(policy::account_named(rule.account())) : owner);
+  const auto had_another_owner = [&](const replication::Rule& one) {
+    return one.destination() == rule.destination() && !one.bound_account().empty() &&
+           one.bound_account() != owner;
+  };
+  if (!is_named && !owner.empty() && std::ranges::any_of(former.all(), had_another_owner))
+    throw error("InvalidRequest",
+                "The destination " + rule.destination() +
+                    " does not belong to the account that the stored rule expects. If that is "
+                    "intended, name its owner as the Account of the Destination.");
 }
 
 task<void> get_replication(context& c) {
@@ -77,18 +101,24 @@ task<void> get_replication(context& c) {
 
 task<void> put_replication(context& c) {
   const auto configuration = co_await read_body_as(c, "ReplicationConfiguration");
-  const auto rules = read_replication(configuration);
+  auto rules = read_replication(configuration);
   co_await ask_home(c);
-  co_await expect_role_passed(c, rules.role());
+  const auto role_created_ms = co_await expect_role_passed(c, rules.role());
+  rules.set_role_created_ms(role_created_ms);
   const auto stored = co_await rules_of_bucket(c);
   // Terraform tries again if it finds these very words.
   if (stored.versioning() != v1::BucketRules::ENABLED)
     throw error("InvalidRequest",
                 "Versioning must be 'Enabled' on the bucket to apply a replication configuration");
-  std::set<std::string> checked;
-  for (const auto& rule : rules.all())
-    if (checked.insert(rule.destination()).second)
-      co_await expect_destination(c, rule.destination(), rule.account());
+  replication::Rules former;
+  former.ParseFromString(stored.replication());
+  std::map<std::string, std::string> owners;
+  for (auto& rule : *rules.mutable_all()) {
+    const auto [owner, is_first] = owners.try_emplace(rule.destination());
+    if (is_first)
+      owner->second = co_await expect_destination(c, rule.destination(), rule.account());
+    bind_to_account(rule, owner->second, former);
+  }
   // The replicators find the bucket by this mark, so it comes first.
   co_await put_setting(c, v1::BucketSetting::REPLICATION, std::string());
   v1::BucketRules wanted;

@@ -6,6 +6,7 @@
 #include "tests/trials/findings.hpp"
 #include "tests/trials/regions/proxy_reader.hpp"
 #include "tests/trials/regions/site_clients.hpp"
+#include "tests/trials/regions/two_way_workload.hpp"
 #include "tests/trials/register_workload.hpp"
 #include "tests/trials/separate_trial.hpp"
 
@@ -56,12 +57,7 @@ private:
 
   void prepare() {
     world_.must(first_site, "PUT", "/plain");
-    if (one_in(2))
-      world_.must(first_site, "PUT", "/plain?encryption=",
-                  "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><"
-                  "SSEAlgorithm>AES256"
-                  "</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></"
-                  "ServerSideEncryptionConfiguration>");
+    if (one_in(2)) world_.encrypt_by_default(first_site, "plain");
     world_.make_versioned(first_site, "kept");
     world_.make_versioned(second_site, "mirror");
     create_file_bucket(world_, "tree");
@@ -72,6 +68,7 @@ private:
     if (one_in(2)) world_.order_region(second_site, "promote");
     if (one_in(2)) world_.split(first_site, "tree", "/80");
     if (one_in(2)) world_.split(first_site, "plain", "m");
+    two_ways_.begin();
     clients_.begin({first_site, second_site});
     for (const auto* bucket : protected_buckets)
       world_.give(first_site, standby_order(ReplicationOrder::ADD, bucket, second_site, one_in(3)),
@@ -162,13 +159,15 @@ private:
       world_.resume(name);
     faults.end();
     clients_.stop();
+    two_ways_.stop();
     report_.faults.insert(faults.counts().begin(), faults.counts().end());
     report_.story = faults.story();
     // Each request has a time limit, and none may outlive its workload.
-    const auto has_ended =
-        world_.time().run_until([&] { return clients_.finished() && registers.finished(); }, 30min);
+    const auto has_ended = world_.time().run_until(
+        [&] { return clients_.finished() && registers.finished() && two_ways_.finished(); }, 30min);
     DUNLIN_ASSERT(has_ended);
     found_.add_all("owners", registers.check_all());
+    found_.add_all("two ways", two_ways_.check());
   }
 
   /// Returns a shipment that is right now, and wrong once the key has been written.
@@ -357,6 +356,7 @@ private:
   trial_report& report_;
   std::mt19937_64 random_;
   site_clients clients_{world_};
+  two_way_workload two_ways_{world_};
   proxy_reader proxy_{world_, first_site};
   std::shared_ptr<bool> is_faulty_ = std::make_shared<bool>(true);
   std::shared_ptr<int> open_orders_ = std::make_shared<int>(0);

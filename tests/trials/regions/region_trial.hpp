@@ -1,4 +1,4 @@
-/// REGION TRIAL: two regions with standbys, a replication rule and a metadata proxy. They go
+/// REGION TRIAL: two regions with standbys, replication rules and a metadata proxy. They go
 /// through faults and switches, then one region is lost, returns, and becomes the standby.
 #pragma once
 

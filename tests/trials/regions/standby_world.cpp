@@ -110,8 +110,12 @@ std::string replication_configuration(const std::string& rules) {
          "</ReplicationConfiguration>";
 }
 
-standby_world::standby_world(std::uint64_t seed, int nodes, const std::string& region_keys)
+standby_world::standby_world(std::uint64_t seed, int nodes, const std::string& region_keys,
+                             std::uint32_t release)
     : virtual_cluster(seed, site_knobs(nodes, region_keys)) {
+  for (const auto& region : {first_site, second_site})
+    for (const auto& name : nodes_of(region))
+      set_release(name, release);
   start_all();
   if (!wait_until_ready(30s)) throw std::runtime_error{"the regions are not ready"};
   time().run_for(1s);
@@ -217,6 +221,13 @@ void standby_world::make_versioned(const std::string& region, const std::string&
   must(region, "PUT", "/" + bucket);
   must(region, "PUT", "/" + bucket + "?versioning=",
        "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
+}
+
+void standby_world::encrypt_by_default(const std::string& region, const std::string& bucket) {
+  must(region, "PUT", "/" + bucket + "?encryption=",
+       "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
+       "<SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule>"
+       "</ServerSideEncryptionConfiguration>");
 }
 
 void standby_world::make_role() {

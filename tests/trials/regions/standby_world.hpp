@@ -22,7 +22,8 @@ std::string replication_configuration(const std::string& rules);
 
 class standby_world : public virtual_cluster {
 public:
-  explicit standby_world(std::uint64_t seed, int nodes = 1, const std::string& region_keys = {});
+  explicit standby_world(std::uint64_t seed, int nodes = 1, const std::string& region_keys = {},
+                         std::uint32_t release = newest_release);
 
   /// No answer is a refusal for now.
   void give(const std::string& region, const ReplicationOrder& what,
@@ -44,6 +45,7 @@ public:
   std::string iam(const std::string& form);
 
   void make_versioned(const std::string& region, const std::string& bucket);
+  void encrypt_by_default(const std::string& region, const std::string& bucket);
   /// Creates the role "copier", which may do everything with S3.
   void make_role();
   void add_standby(const std::string& bucket, bool synchronous = false,
