@@ -13,6 +13,7 @@ task<role_rights> role_rights::read(site& at, std::string arn) {
   role_rights made;
   const auto name = policy::holder_of_arn(policy::holder::role, arn);
   made.role_ = co_await at.find_user(name);
+  made.region_ = at.options.region;
   made.session_.set_name("s3-replication");
   made.session_.set_issued_ms(at.wall_ms());
   std::vector<v1::PartitionQuery> queries;
@@ -35,7 +36,6 @@ task<role_rights> role_rights::read(site& at, std::string arn) {
 role_rights role_rights::in(const v1::BucketRecord& bucket) const {
   auto made = *this;
   made.bucket_ = bucket.name();
-  made.region_ = bucket.region();
   made.is_newer_ = role_.born() > bucket.policy_tick() ||
                    std::ranges::count(bucket.reused_names(), role_.name()) > 0;
   const auto& account = made.bucket_account_ = accounts::of(bucket.owner());
