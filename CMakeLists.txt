@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 # The first number is the release that partitions speak of (decision 0019, newest_release).
-project(dunlin VERSION 18.0.0 DESCRIPTION "S3-compatible object store in which every moving part is an actor" LANGUAGES CXX)
+project(dunlin VERSION 19.0.0 DESCRIPTION "S3-compatible object store in which every moving part is an actor" LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/cmake)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -14,7 +14,7 @@ find_package(CAF REQUIRED)
 find_package(Protobuf REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
 find_package(SQLite3 REQUIRED)
-find_package(Boost 1.81 REQUIRED COMPONENTS json)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 find_package(pugixml REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(CLI11 REQUIRED)

@@ -25,6 +25,8 @@ endforeach()
 dunlin_test_program(feature CASES)
 add_subdirectory(damage)
 dunlin_test_program(damage CASES)
+add_subdirectory(guards)
+dunlin_test_program(guard CASES)
 add_subdirectory(modules)  # It adds a module to its whole process.
 dunlin_test_program(module CASES)
 add_subdirectory(scenarios)

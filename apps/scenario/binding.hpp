@@ -2,10 +2,9 @@
 /// Internal to apps/scenario.
 #pragma once
 
+#include "apps/scenario/lua_api.hpp"
 #include "apps/scenario/lua_message.hpp"
 #include "apps/scenario/primitives.hpp"
-
-#include <lua.hpp>
 
 #include <algorithm>
 #include <cctype>

@@ -1,10 +1,10 @@
 #include "apps/scenario/lua_message.hpp"
 
+#include "apps/scenario/lua_api.hpp"
 #include "runtime/topology/spelling.hpp"
 
 #include <fmt/format.h>
 #include <google/protobuf/descriptor.h>
-#include <lua.hpp>
 
 #include <set>
 #include <stdexcept>

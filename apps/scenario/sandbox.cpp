@@ -1,7 +1,8 @@
 #include "apps/scenario/sandbox.hpp"
 
+#include "apps/scenario/lua_api.hpp"
+
 #include <fmt/format.h>
-#include <lua.hpp>
 
 #include <cstdlib>
 #include <new>

@@ -1,12 +1,12 @@
 #include "apps/scenario/stage.hpp"
 
+#include "apps/scenario/lua_api.hpp"
 #include "apps/scenario/primitives.hpp"
 #include "apps/scenario/vocabulary.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <lua.hpp>
 
 #include <utility>
 

@@ -5,7 +5,12 @@ target_compile_features(dunlin_options INTERFACE cxx_std_20)
 # taken only by who has the options that it was made with.
 set(DUNLIN_SHAREABLE -fPIC -fvisibility=hidden -fvisibility-inlines-hidden)
 target_compile_options(dunlin_options INTERFACE ${DUNLIN_SHAREABLE})
-target_compile_options(dunlin_options INTERFACE -Wall -Wextra -Wpedantic -Werror -Wno-missing-field-initializers)
+# The code is kept free of warnings on Debian 12. Elsewhere, a warning from a newer compiler or library must not stop the build.
+cmake_host_system_information(RESULT system QUERY DISTRIB_ID DISTRIB_VERSION_ID)
+if(system STREQUAL "debian;12")
+  set(strict -Werror)
+endif()
+target_compile_options(dunlin_options INTERFACE -Wall -Wextra -Wpedantic ${strict} -Wno-missing-field-initializers)
 set(DUNLIN_COLD_OPTIONS $<$<CONFIG:Release>:-O1>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   # clang's -Og is the same as -O1, which spends a third of its time on the results of inlining.

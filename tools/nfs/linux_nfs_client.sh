@@ -23,7 +23,7 @@
 # tools/setup installs the programs that it needs.
 # The first run downloads the kernel, busybox-static and rpc.gssd, and keeps what it needs of them in
 # $NFS_RIG (default build/nfs-rig); nothing is installed, and root is not needed.
-# NFS_KERNEL=linux-image-amd64 takes Debian's older kernel; the cloud kernels lack 9p.
+# NFS_KERNEL=linux-image-amd64 takes Debian 12's older kernel; the cloud kernels lack 9p.
 set -euo pipefail
 
 fail() { echo "linux_nfs_client.sh: $*" >&2; exit 125; }
@@ -46,17 +46,21 @@ done
 
 # ---- once: the kernel, and a first file system with its modules ----
 
-kernel=${NFS_KERNEL:-linux-image-6.12-amd64}
+kernel=linux-image-amd64
+! grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release || kernel=linux-image-6.12-amd64
+kernel=${NFS_KERNEL:-$kernel}
 rig=$(realpath -m "${NFS_RIG:-$(dirname "$0")/../../build/nfs-rig}")/$kernel
 
 prepare() {
-  local PATH=$PATH:/usr/sbin:/sbin version module package
+  local PATH=$PATH:/usr/sbin:/sbin version module package libraries
   rm -rf "$rig/new" && mkdir -p "$rig/new/first"/{bin,modules,host,changes,root} && cd "$rig/new"
-  apt-get -qq download busybox-static nfs-common libevent-core-2.1-7 libnfsidmap1 libtirpc3 \
+  mapfile -t libraries < <(apt-cache depends nfs-common | awk '/Depends: lib(event|nfsidmap|tirpc)/ { print $2 }')
+  apt-get -qq download busybox-static nfs-common "${libraries[@]}" \
     "$(apt-cache depends "$kernel" | awk '/Depends: linux-image/ { print $2; exit }')"
-  dpkg-deb -x busybox-static*.deb all
+  mkdir -p all/usr/{bin,lib} && ln -s usr/bin usr/lib all/
+  dpkg-deb --fsys-tarfile busybox-static*.deb | tar -x -C all --keep-directory-symlink
   for package in nfs-common*.deb lib*.deb; do dpkg-deb -x "$package" "$rig/gssd"; done
-  dpkg-deb --fsys-tarfile linux-image*.deb | tar -x -C all --wildcards './boot/vmlinuz*' \
+  dpkg-deb --fsys-tarfile linux-image*.deb | tar -x -C all --keep-directory-symlink --wildcards './boot/vmlinuz*' \
     '*/modules.builtin*' '*/modules.order' '*/kernel/'{crypto,fs,net,drivers/virtio}/'*' \
     '*/kernel/drivers/net/'{virtio_net,net_failover}'.ko*'
   version=$(basename all/lib/modules/*)

@@ -16,7 +16,7 @@ namespace dunlin {
 // ones; 11: ACLs, websites, five more checksums, modules; 12: file buckets; 13: files across
 // partitions; 14: storage classes; 15: events; 16: replication; 17: tenants, pools; 18: the list
 // of lost objects.
-constinit const std::uint32_t newest_release = 18;
+constinit const std::uint32_t newest_release = 19;
 
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
