@@ -120,7 +120,8 @@ int run_bucket(const bucket_words& words, const order_client& client) {
   }
   if (order.action() == BucketOrder::LIST_ALL &&
       all.refusal().find("LIST_ALL") != std::string::npos) {
-    complain("this node's release lists only file buckets");
+    complain("this node's release lists only the file buckets, of all tenants");
+    if (!words.tenant.empty()) return failed;
     order.set_action(BucketOrder::LIST);
     all = give_whole_order(client, order);
   }

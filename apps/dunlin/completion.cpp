@@ -24,22 +24,31 @@ std::vector<std::string> node_names(const std::vector<std::string>& words) {
   return names;
 }
 
+/// Includes the options of its groups, which are subcommands without a name.
+std::vector<const CLI::Option*> all_options(const CLI::App& of) {
+  auto all = of.get_options();
+  for (const auto* group :
+       of.get_subcommands([](const auto* one) { return one->get_name().empty(); }))
+    std::ranges::copy(group->get_options(), std::back_inserter(all));
+  return all;
+}
+
 const CLI::Option* option_named(const CLI::App& of, const std::string& word) {
-  for (const auto* option : of.get_options())
+  for (const auto* option : all_options(of))
     if (option->check_name(word)) return option;
   return nullptr;
 }
 
 std::vector<std::string> options_of(const CLI::App& command) {
   std::vector<std::string> names;
-  for (const auto* option : command.get_options())
+  for (const auto* option : all_options(command))
     for (const auto& name : option->get_lnames())
       names.push_back("--" + name);
   return names;
 }
 
 std::vector<const CLI::App*> subcommands_of(const CLI::App& command) {
-  return command.get_subcommands([](const CLI::App*) { return true; });
+  return command.get_subcommands([](const CLI::App* one) { return !one->get_name().empty(); });
 }
 
 const CLI::App* subcommand_named(const CLI::App& command, const std::string& word) {
@@ -99,6 +108,7 @@ std::vector<std::string> completions(const CLI::App& app, const std::vector<std:
       found.push_back(one->get_name());
   std::erase_if(found, [&](const std::string& word) { return !word.starts_with(last); });
   std::sort(found.begin(), found.end());
+  found.erase(std::unique(found.begin(), found.end()), found.end());
   return found;
 }
 

@@ -83,6 +83,10 @@ account_output put_grant(const grant_words& grant, const account_client& account
 }
 
 account_output remove_grant(const grant_words& grant, const account_client& account) {
+  const auto policy = grant.named().at("PolicyName");
+  if (std::ranges::none_of(account.iam("ListUserPolicies", {{"UserName", grant.user}}),
+                           [&](const auto& one) { return one.at("") == policy; }))
+    throw std::runtime_error(grant.user + " has no grant for " + grant.bucket);
   account.iam("DeleteUserPolicy", grant.named());
   return {fmt::format("removed the grant of {} for {}\n", grant.user, grant.bucket),
           {{"removed", grant.bucket}}};

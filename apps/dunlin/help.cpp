@@ -14,8 +14,9 @@ namespace dunlin::commands {
 
 namespace {
 
+/// CLI11 keeps a group of options as a subcommand without a name.
 std::vector<const CLI::App*> children_of(const CLI::App& command) {
-  return command.get_subcommands([](const CLI::App*) { return true; });
+  return command.get_subcommands([](const CLI::App* one) { return !one->get_name().empty(); });
 }
 
 const CLI::App* child_named(const CLI::App& command, const std::string& name) {

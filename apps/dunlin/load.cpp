@@ -125,7 +125,9 @@ std::optional<std::string> load_token(const topology::cluster& of, const std::st
   complain(
       token.error() == ec::not_found
           ? fmt::format("{} is not there: the cluster was never up; run: dunlin up {}", path, file)
-          : fmt::format("cannot read the admin token {}: {}", path, to_string(token.error())));
+          : fmt::format("cannot read the admin token {}: {}", path,
+                        token.error() == ec::damaged ? "it must hold the token on one line"
+                                                     : to_string(token.error())));
   return {};
 }
 

@@ -13,6 +13,7 @@
 #include "runtime/kerberos/context.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/oidc/key_source.hpp"
+#include "runtime/outlets/checks.hpp"
 #include "runtime/sockets/tls_context.hpp"
 
 #include <fmt/format.h>
@@ -51,6 +52,9 @@ public:
   /// These need no file, so they hold on every machine.
   void look_at_cluster() {
     look_at_classes();
+    for (const auto& one : set_.targets)
+      if (auto doubt = outlets::doubt_about(one); !doubt.empty())
+        add_once(found.warnings, std::move(doubt));
     constexpr std::string_view discovery = "/.well-known/openid-configuration";
     for (const auto& one : set_.oidc)
       if (const auto at = one.issuer.find(discovery); at != std::string::npos)
@@ -66,6 +70,7 @@ public:
     look_at_secrets(has_run);
     look_at_certificates(self);
     if (self.roles.contains(role::access)) look_at_sign_in(self);
+    look_at_targets(self);
     look_at_folders(self);
     if (has_run && is_running(self)) return;
     if (is_on_this_machine(self)) look_at_addresses(self);
@@ -120,7 +125,11 @@ private:
           "{} is not a bundle of node {}: it needs ca.pem, certificate.pem and key.pem that "
           "belong together",
           folder, self.name);
-    if (!assembly::read_mark(of_, self.name))
+    const auto mark = assembly::read_mark(of_, self.name);
+    if (mark && *mark && !has_run && !assembly::misfits(of_, **mark).empty())
+      add_once(found.warnings,
+               "the file has changed since `dunlin init`; run that again before `dunlin node`");
+    if (!mark)
       fail(
           "{} is damaged; run `dunlin init --found` if the cluster has never run, and otherwise "
           "remove the file",
@@ -181,6 +190,15 @@ private:
         fail("oidc.jwks_file of {}: {}", one.issuer, why.what());
       }
     }
+  }
+
+  /// Leaders deliver events, and queues publish feeds. Every node may use the carrier.
+  void look_at_targets(const topology::node& self) {
+    const auto publishes = self.roles.contains(role::database) || self.roles.contains(role::queue);
+    for (const auto& one : set_.targets)
+      if (publishes || one.name == set_.queue.carrier)
+        for (auto& flaw : outlets::flaws_of(one))
+          add_once(found.failures, std::move(flaw));
   }
 
   /// A node creates its own folder, but never that of a disk, which may be a missing mount.

@@ -68,11 +68,12 @@ account_output list_access_keys(const user_words& words, const account_client& a
   boost::json::array all;
   for (const auto& one : account.iam("ListAccessKeys", words.named())) {
     const auto is_active = one.at("Status") == "Active";
+    const auto& created = one.at("CreateDate");
     text += fmt::format("{}  {:<8}  created {}\n", one.at("AccessKeyId"),
-                        is_active ? "active" : "inactive", one.at("CreateDate"));
-    all.push_back(boost::json::object{{"access_key", one.at("AccessKeyId")},
-                                      {"active", is_active},
-                                      {"created", one.at("CreateDate")}});
+                        is_active ? "active" : "inactive",
+                        created.starts_with("1970") ? "with the cluster" : created);
+    all.push_back(boost::json::object{
+        {"access_key", one.at("AccessKeyId")}, {"active", is_active}, {"created", created}});
   }
   return {all.empty() ? words.user + " has no keys\n" : text, {{"keys", all}}};
 }

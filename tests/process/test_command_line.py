@@ -20,6 +20,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.support.brokers import Webhook  # noqa: E402
 from tests.support.certificate import self_signed  # noqa: E402
 from tests.support.cluster import BINARY, Cluster, free_ports, wait_for  # noqa: E402
+from tests.support.world import WEST, World  # noqa: E402
 
 MARK = "\ufeff"
 KEY_SET = '{"keys": [{"kty": "EC", "crv": "P-256", "x": "AA", "y": "AA"}]}'
@@ -50,7 +51,7 @@ class FileWord(InAFolder):
     WITHOUT_CLUSTER = {"proxy", "get", "put", "ls", "version", "serve", "ready", "balance what-if",
                        "backup list", "backup keys", "backup verify", "backup prune"}
     WORDS = {"KEY=VALUE...": "mode=bounded", "REQUEST...": "0123456789ABCDEF", "ID": "1", "PLAN": "space", "DUTY": "draining",
-             "SCENARIO": "steps.lua", "ARCHIVE": "/nowhere/archive", "URL": "https://localhost/store"}
+             "SCENARIO": "steps.lua", "MAPPING": "GLACIER=cold", "ARCHIVE": "/nowhere/archive", "URL": "https://localhost/store"}
     OPTIONS = {"bucket export": "--closed", "partition split": "--at b/k", "pool run": "--start true --stop true",
                "tenant price": "--gib-month 1 --million-reads 1 --million-writes 1 --gib-sent 1", "admin quota set": "--bytes 1G",
                "class add": "--copies 1", "node": "n1"}
@@ -105,6 +106,7 @@ class FileWord(InAFolder):
         self.assertIn("[FILE] BUCKET", self.dunlin("bucket", "create", "--help"))
         self.assertEqual(self.dunlin("complete", "grant", "").split(), ["add", "list", "remove"])
         self.assertEqual(self.dunlin("complete", "node", "drain", "n", DUNLIN_CLUSTER=str(self.file)).split(), ["n1"])
+        self.assertEqual(self.dunlin("complete", "bucket", "create", "--cl").split(), ["--class", "--clients", "--closed"])
         self.assertEqual(self.dunlin("complete", "class", "remove", self.file, ""), "")
 
 
@@ -206,6 +208,21 @@ class Accounts(InAFolder):
         self.assertEqual(len(listed()), len(many))
 
 
+class Regions(InAFolder):
+    def test_users_are_made_at_home_and_buckets_are_deleted_where_they_are(self):
+        world = World(nodes=1)
+        self.addCleanup(world.close)
+        world.up()
+        east, west = world.east.file, world.west.file
+        self.dunlin("bucket", "create", west, "far")
+        self.dunlin("user", "create", west, "alice")
+        self.dunlin("grant", "add", east, "alice", "far")
+        self.assertEqual(self.dunlin("grant", "list", west, "alice"), "alice may read and write far/*\n")
+        self.assertEqual(self.dunlin("bucket", "list", east), f"far: bucket; in region {WEST}\n")
+        self.assertIn("another region", self.dunlin("bucket", "delete", east, "far", code=1))
+        self.dunlin("bucket", "delete", west, "far")
+
+
 class Check(InAFolder):
     def with_keys(self, of_node="", tables=""):
         self.file.write_text(self.plain + of_node + "\n" + tables)
@@ -262,6 +279,9 @@ class Check(InAFolder):
         self.with_keys(tables='[[oidc]]\nissuer = "https://localhost/realm/.well-known/openid-configuration"\naudiences = "a"')
         self.fails('write issuer = "https://localhost/realm"')
         self.with_keys()
+        self.dunlin("init", self.file)
+        self.file.write_text(self.plain.replace("partitions = 1", "partitions = 2"))
+        self.assertIn("has changed since `dunlin init`", self.dunlin("check", self.file))
         with socket.create_server(("127.0.0.1", self.cluster.ports["n1"]["s3"])):
             self.assertIn("another process listens there", self.dunlin("check", self.file))
 
@@ -313,7 +333,7 @@ class AsPeopleWrite(InAFolder):
         self.assertIn(f"{self.folder}/key", self.dunlin("backup", "list", "archive", "--key-file=~/key", code=2))
 
     def test_a_scenario_from_windows(self):
-        (self.folder / "steps.lua").write_bytes('print("für dich")\r\n'.encode("utf-16"))
+        (self.folder / "steps.lua").write_bytes('print("für dich")\r\nexpect(true)\r\n'.encode("utf-16"))
         self.assertIn("für dich", self.dunlin("run", self.file, "steps.lua", "--seed", "1", "--cpu", "2m"))
 
     def test_a_cluster_whose_files_were_all_saved_by_notepad(self):
@@ -349,4 +369,4 @@ class AsPeopleWrite(InAFolder):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(warnings="ignore")
