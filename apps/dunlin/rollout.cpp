@@ -22,17 +22,6 @@ std::string refusal_for(const node_id& name, const stop_answer& answer) {
   return fmt::format("{} cannot be stopped now: {}", name, fmt::join(answer.obstacles, "; "));
 }
 
-std::vector<std::string> later_releases(const cluster_view& now, std::string_view version) {
-  std::vector<std::string> all;
-  const auto own = release_of(version);
-  const auto later = std::ranges::find_if(
-      now.partitions, [&](const partition_view& one) { return one.release > own; });
-  if (later != now.partitions.end())
-    all.push_back(fmt::format("partition {} has agreed to release {}, which {} cannot read",
-                              later->id, later->release, version));
-  return all;
-}
-
 /// Paths say nothing where the node has read its file in another place.
 void object_to_dropped_disks(const topology::cluster& of, const node_view& node, rollout& plan) {
   const auto* meant = of.find(node.name);
@@ -51,6 +40,17 @@ std::uint32_t release_of(std::string_view version) {
   std::uint32_t release = 0;
   std::from_chars(version.begin(), version.end(), release);
   return release;
+}
+
+std::vector<std::string> later_releases(const cluster_view& now, std::string_view version) {
+  std::vector<std::string> all;
+  const auto own = release_of(version);
+  const auto later = std::ranges::find_if(
+      now.partitions, [&](const partition_view& one) { return one.release > own; });
+  if (later != now.partitions.end())
+    all.push_back(fmt::format("partition {} has agreed to release {}, which {} cannot read",
+                              later->id, later->release, version));
+  return all;
 }
 
 rollout plan_rollout(const topology::cluster& of, const cluster_view& now,

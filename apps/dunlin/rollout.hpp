@@ -12,6 +12,9 @@ namespace dunlin::commands {
 /// "6.0.0" is 6; nodes that tell no version are of one before 3.
 std::uint32_t release_of(std::string_view version);
 
+/// Returns why a program of this version cannot read the cluster's data, or nothing if it can.
+std::vector<std::string> later_releases(const cluster_view& now, std::string_view version);
+
 struct rollout {
   std::vector<node_id> order;
   std::vector<std::string> objections;  ///< nothing is begun

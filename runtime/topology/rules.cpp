@@ -65,6 +65,11 @@ void unique_names(const draft& file, report& mistakes) {
   }
 }
 
+/// Nodes whose control addresses have different hosts are taken to run on different machines.
+std::string machine_of(const draft_node& node) {
+  return node.value.control.loopback() ? "" : node.value.control.host;
+}
+
 void unique_addresses(const draft& file, report& mistakes) {
   std::map<std::string, std::string> seen;
   for (const auto& node : file.nodes)
@@ -73,8 +78,10 @@ void unique_addresses(const draft& file, report& mistakes) {
       if (!where) continue;
       const auto owner = fmt::format("{} of {}", plane, show(node));
       // localhost is 127.0.0.1 for anyone who binds it.
-      const auto text =
+      auto text =
           endpoint{where->host == "localhost" ? "127.0.0.1" : where->host, where->port}.text();
+      // Commands dial the admin address, so it must lead to one node even if it is a wildcard.
+      if (wildcard(*where) && where != &node.value.admin) text += " on " + machine_of(node);
       const auto [first, fresh] = seen.emplace(text, owner);
       if (!fresh)
         mistakes.add(
@@ -87,7 +94,8 @@ void unique_addresses(const draft& file, report& mistakes) {
 void unique_folders(const draft& file, report& mistakes) {
   std::map<std::string, std::string> seen;
   for (const auto& node : file.nodes) {
-    const auto [first, fresh] = seen.emplace(node.value.folder, show(node));
+    const auto [first, fresh] =
+        seen.emplace(machine_of(node) + ":" + node.value.folder, show(node));
     if (fresh) continue;
     const auto where = node.places.find("folder");
     if (where == node.places.end()) continue;  // follows from a duplicate name, already told
@@ -132,11 +140,12 @@ void door(const draft& file, const std::string& plane, const endpoint& where, pl
     mistakes.add(here,
                  fmt::format("NFS on {} would be open to the network without TLS", where.text()),
                  "use a loopback address, or say insecure = true under [nfs]");
-  if (plane == "console" && options.s3_certificate.empty())
+  if (plane == "console" && options.s3_certificate.empty() && !options.console.insecure)
     mistakes.add(
         here,
         fmt::format("the console on {} would be open to the network without TLS", where.text()),
-        "use a loopback address, or give certificate and key under [s3]");
+        "use a loopback address, give certificate and key under [s3], or say insecure = true under "
+        "[console]");
   if (plane == "admin" && !file.admin_insecure)
     mistakes.add(here,
                  fmt::format("admin on {} would be open to the network without TLS", where.text()),

@@ -1,0 +1,188 @@
+#include "apps/dunlin/kubernetes/controller.hpp"
+
+#include "apps/assembly/cluster_files.hpp"
+#include "apps/dunlin/kubernetes/founding.hpp"
+#include "apps/dunlin/kubernetes/keys.hpp"
+#include "apps/dunlin/steward_line.hpp"
+#include "runtime/crypto/hash.hpp"
+#include "runtime/observe/log.hpp"
+#include "runtime/observe/version.hpp"
+
+#include <fmt/format.h>
+#include <boost/algorithm/string/replace.hpp>
+
+#include <stdexcept>
+
+namespace dunlin::kubernetes {
+
+namespace {
+
+constexpr std::chrono::seconds node_timeout{3};
+
+/// Returns the topology file: the chart's settings, and its node section once for each pod.
+std::string topology_text(const release& of, const text_map& goal, std::size_t pods,
+                          std::size_t founded_copies) {
+  auto text = boost::replace_all_copy(goal.at("dunlin/settings"), "\"{copies}\"",
+                                      std::to_string(founded_copies));
+  for (std::size_t i = 0; i < pods; ++i) {
+    const auto node = boost::replace_all_copy(goal.at("dunlin/node"), "{name}", of.pod(i));
+    text += "\n" + boost::replace_all_copy(node, "{ordinal}", std::to_string(i));
+  }
+  return text;
+}
+
+json::object& object_in(json::object& parent, std::string_view key) {
+  auto& child = parent[key];
+  return child.is_object() ? child.get_object() : child.emplace_object();
+}
+
+}  // namespace
+
+std::vector<pod> list_pods(api& server, const release& of, const json::value& stateful_set) {
+  const auto selector = "app.kubernetes.io/component=node,dunlin/cluster=" + of.name;
+  const auto listed = server.get("pods?labelSelector=" + s3_client::url_encoded(selector));
+  std::vector<pod> all;
+  for (const auto& item : list_at(listed.value(), "/items")) {
+    auto& one =
+        all.emplace_back(pod{text_at(item, "/metadata/name"), text_at(item, "/metadata/uid")});
+    one.is_terminating = !text_at(item, "/metadata/deletionTimestamp").empty();
+    one.is_outdated = text_at(item, "/metadata/labels/controller-revision-hash") !=
+                      text_at(stateful_set, "/status/updateRevision");
+    for (const auto& condition : list_at(item, "/status/conditions"))
+      if (text_at(condition, "/type") == "Ready")
+        one.is_ready = text_at(condition, "/status") == "True";
+  }
+  return all;
+}
+
+void evict(api& server, const pod& one) {
+  json::object eviction{{"apiVersion", "policy/v1"}, {"kind", "Eviction"}};
+  object_in(eviction, "metadata")["name"] = one.name;
+  object_in(object_in(eviction, "deleteOptions"), "preconditions")["uid"] = one.uid;
+  server.post("pods/" + one.name + "/eviction", eviction);
+}
+
+controller::controller(release of, std::string revision)
+    : of_{std::move(of)}, revision_{std::move(revision)}, server_{of_.account} {}
+
+topology::cluster controller::publish_topology(const text_map& goal, const shape& wanted,
+                                               bool is_running) {
+  const auto text = topology_text(of_, goal, wanted.pods, wanted.founded_copies);
+  auto outcome = topology::read_text(text, of_.topology_file());
+  if (!outcome.read) {
+    const auto& first = outcome.mistakes.front();
+    throw std::runtime_error(
+        fmt::format("the settings were not applied: {}; {}", first.text, first.mend));
+  }
+  const auto stored = server_.get("configmaps/" + of_.topology());
+  auto data = data_of(stored);
+  // Nodes that do not run may be waiting for exactly this correction.
+  if (is_running && data["cluster.toml"] != text)
+    if (const auto former = topology::read_text(data["cluster.toml"], of_.topology_file()).read)
+      for (const auto& one : assembly::disagreements(*outcome.read, assembly::make_layout(*former)))
+        throw std::runtime_error("the settings were not applied: " + one);
+  server_.store("ConfigMap", of_.topology(), of_.name, stored,
+                {{"cluster.toml", text},
+                 {"pods", std::to_string(wanted.pods)},
+                 {"founded-copies", std::to_string(wanted.founded_copies)}});
+  write_text_file(of_.topology_file(), text);
+  return std::move(*outcome.read);
+}
+
+/// The Secret comes last, because no pod starts before it exists.
+controller::shape controller::provision(const json::value& set, const text_map& goal,
+                                        situation& now) {
+  const auto is_running = std::ranges::any_of(now.pods, &pod::is_ready);
+  const auto secret = server_.get("secrets/" + of_.keys());
+  auto keys = known_keys(of_, secret);
+  const auto lacking = missing_key(keys);
+  const auto is_new = !lacking.empty();
+  if (is_new && (secret || is_running || goal.at("dunlin/found") != "true" ||
+                 is_any_permit_claimed(server_, of_)))
+    throw std::runtime_error(
+        fmt::format("the cluster exists already, so its keys are not generated again: restore the "
+                    "Secret {}, which must have {}",
+                    of_.keys(), lacking));
+  if (is_new) generate_missing_keys(of_, keys);
+  const auto encoded = install_keys(of_, std::move(keys));
+
+  shape wanted{now.wanted, now.wanted >= now.copies ? now.copies : 1};
+  if (auto kept = data_of(server_.get("configmaps/" + of_.topology())); !is_new && !kept.empty()) {
+    wanted.pods = std::max<std::size_t>(wanted.pods, std::stoul(kept.at("pods")));
+    wanted.founded_copies = std::stoul(kept.at("founded-copies"));
+  } else if (!is_new) {
+    wanted.pods = std::max<std::size_t>(wanted.pods, number_at(set, "/spec/replicas"));
+  }
+  now.file = publish_topology(goal, wanted, is_running);
+  if (is_new) issue_permits(server_, of_, now.file);
+  server_.store("Secret", of_.keys(), of_.name, secret, encoded);
+  return wanted;
+}
+
+/// The pods become outdated only here, after the new settings were published. Returns whether the
+/// StatefulSet's status is up to date.
+bool controller::adjust_stateful_set(json::value set, const text_map& goal, std::size_t pods) {
+  const auto before = set;
+  const auto digest = crypto::sha256::of(goal.at("dunlin/settings") + goal.at("dunlin/node"));
+  auto& spec = object_in(set.as_object(), "spec");
+  spec["replicas"] = static_cast<std::int64_t>(pods);
+  object_in(object_in(object_in(spec, "template"), "metadata"), "annotations")["dunlin/settings"] =
+      crypto::hex(digest).substr(0, 16);
+  if (set == before)
+    return number_at(set, "/status/observedGeneration") == number_at(set, "/metadata/generation");
+  server_.put("statefulsets/" + of_.name, set);
+  return false;
+}
+
+void controller::set_budget(bool can_spare_a_pod) {
+  const auto path = "poddisruptionbudgets/" + of_.name;
+  auto budget = server_.get(path);
+  if (!budget) throw std::runtime_error("the PodDisruptionBudget " + of_.name + " is missing");
+  auto& allowed = object_in(budget->as_object(), "spec")["maxUnavailable"];
+  const json::value wanted = can_spare_a_pod ? 1 : 0;
+  if (std::exchange(allowed, wanted) != wanted) server_.put(path, *budget);
+}
+
+std::string controller::reconcile() {
+  const auto set = server_.get("statefulsets/" + of_.name);
+  auto goal = set ? texts_at(*set, "/metadata/annotations") : text_map();
+  if (goal["dunlin/revision"] != revision_)
+    return "the StatefulSet does not have the same values as this controller";
+  situation now;
+  now.wanted = std::stoul(goal.at("dunlin/nodes"));
+  now.copies = static_cast<std::uint32_t>(std::stoul(goal.at("dunlin/copies")));
+  now.version = version();
+  now.has_applied = has_applied_;
+  now.pods = list_pods(server_, of_, *set);
+  const auto current = provision(*set, goal, now);
+  if (!adjust_stateful_set(*set, goal, current.pods)) return "the StatefulSet is being changed";
+
+  const commands::steward_line steward{{now.file, assembly::read_token(now.file).value()}};
+  now.view =
+      commands::view_of(now.file, commands::ask_nodes(now.file, steward.token, node_timeout));
+  // A node that does not answer would delay each call.
+  auto reachable = steward;
+  std::erase_if(reachable.of.nodes, [&](const auto& one) {
+    return std::ranges::find(now.view.nodes, one.name, &commands::node_view::name)->state !=
+           "ready";
+  });
+  if (now.view.health == commands::verdict::down)
+    now.layout.set_refusal("the cluster is down: " + now.view.reason);
+  else
+    now.layout = reachable.send<v1::LayoutReport>({.target = "/layout"});
+
+  const auto next = next_step(now);
+  set_budget(next.can_spare_a_pod);
+  if (next.drops_pods) publish_topology(goal, {now.wanted, current.founded_copies}, true);
+  if (next.evicts) evict(server_, *next.evicts);
+  if (next.order) {
+    const auto report = reachable.ask(*next.order, {});
+    if (!report.refusal().empty()) return "the cluster refuses the change: " + report.refusal();
+    has_applied_ = has_applied_ || next.order->action() == v1::LayoutOrder::APPLY;
+    for (const auto& one : report.changes())
+      log::info("controller.layout_changed", {{"change", one}});
+  }
+  return next.waits_for;
+}
+
+}  // namespace dunlin::kubernetes

@@ -1,0 +1,26 @@
+/// KEYS: the contents of a cluster's Secret, and a node's bundle, which is issued from it.
+#pragma once
+
+#include "apps/dunlin/kubernetes/api.hpp"
+#include "apps/dunlin/kubernetes/release.hpp"
+#include "runtime/topology/topology.hpp"
+
+namespace dunlin::kubernetes {
+
+/// Returns the keys in the Secret, if there is one, overridden by those of the existing Secrets.
+/// Fails if that would drop a sealing key.
+text_map known_keys(const release& of, const std::optional<json::value>& secret);
+
+/// Returns the name of a required key that is missing, or an empty text.
+std::string missing_key(const text_map& keys);
+
+void generate_missing_keys(const release& of, text_map& keys);
+
+/// Adds the keys that follow from the others, and writes those that commands need into the
+/// cluster's folder. Returns the encoded data for the Secret.
+text_map install_keys(const release& of, text_map keys);
+
+/// Issues a new certificate for the node. The bundle's CA file follows the mounted Secret.
+void issue_bundle(const release& of, const topology::cluster& in, const node_id& name);
+
+}  // namespace dunlin::kubernetes

@@ -1,0 +1,194 @@
+"""The chart's controller and init container, with real nodes and a stand-in for Kubernetes."""
+import base64
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+import boto3
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
+from tests.support.cluster import dunlin, wait_for  # noqa: E402
+from tests.support.fake_kubernetes import FakeKubernetes, answers  # noqa: E402
+
+SETTINGS = """[cluster]
+name = "store"
+folder = "../secrets"
+[metadata]
+partitions = 1
+replicas = "{copies}"
+[objects]
+replica_sets = 8
+replicas = "{copies}"
+"""
+BODY = b"kept" * 50_000
+
+
+class Chart(unittest.TestCase):
+    def setUp(self):
+        self.folder = tempfile.mkdtemp(prefix="dunlin-chart-")
+        self.addCleanup(shutil.rmtree, self.folder)
+        self.kubernetes, self.controller = FakeKubernetes(self.folder), None
+        self.addCleanup(self.kubernetes.close)
+        self.addCleanup(self.stop_controller)
+
+    def stop_controller(self):
+        if self.controller:
+            self.controller.terminate()
+            self.assertEqual(self.controller.wait(), 0)
+
+    def install(self, nodes=3, settings=SETTINGS, found="true"):
+        """Does what `helm upgrade --install` does."""
+        self.stop_controller()
+        kubernetes, revision = self.kubernetes, os.urandom(4).hex()
+        node = f'[[node]]\nname = "{{name}}"\nroles = ["database", "storage", "access", "queue"]\nfolder = "{self.folder}/volumes/{{name}}"\n'
+        node += "".join(f'{plane} = "127.0.0.1{{ordinal}}:{kubernetes.ports[plane]}"\n' for plane in ("control", "bulk", "admin", "s3"))
+        goal = {"revision": revision, "nodes": str(nodes), "copies": "3", "found": found, "settings": settings, "node": node}
+        spec = kubernetes.objects.get("statefulsets/store", {"spec": {"replicas": 1, "template": {}}})["spec"]
+        kubernetes.store("statefulsets/store", {"metadata": {"annotations": {f"dunlin/{key}": goal[key] for key in goal}}, "spec": spec})
+        kubernetes.store("poddisruptionbudgets/store", {"spec": {}})
+        words = "--revision", revision, "--interval", "300", "--probe-host", "127.0.0.1", "--probe-port", str(kubernetes.ports["probe"])
+        with open(f"{self.folder}/controller.log", "w", encoding="utf-8") as log:
+            self.controller = subprocess.Popen(kubernetes.command("control", "controller", *words), env=kubernetes.environment, stderr=log)
+
+    def uninstall(self):
+        self.stop_controller()
+        with self.kubernetes.lock:
+            del self.kubernetes.objects["statefulsets/store"]
+            self.kubernetes.kill(*self.kubernetes.pods)
+
+    def read(self, name):
+        with open(f"{self.folder}/{name}", encoding="utf-8") as file:
+            return file.read()
+
+    def wait(self, what, look):
+        try:
+            wait_for(what, 120, look, every=0.2)
+        except AssertionError as error:
+            self.fail(f"{error}\n{self.read('controller.log')[-3000:]}\n{self.read('log')[-6000:]}")
+
+    def settle(self):
+        self.wait("the controller is ready", lambda: answers(f"http://127.0.0.1:{self.kubernetes.ports['probe']}/"))
+
+    def hear(self, words):
+        self.wait(f"the controller says '{words}'", lambda: words in self.read("controller.log").rstrip().rpartition("\n")[2])
+
+    def status(self):
+        return json.loads(dunlin("status", f"{self.folder}/controller/topology/cluster.toml", "--json").stdout)
+
+    def budget(self):
+        return self.kubernetes.objects["poddisruptionbudgets/store"]["spec"].get("maxUnavailable")
+
+    def s3(self):
+        keys = self.kubernetes.secret()
+        return boto3.client("s3", "us-east-1", endpoint_url=self.kubernetes.url("store-0", "s3"), aws_access_key_id=keys["access-key"],
+                            aws_secret_access_key=keys["secret-key"])
+
+    def fill(self):
+        self.s3().create_bucket(Bucket="kept")
+        self.s3().put_object(Bucket="kept", Key="one", Body=BODY, ServerSideEncryption="AES256")
+
+    def expect_object(self):
+        self.assertEqual(self.s3().get_object(Bucket="kept", Key="one")["Body"].read(), BODY)
+
+    def lose_volumes(self, *names):
+        with self.kubernetes.lock:
+            self.kubernetes.kill(*(self.kubernetes.pods.keys() & names))
+            for name in names:
+                shutil.rmtree(f"{self.folder}/volumes/{name}")
+
+    def found(self):
+        return subprocess.run(self.kubernetes.command("found", "controller"), env=self.kubernetes.environment, capture_output=True, text=True)
+
+    def expect_no_cluster(self):
+        self.hear("no node has data")
+        self.assertEqual(self.status()["health"]["verdict"], "down")
+        self.assertEqual(self.read("log").count("helps to found"), self.founders)
+
+    def test_a_cluster_is_founded_once(self):
+        everyone = "store-0", "store-1", "store-2"
+        self.install()
+        self.settle()
+        self.fill()
+        self.founders, keys = self.read("log").count("helps to found"), self.kubernetes.secret()
+        self.assertIn("belongs to a cluster", self.found().stderr)
+        self.lose_volumes(*everyone)
+        self.expect_no_cluster()
+
+        # The Secret is lost too, but the permits remember the cluster.
+        self.uninstall()
+        secret = self.kubernetes.objects.pop("secrets/store-keys")
+        self.install()
+        self.hear("restore the Secret store-keys")
+
+        # Only the Secret is restored, as in a new Kubernetes cluster.
+        self.uninstall()
+        self.kubernetes.objects = {"secrets/store-keys": secret}
+        self.install()
+        self.expect_no_cluster()
+
+        self.assertEqual(self.found().returncode, 0)
+        self.settle()
+        self.assertEqual(self.s3().list_buckets()["Buckets"], [])
+        self.assertEqual(self.kubernetes.secret(), keys)
+
+    def test_one_node_grows_is_updated_and_shrinks(self):
+        kubernetes = self.kubernetes
+        self.install(nodes=1)
+        self.settle()
+        self.fill()
+        self.install(nodes=4)
+        self.settle()
+        self.wait("a node may fail", lambda: self.status()["health"]["survives"] == 1 and self.budget() == 1)
+
+        kubernetes.unschedulable.add("store-1")
+        kubernetes.kill("store-1")
+        kubernetes.evicted.clear()
+        changed = SETTINGS + "[queue]\nattempts = 4\n"
+        self.install(nodes=4, settings=changed)
+        self.wait("the pod that is down is replaced", lambda: kubernetes.evicted)
+        self.hear("pod store-1 is not ready")
+        self.assertEqual(([name for name, _ in kubernetes.evicted], self.budget()), (["store-1"], 0))
+        kubernetes.unschedulable.clear()
+        self.settle()
+        self.assertEqual(sorted(kubernetes.evicted[1:]), [("store-0", 4), ("store-2", 4), ("store-3", 4)])
+
+        self.install(nodes=2, settings=changed)
+        self.hear("the cluster refuses the change")
+        self.assertEqual(len(kubernetes.pods), 4)
+        self.install(nodes=3, settings=changed.replace("partitions = 1", "partitions = 2"))
+        self.hear("metadata.partitions is 2")
+        for nodes in 3, 4, 3:  # The fourth node returns with its former volume.
+            self.install(nodes=nodes, settings=changed)
+            self.settle()
+            self.assertEqual(len(kubernetes.pods), nodes)
+        self.lose_volumes("store-0", "store-3")
+        self.wait("the cluster is ok", lambda: self.status()["health"]["verdict"] == "ok")
+        self.expect_object()
+
+    def test_given_keys_are_checked_and_used(self):
+        self.kubernetes.unschedulable.add("store-0")
+        self.install(nodes=1, found="false")
+        self.hear("the cluster exists already")
+        old, new = (base64.b64encode(os.urandom(32)).decode() for _ in range(2))
+        self.install(nodes=1, settings="[clustre]")
+        self.hear("the settings were not applied")
+        self.assertNotIn("secrets/store-keys", self.kubernetes.objects)
+        self.kubernetes.mount("controller/given", {"access-key": "operator\n", "sealing-keys": old})
+        self.install(nodes=1)
+        self.hear("the cluster is down")
+        self.assertIn("aws_access_key_id = operator\n", self.kubernetes.secret()["credentials"])
+        for files, words in (({"sealing-keys": new}, "lacks a key"), ({"sealing-keys": f"{old}\nshort"}, "32 bytes"),
+                             ({"sealing-keys": f"{old}\n{new}", "tls.crt": "none"}, "self-signed CA")):
+            self.kubernetes.mount("controller/given", files)
+            self.hear(words)
+            self.assertEqual(self.kubernetes.secret()["sealing-keys"], old)
+        os.remove(f"{self.folder}/controller/given/tls.crt")
+        self.wait("the new key is stored", lambda: new in self.kubernetes.secret()["sealing-keys"])
+
+
+if __name__ == "__main__":
+    unittest.main(warnings="ignore")

@@ -1,0 +1,42 @@
+{{/*
+The two parts of the topology file. The controller replaces "{copies}" by the number with which the cluster was founded, and adds the
+node section once for each pod, with its {name} and {ordinal}.
+*/}}
+
+{{/* JSON's strings, numbers and lists are also TOML. Helm's toToml would write 3 as 3.0. */}}
+{{- define "dunlin.keys" -}}
+{{- range $key, $value := . }}
+{{ $key }} = {{ toJson $value }}
+{{- end }}
+{{- end }}
+
+{{- define "dunlin.settings" -}}
+{{- $name := include "dunlin.name" . -}}
+{{- $service := printf "%s.%s.svc" $name .Release.Namespace -}}
+{{- $domains := concat (list (printf "%s.%s" $service .Values.clusterDomain) $service) .Values.s3.domains -}}
+{{- $s3 := dict "any_host" true "domain" $domains "insecure" true -}}
+{{- $console := dict "hosts" (list "*") "insecure" true -}}
+{{- if .Values.s3.tlsSecret -}}
+{{- $s3 = dict "any_host" true "domain" $domains "certificate" "/etc/dunlin/s3/tls.crt" "key" "/etc/dunlin/s3/tls.key" -}}
+{{- $console = omit $console "insecure" -}}
+{{- end -}}
+{{- $tables := dict "s3" $s3 "admin" (dict "insecure" true) "metadata" (dict "replicas" "{copies}") "objects" (dict "replicas" "{copies}") -}}
+{{- $_ := set $tables "cluster" (dict "name" $name "folder" "/etc/dunlin/secrets" "allow_wildcard" true) -}}
+{{- if .Values.console.enabled }}{{ $_ := set $tables "console" $console }}{{ end -}}
+{{- if .Values.nfs.enabled }}{{ $_ := set $tables "nfs" (dict "insecure" true) }}{{ end -}}
+{{- if and .Values.nfs.enabled .Values.nfs.clients }}{{ $_ := set $tables.nfs "clients" .Values.nfs.clients }}{{ end -}}
+{{- range $table, $keys := mergeOverwrite $tables (deepCopy .Values.settings) -}}
+[{{ $table }}]{{ include "dunlin.keys" $keys }}
+
+{{ end -}}
+{{ .Values.extraTopology }}
+{{- end }}
+
+{{- define "dunlin.node" -}}
+{{- $host := printf "{name}.%s-nodes.%s.svc.%s" (include "dunlin.name" .) .Release.Namespace .Values.clusterDomain -}}
+{{- $keys := dict "name" "{name}" "roles" (list "database" "storage" "access" "queue") "folder" "/data" "bind" "0.0.0.0" "s3" "0.0.0.0:9000" -}}
+{{- range $plane, $port := dict "control" 7111 "bulk" 7112 "admin" 7113 }}{{ $_ := set $keys $plane (printf "%s:%d" $host $port) }}{{ end -}}
+{{- if .Values.console.enabled }}{{ $_ := set $keys "console" "0.0.0.0:9001" }}{{ end -}}
+{{- if .Values.nfs.enabled }}{{ $_ := set $keys "nfs" "0.0.0.0:2049" }}{{ end -}}
+[[node]]{{ include "dunlin.keys" (mergeOverwrite $keys (deepCopy .Values.nodeSettings)) }}
+{{ end }}

@@ -1,0 +1,148 @@
+{{- $name := include "dunlin.name" . }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  {{- include "dunlin.metadata" (list . "node" "") | nindent 2 }}
+  # The controller reads its goal here.
+  annotations:
+    dunlin/revision: {{ include "dunlin.revision" . | quote }}
+    dunlin/nodes: {{ quote .Values.nodes }}
+    dunlin/copies: {{ quote .Values.copies }}
+    dunlin/found: {{ quote .Values.found }}
+    dunlin/settings: {{ include "dunlin.settings" . | toJson }}
+    dunlin/node: {{ include "dunlin.node" . | toJson }}
+spec:
+  # The controller sets `replicas` and replaces outdated pods, because only it knows whether the cluster can spare one.
+  updateStrategy: {type: OnDelete}
+  # The first election needs all nodes.
+  podManagementPolicy: Parallel
+  serviceName: {{ $name }}-nodes
+  selector:
+    matchLabels: {{- include "dunlin.selector" (list . "node") | nindent 6 }}
+  template:
+    metadata:
+      labels:
+        {{- include "dunlin.podLabels" (list . "node") | nindent 8 }}
+        {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
+      annotations:
+        kubectl.kubernetes.io/default-container: dunlin
+        {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
+    spec:
+      {{- include "dunlin.pod" . | nindent 6 }}
+      serviceAccountName: {{ $name }}-node
+      # Only the init container gets a token and the key of the CA.
+      automountServiceAccountToken: false
+      terminationGracePeriodSeconds: {{ add .Values.stopDelaySeconds 25 }}
+      {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "dunlin.selector" (list . "node") | fromYaml)) }}
+      affinity:
+        podAntiAffinity:
+          {{- if eq .Values.spread "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
+          {{- else }}
+          preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $term }}}]
+          {{- end }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      initContainers:
+        - name: prepare
+          {{- include "dunlin.container" . | nindent 10 }}
+          args: [kubernetes, prepare, {{ quote $name }}, $(POD_NAME)]
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: topology, mountPath: /etc/dunlin/topology}
+            - {name: bundle, mountPath: /etc/dunlin/secrets/tls}
+            - {name: authority, mountPath: /etc/dunlin/authority}
+            - {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount}
+      containers:
+        - name: dunlin
+          {{- include "dunlin.container" . | nindent 10 }}
+          args: [node, $(DUNLIN_CLUSTER), $(POD_NAME)]
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          ports:
+            - {name: s3, containerPort: 9000}
+            {{- if .Values.console.enabled }}
+            - {name: console, containerPort: 9001}
+            {{- end }}
+            {{- if .Values.nfs.enabled }}
+            - {name: nfs, containerPort: 2049}
+            {{- end }}
+            - {name: control, containerPort: 7111}
+            - {name: bulk, containerPort: 7112}
+            - {name: admin, containerPort: 7113}
+          # A node replays its log before it listens.
+          startupProbe:
+            httpGet: {path: /health/live, port: admin}
+            periodSeconds: 2
+            failureThreshold: 900
+          livenessProbe:
+            httpGet: {path: /health/live, port: admin}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /health/ready, port: admin}
+            periodSeconds: 2
+            timeoutSeconds: 5
+          lifecycle:
+            preStop:
+              sleep: {seconds: {{ .Values.stopDelaySeconds }}}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: topology, mountPath: /etc/dunlin/topology}
+            - {name: secrets, mountPath: /etc/dunlin/secrets}
+            - {name: bundle, mountPath: /etc/dunlin/secrets/tls}
+            {{- if .Values.s3.tlsSecret }}
+            - {name: s3, mountPath: /etc/dunlin/s3}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
+      volumes:
+        - name: topology
+          configMap: {name: {{ $name }}-topology}
+        - name: bundle
+          emptyDir: {medium: Memory, sizeLimit: 1Mi}
+        - name: secrets
+          secret:
+            secretName: {{ $name }}-keys
+            items:
+              {{- range list "credentials" "admin-token" "sealing-keys" "tls.crt" }}
+              - {key: {{ . }}, path: {{ . }}}
+              {{- end }}
+        - name: authority
+          secret:
+            secretName: {{ $name }}-keys
+            items:
+              - {key: tls.crt, path: ca/certificate.pem}
+              - {key: tls.key, path: ca/key.pem}
+        - name: account
+          projected:
+            sources:
+              - serviceAccountToken: {path: token}
+              - configMap: {name: kube-root-ca.crt}
+              - downwardAPI:
+                  items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
+        {{- with .Values.s3.tlsSecret }}
+        - name: s3
+          secret: {secretName: {{ quote . }}}
+        {{- end }}
+        {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.volume.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ quote .Values.volume.size }}}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {{- include "dunlin.metadata" (list . "node" "") | nindent 2 }}
+spec:
+  # The controller sets `maxUnavailable`: 1 while the cluster can spare any node, and otherwise 0.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {{- include "dunlin.selector" (list . "node") | nindent 6 }}

@@ -1,0 +1,99 @@
+# docs/kubernetes.md explains these values.
+
+# The number of pods. Raise it to grow the cluster. If you lower it, the last pods first move their data to the others.
+nodes: 3
+# The number of copies of all data: 1, 3 or 5. A cluster that starts with fewer nodes has one copy until it has enough.
+copies: 3
+# Set this to false after the first installation if a GitOps tool could install the chart into a new, empty Kubernetes cluster.
+found: true
+
+# No image is published. Build one with tools/image, and push it to your registry.
+image:
+  repository: localhost/dunlin
+  tag: latest
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# The name of the StatefulSet, the Service and the Dunlin cluster. The default is the name of the release.
+name: ""
+clusterDomain: cluster.local
+
+volume:
+  size: 20Gi
+  # Empty: the default StorageClass.
+  storageClass: ""
+
+# Secrets that have any of the keys access-key, secret-key, admin-token, sealing-keys, tls.crt and tls.key.
+# The last two are the CA of the nodes. The controller generates the keys that are not given.
+existingSecrets: []
+
+s3:
+  # A Secret with tls.crt and tls.key. Without one, S3 and the console use plain HTTP.
+  tlsSecret: ""
+  # Names under which buckets can be addressed as BUCKET.NAME, besides those of the Service.
+  domains: []
+
+console:
+  enabled: true
+
+nfs:
+  enabled: false
+  # The networks that may mount a new file bucket.
+  clients: []
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+ingress:
+  enabled: false
+  className: ""
+  host: ""
+  tlsSecret: ""
+  annotations: {}
+
+serviceMonitor:
+  enabled: false
+  interval: 30s
+  labels: {}
+
+# Tables of the topology file (docs/topology.md). Name a nested table with a dot, such as "cache.object".
+settings:
+  metadata:
+    partitions: 6
+# Keys that are added to each [[node]].
+nodeSettings: {}
+# TOML that is appended to the settings, for lists of tables such as [[class]] and [[target]].
+extraTopology: ""
+
+# "required" never puts two pods on one machine. "preferred" does so if there are too few machines.
+spread: preferred
+# How long a pod keeps serving after it has left the Service's endpoints.
+stopDelaySeconds: 5
+
+resources:
+  requests:
+    cpu: 250m
+    memory: 512Mi
+podAnnotations: {}
+podLabels: {}
+nodeSelector: {}
+tolerations: []
+topologySpreadConstraints: []
+priorityClassName: ""
+extraVolumes: []
+extraVolumeMounts: []
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+
+controller:
+  resources:
+    requests:
+      cpu: 20m
+      memory: 64Mi
