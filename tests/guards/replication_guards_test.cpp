@@ -1,6 +1,7 @@
 // Replication rules: whom replicas reach, their order, their encryption, limits and failures.
 #include "actors/partition/machine/context.hpp"
 #include "messages/replication/rules.hpp"
+#include "tests/trials/regions/two_way_workload.hpp"
 #include "tests/trials/role_orders.hpp"
 #include "tests/trials/tenants/tenant_world.hpp"
 
@@ -84,6 +85,12 @@ struct with_buckets : World {
       all.push_back(said.status == 405 ? "marker" : said.body);
     }
     return all;
+  }
+  void upgrade(const node_id& name) {
+    this->crash(name);
+    this->set_release(name, newest_release);
+    this->start(name);
+    this->time().run_for(10s);
   }
   void expect_sound_rows() {
     for (const auto& region : {first_site, second_site})
@@ -402,12 +409,6 @@ TEST(ReplicaOrder, PartitionsApplyTheOldOrderUntilTheyAgreeToRelease19) {
     world.put("/left/k", older);
     world.put("/right/k", newer);
   };
-  const auto upgrade = [&](const node_id& name) {
-    world.crash(name);
-    world.set_release(name, 19);
-    world.start(name);
-    world.time().run_for(10s);
-  };
   world.replicate("left", "right");
   send_backlog("a", "b");
   world.network().heal_all();
@@ -415,7 +416,7 @@ TEST(ReplicaOrder, PartitionsApplyTheOldOrderUntilTheyAgreeToRelease19) {
   EXPECT_THAT(world.history_of("right"), ElementsAre("a", "b"));
 
   send_backlog("c", "d");
-  upgrade("w1");
+  world.upgrade("w1");
   world.network().heal_all();
   world.settle();
   EXPECT_EQ(world.at("GET", "/right/k").body, "d");
@@ -424,6 +425,41 @@ TEST(ReplicaOrder, PartitionsApplyTheOldOrderUntilTheyAgreeToRelease19) {
   world.settle();
   EXPECT_EQ(world.at("GET", "/right/k").body, "e");
   world.expect_sound_rows();
+}
+
+TEST(ReplicaOrder, ABacklogWithoutRoomBelowAnOldVersionIsGivenUpVisibly) {
+  two_buckets world(std::string(), 18U);
+  world.replicate("left", "right");
+  world.cut_apart();
+  for (int turn = 0; turn < 20; ++turn)
+    world.put("/left/k", "backlog");
+  ASSERT_LT(std::stoull(world.put("/right/k", "own"), nullptr, 16), 20U);
+  for (const auto* name : {"n1", "w1"})
+    world.upgrade(name);
+  world.network().heal_all();
+  world.settle();
+  world.time().run_for(2s);
+  EXPECT_EQ(world.at("GET", "/right/k").body, "own");
+  EXPECT_EQ(world.status_of("/left/k"), "FAILED");
+  EXPECT_THAT(world.troubles_in(first_site), HasSubstr("no free version id"));
+  world.put("/left/k", "later");
+  world.settle();
+  EXPECT_EQ(world.at("GET", "/right/k").body, "later");
+  world.expect_sound_rows();
+}
+
+TEST(ReplicaOrder, TheCheckerOfTheTrialsRejectsTheOrderOfRelease18) {
+  for (const auto release : {18U, newest_release}) {
+    standby_world world(1, 1, {}, release);
+    world.make_role();
+    two_way_workload clients(world);
+    clients.begin();
+    world.time().run_for(15s);
+    clients.stop();
+    ASSERT_TRUE(world.time().run_until([&] { return clients.finished(); }, 60s));
+    const auto wrong = clients.check();
+    EXPECT_EQ(wrong.empty(), release == newest_release) << testing::PrintToString(wrong);
+  }
 }
 
 // ---- encryption, options and events ----
