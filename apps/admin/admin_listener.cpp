@@ -5,6 +5,7 @@
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/version.hpp"
+#include "runtime/topology/values.hpp"
 
 #include <unistd.h>
 
@@ -17,6 +18,12 @@ std::vector<std::string> role_names(const topology::node& self) {
   for (const auto role : self.roles)
     names.emplace_back(to_string(role));
   return names;
+}
+
+std::string url_for_others(const topology::cluster& of, const topology::node& self,
+                           topology::endpoint at) {
+  if (topology::wildcard(at)) at.host = self.control.host;
+  return of.s3_scheme() + "://" + at.text();
 }
 
 std::vector<std::string> sealing_key_names(const topology::cluster& of) {
@@ -59,8 +66,8 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   admin.fixed.pid = ::getpid();
   admin.fixed.version = version();
   admin.fixed.roles = role_names(self);
-  if (self.s3) admin.fixed.s3 = of.s3_scheme() + "://" + self.s3->text();
-  if (self.balancer) admin.fixed.balancer = of.s3_scheme() + "://" + self.balancer->text();
+  if (self.s3) admin.fixed.s3 = url_for_others(of, self, *self.s3);
+  if (self.balancer) admin.fixed.balancer = url_for_others(of, self, *self.balancer);
   if (self.roles.contains(topology::role::access)) admin.fixed.sealing_keys = sealing_key_names(of);
   admin.inspector = running.inspector();
   admin.balance = running.balance();

@@ -119,7 +119,7 @@ result<void> start_manager(node_state& node) {
   options.waits = node.asks_others();
   if (const auto given = node.of.options.tuning.ready_interval; given.count() > 0)
     options.look_interval_min = options.look_interval = given;
-  else if (node.of.options.own_threads)
+  else if (node.of.options.own_threads && node.of.cluster.nodes.size() == 1)
     options.look_interval_min = std::chrono::milliseconds(10);
   options.is_prepared = node.of.options.is_prepared;
   // A seed may be large, and those who lead or elect the root partition are enough to propose it.

@@ -79,6 +79,8 @@ struct single_copies {
       return one.is_member() && (one.has_role("database") || one.has_role("storage"));
     };
     if (std::ranges::count_if(view.nodes, holds_data) < 3) return;
+    // Without an answer about the root partition, the view has only the numbers of the founding.
+    if (view.partitions.empty() || view.partitions.front().term == 0) return;
     of_metadata = std::ranges::any_of(view.partitions,
                                       [](const auto& one) { return one.replicas.size() == 1; });
     of_objects =

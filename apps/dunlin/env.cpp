@@ -19,7 +19,7 @@ static int env(const std::string& file) {
   if (!keys && keys.error() == ec::damaged)
     return complain(
         fmt::format("cannot read the keys in {}: it needs the lines 'aws_access_key_id = …' and "
-                    "'aws_secret_access_key = …'",
+                    "'aws_secret_access_key = …', under [default] if it has several profiles",
                     path));
   if (!keys)
     return complain(fmt::format("cannot read the keys in {}: {}", path, to_string(keys.error())));
@@ -31,7 +31,7 @@ void add_env(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
       "env",
       "Print environment variables for S3 clients. Use them with eval \"$(dunlin env FILE)\".");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   command->callback([&chosen, file] { chosen = [file] { return env(home_file(*file)); }; });
 }
 

@@ -50,7 +50,7 @@ public:
   }
 
 private:
-  static constexpr std::chrono::seconds obstacle_patience{60};
+  static constexpr std::chrono::seconds obstacle_patience{60}, pause_between_lines{2};
 
   std::string own_invitation() const { return line_.of.options.folder + "/invitation"; }
 
@@ -67,20 +67,22 @@ private:
   }
 
   bool await(grow_step (grower::*step)()) {
-    std::string shown;
+    std::string last, shown;
+    auto shown_at = monotonic_now() - pause_between_lines;
     for (auto since = monotonic_now();;
          std::this_thread::sleep_for(std::chrono::milliseconds(250))) {
       if (is_served_) reload();
       const auto open = (this->*step)();
       if (!open) return true;
-      if (std::exchange(shown, open->text) != open->text) {
-        std::cout << shown << std::endl;
-        since = monotonic_now();
+      if (std::exchange(last, open->text) != open->text) since = monotonic_now();
+      if (last != shown && monotonic_now() - shown_at >= pause_between_lines) {
+        std::cout << (shown = last) << std::endl;
+        shown_at = monotonic_now();
       }
       const auto is_stuck = open->is_obstacle && monotonic_now() - since > obstacle_patience;
       if (is_stuck || (said_.timeout && monotonic_now() - began_ > *said_.timeout)) {
         complain(fmt::format("the growth is not finished; run `dunlin grow` again to continue: {}",
-                             shown));
+                             last));
         return false;
       }
     }

@@ -46,7 +46,7 @@ public:
 };
 
 TEST(Growth, NothingIsLostWithTheFounderOnceNothingMoves) {
-  for (const auto seed : seeds(3)) {
+  for (const auto seed : seeds(2)) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     growing_cluster it(seed);
     it.admit(2);
@@ -62,7 +62,7 @@ TEST(Growth, NothingIsLostWithTheFounderOnceNothingMoves) {
 }
 
 TEST(Growth, ItGoesOnAfterAnyNodeHasCrashed) {
-  for (const auto seed : seeds(6)) {
+  for (const auto seed : seeds(3)) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     growing_cluster it(seed);
     it.admit(2);

@@ -14,7 +14,7 @@ import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.support.certificate import self_signed  # noqa: E402
-from tests.support.cluster import Cluster, dunlin, wait_for  # noqa: E402
+from tests.support.cluster import Cluster, can_mount, dunlin, wait_for  # noqa: E402
 from tests.support.served import KEYS, ServedNode  # noqa: E402
 
 
@@ -83,6 +83,16 @@ class OneNode(unittest.TestCase):
         self.assertIn("holds the data of MinIO", node.refusal()[1])
         node.folder = node.home / "log" / "below-a-file"
         self.assertIn("cannot write to", node.refusal()[1])
+
+    @unittest.skipUnless(can_mount(), "it needs a mount namespace")
+    def test_threads_and_caches_follow_the_control_group(self):
+        script = ("mount -t tmpfs tmpfs /sys/fs/cgroup && cd /sys/fs/cgroup && for version in . cpu memory; do mkdir -p $version && "
+                  'echo 50000 100000 > $version/cpu.max && echo 268435456 > $version/memory.max; done && exec "$@"')
+        node = ServedNode(self).start(wrap=["unshare", "-rm", "sh", "-c", script, "sh"], PATH=os.environ["PATH"],
+                                      DUNLIN_CACHE__USER__BYTES_MAX="9MiB").await_ready()
+        self.assertIn('"processors":1,"memory_limit":268435456', node.log())
+        sizes = set(re.findall(r'"bytes_max":(\d+)', node.run("coherence", "--json")[1]))
+        self.assertEqual(sizes, {str(mib << 20) for mib in (4, 9, 64)})
 
     def test_links_use_a_name_of_the_certificate(self):
         for names, domain, wanted in [("DNS:s3.test,IP:127.0.0.1", "other.test", "127.0.0.1"), ("DNS:s3.test,DNS:x.test", "x.test", "x.test"),
@@ -187,6 +197,8 @@ class Growth(unittest.TestCase):
         self.assert_has_all(fourth, writer.stored)
         second.kill()
         wait_for("the last node knows that it is alone", 30, lambda: fourth.anonymous("/minio/health/cluster") == 503)
+        fourth.kill()
+        self.assertNotIn("one copy", fourth.run("status")[1])
 
     def test_a_cluster_from_a_file_grows_and_names_the_class_that_is_left_out(self):
         cluster = Cluster(nodes=1, partitions=1)

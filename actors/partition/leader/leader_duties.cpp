@@ -162,13 +162,19 @@ static void ask_all(self_pointer self, Done done) {
       done();
 }
 
+static bool raise_release_if_due(self_pointer self);
+
 void begin(self_pointer self, std::function<void()> ready) {
   auto& state = self->state;
   state.group.comparing = state_comparison{state.options.comparing};
   state.group.unanswered = 1 + state.options.peers.size();
   ask_all(self, [self, ready = std::move(ready)] {
     --self->state.group.unanswered;
-    if (may_propose(self)) ready();
+    if (!may_propose(self)) return;
+    // The first write to a new cluster of one node would otherwise wait for the first look.
+    if (self->state.options.peers.empty() && !self->state.group.proposed)
+      raise_release_if_due(self);
+    ready();
   });
 }
 
@@ -202,6 +208,14 @@ static std::uint32_t known_by_all(const partition_leader_state& of) {
   for (const auto& [node, release] : of.group.knows)
     least = std::min(least, release);
   return least;
+}
+
+static bool raise_release_if_due(self_pointer self) {
+  const auto& group = self->state.group;
+  const auto known = known_by_all(self->state);
+  if (known <= group.agreed || now(self) < group.raise_next) return false;
+  propose_raise(self, known);
+  return true;
 }
 
 static std::string ignorant(const partition_leader_state& of, std::uint32_t release) {
@@ -266,12 +280,8 @@ void look(self_pointer self, const std::function<void()>& ready) {
   judge_rows(self);
   restore_when_alone(self);
   if (state.group.proposed || !may_propose(self)) return;
-  if (const auto known = known_by_all(state);
-      known > state.group.agreed && now(self) >= state.group.raise_next) {
-    propose_raise(self, known);
-  } else if (state.group.agreed >= 1 && !state.options.peers.empty()) {
-    if (auto range = state.group.comparing.next(now(self))) compare(self, std::move(*range));
-  }
+  if (raise_release_if_due(self) || state.group.agreed < 1 || state.options.peers.empty()) return;
+  if (auto range = state.group.comparing.next(now(self))) compare(self, std::move(*range));
 }
 
 }  // namespace dunlin::duties
