@@ -3,78 +3,96 @@
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/crypto/envelope.hpp"
 #include "runtime/policy/variables.hpp"
-#include "runtime/s3_client/rules.hpp"
+#include "runtime/s3_client/client.hpp"
 #include "runtime/side_by_side.hpp"
 
-#include <pugixml.hpp>
-
-#include <sstream>
+#include <fmt/ranges.h>
 
 namespace dunlin::replication {
+
+/// The multipart uploads that have failed on this node, so that a later batch continues them.
+class open_uploads {
+public:
+  struct upload {
+    std::string store_url, key;
+    s3_client::upload_progress progress{};
+    milliseconds failed_at{};
+  };
+
+  /// The caller owns the upload until it gives it back, so no two tasks continue the same one.
+  s3_client::upload_progress take(const std::string& name) {
+    auto found = all_.extract(name);
+    return found ? std::move(found.mapped().progress) : s3_client::upload_progress();
+  }
+
+  /// Returns false if it has no room.
+  bool keep(const std::string& name, const upload& one) {
+    return all_.size() < uploads_max && all_.try_emplace(name, one).second;
+  }
+
+  /// Returns an upload that nobody continues, because its version or its rule is gone.
+  std::optional<upload> take_forsaken(const std::string& store_url, milliseconds now) {
+    // Nobody can abort those of a store that has been removed.
+    std::erase_if(all_, [&](const auto& one) {
+      return one.second.store_url != store_url && now - one.second.failed_at > 24h;
+    });
+    const auto found = std::ranges::find_if(all_, [&](const auto& one) {
+      return one.second.store_url == store_url && now - one.second.failed_at > 10min;
+    });
+    if (found == all_.end()) return std::nullopt;
+    return std::move(all_.extract(found).mapped());
+  }
+
+private:
+  static constexpr std::size_t uploads_max = 256;
+  std::map<std::string, upload> all_;
+};
+
 namespace {
 
-using s3_client::store_request;
 using s3_client::url_encoded;
-using s3_client::web_answer;
 
-constexpr std::uint64_t foreign_part_bytes = 8U << 20U, foreign_parts_max = 10'000;
-constexpr unsigned foreign_attempts = 3;
-
-std::string xml_text(const pugi::xml_document& document) {
-  std::ostringstream text;
-  document.save(text, "", pugi::format_raw);
-  return text.str();
-}
-
-class store_line {
+/// Counts each attempt against the node's bandwidth.
+class budgeted_channel final : public s3_client::actor_channel<jobs::context> {
 public:
-  store_line(site& at, const Store& store)
-      : at_(at), store_(store), url_(s3_client::bucket_url::parse(store.at().url())) {
-    for (const auto& key : at.options.sealing_keys)
-      if (!secret_) secret_ = crypto::disclose(key, store.at().url(), store.at().sealed_secret());
-    if (!url_ || !at.options.stores)
-      throw jobs::failure{"this node cannot call the store " + store.name()};
-    if (!secret_)
-      throw jobs::failure{"this node lacks the sealing key for the secret of the store " +
-                          store.name()};
-  }
+  explicit budgeted_channel(site& at) : actor_channel(at.work, at.options.stores.get()), at_(at) {}
 
-  std::string url_of(const std::string& key) const {
-    auto url = url_->bucket + "/" + url_->prefix;
-    for (const auto byte : key)
-      url += byte == '/' ? "/" : url_encoded(std::string(1, byte));
-    return url;
-  }
-
-  task<web_answer> send(store_request& wish) {
-    wish.keys = {store_.at().access_key(), *secret_, store_.at().region(), "s3"};
-    wish.ca_pem = store_.at().ca_pem();
-    const auto request = std::make_shared<const store_request>(std::move(wish));
-    // The limit allows for a link of 64 KiB/s.
-    const milliseconds timeout = 15s + (1s * static_cast<int>(request->body.size() >> 16U));
-    for (unsigned attempt = 1;; ++attempt) {
-      co_await at_.spend(request->body.size());
-      auto calling = at_.work.outside<web_answer>(
-          [&](auto done) { at_.options.stores->send(request, timeout, done); });
-      auto answer = co_await calling;
-      if (answer.status / 100 == 2 ||
-          (is_missing_key(answer) &&
-           (request->method == "DELETE" || request->url.ends_with("?tagging="))))
-        co_return answer;
-      if (!is_transient(answer) || attempt == foreign_attempts)
-        throw jobs::failure{fmt::format("the store {} fails: {:?}", store_.name(),
-                                        refusal_in(answer).substr(0, 200)),
-                            is_transient(answer)};
-      co_await at_.pause(s3_client::pause_after(attempt));
-    }
+  task<s3_client::web_answer> exchange(std::shared_ptr<const s3_client::store_request> request,
+                                       milliseconds timeout) override {
+    const auto bytes = request->body.size();
+    co_await at_.spend(bytes);
+    auto calling = actor_channel::exchange(request, timeout);
+    co_return co_await calling;
   }
 
 private:
   site& at_;
-  const Store& store_;
-  std::optional<s3_client::bucket_url> url_;
-  std::optional<std::string> secret_;
 };
+
+s3_client::client_options client_options_of(const site& at, const Store& store) {
+  const auto& address = store.at();
+  const auto url = s3_client::bucket_url::parse(address.url());
+  if (!url || !at.options.stores)
+    throw jobs::failure{"this node cannot call the store " + store.name()};
+  for (const auto& key : at.options.sealing_keys)
+    if (const auto secret = crypto::disclose(key, address.url(), address.sealed_secret()))
+      return {.url = *url,
+              .keys = {address.access_key(), *secret, address.region(), "s3"},
+              .ca_pem = address.ca_pem(),
+              .timeout = 15s};
+  throw jobs::failure{"this node lacks the sealing key for the secret of the store " +
+                      store.name()};
+}
+
+/// Runs the task, and names the store in its failure.
+task<void> at_store(const Store& store, task<void> work) {
+  try {
+    co_await work;
+  } catch (const s3_client::failure& met) {
+    throw jobs::failure{fmt::format("the store {} fails: {:?}", store.name(), met.why),
+                        met.is_transient};
+  }
+}
 
 std::vector<std::string> headers_of(const v1::ObjectRecord& version) {
   std::map<std::string, std::string> all{{"content-type", "binary/octet-stream"},
@@ -107,42 +125,56 @@ std::string obstacle_of(const std::string& key, const v1::ObjectRecord& version)
 
 class foreign_write {
 public:
-  foreign_write(site& at, store_line& line, const Parcel& parcel)
+  foreign_write(site& at, s3_client::client& to, const Store& store, const Parcel& parcel)
       : at_(at),
-        line_(line),
+        to_(to),
+        store_url_(store.at().url()),
         key_(parcel.key()),
-        url_(line.url_of(key_)),
         entry_(parcel.entries(0)),
         version_(entry_.version()) {}
 
   task<void> run(const std::string& bucket_id) {
     const auto buffer = co_await at_.take_buffer();
-    store_request wish{version_.delete_marker() ? "DELETE" : "PUT", url_};
-    if (!entry_.is_new()) {
+    if (entry_.is_new()) {
+      auto writing = version_.delete_marker() ? to_.remove(key_) : upload(bucket_id);
+      co_await writing;
+    } else if (entry_.is_newest() && !version_.delete_marker()) {
       // The store has made its own version ids, so only the current version can be addressed.
-      if (!entry_.is_newest() || version_.delete_marker()) co_return;
-      wish.url += "?tagging=";
-      wish.body = tagging();
-    } else if (!version_.delete_marker()) {
-      parts_ = co_await list_parts(at_, bucket_id, key_, version_);
-      if (parts_.empty()) describe_as_one_part();
-      if (version_.size() > foreign_part_bytes) co_return co_await upload_in_parts();
-      wish.headers = headers_of(version_);
-      wish.body = co_await read_plain(0, version_.size());
+      auto tagging = to_.put_tags(key_, tags());
+      co_await tagging;
     }
-    co_await line_.send(wish);
   }
 
 private:
-  std::string tagging() const {
-    pugi::xml_document document;
-    auto all = document.append_child("Tagging").append_child("TagSet");
-    for (const auto& one : version_.tags()) {
-      auto tag = all.append_child("Tag");
-      tag.append_child("Key").text() = one.name().c_str();
-      tag.append_child("Value").text() = one.value().c_str();
+  s3_client::client::tag_list tags() const {
+    s3_client::client::tag_list all;
+    for (const auto& one : version_.tags())
+      all.emplace_back(one.name(), one.value());
+    return all;
+  }
+
+  task<void> upload(const std::string& bucket_id) {
+    parts_ = co_await list_parts(at_, bucket_id, key_, version_);
+    if (parts_.empty()) describe_as_one_part();
+    const auto headers = headers_of(version_);
+    const auto name = fmt::format("{} {:?} {:?} {} {} {}", store_url_, bucket_id, key_,
+                                  version_.version(), version_.etag(), fmt::join(headers, "\n"));
+    open_uploads::upload open{store_url_, key_, at_.uploads->take(name)};
+    std::exception_ptr failure;
+    try {
+      auto writing = to_.upload(open.progress, key_, headers, version_.size(),
+                                std::bind_front(&foreign_write::read_plain, this));
+      co_await writing;
+      co_return;
+    } catch (...) {
+      failure = std::current_exception();
     }
-    return xml_text(document);
+    open.failed_at = at_.work.now();
+    if (!open.progress.id.empty() && !at_.uploads->keep(name, open)) {
+      auto aborting = to_.abort(key_, open.progress.id);
+      co_await aborting;
+    }
+    std::rethrow_exception(failure);
   }
 
   void describe_as_one_part() {
@@ -169,56 +201,10 @@ private:
     co_return all;
   }
 
-  /// S3 may report a failure in the body of a 200.
-  static pugi::xml_document result_in(const web_answer& answer, const char* root) {
-    pugi::xml_document said;
-    said.load_buffer(answer.body.data(), answer.body.size());
-    if (said.child(root).empty())
-      throw jobs::failure{fmt::format("the store has sent no {}", root)};
-    return said;
-  }
-
-  task<void> send_all_parts(const std::string& upload) {
-    const auto step = std::max(foreign_part_bytes, (version_.size() / foreign_parts_max) + 1);
-    pugi::xml_document list;
-    auto all = list.append_child("CompleteMultipartUpload");
-    for (std::uint64_t offset = 0; offset < version_.size(); offset += step) {
-      store_request wish{"PUT",
-                         fmt::format("{}?partNumber={}&{}", url_, (offset / step) + 1, upload)};
-      wish.body = co_await read_plain(offset, step);
-      const auto answer = co_await line_.send(wish);
-      auto part = all.append_child("Part");
-      part.append_child("PartNumber").text() = (offset / step) + 1;
-      part.append_child("ETag").text() = answer.etag.c_str();
-    }
-    store_request wish{"POST", url_ + "?" + upload, xml_text(list)};
-    const auto answer = co_await line_.send(wish);
-    result_in(answer, "CompleteMultipartUploadResult");
-  }
-
-  task<void> upload_in_parts() {
-    store_request wish{
-        .method = "POST", .url = url_ + "?uploads=", .headers = headers_of(version_)};
-    const auto begun = co_await line_.send(wish);
-    const auto upload = "uploadId=" + url_encoded(result_in(begun, "InitiateMultipartUploadResult")
-                                                      .document_element()
-                                                      .child_value("UploadId"));
-    std::exception_ptr failure;
-    try {
-      co_await send_all_parts(upload);
-      co_return;
-    } catch (const jobs::failure&) {
-      failure = std::current_exception();
-    }
-    wish = {"DELETE", url_ + "?" + upload};
-    co_await line_.send(wish);
-    std::rethrow_exception(failure);
-  }
-
   site& at_;
-  store_line& line_;
+  s3_client::client& to_;
+  const std::string& store_url_;
   const std::string& key_;
-  std::string url_;
   const Entry& entry_;
   const v1::ObjectRecord& version_;
   std::vector<v1::PartRecord> parts_;
@@ -235,7 +221,10 @@ task<verdicts> send_to_store(site& at, std::string bucket_id, std::string store,
   if (found.stores().empty())
     throw jobs::failure{
         fmt::format("there is no store {:?}: run dunlin replication add-store", store)};
-  store_line line(at, found.stores(0));
+  const auto& address = found.stores(0);
+  budgeted_channel channel(at);
+  s3_client::client client(channel, client_options_of(at, address));
+  if (!at.uploads) at.uploads = std::make_shared<open_uploads>();
   verdicts said(parcels.size());
   verdict outage;
   auto outages = 0;
@@ -245,8 +234,9 @@ task<verdicts> send_to_store(site& at, std::string bucket_id, std::string store,
       said[index] = {v1::ObjectRecord::ABANDONED, why};
     if (outages >= outages_max) said[index] = outage;
     try {
-      foreign_write write(at, line, parcels[index]);
-      if (said[index].why.empty()) co_await write.run(bucket_id);
+      foreign_write write(at, client, address, parcels[index]);
+      auto writing = at_store(address, write.run(bucket_id));
+      if (said[index].why.empty()) co_await writing;
     } catch (const jobs::failure& met) {
       said[index] = {met.retryable ? v1::ObjectRecord::PENDING : v1::ObjectRecord::FAILED, met.why};
       if (met.retryable) outage = said[index];
@@ -258,16 +248,23 @@ task<verdicts> send_to_store(site& at, std::string bucket_id, std::string store,
   if (outages >= outages_max &&
       std::ranges::count(said, v1::ObjectRecord::PENDING, &verdict::status) == std::ssize(said))
     throw jobs::failure{outage.why};
+  if (const auto forsaken = outages == 0
+                                ? at.uploads->take_forsaken(address.at().url(), at.work.now())
+                                : std::nullopt) {
+    auto aborting = client.abort(forsaken->key, forsaken->progress.id);
+    co_await aborting;
+  }
   co_return said;
 }
 
 task<void> try_store(site& at, const Store& store) {
-  store_line line(at, store);
-  const auto url = line.url_of(fmt::format(".dunlin-probe-{:016x}", at.random_id()));
-  store_request writing{.method = "PUT", .url = url, .headers = headers_of(v1::ObjectRecord())},
-      deleting{"DELETE", url};
-  co_await line.send(writing);
-  co_await line.send(deleting);
+  budgeted_channel channel(at);
+  s3_client::client client(channel, client_options_of(at, store));
+  const auto key = fmt::format(".dunlin-probe-{:016x}", at.random_id());
+  auto writing = at_store(store, client.put(key, ""));
+  co_await writing;
+  auto deleting = at_store(store, client.remove(key));
+  co_await deleting;
 }
 
 }  // namespace dunlin::replication

@@ -1,26 +1,20 @@
 #include "actors/store_link/store_session.hpp"
 
-#include <fmt/ranges.h>
-
-#include <pugixml.hpp>
-#include <span>
+#include <fmt/format.h>
 
 #include "actors/store_link/page_format.hpp"
 #include "messages/page_id.hpp"
 #include "messages/set_id.hpp"
 #include "runtime/crypto/envelope.hpp"
 #include "runtime/crypto/hash.hpp"
-#include "runtime/s3_client/rules.hpp"
+#include "runtime/s3_client/client.hpp"
 
 namespace dunlin::classes {
 namespace {
 
 using coro::task;
-using s3_client::store_request;
-using s3_client::web_answer;
 
-constexpr unsigned store_attempts_max = 3;
-constexpr std::size_t keys_per_delete = 1000, marker_bytes_max = 1U << 20U;
+constexpr std::size_t marker_bytes_max = 1U << 20U;
 
 struct store_failure {
   std::string why;
@@ -30,17 +24,21 @@ struct store_failure {
 class store_session {
 public:
   store_session(jobs::context& work, const store_link_options& options, const store_call& call)
-      : work_(work), options_(options), call_(call), deadline_(work.now() + store_timeout * 5 / 6) {
+      : options_(options), call_(call), channel_(work, options.transport.get()) {
     const auto url = s3_client::bucket_url::parse(store().url());
     if (!url || !options.transport) throw store_failure{"this node cannot call " + store().url()};
-    bucket_ = url->bucket;
-    folder_ = url->prefix + store().folder() + "/";
+    folder_ = store().folder() + "/";
     for (const auto& key : options.sealing_keys)
       if (!secret_)
         secret_ = call.what == store_call::verb::enroll && call.bytes
                       ? *call.bytes
                       : crypto::disclose(key, store().url(), store().sealed_secret());
     if (!secret_) throw store_failure{"this node lacks the sealing key for its secret"};
+    client_.emplace(channel_, s3_client::client_options{
+                                  .url = *url,
+                                  .keys = {store().access_key(), *secret_, store().region(), "s3"},
+                                  .ca_pem = store().ca_pem(),
+                                  .deadline = work.now() + store_timeout * 5 / 6});
   }
 
   task<buffer> run() {
@@ -65,81 +63,39 @@ private:
            page_text(page_at(run.first_page(), index));
   }
 
-  /// Throws unless the store answers with success, or with the status that is `also_fine`.
-  task<web_answer> send(store_request& wish, long also_fine = 200) {
-    wish.keys = {store().access_key(), *secret_, store().region(), "s3"};
-    wish.ca_pem = store().ca_pem();
-    const auto request = std::make_shared<const store_request>(std::move(wish));
-    for (unsigned attempt = 1;; ++attempt) {
-      const auto left = deadline_ - work_.now();
-      if (left.count() <= 0) throw store_failure{"it is too slow"};
-      auto calling = work_.outside<web_answer>(
-          [&](auto done) { options_.transport->send(request, left, done); });
-      auto answer = co_await calling;
-      if (answer.status / 100 == 2 || answer.status == also_fine) co_return answer;
-      if (!is_transient(answer) || attempt == store_attempts_max)
-        throw store_failure{fmt::format("{:?}", refusal_in(answer).substr(0, 200)),
-                            is_missing_key(answer) ? ec::not_found : ec::unavailable};
-      auto pausing = work_.sleep(s3_client::pause_after(attempt));
-      co_await pausing;
-    }
-  }
-
   task<buffer> put(const v1::PageRun& run, std::uint64_t index, std::string_view bytes) {
-    store_request wish{"PUT", bucket_ + "/" + key_of(run, index),
-                       with_checksums(page_at(run.first_page(), index), bytes)};
-    co_await send(wish);
+    auto writing =
+        client_->put(key_of(run, index), with_checksums(page_at(run.first_page(), index), bytes));
+    co_await writing;
     co_return nullptr;
   }
 
   task<buffer> get(const v1::PageRun& run, std::uint64_t index, std::size_t offset,
                    std::size_t length) {
-    store_request wish{"GET", bucket_ + "/" + key_of(run, index), {}, stored_range(offset, length)};
-    auto answer = co_await send(wish, 416);
+    const auto key = key_of(run, index);
+    auto reading = client_->get(key, stored_range(offset, length));
+    auto stored = co_await reading;
+    if (!stored) throw store_failure{"it answers NoSuchKey for " + key, ec::not_found};
     auto bytes =
-        verified_range(page_at(run.first_page(), index), std::move(answer.body), offset, length);
-    if (!bytes)
-      throw store_failure{"it has returned wrong bytes for " + key_of(run, index), ec::damaged};
+        verified_range(page_at(run.first_page(), index), std::move(*stored), offset, length);
+    if (!bytes) throw store_failure{"it has returned wrong bytes for " + key, ec::damaged};
     co_return bytes;
   }
 
-  /// Keys contain nothing that XML would have to escape.
-  task<void> remove_keys(std::span<const std::string> keys) {
-    store_request wish{
-        "POST", bucket_ + "?delete=",
-        fmt::format("<Delete><Quiet>true</Quiet><Object><Key>{}</Key></Object></Delete>",
-                    fmt::join(keys, "</Key></Object><Object><Key>"))};
-    const auto answer = co_await send(wish);
-    pugi::xml_document said;
-    if (!said.load_buffer(answer.body.data(), answer.body.size()) ||
-        said.child("DeleteResult").empty())
-      throw store_failure{"its answer to DeleteObjects is incomplete"};
-    // Some stores call a key that is gone already an error.
-    for (const auto& error : said.child("DeleteResult").children("Error"))
-      if (const std::string_view code = error.child_value("Code"); code != "NoSuchKey")
-        throw store_failure{fmt::format("it refuses to delete pages: {:?}", code.substr(0, 100))};
-  }
-
-  task<buffer> remove(const std::vector<v1::PageRun>& runs) {
+  task<void> remove(const std::vector<v1::PageRun>& runs) {
     std::vector<std::string> keys;
     for (const auto& run : runs)
       for (std::uint64_t index = 0; index * run.page_bytes() < run.length(); ++index)
         keys.push_back(key_of(run, index));
-    for (std::size_t first = 0; first < keys.size(); first += keys_per_delete)
-      co_await remove_keys(
-          std::span(keys).subspan(first, std::min(keys_per_delete, keys.size() - first)));
-    co_return nullptr;
+    return client_->remove_all(std::move(keys));
   }
 
   task<buffer> list(std::string folder, std::string start) {
     const auto ids = std::make_shared<std::string>();
     folder = folder_ + folder;
-    for (s3_client::listing pages(folder + start); !pages.query().empty();) {
-      store_request wish{"GET", bucket_ + "?" + pages.query()};
-      const auto answer = co_await send(wish);
-      const auto keys = pages.take(answer.body);
-      if (!keys) throw store_failure{"its listing is incomplete"};
-      for (const auto& one : *keys)
+    for (auto pages = client_->begin_listing(folder + start); !pages.query().empty();) {
+      const auto keys = co_await client_->next_page(pages);
+      for (const auto& one : keys)
         if (const auto id = crypto::from_hex(one.key.substr(folder.size()));
             id && id->size() == page_id_bytes)
           *ids += *id;
@@ -156,28 +112,17 @@ private:
         call_.in.name());
   }
 
-  task<std::optional<std::string>> read_marker() {
-    store_request wish{
-        "GET", bucket_ + "/" + marker_key(), {}, fmt::format("0-{}", marker_bytes_max - 1)};
-    try {
-      auto answer = co_await send(wish, 416);
-      co_return answer.status == 416 ? std::string() : std::move(answer.body);
-    } catch (const store_failure& failed) {
-      if (failed.code != ec::not_found) throw;
-    }
-    co_return std::nullopt;
-  }
-
   task<buffer> claim() {
-    store_request wish{"PUT", bucket_ + "/" + marker_key(), owner_marker(options_.addresses())};
-    co_await send(wish);
+    auto writing = client_->put(marker_key(), owner_marker(options_.addresses()));
+    co_await writing;
     options_.board->withdraw(owner_notice());
     co_return nullptr;
   }
 
   /// Also keeps the marker and the node's status up to date.
   task<bool> is_owner() {
-    const auto marker = co_await read_marker();
+    auto reading = client_->get(marker_key(), fmt::format("0-{}", marker_bytes_max - 1));
+    const auto marker = co_await reading;
     const auto verdict = judge_marker(marker, options_.addresses());
     if (verdict == ownership::own_but_outdated) co_await claim();
     if (verdict == ownership::foreign)
@@ -205,21 +150,16 @@ private:
   }
 
   task<void> remove_lone_marker() {
-    s3_client::listing pages(folder_);
-    store_request wish{"GET", bucket_ + "?" + pages.query()};
-    const auto answer = co_await send(wish);
-    const auto left = pages.take(answer.body);
-    if (!left || left->size() != 1 || !pages.query().empty()) co_return;
-    const std::vector<std::string> keys(1, marker_key());
-    co_await remove_keys(keys);
+    auto pages = client_->begin_listing(folder_);
+    const auto left = co_await client_->next_page(pages);
+    if (left.size() != 1 || !pages.query().empty()) co_return;
+    auto removing = client_->remove_all({marker_key()});
+    co_await removing;
   }
 
   task<buffer> enroll() {
-    store_request wish{"GET", bucket_ + "?versioning="};
-    const auto versioning = co_await send(wish, 501);
-    pugi::xml_document said;
-    said.load_buffer(versioning.body.data(), versioning.body.size());
-    if (*said.child("VersioningConfiguration").child_value("Status") != '\0')
+    const auto has_versioning = co_await client_->has_versioning();
+    if (has_versioning)
       throw store_failure{"its bucket has versioning, so deleted pages would take space for ever"};
     const std::string trial(100'000, 't');
     std::vector<v1::PageRun> runs(1);
@@ -235,12 +175,12 @@ private:
         crypto::enclose(options_.sealing_keys[0], store().url(), *secret_));
   }
 
-  jobs::context& work_;
   const store_link_options& options_;
   const store_call& call_;
-  std::chrono::milliseconds deadline_;
-  std::string bucket_, folder_;
+  s3_client::actor_channel<jobs::context> channel_;
+  std::string folder_;
   std::optional<std::string> secret_;
+  std::optional<s3_client::client> client_;
 };
 
 }  // namespace
@@ -253,6 +193,8 @@ task<store_answer> call_store(jobs::context& work, const store_link_options& opt
     answer.bytes = co_await session.run();
   } catch (const store_failure& failed) {
     answer = {failed.why, failed.code};
+  } catch (const s3_client::failure& met) {
+    answer = {fmt::format("{:?}", met.why), ec::unavailable};
   }
   co_return answer;
 }

@@ -1,11 +1,10 @@
 #include "apps/backup/s3_shelf.hpp"
 
-#include "runtime/crypto/hash.hpp"
-#include "runtime/s3_client/rules.hpp"
+#include "runtime/monotonic.hpp"
+#include "runtime/s3_client/client.hpp"
 
 #include <fmt/format.h>
 
-#include <atomic>
 #include <stdexcept>
 #include <thread>
 #include <utility>
@@ -14,86 +13,78 @@ namespace dunlin::backup {
 
 namespace {
 
-/// With pauses that double, half a minute in all.
-constexpr int s3_attempts = 8;
+using std::chrono::milliseconds;
 
-using namespace s3_client;
+/// Waits on the calling thread, so the client's tasks never suspend.
+class blocking_channel final : public s3_client::channel {
+public:
+  explicit blocking_channel(const std::string& ca_file) : web_{{ca_file}} {}
+
+  coro::task<s3_client::web_answer> exchange(
+      std::shared_ptr<const s3_client::store_request> request, milliseconds timeout) override {
+    co_return web_.send(s3_client::call_for(*request, timeout));
+  }
+  coro::task<void> pause(milliseconds span) override {
+    std::this_thread::sleep_for(span);
+    co_return;
+  }
+  milliseconds now() override { return monotonic_now(); }
+
+private:
+  s3_client::web web_;
+};
+
+s3_client::client_options client_options_of(const s3_place& place) {
+  using s3_client::bucket_url;
+  const auto url = bucket_url::parse(place.url);
+  if (!url) throw std::runtime_error{fmt::format("{} is not {}", place.url, bucket_url::form)};
+  return {.url = *url,
+          .keys = place.keys,
+          .session_token = place.session_token,
+          .attempts = 8,  // with pauses that double, half a minute in all
+          .first_attempts = 2,
+          .answer_bytes_max = shelved_bytes_max};
+}
 
 class s3_shelf final : public shelf {
 public:
-  explicit s3_shelf(s3_place place) : place_{std::move(place)}, web_{{place_.ca_file}} {
-    const auto parts = bucket_url::parse(place_.url);
-    if (!parts) throw std::runtime_error{fmt::format("{} is not {}", place_.url, bucket_url::form)};
-    bucket_ = parts->bucket;
-    prefix_ = parts->prefix;
-  }
+  explicit s3_shelf(const s3_place& place)
+      : channel_(place.ca_file), store_(channel_, client_options_of(place)) {}
 
   void put(const std::string& name, const std::string& bytes) override {
-    const auto answer = send({"PUT",
-                              url_of(name),
-                              bytes,
-                              {"Content-Type: application/octet-stream",
-                               "Content-MD5: " + crypto::base64(crypto::md5::of(bytes))}});
-    if (answer.status != 200) fail("write", name, answer);
+    run("write", name, store_.put(name, bytes));
   }
 
   std::optional<std::string> get(const std::string& name) override {
-    auto answer = send({"GET", url_of(name)});
-    if (answer.status == 200) return std::move(answer.body);
-    if (!is_missing_key(answer)) fail("read", name, answer);
-    return std::nullopt;
+    return run("read", name, store_.get(name));
   }
 
-  void remove(const std::string& name) override {
-    const auto answer = send({"DELETE", url_of(name)});
-    if (answer.status / 100 != 2 && answer.status != 404) fail("remove", name, answer);
-  }
+  void remove(const std::string& name) override { run("remove", name, store_.remove(name)); }
 
   void list(const std::string& folder,
             const std::function<void(const listed_file&)>& visit) override {
-    for (listing pages(prefix_ + folder + "/"); !pages.query().empty();) {
-      const auto answer = send({"GET", bucket_ + "?" + pages.query()});
-      if (answer.status != 200) fail("list", folder, answer);
-      const auto keys = pages.take(answer.body);
-      if (!keys) fail("list all of", folder, {0, "the store's answer is incomplete"});
-      for (const auto& one : *keys)
-        visit({one.key.substr(prefix_.size()), one.size});
-    }
+    for (auto pages = store_.begin_listing(folder + "/"); !pages.query().empty();)
+      for (const auto& one : run("list", folder, store_.next_page(pages)))
+        visit({one.key, one.size});
   }
 
 private:
-  std::string url_of(const std::string& name) const { return bucket_ + "/" + prefix_ + name; }
-
-  web_answer send(web_call call) {
-    call.signed_by = &place_.keys;
-    call.answer_bytes_max = shelved_bytes_max;
-    if (!place_.session_token.empty())
-      call.headers.push_back("x-amz-security-token: " + place_.session_token);
-    for (auto attempt = 1;; ++attempt) {
-      auto answer = web_.send(call);
-      if (answer.status != 0) has_answered_ = true;
-      // Who has never answered is more likely misspelt than busy.
-      if (!is_transient(answer) || attempt >= (has_answered_ ? s3_attempts : 2)) return answer;
-      std::this_thread::sleep_for(pause_after(attempt));
+  template <class T>
+  T run(std::string_view what, const std::string& name, coro::task<T> operation) const {
+    try {
+      operation.start();
+      return operation.take();
+    } catch (const s3_client::failure& met) {
+      throw std::runtime_error{fmt::format("cannot {} {}: {}", what, store_.url_of(name), met.why)};
     }
   }
 
-  [[noreturn]] void fail(std::string_view what, const std::string& name,
-                         const web_answer& answer) const {
-    throw std::runtime_error{
-        fmt::format("cannot {} {}: {}", what, url_of(name), refusal_in(answer))};
-  }
-
-  s3_place place_;
-  web web_;
-  std::string bucket_, prefix_;
-  std::atomic<bool> has_answered_ = false;
+  blocking_channel channel_;
+  s3_client::client store_;
 };
 
 }  // namespace
 
-std::unique_ptr<shelf> shelf_in_bucket(s3_place place) {
-  return std::make_unique<s3_shelf>(std::move(place));
-}
+std::unique_ptr<shelf> shelf_in_bucket(s3_place place) { return std::make_unique<s3_shelf>(place); }
 
 }  // namespace dunlin::backup

@@ -14,13 +14,15 @@ std::optional<bucket_url> bucket_url::parse(const std::string& text) {
   return bucket_url{parts[2], parts[1], parts[3].length() > 0 ? parts.str(3).substr(1) + "/" : ""};
 }
 
-bool is_transient(const web_answer& answer) {
-  if (answer.status == 400) return refusal_in(answer).starts_with("HTTP 400 RequestTimeout:");
-  return answer.status == 0 || answer.status == 408 || answer.status == 429 || answer.status >= 500;
+bool is_transient(long status, std::string_view code) {
+  if (code == "RequestTimeout" || code == "OperationAborted") return true;
+  if (status / 100 == 2) return !ends_upload(code) && code != "AccessDenied";
+  return status == 0 || status == 408 || status == 429 || (status >= 500 && status != 501);
 }
 
-bool is_missing_key(const web_answer& answer) {
-  return answer.status == 404 && refusal_in(answer).find("NoSuchKey") != std::string::npos;
+bool ends_upload(std::string_view code) {
+  return code == "NoSuchUpload" || code == "InvalidPart" || code == "InvalidPartOrder" ||
+         code == "EntityTooSmall";
 }
 
 listing::listing(std::string prefix)

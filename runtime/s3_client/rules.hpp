@@ -1,4 +1,4 @@
-/// S3 RULES: how backups and external classes address, retry and list another store. Pure.
+/// S3 RULES: how the client addresses, retries and lists another store. Pure.
 #pragma once
 
 #include <optional>
@@ -17,9 +17,10 @@ struct bucket_url {
   static std::optional<bucket_url> parse(const std::string& text);
 };
 
-bool is_transient(const web_answer& answer);
-/// A 404 alone could also mean the bucket, or come from a proxy.
-bool is_missing_key(const web_answer& answer);
+/// Judges a failure by its status, which is 0 without an answer, and by S3's error code, if any.
+bool is_transient(long status, std::string_view code);
+/// Returns whether a multipart upload can never be completed after this error.
+bool ends_upload(std::string_view code);
 /// Attempts count from 1.
 inline std::chrono::milliseconds pause_after(unsigned attempt) {
   return std::chrono::milliseconds(125U << attempt);

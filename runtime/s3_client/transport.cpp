@@ -9,8 +9,6 @@
 namespace dunlin::s3_client {
 namespace {
 
-constexpr std::size_t store_answer_bytes_max = 8U << 20U;
-
 class curl_transport final : public transport {
 public:
   void send(std::shared_ptr<const store_request> request, std::chrono::milliseconds timeout,
@@ -18,7 +16,8 @@ public:
     const std::scoped_lock held(guard_);
     if (stopped_) return;
     if (!web_) web_.emplace(web::options{.direct = true});
-    jobs_.emplace_back([this, request, timeout, done] { done(call(*request, timeout)); });
+    jobs_.emplace_back(
+        [this, request, timeout, done] { done(web_->send(call_for(*request, timeout))); });
     if (++open_ > threads_.size())
       threads_.emplace_back([this](const std::stop_token& end) { work(end); });
     wake_.notify_one();
@@ -34,16 +33,6 @@ public:
   }
 
 private:
-  web_answer call(const store_request& request, std::chrono::milliseconds timeout) {
-    web_call made{request.method,  request.url,   request.body,
-                  request.headers, &request.keys, !request.body.empty(),
-                  request.ca_pem,  timeout,       store_answer_bytes_max};
-    if (!request.body.empty() && request.headers.empty())
-      made.headers.emplace_back("Content-Type: application/octet-stream");
-    if (!request.range.empty()) made.headers.push_back("Range: bytes=" + request.range);
-    return web_->send(made);
-  }
-
   void work(const std::stop_token& end) {
     for (std::unique_lock held(guard_); wake_.wait(held, end, [&] { return !jobs_.empty(); });
          --open_) {
@@ -65,6 +54,16 @@ private:
 };
 
 }  // namespace
+
+web_call call_for(const store_request& request, std::chrono::milliseconds timeout) {
+  const auto is_checked = request.method == "PUT" || !request.body.empty();
+  web_call made{request.method,       request.url,   request.body,
+                request.headers,      &request.keys, is_checked,
+                request.ca_pem,       timeout,       request.answer_bytes_max,
+                request.may_be_silent};
+  if (!request.range.empty()) made.headers.push_back("Range: bytes=" + request.range);
+  return made;
+}
 
 std::shared_ptr<transport> make_transport() { return std::make_shared<curl_transport>(); }
 

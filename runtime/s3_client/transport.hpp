@@ -16,7 +16,13 @@ struct store_request {
   std::string ca_pem{};
   std::vector<std::string>
       headers{};  ///< "name: value"; if there are any, Content-Type is among them
+  std::size_t answer_bytes_max = 8U << 20U;
+  bool may_be_silent = false;  ///< as in web_call
 };
+
+/// Every PUT, and every other request with a body, gets a Content-MD5. The call refers to the
+/// request.
+web_call call_for(const store_request& request, std::chrono::milliseconds timeout);
 
 class transport {
 public:

@@ -69,7 +69,11 @@ void set_call(CURL* handle, const web_call& call) {
   set(handle, CURLOPT_CUSTOMREQUEST, call.method.c_str());
   set(handle, CURLOPT_NOSIGNAL, 1L);
   set(handle, CURLOPT_CONNECTTIMEOUT, connect_seconds_max);
-  set(handle, CURLOPT_LOW_SPEED_LIMIT, 1L);
+  if (call.method == "HEAD") set(handle, CURLOPT_NOBODY, 1L);
+  set(handle, CURLOPT_LOW_SPEED_LIMIT, call.may_be_silent ? 0L : 1L);
+  // libcurl silently repeats a call whose reused connection ends, which would hide its outcome.
+  if (call.may_be_silent) set(handle, CURLOPT_FRESH_CONNECT, 1L);
+  set(handle, CURLOPT_TCP_KEEPALIVE, 1L);
   set(handle, CURLOPT_LOW_SPEED_TIME, silent_seconds_max);
   set(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(call.timeout.count()));
   set(handle, CURLOPT_BUFFERSIZE, transfer_buffer_bytes);

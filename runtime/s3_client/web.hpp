@@ -27,6 +27,7 @@ struct web_call {
   std::string_view ca_pem{};             ///< replaces the other CAs
   std::chrono::milliseconds timeout{0};  ///< 0: it may take as long as bytes flow
   std::size_t answer_bytes_max = 256U << 20U;
+  bool may_be_silent = false;  ///< otherwise it fails after a minute without a byte
 };
 
 struct web_answer {

@@ -1,7 +1,11 @@
 """PutBucketReplication from boto3 to a real MinIO, which is killed meanwhile, and the rules in a backup."""
+import contextlib
+import http.client
+import http.server
 import json
 import os
 import sys
+import threading
 import unittest
 from pathlib import Path
 from unittest import mock
@@ -16,6 +20,37 @@ from tools.benches.minio import Minio  # noqa: E402
 RULE = {"ID": "all", "Priority": 1, "Status": "Enabled", "Filter": {}, "DeleteMarkerReplication": {"Status": "Enabled"},
         "Destination": {"Bucket": "arn:aws:s3:::store:offsite"}}
 DETAILS = {"ContentType": "text/plain; charset=utf-8", "CacheControl": "no-cache", "Metadata": {"md5": "a  b", "md5-of": "c", "md51": "d"}}
+
+
+class StrictProxy(http.server.ThreadingHTTPServer):
+    """Refuses a PUT without Content-MD5, as AWS does in a bucket with a default retention, and loses the answer to one completion."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        protocol_version = "HTTP/1.1"
+
+        def forward(self):
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            if self.command == "PUT" and "Content-MD5" not in self.headers:
+                return self.send_error(400)
+            with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.server.store)) as store:
+                store.request(self.command, self.path, body, {name: value for name, value in self.headers.items() if name != "Expect"})
+                answer = store.getresponse()
+                body = answer.read()
+            if self.command == "POST" and "uploadId=" in self.path and not self.server.has_lost:
+                self.server.has_lost = self.close_connection = True
+                return
+            self.send_response_only(answer.status)
+            self.send_header("ETag", answer.getheader("ETag", "none"))
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+        do_PUT = do_POST = do_DELETE = do_HEAD = forward
+
+    def __init__(self, store):
+        super().__init__(("127.0.0.1", 0), self.Handler)
+        self.store, self.has_lost = store, False
+        threading.Thread(target=self.serve_forever, daemon=True).start()
 
 
 class ForeignStore(unittest.TestCase):
@@ -95,6 +130,23 @@ class ForeignStore(unittest.TestCase):
         self.expect_copies()
         self.assertEqual(self.peer.get_object_tagging(Bucket="peer", Key="copy/detailed")["TagSet"], tags)
         self.cluster.wait_verdict("ok")
+
+    def test_a_store_with_a_default_retention_gets_one_copy_of_each_object(self):
+        proxy = self.enterContext(StrictProxy(self.minio.s3_ports[0]))
+        self.addCleanup(proxy.shutdown)
+        self.peer.create_bucket(Bucket="vault", ObjectLockEnabledForBucket=True)
+        self.peer.put_object_lock_configuration(Bucket="vault", ObjectLockConfiguration={
+            "ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 1}}})
+        with mock.patch.dict(os.environ, DUNLIN_STORE_ACCESS_KEY=self.minio.env["AWS_ACCESS_KEY_ID"],
+                             DUNLIN_STORE_SECRET_KEY=self.minio.env["AWS_SECRET_ACCESS_KEY"]):
+            self.run_command("replication add-store", "offsite", f"http://127.0.0.1:{proxy.server_port}/vault")
+        for key, size in ("empty", 0), ("large", 9 << 20):
+            self.put(key, size)
+            wait_for(key, 30, lambda: self.status_of(key) == "COMPLETED")
+            copy = self.peer.get_object(Bucket="vault", Key=key)
+            self.assertTrue(copy["Body"].read() == self.stored[key] and copy["ObjectLockMode"] == "COMPLIANCE", key)
+            self.assertEqual(len(self.peer.list_object_versions(Bucket="vault", Prefix=key)["Versions"]), 1)
+        self.assertTrue(proxy.has_lost)
 
     def test_the_status_names_a_version_that_cannot_be_sent(self):
         self.put("a/../b", 10)
