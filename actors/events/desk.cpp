@@ -67,7 +67,10 @@ private:
     auto sending = work_->outside<outlets::outcome>(
         [&](auto done) { with_->port->publish(name, message, done); });
     const auto said = co_await sending;
-    if (said.is == outlets::verdict::taken) co_return;
+    if (said.is == outlets::verdict::taken) {
+      with_->errors->note_delivery(name, said.warning, *with_->board);
+      co_return report.set_warning(said.warning.empty() ? said.why : said.warning);
+    }
     with_->errors->note(name, said.why, with_->clock->now_ms());
     report.set_refusal(
         fmt::format("{} did not take the test event from {}: {}", name, with_->node, said.why));
@@ -101,6 +104,16 @@ private:
     co_return all;
   }
 
+  static void add_health(TargetReport::Target& sum, const TargetReport::Target& one,
+                         const node_id& node) {
+    if (!one.warning().empty()) sum.set_warning(one.warning());
+    if (one.last_error().empty() ||
+        (!sum.last_error().empty() && sum.error_age_ms() <= one.error_age_ms()))
+      return;
+    sum.set_last_error(node + ": " + one.last_error());
+    sum.set_error_age_ms(one.error_age_ms());
+  }
+
   task<void> list(TargetReport& report) {
     std::map<std::string, TargetReport::Target> sums;
     std::map<node_id, std::pair<courier_actor, GetFailures>> questions;
@@ -110,9 +123,7 @@ private:
     const auto failures = co_await asking;
     for (const auto& [node, said] : failures)
       for (const auto& one : said.targets())
-        if (auto& sum = sums[one.name()];
-            sum.last_error().empty() || one.error_age_ms() < sum.error_age_ms())
-          (sum = one).set_last_error(node + ": " + one.last_error());
+        add_health(sums[one.name()], one, node);
     const auto backlogs = co_await find_backlogs(report);
     for (const auto& one : backlogs)
       add_backlog(sums[one.figures.backlog().target()], one.figures, with_->clock->now_ms());

@@ -17,12 +17,27 @@ void last_errors::note(const std::string& target, const std::string& why, std::i
   log::warn("events.not_taken", {{"target", target}, {"reason", why}});
 }
 
+void last_errors::note_delivery(const std::string& target, const std::string& warning,
+                                notices& board) {
+  const std::scoped_lock held(guard_);
+  const auto known = all_.find(target);
+  if (known == all_.end() ? warning.empty() : known->second.warning == warning) return;
+  all_[target].warning = warning;
+  const auto about = fmt::format("event target {} may lose", target);
+  if (warning.empty()) return board.withdraw(about);
+  log::warn("events.may_be_lost", {{"target", target}, {"reason", warning}});
+  board.post(about, notices::weight::warning,
+             fmt::format("the event target {} may lose events: {}", target, warning));
+}
+
 TargetReport last_errors::report(std::int64_t now_ms) const {
   const std::scoped_lock held(guard_);
   TargetReport made;
   for (const auto& [name, last] : all_) {
     auto& one = *made.add_targets();
     one.set_name(name);
+    one.set_warning(last.warning);
+    if (last.why.empty()) continue;
     one.set_last_error(last.why);
     one.set_error_age_ms(std::max<std::int64_t>(now_ms - last.at_ms, 0));
   }

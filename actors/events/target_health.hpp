@@ -11,16 +11,18 @@
 
 namespace dunlin::events {
 
-/// The last error of each target on one node. Thread safe.
+/// The last error and the warning of each target on one node. Thread safe.
 class last_errors {
 public:
   /// Also logs it, at most every ten seconds.
   void note(const std::string& target, const std::string& why, std::int64_t now_ms);
+  /// Keeps the warning of a delivery, and shows it in the status until the next one.
+  void note_delivery(const std::string& target, const std::string& warning, notices& board);
   TargetReport report(std::int64_t now_ms) const;
 
 private:
   struct error {
-    std::string why;
+    std::string why, warning;
     std::int64_t at_ms = 0, logged_ms = 0;
   };
   mutable std::mutex guard_;

@@ -37,6 +37,7 @@ std::string target_table(const TargetReport& report) {
     if (!one.last_error().empty())
       text += fmt::format("  last error, {} s ago on {}\n", one.error_age_ms() / 1000,
                           one.last_error());
+    if (!one.warning().empty()) text += "  warning: " + one.warning() + "\n";
   }
   const auto& arn = report.targets(0).arn();
   return text + "a bucket names a target as " + arn.substr(0, arn.rfind(':')) + ":TARGET\n";
@@ -61,13 +62,14 @@ int run_event_order(const event_words& words, const order_client& client) {
     std::cout << "events purged: " << report.purged() << '\n';
   else if (report.refusal().empty())
     std::cout << order.target() << " took the test event\n";
+  if (!report.warning().empty()) std::cerr << "warning: " << report.warning() << '\n';
   return report.refusal().empty() ? done : complain(report.refusal());
 }
 
 void take_event_order(CLI::App& command, action& chosen, TargetOrder::Action what) {
   const auto words = std::make_shared<event_words>();
   words->order.set_action(what);
-  words->file = what == TargetOrder::LIST ? optional_file(command) : file_argument(command);
+  words->file = file_argument(command);
   if (what != TargetOrder::LIST)
     command.add_option("TARGET", *words->order.mutable_target(), "its name")->required();
   command.add_flag("--json", words->as_json, "print one JSON object");

@@ -118,7 +118,9 @@ std::string to_der(X509* certificate) {
 
 // OpenSSL's error queue is per thread: what is left in it would be blamed on the next TLS call.
 key_ptr key_of(std::string_view pem) {
-  key_ptr key{PEM_read_bio_PrivateKey(reading(pem).get(), nullptr, nullptr, nullptr)};
+  // Without a callback, OpenSSL would ask for a pass phrase on the terminal.
+  const auto no_phrase = [](char*, int, int, void*) { return -1; };
+  key_ptr key{PEM_read_bio_PrivateKey(reading(pem).get(), nullptr, no_phrase, nullptr)};
   ERR_clear_error();
   return key;
 }

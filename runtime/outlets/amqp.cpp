@@ -1,9 +1,15 @@
 // AMQP 0-9-1 with publisher confirms, through librabbitmq.
 #include "runtime/outlets/session.hpp"
 
+#if __has_include(<rabbitmq-c/amqp.h>)
+#include <rabbitmq-c/amqp.h>
+#include <rabbitmq-c/ssl_socket.h>
+#include <rabbitmq-c/tcp_socket.h>
+#else
 #include <amqp.h>
 #include <amqp_ssl_socket.h>
 #include <amqp_tcp_socket.h>
+#endif
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
@@ -111,6 +117,10 @@ private:
     if (!line || (target.secure &&
                   amqp_ssl_socket_set_cacert(line, with_.authorities().c_str()) != AMQP_STATUS_OK))
       throw std::runtime_error(with_.authorities() + " cannot be read");
+    if (!target.certificate_file.empty() &&
+        amqp_ssl_socket_set_key(line, target.certificate_file.c_str(), target.key_file.c_str()) !=
+            AMQP_STATUS_OK)
+      throw std::runtime_error(target.certificate_file + " cannot be used");
     timeval limit{connect_seconds, 0};
     int status = AMQP_STATUS_SOCKET_ERROR;
     for (const auto& host : with_.hosts())
@@ -134,12 +144,16 @@ private:
         amqp_text("capabilities"),
         {AMQP_FIELD_KIND_TABLE, {.table = {known.size(), known.data()}}}};
     const amqp_table_t properties{1, &capabilities};
-    const auto is_guest = with_.target.user.empty();
+    const auto& user = with_.target.user;
+    // Without a user, the broker takes the name from the certificate. The library needs some text.
+    const auto is_external = user.empty() && !with_.target.certificate_file.empty();
+    const auto* const nobody = is_external ? "dunlin" : "guest";
     // NOLINTNEXTLINE(cppcoreguidelines-pro-type-vararg)
     check_reply(amqp_login_with_properties(
         get(), with_.virtual_host().c_str(), only_channel, AMQP_DEFAULT_FRAME_SIZE,
-        heartbeat_seconds, &properties, AMQP_SASL_METHOD_PLAIN,
-        is_guest ? "guest" : with_.target.user.c_str(), is_guest ? "guest" : with_.secret.c_str()));
+        heartbeat_seconds, &properties,
+        is_external ? AMQP_SASL_METHOD_EXTERNAL : AMQP_SASL_METHOD_PLAIN,
+        user.empty() ? nobody : user.c_str(), user.empty() ? nobody : with_.given.secret.c_str()));
   }
 
   /// The queue is exclusive and bounded, so a node that is gone or slow leaves nothing behind.

@@ -11,6 +11,10 @@ curl_handle::curl_handle(const session_setup& with, const std::string& path) : g
   set(CURLOPT_CONNECTTIMEOUT, long{connect_seconds});
   set(CURLOPT_OPENSOCKETFUNCTION, open_socket);
   set(CURLOPT_OPENSOCKETDATA, this);
+  if (!target.certificate_file.empty()) {
+    set(CURLOPT_SSLCERT, target.certificate_file.c_str());
+    set(CURLOPT_SSLKEY, target.key_file.c_str());
+  }
   if (target.ca_file.empty()) return;
   set(CURLOPT_CAINFO, target.ca_file.c_str());
   set(CURLOPT_CAPATH, nullptr);

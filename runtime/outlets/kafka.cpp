@@ -25,10 +25,13 @@ std::map<std::string, std::string> kafka_properties(const session_setup& with) {
   if (target.secure)
     all.insert({{"ssl.ca.location", with.authorities()},
                 {"ssl.endpoint.identification.algorithm", "https"}});
+  if (!target.certificate_file.empty())
+    all.insert({{"ssl.certificate.location", target.certificate_file},
+                {"ssl.key.location", target.key_file}});
   if (!target.user.empty())
     all.insert({{"sasl.mechanism", target.sasl_mechanism},
                 {"sasl.username", target.user},
-                {"sasl.password", with.secret}});
+                {"sasl.password", with.given.secret}});
   return all;
 }
 

@@ -15,6 +15,7 @@ struct message {
   /// 0: the broker must store it. Otherwise it may expire, and needs no subscriber.
   std::chrono::milliseconds time_to_live{};
   const char* content_type = "application/json";
+  bool is_test = false;  ///< it is taken, with a warning, if its MQTT topic has no subscriber
 };
 
 enum class verdict : std::uint8_t {
@@ -26,6 +27,8 @@ enum class verdict : std::uint8_t {
 struct outcome {
   verdict is = verdict::taken;
   std::string why{};  ///< has no secret
+  /// Says why `taken` does not prove that the target has kept the message. Usually empty.
+  std::string warning{};
 };
 
 /// Thread safe, and never blocks. Callbacks run on any thread.

@@ -2,6 +2,7 @@
 /// throws std::runtime_error when the connection cannot be used any more.
 #pragma once
 
+#include "runtime/outlets/credentials.hpp"
 #include "runtime/outlets/guard.hpp"
 #include "runtime/outlets/outlet.hpp"
 
@@ -22,7 +23,7 @@ struct session_setup {
   topology::event_target target;
   address_guard guard;
   int wake = -1;  ///< becomes readable when the thread has other work
-  std::string secret{};
+  credentials given{};
   /// Reports the outcome of send(). A second report of a tag is ignored.
   std::function<void(std::uint64_t tag, outcome)> settle{};
   std::vector<std::string> consumed{};

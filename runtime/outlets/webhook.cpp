@@ -48,7 +48,7 @@ struct webhook_request : curl_handle {
 class webhook_session final : public session {
 public:
   explicit webhook_session(const session_setup& with)
-      : with_(with), key_(signing_key(with.secret)) {
+      : with_(with), key_(signing_key(with.given.secret)) {
     // Otherwise libcurl closes connections whenever few requests are running.
     curl_multi_setopt(all_.get(), CURLMOPT_MAXCONNECTS,
                       64L);  // NOLINT(cppcoreguidelines-pro-type-vararg)
@@ -88,12 +88,16 @@ public:
 private:
   curl_slist* headers_for(const message& what) const {
     const auto time = std::to_string(std::time(nullptr));
-    const auto signature =
-        crypto::hmac_sha256(key_, fmt::format("{}.{}.{}", what.id, time, what.body));
+    std::vector lines{std::string("Content-Type: ") + what.content_type, "webhook-id: " + what.id,
+                      "webhook-timestamp: " + time};
+    if (!key_.empty())
+      lines.push_back("webhook-signature: v1," +
+                      crypto::base64(crypto::hmac_sha256(
+                          key_, fmt::format("{}.{}.{}", what.id, time, what.body))));
+    if (!with_.given.authorization.empty())
+      lines.push_back("Authorization: " + with_.given.authorization);
     auto* all = curl_slist_append(nullptr, "Expect:");
-    for (const auto& line :
-         {std::string("Content-Type: ") + what.content_type, "webhook-id: " + what.id,
-          "webhook-timestamp: " + time, "webhook-signature: v1," + crypto::base64(signature)})
+    for (const auto& line : lines)
       all = curl_slist_append(all, line.c_str());
     return all;
   }

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <csignal>
 #include <deque>
-#include <fstream>
 #include <mutex>
 #include <thread>
 #include <utility>
@@ -21,20 +20,9 @@ using protocol = topology::event_target::kind;
 
 constexpr std::size_t queued_bytes_max = 32U << 20U, queued_overhead = 1024;
 constexpr std::size_t requests_in_flight = 64, messages_in_flight = 512;
-constexpr std::size_t secret_bytes_max = 4096, reason_bytes_max = 300;
+constexpr std::size_t reason_bytes_max = 300;
 /// The timeouts of the libraries come first, because they give better reasons.
 constexpr auto patience = std::chrono::milliseconds(attempt_ms) + 2s, reconnect_pause = 100ms;
-
-std::string read_secret(const std::string& path) {
-  if (path.empty()) return {};
-  std::string text(secret_bytes_max + 1, '\0');
-  text.resize(std::ifstream(path).read(text.data(), std::ssize(text)).gcount());
-  text.erase(text.find_last_not_of("\r\n") + 1);
-  if (text.empty() || text.size() > secret_bytes_max ||
-      std::ranges::any_of(text, [](unsigned char c) { return c < ' '; }))
-    throw std::runtime_error(path + " must be readable, and hold one line of at most 4096 bytes");
-  return text;
-}
 
 class worker : boost::noncopyable {
 public:
@@ -93,8 +81,8 @@ private:
   void step() {
     if (session_ && steady::now() >= secret_due_) {
       secret_due_ = steady::now() + 1s;
-      if (read_secret(setup_.target.secret_file) != setup_.secret)
-        throw std::runtime_error("its secret has changed");
+      if (read_credentials(setup_.target) != setup_.given)
+        throw std::runtime_error("its credentials have changed");
     }
     if (!sent_.empty() && sent_.begin()->second.deadline < steady::now())
       throw std::runtime_error("it does not answer");
@@ -113,7 +101,9 @@ private:
     sent_.emplace(++last_tag_, std::move(next));
     if (!session_) {
       constexpr std::array openers{open_webhook, open_amqp, open_mqtt, open_stomp, open_kafka};
-      setup_.secret = read_secret(setup_.target.secret_file);
+      setup_.given = read_credentials(setup_.target);
+      if (const auto flaw = certificate_flaw(setup_.target); !flaw.empty())
+        throw std::runtime_error(flaw);
       session_ = openers.at(static_cast<std::size_t>(setup_.target.protocol))(setup_);
     }
     session_->send(last_tag_, what);
@@ -139,7 +129,8 @@ private:
   /// A reason may quote the peer, and the peer may quote the password.
   void finish(const job& one, outcome said) const {
     auto& why = said.why;
-    if (const auto at = why.find(setup_.secret); !setup_.secret.empty() && at != std::string::npos)
+    const auto& secret = setup_.given.secret;
+    if (const auto at = why.find(secret); !secret.empty() && at != std::string::npos)
       why.replace(at, why.size(), "...");
     why.resize(std::min(why.size(), reason_bytes_max));
     std::ranges::replace_if(

@@ -117,7 +117,17 @@ void check_security(table_reader& from, const event_target& of) {
   if (!of.secure && !of.ca_file.empty())
     from.refuse("ca_file", "has no effect without TLS", "add an s to the scheme of the URL");
   const auto is_webhook = of.protocol == protocol_kind::webhook;
-  if (is_webhook && of.secret_file.empty())
+  if (of.certificate_file.empty() != of.key_file.empty())
+    from.refuse(of.key_file.empty() ? "key_file" : "certificate_file", "is missing",
+                "give both certificate_file and key_file, which may name the same file");
+  if (!of.secure && !of.certificate_file.empty())
+    from.refuse("certificate_file", "has no effect without TLS",
+                "add an s to the scheme of the URL");
+  if (!is_webhook && !of.authorization_file.empty())
+    from.refuse("authorization_file", "is only for webhooks",
+                "put a broker's password into secret_file");
+  if (is_webhook && of.secret_file.empty() && of.authorization_file.empty() &&
+      of.certificate_file.empty())
     from.refuse("secret_file", "is missing",
                 "name a file with the key that signs the webhook's requests");
   if (!is_webhook && !of.secret_file.empty() && of.user.empty())
@@ -131,9 +141,18 @@ event_target read_target(table_reader& from, const std::string& folder) {
     from.refuse("name", "is missing or not a valid name",
                 "write at most 63 lower-case letters, digits and dashes");
   const auto has_url = read_target_url(from, to);
-  if (from.text("secret_file", to.secret_file))
-    to.secret_file = absolute_path(folder, to.secret_file);
-  if (from.text("ca_file", to.ca_file)) to.ca_file = absolute_path(folder, to.ca_file);
+  const auto read_path = [&](const std::string& key, std::string& into) {
+    if (from.text(key, into)) into = absolute_path(folder, into);
+  };
+  read_path("secret_file", to.secret_file);
+  read_path("authorization_file", to.authorization_file);
+  read_path("ca_file", to.ca_file);
+  read_path("certificate_file", to.certificate_file);
+  read_path("key_file", to.key_file);
+  from.flag("requires_subscriber", to.requires_subscriber);
+  if (has_url && !to.requires_subscriber && to.protocol != protocol_kind::mqtt &&
+      to.protocol != protocol_kind::stomp)
+    from.refuse("requires_subscriber", "is only for MQTT and STOMP", "remove it");
   from.flag("insecure", to.insecure);
   read_topic(from, "exchange", to.exchange, true);
   read_topic(from, "topic", to.topic);
@@ -197,10 +216,13 @@ void describe_events(const settings& what, std::map<std::string, std::string>& i
   if (!what.queue.carrier.empty()) into["queue.carrier"] = what.queue.carrier;
   for (const auto& one : what.targets) {
     // A path may contain a token. A few bits of its hash still show that it has changed.
-    const auto hidden =
+    const auto name_of = [](const std::string& path) { return path.substr(path.rfind('/') + 1); };
+    auto hidden =
         fmt::format("{} {} {} {} {} {} {}", one.path, one.user, one.exchange, one.sasl_mechanism,
-                    one.insecure, one.secret_file.substr(one.secret_file.rfind('/') + 1),
-                    one.ca_file.substr(one.ca_file.rfind('/') + 1));
+                    one.insecure, name_of(one.secret_file), name_of(one.ca_file));
+    // A target without these keys has the hash that older releases compute.
+    hidden += name_of(one.authorization_file) + name_of(one.certificate_file) +
+              name_of(one.key_file) + (one.requires_subscriber ? "" : " any");
     into["target." + one.name] =
         fmt::format("{} (details {:04x}), topic {}, buckets [{}], {} beyond {}", one.origin,
                     bucket_hash(hidden) & 0xFFFFU, one.topic, fmt::join(one.buckets, " "),

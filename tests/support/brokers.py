@@ -37,13 +37,16 @@ def kill(process):
 class RabbitMq:
     def __init__(self, folder, certificate, key):
         self.folder = Path(folder)
-        self.amqp, self.amqps, self.stomp, self.stomps, names, peers = free_ports(6)
+        self.amqp, self.amqps, self.stomp, self.stomps, self.mqtt, names, peers = free_ports(7)
         self.url = f"amqp://dunlin:{PASSWORD.replace(':', '%3A')}@127.0.0.1:{self.amqp}/%2F"
-        (self.folder / "plugins").write_text("[rabbitmq_stomp].")
+        (self.folder / "plugins").write_text("[rabbitmq_stomp, rabbitmq_mqtt, rabbitmq_auth_mechanism_ssl].")
         (self.folder / "rabbitmq.conf").write_text(
             f"listeners.tcp.1 = 127.0.0.1:{self.amqp}\nlisteners.ssl.1 = 127.0.0.1:{self.amqps}\n"
             f"stomp.listeners.tcp.1 = 127.0.0.1:{self.stomp}\nstomp.listeners.ssl.1 = 127.0.0.1:{self.stomps}\n"
-            f"ssl_options.certfile = {certificate}\nssl_options.keyfile = {key}\ndefault_user = dunlin\ndefault_pass = {PASSWORD}\n")
+            f"ssl_options.certfile = {certificate}\nssl_options.keyfile = {key}\ndefault_user = dunlin\ndefault_pass = {PASSWORD}\n"
+            f"mqtt.listeners.tcp.1 = 127.0.0.1:{self.mqtt}\nssl_options.cacertfile = {certificate}\nssl_options.verify = verify_peer\n"
+            "ssl_options.fail_if_no_peer_cert = false\nauth_mechanisms.1 = PLAIN\nauth_mechanisms.2 = EXTERNAL\n"
+            "ssl_cert_login_from = common_name\nstomp.ssl_cert_login = true\n")
         self.environment = dict(
             HOME=folder, ERL_EPMD_ADDRESS="127.0.0.1", ERL_EPMD_PORT=str(names), RABBITMQ_NODENAME="rabbit@localhost", RABBITMQ_DIST_PORT=str(peers),
             RABBITMQ_CONFIG_FILE=f"{folder}/rabbitmq.conf", RABBITMQ_ENABLED_PLUGINS_FILE=f"{folder}/plugins",
@@ -55,7 +58,7 @@ class RabbitMq:
 
     def start(self):
         self.process = spawn(["/usr/lib/rabbitmq/bin/rabbitmq-server"], self.folder / "rabbit.log", **self.environment)
-        wait_for("RabbitMQ", 120, lambda: self.process.poll() is not None or all(map(listens, (self.amqp, self.amqps, self.stomp, self.stomps))))
+        wait_for("RabbitMQ", 120, lambda: self.process.poll() is not None or all(map(listens, (self.amqp, self.amqps, self.stomp, self.stomps, self.mqtt))))
         assert self.process.poll() is None, (self.folder / "rabbit.log").read_text()
 
     def kill(self):
@@ -85,13 +88,14 @@ class RabbitMq:
 
 
 class Mosquitto:
-    def __init__(self, folder, certificate, key):
+    def __init__(self, folder, certificate, key, more=""):
+        """`more` are further lines of its configuration, which follow the listener with TLS."""
         self.folder = Path(folder)
         self.mqtt, self.mqtts = free_ports(2)
         subprocess.run(["mosquitto_passwd", "-b", "-c", f"{folder}/users", "dunlin", PASSWORD], check=True)
         (self.folder / "mosquitto.conf").write_text(
             f"user {getpass.getuser()}\npassword_file {folder}/users\nlistener {self.mqtt} 127.0.0.1\n"
-            f"listener {self.mqtts} 127.0.0.1\ncertfile {certificate}\nkeyfile {key}\n")
+            f"listener {self.mqtts} 127.0.0.1\ncertfile {certificate}\nkeyfile {key}\n{more}")
         self.start()
 
     def start(self):
@@ -116,12 +120,15 @@ class Webhook(http.server.ThreadingHTTPServer):
             with contextlib.suppress(OSError):
                 self.wfile.write(self.server.answer)
 
-    def __init__(self, *certificate_and_key):
+    def __init__(self, *certificate_and_key, client_ca=None):
         super().__init__(("127.0.0.1", 0), self.Handler)
         self.requests, self.status, self.answer = [], 200, b"thanks"
         if certificate_and_key:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(*certificate_and_key)
+            if client_ca:
+                context.verify_mode = ssl.CERT_REQUIRED
+                context.load_verify_locations(client_ca)
             self.socket = context.wrap_socket(self.socket, server_side=True)
         threading.Thread(target=self.serve_forever, daemon=True).start()
 

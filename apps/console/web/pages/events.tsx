@@ -8,7 +8,7 @@ import {Badge, Card, Page, Show, Table, Text} from "../parts/widgets";
 
 interface Target {
   name: string, arn: string, address: string, events: number, bytes: number, full_percent: number,
-  oldest_age_ms: number, dropped: number, last_error: string, error_age_ms: number,
+  oldest_age_ms: number, dropped: number, last_error: string, error_age_ms: number, warning: string,
 }
 
 export function Events(): VNode {
@@ -16,7 +16,8 @@ export function Events(): VNode {
     <Show of={useLoaded(() => get<{targets: Target[]}>("/v1/events"), 2000)}>{({targets}) =>
       <Card><Table rows={targets} empty="The topology file has no [[target]]." columns={{
         "Target": one => <>{one.name}<br/><small>{one.arn}</small></>,
-        "Address": one => one.address || <Badge tone="bad">not in the topology</Badge>,
+        "Address": one => <>{one.address || <Badge tone="bad">not in the topology</Badge>}
+          {one.warning && <><br/><small>Warning: <Text of={one.warning}/></small></>}</>,
         "Backlog": one => `${count(one.events)} (${bytes(one.bytes)})`,
         "Full": one => one.full_percent < 50 ? `${one.full_percent} %` : <Badge tone="bad">{`${one.full_percent} %`}</Badge>,
         "Oldest": one => one.events > 0 ? duration(one.oldest_age_ms) : "–",
