@@ -108,6 +108,19 @@ task<void> change_class(office& at, const ClassOrder& order, ClassReport& report
   if (has_new_store) co_await mark_as_owner(at, order.name());
 }
 
+task<void> map_tiers(office& at, const ClassOrder& order, ClassReport& report) {
+  if (order.policy().tiers().empty()) throw jobs::refusal("the order names no S3 storage class");
+  v1::LayoutOrder layout;
+  layout.set_action(v1::LayoutOrder::CLASSES);
+  *layout.mutable_classes()->mutable_tiers() = order.policy().tiers();
+  const auto done = co_await at.tell_steward(layout);
+  // The steward of an older release passes over the new field.
+  if (done.changes().empty())
+    throw jobs::refusal(
+        fmt::format("the mapping needs release {} on all nodes", release_of_cluster_tiers));
+  *report.mutable_changes() = done.changes();
+}
+
 task<void> admit_quota(office& at, const ClassOrder& order) {
   if (!at.options.oversubscription) co_return;
   const auto bucket = co_await at.served_bucket(order.bucket());
@@ -121,6 +134,7 @@ task<void> dispatch(office& at, const ClassOrder& order, ClassReport& report) {
     case ClassOrder::ADD_UNCHECKED:
     case ClassOrder::REMOVE:
     case ClassOrder::MAKE_DEFAULT: return change_class(at, order, report);
+    case ClassOrder::MAP: return map_tiers(at, order, report);
     case ClassOrder::AUDIT: return audit_store(at, order.name(), *report.mutable_audit());
     case ClassOrder::CLAIM: return claim_store(at, order.name(), report);
     case ClassOrder::SHOW: return show_policy(at, order, report);

@@ -54,7 +54,7 @@ void recoder::follow(const std::vector<v1::BucketRecord>& buckets) {
                          find_setting(bucket, v1::BucketSetting::PROTECTION) != nullptr;
     if (!matters || !at_.is_in_charge(bucket.id())) continue;
     auto& walk = walks_[bucket.id()] = std::move(before[bucket.id()]);
-    const auto policy = policy_of(bucket);
+    const auto policy = policy_in(*map_, bucket);
     if (const auto wish = wish_of(*map_, policy, bucket.tick()); wish != walk.wish)
       walk = {bucket.name(), policy, wish};
   }

@@ -53,6 +53,7 @@ constexpr auto known_errors = std::to_array<known_error>({
     {"InvalidEncryptionAlgorithmError", 400, "The algorithm of encryption must be AES256."},
     {"InvalidHostHeader", 400,
      "The host headers provided in the request used the incorrect style addressing."},
+    {"InvalidObjectState", 403, "Only an object in GLACIER or DEEP_ARCHIVE can be restored."},
     {"InvalidPart", 400,
      "One or more of the specified parts could not be found. The part may not have been uploaded, "
      "or "

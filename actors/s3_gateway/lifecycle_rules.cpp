@@ -81,8 +81,11 @@ void read_transition(life_rule& rule, const xml_element& in) {
   const auto* const days_name = noncurrent ? "NoncurrentDays" : "Days";
   expect_children(in, {"StorageClass", days_name, noncurrent ? "NewerNoncurrentVersions" : "Date"});
   const std::string to(trimmed(child_of(in, "StorageClass").text));
-  if (to == classes::tier_names[0] || !maps::has(classes::tier_names, to))
-    throw error("NotImplemented", "A Transition leads to STANDARD_IA, ONEZONE_IA or GLACIER_IR.");
+  if (!classes::is_colder_tier(to))
+    throw malformed_xml(
+        "A Transition leads to STANDARD_IA, INTELLIGENT_TIERING, ONEZONE_IA, GLACIER_IR, GLACIER "
+        "or "
+        "DEEP_ARCHIVE.");
   for (const auto& other : rule.transitions())
     if (other.storage_class() == to && other.noncurrent() == noncurrent)
       throw error("InvalidRequest", "Each Transition of a Rule needs another StorageClass.");

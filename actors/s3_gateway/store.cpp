@@ -133,9 +133,7 @@ task<std::optional<v1::ObjectRecord>> store_beside_row(context& c, v1::ObjectRec
 
 std::string storage_class_of_new(const context& c) {
   const std::string name(header_text(c.request(), "x-amz-storage-class"));
-  const auto is_mapped = name != classes::tier_names[0] && !holds_files(c) &&
-                         classes::has_tier(classes::policy_of(c.bucket), name);
-  return is_mapped ? name : "";
+  return classes::is_colder_tier(name) && !holds_files(c) ? name : "";
 }
 
 task<v1::ObjectRecord> name_object(context& c, v1::ObjectRecord record, v1::Precondition wanted) {
@@ -161,7 +159,7 @@ task<void> expect_room(context& c, std::uint64_t bytes) { return expect_quota(c,
 task<v1::ObjectRecord> store_object(context& c, v1::ObjectRecord record, data_key key,
                                     v1::Precondition wanted, byte_source& body) {
   add_default_checksum(body, key);
-  c.world.placement = classes::placement_in(classes::policy_of(c.bucket), record.storage_class());
+  c.world.placement = classes::placement_of(c.bucket, record.storage_class());
   if (holds_files(c)) {
     auto file = co_await store_file(c, std::move(record), std::move(wanted), body);
     co_return file;
@@ -198,7 +196,7 @@ task<stored_part> store_part(context& c, std::string upload_id, std::uint32_t nu
   const auto found = co_await ask_upload(c, upload_id);
   expect_ok(found.status());
   const auto& upload = found.upload();
-  c.world.placement = classes::placement_in(classes::policy_of(c.bucket), upload.storage_class());
+  c.world.placement = classes::placement_of(c.bucket, upload.storage_class());
   if (upload.has_checksum()) body.digests.compute(upload.checksum().algorithm());
   const auto key = open_data_key(c, upload.encryption(), "InvalidRequest");
   const bool unasked = add_default_checksum(body, key);

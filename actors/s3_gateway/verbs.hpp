@@ -59,6 +59,7 @@ task<v1::BucketRules> rules_of_bucket(context& c);
 // In verbs/object_changes.cpp.
 /// Applies the change to the version that the request names, and answers with `status`.
 task<void> change_version(context& c, v1::ChangeObject change, int status);
+task<void> restore_object(context& c);
 task<void> get_object_tags(context& c);
 task<void> put_object_tags(context& c);
 task<void> delete_object_tags(context& c);

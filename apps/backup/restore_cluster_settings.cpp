@@ -40,9 +40,26 @@ static void order_class(restore_run& run, const classes::ClassOrder& wish,
     run.miss_setting(fmt::format("{} is not restored: {}", what, why));
 }
 
-/// A class or a default that the cluster has of its own stays.
+static void restore_tier(restore_run& run, const v1::ClusterMap& before,
+                         const v1::ProtectionPolicy::Tier& saved) {
+  const auto what =
+      fmt::format("the mapping of {} to {}", saved.storage_class(), saved.class_name());
+  for (const auto& own : before.classes().tiers()) {
+    if (own.storage_class() != saved.storage_class()) continue;
+    if (own.class_name() != saved.class_name())
+      run.in.tell(fmt::format("{} is not restored, because the cluster maps it to {}", what,
+                              own.class_name()));
+    return;
+  }
+  classes::ClassOrder wish;
+  wish.set_action(classes::ClassOrder::MAP);
+  *wish.mutable_policy()->add_tiers() = saved;
+  order_class(run, wish, what);
+}
+
+/// A class, a default or a mapping that the cluster has of its own stays.
 static void restore_classes(restore_run& run, const v1::SavedSettings& saved) {
-  if (saved.classes().empty()) return;
+  if (saved.classes().empty() && saved.tiers().empty()) return;
   const auto before = read_map(run.in);
   classes::ClassOrder wish;
   wish.set_action(classes::ClassOrder::ADD);
@@ -64,6 +81,8 @@ static void restore_classes(restore_run& run, const v1::SavedSettings& saved) {
     wish.set_name(name);
     order_class(run, wish, "the default class " + name);
   }
+  for (const auto& tier : saved.tiers())
+    restore_tier(run, before, tier);
   run.in.pause(map_delay);
 }
 

@@ -191,7 +191,7 @@ private:
     v1::Layout to;
     try {
       to = write_again(in_, from_, from.item(), saved,
-                       classes::placement_in(classes::policy_of(bucket_), from.storage_class()));
+                       classes::placement_of(bucket_, from.storage_class()));
     } catch (const damage&) {
       return false;
     }

@@ -90,7 +90,8 @@ restored restore_object(surroundings& in, const restore_source& source, const ob
                     wish.bucket, wish.key)};
   if (!has_sealing_key(source, *version))
     throw std::runtime_error{fmt::format("{:?} cannot be restored: {}", wish.key, missing_key)};
-  write_anew({in, source.from, bucket, into.id(), classes::policy_of(into)}, *version, wish.as);
+  write_anew({in, source.from, bucket, into.id(), classes::policy_in(read_map(in), into)}, *version,
+             wish.as);
   run.count(*version);
   return run.done;
 }
@@ -100,7 +101,8 @@ restored restore_prefix(surroundings& in, const restore_source& source, const ob
   const auto into = active_bucket(in, bucket);
   if (files::is_file_bucket(into)) return restore_files(in, source, into, wish, true);
   restore_run run{in, source};
-  restore_anew(run, {in, source.from, bucket, into.id(), classes::policy_of(into)}, wish);
+  restore_anew(run, {in, source.from, bucket, into.id(), classes::policy_in(read_map(in), into)},
+               wish);
   return run.done;
 }
 

@@ -29,6 +29,11 @@ v1::SavedSettings settings_to_save(const v1::ClusterMap& map, const replication:
     if (one.state() == v1::StorageClass::ACTIVE) *made.add_classes() = one;
   if (const auto* chosen = classes::find_class(map, map.classes().default_id()))
     made.set_default_class(chosen->name());
+  for (const auto& one : map.classes().tiers()) {
+    auto& tier = *made.add_tiers();
+    tier.set_storage_class(one.storage_class());
+    tier.set_class_name(one.class_name());
+  }
   for (const auto& one : links.stores()) {
     auto& destination = *made.add_destinations();
     destination.set_name(one.name());

@@ -29,6 +29,12 @@ std::string class_table(const ClassReport& report) {
                        : fmt::format("{} of {}", std::max(one.tolerates_now(), 0), one.tolerates()),
         one.external() ? "-" : rounded_size(one.raw_bytes()), one.description());
   text += "SURVIVES counts only a class's data. `dunlin status` says how many nodes may fail.\n";
+  for (const auto& one : report.classes())
+    for (const auto& name : one.storage_classes())
+      text += fmt::format("{} objects go to {}, unless their bucket maps {}.\n", name, one.name(),
+                          name);
+  text +=
+      "An S3 storage class that nothing maps is stored like STANDARD: see `dunlin class map`.\n";
   for (const auto& one : report.promises()) {
     text += fmt::format("quotas promise {} in {}, which is {:.0f} % of its capacity; {} are used",
                         rounded_size(one.quota_bytes()), one.class_name(), 100 * (1 + one.factor()),
@@ -48,17 +54,21 @@ std::string wishes_text(const ClassReport& report) {
   const auto add = [&](std::string_view name, const std::string& value) {
     text += fmt::format("  {:<12} {}\n", name, value);
   };
-  for (const auto& tier : policy.tiers()) {
+  const auto add_tier = [&](const v1::ProtectionPolicy::Tier& tier, const char* origin) {
     const auto of = std::ranges::find(report.classes(), tier.class_name(), &v1::ClassState::name);
     const auto exists = of != report.classes().end();
-    add(tier.storage_class(),
-        tier.class_name() + ": " + (exists ? of->description() : "there is no such class"));
+    add(tier.storage_class(), tier.class_name() + ": " +
+                                  (exists ? of->description() : "there is no such class") + origin);
     if (exists && of->tolerates() > metadata_tolerates)
       weaker = fmt::format(
           "the metadata are the weaker part: the data survive {} lost nodes, the metadata only "
           "{}\n",
           of->tolerates(), metadata_tolerates);
-  }
+  };
+  for (const auto& tier : policy.tiers())
+    add_tier(tier, "");
+  for (const auto& tier : report.inherited())
+    add_tier(tier, " (by the cluster's mapping)");
   add("metadata",
       fmt::format("{} copies (now {})", policy.metadata_copies(), report.metadata_copies()));
   if (policy.page_bytes() > 0) add("page size", topology::show_size(policy.page_bytes()));

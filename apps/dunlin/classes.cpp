@@ -93,7 +93,7 @@ class_words& add_class_command(CLI::App& parent, action& chosen, const char* nam
   if (what == ClassOrder::SHOW || what == ClassOrder::SET) {
     command.add_option("BUCKET", *words->order.mutable_bucket(), "its name")->required();
     command.add_flag("--wait", words->waits, "show the progress until the policy is met");
-  } else if (what != ClassOrder::LIST) {
+  } else if (what != ClassOrder::LIST && what != ClassOrder::MAP) {
     command.add_option("NAME", *words->order.mutable_name(), "of the class")->required();
   }
   command.add_flag("--json", words->as_json, "print one JSON object");
@@ -162,28 +162,32 @@ std::uint32_t goal_ms(const std::string& option, const std::string& text) {
   return static_cast<std::uint32_t>(time->count());
 }
 
+void add_tier(v1::ProtectionPolicy& policy, const std::string& storage_class,
+              const std::string& name) {
+  auto& tier = *policy.add_tiers();
+  tier.set_storage_class(storage_class);
+  if (name != "default") tier.set_class_name(name);
+}
+
+CLI::Option* take_tiers(class_words& words, const char* option, const char* about) {
+  auto& policy = *words.order.mutable_policy();
+  return words.option<std::vector<std::string>>(option, about, [&policy, option](const auto& all) {
+    for (const auto& one : all) {
+      const auto sign = one.find('=');
+      if (sign == std::string::npos)
+        throw CLI::ValidationError(option, "write for example STANDARD_IA=cold");
+      add_tier(policy, one.substr(0, sign), one.substr(sign + 1));
+    }
+  });
+}
+
 void take_policy(class_words& words) {
   auto& policy = *words.order.mutable_policy();
-  const auto map = [&policy](const std::string& storage_class, const std::string& name) {
-    auto& tier = *policy.add_tiers();
-    tier.set_storage_class(storage_class);
-    if (name != "default") tier.set_class_name(name);
-  };
   words.option("--class", "the class of files and of STANDARD objects, or default",
-               std::bind_front(map, "STANDARD"));
-  words
-      .option<std::vector<std::string>>("--tier",
-                                        "the class of another S3 storage class, such as "
-                                        "STANDARD_IA=cold; STANDARD_IA= removes it",
-                                        [map](const auto& all) {
-                                          for (const auto& one : all) {
-                                            const auto sign = one.find('=');
-                                            if (sign == std::string::npos)
-                                              throw CLI::ValidationError(
-                                                  "--tier", "write for example STANDARD_IA=cold");
-                                            map(one.substr(0, sign), one.substr(sign + 1));
-                                          }
-                                        })
+               [&](const auto& name) { add_tier(policy, "STANDARD", name); });
+  take_tiers(words, "--tier",
+             "the class of another S3 storage class, such as STANDARD_IA=cold; with STANDARD_IA= "
+             "the bucket follows the cluster's mapping")
       ->allow_extra_args(false);
   words.option(
       "--page-size", "of new pages or fragments: 64KiB to 4MiB, or default", [&](const auto& text) {
@@ -234,6 +238,11 @@ void add_classes(CLI::App& app, action& chosen) {
                     "List the classes, their health, and what quotas promise.");
   add_class_command(all, chosen, "default", ClassOrder::MAKE_DEFAULT,
                     "Choose the class of all buckets that name none. Their data move.");
+  take_tiers(add_class_command(all, chosen, "map", ClassOrder::MAP,
+                               "Choose the classes of S3's colder storage classes, for all buckets "
+                               "that do not map them. Their data move."),
+             "MAPPING", "such as GLACIER=cold; with GLACIER= it is stored like STANDARD")
+      ->required();
   add_class_command(all, chosen, "remove", ClassOrder::REMOVE,
                     "Remove a class or a store that no policy names.");
   auto& stores = *app.add_subcommand("store", "Use another S3 store as a storage class.");

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 
 #include "runtime/s3_client/transport.hpp"
 #include "runtime/simulation/event_loop.hpp"
@@ -24,6 +25,8 @@ public:
   fault trouble = fault::none;
   std::function<bool(const std::string& url)> is_spared;  ///< from the trouble; may be null
   std::chrono::milliseconds latency{3};
+  /// Sees each request that is served, and may answer in the store's place. May be null.
+  std::function<std::optional<s3_client::web_answer>(const s3_client::store_request&)> intercept;
   std::string secret = "store-secret";
   std::map<std::string, std::string> objects;  ///< by key, whatever the bucket
 

@@ -62,7 +62,7 @@ outlets::outcome virtual_targets::arrive(const std::string& target, const outlet
     if (const auto port = one.lock(); port && port->takers.contains({target, what.topic}))
       port->takers.at({target, what.topic})(what.body);
   if (under == fault::loses_answers) return {verdict::later, "the simulated target has hung up"};
-  return {};
+  return {.warning = warnings[target]};
 }
 
 }  // namespace dunlin::testkit

@@ -25,7 +25,8 @@ public:
   /// Returns the port of one life of a node. What it has sent may arrive after its end.
   std::shared_ptr<outlets::port> open_port();
 
-  std::map<std::string, fault> faults;  ///< by target
+  std::map<std::string, fault> faults;          ///< by target
+  std::map<std::string, std::string> warnings;  ///< by target; each delivery reports it
   /// Sees each message that arrives, and returns false to refuse it.
   std::function<bool(const std::string& target, const outlets::message&)> consumer;
 

@@ -11,6 +11,28 @@ static const policy_tier* find_tier(const v1::ProtectionPolicy& in, std::string_
   return found == in.tiers().end() ? nullptr : &*found;
 }
 
+/// Returns null if the cluster does not map the storage class, or if a pin rules its class out.
+static const std::string* mapped_class(const v1::ClusterMap& map, std::string_view storage_class,
+                                       bool pinned) {
+  const auto& all = map.classes().tiers();
+  const auto found = std::ranges::find(all, storage_class, &v1::ClassTable::Tier::storage_class);
+  if (found == all.end()) return nullptr;
+  const auto* of = find_class(map, active_id(map, found->class_name()).value_or(0));
+  return pinned && of && of->has_store() ? nullptr : &found->class_name();
+}
+
+static bool is_pinned(const v1::BucketRecord& bucket) {
+  return find_setting(bucket, v1::BucketSetting::PINNED) != nullptr;
+}
+
+bool is_colder_tier(std::string_view storage_class) {
+  return storage_class != tier_names[0] && std::ranges::count(tier_names, storage_class) > 0;
+}
+
+bool is_archive_tier(std::string_view storage_class) {
+  return storage_class == "GLACIER" || storage_class == "DEEP_ARCHIVE";
+}
+
 v1::ProtectionPolicy policy_of(const v1::BucketRecord& bucket) {
   return setting_of<v1::ProtectionPolicy>(bucket, v1::BucketSetting::PROTECTION)
       .value_or(v1::ProtectionPolicy());
@@ -53,6 +75,32 @@ v1::Placement placement_in(const v1::ProtectionPolicy& policy, std::string_view 
   return made;
 }
 
+v1::Placement placement_of(const v1::BucketRecord& bucket, std::string_view storage_class) {
+  const auto policy = policy_of(bucket);
+  auto made = placement_in(policy, storage_class);
+  if (storage_class.empty() || has_tier(policy, storage_class)) return made;
+  made.set_storage_class(std::string(storage_class));
+  made.set_pinned(is_pinned(bucket));
+  return made;
+}
+
+v1::ProtectionPolicy inherited_tiers(const v1::ClusterMap& map, const v1::BucketRecord& bucket) {
+  const auto own = policy_of(bucket);
+  v1::ProtectionPolicy made;
+  for (const auto name : tier_names)
+    if (const auto* mapped = mapped_class(map, name, is_pinned(bucket));
+        mapped && !has_tier(own, name)) {
+      auto& tier = *made.add_tiers();
+      tier.set_storage_class(std::string(name));
+      tier.set_class_name(*mapped);
+    }
+  return made;
+}
+
+v1::ProtectionPolicy policy_in(const v1::ClusterMap& map, const v1::BucketRecord& bucket) {
+  return changed_policy(policy_of(bucket), inherited_tiers(map, bucket));
+}
+
 bool is_too_old(const v1::ProtectionPolicy& policy, std::chrono::milliseconds age) {
   return policy.has_cache_ms() && age.count() >= policy.cache_ms();
 }
@@ -70,7 +118,9 @@ write_plan plan_of(const v1::ClusterMap& map, const v1::Placement& wish, std::ui
   const auto size_or = [&](auto usual) {
     return wish.page_bytes() > 0 ? wish.page_bytes() : usual;
   };
-  write_plan plan{active_id(map, wish.class_name()).value_or(map.classes().default_id())};
+  const auto* mapped = mapped_class(map, wish.storage_class(), wish.pinned());
+  write_plan plan{
+      active_id(map, mapped ? *mapped : wish.class_name()).value_or(map.classes().default_id())};
   const auto* of = find_class(map, plan.class_id);
   if (of) plan.kind = main_kind(*of);
   if (plan.kind == set_kind::external) {

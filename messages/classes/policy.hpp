@@ -9,9 +9,18 @@
 
 namespace dunlin::classes {
 
-/// S3's storage classes that a policy may map. Transitions go only from left to right.
-inline constexpr std::array<std::string_view, 4> tier_names{"STANDARD", "STANDARD_IA", "ONEZONE_IA",
-                                                            "GLACIER_IR"};
+/// S3's storage classes that a policy or the cluster may map. Transitions go only from left to
+/// right.
+inline constexpr std::array<std::string_view, 7> tier_names{
+    "STANDARD",   "STANDARD_IA", "INTELLIGENT_TIERING", "ONEZONE_IA",
+    "GLACIER_IR", "GLACIER",     "DEEP_ARCHIVE"};
+/// It brought the cluster's mapping.
+inline constexpr std::uint32_t release_of_cluster_tiers = 19;
+
+/// Returns whether it is one of `tier_names`, other than STANDARD.
+bool is_colder_tier(std::string_view storage_class);
+/// S3's clients expect that an object of such a storage class must be restored before it is read.
+bool is_archive_tier(std::string_view storage_class);
 
 /// Records leave STANDARD empty.
 inline std::string_view tier_text(std::string_view stored) {
@@ -31,6 +40,12 @@ bool has_tier(const v1::ProtectionPolicy& policy, std::string_view storage_class
 /// Returns the name of an external store that the policy uses, or nothing.
 std::string external_class_in(const v1::ClusterMap& map, const v1::ProtectionPolicy& policy);
 v1::Placement placement_in(const v1::ProtectionPolicy& policy, std::string_view storage_class = {});
+/// Also follows the cluster's mapping, where the bucket's policy has none.
+v1::Placement placement_of(const v1::BucketRecord& bucket, std::string_view storage_class);
+/// Returns the tiers that the bucket takes from the cluster's mapping.
+v1::ProtectionPolicy inherited_tiers(const v1::ClusterMap& map, const v1::BucketRecord& bucket);
+/// Returns the bucket's policy together with the tiers that it inherits.
+v1::ProtectionPolicy policy_in(const v1::ClusterMap& map, const v1::BucketRecord& bucket);
 bool is_too_old(const v1::ProtectionPolicy& policy, std::chrono::milliseconds age);
 
 /// A placement, resolved by the cluster map.

@@ -65,6 +65,8 @@ struct node {
   std::vector<std::string> labels{};         ///< by which storage classes choose nodes
   std::string pool{};                        ///< not empty: it begins as a spare of this pool
   std::uint64_t disk_per_second = 1u << 30;  ///< bytes that an access node may read and write
+  /// The host on which control, bulk and admin listen. Empty: the hosts of their addresses.
+  std::string bind{};
 };
 
 /// Of the near caches of one type (docs/decisions/0011).
@@ -109,6 +111,7 @@ struct region_settings {
 struct console_settings {
   std::vector<std::string> hosts;  ///< further names under which browsers reach it
   bool operators = false;          ///< operators may sign in from other machines
+  bool insecure = false;           ///< plain HTTP on addresses other than loopback
 };
 
 /// An OpenID Connect provider whose tokens can be exchanged for a role (docs/users.md).
@@ -162,6 +165,9 @@ struct event_target {
   std::uint64_t backlog_max = 64U << 20U;
   bool drops = false;
   std::vector<std::string> accounts{"000000000000"};  ///< whose buckets may name it; "*": all
+  std::string certificate_file{}, key_file{};         ///< of the client; both or neither
+  std::string authorization_file{};  ///< holds the value of a webhook's Authorization header
+  bool requires_subscriber = true;   ///< of an MQTT or STOMP topic
 };
 
 /// Publishes the cache updates of some types to a target.
@@ -216,6 +222,7 @@ struct settings {
   std::vector<std::string> website_domains;  ///< the same, for buckets that are served as websites
   std::vector<std::string> trusted_proxies;  ///< addresses and networks
   std::string object_ownership = "BucketOwnerEnforced";  ///< the default for new buckets
+  bool s3_any_host = false;   ///< a Host outside these domains never names a bucket
   bool signature_v2 = false;  ///< whether version 2 is accepted in the Authorization header
   std::chrono::milliseconds lifecycle_day = std::chrono::days(1);
 

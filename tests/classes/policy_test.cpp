@@ -27,7 +27,7 @@ TEST(ClassPolicy, WhatCannotBePlacedIsRefusedWithWhatIsMissing) {
   EXPECT_THAT(world.refusal(moving_to("data", "base", "metadata_copies: 3")),
               HasSubstr("3 database nodes"));
   EXPECT_THAT(world.refusal(
-                  moving_to("data", "base", "tiers {storage_class: 'GLACIER' class_name: 'base'}")),
+                  moving_to("data", "base", "tiers {storage_class: 'FROZEN' class_name: 'base'}")),
               HasSubstr("not one of"));
   EXPECT_FALSE(world.cluster.layout().has_classes());
 }
@@ -151,7 +151,6 @@ TEST(ClassPolicy, Q19HeadersAndTransitionsChooseAmongTheTiers) {
       "StorageClass></NoncurrentVersionTransition>";
   const auto rules = "<LifecycleConfiguration><Rule><Filter/><Status>Enabled</Status>" + rule +
                      "</Rule></LifecycleConfiguration>";
-  EXPECT_THAT(world.s3("PUT", "", "lifecycle=", rules).body, HasSubstr("dunlin policy set"));
   world.order(adding_store("far"));
   world.order(moving_to("data", "base",
                         "tiers {storage_class: 'STANDARD_IA' class_name: 'coded'} tiers "
@@ -168,7 +167,7 @@ TEST(ClassPolicy, Q19HeadersAndTransitionsChooseAmongTheTiers) {
   EXPECT_EQ(world.stored(),
             (shares{{"3 copies", 50'000}, {"4+2", 300'000}, {"external", cold + 200'000}}));
   EXPECT_EQ(world.header("aging", "x-amz-storage-class"), "STANDARD_IA");
-  EXPECT_EQ(world.header("small", "x-amz-storage-class"), "");
+  EXPECT_EQ(world.header("small", "x-amz-storage-class"), "ONEZONE_IA");
   EXPECT_THAT(world.unreadable(), IsEmpty());
 }
 

@@ -5,7 +5,6 @@
 #include "actors/s3_gateway/encryption.hpp"
 #include "actors/s3_gateway/lifecycle_rules.hpp"
 #include "actors/s3_gateway/verbs.hpp"
-#include "messages/classes/policy.hpp"
 
 #include <utility>
 
@@ -57,24 +56,14 @@ task<void> get_lifecycle(context& c) {
   xml.open_root("LifecycleConfiguration");
   write_lifecycle(xml, *rules);
   xml.close();
-  // It is about transitions, of which there are none; Terraform waits until it reads S3's default.
+  // Terraform waits until it reads S3's default.
   return answer_xml(c, xml.take(),
                     {{"x-amz-transition-default-minimum-object-size", "all_storage_classes_128K"}});
 }
 
 task<void> put_lifecycle(context& c) {
   const auto configuration = co_await read_body_as(c, "LifecycleConfiguration");
-  const auto read = read_lifecycle(configuration);
-  for (const auto& rule : read.rules())
-    for (const auto& one : rule.transitions()) {
-      co_await confirm_bucket(c);
-      if (!classes::has_tier(classes::policy_of(c.bucket), one.storage_class()))
-        throw error(
-            "NotImplemented",
-            "This bucket has no storage class " + one.storage_class() +
-                " for a Transition. Its operator can add it with `dunlin policy set --tier`.");
-    }
-  auto rules = read.SerializeAsString();
+  auto rules = read_lifecycle(configuration).SerializeAsString();
   co_await store_setting(c, v1::BucketSetting::LIFECYCLE, std::move(rules));
 }
 

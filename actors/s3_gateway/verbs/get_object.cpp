@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/checksum.hpp"
 #include "actors/s3_gateway/conditions.hpp"
+#include "actors/s3_gateway/documents.hpp"
 #include "actors/s3_gateway/expiry.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/metadata.hpp"
@@ -9,6 +10,7 @@
 #include "actors/s3_gateway/replication/verbs.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
+#include "messages/classes/policy.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <optional>
@@ -106,6 +108,9 @@ task<void> send_object(context& c, const v1::ObjectRecord& record, int whole_sta
     add_checksum(headers, wanted.checksum, wanted.parts);
   if (!record.storage_class().empty())
     headers.push_back({"x-amz-storage-class", record.storage_class()});
+  // Every object can be read at once, which S3's clients know as the state of a restored one.
+  if (classes::is_archive_tier(record.storage_class()))
+    headers.push_back({"x-amz-restore", R"(ongoing-request="false")"});
   add_version_id(headers, c, record.version());
   add_encryption(headers, c, record.encryption());
   add_replication_status(headers, record);
@@ -173,6 +178,16 @@ task<void> serve_object(context& c, int status) {
     std::vector<permission> wanted(1, permission_of(*c.what, c.where));
     co_await expect_rights(c, std::move(wanted));
   }
+}
+
+/// An archived object can always be read, so it gets S3's answer for one that is restored already.
+task<void> restore_object(context& c) {
+  const auto wish = co_await read_body_as(c, "RestoreRequest");
+  if (wish.child("Type")) throw error("NotImplemented", "A restore cannot select.");
+  const auto found = co_await resolve_object(c, true);
+  if (!classes::is_archive_tier(found.record->object().storage_class()))
+    throw error("InvalidObjectState");
+  co_await answer(c, 200, std::vector<http::header>(), std::string());
 }
 
 }  // namespace dunlin::s3

@@ -22,6 +22,12 @@ D.verb("set_class(BUCKET, NAME [, REGION])", "Gives the bucket that storage clas
   D.tell("move %s to the class %s", path, name)
 end)
 
+D.verb("map_class(STORAGE_CLASS, NAME [, REGION])", 'Maps an S3 storage class, such as "GLACIER", to that class in all buckets that do not map it.',
+  function(storage_class, name, region)
+    order(region, {action = "MAP", policy = {tiers = {{storage_class = storage_class, class_name = name}}}})
+    D.tell("map %s to the class %s", storage_class, name)
+  end)
+
 D.verb("protection(BUCKET [, REGION])", 'Counts its bytes by protection, such as {["4+2"] = 8000000, pending = 0}.', function(path, region)
   local sums, fields = {pending = 0}, {action = "SHOW", bucket = D.bucket_name(path)}
   repeat

@@ -171,8 +171,8 @@ TEST_F(Settings, ALifecycleRuleThatCouldEndMoreThanIsMeantIsRefused) {
                 in("AbortIncompleteMultipartUpload", in("DaysAfterInitiation", "1")),
             "InvalidRequest"},
            {"<Filter/>" + enabled + days +
-                in("Transition", in("Days", "1") + in("StorageClass", "GLACIER")),
-            "NotImplemented"},
+                in("Transition", in("Days", "1") + in("StorageClass", "FROZEN")),
+            "MalformedXML"},
        })
     EXPECT_EQ(put_rule(rule).code(), code) << rule;
 }

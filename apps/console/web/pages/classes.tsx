@@ -8,12 +8,15 @@ import {Badge, Card, Notice, Page, Show, Table, Text, toneOf} from "../parts/wid
 
 interface ClassState {
   name: string, description: string, state: string, is_default: boolean, external: boolean, raw_bytes: number,
+  storage_classes: string[],
 }
+interface Tier {storage_class: string, class_name: string}
 interface ClassReport {
   next: string,
   classes: ClassState[],
   promises: {class_name: string, quota_bytes: number, used_bytes: number, factor: number}[],
-  policy: {tiers: {storage_class: string, class_name: string}[], metadata_copies: number},
+  policy: {tiers: Tier[], metadata_copies: number},
+  inherited: Tier[],
   metadata_copies: number,
   shares: {class_name: string, protection: string, bytes: number, pending_bytes: number, unreadable_bytes: number}[],
 }
@@ -31,6 +34,7 @@ function AllClasses(): VNode {
       <Card><Table rows={classes} columns={{
         "Class": one => one.name + (one.is_default ? " (default)" : ""),
         "Protection": one => <Text of={one.description}/>,
+        "S3 storage classes": one => [...one.is_default ? ["STANDARD"] : [], ...one.storage_classes].join(", ") || "–",
         "State": one => one.external ? "–" : <Badge tone={one.state === "unreadable" ? "bad" : toneOf(one.state)}>{one.state}</Badge>,
         "Nodes that may fail": one => one.name in view.health.survives_by_class ? String(view.health.survives_by_class[one.name]) : "–",
         "On disk": one => one.external ? "–" : bytes(one.raw_bytes),
@@ -51,9 +55,9 @@ function Protection({bucket, after}: {bucket: string, after: string}): VNode {
   return <Page title={bucket} actions={<Action label="Change class" fields={{name: {label: "Class"}}}
     command={({name}) => command("policy", "set", "FILE", bucket, "--class", name)}
     run={({name}) => post("/v1/classes", {action: "SET", bucket, policy: {tiers: [{storage_class: "STANDARD", class_name: name}]}})}/>}>
-    <Show of={report}>{({classes, policy, metadata_copies, shares, next}) => <>
+    <Show of={report}>{({classes, policy, inherited, metadata_copies, shares, next}) => <>
       <Card title="Wanted" actions={<small>The metadata have {metadata_copies} of {policy.metadata_copies} copies.</small>}>
-        <Table rows={policy.tiers} columns={{
+        <Table rows={[...policy.tiers, ...inherited]} columns={{
           "S3 storage class": one => one.storage_class, "Class": one => one.class_name,
           "Protection": one => <Text of={classes.find(other => other.name === one.class_name)?.description ?? "there is no such class"}/>,
         }}/>
