@@ -16,6 +16,7 @@ static topology::cluster small() {
   made.nodes[0].name = "db";
   made.nodes[0].folder = "/data/small/db";
   made.nodes[1].name = "web";
+  made.nodes[1].control = {"127.0.0.1", 7121};
   made.nodes[1].s3 = topology::endpoint{"0.0.0.0", 7120};
   return made;
 }
