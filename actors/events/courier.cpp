@@ -194,6 +194,7 @@ private:
       if (dropped > 0) count_drops(*in, dropped);
       in->core.on_taken(at);
       in->taken_count->add();
+      with_->errors->note_delivery(in->from.target, said.warning, *with_->board);
     } else {
       const auto is_refused = said.is == outlets::verdict::refused;
       in->core.on_failed(now(), at, is_refused);
