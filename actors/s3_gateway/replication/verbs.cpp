@@ -114,10 +114,10 @@ task<void> put_replication(context& c) {
   former.ParseFromString(stored.replication());
   std::map<std::string, std::string> owners;
   for (auto& rule : *rules.mutable_all()) {
-    const auto [owner, is_first] = owners.try_emplace(rule.destination());
-    if (is_first)
-      owner->second = co_await expect_destination(c, rule.destination(), rule.account());
-    bind_to_account(rule, owner->second, former);
+    const auto is_known = owners.contains(rule.destination());
+    auto& owner = owners[rule.destination()];
+    if (!is_known) owner = co_await expect_destination(c, rule.destination(), rule.account());
+    bind_to_account(rule, owner, former);
   }
   // The replicators find the bucket by this mark, so it comes first.
   co_await put_setting(c, v1::BucketSetting::REPLICATION, std::string());
