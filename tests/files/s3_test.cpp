@@ -35,9 +35,9 @@ TEST_F(Files, AnOpenHandleKeepsTheContentsThatAPutReplaces) {
 }
 
 // JuiceFS #4615
-TEST_F(Files, EachWriteGivesANewETagAndKeepsTheMetadata) {
+TEST_F(Files, EachWriteGivesANewETagAndKeepsTheContentType) {
   const auto etag = [&] { return header_in(s3("HEAD", "file"), "ETag"); };
-  s3("PUT", "file", "abc", {{"x-amz-meta-kind", "text"}});
+  s3("PUT", "file", "abc", {{"Content-Type", "text/plain"}});
   const auto md5 = etag();
   EXPECT_EQ(md5, "\"900150983cd24fb0d6963f7d28e17f72\"");
   const auto file = run(client.open(root, "file"));
@@ -45,7 +45,7 @@ TEST_F(Files, EachWriteGivesANewETagAndKeepsTheMetadata) {
   const auto first = etag();
   EXPECT_THAT(first, testing::MatchesRegex("\"[0-9a-f]{32}-1\""));
   run(client.write(file, 1, "Y"));
-  EXPECT_EQ(header_in(s3("HEAD", "file"), "x-amz-meta-kind"), "text");
+  EXPECT_EQ(header_in(s3("HEAD", "file"), "Content-Type"), "text/plain");
   EXPECT_EQ(s3("GET", "file", "", {{"Range", "bytes=-2"}}).body, "Yc");
   EXPECT_EQ(s3("PUT", "file", "x", {{"If-Match", first}}).status, 412);
   EXPECT_EQ(s3("PUT", "file", "x", {{"If-Match", etag()}}).status, 200);

@@ -1,7 +1,9 @@
 // What keeps the NFS users of one bucket apart, and what bounds their use of a node.
 #include "messages/tenants/protocol.hpp"
+#include "runtime/simulation/sim_stream.hpp"
 #include "tests/files/cluster_fixture.hpp"
 #include "tests/files/local_fixture.hpp"
+#include "tests/trials/regions/standby_world.hpp"
 
 namespace dunlin::testkit {
 namespace {
@@ -356,9 +358,32 @@ TEST_F(NfsGuardsInACluster, OtherBytesLoseTheUserMetadataAndTheEncoding) {
   run(client.write(file, 0, "plain"));
   EXPECT_THAT(values(), testing::ElementsAre("text/css"));
   EXPECT_EQ(
-      cluster.call("a1", "PUT", "/home/file", "tagging", "<Tagging><TagSet/></Tagging>").status,
+      cluster.call("a1", "PUT", "/home/file", "tagging=", "<Tagging><TagSet/></Tagging>").status,
       200);
   EXPECT_THAT(values(), testing::ElementsAre("text/css"));
+}
+
+TEST(NfsFailover, TheStandbyAcceptsTheSignedHandlesOfItsSource) {
+  standby_world world(seeds(1).front());
+  const auto id = create_file_bucket(world, "home");
+  virtual_mount before(world, "before");
+  const auto root = await_in(world, before.client.mount("home"));
+  const auto file = await_in(world, before.client.open(root, "file"));
+  world.add_standby("home");
+  world.await_shipped(first_site);
+  world.lose(first_site);
+  world.order_region(second_site, "promote", first_site);
+
+  auto& streams = world.network().streams();
+  const auto executor = streams.executor("after");
+  const auto address = *world.nodes_known_to("w1").front().nfs;
+  const auto channel = std::make_shared<rpc::channel>(
+      streams.port("after"), executor, std::vector<sockets::endpoint>{{address.host, address.port}},
+      [&streams, executor] { return streams.sleep(executor, 200ms); });
+  nfs::client after(std::bind_front(&rpc::channel::send, channel), "after");
+  EXPECT_EQ(await_in(world, after.mount("home")).handle, root.handle);
+  const auto number = await_in(world, after.stat(file)).number();
+  EXPECT_EQ(await_in(world, status_of(after.stat(unsigned_handle(id, number)))), ERR_STALE);
 }
 
 TEST(NfsUpgrade, AMountKeepsItsHandlesUntilTheOperatorRefusesThem) {
