@@ -112,7 +112,7 @@ void add_apply(CLI::App& app, action& chosen) {
       app.add_subcommand("apply",
                          "Apply changes of FILE to the running cluster. New nodes join, nodes that "
                          "FILE omits leave, and data move accordingly. No node is restarted.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   auto said = std::make_shared<apply_words>();
   command->add_flag("--plan", said->only_show, "show the changes without applying them");
   command->add_option("--expect", said->expected,

@@ -277,7 +277,7 @@ void add_backup_create(CLI::App& backup, action& chosen) {
 void add_backup_history(CLI::App& backup, action& chosen) {
   auto* command = backup.add_subcommand(
       "history", "Show or set how long the cluster keeps changes for point-in-time backups.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   auto keep = std::make_shared<std::optional<std::string>>();
   command->add_option("--keep", *keep,
                       "keep changes for this long from now on, such as 24h; 0 keeps none");

@@ -45,7 +45,7 @@ void add_balance(CLI::App& app, action& chosen) {
       "Show how connections are balanced. The output has each access node's load, thresholds, "
       "connections, refusals and moves, and the state of each balancer.");
   auto wish = std::make_shared<balance_wish>();
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   command->add_flag("--json", wish->as_json, "print one JSON object");
   command->add_flag("--watch", wish->again, "refresh every 2 s");
   command->callback([&chosen, wish, file, command] {

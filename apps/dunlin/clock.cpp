@@ -55,7 +55,7 @@ void add_clock(CLI::App& app, action& chosen) {
                       ->require_subcommand(1);
   auto& show = *parent.add_subcommand(
       "show", "List the partitions that doubt their time. The exit code is 1 if there are any.");
-  const auto shown = optional_file(show);
+  const auto shown = file_argument(show);
   const auto* as_json = show.add_flag("--json")->description("print one JSON object");
   show.callback([=, &chosen] {
     chosen = [=] {
@@ -69,7 +69,7 @@ void add_clock(CLI::App& app, action& chosen) {
       "accept",
       "Declare that the clocks are right. Everything that is due by their time is then deleted, "
       "locks that have run out by it end, and the history starts again.");
-  const auto file = optional_file(accept);
+  const auto file = file_argument(accept);
   const auto time = std::make_shared<std::string>();
   accept.add_option("--time", *time, "the correct time in UTC (default: this machine's clock)");
   accept.callback([=, &chosen] { chosen = [=] { return accept_time(*file, *time); }; });

@@ -39,7 +39,7 @@ static int coherence(const coherence_wish& wish) {
 void add_coherence(CLI::App& app, action& chosen) {
   auto* command =
       app.add_subcommand("coherence", "Show cache hits, measured staleness and message queues.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   auto wish = std::make_shared<coherence_wish>();
   command->add_flag("--json", wish->as_json, "print one JSON object");
   command->add_flag("--watch", wish->watch, "refresh every 2 s");

@@ -7,17 +7,6 @@
 #include <functional>
 #include <string>
 
-#if __has_include("apps/dunlin/serve_rows.hpp")
-#include "apps/dunlin/serve_rows.hpp"
-#else
-#define DUNLIN_SERVE_ROWS(ROW)
-#endif
-#if __has_include("apps/dunlin/kube_rows.hpp")
-#include "apps/dunlin/kube_rows.hpp"
-#else
-#define DUNLIN_KUBE_ROWS(ROW)
-#endif
-
 namespace CLI {
 class App;
 }
@@ -39,11 +28,13 @@ using node_runner = std::function<int(const topology::cluster&, const node_id&)>
 #define DUNLIN_COMMANDS(ROW)                                             \
   ROW("Start", add_up)                                                   \
   ROW("Start", add_down)                                                 \
+  ROW("Start", add_serve)                                                \
   ROW("Start", add_status)                                               \
   ROW("Start", add_env)                                                  \
   ROW("Start", add_check)                                                \
   ROW("Start", add_init)                                                 \
   ROW("Start", add_node)                                                 \
+  ROW("Start", add_ready)                                                \
   ROW("Start", add_version)                                              \
   ROW("Use", add_console)                                                \
   ROW("Use", add_bucket)                                                 \
@@ -56,6 +47,7 @@ using node_runner = std::function<int(const topology::cluster&, const node_id&)>
   ROW("Use", add_proxy)                                                  \
   ROW("Use", add_light_client) /* get, put, ls */                        \
   ROW("Operate", add_apply)                                              \
+  ROW("Operate", add_grow)                                               \
   ROW("Operate", add_moves)                                              \
   ROW("Operate", add_jobs)                                               \
   ROW("Operate", add_disks)                                              \
@@ -73,6 +65,7 @@ using node_runner = std::function<int(const topology::cluster&, const node_id&)>
   ROW("Operate", add_pool)                                               \
   ROW("Operate", add_tenant)                                             \
   ROW("Operate", add_usage)                                              \
+  ROW("Operate", add_kubernetes)                                         \
   ROW("Protect", add_classes)     /* class, store, policy */             \
   ROW("Protect", add_replication) /* standby, replication, bucket pin */ \
   ROW("Troubleshoot", add_damage)                                        \
@@ -82,9 +75,7 @@ using node_runner = std::function<int(const topology::cluster&, const node_id&)>
   ROW("Troubleshoot", add_recover)                                       \
   ROW("Develop", add_shell)                                              \
   ROW("Develop", add_run)                                                \
-  ROW("Develop", add_faults)                                             \
-  DUNLIN_SERVE_ROWS(ROW)                                                 \
-  DUNLIN_KUBE_ROWS(ROW)
+  ROW("Develop", add_faults)
 
 #define DUNLIN_DECLARE_COMMAND(group, add) void add(CLI::App& app, action& chosen);
 DUNLIN_COMMANDS(DUNLIN_DECLARE_COMMAND)

@@ -49,7 +49,7 @@ static int open_lab(const std::string& file, std::uint64_t seed) {
 void add_console(CLI::App& app, action& chosen) {
   auto* command =
       app.add_subcommand("console", "Print a link that signs you in to the web console.");
-  const auto file = optional_file(*command), node = node_option(*command);
+  const auto file = file_argument(*command), node = node_option(*command);
   const auto only_reads = std::make_shared<bool>(false);
   command->add_flag("--reading", *only_reads, "the session may not change anything");
   const auto seed = std::make_shared<std::optional<std::uint64_t>>();

@@ -100,7 +100,7 @@ void add_disks(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand("disks",
                                      "Show the disks of all storage nodes. The exit code is 1 if a "
                                      "disk is missing, slow or hanging, or cannot drain.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   auto* watch = command->add_flag("--watch")->description(
       "wait until no disk is draining and no copy is missing");
   command->callback(

@@ -43,7 +43,7 @@ void add_down(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
       "down",
       "Stop the nodes that `up` started. A node that has not drained within 15 s is killed.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   command->callback([&chosen, file] { chosen = [file] { return for_each_region(*file, down); }; });
 }
 

@@ -39,7 +39,7 @@ static int faults(const std::string& file, const std::string& node, std::optiona
 void add_faults(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
       "faults", "Make nodes lose cache updates on purpose, or show how many they lose.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   auto node = node_option(*command);
   auto loss = std::make_shared<std::optional<double>>();
   command

@@ -23,6 +23,24 @@ bool has_file(const CLI::App& command) {
   return !all.empty() && all.front()->get_name(true) == "FILE";
 }
 
+/// Says whether there are too many words for the arguments after FILE.
+bool needs_file(const CLI::App& command, std::size_t count) {
+  const auto all = positionals_of(command);
+  return count >= all.size() && all.back()->get_items_expected_max() == 1;
+}
+
+/// Says whether the required arguments are all there even if the first word is FILE.
+bool has_room_for_file(const CLI::App& command, std::size_t count) {
+  const auto all = positionals_of(command);
+  return std::cmp_greater(
+      count, std::count_if(all.begin() + 1, all.end(), std::mem_fn(&CLI::Option::get_required)));
+}
+
+/// A setting such as load.history=1m is no path either.
+bool is_plain_word(const std::string& word) {
+  return word.find('=') != word.npos || word.find_first_of("./\\~") == word.npos;
+}
+
 bool is_topology(const std::string& path) {
   std::error_code error;
   const auto file = topology_file_in(path);
@@ -60,6 +78,14 @@ void require_files(CLI::App& app) {
       command->get_option("FILE")->required();
 }
 
+/// In `dunlin scrub data`, the word may be a bucket or the folder of `dunlin serve`.
+void refuse_if_ambiguous(const CLI::App& command, const std::string& first, std::size_t count) {
+  if (!needs_file(command, count) && has_room_for_file(command, count) && is_plain_word(first) &&
+      topology_file_in(first) != first)
+    throw CLI::ValidationError(
+        first, "this may be a folder or a name; write ./" + first + ", or put FILE before it");
+}
+
 /// Sorts the words into commands and options. The first callback throws, so no other one runs.
 void sort_words(CLI::App& app, const std::vector<std::string>& words) {
   auto* stop = app.add_flag_callback("--only-sort", [] { throw CLI::Success(); });
@@ -87,24 +113,18 @@ void show_file_as_optional(CLI::App& app) {
 }
 
 bool is_file_word(const CLI::App& command, const std::string& first, std::size_t count) {
-  const auto all = positionals_of(command);
   if (!has_file(command) || count == 0) return false;
-  if (all.size() == 1 || ends_like_toml(first)) return true;
-  if (count >= all.size() && all.back()->get_items_expected_max() == 1) return true;
+  if (needs_file(command, count) || ends_like_toml(first) || first.empty()) return true;
   const auto path = topology::with_home(".", first);
   std::error_code error;
-  const auto required =
-      std::count_if(all.begin() + 1, all.end(), std::mem_fn(&CLI::Option::get_required));
-  // Both readings are complete, and the one with FILE is the older. Only a plain word changes it.
-  if (std::cmp_greater(count, required))
-    return std::filesystem::is_regular_file(topology_file_in(path), error) ||
-           first.substr(0, first.find('=') == first.npos ? first.npos : 0).find_first_of("./\\~") !=
-               first.npos ||
-           first.empty() || resembles_a_topology(first);
+  // The reading with FILE is the older one, so only a plain word changes it.
+  if (has_room_for_file(command, count))
+    return std::filesystem::is_regular_file(path, error) || !is_plain_word(first) ||
+           resembles_a_topology(first);
   // With FILE an argument would be missing, so the word must clearly be a file.
   if (first.find('/') == first.npos)
-    return first.empty() || (std::filesystem::is_regular_file(path, error) && is_topology(path));
-  const auto next = all[1]->get_name(true);
+    return std::filesystem::is_regular_file(path, error) && is_topology(path);
+  const auto next = positionals_of(command)[1]->get_name(true);
   return is_topology(path) || (next != "ARCHIVE" && next != "SCENARIO" &&
                                std::string_view("/.~").find(first.front()) != first.npos);
 }
@@ -123,8 +143,9 @@ void parse_with_default_file(CLI::App& app, std::vector<std::string> words) {
   std::vector<std::string> given;
   for (const auto* one : positionals_of(*command))
     std::ranges::copy(one->results(), std::back_inserter(given));
-  if (has_file(*command) && command->get_help_ptr()->empty() &&
-      (given.empty() || !is_file_word(*command, given.front(), given.size()))) {
+  const auto takes_file = has_file(*command) && command->get_help_ptr()->empty();
+  if (takes_file && !given.empty()) refuse_if_ambiguous(*command, given.front(), given.size());
+  if (takes_file && (given.empty() || !is_file_word(*command, given.front(), given.size()))) {
     // `up` starts a cluster, so it never means a `dunlin serve` that runs already.
     const auto files = default_cluster_files(command->get_name() != "up");
     if (files.size() > 1)

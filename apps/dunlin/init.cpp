@@ -32,7 +32,7 @@ void add_init(CLI::App& app, action& chosen) {
       "Create the cluster's keys and certificates where they are missing. These are the CA, a TLS "
       "bundle for each node, the root S3 keys, the admin token and, for a new cluster, a sealing "
       "key. `up` does this automatically.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   auto found = std::make_shared<bool>(false);
   command->add_flag("--found", *found,
                     "allow nodes with empty folders to found the cluster; existing data are kept");

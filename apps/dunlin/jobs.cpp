@@ -28,7 +28,7 @@ void add_jobs(CLI::App& app, action& chosen) {
       app.add_subcommand("jobs",
                          "Show the progress and the last error of each background job "
                          "(docs/jobs.md). The exit code is 1 if a node gives no report.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   auto node = node_option(*command);
   auto* as_json = command->add_flag("--json")->description("print one JSON object");
   command->callback([=, &chosen] {

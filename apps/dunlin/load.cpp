@@ -25,10 +25,6 @@ std::shared_ptr<std::string> file_argument(CLI::App& subcommand) {
   return file;
 }
 
-std::shared_ptr<std::string> optional_file(CLI::App& subcommand) {
-  return file_argument(subcommand);
-}
-
 std::optional<topology::cluster> load(const std::string& file) {
   std::error_code error;
   if (file == own_cluster_file() && !std::filesystem::exists(file, error)) {

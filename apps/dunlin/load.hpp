@@ -11,7 +11,6 @@ namespace dunlin::commands {
 
 /// Adds FILE as the first argument. Users may leave it out (file_word.hpp).
 std::shared_ptr<std::string> file_argument(CLI::App& subcommand);
-std::shared_ptr<std::string> optional_file(CLI::App& subcommand);
 
 /// The cluster, its file's path made absolute; or none, with every mistake told on stderr.
 std::optional<topology::cluster> load(const std::string& file);

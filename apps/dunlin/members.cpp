@@ -73,7 +73,7 @@ CLI::Validator plain_word() {
 
 void add_member_list(CLI::App& members, action& chosen) {
   auto* command = members.add_subcommand("list", "Show members and their states, by group.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   auto node = node_option(*command);
   auto group = std::make_shared<std::string>();
   auto as_json = std::make_shared<bool>(false);
@@ -113,7 +113,7 @@ void add_member_duty(CLI::App& members, action& chosen) {
 void add_member_token(CLI::App& members, action& chosen) {
   auto* command =
       members.add_subcommand("token", "Print the token with which applications register.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   const auto print = [](const daemons& at) {
     std::cout << assembly::groups_token(at.token) << "\n";
     return done;

@@ -134,7 +134,7 @@ void add_partition(CLI::App& app, action& chosen) {
 void add_moves(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
       "moves", "Show each node's data, the data that are moving, and missing copies.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   auto* as_json = command->add_flag("--json")->description("print one JSON object");
   auto* watch = command->add_flag("--watch")->description("wait until all data have moved");
   auto* call_off =

@@ -143,7 +143,7 @@ void add_pool(CLI::App& app, action& chosen) {
   const auto shown = std::make_shared<pool_words>(), words = std::make_shared<pool_words>();
   auto& list =
       *parent.add_subcommand("list", "Show the nodes of the pools, and the latest decisions.");
-  shown->file = optional_file(list);
+  shown->file = file_argument(list);
   list.add_flag("--json", shown->as_json, "print one JSON object");
   list.callback([&chosen, shown] { chosen = [shown] { return run_pool_command(*shown, false); }; });
   auto& run = *parent.add_subcommand(

@@ -20,7 +20,7 @@ static int print_reading_token(const std::string& file) {
 void add_reading_token(CLI::App& admin, action& chosen) {
   auto* command = admin.add_subcommand(
       "reading-token", "Print the read-only token, for Prometheus or for DUNLIN_TOKEN.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   command->callback([&chosen, file] { chosen = [file] { return print_reading_token(*file); }; });
 }
 

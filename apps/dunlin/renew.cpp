@@ -177,7 +177,7 @@ private:
 
 std::shared_ptr<renew_wish> add_renewal(CLI::App& command, action& chosen, int (renewer::*work)()) {
   auto wish = std::make_shared<renew_wish>();
-  auto file = optional_file(command);
+  auto file = file_argument(command);
   command.add_option("--wait", wish->wait_s, "seconds to wait for the nodes to load the new files")
       ->check(CLI::NonNegativeNumber)
       ->capture_default_str();

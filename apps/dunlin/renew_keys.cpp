@@ -94,7 +94,7 @@ int renew_keys(const keys_wish& wish) {
 void add_renew_keys(CLI::App& renew, action& chosen) {
   auto* command = renew.add_subcommand("keys", "Replace the root user's S3 key.");
   auto wish = std::make_shared<keys_wish>();
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   command->add_flag("--keep-former", wish->keep_former,
                     "keep the former key valid until you delete it");
   command->add_option("--endpoint", wish->endpoint,

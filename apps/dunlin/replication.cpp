@@ -113,7 +113,7 @@ replication_words& add_replication_command(CLI::App& parent, action& chosen, con
   const auto words = std::make_shared<replication_words>();
   auto& command = *(words->command = parent.add_subcommand(name, about));
   words->order.set_action(what);
-  words->file = what == ReplicationOrder::LIST ? optional_file(command) : file_argument(command);
+  words->file = file_argument(command);
   if (what == ReplicationOrder::ADD_STORE || what == ReplicationOrder::REMOVE_STORE)
     command.add_option("NAME", *words->order.mutable_store(), "of the store")->required();
   else if (what != ReplicationOrder::LIST && what != ReplicationOrder::RESUME)

@@ -179,7 +179,7 @@ int roll_all(const roll_wish& wish) {
 
 std::shared_ptr<roll_wish> add_rolling(CLI::App& command, action& chosen) {
   auto wish = std::make_shared<roll_wish>();
-  auto file = optional_file(command);
+  auto file = file_argument(command);
   command.add_option(
       "--with", wish->command,
       "shell command that restarts the node $DUNLIN_NODE; not needed under `dunlin up`");

@@ -153,7 +153,7 @@ int shell(const std::string& file, const stage_wishes& wish) {
 void add_shell(CLI::App& app, action& chosen) {
   auto* command =
       app.add_subcommand("shell", "Inspect and break a live or simulated cluster interactively.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   auto wish = std::make_shared<stage_wishes>();
   wish->add_to(*command);
   command->callback(

@@ -25,7 +25,7 @@ void add_status(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand("status",
                                      "Show nodes, partitions and health. The exit code is 1 if the "
                                      "cluster is down, and 0 if it is ok or degraded.");
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   auto as_json = std::make_shared<bool>(false);
   command->add_flag("--json", *as_json, "print one JSON object");
   command->callback([&chosen, file, as_json] {

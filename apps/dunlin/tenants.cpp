@@ -86,7 +86,7 @@ tenant_words& add_tenant_command(CLI::App& parent, action& chosen, const char* n
   const auto words = std::make_shared<tenant_words>();
   auto& command = *(words->command = parent.add_subcommand(name, about));
   words->order.set_action(what);
-  words->file = what == TenantOrder::LIST ? optional_file(command) : file_argument(command);
+  words->file = file_argument(command);
   if (what != TenantOrder::LIST && what != TenantOrder::PLAN)
     command
         .add_option("TENANT", *words->order.mutable_tenant(),

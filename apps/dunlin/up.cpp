@@ -246,7 +246,7 @@ void add_up(CLI::App& app, action& chosen) {
                          "Start all nodes on this machine and keep them running. Each node is one "
                          "process. Missing keys and certificates are created first.");
   auto options = std::make_shared<up_options>();
-  auto file = optional_file(*command);
+  auto file = file_argument(*command);
   command->add_flag("--detach", options->detach,
                     "return when the cluster is ready, and leave it running");
   command->add_flag("--no-restart", options->no_restart, "do not restart a node that exits");

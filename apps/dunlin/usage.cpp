@@ -92,7 +92,7 @@ void add_usage(CLI::App& app, action& chosen) {
   const auto words = std::make_shared<usage_words>();
   auto& command = *app.add_subcommand(
       "usage", "Report the requests, bytes, space and costs of tenants in this region.");
-  words->file = optional_file(command);
+  words->file = file_argument(command);
   const auto add = [&](const char* name, std::string& into, const std::string& form,
                        const std::string& otherwise) {
     command.add_option(name, into, form + "; the default is " + otherwise)

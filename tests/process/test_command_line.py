@@ -20,6 +20,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.support.brokers import Webhook  # noqa: E402
 from tests.support.certificate import self_signed  # noqa: E402
 from tests.support.cluster import BINARY, Cluster, free_ports, wait_for  # noqa: E402
+from tests.support.served import ServedNode  # noqa: E402
 from tests.support.world import WEST, World  # noqa: E402
 
 MARK = "\ufeff"
@@ -51,7 +52,7 @@ class FileWord(InAFolder):
     WITHOUT_CLUSTER = {"proxy", "get", "put", "ls", "version", "serve", "ready", "balance what-if",
                        "backup list", "backup keys", "backup verify", "backup prune"}
     WORDS = {"KEY=VALUE...": "mode=bounded", "REQUEST...": "0123456789ABCDEF", "ID": "1", "PLAN": "space", "DUTY": "draining",
-             "SCENARIO": "steps.lua", "MAPPING": "GLACIER=cold", "ARCHIVE": "/nowhere/archive", "URL": "https://localhost/store"}
+             "SCENARIO": "steps.lua", "MAPPING...": "GLACIER=cold", "ARCHIVE": "/nowhere/archive", "URL": "https://localhost/store"}
     OPTIONS = {"bucket export": "--closed", "partition split": "--at b/k", "pool run": "--start true --stop true",
                "tenant price": "--gib-month 1 --million-reads 1 --million-writes 1 --gib-sent 1", "admin quota set": "--bytes 1G",
                "class add": "--copies 1", "node": "n1"}
@@ -100,6 +101,17 @@ class FileWord(InAFolder):
         shutil.copy(self.file, self.folder / "dunlin.toml")
         self.assertIn("cluster 'test'", self.dunlin("check", self.folder))
         self.assertIn("cluster 'test'", self.dunlin("check", DUNLIN_CLUSTER="~"))
+        (self.folder / "photos").symlink_to(".")
+        self.assertIn("a folder or a name", self.dunlin("scrub", "photos", code=2))
+
+    def test_the_one_running_serve_is_the_default(self):
+        first, second = (ServedNode(self).start(XDG_STATE_HOME=str(self.folder / ".local/state")).await_ready() for _ in range(2))
+        self.assertIn("several `dunlin serve` are running", self.dunlin("bucket", "create", "mine", code=2))
+        second.kill()
+        self.dunlin("bucket", "create", "mine")
+        self.assertIn("mine", self.dunlin("bucket", "list", first.folder))
+        first.kill()
+        self.assertIn("no default cluster", self.dunlin("bucket", "list", code=2))
 
     def test_version_help_and_completion(self):
         self.assertEqual(self.dunlin("version"), self.dunlin("--version"))

@@ -1,6 +1,5 @@
 // What editors and people do to a topology file by habit.
 #include "runtime/topology/doubts.hpp"
-#include "runtime/topology/encoding.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

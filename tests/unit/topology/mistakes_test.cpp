@@ -367,3 +367,34 @@ TEST(Mistakes, ACacheThatCannotHoldALargeMapIsTooSmall) {
   EXPECT_THAT(told(good + "[cache.cluster_map]\nbytes_max = \"64KiB\"\n"), ElementsAre())
       << "a small map may be asked for each time";
 }
+
+TEST(Mistakes, NodesOnDifferentMachinesMayShareAWildcardAddressAndAFolder) {
+  const auto two_nodes = [](std::string_view second_host, std::string_view admin) {
+    std::string text = R"(
+cluster = { name = "test", allow_wildcard = true }
+metadata.replicas = 1
+objects.replicas = 1
+s3.insecure = true
+admin.insecure = true
+)";
+    for (const auto& [number, host] :
+         {std::pair{1, std::string_view("a.example")}, {2, second_host}})
+      text += fmt::format(R"([[node]]
+name = "n{0}"
+roles = ["database", "storage", "access"]
+control = "{1}:71{0}1"
+bulk = "{1}:71{0}2"
+admin = "{2}:7113"
+s3 = "0.0.0.0:9000"
+folder = "/data"
+)",
+                          number, host,
+                          admin.empty() ? fmt::format("n{}.example", number) : std::string(admin));
+    return told(text);
+  };
+  EXPECT_THAT(two_nodes("b.example", ""), ElementsAre());
+  EXPECT_THAT(two_nodes("a.example", ""), ElementsAre(HasSubstr("duplicate address 0.0.0.0:9000"),
+                                                      HasSubstr("duplicate folder /data")));
+  EXPECT_THAT(two_nodes("b.example", "0.0.0.0"),
+              ElementsAre(HasSubstr("duplicate address 0.0.0.0:7113")));
+}
