@@ -58,7 +58,8 @@ class RabbitMq:
 
     def start(self):
         self.process = spawn(["/usr/lib/rabbitmq/bin/rabbitmq-server"], self.folder / "rabbit.log", **self.environment)
-        wait_for("RabbitMQ", 120, lambda: self.process.poll() is not None or all(map(listens, (self.amqp, self.amqps, self.stomp, self.stomps, self.mqtt))))
+        ports = self.amqp, self.amqps, self.stomp, self.stomps, self.mqtt
+        wait_for("RabbitMQ", 120, lambda: self.process.poll() is not None or all(map(listens, ports)))
         assert self.process.poll() is None, (self.folder / "rabbit.log").read_text()
 
     def kill(self):

@@ -31,7 +31,8 @@ class Identities(WithTargets):
         tables = target("kafkas", f"kafkas://localhost:{cls.kafka.getsockname()[1]}", **proving)
         for scheme, port in cls.ports.items():
             more = {"authorization_file": f"{cls.folder}/token"} if scheme == "https" else {}
-            tables += target(scheme, f"{scheme}://localhost:{port}", **proving, **more) + target(f"{scheme}-nobody", f"{scheme}://localhost:{port}", **plain, **more)
+            tables += target(scheme, f"{scheme}://localhost:{port}", **proving, **more)
+            tables += target(f"{scheme}-nobody", f"{scheme}://localhost:{port}", **plain, **more)
         cls.start(tables, nodes=1)
 
     def test_the_certificate_signs_in(self):
@@ -70,7 +71,8 @@ class Identities(WithTargets):
         return dunlin("check", file).stderr
 
     def test_check_names_a_key_that_does_not_fit(self):
-        said = self.check_with(target("odd", "amqps://localhost", secret_file=None, certificate_file=f"{self.folder}/dunlin.pem", key_file=IDENTITY[1]))
+        files = {"secret_file": None, "certificate_file": f"{self.folder}/dunlin.pem", "key_file": IDENTITY[1]}
+        said = self.check_with(target("odd", "amqps://localhost", **files))
         self.assertRegex(said, "key_file .* does not belong to certificate_file")
 
     def test_check_warns_of_scram_with_an_old_library(self):
