@@ -199,9 +199,12 @@ std::vector<address_trouble> address_troubles(const topology::node& node, bool l
                                  node.name, met.sentence),
                      met.may_pass});
   };
-  look("control", node.control);
-  look("bulk", node.bulk);
-  look("admin", node.admin);
+  const auto bound = [&](const topology::endpoint& told) {
+    return topology::endpoint{node.bind.empty() ? told.host : node.bind, told.port};
+  };
+  look("control", bound(node.control));
+  look("bulk", bound(node.bulk));
+  look("admin", bound(node.admin));
   look("s3", node.s3);
   look("leg", node.leg);
   look("balancer", node.balancer);
