@@ -1,6 +1,7 @@
-"""A Kubernetes cluster of one machine. It has no kube-proxy, and threads of this process stand in for DNS and a volume provisioner."""
+"""A Kubernetes cluster of one machine. This process stands in for DNS, for a volume provisioner, and for kube-proxy on its own connections."""
 import json
 import os
+import random
 import secrets
 import socket
 import ssl
@@ -71,6 +72,7 @@ class Stand:
         self.start_control_plane()
         self.start_runtime(archives)
         self.start_kubelet()
+        self.route_services()
         for serve in self.answer_dns, self.follow_objects:
             threading.Thread(target=serve, daemon=True).start()
         wait_for("the machine is ready", lambda: any(
@@ -132,6 +134,18 @@ cni = {{ bin_dir = "/usr/lib/cni", conf_dir = "{self.work}/cni" }}
     def endpoints(self, service: str) -> list[Any]:
         return [one for part in self.slices if part["metadata"]["labels"].get("kubernetes.io/service-name") == service
                 for one in part.get("endpoints") or []]
+
+    def ready_addresses(self, service: str) -> list[str]:
+        return [one["addresses"][0] for one in self.endpoints(service) if one["conditions"].get("ready")]
+
+    def route_services(self) -> None:
+        """Leads each new connection of this process to SERVICE.NAMESPACE.svc to a random ready pod."""
+        look_up = socket.getaddrinfo
+
+        def choose(host: Any, *rest: Any, **named: Any) -> Any:
+            return look_up(random.choice(self.ready_addresses(host.split(".")[0])) if host.endswith(".svc") else host, *rest, **named)
+
+        socket.getaddrinfo = choose
 
     def answer_dns(self) -> None:
         """Answers the A queries for POD.SERVICE.NAMESPACE.svc.cluster.local."""

@@ -3,8 +3,11 @@ import base64
 import contextlib
 import json
 import random
+import subprocess
 import threading
 import time
+import urllib.request
+import uuid
 from pathlib import Path
 from typing import Any, Iterator
 
@@ -39,7 +42,7 @@ class Release:
         self.stand, self.name = stand, name
         self.values: dict[str, object] = {"resources.requests.cpu": "50m", **values}
         self.written: list[str] = []
-        self.clients: dict[str, Any] = {}
+        self.client: Any = None
         self.scheme = "https" if "s3.tlsSecret" in values else "http"
 
     def helm(self, verb: str, *options: str, **changes: object) -> str:
@@ -59,7 +62,7 @@ class Release:
         return {pod["metadata"]["uid"] for pod in self.pods().values()}
 
     def ready_addresses(self) -> list[str]:
-        return [one["addresses"][0] for one in self.stand.endpoints(self.name) if one["conditions"].get("ready")]
+        return self.stand.ready_addresses(self.name)
 
     def dunlin(self, *words: str) -> str:
         return kubectl("exec", f"deploy/{self.name}-controller", "--", "dunlin", *words, check=False)
@@ -80,17 +83,16 @@ class Release:
         return {name: base64.b64decode(value).decode() for name, value in data.items()}
 
     def s3(self) -> Any:
-        """Returns a client that never retries, for one of the Service's ready endpoints."""
-        address = random.choice(self.ready_addresses())
-        if address not in self.clients:
+        """Returns a client that never retries, and keeps its connections until the nodes close them."""
+        if not self.client:
             keys = self.keys()
-            self.clients[address] = boto3.client(
-                "s3", "us-east-1", endpoint_url=f"{self.scheme}://{address}:9000", aws_access_key_id=keys["access-key"], verify=False,
-                aws_secret_access_key=keys["secret-key"], config=botocore.config.Config(retries={"total_max_attempts": 1}))
-        return self.clients[address]
+            self.client = boto3.client(
+                "s3", "us-east-1", endpoint_url=f"{self.scheme}://{self.name}.{NAMESPACE}.svc:9000", aws_access_key_id=keys["access-key"],
+                aws_secret_access_key=keys["secret-key"], verify=False, config=botocore.config.Config(retries={"total_max_attempts": 1}))
+        return self.client
 
     def put(self) -> None:
-        key = f"object-{len(self.written)}"
+        key = str(uuid.uuid4())
         self.s3().put_object(Bucket="kept", Key=key, Body=content(key), ServerSideEncryption="AES256")
         self.written.append(key)
 
@@ -120,13 +122,15 @@ class Release:
                 except Exception as error:
                     failures.append(f"{time.strftime('%T')} {error}")
 
-        worker = threading.Thread(target=work, daemon=True)
-        worker.start()
+        workers = [threading.Thread(target=work, daemon=True) for _ in range(3)]
+        for worker in workers:
+            worker.start()
         try:
             yield
         finally:
             has_ended.set()
-            worker.join()
+            for worker in workers:
+                worker.join()
         print(f"  {2 * len(ready)} requests, {len(failures)} failed; at least {min(ready)} pods were ready")
         expect(not failures, f"no request failed: {failures[:5]}")
         expect(min(ready) >= ready_min, f"{ready_min} pods were always ready")
@@ -149,9 +153,31 @@ class Release:
 
 def install(store: Release) -> None:
     """A plain installation founds a cluster."""
-    store.helm("install", nodes=3)
+    store.helm("install", nodes=3, **{"nfs.enabled": "true"})
     store.wait_ok(3)
     store.fill()
+
+
+def use(store: Release) -> None:
+    """The manual's commands, NFS, the metrics and forwarded ports work."""
+    def fetch(url: str, token: str = "") -> str:
+        request = urllib.request.Request(url, headers={"Authorization": f"Bearer {token}"} if token else {})
+        with urllib.request.urlopen(request, timeout=30) as answer:
+            return str(answer.read().decode())
+
+    for words in "create photos", "create volumes --files", "export volumes --clients 10.0.0.0/8 --no-root-squash":
+        kubectl("exec", "deploy/store-controller", "--", "dunlin", "bucket", *words.split())
+    store.s3().put_object(Bucket="volumes", Key="greeting", Body=b"hello")
+    address = store.ready_addresses()[0]
+    expect(run("nfs-cat", f"nfs://{address}/volumes/greeting?version=4").stdout == "hello", "NFS shows the object")
+    expect("dunlin_cluster_verdict" in fetch(f"http://{address}:7113/metrics", store.keys()["reading-token"]), "the reading token gets metrics")
+    with subprocess.Popen(["kubectl", "-n", NAMESPACE, "port-forward", "svc/store", "9000", "9001"], stdout=subprocess.PIPE, text=True) as forward:
+        try:
+            wait_for("both ports are forwarded", lambda: forward.stdout and "9001" in forward.stdout.readline())
+            fetch("http://127.0.0.1:9000/minio/health/ready")
+            expect("<html" in fetch("http://127.0.0.1:9001/"), "the console answers")
+        finally:
+            forward.kill()
 
 
 def upgrade(store: Release) -> None:
@@ -223,6 +249,16 @@ def lose_one(store: Release) -> None:
     store.read_all()
 
 
+def lose_most(store: Release) -> None:
+    """After the loss of two volumes at once, the cluster is recovered from the third."""
+    store.lose_volumes(1, 2)
+    store.wait_for_reason("the cluster is down")
+    wait_for("the empty nodes answer", lambda: [node["state"] for node in store.status()["nodes"]].count("starting") == 2)
+    kubectl("exec", "deploy/store-controller", "--", "dunlin", "recover", "--yes")
+    store.wait_ok(3)
+    store.read_all()
+
+
 def lose_all(store: Release) -> None:
     """Without volumes no cluster is founded, whatever is installed again, until the operator asks for one."""
     founding, keys = store.status()["founding"], store.keys()
@@ -262,7 +298,7 @@ def begin_small(store: Release) -> None:
     small.read_all()
 
 
-STEPS = {step.__name__: step for step in (install, upgrade, hold_back, grow, shrink, reinstall, lose_one, lose_all, begin_small)}
+STEPS = {step.__name__: step for step in (install, use, upgrade, hold_back, grow, shrink, reinstall, lose_one, lose_most, lose_all, begin_small)}
 
 
 def take_steps(stand: Stand, names: list[str]) -> None:

@@ -1,3 +1,0 @@
-#pragma once
-
-#define DUNLIN_KUBE_ROWS(ROW) ROW("Operate", add_kubernetes)
