@@ -28,7 +28,8 @@ static std::string slurp(const std::string& path) {
 }
 
 std::optional<process_record> identify(pid_t pid) {
-  const auto stat = slurp(fmt::format("/proc/{}/stat", pid));
+  // qemu's emulation gives a process a made-up /proc/PID/stat of itself, but not this file.
+  const auto stat = slurp(fmt::format("/proc/{0}/task/{0}/stat", pid));
   // The second field is the program's name in parentheses and may contain anything.
   const auto paren = stat.rfind(')');
   if (paren == stat.npos) return {};
