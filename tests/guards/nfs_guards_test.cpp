@@ -1,4 +1,5 @@
 // What keeps the NFS users of one bucket apart, and what bounds their use of a node.
+#include "actors/inspector/rights.hpp"
 #include "messages/tenants/protocol.hpp"
 #include "runtime/simulation/sim_stream.hpp"
 #include "tests/files/cluster_fixture.hpp"
@@ -267,6 +268,16 @@ TEST_F(NfsGuards, ATenantAtItsLimitCanOnlyRemoveExtendedAttributes) {
   removal.add(op::removexattr).opaque("name");
   EXPECT_EQ(outcome(client.call(set_xattr_call(root, "more"))), ERR_DQUOT);
   EXPECT_EQ(outcome(client.call(removal)), OK);
+}
+
+TEST(NfsHandleKey, TheShellDoesNotShowIt) {
+  files::FileSettings settings;
+  settings.set_handle_key("the key of the handles");
+  v1::QueryReply reply;
+  *reply.add_buckets()->add_settings() = files::as_setting(settings);
+  ASSERT_THAT(reply.SerializeAsString(), HasSubstr(settings.handle_key()));
+  inspection::hide_secrets(reply);
+  EXPECT_THAT(reply.SerializeAsString(), Not(HasSubstr(settings.handle_key())));
 }
 
 class NfsGuardsInACluster : public Files {};

@@ -343,6 +343,27 @@ TEST(ReplicaOrder, VersionsOfTheSameTimeHaveOneOrder) {
   world.expect_history(history);
 }
 
+TEST(ReplicaOrder, AKeyGetsTheTrueTimeAgainWhenItsFutureVersionsAreDeleted) {
+  two_ways world;
+  world.set_clock("w1", 10min);
+  const auto future = world.put("/right/k", "from the future");
+  world.set_clock("w1", 0ms);
+  world.settle();
+  const auto time_of_key = [&] { return header_of(world.at("HEAD", "/left/k"), "Last-Modified"); };
+  const auto wrong_time = time_of_key();
+  world.time().run_for(2s);
+  const auto later = world.put("/left/k", "later");
+  EXPECT_EQ(time_of_key(), wrong_time);
+  world.expect_history({"later", "from the future"});
+
+  for (const std::string bucket : {"/left", "/right"})
+    for (const auto& id : {future, later})
+      EXPECT_EQ(world.at("DELETE", bucket + "/k?versionId=" + id).status, 204);
+  EXPECT_GT(world.put("/left/k", "last"), later) << "an id may be given twice";
+  EXPECT_NE(time_of_key(), wrong_time);
+  world.expect_history({"last"});
+}
+
 TEST(ReplicaOrder, ABacklogDoesNotHideNewerObjects) {
   two_buckets world;
   world.replicate("left", "right");
@@ -500,6 +521,38 @@ TEST(ReplicaEncryption, TheDestinationsDefaultEncryptsBodiesPagesAndParts) {
   EXPECT_THAT(world.at("GET", "/right/parts?tagging=").body, HasSubstr("<Key>t</Key>"));
   EXPECT_THAT(world.at("GET", "/right?uploads=").body, Not(HasSubstr("<Upload>")));
   world.expect_sound_rows();
+}
+
+TEST(ReplicaEncryption, RangesAndCopiesCrossTheBordersOfPartsAlsoAtAStandby) {
+  two_buckets world;
+  world.encrypt_by_default(second_site, "right");
+  world.replicate("left", "right");
+  world.add_standby("right", false, second_site);
+  // The first part ends within a block of the cipher, and the numbers have a gap.
+  const std::map<int, std::string> parts{{2, std::string(5U << 20U, 'a') + "end"}, {7, "begin"}};
+  const auto id = "uploadId=" + element_of(world.at("POST", "/left/k?uploads=").body, "UploadId");
+  std::string list;
+  for (const auto& [number, body] : parts) {
+    const auto said = world.at("PUT", fmt::format("/left/k?partNumber={}&{}", number, id), body);
+    list += fmt::format("<Part><PartNumber>{}</PartNumber><ETag>{}</ETag></Part>", number,
+                        header_of(said, "ETag"));
+  }
+  world.must(first_site, "POST", "/left/k?" + id,
+             "<CompleteMultipartUpload>" + list + "</CompleteMultipartUpload>");
+  world.settle();
+  world.must(second_site, "PUT", "/right/copy", "", {{"x-amz-copy-source", "/right/k"}});
+  world.settle();
+  const auto expect_ends = [&](const std::string& region) {
+    for (const std::string key : {"k", "copy"}) {
+      const auto said = world.s3(region, "GET", "/right/" + key, "", {{"Range", "bytes=-9"}});
+      EXPECT_EQ(said.body, "aendbegin") << key << " in " << region;
+      EXPECT_EQ(header_of(said, "x-amz-server-side-encryption"), "AES256") << key;
+    }
+  };
+  expect_ends(second_site);
+  world.lose(second_site);
+  world.order_region(first_site, "promote", second_site);
+  expect_ends(first_site);
 }
 
 TEST(ReplicationOptions, ThoseThatAreDisabledAreAcceptedAndReadBack) {
