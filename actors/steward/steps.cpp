@@ -88,6 +88,8 @@ void swap_in_coming(const v1::ClusterMap& draft, v1::ReplicaSetRecord& set) {
 
 /// The set grows. No node leaves it that would hand over the pages written meanwhile.
 void add_coming(const v1::ClusterMap& draft, v1::ReplicaSetRecord& set) {
+  // A lost node may have the only copy of a page. With a higher quorum, the set would let it go.
+  if (lost_among(draft, set.going()) > 0) return;
   erase_items(*set.mutable_going(), [&](const auto& name) { return name == set.coming(); });
   set.add_nodes(set.coming());
   set.set_catching_up(set.coming());

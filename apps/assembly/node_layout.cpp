@@ -21,20 +21,22 @@ std::uint32_t release_played(const node_context& of) {
 }
 
 void add_set_groups(const layout& map, v1::Roster& to) {
-  std::map<std::pair<std::uint32_t, std::vector<node_id>>, v1::SetGroup*> groups;
+  std::map<std::tuple<std::uint32_t, std::vector<node_id>, bool>, v1::SetGroup*> groups;
   for (const auto& set : map.replica_sets()) {
     if (classes::is_external(set.id()) || classes::column_of(set.id()) != 0) continue;
     auto nodes = classes::nodes_of(map, set.id());
     std::ranges::sort(nodes);
     const auto class_id = classes::class_of(set.id());
-    auto& group = groups[{classes::set_id(class_id, classes::kind_of(set.id())), nodes}];
+    // A node that catches up lacks pages, so readers need another one beside it.
+    const auto lags = !set.catching_up().empty();
+    auto& group = groups[{classes::set_id(class_id, classes::kind_of(set.id())), nodes, lags}];
     if (group == nullptr) {
       const auto* of = classes::find_class(map, class_id);
       const auto shape = classes::shape_of(map, set.id());
       group = to.add_sets();
       group->set_storage_class(of ? of->name() : std::string(classes::base_name));
       group->mutable_nodes()->Assign(nodes.begin(), nodes.end());
-      group->set_needed(shape.needed);
+      group->set_needed(shape.needed + (lags ? 1 : 0));
       group->set_quorum(shape.quorum);
       group->set_coded(classes::is_coded(set.id()));
     }

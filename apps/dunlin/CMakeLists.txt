@@ -19,7 +19,7 @@ set(without_cli11
     restart_policy.cpp rollout.cpp run_processes.cpp steward_line.cpp supervisor.cpp watch.cpp
     invitation.cpp serve_settings.cpp served_folder.cpp
     kubernetes/api.cpp kubernetes/controller.cpp kubernetes/founding.cpp kubernetes/keys.cpp kubernetes/plan.cpp)
-dunlin_library(commands COLD SOURCES ${with_cli11} ${without_cli11} preflight.cpp
+dunlin_library(commands COLD SOURCES ${with_cli11} ${without_cli11} preflight.cpp kept_layout.cpp
   LINK dunlin::account_orders_protocol dunlin::assembly dunlin::node_process dunlin::s3_client pugixml::pugixml
     dunlin::tenant_orders_protocol dunlin::backup_web dunlin::cluster_files dunlin::crc32c dunlin::crypto dunlin::file_messages dunlin::http dunlin::layout
     dunlin::node_status dunlin::observe dunlin::progress dunlin::proxy_process dunlin::s3_gateway dunlin::scenario dunlin::topology

@@ -1,7 +1,9 @@
 #include "apps/assembly/cluster_files.hpp"
+#include "apps/dunlin/kept_layout.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/preflight.hpp"
 #include "apps/dunlin/regions.hpp"
+#include "messages/classes/classes.hpp"
 #include "runtime/topology/doubts.hpp"
 #include "runtime/topology/healing.hpp"
 
@@ -25,6 +27,17 @@ static void recommend_healing(const topology::cluster& of, const std::string& fi
       fmt::join(lines, ", "));
 }
 
+/// The file keeps the numbers of the founding, which `dunlin grow` may have raised since.
+static auto as_grown(const topology::cluster& of) {
+  auto options = of.options;
+  if (const auto map = newest_kept_layout(of); map && map->has_classes()) {
+    options.partition_replicas = classes::usual_voters(*map);
+    options.object_replicas = classes::base_copies(*map);
+    options.write_quorum = static_cast<std::uint32_t>(classes::shape_of(*map, 0).quorum);
+  }
+  return options;
+}
+
 static int check(const std::string& file, const node_id& only) {
   const auto cluster = load(file);
   if (!cluster || !narrowed(*cluster, only) || !fits_data(*cluster)) return called_wrongly;
@@ -45,7 +58,7 @@ static int check(const std::string& file, const node_id& only) {
         fmt::format("{} {} to correct before a start", count, count == 1 ? "fault" : "faults"));
     return called_wrongly;
   }
-  const auto& to = cluster->options;
+  const auto to = as_grown(*cluster);
   std::cout << fmt::format(
       "{}: cluster '{}', {} {}, root + {} partitions x {}, {} replica sets x {}, write quorum {}\n",
       file, to.name, cluster->nodes.size(), cluster->nodes.size() == 1 ? "node" : "nodes",

@@ -45,7 +45,9 @@ public:
         (is_served_ ? await(&grower::invite) : await(&grower::admit) && await(&grower::hear_all)) &&
         await(&grower::order_copies) && await(&grower::see_copies);
     if (!is_done) return failed;
-    if (is_served_) std::filesystem::remove(own_invitation());
+    if (std::error_code missing;
+        is_served_ && !std::filesystem::equivalent(said_.invitation, own_invitation(), missing))
+      std::filesystem::remove(own_invitation());
     return sum_up();
   }
 
@@ -125,16 +127,21 @@ private:
     return lacking;
   }
 
+  void write_invitation(const std::string& path) const {
+    keep_file(std::filesystem::absolute(path).string(), invitation_to(line_.of));
+  }
+
   grow_step invite() {
+    // Lost nodes need an invitation even when the cluster has no majority to answer.
+    if (!said_.invitation.empty()) write_invitation(said_.invitation);
     if (auto refused = ask({})) return refused;
     const auto lacking = nodes_lacking([&](const node_id& name) {
       const auto* one = member(name);
       return one != nullptr && one->state() == "serving" && one->answers();
     });
-    if (lacking == 0 && said_.invitation.empty()) return {};
-    const auto path = said_.invitation.empty() ? own_invitation() : said_.invitation;
-    keep_file(std::filesystem::absolute(path).string(), invitation_to(line_.of));
     if (lacking == 0) return {};
+    const auto path = said_.invitation.empty() ? own_invitation() : said_.invitation;
+    write_invitation(path);
     if (!std::exchange(has_invited_, true)) explain_invitation(path);
     return grow_wait{
         fmt::format("waiting for {} more {}", lacking, lacking == 1 ? "node" : "nodes")};

@@ -35,7 +35,7 @@ public:
   std::string run() {
     if (auto why = learn_nodes(); !why.empty()) return why;
     report_ = line_.ask({}, std::chrono::seconds(0));
-    if (!report_.refusal().empty()) return report_.refusal();
+    if (!report_.refusal().empty()) return replaces_silent_node() ? "" : report_.refusal();
     v1::LayoutOrder order;
     order.set_action(v1::LayoutOrder::ADMIT);
     order.set_force(take_former_name());
@@ -69,6 +69,20 @@ private:
   const v1::MemberReport* member_named(const node_id& name) const {
     const auto found = std::ranges::find(report_.members(), name, &v1::MemberReport::name);
     return found == report_.members().end() ? nullptr : &*found;
+  }
+
+  /// A cluster without a majority admits nobody, but `dunlin recover` needs its lost nodes back.
+  bool replaces_silent_node() {
+    const auto former = std::ranges::find_if(nodes_, [&](const topology::node& one) {
+      return one.control.text() == self_.control.text() &&
+             (self_.name.empty() || self_.name == one.name);
+    });
+    if (former == nodes_.end()) return false;
+    topology::cluster alone;
+    alone.nodes = {*former};
+    if (ask_topology(alone, line_.token, std::chrono::seconds(3)).front().status) return false;
+    self_.name = former->name;
+    return true;
   }
 
   /// Returns whether the cluster knows this node already.
@@ -117,6 +131,14 @@ std::string invitation_to(const topology::cluster& of) {
                                            to_string(bytes.error())));
     files[name] = *bytes;
   }
+  // `dunlin renew ca` replaces the CA only on the machine on which it runs.
+  const auto trusted = crypto::read_secret_file(
+      fmt::format("{}/{}/ca.pem", assembly::tls_folder(of), of.nodes.front().name));
+  if (trusted && trusted->find(std::string_view(files["tls/ca/certificate.pem"].as_string())) ==
+                     std::string::npos)
+    throw std::runtime_error(fmt::format(
+        "{}/ca is not the cluster's present CA: copy it from the node that has renewed the CA",
+        assembly::tls_folder(of)));
   auto whole = to_object(told);
   whole["files"] = std::move(files);
   return boost::json::serialize(whole) + "\n";

@@ -1,7 +1,7 @@
 #include "apps/dunlin/load.hpp"
 
 #include "apps/assembly/cluster_files.hpp"
-#include "apps/assembly/layout.hpp"
+#include "apps/dunlin/kept_layout.hpp"
 #include "apps/dunlin/own_cluster.hpp"
 #include "apps/dunlin/poll.hpp"
 #include "runtime/crypto/random.hpp"
@@ -13,9 +13,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <iostream>
-#include <sstream>
 
 namespace dunlin::commands {
 
@@ -46,14 +44,6 @@ std::optional<topology::cluster> load(const std::string& file) {
   return std::move(outcome.read);
 }
 
-/// What the node's disk keeps; none: nothing yet, or it is on another machine.
-static std::optional<assembly::layout> kept_layout(const topology::node& of) {
-  std::ifstream in{of.folder + "/" + assembly::layout_file(), std::ios::binary};
-  std::ostringstream bytes;
-  if (!in || !(bytes << in.rdbuf())) return {};
-  return assembly::parse_layout(bytes.str());
-}
-
 std::optional<std::uint32_t> founding_release(const topology::cluster& of) {
   for (const auto& node : of.nodes)
     if (const auto kept = kept_layout(node)) return kept->founding_release();
@@ -75,13 +65,10 @@ bool fits_data(const topology::cluster& of, const node_id& only) {
       if (std::find(told.begin(), told.end(), sentence) == told.end())
         told.push_back(std::move(sentence));
   };
-  std::optional<assembly::layout> newest;
-  for (const auto& node : of.nodes) {
-    auto kept = kept_layout(node);
-    if (!kept) continue;
-    if (only.empty() || node.name == only) tell(assembly::disagreements(of, *kept));
-    if (!newest || kept->epoch() > newest->epoch()) newest = std::move(kept);
-  }
+  for (const auto& node : of.nodes)
+    if (const auto kept = kept_layout(node); kept && (only.empty() || node.name == only))
+      tell(assembly::disagreements(of, *kept));
+  const auto newest = newest_kept_layout(of);
   // A node that was away knows of holders that have left since; those that run know better.
   if (newest && !assembly::omissions(of, *newest).empty() && !is_overtaken(of, *newest))
     tell(assembly::omissions(of, *newest));

@@ -1,6 +1,7 @@
 // dunlin serve: one node in the foreground, without a topology file (docs/serve.md).
 #include "apps/dunlin/card.hpp"
 #include "apps/dunlin/invitation.hpp"
+#include "apps/dunlin/launch.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/own_cluster.hpp"
 #include "apps/dunlin/process.hpp"
@@ -41,6 +42,12 @@ bool are_same_keys(const assembly::credentials& given, const result<assembly::cr
   return kept && assembly::render(*kept) == assembly::render(given);
 }
 
+void expect_free_ports(const topology::node& self) {
+  for (const auto& one : address_troubles(self, true))
+    if (one.may_pass)
+      throw std::runtime_error(one.sentence + "; choose other ports with --address");
+}
+
 invitation await_invitation(const std::string& path) {
   auto found = read_invitation(path);
   if (!found) log::info("serve.waits_for_invitation", {{"file", path}});
@@ -59,6 +66,7 @@ membership join_cluster(const serve_words& said, const serve_settings& settings)
   auto unnamed = given.cluster;
   unnamed.name = "unnamed";
   auto self = settings.topology_of(unnamed).read->nodes.front();
+  expect_free_ports(self);
   if (self.name == unnamed.name) self.name.clear();
   auto joined = ask_to_join(given, std::move(self));
   write_membership(said.folder, joined);
@@ -71,7 +79,9 @@ membership begin_membership(const serve_words& said, const serve_settings& setti
   expect_unused(said.folder);
   if (!said.invitation.empty() && (!said.may_found || read_invitation(said.invitation)))
     return join_cluster(said, settings);
-  membership founder{settings.topology_of({"n1"}).read->nodes.front().name};
+  const auto self = settings.topology_of({"n1"}).read->nodes.front();
+  expect_free_ports(self);
+  membership founder{self.name};
   write_membership(said.folder, founder);
   return founder;
 }
@@ -130,10 +140,14 @@ public:
   [[noreturn]] void run() {
     const auto path = of_.nodes.front().folder + "/" + assembly::layout_file();
     std::optional<std::filesystem::file_time_type> seen;
+    // A node that has joined gets no map unless the cluster knows its present addresses.
+    auto must_announce = !as_.peers.empty();
     for (std::string shown;; std::this_thread::sleep_for(serve_look_interval))
       try {
         std::error_code missing;
         const auto written = std::filesystem::last_write_time(path, missing);
+        if (missing && must_announce) announce(of_.nodes.front());
+        must_announce = false;
         if (missing || written == seen) continue;
         follow();
         // Two writes within one tick of the clock have the same time.
@@ -195,6 +209,7 @@ int serve_folder(serve_words said) try {
   const auto made = newest_topology(settings, as);
   const auto& cluster = *made.read;
   if (!fits_data(cluster, as.name)) return called_wrongly;
+  expect_free_ports(cluster.nodes.front());
   assembly::preparation steps{make_secrets(cluster, settings.root_keys), settings.buckets,
                               [&cluster] { std::cout << serve_card(cluster) << std::flush; }};
   keep_file(cluster.file, made.text);

@@ -1,5 +1,6 @@
 #include "apps/dunlin/served_folder.hpp"
 
+#include "apps/dunlin/kept_layout.hpp"
 #include "runtime/crypto/pem_files.hpp"
 
 #include <fcntl.h>
@@ -99,8 +100,7 @@ void keep_file(const std::string& path, const std::string& bytes) {
 }
 
 std::vector<topology::node> stored_members(const topology::node& of) {
-  const auto map =
-      assembly::parse_layout(all_bytes_of(of.folder + "/" + assembly::layout_file()).value_or(""));
+  const auto map = kept_layout(of);
   std::vector<topology::node> all;
   if (!map) return all;
   for (const auto& one : map->members())

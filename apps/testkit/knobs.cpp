@@ -430,6 +430,20 @@ void add_nfs(std::string& topology) {
   }
 }
 
+/// A few clusters are founded with one copy, and the trial raises that. The seed's remainder
+/// chooses them, so that the first seeds, which every test run takes, keep all kinds of fault.
+void draw_growth(std::uint64_t seed, drawer& from, knobs& to) {
+  const auto grows = !to.reshaped && seed % 17 == 14;
+  from.told["grows"] = grows ? "1" : "0";
+  if (!grows) return;
+  for (const std::string key : {"\nreplicas = ", "\nwrite_quorum = "})
+    for (auto at = to.topology.find(key); at != std::string::npos;
+         at = to.topology.find(key, at + 1))
+      to.topology[at + key.size()] = '1';
+  for (const auto* name : {"metadata replicas", "object replicas", "write quorum"})
+    from.told[name] = "1";
+}
+
 }  // namespace
 
 knobs draw_knobs(std::uint64_t seed) {
@@ -466,6 +480,7 @@ knobs draw_knobs(std::uint64_t seed) {
                         draw_cache(from, "file", {"validated", "bounded"}, 250ms));
   draw_targets(from, drawn.topology);
   draw_links(from, drawn);
+  draw_growth(seed, from, drawn);
   drawn.told = std::move(from.told);
   return drawn;
 }

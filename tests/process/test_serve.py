@@ -6,6 +6,7 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import ssl
 import sys
 import threading
@@ -167,6 +168,8 @@ class Growth(unittest.TestCase):
             interrupted.send_signal(signal.SIGINT)
         self.assertIn("the metadata have 3 copies, and the data of class base have 3", self.assert_succeeds(first, "grow"))
         self.assertFalse(invitation.exists())
+        self.assert_succeeds(first, "grow", "--invitation", invitation)
+        self.assertTrue(invitation.exists())
         writer.goes_on = False
         writer.join()
         first.kill()
@@ -199,6 +202,42 @@ class Growth(unittest.TestCase):
         wait_for("the last node knows that it is alone", 30, lambda: fourth.anonymous("/minio/health/cluster") == 503)
         fourth.kill()
         self.assertNotIn("one copy", fourth.run("status")[1])
+        for partition in json.loads(fourth.run("status", "--json")[1])["partitions"]:
+            self.assertEqual(sorted(partition["replicas"]), ["n2", "n3", "n4"])
+        self.assertRegex(fourth.run("check")[1], "partitions x 3, .* sets x 3, write quorum 2")
+
+    def test_a_node_joins_at_the_second_attempt_and_a_lost_majority_is_recovered(self):
+        first, second, third = (ServedNode(self, f"127.0.0.{number}") for number in range(1, 4))
+        with socket.create_server((first.host, first.port)):
+            self.assertIn("another process listens there", first.refusal()[1])
+        self.assertEqual(list(first.folder.glob("*")), [])
+        writer = Writer(first.start(DUNLIN_BUCKETS="kept", **KEYS).await_ready().s3())
+        writer.put("/kept/key", 100_000)
+        invitation = third.home / "invitation"
+        first.run("grow", "--invitation", invitation, "--timeout", "1s")
+
+        # It was admitted, but it has never received a map, and its address has changed.
+        second.start("--join", invitation).await_ready().kill()
+        shutil.rmtree(second.folder / "n2")
+        (second.folder / "tls/n2/folder").unlink(missing_ok=True)
+        second.host = "127.0.0.4"
+        second.start().await_ready()
+        third.start("--join", invitation).await_ready()
+        self.assert_succeeds(third, "grow", "--timeout", "120s")
+
+        for node in first, second:
+            node.kill()
+            shutil.rmtree(node.folder)
+        invitation.unlink()
+        third.run("grow", "--invitation", invitation, "--timeout", "1s")
+        for node in first, second:
+            node.start("--join", invitation)
+        wait_for("the cluster is recovered", 90, lambda: third.run("recover", "--yes")[0] == 0 and first.anonymous("/minio/health/ready") == 200,
+                 every=1)
+        self.assert_has_all(first, writer.stored)
+
+        shutil.copy(self_signed(third.home, "DNS:other.test")[0], third.folder / "tls/ca/certificate.pem")
+        self.assertIn("not the cluster's present CA", third.run("grow", "--invitation", invitation)[1])
 
     def test_a_cluster_from_a_file_grows_and_names_the_class_that_is_left_out(self):
         cluster = Cluster(nodes=1, partitions=1)

@@ -2,6 +2,7 @@
 
 #include "runtime/topology/healing.hpp"
 #include "tests/trials/brake_check.hpp"
+#include "tests/trials/growth_workload.hpp"
 #include "tests/trials/layout_check.hpp"
 #include "tests/trials/line_checks.hpp"
 #include "tests/trials/page_ledger.hpp"
@@ -105,6 +106,7 @@ void rest_checks::check_error_lines() {
 
 /// Of each page at least. Damage on the one unlucky node is found when it is read.
 std::uint32_t rest_checks::whole_copies() const {
+  if (grows(cluster_)) return (growth_workload::copies / 2) + 1;
   const auto& options = cluster_.topology().options;
   return std::min(options.write_quorum, options.object_replicas - (harm_.bits_flipped ? 1 : 0));
 }
@@ -143,6 +145,9 @@ void rest_checks::check_actors(std::size_t at_first) {
   // Each node makes a stub of a remote role when it first needs it.
   auto stubs = nodes * (nodes - 1) * (cluster_.topology().options.partitions + 4) + nodes;
   if (cluster_.shape().reshaped) stubs += actors_of_growth(cluster_, at_first);
+  constexpr std::size_t of_a_replica = 4;
+  if (grows(cluster_))
+    stubs += cluster_.partitions().size() * (growth_workload::copies - 1) * of_a_replica;
   if (!time.run_until([&] { return running() <= at_first + stubs; }, 120s))
     found_.add("in flight", fmt::format("{} actors run, {} at first", running(), at_first));
 }

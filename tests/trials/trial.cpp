@@ -102,6 +102,7 @@ public:
     }
     for (std::uint32_t second = 1; second <= mix_.what.seconds || is_thin(second); ++second) {
       mix_.cluster->time().run_for(1s);
+      mix_.growth.work(second);
       if (second % rows_every == 0)
         mix_.states.check_ticks_and_rows(mix_.files.bucket_id());
       else
@@ -109,6 +110,7 @@ public:
       if (mix_.cluster->shape().backed_up && second % backups_every == backups_first)
         mix_.backups.work(14s, mix_.may_lack_good_copies());
     }
+    if (mix_.growth.has_begun()) ++mix_.report.faults["grow"];
     mix_.faults.end();
     under_faults_ = false;
     mix_.classes.stop();
@@ -119,6 +121,7 @@ public:
     mix_.found.add_all("orders", mix_.orders.end());
     await_progress();
     mix_.found.add_all("renewal", mix_.renewals.mistakes());
+    mix_.found.add_all("growth", mix_.growth.finish());
     await_moves(mix_);
     mix_.found.add_all("classes", mix_.classes.finish());
     await_moves(mix_);

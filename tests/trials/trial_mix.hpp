@@ -16,6 +16,7 @@
 #include "tests/trials/events/event_workload.hpp"
 #include "tests/trials/files/file_workload.hpp"
 #include "tests/trials/findings.hpp"
+#include "tests/trials/growth_workload.hpp"
 #include "tests/trials/lookup_workload.hpp"
 #include "tests/trials/piece_workload.hpp"
 #include "tests/trials/quota_workload.hpp"
@@ -61,12 +62,13 @@ struct trial_mix {
   backup_workload backups{*cluster};
   class_workload classes{*cluster};
   event_workload events{*cluster};
-  chaos faults{*cluster, {.faults = all_faults()}};
+  chaos faults{*cluster, {.faults = faults_for(*cluster)}};
   reshaper orders{*cluster, faults.unlucky()};
   renewer renewals{*cluster};
   token_renewer tokens{*cluster};
   copy_watch copies{*cluster, faults.unlucky()};
   state_watch states{*cluster, found};
+  growth_workload growth{*cluster};
   std::size_t actors = 0;  ///< of a cluster at rest
   trial_report report;
 };

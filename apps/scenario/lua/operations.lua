@@ -87,6 +87,17 @@ D.verb("abort_moves([REGION])", "Leaves the data that have not moved yet where t
   carry_out("abort the moves", D.region(region), {action = "ABORT"})
 end)
 
+D.verb("grow([COPIES [, REGION]])", "Raises the copies of the metadata and of class base, by default to 3. Returns how many they have.",
+  function(copies, region)
+    copies, region = math.tointeger(D.check(copies or 3, "number", "a number of copies")), D.region(region)
+    if not copies or copies < 1 or copies > 9 then D.fail("give an odd number of copies, up to 9") end
+    carry_out(("grow to %d copies"):format(copies), region, {action = "GROW", copies = copies})
+    local report = layout(region, {})
+    local fewest = math.min(report.fewest_voters, report.fewest_copies)
+    if fewest < copies then D.fail("some data have fewer than %d copies: %s", copies, report.troubles[1] or report.refusal) end
+    return fewest
+  end)
+
 local function order_node(action, node, force)
   carry_out(("%s node %s"):format(action:lower(), D.node(node)), core.region_of(node), {action = action, node = node, force = force})
 end

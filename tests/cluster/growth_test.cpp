@@ -1,4 +1,5 @@
 // A cluster of one copy grows to three while clients write and read.
+#include "actors/steward/plan.hpp"
 #include "apps/assembly/nodes_status.hpp"
 #include "tests/cluster/busy_cluster.hpp"
 #include "tests/cluster/topologies.hpp"
@@ -91,6 +92,86 @@ TEST(Growth, AWriteThenNeedsTwoOfTheThreeCopies) {
   const auto status = it.cluster.status("n2");
   ASSERT_EQ(status.roster().sets_size(), 1);
   EXPECT_EQ(status.roster().sets(0).quorum(), 2U);
+}
+
+TEST(Growth, ANodeThatCatchesUpIsNoSpareCopy) {
+  growing_cluster it(1);
+  it.admit(2);
+  it.admit(3);
+  ASSERT_EQ(it.grow(3).refusal(), "");
+  const auto is_behind = [](const auto& set) { return !set.catching_up().empty(); };
+  const auto has_one_behind = [&] {
+    const auto map = it.cluster.layout();
+    return std::ranges::any_of(map.replica_sets(), is_behind);
+  };
+  ASSERT_TRUE(it.cluster.time().run_until(has_one_behind, 30s));
+  it.cluster.crash("n2");  // so that the sets stay as they are
+  it.cluster.crash("n3");
+  it.cluster.time().run_for(2s);
+  ASSERT_TRUE(has_one_behind());
+  const auto status = it.cluster.status("n1");
+  const auto needs_both = [](const auto& one) {
+    return one.nodes_size() == 2 && one.needed() == 2;
+  };
+  EXPECT_TRUE(std::ranges::any_of(status.roster().sets(), needs_both));
+  it.cluster.start_all();
+}
+
+// The founder was drained while the set grew, and died before it had handed its pages over.
+TEST(Growth, ASetDoesNotOutgrowALostNodeThatHasTheOnlyCopy) {
+  v1::ClusterMap map;
+  {
+    growing_cluster it(1);
+    for (const auto number : {2, 3, 4})
+      it.admit(number);
+    ASSERT_EQ(it.grow(3).refusal(), "");
+    it.expect_copies(3);
+    map = it.cluster.layout();
+  }
+  std::map<node_id, v1::Holdings> answers;
+  for (auto& one : *map.mutable_members()) {
+    one.set_lost(one.name() == "n1");
+    if (one.lost() || !one.storage()) continue;
+    auto& holds = answers[one.name()];
+    holds.set_epoch(map.epoch());
+    holds.set_storage(true);
+    holds.add_sets()->set_carried(map.epoch());
+  }
+  v1::ReplicaSetRecord set;
+  for (const auto* name : {"n2", "n3"})
+    set.add_nodes(name);
+  *set.mutable_target() = set.nodes();
+  set.add_target("n4");
+  set.set_coming("n4");
+  set.add_going("n1");
+  set.set_order(map.epoch());
+  *map.mutable_replica_sets(0) = set;
+  const steward::survey said(answers);
+  for (int round = 0; round < 3; ++round)
+    steward::take_steps(map, said, {});
+  EXPECT_THAT(map.replica_sets(0).going(), testing::ElementsAre("n1"));
+
+  std::ranges::find(*map.mutable_members(), "n1", &v1::Member::name)->set_given_up(true);
+  steward::take_steps(map, said, {});
+  EXPECT_EQ(map.replica_sets(0).nodes_size(), 3);
+}
+
+TEST(Growth, TheFounderComesBackWithAnEmptyDiskAfterASplit) {
+  growing_cluster it(1);
+  it.admit(2);
+  it.admit(3);
+  ASSERT_EQ(it.grow(3).refusal(), "");
+  it.expect_copies(3);
+  it.carry_out(v1::LayoutOrder::SPLIT, {}, 1);
+  it.expect_copies(3);
+  it.cluster.replace_disk("n1");
+  it.cluster.renew_file("n1");
+  it.cluster.start_all();
+  ASSERT_TRUE(it.cluster.wait_until_ready(60s));
+  it.cluster.time().run_for(20s);
+  it.cluster.crash("n2");
+  it.cluster.time().run_for(10s);
+  it.expect_all_kept();
 }
 
 TEST(Growth, ItIsRefusedUntilEnoughNodesOfThisReleaseAnswer) {
