@@ -34,7 +34,8 @@ class OneNode(unittest.TestCase):
             self.assertEqual(s3.request("PUT", "/" + bucket, headers={"host": host}).status, 200)
         self.assertEqual(s3.request("GET", "/health/live", headers={"host": "minio.s3.test"}).body, b"an object")
         self.assertEqual(node.run("ready")[0], 0)
-        self.assertEqual(json.loads(node.run("status", "--json")[1])["health"]["verdict"], "ok")
+        # A new node is ready a moment before its partitions have saved their first members.
+        wait_for("the status is ok", 30, lambda: json.loads(node.run("status", "--json")[1])["health"]["verdict"] == "ok")
         self.assertEqual(node.stop(), 0)
         self.assertNotIn("mini#o", node.log() + (node.folder / "dunlin.toml").read_text())
         self.assertEqual(node.run("ready")[0], 1)
