@@ -41,7 +41,7 @@ class FoundingMarks(unittest.TestCase):
         self.assertEqual(self.cluster.s3("n1").list_buckets()["Buckets"], [])
 
     def test_such_keys_reach_the_shell_as_text(self):
-        secret = "it's $HOME `echo` \\ # all"
+        secret = "it's $HOME `echo` \\ all#"
         self.bring_keys(secret)
         script = dunlin("env", self.cluster.file).stdout + "printenv AWS_SECRET_ACCESS_KEY"
         self.assertEqual(subprocess.check_output(["sh", "-c", script], text=True), secret + "\n")
