@@ -315,8 +315,12 @@ TEST_F(NfsGuardsInACluster, StatusWarnsOfTwoMachinesWithOneName) {
   cluster.start("a1");
   ASSERT_TRUE(cluster.wait_until_ready(30s));
   const virtual_mount second(cluster, "second", 1);
+  std::string logged;
+  cluster.on_event([&](const auto& line) { logged += line; });
   mount_from(second, 3);
+  cluster.on_event({});
   EXPECT_THAT(warnings(), names_desk);
+  EXPECT_THAT(logged, HasSubstr("nfs.client_name_shared"));
 }
 
 TEST_F(NfsGuardsInACluster, RepliesStayWithinTheirMemoryInAnyOrderOfOperations) {
