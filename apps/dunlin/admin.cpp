@@ -174,7 +174,7 @@ void add_admin(CLI::App& app, action& chosen) {
       "set",
       "Set keys of [balance], for example rebalance.trigger=1.1, and show which nodes use them.");
   const auto to_set = words_of(*setting);
-  setting->add_option("KEY=VALUE", *to_set.set, "the settings to change")->required();
+  setting->add_option("SETTING", *to_set.set, "KEY=VALUE for each change")->required();
   expect_version(*setting, to_set);
   setting->callback([&chosen, to_set] { chosen = [to_set] { return set(to_set); }; });
   auto* resetting = balance->add_subcommand(

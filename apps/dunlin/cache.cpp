@@ -136,9 +136,9 @@ void add_cache(CLI::App& app, action& chosen) {
       "set", "Set keys of [cache.TYPE]. The change lasts until a node restarts.");
   const auto to_set = words_of(*setting, true);
   setting
-      ->add_option("KEY=VALUE", *to_set.set,
-                   "mode, staleness_max, time_to_live, items_max, bytes_max, values, "
-                   "invalidation_interval")
+      ->add_option("SETTING", *to_set.set,
+                   "KEY=VALUE for mode, staleness_max, time_to_live, items_max, bytes_max, values "
+                   "or invalidation_interval")
       ->required();
   setting->callback([&chosen, to_set] { chosen = [to_set] { return set(to_set); }; });
   auto* dropping = cache->add_subcommand(

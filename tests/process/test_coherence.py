@@ -153,7 +153,7 @@ class Coherence(ClusterTest):
 
     def test_nonsense_is_refused(self):
         for words in (["faults", self.cluster.file, "--cache-update-loss", "1"],
-                      ["faults", self.cluster.file, "--cache-update-loss", "10%"],
+                      ["faults", self.cluster.file, "--cache-update-loss", "110%"],
                       ["faults", self.cluster.file, "--node", "n9"]):
             self.assertEqual(dunlin(*words).returncode, 2, words)
 

@@ -51,7 +51,7 @@ class InAFolder(unittest.TestCase):
 class FileWord(InAFolder):
     WITHOUT_CLUSTER = {"proxy", "get", "put", "ls", "version", "serve", "ready", "balance what-if",
                        "backup list", "backup keys", "backup verify", "backup prune"}
-    WORDS = {"KEY=VALUE...": "mode=bounded", "REQUEST...": "0123456789ABCDEF", "ID": "1", "PLAN": "space", "DUTY": "draining",
+    WORDS = {"SETTING...": "mode=bounded", "REQUEST...": "0123456789ABCDEF", "ID": "1", "PLAN": "space", "DUTY": "draining",
              "SCENARIO": "steps.lua", "MAPPING...": "GLACIER=cold", "ARCHIVE": "/nowhere/archive", "URL": "https://localhost/store"}
     OPTIONS = {"bucket export": "--closed", "partition split": "--at b/k", "pool run": "--start true --stop true",
                "tenant price": "--gib-month 1 --million-reads 1 --million-writes 1 --gib-sent 1", "admin quota set": "--bytes 1G",
@@ -376,7 +376,8 @@ class AsPeopleWrite(InAFolder):
         s3 = self.cluster.s3("n1")
         s3.create_bucket(Bucket="first")
         s3.put_object(Bucket="first", Key="sealed", Body=b"1", ServerSideEncryption="AES256")
-        policy = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::first/*"}]}
+        policy = {"Version": "2012-10-17",
+                  "Statement": [{"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::first/*"}]}
         s3.put_bucket_policy(Bucket="first", Policy=MARK + json.dumps(policy, indent=1).replace("\n", "\r\n"))
         self.assertEqual(json.loads(s3.get_bucket_policy(Bucket="first")["Policy"]), policy)
 

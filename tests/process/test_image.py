@@ -58,7 +58,7 @@ def state_of(name):
 
 def wait_for_success(name, *words):
     try:
-        wait_for(" ".join(words), 60, lambda: run(*words, check=False).returncode == 0, 0.3)
+        return wait_for(" ".join(words), 90, lambda: (done := run(*words, check=False)).returncode == 0 and done, 0.3).stdout
     except AssertionError as error:
         said, log = run(*words, check=False), run("podman", "logs", "--tail", "20", name, check=False)
         raise AssertionError(f"{error}\n{said.stdout}{said.stderr}{log.stderr}") from None
@@ -69,7 +69,8 @@ def wait_until_healthy(name):
 
 
 def wait_until_ok(name):
-    wait_for_success(name, "podman", "exec", name, "dunlin", "status")
+    """Returns the status. A single attempt could fail, because podman's name server sometimes loses a query."""
+    return wait_for_success(name, "podman", "exec", name, "dunlin", "status")
 
 
 class Image(unittest.TestCase):
@@ -106,8 +107,11 @@ class Image(unittest.TestCase):
         self.assertNotEqual(int(run("podman", "wait", "store").stdout), 0)
         self.assertRegex(run("podman", "logs", "store").stderr, r"/data.*(Permission denied|not writable|cannot write)")
 
-    def test_any_user_of_the_group_0_can_run_it(self):
-        self.start("--user", "54321:0")
+    def test_any_user_of_the_group_0_can_run_it_with_a_file_of_settings(self):
+        settings = Path(self.enterContext(tempfile.TemporaryDirectory()), "settings.toml")
+        settings.write_text('[s3]\ndomain = "store.test"\n', encoding="utf-16")
+        settings.chmod(0o644)
+        self.start("--user", "54321:0", "--volume", f"{settings}:/settings.toml:ro", "--env", "DUNLIN_SETTINGS=/settings.toml")
         wait_until_healthy("store")
         s3_at(9000).create_bucket(Bucket="mine")
 
@@ -133,8 +137,7 @@ class Compose(unittest.TestCase):
         wait_for("the cluster to grow", 180, lambda: (state := state_of("trial_grow_1"))["Status"] == "exited" and not state["ExitCode"], 0.5)
         for name in "n1", "n2", "n3", "queue":
             wait_until_healthy(f"trial_{name}_1")
-        wait_until_ok("trial_queue_1")
-        self.assertRegex(run("podman", "exec", "trial_n2_1", "dunlin", "status").stdout, r"(?m)^queue .* ready .* - +queue$")
+        self.assertRegex(wait_until_ok("trial_queue_1"), r"(?m)^queue .* ready .* - +queue$")
 
         body = content(2, 2_000_000)
         s3_at(9000).put_object(Bucket="first", Key="large", Body=body)

@@ -91,9 +91,11 @@ class WebIdentity(unittest.TestCase):
         for claims in (lambda team: {root: {"principal_tags": {"Team": [team]}, "transitive_tag_keys": ["Team"]}},
                        lambda team: {root + "/principal_tags/Team": team}):
             self.session(self.main.token(**claims("dev")), "tagged").list_objects_v2(Bucket="tagged")
-            self.assertRaisesRegex(ClientError, "AccessDenied", self.session(self.main.token(**claims("guests")), "tagged").list_objects_v2, Bucket="tagged")
+            guest = self.session(self.main.token(**claims("guests")), "tagged")
+            self.assertRaisesRegex(ClientError, "AccessDenied", guest.list_objects_v2, Bucket="tagged")
             self.assertEqual(self.outcome(self.main.token(**claims("dev")), "job"), "AccessDenied")
-        for wrong in "text", {"principal_tags": []}, {"principal_tags": {"a": ["b", "c"]}}, {"principal_tags": {"a": 1}}, {"transitive_tag_keys": [1]}:
+        for wrong in ("text", {"principal_tags": []}, {"principal_tags": {"a": ["b", "c"]}}, {"principal_tags": {"a": 1}},
+                      {"transitive_tag_keys": [1]}):
             self.assertEqual(self.outcome(self.main.token(**{root: wrong}), "tagged"), "InvalidIdentityToken")
 
     def test_a_token_file_buys_keys_with_the_rights_of_the_role(self):

@@ -78,7 +78,7 @@ TEST(Standby, ABacklogShowsSurvivesASplitAndKeepsToTheBudget) {
   for (char key = 'a'; key < 'u'; ++key)
     world.put(std::string("/data/") + key, paged_body);
   world.split(east, "data", "m");
-  world.time().run_for(60s);
+  world.time().run_for(65s);  // a minute of lag, and the next report
   EXPECT_THAT(world.troubles_in(east),
               HasSubstr("eu-west-1 lacks 20 rows and 3000060 bytes of data"));
   const auto link = world.must(east, ReplicationOrder()).links(0);

@@ -240,7 +240,7 @@ class BadScripts(InFolder):
 
     def test_files_as_editors_save_them_and_calls_that_are_wrong(self):
         self.ends(0, b"\xef\xbb\xbf-- caf\xe9\r\nexpect(true)\r\n")
-        self.ends(2, "expect(true)".encode("utf-16"), "save it as UTF-8")
+        self.ends(0, "expect(true)".encode("utf-16"))
         self.ends(2, "\nif then", "my.lua:2:")
         for options in (("--live", "--seed", "1"), ("--seeds", "0"), ("--seed", "-1"), ("--limit", "soon")):
             self.ends(2, "expect(true)", options=options)
