@@ -176,7 +176,7 @@ private:
   void announce(const topology::node& self) const {
     const auto token = assembly::read_token(of_);
     steward_line line{{of_, token ? *token : ""}};
-    std::ranges::rotate(line.of.nodes, std::next(line.of.nodes.begin()));
+    std::rotate(line.of.nodes.begin(), std::next(line.of.nodes.begin()), line.of.nodes.end());
     v1::LayoutOrder order;
     order.set_action(v1::LayoutOrder::ADMIT);
     order.set_force(true);

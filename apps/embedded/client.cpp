@@ -1,6 +1,7 @@
 #include "apps/embedded/include/dunlin/client.hpp"
 
 #include "runtime/crypto/hash.hpp"
+#include "runtime/s3_client/signature.hpp"
 
 #include <curl/curl.h>
 #include <fmt/format.h>
@@ -63,20 +64,20 @@ struct client::parts {
   /// Throws what the service refuses.
   std::string send(const char* method, const std::string& target, std::string_view body = {});
 
-  std::string endpoint, keys, scope;
+  std::string endpoint;
+  s3_client::signer signer;
   std::unique_ptr<CURL, end_handle> curl;
 };
 
 client::parts::parts(std::string where, const std::string& access_key,
                      const std::string& secret_key, const std::string& region)
-    : endpoint(std::move(where)),
-      keys(access_key + ":" + secret_key),
-      scope("aws:amz:" + region + ":s3") {
+    : endpoint(std::move(where)), signer{access_key, secret_key, region, "s3"} {
   begin_curl();
   curl.reset(curl_easy_init());
   if (!curl) throw std::runtime_error("curl cannot be used");
   while (endpoint.ends_with('/'))
     endpoint.pop_back();
+  if (endpoint.find("://") == std::string::npos) endpoint.insert(0, "http://");
 }
 
 std::string client::parts::escaped(std::string_view text, std::optional<char> kept) const {
@@ -95,11 +96,15 @@ std::string client::parts::send(const char* method, const std::string& target,
   curl_easy_reset(handle);  // its connections stay
   answer got;
   char why[CURL_ERROR_SIZE] = "";
-  const auto hash = "x-amz-content-sha256: " + crypto::hex(crypto::sha256::of(body));
-  std::unique_ptr<curl_slist, end_list> headers{curl_slist_append(nullptr, hash.c_str())};
-  for (const char* header : {"Content-Type:", "Expect:"})  // not curl's own
-    headers.reset(curl_slist_append(headers.release(), header));
   const auto url = endpoint + target;
+  std::vector<std::string> lines{"x-amz-content-sha256: " + crypto::hex(crypto::sha256::of(body))};
+  // libcurl 8.14 refuses to sign a path that it must not normalize.
+  s3_client::add_signature({.method = method, .url = url, .signed_by = &signer}, std::time(nullptr),
+                           lines);
+  lines.insert(lines.end(), {"Content-Type:", "Expect:"});  // not curl's own
+  std::unique_ptr<curl_slist, end_list> headers;
+  for (const auto& line : lines)
+    headers.reset(curl_slist_append(headers.release(), line.c_str()));
   curl_easy_setopt(handle, CURLOPT_URL, url.c_str());
   // A cluster in this process is out of reach for the proxy that the environment may name.
   if (endpoint.starts_with("http://127.0.0.1:")) curl_easy_setopt(handle, CURLOPT_PROXY, "");
@@ -109,8 +114,6 @@ std::string client::parts::send(const char* method, const std::string& target,
     curl_easy_setopt(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
     curl_easy_setopt(handle, CURLOPT_POSTFIELDS, body.empty() ? "" : body.data());
   }
-  curl_easy_setopt(handle, CURLOPT_AWS_SIGV4, scope.c_str());
-  curl_easy_setopt(handle, CURLOPT_USERPWD, keys.c_str());
   curl_easy_setopt(handle, CURLOPT_HTTPHEADER, headers.get());
   curl_easy_setopt(handle, CURLOPT_WRITEFUNCTION, take);
   curl_easy_setopt(handle, CURLOPT_WRITEDATA, &got.body);

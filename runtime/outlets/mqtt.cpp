@@ -71,6 +71,9 @@ private:
                                            path(target.certificate_file), path(target.key_file),
                                            nullptr) != MOSQ_ERR_SUCCESS)
       throw std::runtime_error(with_.authorities() + " cannot be read");
+    mosquitto_log_callback_set(get(), [](mosquitto*, void* self, int level, const char* text) {
+      if (level == MOSQ_LOG_ERR) own(self).last_error_ = text;
+    });
     mosquitto_connect_callback_set(
         get(), [](mosquitto*, void* self, int code) { own(self).greeting_ = code; });
     mosquitto_disconnect_callback_set(
@@ -84,6 +87,10 @@ private:
     for (const auto& host : with_.hosts())
       if (code != MOSQ_ERR_SUCCESS)
         code = mosquitto_connect_async(get(), host.c_str(), target.at.port, heartbeat_seconds);
+    // With TLS the library resolves the name, and only its blocking call tries a second address.
+    const auto has_failed = code != MOSQ_ERR_SUCCESS || refusals_ > 0;
+    if (has_failed && target.secure && with_.guard.resolve(target.at).size() > 1)
+      code = mosquitto_connect(get(), target.at.host.c_str(), target.at.port, heartbeat_seconds);
     check(code);
   }
 
@@ -120,13 +127,16 @@ private:
       throw std::runtime_error(fmt::format("the broker has closed the connection: {}",
                                            mosquitto_reason_string(farewell_)));
     if (code == MOSQ_ERR_ERRNO) throw std::system_error(errno, std::generic_category());
-    if (code != MOSQ_ERR_SUCCESS) throw std::runtime_error(mosquitto_strerror(code));
+    if (code != MOSQ_ERR_SUCCESS)
+      throw std::runtime_error(
+          code == MOSQ_ERR_TLS && !last_error_.empty() ? last_error_ : mosquitto_strerror(code));
   }
 
   const session_setup& with_;
   int refusals_ = 0;             ///< of version 5
   std::optional<int> greeting_;  ///< the code of CONNACK
   int farewell_ = 0;             ///< the code of DISCONNECT
+  std::string last_error_;       ///< from the library's log
   std::map<std::uint64_t, message> unsent_;
   std::map<int, publication> sent_;
   owned<mosquitto, mosquitto_destroy> client_;

@@ -307,13 +307,14 @@ protected:
   /// Returns the status for alice and for the new bob.
   std::vector<int> assumptions(virtual_cluster& in, const node_id& through) {
     std::vector<int> all;
-    for (auto [keys, role] : {std::pair{world.alice.keys, "kept"}, {heir.keys, "stale"}}) {
+    for (auto one : {std::pair{world.alice.keys, "kept"}, {heir.keys, "stale"}}) {
+      auto& keys = one.first;
       keys.service = "sts";
       keys.region = through == "w1" ? second_site : first_site;
       const auto call = world.query_call(
           std::string(
               "Action=AssumeRole&RoleSessionName=job&RoleArn=arn:aws:iam::000000000000:role/") +
-          role);
+          one.second);
       all.push_back(wait_for_callback<virtual_cluster::answer>(in, [&](auto done) {
                       in.send_as(keys, through, "POST", "/", "", call.body, done, call.headers);
                     }).status);

@@ -43,7 +43,7 @@ class RabbitMq:
         (self.folder / "rabbitmq.conf").write_text(
             f"listeners.tcp.1 = 127.0.0.1:{self.amqp}\nlisteners.ssl.1 = 127.0.0.1:{self.amqps}\n"
             f"stomp.listeners.tcp.1 = 127.0.0.1:{self.stomp}\nstomp.listeners.ssl.1 = 127.0.0.1:{self.stomps}\n"
-            f"ssl_options.certfile = {certificate}\nssl_options.keyfile = {key}\ndefault_user = dunlin\ndefault_pass = {PASSWORD}\n"
+            f"ssl_options.certfile = {certificate}\nssl_options.keyfile = {key}\n"
             f"mqtt.listeners.tcp.1 = 127.0.0.1:{self.mqtt}\nssl_options.cacertfile = {certificate}\nssl_options.verify = verify_peer\n"
             "ssl_options.fail_if_no_peer_cert = false\nauth_mechanisms.1 = PLAIN\nauth_mechanisms.2 = EXTERNAL\n"
             "ssl_cert_login_from = common_name\nstomp.ssl_cert_login = true\n")
@@ -51,6 +51,8 @@ class RabbitMq:
             HOME=folder, ERL_EPMD_ADDRESS="127.0.0.1", ERL_EPMD_PORT=str(names), RABBITMQ_NODENAME="rabbit@localhost", RABBITMQ_DIST_PORT=str(peers),
             RABBITMQ_CONFIG_FILE=f"{folder}/rabbitmq.conf", RABBITMQ_ENABLED_PLUGINS_FILE=f"{folder}/plugins",
             RABBITMQ_MNESIA_BASE=f"{folder}/rabbit", RABBITMQ_LOG_BASE=folder, RABBITMQ_LOGS="-", RABBITMQ_CONF_ENV_FILE=f"{folder}/none",
+            # In the configuration file, RabbitMQ 4.0 takes a password with a colon for an encrypted one.
+            RABBITMQ_DEFAULT_USER="dunlin", RABBITMQ_DEFAULT_PASS=PASSWORD,
             ERL_FLAGS="-kernel inet_dist_use_interface {127,0,0,1}")
         self.names = spawn(["epmd"], self.folder / "epmd.log", **self.environment)
         wait_for("epmd", 10, lambda: listens(names))

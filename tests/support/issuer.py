@@ -28,11 +28,13 @@ class Routes(http.server.BaseHTTPRequestHandler):
         pass
 
     def answer(self, status, body, **headers):
+        text = json.dumps(body).encode()
         self.send_response(status)
+        self.send_header("Content-Length", str(len(text)))
         for name, value in {"Content-Type": "application/json", "Access-Control-Allow-Origin": "*", **headers}.items():
             self.send_header(name, value)
         self.end_headers()
-        self.wfile.write(json.dumps(body).encode())
+        self.wfile.write(text)
 
     def do_GET(self):
         issuer, (path, _, query) = self.server, self.path.partition("?")
