@@ -4,6 +4,7 @@ import http.client
 import http.server
 import json
 import os
+import shutil
 import sys
 import threading
 import unittest
@@ -15,7 +16,7 @@ import boto3
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from tests.support.cluster import Cluster, content, dunlin, free_ports, wait_for  # noqa: E402
 from tools.benches.common import counted  # noqa: E402
-from tools.benches.minio import Minio  # noqa: E402
+from tools.benches.minio import PROGRAM as MINIO, Minio  # noqa: E402
 
 RULE = {"ID": "all", "Priority": 1, "Status": "Enabled", "Filter": {}, "DeleteMarkerReplication": {"Status": "Enabled"},
         "Destination": {"Bucket": "arn:aws:s3:::store:offsite"}}
@@ -53,6 +54,7 @@ class StrictProxy(http.server.ThreadingHTTPServer):
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
 
+@unittest.skipUnless(MINIO.exists() or shutil.which("micromamba"), "MinIO comes from conda-forge")
 class ForeignStore(unittest.TestCase):
     def setUp(self):
         self.cluster = Cluster(nodes=1, partitions=1)
