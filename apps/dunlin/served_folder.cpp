@@ -33,8 +33,9 @@ boost::json::object to_object(const membership& of) {
 }
 
 std::optional<membership> membership_in(const boost::json::value& from) try {
-  membership made{boost::json::value_to<std::string>(from.at("name")),
-                  boost::json::value_to<assembly::described_keys>(from.at("settings"))};
+  membership made{boost::json::value_to<std::string>(from.at("name")), {}};
+  for (const auto& one : from.at("settings").as_object())
+    made.settings.emplace(one.key(), boost::json::value_to<std::string>(one.value()));
   for (const auto& one : from.at("peers").as_array()) {
     auto peer = assembly::parse_node(boost::json::serialize(one));
     if (!peer) return {};

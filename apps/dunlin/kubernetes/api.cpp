@@ -101,7 +101,11 @@ std::int64_t number_at(const json::value& in, std::string_view pointer) {
 
 text_map texts_at(const json::value& in, std::string_view pointer) {
   const auto* found = value_at(in, pointer);
-  return found != nullptr && found->is_object() ? json::value_to<text_map>(*found) : text_map();
+  text_map all;
+  if (found == nullptr || !found->is_object()) return all;
+  for (const auto& one : found->get_object())
+    all.emplace(one.key(), json::value_to<std::string>(one.value()));
+  return all;
 }
 
 json::array list_at(const json::value& in, std::string_view pointer) {
