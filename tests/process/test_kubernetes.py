@@ -149,6 +149,7 @@ class Chart(unittest.TestCase):
 
         kubernetes.unschedulable.add("store-1")
         kubernetes.kill("store-1")
+        self.wait("the pod exists again, with the former settings", lambda: "store-1" in kubernetes.pods)
         kubernetes.evicted.clear()
         changed = SETTINGS + "[queue]\nattempts = 4\n"
         self.install(nodes=4, settings=changed)
