@@ -97,7 +97,7 @@ private:
       else
         said[index] = check_destination(*rule, version.delete_marker());
       if (!said[index].why.empty()) continue;
-      // Of a version that a store has already, only the tags would be sent.
+      // If a store has the version already, only its tags would be sent.
       const auto is_untagged = is_foreign() && !there.may_write_tags(parcel.key(), version);
       if (is_untagged && !parcel.entries(0).is_new()) continue;
       places_.push_back(index);

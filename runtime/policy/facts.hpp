@@ -66,9 +66,9 @@ fact_list facts_of_legal_hold(v1::LegalHold wanted);
 /// Returns what a PUT would say that creates this version.
 fact_list facts_of_version(const v1::ObjectRecord& version, std::int64_t now_ms);
 
-/// Of the tags that a request to IAM or STS sets.
+/// These describe the tags that a request to IAM or STS sets.
 fact_list facts_of_request_tags(const named_values& tags);
-/// Of the user, role or policy that such a request is about.
+/// These describe the user, role or policy that such a request is about.
 fact_list facts_of_resource(const v1::Particulars& resource);
 
 void append(fact_list& to, const fact_list& more);

@@ -56,8 +56,8 @@ struct client_options {
   unsigned attempts = 3;
   /// Applies until the store has answered once, because it is more likely misspelt than busy.
   unsigned first_attempts = 3;
-  /// Of one attempt, which also gets a second for each 64 KiB that it sends. 0: it may take as long
-  /// as bytes flow.
+  /// It limits one attempt, which also gets a second for each 64 KiB that it sends. 0: it may take
+  /// as long as bytes flow.
   std::chrono::milliseconds timeout{0};
   /// By the channel's clock, for all operations together. It replaces `timeout`.
   std::optional<std::chrono::milliseconds> deadline{};
