@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 # The first number is the release that partitions speak of (decision 0019, newest_release).
-project(dunlin VERSION 19.0.0 DESCRIPTION "S3-compatible object store in which every moving part is an actor" LANGUAGES CXX)
+project(dunlin VERSION 20.0.0 DESCRIPTION "S3-compatible object store in which every moving part is an actor" LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/cmake)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -27,10 +27,12 @@ pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET cjose)
 pkg_check_modules(BROKERS REQUIRED IMPORTED_TARGET librabbitmq libmosquitto rdkafka)
 pkg_check_modules(GSSAPI REQUIRED IMPORTED_TARGET krb5-gssapi)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
+pkg_check_modules(LDAP REQUIRED IMPORTED_TARGET ldap)
 pkg_check_modules(LUA REQUIRED IMPORTED_TARGET lua5.4-c++)  # its errors are exceptions: destructors run
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 pkg_check_modules(TCMALLOC REQUIRED IMPORTED_TARGET libtcmalloc_minimal)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
+pkg_check_modules(ZIP REQUIRED IMPORTED_TARGET libzip)
 
 if(NOT PROJECT_IS_TOP_LEVEL)
   # Who fetches Dunlin (FetchContent) builds what is linked, and soon.

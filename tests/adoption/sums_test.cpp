@@ -1,0 +1,1 @@
+// Tests of the sums of bytes and objects.
