@@ -8,6 +8,7 @@
 #include "actors/s3_gateway/target.hpp"
 #include "actors/s3_gateway/task.hpp"
 #include "messages/dunlin/v1/settings.pb.h"
+#include "runtime/audit/record.hpp"
 
 #include <optional>
 #include <string>
@@ -47,6 +48,10 @@ struct context {
   std::optional<bool> home_heard{};   ///< since the request came; none: it was not asked
   /// Where the bytes are of the file that was resolved last.
   std::shared_ptr<const files::Map> file_map{};
+  /// The audit record gets these. They must not hold secrets.
+  std::vector<std::pair<std::string, std::string>> audit_details{};
+  std::vector<audit::object_result> audit_objects{};
+  std::string audit_caller{};  ///< names a caller who has not signed, such as "ldap:alice"
 
   bool anonymous() const { return !signed_in.record; }
   std::string_view account() const { return accounts::of(user); }
