@@ -35,6 +35,9 @@ struct request {
   /// The tenant's endpoint at which the client has connected, as a stored name
   /// (messages/account.hpp).
   std::string endpoint{};
+  /// The operator for whom this process makes the request, as the audit log names that caller. No
+  /// client can set it.
+  std::string on_behalf_of{};
 
   /// Value of the first header of that name, case-insensitive; null if absent.
   const std::string* find(std::string_view name) const;
