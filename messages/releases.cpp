@@ -169,6 +169,10 @@ static bool came_with_tenants(const v1::Command& command) {
 }
 
 static std::uint32_t release_of_fields(const v1::Command& command) {
+  const auto uses_kms = [](const auto& in) { return in.record().encryption().has_kms(); };
+  if (uses_kms(command.put_object()) || uses_kms(command.create_upload()) ||
+      uses_kms(command.revival().version()))
+    return release_of_kms;
   constexpr std::uint32_t release_of_cluster_tiers = 19;
   if (!command.change_layout().changed().classes().tiers().empty()) return release_of_cluster_tiers;
   if (!command.create_upload().record().request_facts().empty()) return release_of_upload_facts;

@@ -32,6 +32,7 @@ inline constexpr std::uint32_t release_of_events = 15;  ///< also partial cache 
 inline constexpr std::uint32_t release_of_promotions = 15;
 inline constexpr std::uint32_t release_of_replication = 16;
 inline constexpr std::uint32_t release_of_tenants = 17;  ///< also pools
+inline constexpr std::uint32_t release_of_kms = 20;
 
 /// Returns whether a release before 17 would take the item for one of the default account.
 bool is_of_a_tenant(const v1::DirectoryItem& item);

@@ -16,7 +16,7 @@ static constexpr std::string_view hidden_fields =
     "QueryReply.payload ExternalStore.sealed_secret OutboxRecord.part CopyPiece.data "
     "ModuleSetting.value SmallBody.bytes StateRow.value Ticket.secret "
     "WorldCommand.Invite.invitation PorterCall.Files.command PorterCall.Files.query "
-    "PorterAnswer.files BucketSetting.value ";
+    "PorterAnswer.files BucketSetting.value PorterAnswer.data_key ";
 
 /// Names, ids, positions and metadata.
 static constexpr std::string_view shown_fields =
@@ -62,7 +62,9 @@ static constexpr std::string_view shown_fields =
     "Session.policy SetBucketRules.bucket_id SetQuota.bucket_id StateRow.key "
     "UploadRecord.upload_id UserRecord.attached UserRecord.groups UserRecord.inline_policies "
     "Weigh.from WorldCommand.Settle.name WorldQuery.unsettled_after WorldReply.next_after "
-    "PorterCall.Files.bucket_id SavedBucket.unreadable_names NodeStatus.sealing_keys ";
+    "PorterCall.Files.bucket_id SavedBucket.unreadable_names NodeStatus.sealing_keys "
+    "KeyLimits.policy ListedObject.foreign_version ObjectRecord.foreign_version "
+    "PorterCall.NewKey.key ";
 
 field_class class_of(const google::protobuf::FieldDescriptor& field) {
   const auto word = " " + field.full_name().substr(field.file()->package().size() + 1) + " ";

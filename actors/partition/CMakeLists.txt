@@ -12,6 +12,7 @@ add_subdirectory(events)
 add_subdirectory(replication)
 add_subdirectory(usage)
 add_subdirectory(damage)
+add_subdirectory(sizes)
 add_subdirectory(rest)
 
 dunlin_library(announcer_core GROUP partition

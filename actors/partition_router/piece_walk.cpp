@@ -1,5 +1,6 @@
 #include "actors/partition_router/piece_walk.hpp"
 
+#include "messages/sizes/protocol.hpp"
 #include "messages/subject.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
@@ -83,7 +84,8 @@ public:
     auto reply = co_await past_closing(command, std::move(first));
     if (reply.status() != said::IN_PIECES) co_return reply;
     if (command.has_seal_bucket()) co_return co_await seal();
-    if (!command.has_set_bucket_rules()) co_return co_await remove(command, reply.next_key());
+    if (!command.has_set_bucket_rules() && !command.has_set_quota())
+      co_return co_await remove(command, reply.next_key());
     changed_ = true;
     if (planted(bug::rules_not_shared)) co_return just(said::OK);
     co_return co_await share();
@@ -273,7 +275,8 @@ private:
 
 bool needs_walk(const v1::Command& command, const v1::CommandReply& first) {
   if (first.status() != said::IN_PIECES) return first.status() == said::CLOSING;
-  return !opened(command).has_set_quota() && !command.seal_bucket().unseal();
+  if (opened(command).has_set_quota()) return first.release() >= sizes::release;
+  return !command.seal_bucket().unseal();
 }
 
 bool needs_walk(const v1::PartitionQuery& query, const v1::QueryReply& first) {

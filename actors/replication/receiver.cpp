@@ -80,7 +80,7 @@ task<void> copy_quota(site& at, const std::string& bucket_id, const v1::BucketRu
     if (said.status() == v1::CommandReply::IN_PIECES)
       throw jobs::failure{
           "the standby cannot have the bucket's quota, because it lies in several partitions: "
-          "merge them"};
+          "upgrade its region to release 20"};
     more = set.remove() ? wanted.has_quota() : said.status() == v1::CommandReply::TOO_MUCH_AT_ONCE;
   }
 }

@@ -2,6 +2,7 @@
 #include "actors/steward/bureau.hpp"
 #include "actors/steward/cut_choice.hpp"
 #include "messages/releases.hpp"
+#include "messages/sizes/protocol.hpp"
 
 #include <fmt/format.h>
 
@@ -52,9 +53,17 @@ coro::task<spot> named_cut(bureau& at, const v1::ClusterMap& map, const v1::Layo
   if (found.buckets(0).state() != v1::BucketRecord::ACTIVE &&
       first.rules().standby().role() != v1::StandbyRule::COPY)
     throw refusal{fmt::format("the cluster has no bucket {:?}", order.bucket())};
-  if (first.rules().has_quota())
-    throw refusal{fmt::format(
-        "{} has a quota, so it must stay in one partition: reset the quota first", order.bucket())};
+  if (first.rules().has_quota()) {
+    const auto asked = sizes::protocol.query(id, "", {});
+    const auto said = co_await inquire(at, first.partition(), asked);
+    sizes::SumsReply sums;
+    if (said.status() != v1::CommandReply::OK || !sums.ParseFromString(said.payload()) ||
+        sums.counting())
+      throw refusal{
+          fmt::format("{} has a quota, so it can be split only after its size has been "
+                      "counted, which follows the upgrade of all nodes to release {}",
+                      order.bucket(), sizes::release)};
+  }
   co_return spot::of(id, order.key());
 }
 

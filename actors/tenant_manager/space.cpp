@@ -1,4 +1,4 @@
-// Space is sampled by reading the buckets' rows, so that a write has no counter to update.
+// Samples the space of tenants from the sums that the partitions keep for their buckets.
 #include "actors/tenant_manager/office.hpp"
 #include "messages/bucket_settings.hpp"
 #include "runtime/jobs/ownership.hpp"

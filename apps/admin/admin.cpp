@@ -22,6 +22,7 @@
 #include "messages/events/desk.hpp"
 #include "messages/files/manager.hpp"
 #include "messages/replication/desk.hpp"
+#include "messages/sizes/manager.hpp"
 #include "messages/tenants/desk.hpp"
 
 namespace dunlin::assembly {
@@ -115,6 +116,8 @@ std::vector<admin_route>& admin_routes() {
           "Changes storage classes, stores and policies.")),
       in_console(route<classes::ClassOrder, classes::ClassReport, classes::manager_actor>(
           "GET", "/v1/classes", reading, "class manager", "Lists the storage classes.")),
+      in_console(route<sizes::SizeRequest, sizes::SizeReport, sizes::manager_actor>(
+          "POST", "/v1/sizes", reading, "size manager", "Reads the sizes of buckets.")),
       in_console(route<damage::DamageOrder, damage::DamageReport, damage::desk_actor>(
           "POST", "/v1/damage", admin, "scrub manager",
           "Starts a scrub, or lists, checks or accepts lost objects.")),

@@ -32,8 +32,8 @@ void refuse_status(const quota_errand& of, v1::CommandReply::Status status) {
   if (status == v1::CommandReply::IN_PIECES)
     return refuse(of.exchange, 409,
                   "bucket '" + of.wish.bucket +
-                      "' lies in several partitions, and a quota is counted in one: merge them "
-                      "first, with dunlin partition merge");
+                      "' lies in several partitions, so its quota needs release 20 on all nodes: "
+                      "finish the upgrade");
   refuse(of.exchange, 503, "the partition answers " + v1::CommandReply::Status_Name(status));
 }
 
@@ -57,6 +57,9 @@ void take_step(const quota_errand& of, Routed step, void (*next)(quota_errand, c
 }
 
 void answer_quota(quota_errand of, const v1::QueryReply& reply) {
+  if (of.wish.action != quota_action::show &&
+      reply.rules().has_quota() != (of.wish.action == quota_action::set))
+    return refuse(of.exchange, 503, "the bucket's size is still being counted: try again");
   quota_status status{of.node, of.wish.bucket, {}};
   if (reply.rules().has_quota()) status.quota = reply.rules().quota();
   const auto text = to_json(status);

@@ -6,6 +6,7 @@
 #include "actors/partition/events/module.hpp"
 #include "actors/partition/files/module.hpp"
 #include "actors/partition/replication/module.hpp"
+#include "actors/partition/sizes/module.hpp"
 #include "actors/partition/usage/module.hpp"
 
 #include <algorithm>
@@ -15,9 +16,12 @@ namespace dunlin::assembly {
 
 /// Objects, buckets and users are part of the machine itself, so they are not listed.
 inline std::vector<machine::module_spec> product_modules() {
-  return {files::file_commands(),       files::session_commands(),  files::loan_commands(),
-          classes::page_commands(),     events::backlog_commands(), replication::piece_commands(),
-          replication::pair_commands(), tenants::usage_commands(),  damage::damage_commands()};
+  return {
+      files::file_commands(),       files::session_commands(),  files::loan_commands(),
+      classes::page_commands(),     events::backlog_commands(), replication::piece_commands(),
+      replication::pair_commands(), tenants::usage_commands(),  damage::damage_commands(),
+      sizes::sums_commands(),
+  };
 }
 
 inline void register_modules() {

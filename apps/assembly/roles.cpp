@@ -8,6 +8,7 @@
 #include "apps/assembly/node_folder.hpp"
 #include "apps/assembly/node_replication.hpp"
 #include "apps/assembly/node_rest.hpp"
+#include "apps/assembly/node_sizes.hpp"
 #include "apps/assembly/node_tenants.hpp"
 #include "apps/assembly/seed.hpp"
 #include "messages/cache_types.hpp"
@@ -378,6 +379,7 @@ std::vector<role_description>& all_roles() {
       {.name = "nfs", .start = keep_nfs_gateway, .listen = {listen_for_nfs}},
       {.name = "scrub manager", .start = keep_scrub_manager},
       {.name = "disk watcher", .needs_layout = false, .start = keep_disk_watcher},
+      {.name = "size manager", .start = keep_size_manager, .on_map = {wake_size_manager}},
       // The manager stays last, because it watches the actors of all roles before it.
       {.name = "manager",
        .needs_layout = false,

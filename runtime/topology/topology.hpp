@@ -114,6 +114,14 @@ struct console_settings {
   bool insecure = false;           ///< plain HTTP on addresses other than loopback
 };
 
+/// What a person gets whose claim has this value.
+struct sign_in_grant {
+  enum class right : std::uint8_t { none, read, change };
+  std::string claim, value;
+  std::string role{};  ///< an ARN; empty: none
+  right as_operator = right::none;
+};
+
 /// An OpenID Connect provider whose tokens can be exchanged for a role (docs/users.md).
 struct oidc_provider {
   std::string issuer;
@@ -122,6 +130,10 @@ struct oidc_provider {
   std::string jwks_file{};       ///< absolute; empty: the keys come from the issuer
   std::string console_client{};  ///< empty: the console does not offer this provider
   std::string console_role{};
+  std::string console_secret_file{};  ///< absolute; empty: the client has no secret
+  std::vector<std::string> console_scopes{"openid", "profile", "email"};
+  std::string name_claim = "email";
+  std::vector<sign_in_grant> grants{};
 };
 
 struct nfs_settings {
@@ -224,6 +236,8 @@ struct settings {
   std::string object_ownership = "BucketOwnerEnforced";  ///< the default for new buckets
   bool s3_any_host = false;   ///< a Host outside these domains never names a bucket
   bool signature_v2 = false;  ///< whether version 2 is accepted in the Authorization header
+  /// ListBuckets then shows a user without that right the buckets that the user can reach.
+  bool list_reachable_buckets = false;
   std::chrono::milliseconds lifecycle_day = std::chrono::days(1);
 
   std::uint32_t partitions = 3;          ///< besides the root partition

@@ -44,6 +44,8 @@ struct partial_change {
   v1::CachedPart part{};
 };
 
+class bucket_sums;
+
 struct context {
   kv_store& store;
   v1::HashRange first_range;  ///< that it began with
@@ -53,6 +55,7 @@ struct context {
   std::function<void(std::uint64_t tick, std::string_view type, std::string_view key)> heard{};
   key_census sealing_keys{};
   recent_layouts layouts{};
+  bucket_sums* sums = nullptr;                                    ///< the lowest layer of `store`
   const v1::Command* running = &v1::Command::default_instance();  ///< with its envelope
   bool is_write_fenced = false;  ///< that command writes to a paused bucket or to a standby
 

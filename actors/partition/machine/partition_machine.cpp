@@ -1,6 +1,7 @@
 #include "actors/partition/machine/partition_machine.hpp"
 
 #include "actors/partition/machine/bodies.hpp"
+#include "actors/partition/machine/bucket_sums.hpp"
 #include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/directory.hpp"
@@ -23,11 +24,14 @@ static constexpr std::string_view state_key = "state";
 
 partition_machine::partition_machine(kv_store& store, partition_id id, std::uint64_t first_hash,
                                      std::uint64_t last_hash, std::uint32_t knows)
-    : formers_(std::make_unique<former_rows>(store)),
+    : sums_(std::make_unique<bucket_sums>(store)),
+      formers_(std::make_unique<former_rows>(*sums_)),
       notes_(std::make_unique<change_notes>(*formers_)),
       undo_(std::make_unique<undo_log>(*notes_)),
       watch_(std::make_unique<replication_watch>(*undo_)),
       context_(new context{*watch_, maps::hashes(first_hash, last_hash), knows}) {
+  context_->sums = sums_.get();
+  sums_->follow(context_->state);
   formers_->follow(context_->state);
   notes_->follow(context_->state);
   undo_->follow(context_->state);
@@ -148,6 +152,7 @@ void partition_machine::apply(std::uint64_t index, std::uint64_t term,
     // Only some replicas change rows for it, and all must hold the same notes.
     notes_->pause(command.has_restore_rows());
     formers_->pause(command.has_restore_rows());
+    sums_->pause(command.has_restore_rows());
     // Rows that come or go with their range do not change by that.
     undo_->pause(command.has_restore_rows() || command.envelope().has_range());
     at.running = &command;
@@ -163,6 +168,7 @@ void partition_machine::apply(std::uint64_t index, std::uint64_t term,
   }
   undo_->pause(true);
   age_history(at, undo_->take_count());
+  sums_->flush();
   skip(index, term);
 }
 

@@ -23,6 +23,7 @@ namespace dunlin {
 namespace machine {
 struct context;
 class change_notes;
+class bucket_sums;
 class former_rows;
 class replication_watch;
 class undo_log;
@@ -133,6 +134,7 @@ public:
   v1::QueryReply weigh(const std::vector<std::string>& items) const;
 
 private:
+  std::unique_ptr<machine::bucket_sums> sums_;
   std::unique_ptr<machine::former_rows> formers_;
   std::unique_ptr<machine::change_notes> notes_;
   std::unique_ptr<machine::undo_log> undo_;

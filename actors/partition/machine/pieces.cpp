@@ -1,6 +1,7 @@
 // What the pieces of a bucket that lies in several partitions have in common: its rules, and its
 // end (docs/decisions/0035). The first piece decides both; the others take what routers bring them.
 #include "actors/partition/machine/versions.hpp"
+#include "messages/sizes/protocol.hpp"
 #include "messages/subject.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
@@ -30,10 +31,16 @@ status::Status note_shared(context& at, std::string_view bucket_id, std::uint64_
 // Also if it has these very rules: a merge may have brought it objects since.
 status::Status take_rules(context& at, std::string_view bucket_id, v1::BucketRules rules) {
   if (rules.closing() && has_objects(at, bucket_id)) return status::BUCKET_NOT_EMPTY;
-  if (rules.revision() <= rules_of(at, bucket_id).revision()) return status::OK;
+  const auto held = rules_of(at, bucket_id);
+  if (rules.revision() <= held.revision()) return status::OK;
   DUNLIN_REACHED("machine.rules_taken_by_a_piece");
   rules.clear_unshared();
-  rules.clear_quota();
+  if (at.state.release() < sizes::release) {
+    rules.clear_quota();
+  } else if (rules.has_quota() && held.has_quota()) {
+    rules.mutable_quota()->set_bytes(held.quota().bytes());
+    rules.mutable_quota()->set_objects(held.quota().objects());
+  }
   store_rules(at, bucket_id, std::move(rules));
   return status::OK;
 }

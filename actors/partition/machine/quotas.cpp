@@ -1,5 +1,8 @@
 #include "actors/partition/machine/quotas.hpp"
 
+#include "actors/partition/machine/bucket_sums.hpp"
+#include "actors/partition/machine/commands.hpp"
+#include "messages/cluster_map.hpp"
 #include "messages/releases.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -18,9 +21,37 @@ usage usage_of(const v1::PartRecord& record) { return {record.size(), 0}; }
 
 // ---- counting ----
 
+bool has_moving_rows(const context& at, std::string_view bucket_id) {
+  const auto& ranges = at.state.ranges();
+  const auto& border = ranges.range().from();
+  return (ranges.part() != v1::RangeState::NONE || ranges.untidy()) &&
+         border.size() > keys::id_bytes && border.starts_with(bucket_id) &&
+         !maps::contains(ranges.own(), maps::begin_of(ranges.range()));
+}
+
+bool has_exact_sums(const context& at, std::string_view bucket_id) {
+  return at.sums->is_complete() && !has_moving_rows(at, bucket_id);
+}
+
+static void take_sums(const context& at, std::string_view bucket_id, v1::Quota& quota) {
+  const auto sums = at.sums->of(bucket_id);
+  quota.set_bytes(sums.bytes());
+  quota.set_objects(sums.objects());
+  quota.clear_uncounted();
+}
+
+v1::BucketRules counted_rules(const context& at, std::string_view bucket_id) {
+  auto rules = rules_of(at, bucket_id);
+  if (rules.has_quota() && has_exact_sums(at, bucket_id) && at.owns(bucket_id) == status::OK &&
+      at.next_key(bucket_id).empty())
+    take_sums(at, bucket_id, *rules.mutable_quota());
+  return rules;
+}
+
 static void add_usage(v1::Quota& to, usage before, usage after) {
-  to.set_bytes(to.bytes() - before.bytes + after.bytes);
-  to.set_objects(to.objects() - before.objects + after.objects);
+  // The estimate of a split bucket may be lower than what is taken away.
+  to.set_bytes(std::max(to.bytes() + after.bytes, before.bytes) - before.bytes);
+  to.set_objects(std::max(to.objects() + after.objects, before.objects) - before.objects);
 }
 
 static bool is_counted(const v1::Quota& quota, table where, std::string_view row) {
@@ -72,11 +103,39 @@ static void count_on(const context& at, const std::string& bucket_row, v1::Quota
   quota.clear_uncounted();
 }
 
+/// The router answers IN_PIECES by passing the rules on to the bucket's other partitions.
+static v1::CommandReply set_summed_quota(context& at, const v1::SetQuota& command) {
+  const auto& id = command.bucket_id();
+  auto rules = counted_rules(at, id);
+  if (command.remove()) {
+    rules.clear_quota();
+  } else {
+    if (!rules.has_quota()) take_sums(at, id, *rules.mutable_quota());
+    rules.mutable_quota()->mutable_limits()->MergeFrom(command.limits());
+  }
+  const auto is_split = !at.next_key(id).empty();
+  if (is_split) begin_revision(rules);
+  rules.clear_tick();
+  if (rules.ByteSizeLong() > 0) {
+    store_rules(at, id, std::move(rules));
+  } else {
+    at.next_tick();
+    at.store.erase(table::settings, keys::bucket(id));
+  }
+  return reply(is_split ? status::IN_PIECES : status::OK, at.state.tick());
+}
+
 v1::CommandReply apply(context& at, const v1::SetQuota& command) {
   if (const auto code = at.owns(command.bucket_id()); code != status::OK) return reply(code);
   if (at.state.release() < release_of_quotas || command.rows_max() > counted_rows_max)
     return reply(status::INVALID);
   if (at.sealed(command.bucket_id())) return reply(status::SEALED);
+  if (at.sums->is_complete()) return set_summed_quota(at, command);
+  if (at.state.release() >= sizes::release && !has_whole_bucket(at, command.bucket_id())) {
+    at.sums->count_on();
+    return reply(status::TOO_MUCH_AT_ONCE);
+  }
+  // Until the partition has its sums, the quota counts the bucket's rows by itself.
   if (!command.remove() && !has_whole_bucket(at, command.bucket_id()))
     return reply(status::IN_PIECES);
   const auto row = keys::bucket(command.bucket_id());
@@ -122,7 +181,7 @@ static bool fits_quota(const v1::Quota& quota, usage before, usage after) {
 }
 
 bool version_fits(const context& at, object_name name, std::uint64_t bytes) {
-  const auto rules = rules_of(at, name.bucket_id);
+  const auto rules = counted_rules(at, name.bucket_id);
   if (!rules.has_quota()) return true;
   usage replaced;
   if (rules.versioning() != v1::BucketRules::ENABLED)
@@ -132,7 +191,7 @@ bool version_fits(const context& at, object_name name, std::uint64_t bytes) {
 }
 
 bool part_fits(const context& at, std::string_view bucket_id, usage replaced, usage part) {
-  return fits_quota(rules_of(at, bucket_id).quota(), replaced, part);
+  return fits_quota(counted_rules(at, bucket_id).quota(), replaced, part);
 }
 
 static bool would_fit(const context& at, const v1::FitQuota& query) {

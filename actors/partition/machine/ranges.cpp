@@ -1,9 +1,11 @@
 // How a range of buckets leaves one partition and becomes another's (docs/decisions/0032). The
 // giver serves it until the cut; the taker from the page that says that it was the last.
+#include "actors/partition/machine/bucket_sums.hpp"
 #include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/event_rows.hpp"
 #include "actors/partition/machine/history.hpp"
 #include "actors/partition/machine/pending_rows.hpp"
+#include "actors/partition/machine/quotas.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
@@ -33,10 +35,16 @@ bool may_take(const v1::HashRange& own, const v1::HashRange& range) {
          (maps::is_empty(own) || maps::end_of(own) == maps::begin_of(range));
 }
 
-/// A quota is counted and judged in one partition.
+/// Until the partition has its sums, a quota is counted and judged in one partition.
 bool cuts_a_quota(const context& at, const v1::HashRange& given) {
-  return given.from().size() > keys::id_bytes &&
+  return !at.sums->is_complete() && given.from().size() > keys::id_bytes &&
          rules_of(at, maps::begin_of(given).bucket_id()).has_quota();
+}
+
+/// Both partitions begin their estimates from this usage.
+void fix_quota_usage(context& at, std::string_view bucket_id) {
+  if (const auto rules = counted_rules(at, bucket_id); rules.has_quota())
+    at.put(table::settings, keys::bucket(bucket_id), rules);
 }
 
 void begin_part(context& at, std::uint64_t order, v1::RangeState::Part part,
@@ -54,6 +62,8 @@ status::Status begin_handover(context& at, const v1::RangeCommand& command) {
   if (ranges.part() != v1::RangeState::NONE || ranges.untidy()) return status::PRECONDITION_FAILED;
   if (command.has_give() && at.state.has_moment()) return status::IN_USE;
   if (cuts_a_quota(at, command.give())) return status::BUCKET_STATE;
+  if (command.give().from().size() > keys::id_bytes && may_give(at.own_range(), command.give()))
+    fix_quota_usage(at, maps::begin_of(command.give()).bucket_id());
   if (command.has_give() && may_give(at.own_range(), command.give()))
     begin_part(at, command.order(), v1::RangeState::GIVES, command.give());
   else if (command.has_take() && may_take(at.own_range(), command.take()))

@@ -1,4 +1,5 @@
 // What a replica must know to apply an entry, and how a partition agrees to take more.
+#include "actors/partition/machine/bucket_sums.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/modules.hpp"
 #include "actors/partition/machine/partition_machine.hpp"
@@ -79,7 +80,9 @@ v1::CommandReply apply(context& at, const v1::RaiseRelease& command) {
   if (command.release() > at.state.release()) {
     // Leases that were given go on from where they are.
     at.state.set_elapsed_ms(at.elapsed_ms());
+    const auto had_sums = at.state.release() >= sizes::release;
     at.state.set_release(command.release());
+    if (!had_sums && command.release() >= sizes::release) at.sums->begin_count();
   }
   return reply(status::OK, at.state.tick());
 }

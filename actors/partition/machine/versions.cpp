@@ -59,7 +59,7 @@ v1::CommandReply apply(context& at, const v1::SetBucketRules& command) {
 status::Status answer(const context& at, const v1::GetBucketRules& query, v1::QueryReply& reply) {
   if (const auto code = at.owns(query.bucket_id()); code != status::OK) return code;
   if (at.sealed(query.bucket_id())) return status::SEALED;
-  *reply.mutable_rules() = rules_of(at, query.bucket_id());
+  *reply.mutable_rules() = counted_rules(at, query.bucket_id());
   return status::OK;
 }
 

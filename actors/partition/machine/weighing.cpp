@@ -1,5 +1,6 @@
 // How a partition's bytes, or its requests, lie among its keys: by that a steward chooses where to
 // cut it (docs/decisions/0035).
+#include "actors/partition/machine/bucket_sums.hpp"
 #include "actors/partition/machine/catalog.hpp"
 #include "actors/partition/machine/change_notes.hpp"
 #include "actors/partition/machine/partition_machine.hpp"
@@ -21,7 +22,7 @@ constexpr std::size_t marks_an_answer = 64;
 void add_mark(const context& at, const spot& where, v1::QueryReply& to) {
   auto& mark = *to.add_marks();
   mark.set_item(where.item);
-  mark.set_whole(rules_of(at, where.bucket_id()).has_quota());
+  mark.set_whole(!at.sums->is_complete() && rules_of(at, where.bucket_id()).has_quota());
 }
 
 spot spot_of_row(std::string_view row) {

@@ -1,6 +1,8 @@
 #include "actors/partition/usage/module.hpp"
 
 #include <fmt/format.h>
+#include "actors/partition/machine/bucket_sums.hpp"
+#include "actors/partition/machine/quotas.hpp"
 
 namespace dunlin::tenants {
 namespace {
@@ -168,9 +170,12 @@ void list_days(const module_reader& rows, const UsageQuery::Days& wanted, UsageR
 }
 
 /// Sums what a quota would count, for the bucket's keys from the call's key to the partition's end.
+/// It reads the rows only while the sums are not exact, because tenants are billed for the result.
 void weigh_bucket(const module_reader& rows, const v1::RowPlace& from, UsageReply& reply) {
   const auto& at = rows.partition();
   reply.set_next(at.next_key(rows.bucket_id()));
+  if (from.key().empty() && has_exact_sums(at, rows.bucket_id()))
+    return reply.set_bytes(at.sums->of(rows.bucket_id()).bytes());
   const auto first = keys::object_key(rows.bucket_id(), rows.key());
   const auto end = reply.next().empty() ? keys::after_prefix(keys::bucket(rows.bucket_id()))
                                         : keys::object_key(rows.bucket_id(), reply.next());
