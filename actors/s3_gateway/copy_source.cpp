@@ -117,7 +117,7 @@ task<void> copy_source::open_here() {
     auto shown = co_await hiding_absence(from_, std::move(*met));
     throw shown;
   }
-  key_ = open_data_key(from_, record().encryption());
+  key_ = co_await open_data_key(from_, record().encryption());
   const auto said = judge_read(from_.request(), record().etag(), record().modified_ms());
   if (said == verdict::go_on) co_return;
   auto failed = error("PreconditionFailed");

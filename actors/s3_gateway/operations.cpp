@@ -92,7 +92,9 @@ std::span<const operation> operations() {
                                 "x-amz-server-side-encryption-customer-key",
                                 "x-amz-server-side-encryption-customer-key-md5"};
   // Reads have a word of their own against it; to parts some clients say it again.
-  static const names of_encryption = joined(of_keys, {"x-amz-server-side-encryption"});
+  static const names of_encryption =
+      joined(of_keys, {"x-amz-server-side-encryption", "x-amz-server-side-encryption-context",
+                       "x-amz-server-side-encryption-aws-kms-key-id"});
   static const names of_acls = {"x-amz-acl",
                                 "x-amz-grant-read",
                                 "x-amz-grant-write",

@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/request_facts.hpp"
 
+#include "actors/s3_gateway/encryption.hpp"
 #include "actors/s3_gateway/object_lock.hpp"
 #include "actors/s3_gateway/tags.hpp"
 #include "actors/s3_gateway/times.hpp"
@@ -58,8 +59,12 @@ policy::circumstances circumstances_of(const context& c) {
 }
 
 further_facts facts_of_own_headers(const context& c) {
-  return policy::facts_of_headers(
-      [&c](std::string_view name) { return header_if(c.request(), name); });
+  return policy::facts_of_headers([&c](std::string_view name) {
+    auto value = header_if(c.request(), name);
+    // A client must not evade a condition by naming the same key in another way.
+    if (value && name.ends_with("-aws-kms-key-id")) value = kms_arn_for_policy(c, *value);
+    return value;
+  });
 }
 
 }  // namespace

@@ -40,6 +40,8 @@ client_setup setup_of(const s3_gateway_options& options, const s3_gateway_parts&
   made.random = parts.random;
   made.map = parts.map;
   made.suspects = parts.suspects;
+  made.keys = parts.keys;
+  made.key_service = parts.key_service;
   if (parts.numbers)
     made.on_query = [numbers = parts.numbers](std::string_view type) {
       numbers

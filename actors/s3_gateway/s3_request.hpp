@@ -6,6 +6,7 @@
 #include "actors/s3_gateway/handle.hpp"
 #include "messages/envoy.hpp"
 #include "messages/events/desk.hpp"
+#include "messages/kms/service.hpp"
 #include "messages/near_cache.hpp"
 #include "messages/partition.hpp"
 #include "messages/storage.hpp"
@@ -75,6 +76,8 @@ struct s3_gateway_parts {
   std::shared_ptr<const world_board> world{};
   envoy_actor envoy{};
   std::shared_ptr<http::relay> forwards{};
+  std::shared_ptr<kms::keyring> keys{};
+  kms::service_actor key_service{};
   std::shared_ptr<const map_board> map{};
   events::desk_actor targets{};
   std::shared_ptr<goal_watch> goals{};                    ///< may be null

@@ -198,7 +198,7 @@ task<stored_part> store_part(context& c, std::string upload_id, std::uint32_t nu
   const auto& upload = found.upload();
   c.world.placement = classes::placement_of(c.bucket, upload.storage_class());
   if (upload.has_checksum()) body.digests.compute(upload.checksum().algorithm());
-  const auto key = open_data_key(c, upload.encryption(), "InvalidRequest");
+  const auto key = co_await open_data_key(c, upload.encryption(), "InvalidRequest");
   const bool unasked = add_default_checksum(body, key);
   stored_part part;
   part.record.set_number(number);

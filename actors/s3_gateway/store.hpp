@@ -14,9 +14,9 @@ namespace dunlin::s3 {
 /// Returns the storage class of the request if the bucket's policy maps it. Any other is STANDARD.
 std::string storage_class_of_new(const context& c);
 
-/// What the request's headers say of a new object or upload. Answers its key.
+/// What the request's headers say of a new object or upload, apart from its encryption.
 template <class Record>
-data_key describe_new(context& c, Record& record) {
+void describe_plain(context& c, Record& record) {
   read_metadata(c.request(), *record.mutable_content_headers(), *record.mutable_user_metadata());
   *record.mutable_tags() = tags_in(c.request());
   if (const auto retention = retention_in(c.request(), c.world.now_ms()))
@@ -24,9 +24,15 @@ data_key describe_new(context& c, Record& record) {
   record.set_legal_hold(legal_hold_in(c.request()));
   if (auto acl = acl_of_new_object(c)) *record.mutable_acl() = std::move(*acl);
   record.set_storage_class(storage_class_of_new(c));
-  auto key = new_data_key(c);
+}
+
+/// The same with its encryption. Answers its key.
+template <class Record>
+task<data_key> describe_new(context& c, Record& record) {
+  describe_plain(c, record);
+  auto key = co_await new_data_key(c);
   if (key) *record.mutable_encryption() = key.stored;
-  return key;
+  co_return key;
 }
 
 /// Makes `body` the object that the request names; `record` has what describe_new() gave. Answers

@@ -8,6 +8,7 @@
 #include "apps/admin/admin_faults.hpp"
 #include "apps/admin/admin_http.hpp"
 #include "apps/admin/admin_inspect.hpp"
+#include "apps/admin/admin_kms.hpp"
 #include "apps/admin/admin_layout.hpp"
 #include "apps/admin/admin_nodes.hpp"
 #include "apps/admin/admin_quota.hpp"
@@ -140,6 +141,8 @@ std::vector<admin_route>& admin_routes() {
       in_console(route<tenants::TenantOrder, tenants::TenantReport, tenants::desk_actor>(
           "POST", "/v1/tenants", admin, "tenant manager",
           "Creates, changes and deletes tenants, and sets prices.")),
+      kms_orders_route(),
+      kms_keys_route(),
       {"POST", "/v1/accounts", admin,
        "Makes one IAM call, or looks for or deletes a bucket, as the root user of an account. It "
        "takes an `AccountOrder` and returns an `AccountReport`. Only access nodes serve it.",

@@ -137,6 +137,8 @@ access_part start_access(const node_context& of, const partition_router_actor& r
   parts.hops = of.hops;
   parts.map = of.map;
   parts.suspects = of.suspects;
+  parts.keys = offered.find<std::shared_ptr<kms::keyring>>("keyring");
+  parts.key_service = offered.find<kms::service_actor>("key service");
   parts.goals = offered.find<std::shared_ptr<goal_watch>>("goal watch");
   parts.targets = offered.find<events::desk_actor>("event desk");
   if (storage.at_hand) parts.at_hand = std::bind_front(range_at_hand, storage.at_hand);

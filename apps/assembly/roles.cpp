@@ -6,6 +6,7 @@
 #include "apps/assembly/node_events.hpp"
 #include "apps/assembly/node_files.hpp"
 #include "apps/assembly/node_folder.hpp"
+#include "apps/assembly/node_keys.hpp"
 #include "apps/assembly/node_replication.hpp"
 #include "apps/assembly/node_rest.hpp"
 #include "apps/assembly/node_sizes.hpp"
@@ -340,6 +341,7 @@ std::vector<role_description>& all_roles() {
        .drain = {[](node_state& node) { caf::anon_send(node.discovery, discovery_leave{}); }}},
       {.name = "envoy", .start = keep_envoy},
       {.name = "steward", .start = keep_steward, .on_map = {wake_steward}},
+      {.name = "key manager", .start = keep_key_manager},
       {.name = "file manager", .start = keep_file_manager},
       {.name = "events", .start = keep_event_roles},
       {.name = "page link", .start = keep_page_link},
@@ -403,7 +405,9 @@ std::shared_ptr<const cluster_io::setup> node_state::client_setup() const {
                         .hops = of.hops,
                         .random = of.ports.random,
                         .map = of.map,
-                        .suspects = of.suspects});
+                        .suspects = of.suspects,
+                        .keys = offered.find<std::shared_ptr<kms::keyring>>("keyring"),
+                        .key_service = offered.find<kms::service_actor>("key service")});
 }
 
 }  // namespace dunlin::assembly

@@ -73,6 +73,11 @@ answer<void> actor_client::end_write(std::string_view type, cache_written what) 
                               [](accepted) { return result<void>(); }, {});
 }
 
+answer<kms::bucket_key> actor_client::ask_key_service(const kms::bucket_key_call& wanted) {
+  return call<kms::bucket_key, kms::bucket_key>(with_->key_service, with_->metadata_timeout, wanted,
+                                                [](const kms::bucket_key& key) { return key; }, {});
+}
+
 answer<void> actor_client::open_write(v1::Item item) {
   return call<void, object_writer_actor>(with_->coordinator, with_->object_timeout,
                                          dunlin::open_write{std::move(item), trace_id_, placement},

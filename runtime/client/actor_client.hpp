@@ -2,6 +2,7 @@
 /// wait, records each step for `explain`, and ends its reader and writer when it is destroyed.
 #pragma once
 
+#include "messages/kms/service.hpp"
 #include "messages/near_cache.hpp"
 #include "messages/partition.hpp"
 #include "messages/storage.hpp"
@@ -36,6 +37,8 @@ struct setup {
   std::shared_ptr<random_source> random{};
   std::shared_ptr<const map_board> map{};
   std::shared_ptr<suspect_board> suspects{};
+  std::shared_ptr<kms::keyring> keys{};
+  kms::service_actor key_service{};
 };
 
 class actor_client : public virtual cluster_client {
@@ -65,6 +68,8 @@ public:
   void report_unreadable(const suspect& read) override {
     if (with_->suspects) with_->suspects->report(read);
   }
+  kms::keyring* keys() const override { return with_->keys.get(); }
+  answer<kms::bucket_key> ask_key_service(const kms::bucket_key_call& wanted) override;
   std::string random_bytes(std::size_t size) override { return with_->random->bytes(size); }
   coro::async<bool> pause(std::chrono::milliseconds span) override;
   std::vector<std::string> cuts_of(const std::string& bucket_id) const override;

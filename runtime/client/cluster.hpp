@@ -4,11 +4,16 @@
 
 #include "messages/cached_record.hpp"
 #include "messages/dunlin/v1/partition.pb.h"
+#include "messages/kms/calls.hpp"
 #include "messages/vocabulary.hpp"
 #include "runtime/client/suspects.hpp"
 #include "runtime/task.hpp"
 
 #include <chrono>
+
+namespace dunlin::kms {
+struct keyring;
+}
 
 namespace dunlin::cluster_io {
 
@@ -39,6 +44,12 @@ public:
   virtual answer<buffer> next(std::size_t size) = 0;
   /// Has the object checked, and put on the list of lost objects if it is lost.
   virtual void report_unreadable(const suspect& /*read*/) {}
+
+  /// These two serve runtime/kms/data_keys.hpp. A client without keys returns null.
+  virtual kms::keyring* keys() const { return nullptr; }
+  virtual answer<kms::bucket_key> ask_key_service(const kms::bucket_key_call&) {
+    return coro::ready(result<kms::bucket_key>(ec::unavailable));
+  }
 
   virtual std::string random_bytes(std::size_t size) = 0;
   virtual coro::async<bool> pause(std::chrono::milliseconds) { return coro::ready(true); }

@@ -61,6 +61,7 @@ web_call call_for(const store_request& request, std::chrono::milliseconds timeou
                 request.headers,      &request.keys, is_checked,
                 request.ca_pem,       timeout,       request.answer_bytes_max,
                 request.may_be_silent};
+  if (!request.is_signed) made.signed_by = nullptr;
   if (!request.range.empty()) made.headers.push_back("Range: bytes=" + request.range);
   return made;
 }

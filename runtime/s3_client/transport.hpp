@@ -18,6 +18,7 @@ struct store_request {
       headers{};  ///< "name: value"; if there are any, Content-Type is among them
   std::size_t answer_bytes_max = 8U << 20U;
   bool may_be_silent = false;  ///< as in web_call
+  bool is_signed = true;       ///< false for a service that is not S3
 };
 
 /// Every PUT, and every other request with a body, gets a Content-MD5. The call refers to the

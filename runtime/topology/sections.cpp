@@ -6,6 +6,7 @@
 #include "runtime/topology/event_keys.hpp"
 #include "runtime/topology/file_reader.hpp"
 #include "runtime/topology/identity_keys.hpp"
+#include "runtime/topology/kms_keys.hpp"
 #include "runtime/topology/pool_keys.hpp"
 #include "runtime/topology/queue_keys.hpp"
 #include "runtime/topology/service_keys.hpp"
@@ -23,6 +24,7 @@ std::span<const file_section> file_sections() {
       {read_s3_section},
       {read_nfs_section},
       {read_congestion_section},
+      {read_kms_section, describe_kms},
       {read_console_section},
       {.read = [](file_reader& in) { in.options().oidc = read_providers(in.root, in.folder); },
        .sample = "[[oidc]]"},

@@ -1,5 +1,7 @@
 #include "actors/partition/machine/key_census.hpp"
 
+#include "runtime/kms/sealing.hpp"
+
 #include <utility>
 
 namespace dunlin::machine {
@@ -7,7 +9,7 @@ namespace dunlin::machine {
 static constexpr std::size_t census_rows_at_once = 256, census_keys_max = 256;
 
 void key_census::note(std::string_view row, const v1::ObjectRecord& record) {
-  const auto& name = record.encryption().sealed_by();
+  const auto name = kms::sealing_key_needed(record.encryption());
   if (!name.empty() && examples_.size() < census_keys_max) examples_.try_emplace(name, row);
 }
 

@@ -24,10 +24,13 @@ v1::EncryptionRule read_encryption_rule(const xml_element& in) {
   if (const auto* by_default = in.child("ApplyServerSideEncryptionByDefault")) {
     expect_children(*by_default, {"SSEAlgorithm", "KMSMasterKeyID"});
     const auto algorithm = trimmed(by_default->text_of("SSEAlgorithm"));
-    if (algorithm.starts_with("aws:kms"))
-      throw error("NotImplemented", "There is no KMS: use the SSEAlgorithm AES256.");
-    if (algorithm != "AES256") throw malformed_xml("The SSEAlgorithm must be AES256.");
-    if (!by_default->text_of("KMSMasterKeyID").empty())
+    if (algorithm == "aws:kms:dsse")
+      throw error("NotImplemented", "Dual-layer encryption is not implemented: use aws:kms.");
+    if (algorithm != "AES256" && algorithm != "aws:kms")
+      throw malformed_xml("The SSEAlgorithm must be AES256 or aws:kms.");
+    rule.set_kms(algorithm == "aws:kms");
+    rule.set_kms_key_id(std::string(trimmed(by_default->text_of("KMSMasterKeyID"))));
+    if (!rule.kms() && !rule.kms_key_id().empty())
       throw error("InvalidArgument", "AES256 takes no KMSMasterKeyID.");
     rule.set_by_default(true);
   }
@@ -75,7 +78,8 @@ task<void> get_encryption(context& c) {
   xml.open("Rule");
   if (rule->by_default()) {
     xml.open("ApplyServerSideEncryptionByDefault");
-    xml.text("SSEAlgorithm", "AES256");
+    xml.text("SSEAlgorithm", rule->kms() ? "aws:kms" : "AES256");
+    if (!rule->kms_key_id().empty()) xml.text("KMSMasterKeyID", rule->kms_key_id());
     xml.close();
   }
   if (rule->has_bucket_key()) xml.boolean("BucketKeyEnabled", rule->bucket_key());
@@ -93,7 +97,7 @@ task<void> put_encryption(context& c) {
   const auto configuration = co_await read_body_as(c, "ServerSideEncryptionConfiguration");
   expect_children(configuration, {"Rule"});
   const auto rule = read_encryption_rule(child_of(configuration, "Rule"));
-  if (rule.by_default()) expect_sealing_key(c);
+  co_await expect_usable_rule(c, rule);
   auto bytes = rule.SerializeAsString();
   co_await store_setting(c, v1::BucketSetting::ENCRYPTION, std::move(bytes));
 }

@@ -46,12 +46,19 @@ task<void> take_tags(context& c, copy_source& source, v1::ObjectRecord& copy) {
   co_await expect_rights(c, std::move(wanted));
 }
 
+bool has_same_kms_key(const v1::Encryption::Kms& one, const v1::Encryption::Kms& other) {
+  return one.account() == other.account() && one.key() == other.key() &&
+         one.version() == other.version() && one.context() == other.context() &&
+         one.bucket_key() == other.bucket_key();
+}
+
 bool keeps_its_bytes(const context& c, const copy_source& source, const v1::ObjectRecord& copy) {
   const auto& [before, after] = std::tie(source.record().encryption(), copy.encryption());
   return source.record().storage_class() == copy.storage_class() &&
          source.record().has_encryption() == copy.has_encryption() &&
-         before.sealed_by() == after.sealed_by() && !source.key().of_the_client() &&
-         !c.replaces_only_judged && !copy.has_retention() && copy.legal_hold() == v1::HOLD_UNSET &&
+         before.sealed_by() == after.sealed_by() && has_same_kms_key(before.kms(), after.kms()) &&
+         !source.key().of_the_client() && !c.replaces_only_judged && !copy.has_retention() &&
+         copy.legal_hold() == v1::HOLD_UNSET &&
          !find_header(c.request(), "x-amz-checksum-algorithm") &&
          !find_setting(c.bucket, v1::BucketSetting::VERSIONS);
 }
@@ -122,7 +129,7 @@ task<void> copy_object(context& c) {
   const bool new_tags = replaces(c.request(), "x-amz-tagging-directive");
   auto wanted = write_precondition(c.request());
   v1::ObjectRecord copy;
-  auto key = describe_new(c, copy);
+  auto key = co_await describe_new(c, copy);
   copy_source source(c);
   co_await source.open();
   if (!new_tags) co_await take_tags(c, source, copy);

@@ -7,6 +7,7 @@
 #include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/xml.hpp"
 #include "messages/cache_types.hpp"
+#include "runtime/kms/data_keys.hpp"
 
 #include <utility>
 
@@ -133,6 +134,7 @@ task<void> create_bucket(context& c) {
   const auto ownership = ownership_named(header_text(c.request(), "x-amz-object-ownership"));
   const bool plain = body.settings().empty() && !asks_for_grants(c.request());
   co_await add_acls(c, body);
+  kms::add_default_encryption(c.world, body);
   const auto reply = co_await execute_on_bucket(c, std::move(command));
   if (reply.has_bucket()) expect_own(c, reply.bucket());
   const auto state = reply.bucket().state();

@@ -21,7 +21,7 @@ task<void> create_upload(context& c) {
   auto& record = *create.mutable_record();
   record.set_upload_id(c.world.random_bytes(upload_id_bytes));
   record.set_owner(c.user);
-  const auto key = describe_new(c, record);
+  const auto key = co_await describe_new(c, record);
   expect_possible_upload(c, record);
   for (const auto& one : facts_of_new_object(c)) {
     auto& kept = *record.add_request_facts();

@@ -59,7 +59,7 @@ json::object plan_of(context& c, const v1::ClusterMap& map, std::uint64_t size) 
   run.set_length(size);
   const bool small = size == 0 || (set.small_bytes && size <= set.small_bytes());
   const auto* chosen = set.direct && !small ? choose_set(c, map) : nullptr;
-  if (!chosen || tickets::pages_of(run) > planned_pages_max || new_data_key(c))
+  if (!chosen || tickets::pages_of(run) > planned_pages_max || wants_encryption(c))
     return {{"through", true}};
   run.set_replica_set(chosen->id());
   run.set_first_page(c.world.random_bytes(page_id_bytes));
@@ -133,7 +133,8 @@ v1::ObjectRecord record_of(context& c, const v1::ClusterMap& map, const std::str
   const auto grant = open_plan(c, body);
   expect_receipts(c, map, grant.run(), body.if_contains("pages"));
   v1::ObjectRecord record;
-  if (describe_new(c, record)) throw bad_commit("the bucket now encrypts what is written to it.");
+  describe_plain(c, record);
+  if (wants_encryption(c)) throw bad_commit("the bucket now encrypts what is written to it.");
   const auto md5 = crypto::from_hex(text_in(body, "md5"));
   if (!md5 || md5->size() != 16) throw bad_commit("give md5, of all bytes, in hexadecimal.");
   record.set_etag(crypto::hex(*md5));

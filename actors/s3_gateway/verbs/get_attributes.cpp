@@ -70,7 +70,7 @@ task<void> get_attributes(context& c) {
   co_await expect_rights(c, std::move(to_read));
   const auto found = co_await resolve_object(c, true);
   const auto& object = found.record->object();
-  open_data_key(c, object.encryption());
+  co_await open_data_key(c, object.encryption());
   xml_writer xml;
   xml.open_root("GetObjectAttributesResponse");
   if (wants("ETag")) xml.text("ETag", object.etag());

@@ -91,7 +91,7 @@ task<void> send_object(context& c, const v1::ObjectRecord& record, int whole_sta
     co_await answer_redirect(c, 301, *to);
     co_return;
   }
-  auto key = open_data_key(c, record.encryption());
+  auto key = co_await open_data_key(c, record.encryption());
   auto headers = object_headers(record, c.where);
   switch (judge_read(c.request(), record.etag(), record.modified_ms())) {
     case verdict::failed: throw error("PreconditionFailed");

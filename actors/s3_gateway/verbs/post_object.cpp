@@ -184,7 +184,7 @@ task<void> post_object(context& c) {
   file.digests.expect_checksum(c.request());
   file.digests.take_trailer(std::nullopt);
   v1::ObjectRecord record;
-  auto key = describe_new(c, record);
+  auto key = co_await describe_new(c, record);
   v1::Precondition always;
   record = co_await store_object(c, std::move(record), std::move(key), std::move(always), file);
   co_await answer_form(c, form, record);

@@ -9,7 +9,7 @@ namespace dunlin::s3 {
 task<void> put_object(context& c) {
   expect_length(c.request());
   v1::ObjectRecord record;
-  auto key = describe_new(c, record);
+  auto key = co_await describe_new(c, record);
   auto wanted = write_precondition(c.request());
   body_reader body(c, c.world.options().object_bytes_max);
   record = co_await store_object(c, std::move(record), std::move(key), std::move(wanted), body);

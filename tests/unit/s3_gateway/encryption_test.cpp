@@ -110,8 +110,9 @@ TEST_F(Encryption, TheBucketsRuleSealsWhatNamesNothingAndMayBlockKeysOfClients) 
   const auto by_default = [](const std::string& name) {
     return in("ApplyServerSideEncryptionByDefault", in("SSEAlgorithm", name));
   };
-  EXPECT_EQ(set_default(by_default("aws:kms")).status, 501);
-  EXPECT_EQ(root.put("/bucket/k", "x", {{"x-amz-server-side-encryption", "aws:kms"}}).status, 501);
+  EXPECT_EQ(set_default(by_default("aws:kms:dsse")).status, 501);
+  EXPECT_EQ(root.put("/bucket/k", "x", {{"x-amz-server-side-encryption", "aws:kms:dsse"}}).status,
+            501);
   EXPECT_EQ(root.put("/bucket/k", "x", {{"x-amz-server-side-encryption", "DES"}}).code(),
             "InvalidArgument");
   const auto rule =

@@ -5,6 +5,7 @@
 #include "actors/s3_gateway/times.hpp"
 #include "messages/cache_types.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/kms/keyring.hpp"
 
 #include <algorithm>
 
@@ -32,9 +33,12 @@ bool travels(const Message& message) {
 class fake_services final : public services {
 public:
   fake_services(cluster& at, http::request request, std::string body)
-      : at_(at), request_(std::move(request)), body_(std::move(body)) {}
+      : at_(at), request_(std::move(request)), body_(std::move(body)) {
+    keys_->sealing_keys = at.options.sealing_keys;
+  }
 
   const s3::options& options() const override { return at_.options; }
+  kms::keyring* keys() const override { return keys_.get(); }
   const http::request& request() const override { return request_; }
   confirm_limit& confirmations() override { return at_.confirmations; }
   policy::document_shelf& documents() override { return at_.documents; }
@@ -158,6 +162,7 @@ private:
   static void must(bool holds) { DUNLIN_ASSERT(holds); }
 
   cluster& at_;
+  std::unique_ptr<kms::keyring> keys_ = std::make_unique<kms::keyring>();
   http::request request_;
   std::string body_;
   std::size_t read_ = 0;

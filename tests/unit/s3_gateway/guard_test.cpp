@@ -99,7 +99,7 @@ TEST(Guard, TheListOfSubResourcesIsTheOneOfS3) {
 }
 
 TEST(Guard, AHeaderIsRefusedOnlyWhereIgnoringItWouldBreakAPromise) {
-  for (const auto* name : {"x-amz-server-side-encryption-aws-kms-key-id", "x-amz-copy-source-range",
+  for (const auto* name : {"x-amz-server-side-encryption-something-new", "x-amz-copy-source-range",
                            "x-amz-object-lock-event-hold", "x-amz-write-offset-bytes"}) {
     EXPECT_EQ(refusal_of("PUT", "/b/k", {{name, "1"}}), "NotImplemented") << name;
     EXPECT_EQ(refusal_of("GET", "/b/k", {{name, "1"}}), "") << name;

@@ -1,0 +1,31 @@
+/// KEY MANAGER: one on each node. It makes the node's calls to Vault, fills the keyring's caches,
+/// and carries out the orders of `dunlin kms` (docs/decisions/0070).
+#pragma once
+
+#include "messages/kms/desk.hpp"
+#include "messages/kms/service.hpp"
+#include "runtime/client/actor_client.hpp"
+#include "runtime/jobs/runner.hpp"
+#include "runtime/kms/keyring.hpp"
+#include "runtime/observe/metrics.hpp"
+#include "runtime/s3_client/transport.hpp"
+
+namespace dunlin::kms {
+
+struct manager_options {
+  std::shared_ptr<const cluster_io::setup> cluster;  ///< has the keyring
+  std::shared_ptr<s3_client::transport> web;         ///< null: Vault cannot be reached
+  std::shared_ptr<const wall_clock> clock;
+  std::shared_ptr<metrics> counts;
+  std::shared_ptr<jobs::registry> job_states;
+  std::string region;
+  bool is_access_node = false;  ///< only those need Vault, and watch it
+};
+
+struct running_manager {
+  desk_actor desk;
+  service_actor service;
+};
+running_manager spawn_manager(caf::actor_system& system, manager_options options);
+
+}  // namespace dunlin::kms

@@ -1,0 +1,32 @@
+#include "apps/assembly/node_keys.hpp"
+
+#include "actors/key_manager/key_manager.hpp"
+#include "messages/releases.hpp"
+
+namespace dunlin::assembly {
+
+result<void> keep_key_manager(node_state& node) {
+  const auto& of = node.of;
+  const auto keys = std::make_shared<kms::keyring>();
+  keys->sealing_keys = of.options.sealing_keys;
+  keys->settings = of.cluster.options.sections.get<topology::kms_settings>();
+  keys->now = [&clock = of.system.clock()] {
+    return std::chrono::duration_cast<std::chrono::milliseconds>(clock.now().time_since_epoch());
+  };
+  keys->older_node = of.node_older_than(release_of_kms, true);
+  keys->any_older_node = of.node_older_than(release_of_kms);
+  node.offer("keyring", keys);
+  const auto made =
+      kms::spawn_manager(of.system, {.cluster = node.client_setup(),
+                                     .web = of.ports.stores,
+                                     .clock = of.ports.clock,
+                                     .counts = of.ports.counts,
+                                     .job_states = of.job_states,
+                                     .region = of.cluster.options.region,
+                                     .is_access_node = node.has(topology::role::access)});
+  node.keep_and_offer("key manager", made.desk);
+  node.offer("key service", made.service);
+  return {};
+}
+
+}  // namespace dunlin::assembly

@@ -1,0 +1,96 @@
+// dunlin kms (docs/encryption.md).
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <CLI/CLI.hpp>
+
+#include <iostream>
+
+#include "apps/assembly/proto_json.hpp"
+#include "apps/dunlin/load.hpp"
+#include "apps/dunlin/order_client.hpp"
+#include "messages/kms/kms_orders.pb.h"
+#include "runtime/s3_client/web.hpp"
+
+namespace dunlin::commands {
+namespace {
+
+using kms::KeyOrder;
+using kms::KeyReport;
+
+struct kms_words {
+  std::shared_ptr<std::string> file;
+  KeyOrder order;
+  bool as_json = false;
+};
+
+void print_kms_keys(const KeyReport& report) {
+  constexpr auto row = "{:<12}  {:<8} {:>7}  {:<10}  {}\n";
+  std::cout << "key store: " << (report.vault().empty() ? "built in" : "Vault at " + report.vault())
+            << '\n'
+            << fmt::format(row, "ACCOUNT", "STATE", "VERSION", "ROTATED", "NAME");
+  for (const auto& one : report.keys())
+    std::cout << fmt::format(
+        row, one.account(), one.enabled() ? "enabled" : "disabled", one.version(),
+        one.rotated_ms() == 0 ? "-" : fmt::format("{:%F}", fmt::gmtime(one.rotated_ms() / 1000)),
+        one.name());
+}
+
+int run_kms_order(const kms_words& words, order_client& client) {
+  constexpr std::chrono::seconds patience{5};
+  const auto lists = words.order.action() == KeyOrder::LIST;
+  const auto& tenant = words.order.tenant();
+  const auto call_after = [&](const std::string& cursor) {
+    const auto whose = tenant.empty() ? "-" : s3_client::url_encoded(tenant);
+    return lists ? http::call{"GET", fmt::format("/kms-keys/{}/{}", whose, cursor)}
+                 : order_call("/v1/kms", words.order);
+  };
+  client.prefer_access_nodes();
+  KeyReport all;
+  client.each_page<KeyReport>(call_after, patience,
+                              [&](const KeyReport& page) { all.MergeFrom(page); });
+  if (words.as_json) std::cout << boost::json::serialize(assembly::to_object(all)) << '\n';
+  if (!all.refusal().empty()) return complain(all.refusal());
+  if (words.as_json) return done;
+  if (lists) {
+    print_kms_keys(all);
+    return done;
+  }
+  for (const auto& one : all.keys())
+    std::cout << fmt::format("{} is {}, at version {}\n", one.arn(),
+                             one.enabled() ? "enabled" : "disabled", one.version());
+  return done;
+}
+
+void add_kms_command(CLI::App& parent, action& chosen, const char* name, KeyOrder::Action what,
+                     const char* about) {
+  const auto words = std::make_shared<kms_words>();
+  auto& command = *parent.add_subcommand(name, about);
+  words->order.set_action(what);
+  words->file = file_argument(command);
+  if (what != KeyOrder::LIST)
+    command.add_option("KEY", *words->order.mutable_key_name(), "its name")->required();
+  command.add_option("--tenant", *words->order.mutable_tenant(),
+                     what == KeyOrder::LIST
+                         ? "show only the keys of this tenant"
+                         : "the tenant that owns the key; otherwise the default account");
+  command.add_flag("--json", words->as_json, "print one JSON object");
+  command.callback([&chosen, words] {
+    chosen = [words] { return with_client(*words->file, std::bind_front(run_kms_order, *words)); };
+  });
+}
+
+}  // namespace
+
+void add_kms(CLI::App& app, action& chosen) {
+  auto& parent = *app.add_subcommand("kms", "Manage the keys of SSE-KMS (docs/encryption.md).")
+                      ->require_subcommand(1);
+  const auto add = std::bind_front(add_kms_command, std::ref(parent), std::ref(chosen));
+  add("list", KeyOrder::LIST, "Show the key store, and the keys with their states.");
+  add("create", KeyOrder::CREATE, "Create a key that the buckets of one account can use.");
+  add("disable", KeyOrder::DISABLE, "Refuse all reads and writes of the objects that use a key.");
+  add("enable", KeyOrder::ENABLE, "Make the objects of a disabled key readable again.");
+  add("rotate", KeyOrder::ROTATE,
+      "Use a new version of a key for new objects. Existing objects stay readable.");
+}
+
+}  // namespace dunlin::commands
