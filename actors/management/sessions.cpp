@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/session.hpp"
+#include "actors/s3_gateway/sign_in.hpp"
 #include "actors/s3_gateway/tenancy.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "runtime/oidc/verifier.hpp"
@@ -27,7 +28,7 @@ void write_credentials(call& at, v1::Session session, const v1::AccessKeyRecord&
   session.set_issued_ms(at.c.world.now_ms());
   session.set_end_ms((at.c.world.now_ms() / 1000 + seconds) * 1000);
   fit_into_token(session);
-  const auto keys = s3::seal_session(session, parent.secret());
+  const auto keys = s3::seal_session(session, s3::secret_of(at.c, parent));
   at.xml.open("Credentials");
   at.xml.text("AccessKeyId", session.access_key());
   at.xml.text("SecretAccessKey", keys.secret);

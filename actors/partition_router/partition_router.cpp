@@ -2,6 +2,7 @@
 
 #include "actors/partition_router/piece_walk.hpp"
 #include "actors/partition_router/replica_answers.hpp"
+#include "actors/partition_router/secret_gate.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/error.hpp"
@@ -330,6 +331,44 @@ Promise take_wish(self_pointer self, core::kind what, const Routed& wish, subjec
   return promise;
 }
 
+using command_promise = caf::typed_response_promise<v1::CommandReply>;
+
+command_promise take_command(self_pointer self, const v1::RoutedCommand& wish,
+                             command_promise promise) {
+  v1::PartitionCommand body;
+  auto command = wish.command();
+  if (const auto& secrets = self->state.options.secrets; secrets && !secrets->prepare(command)) {
+    log::warn("router.secret_not_sealed", {{"reason", "this node has no sealing key"}});
+    return promise.deliver(make_error(ec::unavailable, "this node has no sealing key"));
+  }
+  body.set_allocated_cause(command.release_cause());
+  *body.mutable_command() = enveloped(std::move(command));
+  return take_wish<state_type::command_task>(self, core::kind::command, wish,
+                                             subject_of(wish.command()), promise, body);
+}
+
+/// The question and the command share the caller's timeout.
+command_promise ask_about_sealing(self_pointer self, v1::RoutedCommand wish,
+                                  command_promise promise) {
+  const auto timeout =
+      wish.timeout_ms() > 0 ? core::time{wish.timeout_ms()} : self->state.options.times.timeout;
+  const auto deadline = now(self) + timeout;
+  ask(
+      self, caf::actor_cast<partition_router_actor>(self), 2 * timeout,
+      secret_gate::question(static_cast<std::uint32_t>(timeout.count())),
+      [self, wish, promise, deadline](const v1::QueryReply& root_user) {
+        self->state.options.secrets->learn(root_user);
+        auto rest = wish;
+        rest.set_timeout_ms(
+            static_cast<std::uint32_t>(std::max(deadline - now(self), core::time{1}).count()));
+        take_command(self, rest, promise);
+      },
+      [promise](const caf::error& error) {
+        command_promise(promise).deliver(make_error(ec::unavailable, detail_of(error)));
+      });
+  return promise;
+}
+
 /// Returns the partition and its voters by the router's map. It has no voters if it is unknown.
 std::pair<partition_id, std::vector<node_id>> voters_for(const state_type& state,
                                                          const v1::RoutedQuery& wish) {
@@ -400,13 +439,10 @@ partition_router_shell::behavior_type partition_router(self_pointer self,
   state.walks.emplace(self);
   return {
       [self](const v1::RoutedCommand& wish) {
-        v1::PartitionCommand body;
-        auto command = wish.command();
-        body.set_allocated_cause(command.release_cause());
-        *body.mutable_command() = enveloped(std::move(command));
-        return take_wish<state_type::command_task>(
-            self, core::kind::command, wish, subject_of(wish.command()),
-            self->make_response_promise<v1::CommandReply>(), body);
+        const auto& secrets = self->state.options.secrets;
+        const auto promise = self->make_response_promise<v1::CommandReply>();
+        return secrets && secrets->must_ask(wish.command()) ? ask_about_sealing(self, wish, promise)
+                                                            : take_command(self, wish, promise);
       },
       [self](const v1::RoutedQuery& wish) {
         if (wish.query().of_replica()) return ask_replicas(self, wish);

@@ -21,6 +21,8 @@
 
 namespace dunlin {
 
+class secret_gate;
+
 struct partition_router_options {
   node_id self;
   /// Of this router's life. A router that is spawned again needs a greater one: its numbers begin
@@ -30,7 +32,8 @@ struct partition_router_options {
   router_times times;
   /// The partition's replica on a node; in production node_links::at(node, "partition", id).
   std::function<partition_actor(const node_id&, partition_id)> find;
-  std::shared_ptr<hop_log> hops;  ///< null: none are kept
+  std::shared_ptr<hop_log> hops;           ///< null: none are kept
+  std::shared_ptr<secret_gate> secrets{};  ///< null: commands are sent as they come
 };
 
 struct router_figures {

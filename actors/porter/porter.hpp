@@ -5,6 +5,7 @@
 #include "messages/porter.hpp"
 #include "messages/storage.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/crypto/secret_sealer.hpp"
 #include "runtime/map_board.hpp"
 
 #include <caf/actor_system.hpp>
@@ -17,6 +18,7 @@ struct porter_options {
   std::size_t page_bytes = 0;
   std::shared_ptr<random_source> random{};
   std::shared_ptr<const map_board> map{};
+  crypto::secret_sealer secrets{};
 };
 
 porter_actor spawn_porter(caf::actor_system& system, porter_options options);

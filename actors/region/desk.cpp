@@ -31,6 +31,22 @@ task<void> expect_no_tenants(embassy& at) {
   expect_no_tenants(found.page());
 }
 
+/// The root partition compares secrets as text, so a key that both clusters have gets the text of
+/// this cluster.
+task<void> match_sealed_secrets(embassy& at, v1::WorldQuery::Items& items,
+                                const v1::WorldReply& found) {
+  for (auto& item : *items.mutable_all())
+    for (auto& key : *item.mutable_keys()) {
+      if (std::ranges::count(found.clashes(), "access key " + key.access_key()) == 0) continue;
+      v1::PartitionQuery query;
+      query.mutable_get_access_key()->set_access_key(key.access_key());
+      auto asking = at.work.ask(jobs::to_partition(0), query);
+      const auto held = co_await asking;
+      if (at.options.secrets.open(key.access_key(), held.access_key().secret()) == key.secret())
+        key.set_secret(held.access_key().secret());
+    }
+}
+
 task<v1::GateReply> check_newcomer(embassy& at, const v1::WorldState& state,
                                    const std::string& authority,
                                    const v1::GateCall::Newcomer& who) {
@@ -40,7 +56,11 @@ task<v1::GateReply> check_newcomer(embassy& at, const v1::WorldState& state,
     throw no_invitation();
   v1::WorldQuery query;
   *query.mutable_clashes_with() = who.items();
-  const auto found = co_await at.ask(std::move(query));
+  auto found = co_await at.ask(query);
+  if (!found.clashes().empty()) {
+    co_await match_sealed_secrets(at, *query.mutable_clashes_with(), found);
+    found = co_await at.ask(query);
+  }
   v1::GateReply reply;
   *reply.mutable_clashes() = found.clashes();
   co_return reply;

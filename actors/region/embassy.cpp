@@ -1,5 +1,6 @@
 #include "actors/region/embassy.hpp"
 
+#include "messages/sealing/secret_fields.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/topology/gates.hpp"
 
@@ -46,6 +47,15 @@ task<v1::WorldReply> embassy::ask(v1::WorldQuery query) {
     root_tick = reply->tick();
     options.world->set(std::make_shared<const v1::WorldState>(reply->world().state()));
   }
+  const auto open = [this](const std::string& access_key, std::string& secret) {
+    auto plain = options.secrets.open(access_key, secret);
+    if (!plain)
+      throw jobs::failure{"node " + options.node + " lacks the sealing key for the access key " +
+                          access_key + ": see dunlin sealing status"};
+    secret = std::move(*plain);
+  };
+  if (reply->world().has_page())
+    sealing::each_secret(*reply->mutable_world()->mutable_page()->mutable_items(), open);
   co_return std::move(*reply->mutable_world());
 }
 

@@ -21,7 +21,7 @@ class embassy {
 public:
   embassy(envoy_shell::pointer self, envoy_options given);
 
-  /// Brings the board up to date, too.
+  /// Brings the board up to date, too. The secrets in a page are opened.
   task<v1::WorldReply> ask(v1::WorldQuery query = {});
   task<v1::WorldState> look();
   task<v1::CommandReply::Status> tell(v1::WorldCommand command);

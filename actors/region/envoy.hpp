@@ -7,6 +7,7 @@
 #include "messages/partition.hpp"
 #include "messages/replication/desk.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/crypto/secret_sealer.hpp"
 #include "runtime/http/relay.hpp"
 #include "runtime/jobs/context.hpp"
 #include "runtime/observe/metrics.hpp"
@@ -32,6 +33,8 @@ struct envoy_options {
   std::function<bool()> all_know_regions;
   /// Older nodes would take a tenant for the default account. The second ignores absent nodes.
   std::function<bool()> all_know_tenants, connected_know_tenants;
+  /// Each region has its own sealing keys, so secrets cross a border in plain text, inside TLS.
+  crypto::secret_sealer secrets;
 };
 
 /// Whether this node's replica leads the root partition.

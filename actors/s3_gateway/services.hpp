@@ -12,6 +12,7 @@
 #include "messages/vocabulary.hpp"
 #include "messages/world.hpp"
 #include "runtime/client/cluster.hpp"
+#include "runtime/crypto/secret_sealer.hpp"
 #include "runtime/http/relay.hpp"
 #include "runtime/policy/document_shelf.hpp"
 #include "runtime/tenancy/lookup.hpp"
@@ -57,6 +58,7 @@ struct options {
   std::shared_ptr<oidc::verifier> web_identities{};  ///< null: the topology names no provider
   /// Returns whether the operator lets the bucket send events to the target. Null: there are none.
   std::function<bool(const std::string& target, const v1::BucketRecord& bucket)> may_notify{};
+  crypto::secret_sealer secrets{};            ///< opens the secrets of access keys
   std::shared_ptr<tenants::board> tenants{};  ///< null: nothing is queued or recorded
 };
 

@@ -76,9 +76,8 @@ std::optional<failure> sign_in(context& c, const cache_answer& said) {
     return unknown_key(c);
   if (c.session && !of_role && has_fields_of_roles(*c.session)) return error("InvalidToken");
   try {
-    auto secret = c.session
-                      ? open_session(*c.session, c.proof.token, key.secret(), c.world.now_ms())
-                      : key.secret();
+    auto secret = secret_of(c, key);
+    if (c.session) secret = open_session(*c.session, c.proof.token, secret, c.world.now_ms());
     if (!signature_fits(c, secret)) return error("SignatureDoesNotMatch");
     c.secret = std::move(secret);
   } catch (const failure& why) {
@@ -103,6 +102,15 @@ claim claim_of(const context& c) {
 }
 
 }  // namespace
+
+std::string secret_of(const context& c, const v1::AccessKeyRecord& key) {
+  auto secret = c.world.options().secrets.open(key.access_key(), key.secret());
+  if (!secret)
+    throw error("ServiceUnavailable",
+                "This node lacks the sealing key for the secret of this access key. Its operator "
+                "must put that key back into the file sealing-keys, or give you a new access key.");
+  return std::move(*secret);
+}
 
 task<void> prove(context& c) {
   expect_fresh_users(c);

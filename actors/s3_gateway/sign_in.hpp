@@ -17,4 +17,7 @@ task<void> prove(context& c);
 /// The same with what the leader says from now on, if that was not so.
 task<void> confirm_user(context& c);
 
+/// Returns the plain secret. Throws ServiceUnavailable if this node cannot open it.
+std::string secret_of(const context& c, const v1::AccessKeyRecord& key);
+
 }  // namespace dunlin::s3

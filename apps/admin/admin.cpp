@@ -211,8 +211,9 @@ std::vector<admin_route>& admin_routes() {
 http::acceptor admin_plane(caf::actor_system& system, metrics& counts, admin_options options) {
   if (!options.tokens) options.tokens = [token = options.token] { return std::vector{token}; };
   if (options.balance.router)
-    options.keys =
-        std::make_shared<credentials_check>(system, options.balance.router, options.topology);
+    options.keys = std::make_shared<credentials_check>(
+        system, options.balance.router, options.topology,
+        options.roles.find<std::shared_ptr<const crypto::secret_sealer>>("secret sealer"));
   return [&system, &counts, options = std::make_shared<const admin_options>(std::move(options))](
              const http::exchange_ptr& exchange) { dispatch(system, counts, options, exchange); };
 }

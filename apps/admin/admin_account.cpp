@@ -6,6 +6,7 @@
 #include "runtime/client/cluster.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/random.hpp"
+#include "runtime/crypto/secret_sealer.hpp"
 #include "runtime/jobs/context.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/s3_client/signature.hpp"
@@ -98,23 +99,33 @@ coro::task<std::string> account_named(jobs::context& work, std::string tenant) {
   co_return found.user().tenant().account();
 }
 
-coro::task<v1::AccessKeyRecord> root_key_of(jobs::context& work, std::string account) {
+using shared_sealer = std::shared_ptr<const crypto::secret_sealer>;
+
+/// Returns the key with its plain secret.
+coro::task<v1::AccessKeyRecord> root_key_of(jobs::context& work, std::string account,
+                                            shared_sealer secrets) {
   v1::PartitionQuery query;
   query.mutable_get_user()->set_name(accounts::root_of(account));
   auto asking = work.ask(cluster_io::to_root(), query);
   const auto found = co_await asking;
-  for (const auto& key : found.access_keys())
-    if (!key.revoked()) co_return key;
+  for (auto key : found.access_keys()) {
+    const auto secret = secrets->open(key.access_key(), key.secret());
+    if (key.revoked() || !secret) continue;
+    key.set_secret(*secret);
+    co_return key;
+  }
   if (!found.has_user()) throw jobs::failure{"the cluster has no root user yet", true};
   throw jobs::refusal(
-      "the account's root user has no active key; for a tenant, run dunlin tenant reset-key");
+      "the account's root user has no active key that this node can open: see dunlin sealing "
+      "status, or for a tenant run dunlin tenant reset-key");
 }
 
 coro::task<void> pass_to_s3(jobs::context& work, AccountOrder order, std::string region,
-                            http::acceptor entry, http::exchange_ptr exchange) {
+                            http::acceptor entry, http::exchange_ptr exchange,
+                            shared_sealer secrets) {
   try {
     const auto account = co_await account_named(work, order.tenant());
-    const auto key = co_await root_key_of(work, account);
+    const auto key = co_await root_key_of(work, account, secrets);
     auto head = signed_request(order, key, region, exchange->request());
     log::info(
         "admin.acted_as_root",
@@ -146,13 +157,15 @@ void act_as_root(const admin_call& call) {
     return refuse(call.exchange, 400, fmt::format("{:?} is not a bucket name", order.bucket()));
   const auto entry = call.options.roles.find<http::acceptor>("s3 entry");
   const auto& router = call.options.balance.router;
-  if (!entry || !router) return refuse(call.exchange, 503, "this node does not serve S3");
+  const auto secrets = call.options.roles.find<shared_sealer>("secret sealer");
+  if (!entry || !router || !secrets)
+    return refuse(call.exchange, 503, "this node does not serve S3");
   call.system.spawn(
-      [order, entry, router, region = call.options.topology.options.region,
+      [order, entry, router, secrets, region = call.options.topology.options.region,
        exchange = call.exchange](caf::stateful_actor<root_errand_state>* self) -> caf::behavior {
         auto* work =
             &self->state.work.emplace(self, jobs::cluster_access{router, admin_answer_timeout});
-        work->start(pass_to_s3(*work, order, region, entry, exchange));
+        work->start(pass_to_s3(*work, order, region, entry, exchange, secrets));
         return {[work](const errand_turn& turn) { work->take(turn); }};
       });
 }

@@ -21,11 +21,13 @@ constexpr const char* mend =
     "write them into that file";
 
 std::optional<std::string> judge(const credentials& written, const v1::QueryReply& known,
-                                 const std::string& file) {
+                                 const std::string& file, const crypto::secret_sealer& secrets) {
   if (known.status() != v1::CommandReply::OK || known.access_key().revoked())
     return fmt::format("{}: the cluster does not accept the access key {}; {}", file,
                        written.access_key, mend);
-  if (known.access_key().secret() != written.secret_key)
+  // The status has another message for a missing sealing key.
+  const auto secret = secrets.open(written.access_key, known.access_key().secret());
+  if (secret && *secret != written.secret_key)
     return fmt::format("{}: the secret of access key {} is wrong; {}", file, written.access_key,
                        mend);
   return {};
@@ -48,10 +50,12 @@ struct credentials_check::findings {
 };
 
 credentials_check::credentials_check(caf::actor_system& system, partition_router_actor router,
-                                     const topology::cluster& of)
+                                     const topology::cluster& of,
+                                     std::shared_ptr<const crypto::secret_sealer> secrets)
     : system_(system),
       router_(std::move(router)),
       of_(of),
+      secrets_(secrets ? std::move(secrets) : std::make_shared<const crypto::secret_sealer>()),
       findings_(std::make_shared<findings>()) {}
 
 void credentials_check::check(const verdict& say) const {
@@ -65,13 +69,13 @@ void credentials_check::check(const verdict& say) const {
   question.mutable_route()->set_partition(0);
   question.mutable_query()->mutable_get_access_key()->set_access_key(written->access_key);
   question.set_timeout_ms(question_timeout.count());
-  system_.spawn([findings = findings_, router = router_, question, keys = *written, file,
-                 say](caf::event_based_actor* self) {
+  system_.spawn([findings = findings_, router = router_, secrets = secrets_, question,
+                 keys = *written, file, say](caf::event_based_actor* self) {
     self->request(router, question_timeout, question)
         .then(
-            [findings, keys, file, say](const v1::QueryReply& known) {
+            [findings, secrets, keys, file, say](const v1::QueryReply& known) {
               if (known.tick() == 0) return say({});  // before the cluster was founded
-              const auto warning = judge(keys, known, file);
+              const auto warning = judge(keys, known, file, *secrets);
               if (!warning) findings->keep(keys);
               say(warning);
             },

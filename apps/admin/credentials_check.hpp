@@ -3,6 +3,7 @@
 #pragma once
 
 #include "messages/partition.hpp"
+#include "runtime/crypto/secret_sealer.hpp"
 #include "runtime/topology/topology.hpp"
 
 #include <functional>
@@ -20,7 +21,8 @@ class credentials_check {
 public:
   /// `system` outlives it. Without a router nothing is ever wrong.
   credentials_check(caf::actor_system& system, partition_router_actor router,
-                    const topology::cluster& of);
+                    const topology::cluster& of,
+                    std::shared_ptr<const crypto::secret_sealer> secrets = {});
 
   using verdict = std::function<void(const std::optional<std::string>& warning)>;
 
@@ -33,6 +35,7 @@ private:
   caf::actor_system& system_;
   partition_router_actor router_;
   topology::cluster of_;
+  std::shared_ptr<const crypto::secret_sealer> secrets_;
   std::shared_ptr<findings> findings_;
 };
 

@@ -9,6 +9,7 @@
 #include "apps/assembly/node_inspection.hpp"
 #include "apps/assembly/node_parts.hpp"
 #include "apps/assembly/node_regions.hpp"
+#include "apps/assembly/node_sealing.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/services.hpp"
 #include "runtime/oidc/verifier.hpp"
@@ -43,6 +44,7 @@ s3_gateway_options gateway_options(const node_context& of) {
   options.protocol.region = file.region;
   options.protocol.host_id = of.self.name;
   options.protocol.sealing_keys = of.options.sealing_keys;
+  options.protocol.secrets = secret_sealer_of(of.options);
   options.protocol.names = names_of(of.cluster);
   options.protocol.object_bytes_max = file.object_bytes_max;
   options.protocol.piece_bytes = file.page_bytes;
@@ -123,7 +125,7 @@ access_part start_access(const node_context& of, const partition_router_actor& r
                                         offered.find<classes::store_link_actor>("store link"),
                                         of.ports.counts});
   made.porter = spawn_porter(of.system, {router, made.coordinator, of.cluster.options.page_bytes,
-                                         of.ports.random, of.map});
+                                         of.ports.random, of.map, secret_sealer_of(of.options)});
 
   s3_gateway_parts parts;
   parts.world = region.world;

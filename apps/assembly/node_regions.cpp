@@ -1,6 +1,7 @@
 #include "apps/assembly/node_regions.hpp"
 
 #include "actors/access_node/request_gate.hpp"
+#include "apps/assembly/node_sealing.hpp"
 #include "messages/releases.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/topology/values.hpp"
@@ -50,6 +51,7 @@ region_part start_region(const node_context& of, const partition_router_actor& r
     if (node.gate) options.self.add_gates(node.gate->text());
   options.offline_max = of.cluster.options.among_regions.offline_max;
   options.router = router;
+  options.secrets = secret_sealer_of(of.options);
   options.calls = of.ports.calls;
   options.world = std::make_shared<world_board>();
   options.board = of.board;

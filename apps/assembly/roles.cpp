@@ -1,5 +1,6 @@
 #include "apps/assembly/roles.hpp"
 
+#include "actors/partition_router/secret_gate.hpp"
 #include "apps/assembly/node_classes.hpp"
 #include "apps/assembly/node_damage.hpp"
 #include "apps/assembly/node_disk_watch.hpp"
@@ -9,12 +10,14 @@
 #include "apps/assembly/node_keys.hpp"
 #include "apps/assembly/node_replication.hpp"
 #include "apps/assembly/node_rest.hpp"
+#include "apps/assembly/node_sealing.hpp"
 #include "apps/assembly/node_sizes.hpp"
 #include "apps/assembly/node_tenants.hpp"
 #include "apps/assembly/seed.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/files/manager.hpp"
+#include "messages/sealing/release.hpp"
 #include "messages/services.hpp"
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/observe/goal_watch.hpp"
@@ -48,6 +51,11 @@ result<void> start_router(node_state& node) {
   options.incarnation = node.of.incarnation;
   options.root_nodes = root_nodes(node);
   options.hops = node.of.hops;
+  options.secrets = std::make_shared<secret_gate>(
+      secret_sealer_of(node.of.options),
+      [older = node.of.node_older_than(sealing::release, true)] { return older().empty(); });
+  node.offer("secret sealer",
+             std::make_shared<const crypto::secret_sealer>(secret_sealer_of(node.of.options)));
   options.find = [links = node.of.links](const node_id& at, partition_id id) {
     return links->at<partition_actor>(at, "partition", id);
   };

@@ -1,6 +1,8 @@
 // Restores what belongs to the whole cluster: its users, policies and settings.
 #include "apps/backup/restore_run.hpp"
 #include "apps/backup/saved_settings.hpp"
+#include "runtime/crypto/hash.hpp"
+#include "runtime/crypto/secret_sealer.hpp"
 
 #include <fmt/format.h>
 
@@ -39,6 +41,23 @@ static void expect_no_strangers(restore_run& run, const std::vector<v1::Director
     }
 }
 
+/// Such keys are restored, and work as soon as the nodes have their sealing key. The cluster gives
+/// roles and groups new secrets by itself.
+static void report_sealed_secrets(restore_run& run, const std::vector<v1::DirectoryItem>& all) {
+  std::map<std::string, std::uint64_t> counts;
+  for (const auto& item : all)
+    for (const auto& key : item.keys())
+      if (const auto name = crypto::sealed_by(key.secret());
+          !name.empty() && key.access_key() != key.user())
+        ++counts[std::string(name)];
+  for (const auto& name : run.source.sealing_keys)
+    counts.erase(crypto::hex(name));
+  for (const auto& [name, count] : counts) {
+    run.in.tell(fmt::format("{} access keys need the sealing key {}", count, name));
+    run.done.sealed_secrets += count;
+  }
+}
+
 static void restore_identities(restore_run& run) {
   std::vector<v1::SavedVersion> module_rows;
   std::vector<v1::DirectoryItem> all;
@@ -66,6 +85,7 @@ static void restore_identities(restore_run& run) {
     if (run.revive_at_root(command, "restoring " + item.user().name() + item.policy().name()))
       ++run.done.identities;
   }
+  report_sealed_secrets(run, all);
   v1::SavedBucket root;
   root.set_tick(run.source.saved.root_tick());
   for (const auto& one : module_rows)

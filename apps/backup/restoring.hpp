@@ -27,8 +27,11 @@ struct restored {
   std::uint64_t superseded = 0;  ///< objects without versions that clients have written meanwhile
   std::uint64_t lost = 0;        ///< versions and files whose bytes the backup lacks; they are told
   std::uint64_t missing_settings = 0;  ///< each is told
+  std::uint64_t sealed_secrets = 0;    ///< access keys whose sealing key the cluster lacks
 
-  bool is_complete() const { return damaged + left_out + lost + missing_settings == 0; }
+  bool is_complete() const {
+    return damaged + left_out + lost + missing_settings + sealed_secrets == 0;
+  }
 };
 
 /// The restore of this file bucket has finished already, so clients may have changed it.

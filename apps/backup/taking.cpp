@@ -10,6 +10,7 @@
 #include "messages/account.hpp"
 #include "messages/replication/rules.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/crypto/secret_sealer.hpp"
 
 #include <fmt/format.h>
 
@@ -110,9 +111,7 @@ public:
     if (const auto settings = settings_to_save(map, links, moment_.history());
         settings.ByteSizeLong() > 0)
       saved.add_identities(store_rows(as_rows(settings)));
-    const auto of_settings = saved.identities_size();
     if (saved.whole()) save_identities(saved);
-    const auto has_identities = saved.identities_size() > of_settings;
     if (auto* meter = in_.meter())
       for (const auto& bucket : saved.buckets())
         count_work(bucket.record().id(), *meter);
@@ -123,7 +122,8 @@ public:
     moment_.confirm();
     claim_.confirm();
     auto name = archive_.add_backup(saved);
-    return {std::move(name), std::move(saved), new_bytes_, has_identities, stranded};
+    return {std::move(name),    std::move(saved), new_bytes_,
+            has_plain_secrets_, stranded,         has_sealed_secrets_};
   }
 
 private:
@@ -152,10 +152,14 @@ private:
 
   void save_identities(v1::SavedCluster& saved) {
     std::map<std::string, std::vector<v1::AccessKeyRecord>> keys;
-    moment_.each_row(0, table::access_keys, {}, [&](const auto& row) {
+    const auto add_key = [&](const auto& row) {
       const auto key = record_in<v1::AccessKeyRecord>(row);
       keys[key.user()].push_back(key);
-    });
+      if (key.user() != "root" && !key.secret().empty())
+        (crypto::sealed_by(key.secret()).empty() ? has_plain_secrets_ : has_sealed_secrets_) = true;
+    };
+    // An encrypted archive protects the secrets itself, so it restores them without sealing keys.
+    moment_.each_row(0, table::access_keys, {}, add_key, !archive_.is_encrypted());
     v1::SavedRows rows;
     std::size_t bytes = 0;
     const auto added = [&](const google::protobuf::Message& item) {
@@ -337,6 +341,7 @@ private:
   moment moment_;
   std::set<std::string> fresh_rows_;
   std::atomic<std::uint64_t> new_bytes_ = 0;
+  bool has_plain_secrets_ = false, has_sealed_secrets_ = false;
   std::mutex guard_;
   std::set<std::size_t> lost_;
   bool has_lost_segments_ = false;  ///< in the bucket that is being saved

@@ -11,9 +11,10 @@ namespace dunlin::backup {
 struct taken {
   std::string name;
   v1::SavedCluster saved;
-  std::uint64_t new_bytes = 0;  ///< that the archive had not yet
-  bool has_identities = false;
-  std::uint64_t stranded = 0;  ///< buckets whose writes are in no backup; each is told
+  std::uint64_t new_bytes = 0;     ///< that the archive had not yet
+  bool has_plain_secrets = false;  ///< of access keys, as the last
+  std::uint64_t stranded = 0;      ///< buckets whose writes are in no backup; each is told
+  bool has_sealed_secrets = false;
 };
 
 /// Saves these buckets, or without any name all buckets, users and policies. It reports, counts and

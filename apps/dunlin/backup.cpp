@@ -127,8 +127,10 @@ int create_backup(const std::string& file, const archive_arguments& where,
   std::cout << fmt::format("backup {}: {} buckets, {} versions, {}; {} new in the archive\n",
                            time_of_backup(taken.name), all.buckets.size(), all.versions,
                            amount(all.bytes), amount(taken.new_bytes));
-  if (!opened.archive.is_encrypted() && taken.has_identities)
+  if (!opened.archive.is_encrypted() && taken.has_plain_secrets)
     std::cout << "It holds the secret keys of users, and is not encrypted (--key-file).\n";
+  if (taken.has_sealed_secrets)
+    std::cout << "The secret keys of users need the file sealing-keys, which is not in it.\n";
   if (all.sealed)
     std::cout << "Encrypted objects need the file sealing-keys, which is not in it.\n";
   const auto listed = report_listed_losses({*cluster, *token}, taken.saved);

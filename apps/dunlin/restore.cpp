@@ -100,6 +100,9 @@ int report_gaps(const backup::restored& all, const std::string& time) {
       "versions or uploads are left out. To add them later, repeat the command with --at " + time);
   incomplete(all.damaged, "files of the archive cannot be used");
   incomplete(all.missing_settings, "settings are missing");
+  incomplete(all.sealed_secrets,
+             "access keys do not work. Add the former cluster's lines to the file sealing-keys and "
+             "run dunlin restart, or give their users new keys");
   return all.is_complete() ? done : failed;
 }
 

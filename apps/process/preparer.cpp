@@ -3,6 +3,7 @@
 #include "messages/files/manager.hpp"
 #include "runtime/crypto/pem_files.hpp"
 #include "runtime/crypto/random.hpp"
+#include "runtime/crypto/secret_sealer.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <fmt/format.h>
@@ -27,7 +28,11 @@ public:
     if (known && known->user() != "root")
       throw std::runtime_error(fmt::format(
           "the access key {} belongs to another user: choose another", wanted.access_key));
-    const auto is_wrong = known && (known->secret() != wanted.secret_key || known->revoked());
+    const auto secrets =
+        running_.find<std::shared_ptr<const crypto::secret_sealer>>("secret sealer");
+    const auto is_wrong =
+        known && (secrets->open(wanted.access_key, known->secret()) != wanted.secret_key ||
+                  known->revoked());
     if (is_wrong) {
       crypto::system_random random;
       create_key({stand_in, make_token(random)});

@@ -1,5 +1,5 @@
 dunlin_library(crypto LEAN GROUP crypto SOURCES hash.cpp random.cpp cluster_ca.cpp x509.cpp pem_files.cpp sha1.cpp shown_certificate.cpp cipher.cpp
-    bundle_watch.cpp envelope.cpp renewal.cpp
+    bundle_watch.cpp envelope.cpp renewal.cpp secret_sealer.cpp
   LINK dunlin::planted dunlin::vocabulary OpenSSL::Crypto)
 find_path(CRCUTIL_HEADERS crcutil/generic_crc.h REQUIRED)
 include_directories(SYSTEM ${CRCUTIL_HEADERS})

@@ -28,13 +28,18 @@ public:
 
   /// Whether it has written `expected` bytes to `out`, which may be where `in` is.
   bool run(std::string_view in, char* out, std::size_t expected) {
+    return run(in, out) == expected;
+  }
+
+  /// Returns how many bytes it has written.
+  std::optional<std::size_t> run(std::string_view in, char* out) {
     int written = 0;
     const auto fine = EVP_CipherUpdate(context_.get(), reinterpret_cast<unsigned char*>(out),
                                        &written, reinterpret_cast<const unsigned char*>(in.data()),
                                        static_cast<int>(in.size())) == 1;
     // TLS on this thread would take the error for its own.
     if (!fine) ERR_clear_error();
-    return fine && static_cast<std::size_t>(written) == expected;
+    return fine ? std::optional(static_cast<std::size_t>(written)) : std::nullopt;
   }
 
 private:
@@ -75,6 +80,29 @@ std::optional<std::string> unwrap_key(std::string_view by, std::string_view wrap
   if (wrapped.size() != wrapped_bytes || !unwrapping.run(wrapped, key.data(), key_bytes))
     return std::nullopt;
   return std::string(key.data(), key_bytes);
+}
+
+// Each signed request unwraps a secret, and looking the cipher up takes longer than running it.
+static const EVP_CIPHER* padded_wrap() {
+  static const auto* const cipher = EVP_CIPHER_fetch(nullptr, "AES-256-WRAP-PAD", nullptr);
+  return cipher;
+}
+
+std::string wrap_bytes(std::string_view by, std::string_view bytes) {
+  std::string wrapped(bytes.size() + 2 * block_bytes, '\0');
+  const auto written = running_cipher(padded_wrap(), by, nullptr, true).run(bytes, wrapped.data());
+  DUNLIN_ASSERT(written.has_value());
+  wrapped.resize(written.value_or(0));
+  return wrapped;
+}
+
+std::optional<std::string> unwrap_bytes(std::string_view by, std::string_view wrapped) {
+  if (wrapped.size() < block_bytes || wrapped.size() % (block_bytes / 2) != 0) return std::nullopt;
+  std::string bytes(wrapped.size() + block_bytes, '\0');
+  const auto written = running_cipher(padded_wrap(), by, nullptr, false).run(wrapped, bytes.data());
+  if (!written || *written == 0 || *written > wrapped.size()) return std::nullopt;
+  bytes.resize(*written);
+  return bytes;
 }
 
 }  // namespace dunlin::crypto

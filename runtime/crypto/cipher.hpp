@@ -26,4 +26,8 @@ std::string name_of_key(std::string_view key);
 std::string wrap_key(std::string_view by, std::string_view key);
 std::optional<std::string> unwrap_key(std::string_view by, std::string_view wrapped);
 
+/// RFC 5649, which does the same for one byte or more.
+std::string wrap_bytes(std::string_view by, std::string_view bytes);
+std::optional<std::string> unwrap_bytes(std::string_view by, std::string_view wrapped);
+
 }  // namespace dunlin::crypto

@@ -4,6 +4,7 @@
 #include "actors/partition/machine/directory.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/releases.hpp"
+#include "messages/sealing/release.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -204,9 +205,15 @@ v1::CommandReply apply(context& at, const v1::DeleteUser& command) {
   return reply(status::OK, at.next_tick());
 }
 
+/// Sealing makes a secret longer than a name may be.
+static bool is_secret(const context& at, std::string_view text) {
+  if (at.state.release() < sealing::release || text.size() <= name_bytes_max) return is_name(text);
+  return is_name(text.substr(0, name_bytes_max)) && is_name(text.substr(name_bytes_max));
+}
+
 v1::CommandReply apply(context& at, const v1::CreateAccessKey& command) {
   if (!at.root()) return reply(status::WRONG_PARTITION);
-  if (!is_short_name(command.access_key()) || !is_name(command.secret()))
+  if (!is_short_name(command.access_key()) || !is_secret(at, command.secret()))
     return reply(status::INVALID);
   auto user = find_user_named(at, command.user());
   if (!user) return reply(status::NO_SUCH_KEY, at.state.tick());
