@@ -1,5 +1,7 @@
 #include "actors/nfs_gateway/attributes.hpp"
 
+#include "runtime/client/sizes.hpp"
+
 #include <charconv>
 
 namespace dunlin::nfs {
@@ -49,6 +51,15 @@ void write_free_files(sink out, source of) {
 void write_mount_point(sink out, source of) {
   out.u64(of.in && of.file.number() == root_inode ? cookie_of(of.in->name) : of.file.number());
 }
+
+/// A call without an answer makes the operation run again.
+struct retrying_client {
+  task<v1::QueryReply> ask(const v1::Route& to, const v1::PartitionQuery& query) const {
+    return answered(c.cluster.ask(to, query));
+  }
+
+  compound& c;
+};
 
 struct attribute {
   std::uint32_t number;
@@ -148,11 +159,18 @@ bool supports_all(const bitmap& wanted) { return (wanted & ~(readable() | settab
 task<v1::Quota> quota_for(compound& c, const bitmap& wanted) {
   const auto in = c.file().in;
   if (!in || (wanted & from_quota).none()) co_return v1::Quota();
+  const retrying_client client{c};
+  const auto size = co_await sizes::read_size(client, in->id);
+  auto quota = size.quota();
+  quota.set_bytes(size.bytes());
+  quota.set_objects(size.objects());
+  if (size.exact()) co_return quota;
+  // During an upgrade or a split, the count in a quota is better than the sums.
   v1::PartitionQuery query;
   query.mutable_get_bucket_rules()->set_bucket_id(in->id);
-  auto asking = answered(c.cluster.ask(cluster_io::to_bucket(in->id), query));
+  auto asking = client.ask(cluster_io::to_bucket(in->id), query);
   const auto reply = co_await asking;
-  co_return reply.rules().quota();
+  co_return reply.rules().has_quota() ? reply.rules().quota() : quota;
 }
 
 void write_attributes(rpc::writer& out, const bitmap& wanted, const attribute_source& from) {

@@ -108,6 +108,32 @@ std::string spread_bucket(const steward_line& steward, const bucket_words& words
   return {};
 }
 
+/// Returns why it could not read them all.
+std::string read_sizes(const order_client& client, bucket_sizes& into) {
+  constexpr std::chrono::seconds patience{3};
+  std::string refusal;
+  const auto call_after = [](const std::string& cursor) {
+    sizes::SizeRequest request;
+    request.set_after(cursor);
+    return order_call("/v1/sizes", request);
+  };
+  client.each_page<sizes::SizeReport>(call_after, patience, [&](sizes::SizeReport& page) {
+    refusal = page.refusal();
+    for (const auto& one : page.buckets())
+      into[one.name()] = one;
+  });
+  return refusal;
+}
+
+void show_buckets_as_json(const BucketReport& report, const bucket_sizes& known) {
+  auto all = assembly::to_object(report);
+  for (int index = 0; index < report.buckets_size(); ++index)
+    if (const auto size = known.find(report.buckets(index).name()); size != known.end())
+      all.at("buckets").as_array().at(index).as_object()["size"] =
+          assembly::to_object(size->second);
+  std::cout << boost::json::serialize(all) << "\n";
+}
+
 int run_bucket(const bucket_words& words, const order_client& client) {
   auto order = words.order();
   // A conversion stops all writes, so it begins only if its plan has found nothing.
@@ -129,10 +155,15 @@ int run_bucket(const bucket_words& words, const order_client& client) {
   if (const auto why = spread_bucket({client}, words); !why.empty())
     return complain("the bucket exists, but in fewer partitions: " + why);
   if (words.partitions > 1) all.mutable_buckets(0)->set_partitions(words.partitions);
+  bucket_sizes known;
+  // The list itself needs only the root partition, so scripts still get it if the sizes fail.
+  if (order.action() == BucketOrder::LIST_ALL)
+    if (const auto why = read_sizes(client, known); !why.empty())
+      complain("the sizes of the buckets are not shown: " + why);
   if (words.as_json)
-    std::cout << boost::json::serialize(assembly::to_object(all)) << "\n";
+    show_buckets_as_json(all, known);
   else
-    show_bucket_report(client.of, order, all);
+    show_bucket_report(client.of, order, all, known);
   if (!all.obstacles().empty()) return complain("the bucket cannot be converted, and is unchanged");
   return !words.transaction.empty() && all.transactions(0).state() == "unknown" ? failed : done;
 }
@@ -233,7 +264,7 @@ void add_bucket(CLI::App& app, action& chosen) {
     });
   };
   add("create", BucketOrder::CREATE, "Create a bucket. With --files, NFS clients can mount it.");
-  add("list", BucketOrder::LIST_ALL, "List all buckets, with their tenants and exports.");
+  add("list", BucketOrder::LIST_ALL, "List all buckets, with their sizes, tenants and exports.");
   add_bucket_delete(parent, chosen);
   add("export", BucketOrder::EXPORT, "Replace the rules for a file bucket's NFS clients.");
   add("sessions", BucketOrder::SESSIONS, "List the NFS clients and the nodes that serve them.");

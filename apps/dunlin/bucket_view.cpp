@@ -1,5 +1,6 @@
 #include "apps/dunlin/bucket_view.hpp"
 
+#include "apps/cluster_view/room_view.hpp"
 #include "apps/dunlin/card.hpp"
 #include "messages/files/protocol.hpp"
 
@@ -29,14 +30,23 @@ std::string export_text(const BucketReport::Bucket& bucket) {
                      set.unsigned_handles() ? ", accepts unsigned handles" : "");
 }
 
-void show_exports(const topology::cluster& of, const BucketOrder& order,
-                  const BucketReport& report) {
+std::string size_text(const bucket_sizes& known, const std::string& bucket) {
+  const auto found = known.find(bucket);
+  if (found == known.end()) return {};
+  const auto& size = found->second;
+  return fmt::format("; {} in {} object{}{}", amount(size.bytes()), size.objects(),
+                     size.objects() == 1 ? "" : "s", size.exact() ? "" : " (being counted)");
+}
+
+void show_exports(const topology::cluster& of, const BucketOrder& order, const BucketReport& report,
+                  const bucket_sizes& known) {
   for (const auto& one : report.buckets()) {
     const auto spread =
         one.partitions() > 1 ? fmt::format("; in {} partitions", one.partitions()) : "";
-    std::cout << fmt::format("{}: {}{}{}{}\n", one.name(), export_text(one), spread,
+    std::cout << fmt::format("{}: {}{}{}{}{}\n", one.name(), export_text(one), spread,
                              one.tenant().empty() ? "" : "; of tenant " + one.tenant(),
-                             one.region().empty() ? "" : "; in region " + one.region());
+                             one.region().empty() ? "" : "; in region " + one.region(),
+                             size_text(known, one.name()));
     if (!order.has_files() || one.files().clients().empty()) continue;
     auto mount = mount_command(of, one.name());
     if (!mount.empty() && one.files().needs_tls())
@@ -105,7 +115,7 @@ void show_conversion_plan(const BucketReport& report) {
 }  // namespace
 
 void show_bucket_report(const topology::cluster& of, const BucketOrder& order,
-                        const BucketReport& report) {
+                        const BucketReport& report, const bucket_sizes& known) {
   static const std::map<BucketOrder::Action, const char*> nothing{
       {BucketOrder::LIST, "no file buckets"},
       {BucketOrder::LIST_ALL, "no buckets"},
@@ -115,7 +125,7 @@ void show_bucket_report(const topology::cluster& of, const BucketOrder& order,
       {BucketOrder::GRAPHS, "every directory has one leaf"}};
   if (order.action() == BucketOrder::TUNE) return show_tuning(order, report);
   if (order.only_plan() || !report.obstacles().empty()) return show_conversion_plan(report);
-  show_exports(of, order, report);
+  show_exports(of, order, report, known);
   show_graphs(report);
   std::ranges::for_each(report.transactions(), show_transaction);
   for (const auto& one : report.clients())

@@ -18,7 +18,10 @@ using jobs::JobStatus;
 const std::map<std::string, partition_id> partition_of_job{
     {"check_damage", 0},     {"scrub", 0},     {"clean_files", 1},     {"deliver_usage", 0},
     {"end_transactions", 1}, {"expire", 1},    {"measure_space", 1},   {"reclaim", 1},
-    {"recode", 1},           {"replicate", 1}, {"resume_deletions", 0}};
+    {"recode", 1},           {"replicate", 1}, {"resume_deletions", 0},
+    {"export_sizes", 1},
+    {"share_quotas", 1},
+};
 
 /// Each partition has one replica, and the root partition is not on the node of partition 1.
 knobs cluster_for_jobs() {
@@ -57,9 +60,10 @@ protected:
     });
     ASSERT_EQ(created.refusal(), "");
     create_file_bucket(cluster, "home");
-    if (GetParam().first == "end_transactions") split_file_bucket();
+    if (GetParam().first == "end_transactions" || GetParam().first == "share_quotas")
+      split_file_bucket();
     if (GetParam().first == "check_damage") lose_an_object();
-    cluster.time().run_for(30s);
+    cluster.time().run_for(35s);
     put("/copy/key", "", "leaves a usage record");
   }
 

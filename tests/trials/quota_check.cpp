@@ -1,6 +1,7 @@
 #include "tests/trials/quota_check.hpp"
 
 #include "messages/files/protocol.hpp"
+#include "messages/sizes/protocol.hpp"
 
 #include <fmt/format.h>
 
@@ -19,6 +20,11 @@ static void each_counted(const partition_rows& rows, table which, const std::str
 
 std::vector<std::string> check_quotas(const partition_rows& rows) {
   std::vector<std::string> wrong;
+  v1::PartitionState state;
+  if (rows.of(table::meta).contains("state"))
+    state.ParseFromString(rows.of(table::meta).at("state"));
+  // After a split or a merge, a quota holds an estimate, and check_sums() judges the exact figures.
+  if (state.release() >= sizes::release && state.has_ranges()) return wrong;
   for (const auto& [bucket, value] : rows.of(table::settings)) {
     v1::BucketRules rules;
     if (!rules.ParseFromString(value) || !rules.has_quota()) continue;

@@ -56,7 +56,7 @@ void quota_workload::begin(const std::vector<std::string>& others) {
     return mistakes_.push_back("the bucket could not be made");
   for (const auto& name : others)
     others_.push_back(id_of(name));
-  const auto tight = id_of("tight");
+  const auto& tight = tight_ = id_of("tight");
   v1::Command limit, mark;
   limit.mutable_set_quota()->set_bucket_id(tight);
   limit.mutable_set_quota()->mutable_limits()->set_bytes(tight_bytes);
@@ -84,6 +84,10 @@ void quota_workload::go_on(void (quota_workload::*step)()) {
 }
 
 void quota_workload::write() {
+  const auto map = cluster_.layout();
+  was_split_ = was_split_ || std::ranges::any_of(map.partitions(), [&](const auto& one) {
+                 return one.from().size() > tight_.size() && one.from().starts_with(tight_);
+               });
   const auto choice = below(6);
   const std::string method = choice == 0 ? "GET" : choice == 1 ? "DELETE" : "PUT";
   const auto path = method == "GET" ? "/tight" : fmt::format("/tight/{}", below(tight_keys));
@@ -116,12 +120,14 @@ std::uint64_t quota_workload::bytes_listed(const virtual_cluster::answer& listin
     bytes += std::stoull(listing.body.substr(at + size.size(), 20));
     ++objects;
   }
-  if (bytes > tight_bytes || objects > tight_objects)
+  // Only the quota of a bucket in one partition is exact.
+  if (!was_split_ && (bytes > tight_bytes || objects > tight_objects))
     mistakes_.push_back(fmt::format("{} objects with {} bytes are over the quota", objects, bytes));
   return bytes;
 }
 
 void quota_workload::fill_up() {
+  if (was_split_) return;
   const auto through = cluster_.access_nodes().front();
   // Three stay at most, so the next one is not one too many.
   for (std::uint64_t key = tight_objects - 1; key < tight_keys; ++key)

@@ -39,7 +39,8 @@ private:
   std::mt19937_64 random_;
   std::vector<std::string> others_;  // ids of buckets
   int open_ = 0;
-  bool stopped_ = false;
+  std::string tight_;
+  bool stopped_ = false, was_split_ = false;
   std::vector<std::string> mistakes_;
 };
 

@@ -3,6 +3,7 @@
 #include "tests/trials/events/event_workload.hpp"
 #include "tests/trials/files/file_checks.hpp"
 #include "tests/trials/quota_check.hpp"
+#include "tests/trials/sums_check.hpp"
 
 namespace dunlin::testkit {
 
@@ -31,6 +32,7 @@ void state_watch::check_replica_rows(partition_id id, kv_store& state,
   found_.add_all("events", check_event_rows(state));
   found_.add_all("file rows", check_files(rows, file_bucket_id));
   if (id != 0) found_.add_all("quotas", check_quotas(rows));
+  if (id != 0) found_.add_all("sums", check_sums(rows_of(state)));
 }
 
 }  // namespace dunlin::testkit

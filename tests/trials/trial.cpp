@@ -205,11 +205,7 @@ private:
     mix_.files.begin();
     mix_.versions.begin();
     if (mix_.cluster->shape().renewed) mix_.tickets.begin();
-    // A bucket with a quota is not split.
-    if (mix_.cluster->shape().reshaped)
-      mix_.quotas.begin({"work"});
-    else
-      mix_.quotas.begin({"work", "mix", "kept", "files"});
+    mix_.quotas.begin({"work", "mix", "kept", "files"});
     mix_.classes.begin();
     mix_.events.begin();
     set_loads(std::nullopt);

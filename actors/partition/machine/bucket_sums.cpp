@@ -36,8 +36,6 @@ sizes::Sums negated(sizes::Sums sums) {
 
 bool has_sums(const table_spec& spec) { return spec.count || spec.pages == pages_of::row; }
 
-}  // namespace
-
 sizes::Sums sums_of_row(const table_spec& spec, std::string_view value) {
   if (spec.id == table::objects) {
     const auto record = context::parse<v1::ObjectRecord>(value);
@@ -52,11 +50,15 @@ sizes::Sums sums_of_row(const table_spec& spec, std::string_view value) {
   return sums_with_pages(counted, context::parse<v1::ModuleRecord>(value).pages());
 }
 
-bool bucket_sums::is_counted(const table_spec& spec, std::string_view key) const {
-  if (paused_ || state_->release() < sizes::release || !has_sums(spec)) return false;
+}  // namespace
+
+bool bucket_sums::is_counted(table where, std::string_view key) const {
+  if (paused_ || state_->release() < sizes::release) return false;
+  const auto* spec = find_table(static_cast<std::uint32_t>(where));
+  if (!spec || !has_sums(*spec)) return false;
   const auto& next = state_->unsummed();
   return !state_->has_unsummed() ||
-         std::pair(spec.number(), key) < std::pair(next.table(), std::string_view(next.key()));
+         std::pair(spec->number(), key) < std::pair(next.table(), std::string_view(next.key()));
 }
 
 sizes::Sums& bucket_sums::change_of(std::string_view key) {
@@ -71,17 +73,16 @@ void bucket_sums::take_away(const table_spec& spec, std::string_view key) {
 }
 
 void bucket_sums::put(table where, std::string_view key, std::string_view value) {
-  if (const auto& spec = spec_of(where); is_counted(spec, key)) {
-    take_away(spec, key);
-    sizes::add(change_of(key), sums_of_row(spec, value));
+  if (is_counted(where, key)) {
+    take_away(spec_of(where), key);
+    sizes::add(change_of(key), sums_of_row(spec_of(where), value));
   }
   below().put(where, key, value);
 }
 
 void bucket_sums::erase(table where, std::string_view key) {
   const auto is_forgotten = state_->ranges().untidy() && planted<"sums_keep_moved_rows">();
-  if (const auto& spec = spec_of(where); is_counted(spec, key) && !is_forgotten)
-    take_away(spec, key);
+  if (is_counted(where, key) && !is_forgotten) take_away(spec_of(where), key);
   below().erase(where, key);
 }
 

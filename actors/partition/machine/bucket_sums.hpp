@@ -13,9 +13,6 @@ namespace dunlin::machine {
 /// Its key is keys::bucket(), and its value is a sizes::Sums. An empty bucket has no row.
 inline constexpr table sums_table{55};
 
-/// Returns what one row adds to the sums of its bucket.
-sizes::Sums sums_of_row(const table_spec& spec, std::string_view value);
-
 class bucket_sums final : public store_layer {
 public:
   using store_layer::store_layer;
@@ -37,7 +34,7 @@ public:
   sizes::Sums of(std::string_view bucket_id);
 
 private:
-  bool is_counted(const table_spec& spec, std::string_view key) const;
+  bool is_counted(table where, std::string_view key) const;
   void take_away(const table_spec& spec, std::string_view key);
   sizes::Sums& change_of(std::string_view key);
   sizes::Sums stored(std::string_view row);

@@ -47,6 +47,13 @@ D.partitions = D.verb("partitions([REGION])", "Lists the partitions of the curre
   return all
 end)
 
+D.verb("bucket_size(BUCKET [, REGION])", "Returns the bucket's .bytes, .objects and .classes, and whether they are .exact.", function(bucket, region)
+  local name = D.check(bucket, "string", "a bucket's name"):gsub("^/", "")
+  local report = D.order_patiently(D.region(region), "/v1/sizes", "sizes.SizeRequest", {bucket = name}, "sizes.SizeReport")
+  if report.refusal ~= "" then D.fail("the size cannot be read: %s", report.refusal) end
+  return report.buckets[1] or D.fail("the bucket '%s' lies in another region", name)
+end)
+
 D.verb("leader(PARTITION [, REGION])", "Returns the node that leads the partition now, or nil.", function(partition, region)
   partition = math.tointeger(partition) or D.fail('a partition is a number; partition_of "/bucket" gives it')
   local found = partition >> 32 == 0 and D.await(core.find_leader, partition, D.region(region))

@@ -9,6 +9,9 @@ local new = split "/grow/m"
 expect(#partitions() == count + 1, "partitions() lacks the new partition")
 expect(partition_of "/grow/z" == new and partition_of "/grow/a" == old and new ~= old, "partition_of() has not followed the split")
 
+eventually("10s", "the size is exact", function() return bucket_size("grow").exact end)
+expect(bucket_size("grow").objects == 2, "the size has not followed the split")
+
 local victim = eventually("10s", "the new partition has a leader", function() return leader(new) end)
 crash(victim)
 eventually("15s", "it has another leader", function() return leader(new) end)
