@@ -11,6 +11,7 @@
 #include "apps/admin/admin_kms.hpp"
 #include "apps/admin/admin_layout.hpp"
 #include "apps/admin/admin_nodes.hpp"
+#include "apps/admin/admin_operators.hpp"
 #include "apps/admin/admin_quota.hpp"
 #include "apps/admin/admin_status.hpp"
 #include "apps/admin/admin_verdict.hpp"
@@ -147,6 +148,12 @@ std::vector<admin_route>& admin_routes() {
        "Makes one IAM call, or looks for or deletes a bucket, as the root user of an account. It "
        "takes an `AccountOrder` and returns an `AccountReport`. Only access nodes serve it.",
        act_as_root},
+      in_console({"GET", "/v1/operators", reading,
+                  "Lists the operators and their tokens as an `OperatorReport`.", serve_operators}),
+      in_console({"POST", "/v1/operators", reading,
+                  "Carries out an `OperatorOrder`. A caller that only reads may change only its "
+                  "own personal tokens.",
+                  serve_operators}),
       in_console({"GET", "/tenants/", reading,
                   "Lists the tenants as a `TenantReport`. Append its `next` for another page.",
                   show_tenants}),

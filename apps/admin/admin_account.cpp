@@ -63,7 +63,8 @@ private:
 };
 
 http::request signed_request(const AccountOrder& order, const v1::AccessKeyRecord& key,
-                             const std::string& region, const http::request& outer) {
+                             const std::string& region, const http::request& outer,
+                             const std::string& caller) {
   const auto is_iam = order.action() == AccountOrder::IAM;
   http::request made{.method = is_iam                                        ? "POST"
                                : order.action() == AccountOrder::HEAD_BUCKET ? "HEAD"
@@ -73,7 +74,8 @@ http::request signed_request(const AccountOrder& order, const v1::AccessKeyRecor
                      .content_length = order.form().size(),
                      .peer = outer.peer,
                      .secure = true,  // it crosses no network
-                     .id = outer.id};
+                     .id = outer.id,
+                     .on_behalf_of = caller};
   std::vector<std::string> lines{
       "x-amz-content-sha256: " + crypto::hex(crypto::sha256::of(order.form())),
       "content-length: " + std::to_string(order.form().size())};
@@ -122,11 +124,11 @@ coro::task<v1::AccessKeyRecord> root_key_of(jobs::context& work, std::string acc
 
 coro::task<void> pass_to_s3(jobs::context& work, AccountOrder order, std::string region,
                             http::acceptor entry, http::exchange_ptr exchange,
-                            shared_sealer secrets) {
+                            shared_sealer secrets, std::string caller) {
   try {
     const auto account = co_await account_named(work, order.tenant());
     const auto key = co_await root_key_of(work, account, secrets);
-    auto head = signed_request(order, key, region, exchange->request());
+    auto head = signed_request(order, key, region, exchange->request(), caller);
     log::info(
         "admin.acted_as_root",
         {{"account", account},
@@ -160,14 +162,14 @@ void act_as_root(const admin_call& call) {
   const auto secrets = call.options.roles.find<shared_sealer>("secret sealer");
   if (!entry || !router || !secrets)
     return refuse(call.exchange, 503, "this node does not serve S3");
-  call.system.spawn(
-      [order, entry, router, secrets, region = call.options.topology.options.region,
-       exchange = call.exchange](caf::stateful_actor<root_errand_state>* self) -> caf::behavior {
-        auto* work =
-            &self->state.work.emplace(self, jobs::cluster_access{router, admin_answer_timeout});
-        work->start(pass_to_s3(*work, order, region, entry, exchange, secrets));
-        return {[work](const errand_turn& turn) { work->take(turn); }};
-      });
+  call.system.spawn([order, entry, router, secrets, region = call.options.topology.options.region,
+                     exchange = call.exchange, caller = audit_name_of(call.caller)](
+                        caf::stateful_actor<root_errand_state>* self) -> caf::behavior {
+    auto* work =
+        &self->state.work.emplace(self, jobs::cluster_access{router, admin_answer_timeout});
+    work->start(pass_to_s3(*work, order, region, entry, exchange, secrets, caller));
+    return {[work](const errand_turn& turn) { work->take(turn); }};
+  });
 }
 
 }  // namespace dunlin::assembly

@@ -3,6 +3,7 @@
 #include "apps/admin/admin_http.hpp"
 #include "messages/error.hpp"
 #include "messages/piece.hpp"
+#include "runtime/audit/recorded_exchange.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -16,14 +17,22 @@ namespace {
 constexpr std::chrono::seconds porter_time{50};
 
 /// Who takes or restores a backup is told once, not for each piece.
-void log_beginning(const v1::PorterCall& call, const std::string& peer) {
+void log_beginning(const v1::PorterCall& call, const http::exchange_ptr& exchange) {
   if (call.commands().empty()) return;
+  const auto& peer = exchange->request().peer;
   const auto& first = call.commands(0).command();
-  if (first.moment().step() == v1::MomentCommand::BEGIN)
+  const auto& bucket = first.revival().bucket().name();
+  const auto begins = first.moment().step() == v1::MomentCommand::BEGIN;
+  if (!begins && !first.revival().has_bucket()) return;
+  if (begins)
     log::info("admin.backup_began", {{"peer", peer}});
-  if (first.revival().has_bucket())
-    log::info("admin.bucket_restored",
-              {{"peer", peer}, {"bucket", first.revival().bucket().name()}});
+  else
+    log::info("admin.bucket_restored", {{"peer", peer}, {"bucket", bucket}});
+  if (auto* record = audit::record_of(exchange)) {
+    record->kind = audit::category::change;
+    record->bucket = bucket;
+    record->details.emplace_back("action", begins ? "BACKUP" : "RESTORE");
+  }
 }
 
 }  // namespace
@@ -35,7 +44,7 @@ void serve_backup(caf::actor_system& system, const porter_actor& porter,
     v1::PorterCall call;
     if (!call.ParseFromString(body))
       return refuse(exchange, 400, "send a PorterCall of backup.proto");
-    log_beginning(call, exchange->request().peer);
+    log_beginning(call, exchange);
     system.spawn([porter, exchange, call = std::move(call)](caf::event_based_actor* self) mutable {
       self->request(porter, porter_time, std::move(call))
           .then(

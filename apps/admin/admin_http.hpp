@@ -12,6 +12,8 @@ namespace dunlin::assembly {
 inline constexpr std::size_t admin_body_bytes_max = 64u << 10;
 /// A route waits this long for an actor that answers from its own memory.
 inline constexpr std::chrono::seconds admin_answer_timeout{5};
+inline constexpr auto only_reads =
+    "this token only reads; the call needs FOLDER/admin-token, or a personal token that may change";
 
 void respond(const http::exchange_ptr& to, int status, const std::string& type, std::string body);
 void respond_json(const http::exchange_ptr& to, const std::string& body);

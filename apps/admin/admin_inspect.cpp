@@ -3,6 +3,7 @@
 #include "actors/inspector/named_actor.hpp"
 #include "actors/inspector/rights.hpp"
 #include "apps/admin/admin_http.hpp"
+#include "runtime/audit/recorded_exchange.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -25,8 +26,11 @@ void serve_inspection(caf::actor_system& system, const inspector_actor& inspecto
               {"token", may_change ? "admin" : "reading"},
               {"call", inspection::summary(wish)},
               {"allowed", allowed}});
-  if (!allowed)
-    return refuse(exchange, 403, "this token only reads; the call needs FOLDER/admin-token");
+  if (auto* record = audit::record_of(exchange)) {
+    if (needed != inspection::right::read) record->kind = audit::category::change;
+    record->details.emplace_back("call", inspection::summary(wish));
+  }
+  if (!allowed) return refuse(exchange, 403, only_reads);
   system.spawn([exchange, inspector, wish](caf::event_based_actor* self) {
     ask(
         self, inspector, inspection::ask_timeout + std::chrono::seconds{1}, wish,

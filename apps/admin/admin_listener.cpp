@@ -1,10 +1,11 @@
 #include "apps/admin/admin_listener.hpp"
 
-#include "apps/admin/admin.hpp"
+#include "apps/admin/routes.hpp"
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/version.hpp"
+#include "runtime/topology/admin_keys.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <unistd.h>
@@ -34,6 +35,22 @@ std::vector<std::string> sealing_key_names(const topology::cluster& of) {
   return names;
 }
 
+bool is_loopback_peer(const std::string& address) {
+  return address.starts_with("127.") || address.starts_with("[::1]") ||
+         address.starts_with("[::ffff:127.");
+}
+
+/// Passes on the calls that have used TLS, or that the topology file lets do without it.
+http::acceptor behind_tls_check(http::acceptor routes, const admin_options& admin, bool is_local) {
+  const auto set = admin.topology.options.sections.get<topology::admin_settings>();
+  return [=, routes = std::move(routes)](const http::exchange_ptr& exchange) {
+    const auto& request = exchange->request();
+    const auto allows_plain =
+        !set.require_tls && (set.insecure || is_local || is_loopback_peer(request.peer));
+    if (request.secure || allows_plain || !refuse_plain_call(admin, exchange)) routes(exchange);
+  };
+}
+
 }  // namespace
 
 result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, process_ports& ports,
@@ -50,6 +67,9 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   options.wildcard = true;  // the topology's rules have decided
   options.connections_max = 64;
   options.render_error = render_admin_error;
+  auto tls = sockets::bundle_server_context(ports.bundle);
+  if (!tls) return tls.error();
+  options.optional_tls = std::move(*tls);
   auto server = http::make_server(options, *ports.random, *ports.counts);
   if (!server) return server.error();
   admin_options admin;
@@ -78,9 +98,10 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   admin.nodes = [&running] { return running.nodes(); };
   admin.manager_of = [&running](const node_id& name) { return running.manager_of(name); };
   admin.join = [&running](const topology::node& joined) { return running.add_node(joined); };
-  const auto routes = admin_plane(system, *ports.counts, std::move(admin));
+  const auto routes = admin_plane(system, *ports.counts, admin);
   if (plane) *plane = routes;
-  auto done = (*server)->serve(routes);
+  auto done =
+      (*server)->serve(behind_tls_check(routes, admin, self.admin.loopback() && self.bind.empty()));
   if (!done) {
     log::error("node.admin_not_listening",
                {{"address", self.admin.text()}, {"reason", to_string(done.error())}});

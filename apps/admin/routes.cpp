@@ -2,6 +2,8 @@
 
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/proto_json.hpp"
+#include "messages/operators/rules.hpp"
+#include "runtime/audit/recorded_exchange.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 
@@ -26,12 +28,89 @@ bool bears(const http::request& request, const admin_options& options,
          });
 }
 
-bool bears_lesser_token(const admin_route& row, const http::request& request,
-                        const admin_options& options) {
-  if (row.token != admin_token::application) return bears(request, options, reading_token);
-  return bears(request, options, groups_token) ||
-         (row.method == "GET" && bears(request, options, reading_token));
+/// Returns the name of the shared token that admits the request, or nothing.
+std::string shared_token_of(const admin_route& row, const http::request& request,
+                            const admin_options& options) {
+  if (bears(request, options)) return "token:admin";
+  const auto is_for_groups = row.token == admin_token::application;
+  if (is_for_groups && bears(request, options, groups_token)) return "token:application";
+  if ((!is_for_groups || row.method == "GET") && bears(request, options, reading_token))
+    return "token:reading";
+  return {};
 }
+
+std::string path_of(const http::request& request) {
+  return request.target.substr(0, request.target.find('?'));
+}
+
+/// The node's own questions, for health checks and the console's overview, have no peer.
+http::exchange_ptr with_record(const admin_options& options, const admin_route& row,
+                               const http::exchange_ptr& exchange) {
+  const auto& request = exchange->request();
+  if (row.token == admin_token::none || (request.peer.empty() && row.method == "GET"))
+    return exchange;
+  audit::record begun{.kind = audit::category::read,
+                      .service = "admin",
+                      .operation = fmt::format("{} {}", row.method, row.path)};
+  if (auto path = path_of(request); path.size() > row.path.size())
+    begun.details.emplace_back("path", std::move(path));
+  return audit::recorded(exchange,
+                         options.roles.find<std::shared_ptr<audit::sink>>(audit::sink_name), begun);
+}
+
+/// A call whose route is known.
+struct routed_call {
+  caf::actor_system& system;
+  metrics& counts;
+  std::shared_ptr<const admin_options> options;
+  const admin_route& row;
+  http::exchange_ptr exchange;
+
+  bool needs_change() const {
+    return row.token == admin_token::admin ||
+           (row.token == admin_token::application && row.method != "GET");
+  }
+
+  void serve(const operators::Caller& caller) const {
+    const auto is_plain = row.style == route_style::plain;
+    if (row.token == admin_token::admin && (is_plain || !caller.may_change()) &&
+        !admit_change(exchange, caller.may_change()))
+      return;
+    const auto handle = [at = *this, caller](const std::string& body) {
+      if (auto* record = audit::record_of(at.exchange)) audit::describe_order(*record, body);
+      at.row.handle({at.system, at.counts, *at.options, at.exchange,
+                     path_of(at.exchange->request()), body, caller.may_change(), caller});
+    };
+    if (is_plain && row.method != "GET") return read_body(exchange, handle);
+    handle({});
+  }
+
+  void serve_personal_token() const {
+    const operators::claim given{.token = bearer_of(exchange->request()),
+                                 .wants_change = row.method != "GET" || needs_change()};
+    authenticate(system, options->roles, given, [at = *this](const operators::verdict& said) {
+      if (!admit_caller(at.exchange, said, at.needs_change())) return;
+      if (at.needs_change() && !said.caller.may_change())
+        admit_change(at.exchange, false);
+      else
+        at.serve(said.caller);
+    });
+  }
+
+  void serve_shared_token() const {
+    const auto& request = exchange->request();
+    const auto name = shared_token_of(row, request, *options);
+    if (name.empty())
+      return refuse(exchange, 401,
+                    row.token == admin_token::application
+                        ? "send what `dunlin members token` prints as a bearer token"
+                        : "send the token of FOLDER/admin-token as a bearer token");
+    auto caller = vouched_caller(request);
+    caller.set_may_change(name == "token:admin");
+    if (auto* record = audit::record_of(exchange)) record->caller = name;
+    if (admit_caller(exchange, {.caller = caller}, false)) serve(caller);
+  }
+};
 
 }  // namespace
 
@@ -43,15 +122,25 @@ const admin_route* find_route(const std::string& method, const std::string& path
   return nullptr;
 }
 
+bool refuse_plain_call(const admin_options& options, const http::exchange_ptr& exchange) {
+  const auto* row = find_route(exchange->request().method, path_of(exchange->request()));
+  if (!row || row->token == admin_token::none) return false;
+  refuse(with_record(options, *row, exchange), 403,
+         "this admin port needs TLS: use https, with the cluster's CA and the node's name");
+  return true;
+}
+
 bool admit_change(const http::exchange_ptr& exchange, bool may_change) {
   const auto& request = exchange->request();
+  auto* record = audit::record_of(exchange);
+  if (record) record->kind = audit::category::change;
   log::write(may_change ? log::level::info : log::level::warn, "admin.called",
              {{"peer", request.peer},
               {"token", may_change ? "admin" : "reading"},
-              {"call", request.method + " " + request.target.substr(0, request.target.find('?'))},
+              {"caller", record ? record->caller : ""},
+              {"call", request.method + " " + path_of(request)},
               {"allowed", may_change}});
-  if (!may_change)
-    refuse(exchange, 403, "this token only reads; the call needs FOLDER/admin-token");
+  if (!may_change) refuse(exchange, 403, only_reads);
   return may_change;
 }
 
@@ -59,26 +148,13 @@ void dispatch(caf::actor_system& system, metrics& counts,
               const std::shared_ptr<const admin_options>& options,
               const http::exchange_ptr& exchange) {
   const auto& request = exchange->request();
-  const auto path = request.target.substr(0, request.target.find('?'));
-  const auto* row = find_route(request.method, path);
+  const auto* row = find_route(request.method, path_of(request));
   if (!row && request.method == "GET") return refuse(exchange, 404, "no such path");
   if (!row) return refuse(exchange, 405, "this path does not take that method");
-  const auto may_change = bears(request, *options);
-  if (row->token != admin_token::none && !may_change &&
-      !bears_lesser_token(*row, request, *options))
-    return refuse(exchange, 401,
-                  row->token == admin_token::application
-                      ? "send what `dunlin members token` prints as a bearer token"
-                      : "send the token of FOLDER/admin-token as a bearer token");
-  const auto is_plain = row->style == route_style::plain;
-  if (row->token == admin_token::admin && (is_plain || !may_change) &&
-      !admit_change(exchange, may_change))
-    return;
-  const auto handle = [=, &system, &counts](const std::string& body) {
-    row->handle({system, counts, *options, exchange, path, body, may_change});
-  };
-  if (is_plain && request.method != "GET") return read_body(exchange, handle);
-  handle({});
+  const routed_call call{system, counts, options, *row, with_record(*options, *row, exchange)};
+  if (row->token == admin_token::none) return call.serve({});
+  if (operators::is_personal_token(bearer_of(request))) return call.serve_personal_token();
+  call.serve_shared_token();
 }
 
 std::string describe_routes() {

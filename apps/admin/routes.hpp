@@ -3,6 +3,7 @@
 #pragma once
 
 #include "apps/admin/admin.hpp"
+#include "apps/admin/admin_caller.hpp"
 #include "apps/admin/admin_http.hpp"
 #include "messages/error.hpp"
 #include "runtime/ask.hpp"
@@ -31,7 +32,8 @@ struct admin_call {
   const admin_options& options;
   http::exchange_ptr exchange;
   std::string path, body;
-  bool may_change;  ///< the caller has the admin token
+  bool may_change;  ///< the caller has the admin token, or a personal token with that right
+  operators::Caller caller{};
 };
 
 struct admin_route {
@@ -61,7 +63,11 @@ void dispatch(caf::actor_system& system, metrics& counts,
               const std::shared_ptr<const admin_options>& options,
               const http::exchange_ptr& exchange);
 
-/// Logs a call that needs the admin token. Answers 403 and returns false if the caller lacks it.
+/// Answers 403 to a call that has come without TLS, unless its route needs no token.
+bool refuse_plain_call(const admin_options& options, const http::exchange_ptr& exchange);
+
+/// Logs a call that needs the right to change. Answers 403 and returns false if the caller lacks
+/// it.
 bool admit_change(const http::exchange_ptr& exchange, bool may_change);
 
 /// Returns the table of docs/admin-api.md.

@@ -8,6 +8,7 @@
 #include "apps/assembly/node_files.hpp"
 #include "apps/assembly/node_folder.hpp"
 #include "apps/assembly/node_keys.hpp"
+#include "apps/assembly/node_operators.hpp"
 #include "apps/assembly/node_replication.hpp"
 #include "apps/assembly/node_rest.hpp"
 #include "apps/assembly/node_sealing.hpp"
@@ -389,6 +390,7 @@ std::vector<role_description>& all_roles() {
       {.name = "nfs", .start = keep_nfs_gateway, .listen = {listen_for_nfs}},
       {.name = "scrub manager", .start = keep_scrub_manager},
       {.name = "disk watcher", .needs_layout = false, .start = keep_disk_watcher},
+      {.name = "operators", .start = keep_registrar},
       {.name = "size manager", .start = keep_size_manager, .on_map = {wake_size_manager}},
       // The manager stays last, because it watches the actors of all roles before it.
       {.name = "manager",

@@ -13,4 +13,4 @@ add_custom_command(OUTPUT assets.cpp DEPENDS installed ${web_files} VERBATIM COM
 dunlin_library(console_assets LEAN COLD SOURCES ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp)
 
 dunlin_library(console NODE COLD GROUP console SOURCES browser.cpp console.cpp lab.cpp overview.cpp pass.cpp relay.cpp reporter.cpp sign_in.cpp
-  LINK dunlin::jobs dunlin::admin dunlin::cluster_view dunlin::console_assets dunlin::console_protocol dunlin::console_tickets dunlin::scenario)
+  LINK dunlin::s3_gateway dunlin::jobs dunlin::admin dunlin::cluster_view dunlin::console_assets dunlin::console_protocol dunlin::console_tickets dunlin::scenario)

@@ -7,6 +7,7 @@
 #include "apps/console/overview.hpp"
 #include "apps/console/pass.hpp"
 #include "apps/console/sign_in.hpp"
+#include "runtime/audit/recorded_exchange.hpp"
 #include "runtime/links/links.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/topology/values.hpp"
@@ -29,6 +30,7 @@ struct site {
   http::acceptor s3;
   reporter nodes;
   std::shared_ptr<sign_in> entrance;
+  const wall_clock& clock;
 
   bool takes_operators() const {
     return of.options.console.operators ||
@@ -64,7 +66,8 @@ struct site {
     if (!admit_browser(exchange, names)) return;
     const auto path = request.target.substr(0, request.target.find('?'));
     if (path.starts_with("/api/")) return serve_operator(exchange, path.substr(4));
-    if (request.method == "POST" && path == "/pass") return pass(exchange, s3);
+    if (request.method == "POST" && path == "/pass")
+      return request.find("Pass-Scope") ? serve_operator(exchange, path) : pass(exchange, s3);
     if (request.method != "GET") return refuse(exchange, 405, "this path takes only GET");
     if (path == "/site")
       return respond_json(
@@ -78,14 +81,43 @@ struct site {
     serve_asset(exchange, path, provider_origins());
   }
 
-  void serve_operator(const http::exchange_ptr& exchange, const std::string& path) const {
-    const auto& request = exchange->request();
+  void serve_operator(const http::exchange_ptr& plain, const std::string& path) const {
+    const auto& request = plain->request();
+    const auto exchange =
+        audit::recorded(plain, running.find<std::shared_ptr<audit::sink>>(audit::sink_name),
+                        {.kind = audit::category::read,
+                         .service = "console",
+                         .operation = request.method + (path == "/pass" ? " " : " /api") + path});
     if (!takes_operators())
       return refuse(exchange, 403, "Operators cannot sign in here. Set console.operators = true.");
     if (request.method == "POST" && path == "/session") return entrance->serve(exchange);
-    const auto given = entrance->ticket_of(request);
-    if (!given) return refuse(exchange, 401, "The session has ended. Sign in again.");
-    if (path.starts_with("/node/")) return call_node(exchange, path.substr(6), *given);
+    entrance->with_caller(exchange, request.method != "GET",
+                          [this, exchange, path](const operators::Caller& caller) {
+                            serve_caller(exchange, path, caller);
+                          });
+  }
+
+  void act_as_root(const http::exchange_ptr& exchange, const std::string& path,
+                   const operators::Caller& caller) const {
+    if (!caller.may_change()) return refuse(exchange, 403, assembly::only_reads);
+    const auto keys = assembly::read_credentials(of);
+    if (!keys) return refuse(exchange, 503, "This node cannot read the root user's keys.");
+    const root_grant grant{*keys, assembly::audit_name_of(caller), clock.now_ms()};
+    if (path == "/pass") return pass(audit::unrecorded(exchange), s3, grant);
+    assembly::read_body(exchange, [this, exchange, grant](const std::string& body) {
+      sign_link(exchange, body, grant, of.options.region);
+    });
+  }
+
+  /// A call that goes on to S3 or to a node's admin API is recorded there.
+  void serve_caller(const http::exchange_ptr& exchange, const std::string& path,
+                    const operators::Caller& caller) const {
+    const auto& request = exchange->request();
+    if (auto* record = audit::record_of(exchange)) record->caller = assembly::audit_name_of(caller);
+    if (path.starts_with("/node/"))
+      return call_node(audit::unrecorded(exchange), path.substr(6), caller);
+    if (request.method == "POST" && (path == "/pass" || path == "/link"))
+      return act_as_root(exchange, path, caller);
     if (request.method == "GET" && path == "/cluster") return show_cluster(exchange);
     if (request.method != "GET" || !path.starts_with("/all/") || !is_gathered(path.substr(4)))
       return refuse(exchange, 404, "no such path");
@@ -102,12 +134,16 @@ struct site {
   }
 
   void call_node(const http::exchange_ptr& exchange, const std::string& node_and_path,
-                 const ticket& given) const {
+                 const operators::Caller& caller) const {
     const auto node = node_and_path.substr(0, node_and_path.find('/'));
     AdminCall wish;
     wish.set_method(exchange->request().method);
     wish.set_path(node_and_path.substr(node.size()));
-    wish.set_may_change(given.may_change);
+    wish.set_may_change(caller.may_change());
+    wish.set_operator_name(caller.name());
+    wish.set_generation(caller.generation());
+    wish.set_token_id(caller.token_id());
+    wish.set_request_id(exchange->request().id);
     wish.set_peer(exchange->request().peer);
     assembly::read_body(exchange, [=, call = nodes.call](const std::string& body) mutable {
       wish.set_body(body);
@@ -154,7 +190,9 @@ result<std::unique_ptr<http::server>> start(caf::actor_system& system,
   };
   return listen(ports, {of, self, running, running.find<http::acceptor>("s3 entry"),
                         spawn_reporter(system, running, relay_at),
-                        std::make_shared<sign_in>(of, self.name, tokens, *ports.clock)});
+                        std::make_shared<sign_in>(system, running.roles(), of, self.name, tokens,
+                                                  *ports.clock),
+                        *ports.clock});
 }
 
 }  // namespace dunlin::console

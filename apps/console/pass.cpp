@@ -1,8 +1,13 @@
 #include "apps/console/pass.hpp"
 
+#include "actors/s3_gateway/error.hpp"
+#include "actors/s3_gateway/sigv4.hpp"
 #include "apps/admin/admin_http.hpp"
+#include "runtime/audit/recorded_exchange.hpp"
+#include "runtime/s3_client/signature.hpp"
 
 #include <boost/algorithm/string/case_conv.hpp>
+#include <boost/json.hpp>
 
 #include <algorithm>
 #include <set>
@@ -85,11 +90,61 @@ std::optional<http::request> unwrap(const http::request& outer) {
   return inner;
 }
 
+/// The page has put the target into the canonical form, as it does for its own signatures.
+bool sign_as_root(http::request& inner, const http::request& outer, const root_grant& grant) {
+  const auto* scope = outer.find("Pass-Scope");
+  const auto slash = scope ? scope->find('/') : std::string::npos;
+  const auto host = *inner.find("host");
+  if (slash == std::string::npos || host.find_first_of("/?") != std::string::npos ||
+      !inner.find("x-amz-content-sha256") || inner.find("authorization") ||
+      inner.find("x-amz-date"))
+    return false;
+  std::vector<std::string> lines;
+  for (const auto& [name, value] : inner.headers)
+    if (may_pass(name) && name != "host") lines.push_back(name + ": " + value);
+  const s3_client::signer root{grant.keys.access_key, grant.keys.secret_key,
+                               scope->substr(0, slash), scope->substr(slash + 1)};
+  s3_client::add_signature(
+      {.method = inner.method, .url = "http://" + host + inner.target, .signed_by = &root},
+      grant.now_ms / 1000, lines);
+  for (const auto& line : lines)
+    if (const auto name = line.substr(0, line.find(':')); !inner.find(name))
+      inner.headers.push_back({name, line.substr(name.size() + 2)});
+  inner.on_behalf_of = grant.caller;
+  return true;
+}
+
 }  // namespace
 
-void pass(const http::exchange_ptr& outer, const http::acceptor& s3) {
+void sign_link(const http::exchange_ptr& exchange, const std::string& body, const root_grant& grant,
+               const std::string& region) try {
+  const auto wish = boost::json::parse(body);
+  const http::request link{
+      "GET",
+      std::string(wish.at("target").as_string()) + "&X-Amz-Signature=" + std::string(64, '0'),
+      {{"host", std::string(wish.at("host").as_string())}}};
+  const auto where = s3::parse_target(link.target);
+  const auto claimed = s3::read_url_claim(link, where, region.c_str(), grant.now_ms);
+  if (where.key.empty()) return assembly::refuse(exchange, 400, "a link must name an object");
+  if (auto* record = audit::record_of(exchange)) {
+    record->kind = audit::category::change;
+    record->bucket = where.bucket;
+    record->key = where.key;
+  }
+  const auto signature = s3::signature_of(link, where, claimed, grant.keys.secret_key);
+  assembly::respond_json(exchange,
+                         boost::json::serialize(boost::json::object{{"signature", signature}}));
+} catch (const s3::failure& why) {
+  assembly::refuse(exchange, 400, "the link cannot be signed: " + why.message);
+} catch (const std::exception&) {
+  assembly::refuse(exchange, 400, "send JSON with the link's host and target");
+}
+
+void pass(const http::exchange_ptr& outer, const http::acceptor& s3,
+          const std::optional<root_grant>& grant) {
   auto inner = unwrap(outer->request());
-  if (!inner) return assembly::refuse(outer, 400, "the Pass headers do not describe a request");
+  if (!inner || (grant && !sign_as_root(*inner, outer->request(), *grant)))
+    return assembly::refuse(outer, 400, "the Pass headers do not describe a request");
   if (!s3) return assembly::refuse(outer, 503, "this node has not joined the cluster yet");
   s3(std::make_shared<passed_exchange>(outer, std::move(*inner)));
 }

@@ -39,6 +39,13 @@ relay_shell::behavior_type relay(relay_shell::pointer self, const http::acceptor
                            {{"Authorization", "Bearer " + token}},
                            call.body().size(),
                            call.peer()};
+        head.id = call.request_id();
+        operators::Caller caller;
+        caller.set_name(call.operator_name());
+        caller.set_may_change(call.may_change());
+        caller.set_generation(call.generation());
+        caller.set_token_id(call.token_id());
+        assembly::vouch_for(caller, head);
         auto promise = self->make_response_promise<AdminAnswer>();
         const auto done = [me = relay_shell(self), promise](int status, const std::string& body) {
           caf::anon_send(

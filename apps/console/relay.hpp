@@ -1,5 +1,5 @@
 /// RELAY: one on each node. It runs the calls of any node's console on the local admin API, with
-/// the operator's own token. Admin addresses can therefore stay on loopback.
+/// the operator's name and right. Admin addresses can therefore stay on loopback.
 #pragma once
 
 #include "apps/assembly/admin_tokens.hpp"

@@ -2,30 +2,21 @@
 
 #include "apps/admin/admin_http.hpp"
 #include "apps/assembly/cluster_files.hpp"
+#include "messages/operators/rules.hpp"
+#include "runtime/audit/recorded_exchange.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 
-#include <fmt/chrono.h>
 #include <boost/json.hpp>
 
 namespace dunlin::console {
 
-static std::string bearer_of(const http::request& request) {
-  constexpr std::string_view scheme = "Bearer ";
-  const auto* given = request.find("Authorization");
-  return given && given->starts_with(scheme) ? given->substr(scheme.size()) : "";
-}
-
-/// The page gets the root user's signing keys for the days of its ticket, but not the secret.
-static boost::json::value root_signer(const topology::cluster& of, std::int64_t now_ms) {
+/// The page learns only the id of the root user's key, because the node signs for it.
+static boost::json::value root_signer(const topology::cluster& of) {
   const auto root = assembly::read_credentials(of);
   if (!root) return nullptr;
-  boost::json::object days;
-  for (const auto ms : {now_ms, now_ms + ticket_life_ms}) {
-    const auto day = fmt::format("{:%Y%m%d}", fmt::gmtime(static_cast<std::time_t>(ms / 1000)));
-    days[day] = crypto::hex(crypto::hmac_sha256("AWS4" + root->secret_key, day));
-  }
-  return boost::json::object{{"accessKey", root->access_key}, {"days", days}};
+  return boost::json::object{
+      {"accessKey", root->access_key}, {"days", boost::json::object()}, {"byNode", true}};
 }
 
 std::optional<bool> sign_in::judge(const std::string& secret, const std::string& token) {
@@ -44,27 +35,83 @@ std::optional<bool> sign_in::judge(const std::string& secret, const std::string&
   return code->may_change;
 }
 
-void sign_in::serve(const http::exchange_ptr& exchange) {
-  for (const auto& token : tokens_()) {
-    const auto may_change = judge(bearer_of(exchange->request()), token);
-    if (!may_change) continue;
-    log::info("console.signed_in",
-              {{"peer", exchange->request().peer}, {"token", *may_change ? "admin" : "reading"}});
-    const auto now_ms = clock_.now_ms();
-    // A ticket ends with the token that has bought it.
-    const boost::json::object session{
-        {"ticket", seal({*may_change, now_ms + ticket_life_ms}, token)},
-        {"mayChange", *may_change},
-        {"signer", *may_change ? root_signer(cluster_, now_ms) : nullptr}};
-    return assembly::respond_json(exchange, boost::json::serialize(session));
+boost::json::object sign_in::open_session(const operators::Caller& of,
+                                          const std::string& token) const {
+  const ticket granted{of.may_change(), clock_.now_ms() + ticket_life_ms,
+                       of.name().empty() ? "" : of.SerializeAsString()};
+  boost::json::object session{{"ticket", seal(granted, token)},
+                              {"mayChange", of.may_change()},
+                              {"signer", of.may_change() ? root_signer(cluster_) : nullptr}};
+  if (!of.name().empty()) session["name"] = of.name();
+  return session;
+}
+
+void sign_in::grant(const http::exchange_ptr& exchange, const operators::Caller& to,
+                    const std::string& token) const {
+  log::info("console.signed_in", {{"peer", exchange->request().peer},
+                                  {"token", to.may_change() ? "admin" : "reading"},
+                                  {"caller", assembly::audit_name_of(to)}});
+  if (auto* record = audit::record_of(exchange)) {
+    record->kind = audit::category::change;
+    record->caller = assembly::audit_name_of(to);
   }
+  assembly::respond_json(exchange, boost::json::serialize(open_session(to, token)));
+}
+
+/// Every call is checked again, so a session may begin with a right that needs a quorum.
+static operators::Caller with_full_right(const operators::verdict& said) {
+  auto caller = said.caller;
+  caller.set_may_change(caller.may_change() || said.is_limited);
+  return caller;
+}
+
+void sign_in::serve(const http::exchange_ptr& exchange) {
+  const auto secret = assembly::bearer_of(exchange->request());
+  if (operators::is_personal_token(secret))
+    return assembly::authenticate(system_, roles_, {.token = secret},
+                                  [this, exchange](const operators::verdict& said) {
+                                    if (assembly::admit_caller(exchange, said, false))
+                                      grant(exchange, with_full_right(said), tokens_().front());
+                                  });
+  for (const auto& token : tokens_())
+    if (const auto may_change = judge(secret, token)) {
+      operators::Caller holder;
+      holder.set_may_change(*may_change);
+      return grant(exchange, holder, token);  // a ticket ends with the token that has bought it
+    }
   assembly::refuse(
       exchange, 401,
       "The token is wrong, or the link is used or has expired. Run dunlin console for a new link.");
 }
 
-std::optional<ticket> sign_in::ticket_of(const http::request& request) const {
-  return unseal(bearer_of(request), tokens_(), clock_.now_ms());
+void sign_in::admit(std::string name, std::string source, bool may_change,
+                    std::function<void(admission)> done) const {
+  if (!operators::is_valid_name(name))
+    return done({403, "An operator's name must have 1 to 128 bytes, and no control characters."});
+  operators::claim given;
+  given.signed_in.set_name(std::move(name));
+  given.signed_in.set_source(std::move(source));
+  given.signed_in.set_may_change(may_change);
+  assembly::authenticate(
+      system_, roles_, given, [this, done = std::move(done)](const operators::verdict& said) {
+        if (!said.refusal.empty()) return done({said.for_now ? 503 : 403, said.refusal});
+        done({.session = open_session(with_full_right(said), tokens_().front())});
+      });
+}
+
+void sign_in::with_caller(const http::exchange_ptr& exchange, bool wants_change,
+                          std::function<void(const operators::Caller&)> then) const {
+  const auto given = unseal(assembly::bearer_of(exchange->request()), tokens_(), clock_.now_ms());
+  operators::claim claimed{.wants_change = wants_change};
+  if (!given || !claimed.ticket.ParseFromString(given->caller))
+    return assembly::refuse(exchange, 401, "The session has ended. Sign in again.");
+  claimed.ticket.set_may_change(given->may_change);
+  if (claimed.ticket.name().empty()) return then(claimed.ticket);
+  assembly::authenticate(system_, roles_, claimed,
+                         [=, then = std::move(then)](const operators::verdict& said) {
+                           if (assembly::admit_caller(exchange, said, wants_change))
+                             then(said.caller);
+                         });
 }
 
 }  // namespace dunlin::console

@@ -1,5 +1,5 @@
-/// TICKETS: an operator's right and its end, sealed with the admin token. Any node checks one
-/// without a quorum, and a new admin token ends them all. Pure.
+/// TICKETS: an operator's right and its end, sealed with the admin token, so that a new admin token
+/// ends them all. A named operator's ticket also counts only while the registrar accepts it. Pure.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +14,7 @@ inline constexpr std::int64_t code_life_ms = 300'000, ticket_life_ms = 28'800'00
 struct ticket {
   bool may_change = false;
   std::int64_t end_ms = 0;
+  std::string caller{};  ///< a serialized operators::Caller; empty: a shared token has bought it
 };
 
 /// With a node's name it is the code of a sign-in link, which only that node accepts.

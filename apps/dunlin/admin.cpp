@@ -98,7 +98,7 @@ int show(const admin_words& words) {
 balance_change_answer tell_one(const target& to, const std::string& body) {
   balance_change_answer last;
   for (const auto& node : to.cluster.nodes) {
-    last = change_balance(node, to.token, 15s, body);
+    last = change_balance(to.cluster, node, to.token, 15s, body);
     if (last.status || last.error.empty()) return last;
     // A node that answered has said no; one that did not may be down.
     const auto unheard = last.error == to_string(ec::unavailable) ||

@@ -4,6 +4,7 @@
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/poll.hpp"
 #include "apps/dunlin/worlds.hpp"
+#include "messages/operators/rules.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -21,8 +22,8 @@ static int print_console_link(const std::string& file, const std::string& node, 
         R"(there is no console: give an access node an address such as console = "127.0.0.1:7118", and restart it)");
   const auto token = load_token(*cluster, file);
   if (!token) return failed;
-  if (assembly::is_reading_token(*token))
-    return complain("a link needs the admin token; paste the reading token at " +
+  if (assembly::is_reading_token(*token) || operators::is_personal_token(*token))
+    return complain("a link needs the admin token; paste your token at " +
                     console_url(*cluster, cluster->nodes.front()));
   const auto answers = ask_topology(*cluster, *token, std::chrono::seconds(1));
   for (std::size_t i = 0; i < answers.size(); ++i) {

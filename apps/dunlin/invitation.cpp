@@ -6,6 +6,7 @@
 #include "runtime/crypto/pem_files.hpp"
 #include "runtime/crypto/renewal.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/topology/admin_keys.hpp"
 #include "runtime/topology/describe.hpp"
 
 #include <fmt/format.h>
@@ -78,7 +79,7 @@ private:
              (self_.name.empty() || self_.name == one.name);
     });
     if (former == nodes_.end()) return false;
-    topology::cluster alone;
+    auto alone = line_.of;
     alone.nodes = {*former};
     if (ask_topology(alone, line_.token, std::chrono::seconds(3)).front().status) return false;
     self_.name = former->name;
@@ -122,6 +123,10 @@ std::string invitation_to(const topology::cluster& of) {
   const auto settings = topology::described(of.options);
   for (const auto* key : invited_settings)
     told.settings[key] = settings.at(key);
+  told.settings["admin.insecure"] =
+      of.options.sections.get<topology::admin_settings>().insecure ? "true" : "false";
+  const auto requires_tls = settings.find("admin.require_tls");
+  if (requires_tls != settings.end()) told.settings.insert(*requires_tls);
   boost::json::object files;
   for (const auto* name : invited_files) {
     const auto path = of.options.folder + "/" + name;
@@ -170,6 +175,12 @@ membership ask_to_join(const invitation& given, topology::node self) {
         "this machine has several addresses");
   steward_line line;
   line.of.nodes = given.cluster.peers;
+  // An invitation of a release before 20 lacks the key, and its cluster serves only plain HTTP.
+  auto told = given.cluster.settings;
+  line.of.options.sections.edit<topology::admin_settings>() = {
+      .insecure = told["admin.insecure"] != "false",
+      .require_tls = told["admin.require_tls"] == "true",
+      .authority = given.files.at("tls/ca/certificate.pem")};
   line.token = boost::trim_copy(given.files.at("admin-token"));
   for (std::string shown;; std::this_thread::sleep_for(std::chrono::milliseconds(250))) {
     join_attempt attempt(line, self);

@@ -4,6 +4,7 @@
 #include "apps/dunlin/kept_layout.hpp"
 #include "apps/dunlin/own_cluster.hpp"
 #include "apps/dunlin/poll.hpp"
+#include "messages/operators/rules.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/text.hpp"
 
@@ -112,6 +113,12 @@ std::optional<std::string> load_token(const topology::cluster& of, const std::st
                         token.error() == ec::damaged ? "it must hold the token on one line"
                                                      : to_string(token.error())));
   return {};
+}
+
+bool expect_shared_token(const std::string& token) {
+  if (!operators::is_personal_token(token)) return true;
+  complain("this command needs the admin token, but DUNLIN_TOKEN holds a personal token");
+  return false;
 }
 
 /// A node removes its founding mark only on its own machine. A copy that is left here would make

@@ -33,6 +33,8 @@ std::optional<topology::cluster> narrowed(topology::cluster of, const std::strin
 /// DUNLIN_TOKEN, else the admin token of a cluster that was up once; or none, with the reason told
 /// on stderr.
 std::optional<std::string> load_token(const topology::cluster& of, const std::string& file);
+/// Complains about a personal token, from which no other token can be derived.
+bool expect_shared_token(const std::string& token);
 
 /// "dunlin: …" on stderr; returns `failed`.
 int complain(std::string_view sentence);

@@ -115,6 +115,7 @@ void add_member_token(CLI::App& members, action& chosen) {
       members.add_subcommand("token", "Print the token with which applications register.");
   auto file = file_argument(*command);
   const auto print = [](const daemons& at) {
+    if (!expect_shared_token(at.token)) return failed;
     std::cout << assembly::groups_token(at.token) << "\n";
     return done;
   };

@@ -1,11 +1,11 @@
 #include "apps/dunlin/poll.hpp"
 
+#include "apps/assembly/admin_client.hpp"
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/proto_json.hpp"
 #include "apps/dunlin/hold.hpp"
 #include "apps/dunlin/launch.hpp"
 #include "runtime/http/client.hpp"
-#include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
 #include <boost/json.hpp>
@@ -22,7 +22,7 @@ using parser = result<Status> (*)(std::string_view json);
 
 /// Why a node did not do what it was asked for.
 std::string reason_of(const http::answer& said) {
-  if (said.status == 401)
+  if (said.status == 401 && said.body.find("personal token") == std::string::npos)
     return "it refuses our admin token: check DUNLIN_TOKEN, and that the admin-token file belongs "
            "to this cluster";
   boost::system::error_code error;
@@ -44,11 +44,10 @@ result<jobs::JobReport> parse_job_report(std::string_view json) {
 }
 
 template <class Status>
-answer_of<Status> ask(const topology::node& node, const http::call& call, parser<Status> parse) {
-  auto where = node.admin;
-  if (topology::wildcard(where)) where.host = "127.0.0.1";
-  const auto answer = http::send({where.host, where.port}, call);
-  if (!answer) return {{}, std::string(to_string(answer.error()))};
+answer_of<Status> ask(const assembly::admin_client& client, const topology::node& node,
+                      const http::call& call, parser<Status> parse) {
+  const auto answer = client.send(node, call);
+  if (!answer) return {{}, client.explain(answer.error())};
   if (answer->status != 200) return {{}, reason_of(*answer), answer->status};
   auto status = parse(answer->body);
   if (!status) return {{}, "its answer is not a Dunlin status: is something else listening there?"};
@@ -69,10 +68,11 @@ http::call call_of(const std::string& path, const std::string& token,
 template <class Status>
 std::vector<answer_of<Status>> ask_all(const topology::cluster& of, const http::call& call,
                                        parser<Status> parse) {
+  const assembly::admin_client client(of);
   std::vector<std::future<answer_of<Status>>> asked;
   for (const auto& node : of.nodes)
-    asked.push_back(
-        std::async(std::launch::async, [&, parse] { return ask<Status>(node, call, parse); }));
+    asked.push_back(std::async(std::launch::async,
+                               [&, parse] { return ask<Status>(client, node, call, parse); }));
   std::vector<answer_of<Status>> answers;
   for (auto& one : asked)
     answers.push_back(one.get());
@@ -122,12 +122,14 @@ std::vector<balance_answer> ask_balance(const topology::cluster& of, const std::
                                            assembly::parse_balance_status);
 }
 
-balance_change_answer change_balance(const topology::node& through, const std::string& token,
-                                     std::chrono::milliseconds timeout, const std::string& body) {
+balance_change_answer change_balance(const topology::cluster& of, const topology::node& through,
+                                     const std::string& token, std::chrono::milliseconds timeout,
+                                     const std::string& body) {
   auto call = call_of("/balance", token, timeout);
   call.method = "POST";
   call.body = body;
-  return ask<assembly::balance_change_status>(through, call, assembly::parse_balance_change_status);
+  return ask<assembly::balance_change_status>(assembly::admin_client(of), through, call,
+                                              assembly::parse_balance_change_status);
 }
 
 quota_answer ask_quota(const topology::cluster& of, const std::string& token,
@@ -135,9 +137,10 @@ quota_answer ask_quota(const topology::cluster& of, const std::string& token,
   auto call = call_of("/quota", token, timeout);
   call.method = "POST";
   call.body = assembly::to_json(wish);
+  const assembly::admin_client client(of);
   quota_answer last;
   for (const auto& node : of.nodes) {
-    last = ask<assembly::quota_status>(node, call, assembly::parse_quota_status);
+    last = ask<assembly::quota_status>(client, node, call, assembly::parse_quota_status);
     if (last.status || last.refused == 404 || last.refused == 501) break;
     last.error = fmt::format("no node accepted the request; {}: {}", node.name,
                              last.refused == 405 ? "its release has no quotas" : last.error);
@@ -169,14 +172,13 @@ std::vector<answer_of<jobs::JobReport>> ask_jobs(const topology::cluster& of,
 
 std::string ask_any(const topology::cluster& of, const http::call& call,
                     google::protobuf::Message& into) {
+  const assembly::admin_client client(of);
   std::string last;
   for (const auto& node : of.nodes) {
-    auto where = node.admin;
-    if (topology::wildcard(where)) where.host = "127.0.0.1";
-    const auto answer = http::send({where.host, where.port}, call);
+    const auto answer = client.send(node, call);
     last = fmt::format("no node answers; {}: ", node.name);
     if (!answer) {
-      last += to_string(answer.error());
+      last += client.explain(answer.error());
       continue;
     }
     if (answer->status == 405 || (answer->status == 404 && reason_of(*answer) == "no such path")) {

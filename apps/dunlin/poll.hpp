@@ -53,8 +53,9 @@ std::vector<balance_answer> ask_balance(const topology::cluster& of, const std::
                                         std::chrono::milliseconds timeout);
 
 /// New settings of balancing for the cluster, told to one node: the body of POST /balance.
-balance_change_answer change_balance(const topology::node& through, const std::string& token,
-                                     std::chrono::milliseconds timeout, const std::string& body);
+balance_change_answer change_balance(const topology::cluster& of, const topology::node& through,
+                                     const std::string& token, std::chrono::milliseconds timeout,
+                                     const std::string& body);
 
 /// Through the first node that can be reached, and is of a release with quotas.
 quota_answer ask_quota(const topology::cluster& of, const std::string& token,

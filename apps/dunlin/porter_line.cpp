@@ -1,4 +1,5 @@
 // How the process that takes or restores a backup reaches porters: over the admin plane.
+#include "apps/assembly/admin_client.hpp"
 #include "apps/dunlin/archive_access.hpp"
 #include "apps/dunlin/poll.hpp"
 #include "apps/dunlin/rollout.hpp"
@@ -32,28 +33,34 @@ void interrupt(int signal) {
 
 class porter_line final : public backup::surroundings {
 public:
-  porter_line(std::vector<std::string> urls, std::string token, std::size_t jobs)
-      : urls_{std::move(urls)}, token_{std::move(token)}, jobs_{jobs} {
+  porter_line(std::vector<assembly::admin_target> targets, std::string token, std::size_t jobs)
+      : targets_{std::move(targets)}, token_{std::move(token)}, jobs_{jobs} {
     for (const auto signal : {SIGINT, SIGTERM})
       (void)std::signal(signal, interrupt);
   }
 
-  // One node for as long as it answers: the admin plane has no TLS, and the first is the nearest.
+  // One node for as long as it answers, because the first is the nearest.
   result<v1::PorterAnswer> call(const v1::PorterCall& what) override {
     const auto body = what.SerializeAsString();
-    for (std::size_t tried = 0; tried < urls_.size(); ++tried) {
+    for (std::size_t tried = 0; tried < targets_.size(); ++tried) {
       auto at = current_.load();
-      const auto said = web_.send(
-          {"POST",
-           urls_[at],
-           body,
-           {"Authorization: Bearer " + token_, "Content-Type: application/x-protobuf", "Expect:"}});
+      const auto& to = targets_[at];
+      const auto said = web_.send({.method = "POST",
+                                   .url = to.origin + "/backup",
+                                   .body = body,
+                                   .headers = {"Authorization: Bearer " + token_,
+                                               "Content-Type: application/x-protobuf", "Expect:"},
+                                   .ca_pem = to.authority,
+                                   .connect_to = to.connect_to,
+                                   .accepts_any_name = to.has_numeric_name});
       if (v1::PorterAnswer answer; said.status == 200 && answer.ParseFromString(said.body))
         return answer;
       if (said.status == 401 || said.status == 403)
         throw std::runtime_error{
-            "the cluster refuses the token: backups need the token in the file admin-token"};
-      current_.compare_exchange_strong(at, (at + 1) % urls_.size());
+            "the cluster refuses the token: backups need the token in the file admin-token, or a "
+            "personal "
+            "token that may change"};
+      current_.compare_exchange_strong(at, (at + 1) % targets_.size());
     }
     return ec::unavailable;
   }
@@ -73,7 +80,7 @@ public:
   }
 
 private:
-  std::vector<std::string> urls_;
+  std::vector<assembly::admin_target> targets_;
   std::string token_;
   bool shows_progress_ = ::isatty(STDERR_FILENO) != 0 || std::getenv("DUNLIN_PROGRESS") != nullptr;
   backup::progress progress_{monotonic_now,
@@ -107,7 +114,8 @@ reached_cluster reach(const topology::cluster& of, const std::string& token, std
                       bool with_history) {
   const auto needed = with_history ? release_of_history : release_of_backups;
   const auto answers = ask_nodes(of, token, std::chrono::seconds(3));
-  std::vector<std::string> urls;
+  const assembly::admin_client client(of);
+  std::vector<assembly::admin_target> targets;
   std::string silence = "the cluster has none";
   std::uint32_t oldest = UINT32_MAX;
   for (std::size_t i = 0; i < answers.size(); ++i) {
@@ -119,20 +127,20 @@ reached_cluster reach(const topology::cluster& of, const std::string& token, std
                                            node.name, with_history ? "a history" : "backups",
                                            of.file)};
     if (!node.roles.contains(topology::role::access)) continue;
-    auto at = node.admin;
-    if (topology::wildcard(at)) at.host = "127.0.0.1";
-    urls.insert(is_of_this_machine(at) && answers[i].status ? urls.begin() : urls.end(),
-                fmt::format("http://{}/backup", at.text()));
+    const auto own = client.targets(node);
+    targets.insert(
+        is_of_this_machine(node.admin) && answers[i].status ? targets.begin() : targets.end(),
+        own.begin(), own.end());
     if (answers[i].status) silence.clear();
     if (!silence.empty()) silence = fmt::format("{}: {}", node.name, answers[i].error);
   }
   if (!silence.empty()) throw std::runtime_error{"no access node answers; " + silence};
-  return {std::make_unique<porter_line>(std::move(urls), token, jobs), shared_sealing_keys(answers),
-          oldest};
+  return {std::make_unique<porter_line>(std::move(targets), token, jobs),
+          shared_sealing_keys(answers), oldest};
 }
 
 std::unique_ptr<backup::surroundings> without_cluster(std::size_t jobs) {
-  return std::make_unique<porter_line>(std::vector<std::string>{}, "", jobs);
+  return std::make_unique<porter_line>(std::vector<assembly::admin_target>{}, "", jobs);
 }
 
 }  // namespace dunlin::commands

@@ -11,7 +11,7 @@ static int print_reading_token(const std::string& file) {
   const auto cluster = load(file);
   if (!cluster) return called_wrongly;
   const auto token = load_token(*cluster, file);
-  if (!token) return failed;
+  if (!token || !expect_shared_token(*token)) return failed;
   std::cout << (assembly::is_reading_token(*token) ? *token : assembly::reading_token(*token))
             << "\n";
   return done;

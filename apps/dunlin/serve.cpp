@@ -81,7 +81,8 @@ membership begin_membership(const serve_words& said, const serve_settings& setti
     return join_cluster(said, settings);
   const auto self = settings.topology_of({"n1"}).read->nodes.front();
   expect_free_ports(self);
-  membership founder{self.name};
+  // Clusters that an earlier release has founded keep accepting plain HTTP at the admin port.
+  membership founder{self.name, {{"admin.insecure", "false"}}};
   write_membership(said.folder, founder);
   return founder;
 }

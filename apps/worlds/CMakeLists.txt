@@ -2,4 +2,4 @@
 dunlin_library(explanation COLD GROUP worlds SOURCES explanation.cpp LINK dunlin::vocabulary dunlin::protocol fmt::fmt)
 dunlin_library(worlds NODE COLD GROUP worlds SOURCES director.cpp explain.cpp fault_plan.cpp live_world.cpp transfers.cpp virtual_world.cpp
     simulated_admin.cpp simulated_faults.cpp world.cpp
-  LINK dunlin::admin dunlin::explanation dunlin::testkit CURL::libcurl Boost::json fmt::fmt)
+  LINK dunlin::admin dunlin::admin_client dunlin::explanation dunlin::testkit CURL::libcurl Boost::json fmt::fmt)

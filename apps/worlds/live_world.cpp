@@ -1,5 +1,6 @@
 #include "apps/worlds/live_world.hpp"
 
+#include "apps/assembly/admin_client.hpp"
 #include "apps/worlds/rpc_sender.hpp"
 #include "apps/worlds/transfers.hpp"
 #include "runtime/crypto/random.hpp"
@@ -29,6 +30,8 @@ v1::Inspected to_inspected(const node_id& node, const transfers::answer& said) {
     return failed_inspection(code, fmt::format("{} {}", node, words));
   };
   if (said.failure == ec::timed_out) return failed(ec::timed_out, "does not answer in time");
+  if (said.failure == ec::refused)
+    return failed(ec::closed, "cannot be reached over TLS; `dunlin status` says why");
   if (said.status == 0 || said.status == 503) return failed(ec::unavailable, "does not answer");
   if (said.status == 404 || said.status == 405)
     return failed(ec::closed,
@@ -100,7 +103,7 @@ public:
                std::function<void(v1::Inspected)> done) override {
     auto& line = admin_lines_[node];
     transfers::request call{"POST",
-                            "http://" + address_of(cluster().find(node)->admin) + "/inspect",
+                            "/inspect",
                             {{"Authorization", "Bearer " + tokens_.at(region_of(node))},
                              {"Content-Type", "application/x-protobuf"}},
                             wish.SerializeAsString(),
@@ -108,7 +111,7 @@ public:
                             line.connections};
     auto start = [this, &line, node, call = std::move(call), done = std::move(done)] {
       ++line.open;
-      transfers_.start(call, [&line, node, done](const transfers::answer& said) {
+      call_admin(node, call, [&line, node, done](const transfers::answer& said) {
         --line.open;
         line.go_on();
         done(to_inspected(node, said));
@@ -121,15 +124,16 @@ public:
 
   void administer(const node_id& node, const std::string& path, std::string body,
                   std::function<void(s3_answer)> done) override {
-    transfers_.start({"POST",
-                      "http://" + address_of(cluster().find(node)->admin) + path,
-                      {{"Authorization", "Bearer " + tokens_.at(region_of(node))}},
-                      std::move(body),
-                      std::chrono::seconds{60},
-                      admin_lines_[node].connections},
-                     [done = std::move(done)](transfers::answer said) {
-                       done({said.status, {}, std::move(said.body)});
-                     });
+    call_admin(node,
+               {"POST",
+                path,
+                {{"Authorization", "Bearer " + tokens_.at(region_of(node))}},
+                std::move(body),
+                std::chrono::seconds{60},
+                admin_lines_[node].connections},
+               [done = std::move(done)](transfers::answer said) {
+                 done({said.status, {}, std::move(said.body)});
+               });
   }
 
   void set_life(const node_id& node, life how, std::chrono::milliseconds lease) override {
@@ -141,6 +145,7 @@ private:
     /// The listener has few connections, and operators must still get one.
     static constexpr std::size_t open_max = 24;
     std::shared_ptr<transfers::pool> connections = transfers::make_pool();
+    std::vector<assembly::admin_target> targets;
     std::deque<std::function<void()>> waiting;
     std::size_t open = 0;
 
@@ -182,6 +187,30 @@ private:
     std::shared_ptr<transfers::pool> connection_ = transfers::make_pool();
     std::uint64_t connects_ = 0;
   };
+
+  /// The call's `url` is only a path. After a failed handshake, it goes to the next target.
+  void call_admin(const node_id& node, const transfers::request& call,
+                  std::function<void(transfers::answer)> done, std::size_t attempt = 0) {
+    auto& targets = admin_lines_[node].targets;
+    for (const auto& region : regions())
+      if (const auto* found = region.find(node); found && targets.empty())
+        targets = assembly::admin_client(region).targets(*found);
+    if (attempt >= targets.size())
+      return after({}, [done = std::move(done)] { done({.failure = ec::refused}); });
+    const auto& to = targets[attempt];
+    auto aimed = call;
+    aimed.url = to.origin + call.url;
+    aimed.authority = to.authority;
+    aimed.connect_to = to.connect_to;
+    aimed.accepts_any_name = to.has_numeric_name;
+    if (to.authority.empty()) return transfers_.start(std::move(aimed), std::move(done));
+    transfers_.start(std::move(aimed),
+                     [this, node, call, done = std::move(done), attempt](transfers::answer said) {
+                       if (said.has_failed_handshake)
+                         return call_admin(node, call, done, attempt + 1);
+                       done(std::move(said));
+                     });
+  }
 
   const topology::cluster& region_at(const topology::endpoint& door) const {
     for (const auto& region : regions())

@@ -32,6 +32,7 @@ public:
     set(CURLOPT_WRITEDATA, this);
     set(CURLOPT_PREREQFUNCTION, &only_once);
     set(CURLOPT_PREREQDATA, this);
+    if (!what_.authority.empty()) set_authority();
     if (what_.certificate.empty()) return;
     set(CURLOPT_CAINFO, what_.certificate.c_str());
     set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
@@ -41,6 +42,7 @@ public:
   ~transfer() {
     curl_easy_cleanup(handle_);
     curl_slist_free_all(headers_);
+    curl_slist_free_all(addresses_);
   }
 
   CURL* handle() const { return handle_; }
@@ -52,6 +54,8 @@ public:
     transfers::answer said{.connects = static_cast<std::uint64_t>(connects)};
     if (how != CURLE_OK) {
       said.failure = how == CURLE_OPERATION_TIMEDOUT ? ec::timed_out : ec::unavailable;
+      said.has_failed_handshake =
+          how == CURLE_SSL_CONNECT_ERROR || how == CURLE_PEER_FAILED_VERIFICATION;
       return done_(std::move(said));
     }
     said.status = static_cast<int>(status);
@@ -65,6 +69,16 @@ private:
   template <class Value>
   void set(CURLoption option, Value value) {
     curl_easy_setopt(handle_, option, value);
+  }
+
+  void set_authority() {
+    curl_blob pem{what_.authority.data(), what_.authority.size(), CURL_BLOB_NOCOPY};
+    set(CURLOPT_CAINFO_BLOB, &pem);
+    set(CURLOPT_CAINFO, static_cast<const char*>(nullptr));
+    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+    if (what_.accepts_any_name) set(CURLOPT_SSL_VERIFYHOST, 0L);
+    addresses_ = curl_slist_append(addresses_, what_.connect_to.c_str());
+    set(CURLOPT_CONNECT_TO, addresses_);
   }
 
   void set_request() {
@@ -102,6 +116,7 @@ private:
   transfers::request what_;
   std::function<void(transfers::answer)> done_;
   CURL* handle_ = curl_easy_init();
+  curl_slist* addresses_ = nullptr;
   curl_slist* headers_ = nullptr;
   std::string body_;
   bool sent_ = false;

@@ -26,13 +26,17 @@ public:
     std::shared_ptr<pool> through;
     /// PEM file: over TLS only who shows this certificate is spoken to, under whatever name.
     std::string certificate;
+    /// Instead of `certificate`: CAs as PEM, and "::HOST:PORT" in place of the URL's address.
+    std::string authority{}, connect_to{};
+    bool accepts_any_name = false;  ///< in a certificate of `authority`
   };
   struct answer {
     int status = 0;  ///< 0: none came
     ec failure{};    ///< then ec::timed_out or ec::unavailable
     std::vector<http::header> headers;
     std::string body;
-    std::uint64_t connects = 0;  ///< that it took
+    std::uint64_t connects = 0;         ///< that it took
+    bool has_failed_handshake = false;  ///< so nothing was sent
   };
 
   static constexpr std::size_t body_bytes_max = 256u << 20;  ///< of an answer

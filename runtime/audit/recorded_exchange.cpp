@@ -35,6 +35,11 @@ public:
   }
   void step_aside() override { inner_->step_aside(); }
 
+  http::exchange_ptr cancel() {
+    is_recorded_ = true;
+    return inner_;
+  }
+
   record entry;
 
 private:
@@ -72,6 +77,11 @@ bool names_a_subject(std::string_view member) {
 http::exchange_ptr recorded(http::exchange_ptr inner, std::shared_ptr<sink> to, record begun) {
   if (!to) return inner;
   return std::make_shared<recorded_exchange>(std::move(inner), std::move(to), std::move(begun));
+}
+
+http::exchange_ptr unrecorded(const http::exchange_ptr& exchange) {
+  auto* found = dynamic_cast<recorded_exchange*>(exchange.get());
+  return found ? found->cancel() : exchange;
 }
 
 record* record_of(const http::exchange_ptr& exchange) {

@@ -13,6 +13,10 @@ namespace dunlin::audit {
 /// `X-Request-Id`. The statuses 401 and 403 make a denial. A null sink returns `inner`.
 http::exchange_ptr recorded(http::exchange_ptr inner, std::shared_ptr<sink> to, record begun);
 
+/// Cancels the record of a request that another service will record, and returns the inner
+/// exchange.
+http::exchange_ptr unrecorded(const http::exchange_ptr& exchange);
+
 /// Returns the record, which the handler may complete until it answers. Null: there is none.
 record* record_of(const http::exchange_ptr& exchange);
 

@@ -65,6 +65,8 @@ asio::awaitable<result<answer>> talk(std::shared_ptr<byte_stream> over, sockets:
   over->expires_after(request.timeout);
   const auto connected = co_await over->connect(to);
   if (!connected) co_return *connected.error == ec::timed_out ? ec::timed_out : ec::unavailable;
+  const auto shaken = co_await over->handshake(false);
+  if (!shaken) co_return *shaken.error == ec::timed_out ? ec::timed_out : ec::refused;
   const auto text = format(to, request);
   const auto sent = co_await over->write(asio::buffer(text));
   if (!sent) co_return *sent.error == ec::timed_out ? ec::timed_out : ec::peer_lost;
@@ -84,8 +86,14 @@ asio::awaitable<void> run(std::shared_ptr<byte_stream> over, sockets::endpoint t
 result<answer> send(const sockets::endpoint& to, const call& request) {
   if (!token(request.method) || !one_line(request.target) || !one_line(request.bearer_token))
     return ec::invalid_argument;
+  sockets::tls_context tls;
+  if (!request.authority.empty()) {
+    auto made = sockets::node_client_context(request.server_name, request.authority);
+    if (!made) return ec::refused;
+    tls = std::move(*made);
+  }
   asio::io_context context{1};
-  auto stream = std::make_shared<byte_stream>(sockets::tcp::socket{context}, nullptr);
+  auto stream = std::make_shared<byte_stream>(sockets::tcp::socket{context}, tls);
   std::optional<result<answer>> got;
   asio::co_spawn(
       context, [&] { return run(stream, to, request, got); }, asio::detached);

@@ -17,6 +17,8 @@ struct call {
   std::string content_type = "application/json";
   std::chrono::milliseconds timeout{5000};  ///< for all of it
   std::size_t body_bytes_max = 16u << 20;   ///< of the answer
+  std::string authority{};                  ///< CAs as PEM; empty: plain HTTP
+  std::string server_name{};                ///< which the server's certificate must have
 };
 
 struct answer {
@@ -25,7 +27,8 @@ struct answer {
 };
 
 /// ec::unavailable: nobody listens there; ec::timed_out; ec::peer_lost: it hung up;
-/// ec::bad_message: what came is not HTTP, or too large.
+/// ec::bad_message: what came is not HTTP, or too large; ec::refused: the TLS handshake has
+/// failed, so nothing was sent.
 result<answer> send(const sockets::endpoint& to, const call& request);
 
 }  // namespace dunlin::http

@@ -100,7 +100,10 @@ connection::task connection::serve() {
 
 asio::awaitable<bool> connection::shake_hands() {
   stream_->expires_after(options_.header_timeout);
+  // A client that has sent nothing yet must give way like any idle client of a plain port.
+  if (options_.optional_tls) account_.rest(host_->next_rest());
   const auto shaken = co_await stream_->handshake(true);
+  if (options_.optional_tls) secure_ = stream_->secure();
   if (shaken) authority_ = stream_->peer_authority();
   if (shaken) co_return true;
   host_->count_refused("tls");
@@ -268,7 +271,7 @@ connection::task connection::answer_overload() {
   stream_->expires_after(1s);
   const refusal why{503, "SlowDown", "Please reduce your request rate."};
   const auto answer = format_refusal(why, host_->request_id(), options_, false);
-  if (!stream_->secure()) co_await stream_->write(asio::buffer(answer));
+  if (!stream_->secure() || options_.optional_tls) co_await stream_->write(asio::buffer(answer));
   close();
 }
 

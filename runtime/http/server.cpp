@@ -1,6 +1,7 @@
 #include "runtime/http/server.hpp"
 
 #include "runtime/http/entry.hpp"
+#include "runtime/sockets/byte_stream.hpp"
 #include "runtime/sockets/socket_port.hpp"
 
 #include <utility>
@@ -10,6 +11,14 @@ namespace dunlin::http {
 using namespace sockets;
 
 namespace {
+
+/// No HTTP method begins with the type of a TLS handshake record.
+asio::awaitable<bool> begins_with_handshake(byte_stream& client) {
+  constexpr char handshake_record = 22;
+  char first = 0;
+  const auto seen = co_await client.peek(asio::buffer(&first, 1));
+  co_return seen&& first == handshake_record;
+}
 
 class socket_server final : public server {
 public:
@@ -35,7 +44,8 @@ private:
 
 result<std::unique_ptr<server>> make_server(server_options options, random_source& random,
                                             metrics& counts) {
-  tls_context tls;
+  auto tls = options.optional_tls;
+  const auto prelude = tls ? begins_with_handshake : nullptr;
   if (options.tls) {
     auto made = server_context(options.tls->certificate, options.tls->key);
     if (!made) return made.error();
@@ -45,7 +55,7 @@ result<std::unique_ptr<server>> make_server(server_options options, random_sourc
   entry_ports ports;
   if (options.direct)
     ports.clients =
-        std::make_shared<socket_port>(threads, tls, nullptr, nullptr, options.endpoints);
+        std::make_shared<socket_port>(threads, tls, nullptr, prelude, options.endpoints);
   if (options.legs) ports.legs = std::make_shared<socket_port>(threads, options.legs->tls, nullptr);
   auto entry = make_entry(std::move(options), std::move(ports), random, counts);
   return std::unique_ptr<server>(

@@ -55,6 +55,8 @@ struct server_options {
     std::string key;
   };
   std::optional<tls_files> tls;
+  /// Instead of `tls`: each client chooses between TLS and plain HTTP, as request::secure shows.
+  sockets::tls_context optional_tls;
   std::size_t header_bytes_max = 16u << 10;  ///< else 431
   std::size_t headers_max = 256;             ///< else 431
   std::size_t connections_max = 1024;        ///< the longest idle one gives way; none idle: 503

@@ -85,6 +85,7 @@ void set_call(CURL* handle, const web_call& call) {
     set(handle, CURLOPT_CAINFO_BLOB, &authorities);
     set(handle, CURLOPT_CAINFO, nullptr);
     set(handle, CURLOPT_CAPATH, nullptr);
+    if (call.accepts_any_name) set(handle, CURLOPT_SSL_VERIFYHOST, 0L);
   }
   if (call.method == "PUT" || call.method == "POST") {
     set(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(call.body.size()));
@@ -116,6 +117,10 @@ web_answer web::send(const web_call& call) {
   const auto headers = headers_of(call);
   set_call(own.get(), call);
   set(own.get(), CURLOPT_HTTPHEADER, headers.get());
+  const header_list address{
+      call.connect_to.empty() ? nullptr : curl_slist_append(nullptr, call.connect_to.c_str()),
+      curl_slist_free_all};
+  set(own.get(), CURLOPT_CONNECT_TO, address.get());
   set(own.get(), CURLOPT_WRITEFUNCTION, collect);
   download into{own.get(), answer.body, call.answer_bytes_max};
   set(own.get(), CURLOPT_WRITEDATA, &into);

@@ -28,6 +28,9 @@ struct web_call {
   std::chrono::milliseconds timeout{0};  ///< 0: it may take as long as bytes flow
   std::size_t answer_bytes_max = 256U << 20U;
   bool may_be_silent = false;  ///< otherwise it fails after a minute without a byte
+  std::string
+      connect_to{};  ///< "::HOST:PORT" replaces the URL's address, but not the name to check
+  bool accepts_any_name = false;  ///< in a certificate of `ca_pem`
 };
 
 struct web_answer {

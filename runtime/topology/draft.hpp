@@ -46,7 +46,6 @@ struct draft {
   std::set<std::string> refused;        ///< keys of sections whose value was wrong
   std::vector<draft_node> nodes;
   bool allow_wildcard = false;
-  bool admin_insecure = false;
   bool torn = false;  ///< lines that are no TOML were left out: do not complain of what is missing
 };
 

@@ -125,10 +125,9 @@ private:
     if (!wildcard({host, 1}))
       from_.refuse("bind", fmt::format("'{}' is not a wildcard", host),
                    R"(give "0.0.0.0" or "::")");
-    else if (!into_.allow_wildcard || !into_.admin_insecure || into_.value.options.plain_transport)
+    else if (!into_.allow_wildcard || into_.value.options.plain_transport)
       from_.refuse("bind", "opens control, bulk and admin on every address of the machine",
-                   "say allow_wildcard = true under [cluster] and insecure = true under [admin], "
-                   "and leave plain_transport out");
+                   "say allow_wildcard = true under [cluster], and leave plain_transport out");
   }
 
   void read_peer_group() {

@@ -146,10 +146,6 @@ void door(const draft& file, const std::string& plane, const endpoint& where, pl
         fmt::format("the console on {} would be open to the network without TLS", where.text()),
         "use a loopback address, give certificate and key under [s3], or say insecure = true under "
         "[console]");
-  if (plane == "admin" && !file.admin_insecure)
-    mistakes.add(here,
-                 fmt::format("admin on {} would be open to the network without TLS", where.text()),
-                 "use a loopback address, or say insecure = true under [admin]");
   if (shared && options.plain_transport)
     mistakes.add(here, fmt::format("{} on {} with plain_transport", plane, where.text()),
                  "plain transport is for loopback only: leave cluster.plain_transport out");

@@ -1,5 +1,6 @@
 #include "runtime/topology/sections.hpp"
 
+#include "runtime/topology/admin_keys.hpp"
 #include "runtime/topology/class_keys.hpp"
 #include "runtime/topology/cluster_keys.hpp"
 #include "runtime/topology/congestion_keys.hpp"
@@ -33,7 +34,7 @@ std::span<const file_section> file_sections() {
       {.read = [](file_reader& in) { read_targets_and_feeds(in.root, in.folder, in.options()); },
        .describe = describe_events,
        .sample = "[[target]]\n[[feed]]"},
-      {read_admin_section},
+      {read_admin_section, describe_admin_section},
       {read_queue_section},
       {read_cache_sections},
       {read_balance_section},

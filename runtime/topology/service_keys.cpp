@@ -87,13 +87,6 @@ void read_console_section(file_reader& file) {
   from.finish();
 }
 
-void read_admin_section(file_reader& file) {
-  auto from = file.section("admin");
-  from.flag("insecure", file.into.admin_insecure);
-  from.number("hops_kept", file.options().hops_kept, 0, 4'000'000);
-  from.finish();
-}
-
 void read_balance_section(file_reader& file) {
   auto from = file.section("balance");
   read_balance_keys(from, file.options().balance, file.mistakes);

@@ -8,7 +8,6 @@ namespace dunlin::topology {
 void read_s3_section(file_reader& file);
 void read_nfs_section(file_reader& file);
 void read_console_section(file_reader& file);
-void read_admin_section(file_reader& file);
 void read_balance_section(file_reader& file);
 
 }  // namespace dunlin::topology

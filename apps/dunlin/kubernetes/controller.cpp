@@ -21,9 +21,10 @@ constexpr std::chrono::seconds node_timeout{3};
 
 /// Returns the topology file: the chart's settings, and its node section once for each pod.
 std::string topology_text(const release& of, const text_map& goal, std::size_t pods,
-                          std::size_t founded_copies) {
+                          std::size_t founded_copies, const std::string& admin_insecure) {
   auto text = boost::replace_all_copy(goal.at("dunlin/settings"), "\"{copies}\"",
                                       std::to_string(founded_copies));
+  boost::replace_all(text, "\"{admin-insecure}\"", admin_insecure);
   for (std::size_t i = 0; i < pods; ++i) {
     const auto node = boost::replace_all_copy(goal.at("dunlin/node"), "{name}", of.pod(i));
     text += "\n" + boost::replace_all_copy(node, "{ordinal}", std::to_string(i));
@@ -67,7 +68,8 @@ controller::controller(release of, std::string revision)
 
 topology::cluster controller::publish_topology(const text_map& goal, const shape& wanted,
                                                bool is_running) {
-  const auto text = topology_text(of_, goal, wanted.pods, wanted.founded_copies);
+  const std::string admin_insecure = wanted.allows_plain_admin ? "true" : "false";
+  const auto text = topology_text(of_, goal, wanted.pods, wanted.founded_copies, admin_insecure);
   auto outcome = topology::read_text(text, of_.topology_file());
   if (!outcome.read) {
     const auto& first = outcome.mistakes.front();
@@ -83,6 +85,7 @@ topology::cluster controller::publish_topology(const text_map& goal, const shape
         throw std::runtime_error("the settings were not applied: " + one);
   server_.store("ConfigMap", of_.topology(), of_.name, stored,
                 {{"cluster.toml", text},
+                 {"admin-insecure", admin_insecure},
                  {"pods", std::to_string(wanted.pods)},
                  {"founded-copies", std::to_string(wanted.founded_copies)}});
   write_text_file(of_.topology_file(), text);
@@ -110,7 +113,9 @@ controller::shape controller::provision(const json::value& set, const text_map& 
   if (auto kept = data_of(server_.get("configmaps/" + of_.topology())); !is_new && !kept.empty()) {
     wanted.pods = std::max<std::size_t>(wanted.pods, std::stoul(kept.at("pods")));
     wanted.founded_copies = std::stoul(kept.at("founded-copies"));
+    wanted.allows_plain_admin = kept["admin-insecure"] != "false";
   } else if (!is_new) {
+    wanted.allows_plain_admin = is_running;
     wanted.pods = std::max<std::size_t>(wanted.pods, number_at(set, "/spec/replicas"));
   }
   now.file = publish_topology(goal, wanted, is_running);

@@ -88,6 +88,7 @@ text_map install_keys(const release& of, text_map keys) {
   keys["reading-token"] = assembly::reading_token(boost::trim_copy(keys.at("admin-token")));
   for (const std::string name : {"credentials", "admin-token", "sealing-keys"})
     write_text_file(of.secrets_folder() + "/" + name, keys.at(name));
+  write_text_file(of.secrets_folder() + "/tls/ca/certificate.pem", keys.at("tls.crt"));
   topology::cluster reader;
   reader.options.folder = of.secrets_folder();
   if (const auto sealing = assembly::read_sealing_keys(reader); !sealing || sealing->empty())

@@ -137,8 +137,6 @@ INSTANTIATE_TEST_SUITE_P(
                     "t.toml:15:6: S3 on 10.0.0.1:7110 would be open to the network without TLS; "
                     "use a loopback address, give certificate and key under [s3], or say insecure "
                     "= true there"},
-        one_mistake{"OpenAdmin", "127.0.0.1:7113", "10.0.0.1:7113",
-                    "t.toml:14:9: admin on 10.0.0.1:7113 would be open"},
         one_mistake{
             "BadCacheMode", "[objects]", "[cache.bucket]\nmode = \"bouned\"\n[objects]",
             "t.toml:7:8: cache.bucket.mode 'bouned' is not a mode; did you mean 'bounded'?"},

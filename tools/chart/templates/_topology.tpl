@@ -1,6 +1,7 @@
 {{/*
 The two parts of the topology file. The controller replaces "{copies}" by the number with which the cluster was founded, and adds the
-node section once for each pod, with its {name} and {ordinal}.
+node section once for each pod, with its {name} and {ordinal}. "{admin-insecure}" is true only in a cluster that was founded without TLS
+for the admin API.
 */}}
 
 {{/* JSON's strings, numbers and lists are also TOML. Helm's toToml would write 3 as 3.0. */}}
@@ -20,7 +21,7 @@ node section once for each pod, with its {name} and {ordinal}.
 {{- $s3 = dict "any_host" true "domain" $domains "certificate" "/etc/dunlin/s3/tls.crt" "key" "/etc/dunlin/s3/tls.key" -}}
 {{- $console = omit $console "insecure" -}}
 {{- end -}}
-{{- $tables := dict "s3" $s3 "admin" (dict "insecure" true) "metadata" (dict "replicas" "{copies}") "objects" (dict "replicas" "{copies}") -}}
+{{- $tables := dict "s3" $s3 "admin" (dict "insecure" "{admin-insecure}") "metadata" (dict "replicas" "{copies}") "objects" (dict "replicas" "{copies}") -}}
 {{- $_ := set $tables "cluster" (dict "name" $name "folder" "/etc/dunlin/secrets" "allow_wildcard" true) -}}
 {{- if .Values.console.enabled }}{{ $_ := set $tables "console" $console }}{{ end -}}
 {{- if .Values.nfs.enabled }}{{ $_ := set $tables "nfs" (dict "insecure" true) }}{{ end -}}

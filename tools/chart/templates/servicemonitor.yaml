@@ -8,12 +8,22 @@ spec:
   selector:
     matchLabels: {{- include "dunlin.selector" (list . "node") | nindent 6 }}
   endpoints:
+    {{- /* A certificate has only its node's name, and an endpoint can check only one name. */}}
+    {{- $name := include "dunlin.name" . }}
+    {{- range until (int .Values.nodes) }}
     - port: admin
       path: /metrics
-      interval: {{ quote .Values.serviceMonitor.interval }}
+      scheme: https
+      tlsConfig:
+        serverName: {{ $name }}-{{ . }}
+        ca:
+          secret: {name: {{ $name }}-keys, key: tls.crt}
+      interval: {{ quote $.Values.serviceMonitor.interval }}
       authorization:
-        credentials: {name: {{ include "dunlin.name" . }}-keys, key: reading-token}
-      # The alert rules in tools/install select this job.
+        credentials: {name: {{ $name }}-keys, key: reading-token}
       relabelings:
+        - {action: keep, sourceLabels: [__meta_kubernetes_pod_name], regex: "{{ $name }}-{{ . }}"}
+        # The alert rules in tools/install select this job.
         - {action: replace, targetLabel: job, replacement: dunlin}
+    {{- end }}
 {{- end }}

@@ -1,0 +1,1 @@
+dunlin_library(operator_registrar COLD SOURCES registrar.cpp roster_copy.cpp LINK dunlin::jobs dunlin::operator_rules dunlin::crypto fmt::fmt)

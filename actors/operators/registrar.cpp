@@ -1,0 +1,190 @@
+#include "actors/operators/registrar.hpp"
+
+#include "actors/operators/roster_copy.hpp"
+#include "messages/operators/rules.hpp"
+#include "runtime/crypto/hash.hpp"
+
+#include <fmt/format.h>
+
+namespace dunlin::operators {
+namespace {
+
+using jobs::task;
+using registrar_shell = registrar_actor::extend<caf::reacts_to<errand_turn>>;
+
+/// `dunlin status` waits about a second for a node, and must work without a quorum.
+constexpr jobs::milliseconds short_patience{400}, long_patience{3000};
+constexpr std::size_t token_secret_bytes = 32;
+constexpr auto no_quorum =
+    "the root partition does not answer, so the operator cannot be checked; in an emergency, use "
+    "the admin token";
+
+std::string hash_of_token(const std::string& token) {
+  return crypto::hex(crypto::sha256::of(token));
+}
+
+const Operator* find_operator(const Roster& in, const std::string& name) {
+  const auto found = std::ranges::find(in.operators(), name, &Operator::name);
+  return found == in.operators().end() ? nullptr : &*found;
+}
+
+Caller caller_for(const Operator& held, bool may_change, const std::string& token_id) {
+  Caller made;
+  made.set_name(held.name());
+  made.set_may_change(may_change);
+  made.set_generation(held.generation());
+  made.set_token_id(token_id);
+  return made;
+}
+
+/// Returns a caller without a name if the roster does not know the claim.
+Caller claimed_caller(const claim& given, const Roster& in) {
+  if (const auto& person = given.signed_in; !person.name().empty()) {
+    const auto* held = find_operator(in, person.name());
+    return held && held->source() == person.source() ? caller_for(*held, person.may_change(), "")
+                                                     : Caller();
+  }
+  if (given.token.empty()) return given.ticket;
+  const auto hash = hash_of_token(given.token);
+  for (const auto& held : in.operators())
+    for (const auto& token : held.tokens())
+      if (crypto::constant_time_equal(token.hash(), hash))
+        return caller_for(held, true, token.id());
+  return {};
+}
+
+class registrar : public registrar_shell::base {
+public:
+  registrar(caf::actor_config& config, registrar_options options)
+      : registrar_shell::base(config),
+        options_(std::move(options)),
+        work_(std::in_place, this, jobs::cluster_access{options_.router, long_patience}),
+        roster_(*work_) {}
+
+  const char* name() const override { return "operator_registrar"; }
+  void on_exit() override { work_.reset(); }
+
+protected:
+  behavior_type make_behavior() override {
+    return {
+        [this](const claim& given) { return work_->respond(authenticate(given)); },
+        [this](const order_of_caller& wish) { return work_->respond(carry_out(wish)); },
+        [this](const errand_turn& turn) { work_->take(turn); },
+    };
+  }
+
+private:
+  verdict judge_by_copy(const claim& given) const {
+    const auto* roster = roster_.usable();
+    verdict said{.caller = roster ? claimed_caller(given, *roster) : Caller()};
+    if (said.caller.name().empty()) return {"the personal token is unknown, or it was revoked"};
+    auto its = standing_of(said.caller, find_operator(*roster, said.caller.name()),
+                           options_.clock->now_ms());
+    said.refusal = std::move(its.refusal);
+    said.caller.set_may_change(its.may_change);
+    return said;
+  }
+
+  task<verdict> authenticate(claim given) {
+    if (!given.signed_in.name().empty()) {
+      auto recording = record_sign_in(given.signed_in);
+      const auto report = co_await recording;
+      if (!report.refusal().empty() && !report.for_now()) co_return verdict{report.refusal()};
+    }
+    const auto is_quick =
+        roster_.has_failed() || (!given.wants_change && judge_by_copy(given).refusal.empty());
+    auto confirming = roster_.confirm(is_quick ? short_patience : long_patience);
+    const auto is_confirmed = co_await confirming;
+    auto said = judge_by_copy(given);
+    if (is_confirmed && !given.signed_in.name().empty() && said.caller.name().empty())
+      co_return verdict{"the sign-in could not be stored; try again", true};
+    if (is_confirmed) co_return said;
+    if (!said.refusal.empty()) co_return verdict{no_quorum, true, said.caller};
+    said.is_limited = said.caller.may_change();
+    said.caller.set_may_change(false);
+    co_return said;
+  }
+
+  task<OperatorReport> record_sign_in(Operator person) {
+    OperatorChange change;
+    *change.mutable_signed_in() = std::move(person);
+    return execute(std::move(change));
+  }
+
+  task<OperatorReport> execute(OperatorChange change) {
+    OperatorReport report;
+    if (const auto older = options_.older_node(); !older.empty() && change.has_token()) {
+      report.set_refusal(fmt::format(
+          "node {} runs a release without named operators; finish the upgrade first", older));
+      co_return report;
+    }
+    auto executing = work_->try_execute(jobs::to_partition(0), protocol.command("", "", change));
+    const auto said = co_await executing;
+    Roster reply;
+    if (!said || said->status() != v1::CommandReply::OK ||
+        !reply.ParseFromString(said->payload())) {
+      report.set_for_now(true);
+      report.set_refusal(said && said->status() == v1::CommandReply::INVALID
+                             ? "not all replicas of the root partition run release 20 yet"
+                             : "the root partition has not confirmed the change, which may still "
+                               "take effect: see dunlin operator list");
+      co_return report;
+    }
+    report.set_refusal(reply.refusal());
+    report.set_is_denied(reply.is_denied());
+    *report.mutable_operators() = reply.operators();
+    co_return report;
+  }
+
+  task<OperatorReport> list() {
+    auto confirming = roster_.confirm(roster_.has_failed() ? short_patience : long_patience);
+    const auto is_confirmed = co_await confirming;
+    OperatorReport report;
+    report.set_is_unconfirmed(!is_confirmed);
+    report.set_for_now(!roster_.usable());
+    if (const auto* roster = roster_.usable())
+      *report.mutable_operators() = roster->operators();
+    else
+      report.set_refusal("the root partition does not answer");
+    co_return report;
+  }
+
+  /// Gives the change the id and the hash of a new token, and returns that token.
+  std::string draw_token(OperatorChange& into) const {
+    const auto id = crypto::hex(options_.random->bytes(token_id_letters / 2));
+    auto token = fmt::format("{}{}-{}", token_prefix, id,
+                             crypto::hex(options_.random->bytes(token_secret_bytes)));
+    into.mutable_token()->set_id(id);
+    into.mutable_token()->set_hash(hash_of_token(token));
+    return token;
+  }
+
+  task<OperatorReport> carry_out(order_of_caller wish) {
+    const auto action = wish.order.action();
+    OperatorChange change;
+    *change.mutable_order() = wish.order;
+    *change.mutable_by() = wish.by;
+    const auto issues = action == OperatorOrder::ADD || action == OperatorOrder::ISSUE_TOKEN;
+    const auto token = issues ? draw_token(change) : std::string();
+    auto working = action == OperatorOrder::LIST ? list() : execute(change);
+    auto report = co_await working;
+    if (report.refusal().empty()) report.set_token(token);
+    *report.mutable_caller() = wish.by;
+    for (auto& one : *report.mutable_operators())
+      for (auto& its : *one.mutable_tokens())
+        its.clear_hash();
+    co_return report;
+  }
+
+  const registrar_options options_;
+  std::optional<jobs::context> work_;
+  roster_copy roster_;
+};
+
+}  // namespace
+
+registrar_actor spawn_registrar(caf::actor_system& system, registrar_options options) {
+  return system.spawn<registrar, caf::lazy_init>(std::move(options));
+}
+
+}  // namespace dunlin::operators

@@ -1,0 +1,40 @@
+/// Reaches the admin API of a cluster's nodes, over TLS or as the topology file allows.
+#pragma once
+
+#include "runtime/http/client.hpp"
+#include "runtime/topology/admin_keys.hpp"
+
+#include <vector>
+
+namespace dunlin::assembly {
+
+/// One way to connect to an admin port, in the terms of libcurl.
+struct admin_target {
+  std::string origin;        ///< over TLS, its host is the name in the node's certificate
+  std::string connect_to{};  ///< the real address, for CURLOPT_CONNECT_TO
+  std::string authority{};   ///< PEM; empty: plain HTTP
+  /// libcurl takes a name such as "1" for an address, so it can check only the CA.
+  bool has_numeric_name = false;
+};
+
+class admin_client {
+public:
+  /// Reads the CA from DUNLIN_CA_FILE, or else from the cluster's folder.
+  explicit admin_client(const topology::cluster& of);
+
+  /// Fails like http::send().
+  result<http::answer> send(const topology::node& to, http::call call) const;
+  /// Returns a sentence for an error of send().
+  std::string explain(ec error) const;
+  /// Returns the ways to a node in the order in which to try them. There may be none.
+  std::vector<admin_target> targets(const topology::node& to) const;
+
+private:
+  bool tries_tls(const topology::endpoint& at) const;
+  bool allows_plain(const topology::endpoint& at) const;
+
+  topology::admin_settings settings_;
+  std::string authority_file_;
+};
+
+}  // namespace dunlin::assembly

@@ -1,0 +1,12 @@
+/// The calls of the root partition's module for operators. No CAF.
+#pragma once
+
+#include "messages/module_call.hpp"
+#include "messages/operators/operators.pb.h"
+
+namespace dunlin::operators {
+
+inline constexpr std::uint32_t release = 20;
+inline constexpr module_protocol<OperatorChange, RosterQuery, Roster> protocol{11, release};
+
+}  // namespace dunlin::operators

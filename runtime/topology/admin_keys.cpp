@@ -1,0 +1,22 @@
+#include "runtime/topology/admin_keys.hpp"
+
+#include "runtime/topology/file_reader.hpp"
+
+namespace dunlin::topology {
+
+void read_admin_section(file_reader& file) {
+  auto from = file.section("admin");
+  auto& to = file.options().sections.edit<admin_settings>();
+  from.flag("insecure", to.insecure);
+  from.flag("require_tls", to.require_tls);
+  // `dunlin serve` and the chart set `insecure` for older clusters, so the stricter key wins.
+  if (to.require_tls) to.insecure = false;
+  from.number("hops_kept", file.options().hops_kept, 0, 4'000'000);
+  from.finish();
+}
+
+void describe_admin_section(const settings& what, std::map<std::string, std::string>& into) {
+  if (what.sections.get<admin_settings>().require_tls) into["admin.require_tls"] = "true";
+}
+
+}  // namespace dunlin::topology
