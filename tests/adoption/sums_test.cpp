@@ -52,7 +52,8 @@ protected:
       order.set_bucket("wide");
       order.set_key("m");
     } else {
-      order.set_partition(cluster.partition_of(bucket_id()));
+      for (const auto map = cluster.layout(); const auto& one : map.partitions())
+        if (one.from() == bucket_id() + "m") order.set_partition(one.id());
     }
     ASSERT_EQ(cluster.order("a1", order).refusal(), "");
     busy.settle();
@@ -68,9 +69,13 @@ protected:
     wish.set_bucket_id(bucket_id());
     wish.set_remove(!bytes);
     if (bytes) wish.mutable_limits()->set_bytes(*bytes);
+    routed.mutable_route()->set_bucket_id(bucket_id());
+    routed.set_timeout_ms(10'000);
     std::optional<status::Status> said;
-    cluster.execute("a1", cluster.partition_of(bucket_id()), routed.command(),
-                    [&](const auto& reply) { said = reply ? reply->status() : status::INVALID; });
+    cluster.time().system().spawn([&](caf::event_based_actor* self) {
+      self->request(cluster.parts("a1").router, 20s, routed)
+          .then([&](const v1::CommandReply& reply) { said = reply.status(); });
+    });
     ASSERT_TRUE(cluster.time().run_until([&] { return said.has_value(); }, 30s));
     ASSERT_EQ(said, status::OK);
   }

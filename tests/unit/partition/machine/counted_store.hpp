@@ -12,7 +12,7 @@ namespace dunlin::testing_machine {
 class counted_store : public kv_store {
 public:
   using rows = std::map<std::string, std::string, std::less<>>;
-  using tables = std::array<rows, table_count>;
+  using tables = std::array<rows, tables_max>;
 
   std::optional<std::string> get(table where, std::string_view key) override {
     ++reads;
