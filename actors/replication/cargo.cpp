@@ -1,6 +1,7 @@
 #include "actors/replication/cargo.hpp"
 
 #include "actors/replication/replica_keys.hpp"
+#include "actors/replication/shipped_keys.hpp"
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/side_by_side.hpp"
 
@@ -30,6 +31,11 @@ verdict verdict_of(int outcome, bool is_marker) {
     case EXISTS: return failed("the destination has that key already, and no versioning");
     case DENIED: return denial("the role may not replicate to the destination", is_marker);
     case NO_SEALING_KEY: return failed("the destination has no sealing key");
+    case NO_KMS_KEY:
+      return failed("the destination's KMS key is disabled, or is not one of its account",
+                    "DstKmsKeyInvalidState");
+    case NO_KEY_SERVICE:
+      return {v1::ObjectRecord::PENDING, "the destination cannot use its key service now"};
     case NO_PLACE:
       return {v1::ObjectRecord::ABANDONED,
               "the destination has a newer version, and no free version id below it"};
@@ -51,8 +57,11 @@ public:
   std::optional<v1::ObjectRecord> parts_of;
 
   task<verdicts> send() {
+    auto unwrapping =
+        coro::side_by_side(parcels_.size(), [this](std::size_t index) { return unwrap(index); });
+    co_await unwrapping;
     for (std::size_t index = 0; index < parcels_.size(); ++index)
-      prepare(index);
+      if (said_[index].why.empty()) prepare(index);
     for (std::size_t first = 0; first < paged_.size(); first += probed_at_once)
       co_await probe(first);
     auto copying = coro::side_by_side(paged_.size(),
@@ -71,18 +80,24 @@ private:
     bool is_lacking = false;
   };
 
-  void prepare(std::size_t index) {
+  task<void> unwrap(std::size_t index) {
     try {
-      for (auto& entry : *parcels_[index].mutable_entries()) {
-        if (auto* sealed = sealed_encryption(entry)) sealed->set_wrapped_key(unseal(at_, *sealed));
-        const auto nonce = keys[index].empty() ? "" : encrypt_entry(entry, keys[index]);
-        if (entry.length() > 0) paged_.push_back({index, &entry, entry.pages(), nonce});
-        entry.clear_pages();
-        if (entry.has_upload() && to_.release < release_of_ordered_replicas)
-          entry.mutable_upload()->clear_request_facts();
-      }
+      if (uses_kms(parcels_[index]) && to_.mode != Shipment::COMPARE &&
+          to_.release < release_of_kms)
+        throw jobs::failure{"SSE-KMS needs release 20 on all nodes of the destination"};
+      co_await unwrap_keys(at_, to_.mode, parcels_[index]);
     } catch (const jobs::failure& met) {
       said_[index] = {v1::ObjectRecord::PENDING, met.why};
+    }
+  }
+
+  void prepare(std::size_t index) {
+    for (auto& entry : *parcels_[index].mutable_entries()) {
+      const auto nonce = keys[index].empty() ? "" : encrypt_entry(entry, keys[index]);
+      if (entry.length() > 0) paged_.push_back({index, &entry, entry.pages(), nonce});
+      entry.clear_pages();
+      if (entry.has_upload() && to_.release < release_of_ordered_replicas)
+        entry.mutable_upload()->clear_request_facts();
     }
   }
 
@@ -102,6 +117,7 @@ private:
     for (auto index = first; index < std::min(paged_.size(), first + probed_at_once); ++index) {
       auto& one = *call.mutable_probe()->add_parcels();
       one.set_key(parcels_[paged_[index].parcel].key());
+      one.set_kms_key_id(parcels_[paged_[index].parcel].kms_key_id());
       *one.add_entries() = *paged_[index].entry;
     }
     const auto answer = co_await ask_about(call, call.probe().parcels_size());
@@ -193,6 +209,7 @@ task<verdict> send_parts(site& at, const cargo_route& to, const Parcel& of,
   while (!parts.empty()) {
     std::vector<Parcel> some(1);
     some[0].set_key(of.key());
+    some[0].set_kms_key_id(of.kms_key_id());
     for (; !parts.empty() && std::cmp_less(some[0].entries_size(), parts_at_once);
          parts.pop_back()) {
       auto& entry = *some[0].add_entries();
@@ -289,23 +306,6 @@ task<std::vector<v1::PartRecord>> list_parts(site& at, const std::string& bucket
     list.set_after(all.back().number());
   }
   co_return all;
-}
-
-v1::Encryption* sealed_encryption(Entry& entry) {
-  if (!entry.version().encryption().sealed_by().empty())
-    return entry.mutable_version()->mutable_encryption();
-  return entry.upload().encryption().sealed_by().empty()
-             ? nullptr
-             : entry.mutable_upload()->mutable_encryption();
-}
-
-std::string unseal(const site& at, const v1::Encryption& stored) {
-  for (const auto& sealing : at.options.sealing_keys)
-    if (auto key = crypto::name_of_key(sealing) == stored.sealed_by()
-                       ? crypto::unwrap_key(sealing, stored.wrapped_key())
-                       : std::nullopt)
-      return *key;
-  throw jobs::failure{"node " + at.options.cluster->node + " lacks its sealing key"};
 }
 
 }  // namespace dunlin::replication

@@ -40,8 +40,4 @@ task<std::vector<v1::PartRecord>> list_parts(site& at, const std::string& bucket
                                              const std::string& key,
                                              const v1::ObjectRecord& version);
 
-/// Returns the encryption of an entry whose key the cluster seals, or null.
-v1::Encryption* sealed_encryption(Entry& entry);
-std::string unseal(const site& at, const v1::Encryption& stored);
-
 }  // namespace dunlin::replication

@@ -2,6 +2,7 @@
 
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/crypto/envelope.hpp"
+#include "runtime/kms/data_keys.hpp"
 #include "runtime/policy/variables.hpp"
 #include "runtime/s3_client/client.hpp"
 #include "runtime/side_by_side.hpp"
@@ -156,6 +157,10 @@ private:
   task<void> upload(const std::string& bucket_id) {
     parts_ = co_await list_parts(at_, bucket_id, key_, version_);
     if (parts_.empty()) describe_as_one_part();
+    if (!version_.encryption().wrapped_key().empty()) {
+      auto cluster = at_.work.new_client();
+      data_key_ = co_await kms::open_data_key(cluster, version_.encryption());
+    }
     const auto headers = headers_of(version_);
     const auto name = fmt::format("{} {:?} {:?} {} {} {}", store_url_, bucket_id, key_,
                                   version_.version(), version_.etag(), fmt::join(headers, "\n"));
@@ -192,8 +197,7 @@ private:
         if (!version_.has_body())
           bytes = co_await read_pages(at_, part.layout(), offset,
                                       std::min(part.size() - offset, length - all.size()));
-        if (!version_.encryption().wrapped_key().empty())
-          crypto::apply_keystream(unseal(at_, version_.encryption()), part.nonce(), offset, bytes);
+        if (!data_key_.empty()) crypto::apply_keystream(data_key_, part.nonce(), offset, bytes);
         all += bytes;
       }
       offset -= std::min(offset, part.size());
@@ -208,6 +212,7 @@ private:
   const Entry& entry_;
   const v1::ObjectRecord& version_;
   std::vector<v1::PartRecord> parts_;
+  std::string data_key_;  ///< empty: the version is not encrypted
 };
 
 }  // namespace

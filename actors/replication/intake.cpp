@@ -2,11 +2,11 @@
 
 #include "actors/replication/cargo.hpp"
 #include "actors/replication/role_rights.hpp"
+#include "actors/replication/shipped_keys.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/classes/policy.hpp"
 #include "messages/dunlin/v1/settings.pb.h"
 #include "messages/files/protocol.hpp"
-#include "runtime/crypto/cipher.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/side_by_side.hpp"
 #include "runtime/tenancy/lookup.hpp"
@@ -48,7 +48,10 @@ public:
   }
 
   task<Answer> run() {
-    if (shipment.mode() != Shipment::COMPARE) seal_keys();
+    auto wrapping =
+        coro::side_by_side(shipment.mode() == Shipment::COMPARE ? 0 : shipment.parcels_size(),
+                           [this](std::size_t index) { return wrap(static_cast<int>(index)); });
+    co_await wrapping;
     for (auto groups = open_groups(); !groups.empty(); groups = open_groups()) {
       auto sending =
           coro::side_by_side(groups.size(), [&](std::size_t index) { return send(groups[index]); });
@@ -61,19 +64,12 @@ public:
   Answer answer;
 
 private:
-  void seal_keys() {
-    const auto& keys = at_.options.sealing_keys;
-    for (int index = 0; index < shipment.parcels_size(); ++index)
-      for (auto& entry : *shipment.mutable_parcels(index)->mutable_entries()) {
-        auto* sealed = sealed_encryption(entry);
-        if (!sealed) continue;
-        if (keys.empty() || sealed->wrapped_key().size() != crypto::key_bytes) {
-          answer.set_outcomes(index, NO_SEALING_KEY);
-          continue;
-        }
-        sealed->set_wrapped_key(crypto::wrap_key(keys[0], sealed->wrapped_key()));
-        sealed->set_sealed_by(crypto::name_of_key(keys[0]));
-      }
+  task<void> wrap(int index) {
+    if (answer.outcomes(index) != OTHER_PIECE) co_return;
+    auto wrapping =
+        wrap_keys(at_, shipment.mode(), answer.bucket_id(), *shipment.mutable_parcels(index));
+    if (const auto outcome = co_await wrapping; outcome != LANDED)
+      answer.set_outcomes(index, outcome);
   }
 
   /// The map may be outdated, but the first parcel of each group always finds its piece.
@@ -108,9 +104,10 @@ private:
     for (const auto index : group)
       *some.add_parcels() = shipment.parcels(index);
     const auto& key = some.parcels(0).key();
-    auto sending = call_.has_land()
-                       ? at_.tell_piece(answer.bucket_id(), key, command, call_.release())
-                       : at_.ask_piece(answer.bucket_id(), key, query);
+    const auto release =
+        std::ranges::any_of(some.parcels(), uses_kms) ? release_of_kms : call_.release();
+    auto sending = call_.has_land() ? at_.tell_piece(answer.bucket_id(), key, command, release)
+                                    : at_.ask_piece(answer.bucket_id(), key, query);
     const auto reply = co_await sending;
     for (int place = 0; const auto index : group)
       answer.set_outcomes(index, reply.outcomes(place++));
@@ -121,15 +118,16 @@ private:
 };
 
 void adapt_to(const v1::BucketRecord& bucket, Shipment& shipment, v1::ObjectRecord& parts_of) {
-  const auto adapt = [&](v1::ObjectRecord& version) {
+  const auto adapt = [&](v1::ObjectRecord& version, const std::string& kms_key_id) {
+    choose_kms_key(bucket, shipment.mode(), kms_key_id, version);
     version.set_owner(bucket.owner());
     version.clear_acl();
     if (!classes::is_colder_tier(version.storage_class())) version.clear_storage_class();
   };
-  adapt(parts_of);
+  adapt(parts_of, shipment.parcels().empty() ? "" : shipment.parcels(0).kms_key_id());
   for (auto& parcel : *shipment.mutable_parcels())
     for (auto& entry : *parcel.mutable_entries())
-      if (entry.has_version()) adapt(*entry.mutable_version());
+      if (entry.has_version()) adapt(*entry.mutable_version(), parcel.kms_key_id());
 }
 
 v1::EncryptionRule encryption_of(const v1::BucketRecord& bucket) {

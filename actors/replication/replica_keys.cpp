@@ -33,7 +33,7 @@ std::string encrypt_entry(Entry& entry, const std::string& key) {
   auto& version = *entry.mutable_version();
   version.set_upload_id(upload_under(key, version.upload_id()));
   version.mutable_encryption()->set_wrapped_key(key);
-  version.mutable_encryption()->set_sealed_by("the destination");
+  version.mutable_encryption()->set_sealed_by(std::string(sealed_by_destination));
   version.mutable_encryption()->set_nonce(nonce);
   if (version.has_body()) {
     auto& body = *version.mutable_body();

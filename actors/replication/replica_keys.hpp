@@ -6,6 +6,9 @@
 
 namespace dunlin::replication {
 
+/// Stands in `sealed_by` while a version that was plain at its source is on its way.
+inline constexpr std::string_view sealed_by_destination = "the destination";
+
 /// Returns the key of a multipart version. Each attempt gets the same one, so it can use the parts
 /// that an earlier attempt has sent.
 std::string derive_replica_key(std::string_view seed, const std::string& source_id,

@@ -1,5 +1,6 @@
 #include "actors/replication/role_rights.hpp"
 
+#include "runtime/kms/key_names.hpp"
 #include "runtime/policy/read_document.hpp"
 
 namespace dunlin::replication {
@@ -67,7 +68,13 @@ policy::circumstances role_rights::of_reading(const v1::ObjectRecord& version) c
 
 policy::circumstances role_rights::of_writing(const v1::ObjectRecord& version) const {
   auto of = circumstances_in(bucket_account_);
-  of.new_object = [&version, now = of.now_ms] { return policy::facts_of_version(version, now); };
+  of.new_object = [&version, now = of.now_ms, region = region_] {
+    auto all = policy::facts_of_version(version, now);
+    if (const auto& named = version.encryption().kms(); version.encryption().has_kms())
+      all.push_back({"s3:x-amz-server-side-encryption-aws-kms-key-id",
+                     kms::arn_of({named.account(), named.key()}, region)});
+    return all;
+  };
   return of;
 }
 

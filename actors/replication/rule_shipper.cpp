@@ -68,6 +68,18 @@ private:
                   is_marker);
   }
 
+  void ask_for_key(const std::string& key_id, Parcel& parcel) const {
+    parcel.set_kms_key_id(key_id);
+    if (!is_foreign() || key_id.empty()) return;
+    const auto add = [&](const std::string& name, const std::string& value) {
+      auto& header = *parcel.mutable_entries(0)->mutable_version()->add_content_headers();
+      header.set_name(name);
+      header.set_value(value);
+    };
+    add("x-amz-server-side-encryption", "aws:kms");
+    add("x-amz-server-side-encryption-aws-kms-key-id", key_id);
+  }
+
   /// Only the oldest pending version of each key goes, so the destination gets them in order.
   void choose(PieceReply& fetched, const role_rights& role, bool is_same_role, verdicts& said) {
     v1::BucketRecord store;
@@ -103,6 +115,7 @@ private:
       places_.push_back(index);
       auto& sent = *chosen_.emplace_back(parcel).mutable_entries(0)->mutable_version();
       if (is_untagged) sent.clear_tags();
+      if (sent.encryption().has_kms()) ask_for_key(rule->replica_kms_key(), chosen_.back());
       if (is_foreign() || !rule->storage_class().empty())
         sent.set_storage_class(rule->storage_class());
     }

@@ -1,6 +1,8 @@
 #include "apps/backup/restore_run.hpp"
 
 #include "messages/account.hpp"
+#include "runtime/kms/key_names.hpp"
+#include "runtime/kms/sealing.hpp"
 
 #include <fmt/format.h>
 
@@ -21,8 +23,8 @@ const v1::SavedBucket& saved_bucket(const restore_source& source, const std::str
 }
 
 bool has_sealing_key(const restore_source& source, const v1::SavedVersion& version) {
-  const auto name =
-      version.record().encryption().sealed_by() + version.upload().encryption().sealed_by();
+  const auto name = kms::sealing_key_needed(version.record().encryption()) +
+                    kms::sealing_key_needed(version.upload().encryption());
   return name.empty() || source.sealing_keys.contains(name);
 }
 
@@ -39,7 +41,24 @@ void restore_run::restore_row(const reviver& by, const v1::SavedVersion& one) {
   pass_over(by, one, done.superseded, "the cluster has that row already");
 }
 
+void restore_run::report_kms_key(const v1::Encryption& needed) {
+  if (!needed.has_kms()) return;
+  const kms::key_name key{needed.kms().account(), needed.kms().key()};
+  const auto& vault_key = needed.kms().vault_key();
+  if (const std::scoped_lock held{guard}; !kms_keys.insert(kms::row_of(key) + vault_key).second)
+    return;
+  if (!vault_key.empty())
+    in.tell(fmt::format("some objects can be read only with the Vault key {:?}", vault_key));
+  v1::PartitionQuery question;
+  question.mutable_get_user()->set_name(kms::row_of(key));
+  if (key.name != kms::default_key && !ask(in, to_partition(0), question).has_user())
+    miss_setting(
+        fmt::format("some objects can be read only after: dunlin kms create {} --tenant {}",
+                    key.name, key.account));
+}
+
 bool restore_run::is_readable(const reviver& by, const v1::SavedVersion& one) {
+  report_kms_key(one.has_upload() ? one.upload().encryption() : one.record().encryption());
   if (has_sealing_key(source, one)) return true;
   pass_over(by, one, done.left_out, missing_key);
   return false;

@@ -31,6 +31,7 @@ struct restore_run {
   std::optional<shared_directory> shared{};
   std::optional<v1::SavedSettings> settings{};  ///< are read when they are first needed
   std::set<std::string> missed{};               ///< what has been told about settings
+  std::set<std::string> kms_keys{};             ///< those that have been looked up
   std::mutex guard{};                           ///< protects `done` while the workers run
   restored done{};
   crew workers{in.jobs(), [this] { in.heed(); }};  // last: its jobs use the others
@@ -38,6 +39,8 @@ struct restore_run {
   /// Returns false if the cluster has the record already.
   bool revive_at_root(v1::Command& command, const std::string& doing) const;
   void restore_row(const reviver& by, const v1::SavedVersion& one);
+  /// Says once for each key what the cluster needs to read its objects.
+  void report_kms_key(const v1::Encryption& needed);
   /// Leaves the version out if the cluster lacks its sealing key.
   bool is_readable(const reviver& by, const v1::SavedVersion& one);
   void pass_over(const reviver& by, const v1::SavedVersion& one, std::uint64_t& total,

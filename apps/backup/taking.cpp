@@ -10,6 +10,7 @@
 #include "messages/account.hpp"
 #include "messages/replication/rules.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/kms/sealing.hpp"
 #include "runtime/crypto/secret_sealer.hpp"
 
 #include <fmt/format.h>
@@ -322,8 +323,8 @@ private:
       }
       bucket.set_versions(bucket.versions() + amount_of(version).objects);
       bucket.set_bytes(bucket.bytes() + amount_of(version).bytes);
-      if (const auto by =
-              record.encryption().sealed_by() + version.upload().encryption().sealed_by();
+      if (const auto by = kms::sealing_key_needed(record.encryption()) +
+                          kms::sealing_key_needed(version.upload().encryption());
           !by.empty() && std::ranges::count(bucket.sealed_by(), by) == 0)
         bucket.add_sealed_by(by);
       *rows.add_versions() = std::move(version);

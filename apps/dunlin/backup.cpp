@@ -9,6 +9,7 @@
 #include "apps/dunlin/load.hpp"
 #include "messages/files/protocol.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/kms/sealing.hpp"
 #include "runtime/policy/iso_time.hpp"
 #include "runtime/topology/values.hpp"
 
@@ -191,7 +192,7 @@ std::string key_line(const std::string& bucket, const v1::SavedVersion& one, boo
   const auto& record = one.record();
   const auto* state = record.delete_marker() ? "deleted" : is_newest ? "current" : "noncurrent";
   const auto time = time_of_backup(backup::name_of_backup(record.modified_ms()));
-  const auto sealed_by = crypto::hex(record.encryption().sealed_by());
+  const auto sealed_by = crypto::hex(kms::sealing_key_needed(record.encryption()));
   if (as_json)
     return boost::json::serialize(boost::json::object{{"bucket", bucket},
                                                       {"key", one.key()},

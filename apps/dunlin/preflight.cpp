@@ -15,6 +15,7 @@
 #include "runtime/oidc/key_source.hpp"
 #include "runtime/outlets/checks.hpp"
 #include "runtime/sockets/tls_context.hpp"
+#include "runtime/topology/kms_keys.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -71,6 +72,7 @@ public:
     look_at_certificates(self);
     if (self.roles.contains(role::access)) look_at_sign_in(self);
     look_at_targets(self);
+    look_at_vault(self);
     look_at_folders(self);
     if (has_run && is_running(self)) return;
     if (is_on_this_machine(self)) look_at_addresses(self);
@@ -190,6 +192,16 @@ private:
         fail("oidc.jwks_file of {}: {}", one.issuer, why.what());
       }
     }
+  }
+
+  void look_at_vault(const topology::node& self) {
+    if (!self.roles.contains(role::access)) return;
+    const auto& set = set_.sections.get<topology::kms_settings>();
+    if (!set.ca_file.empty() && !sockets::client_context("localhost", set.ca_file))
+      fail("kms.ca_file {} is missing, unreadable or not a PEM certificate", set.ca_file);
+    for (const auto& path : {set.token_file, set.secret_id_file})
+      if (!path.empty() && !crypto::read_secret_file(path))
+        fail("{}, which [kms] names, is missing or unreadable", path);
   }
 
   /// Leaders deliver events, and queues publish feeds. Every node may use the carrier.

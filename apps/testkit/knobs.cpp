@@ -481,6 +481,9 @@ knobs draw_knobs(std::uint64_t seed) {
   draw_targets(from, drawn.topology);
   draw_links(from, drawn);
   draw_growth(seed, from, drawn);
+  if (from.one_of<int>("vault", {1, 0}) == 1)
+    drawn.topology.insert(drawn.topology.find("[objects]"),
+                          "[kms]\naddress = \"http://127.0.0.1:8200\"\ncache_time = \"1s\"\n\n");
   drawn.told = std::move(from.told);
   return drawn;
 }

@@ -19,6 +19,11 @@ void virtual_store::later(std::chrono::milliseconds wait, std::function<void()> 
 void virtual_store::send(std::shared_ptr<const s3_client::store_request> request,
                          std::chrono::milliseconds timeout,
                          std::function<void(s3_client::web_answer)> done) {
+  if (request->url.starts_with(virtual_vault::address)) {
+    if (vault.trouble == virtual_vault::fault::hangs)
+      return later(timeout, [done] { done({0, "Timeout was reached"}); });
+    return later(latency, [this, request, done] { done(vault.serve(*request)); });
+  }
   if (trouble == fault::none || (is_spared && is_spared(request->url)))
     return later(latency, [this, request, done] { done(serve(*request)); });
   if (trouble == fault::hangs) return later(timeout, [done] { done({0, "Timeout was reached"}); });

@@ -1,9 +1,11 @@
-/// VIRTUAL STORE: the external S3 store of a simulated world. It answers at any URL.
+/// VIRTUAL STORE: the external S3 store of a simulated world. It answers at any URL but that of
+/// Vault.
 #pragma once
 
 #include <map>
 #include <optional>
 
+#include "apps/testkit/virtual_vault.hpp"
 #include "runtime/s3_client/transport.hpp"
 #include "runtime/simulation/event_loop.hpp"
 
@@ -27,6 +29,7 @@ public:
   std::chrono::milliseconds latency{3};
   /// Sees each request that is served, and may answer in the store's place. May be null.
   std::function<std::optional<s3_client::web_answer>(const s3_client::store_request&)> intercept;
+  virtual_vault vault;
   std::string secret = "store-secret";
   std::map<std::string, std::string> objects;  ///< by key, whatever the bucket
 

@@ -25,6 +25,7 @@ const Rule* rule_for(const Rules& rules, std::string_view destination, std::stri
     if (one.destination() == destination && matches(one, key, version) &&
         (!best || one.priority() > best->priority()))
       best = &one;
+  if (best && best->has_kms_objects() && version.encryption().has_kms()) return nullptr;
   return best && version.delete_marker() && !best->delete_markers() ? nullptr : best;
 }
 

@@ -39,7 +39,8 @@ bool is_key_name(std::string_view name) {
 
 std::optional<key_name> parse_key_id(std::string_view id, std::string_view account) {
   if (id.empty()) return key_name{std::string(account), std::string(default_key)};
-  if (id.size() > key_id_bytes_max) return {};
+  const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
+  if (id.size() > key_id_bytes_max || !std::ranges::all_of(id, is_visible)) return {};
   // MinIO's clients write arn:aws:kms:NAME.
   if (strip(id, "arn:aws:kms:") && id.find(':') != std::string_view::npos) {
     id.remove_prefix(id.find(':') + 1);

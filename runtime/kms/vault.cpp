@@ -69,7 +69,7 @@ std::string read_credential(const std::string& path) {
   const auto word = text ? plain_text::trimmed(*text) : std::string_view();
   if (word.empty() || !std::ranges::all_of(word, is_visible))
     throw failure(reason::unavailable,
-                  path + " must be readable by its owner only, and hold one word");
+                  path + " is missing or unreadable, or does not hold one word");
   return std::string(word);
 }
 

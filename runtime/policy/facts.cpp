@@ -175,7 +175,7 @@ fact_list facts_of_version(const v1::ObjectRecord& version, std::int64_t now_ms)
   if (const auto& key = version.encryption(); !key.wrapped_key().empty())
     all.push_back({key.sealed_by().empty() ? "s3:x-amz-server-side-encryption-customer-algorithm"
                                            : "s3:x-amz-server-side-encryption",
-                   "AES256"});
+                   key.has_kms() ? "aws:kms" : "AES256"});
   if (!version.storage_class().empty())
     all.push_back({"s3:x-amz-storage-class", version.storage_class()});
   append(all, facts_of_tags(version.tags()));

@@ -571,6 +571,9 @@ TEST(ReplicationOptions, ThoseThatAreDisabledAreAcceptedAndReadBack) {
   };
   for (const auto& rule :
        {rule_with("", option("Metrics", "Disabled")),
+        rule_with(criteria("Enabled", "Disabled"),
+                  "<EncryptionConfiguration><ReplicaKmsKeyID>alias/x</ReplicaKmsKeyID>"
+                  "</EncryptionConfiguration>"),
         rule_with(
             option("ExistingObjectReplication", "Disabled") + criteria("Disabled", "Disabled"),
             option("ReplicationTime", "Disabled", "<Time><Minutes>15</Minutes></Time>") +
@@ -579,9 +582,8 @@ TEST(ReplicationOptions, ThoseThatAreDisabledAreAcceptedAndReadBack) {
     EXPECT_EQ(world.set_rules("left", rule).status, 200);
     EXPECT_THAT(world.at("GET", "/left?replication=").body, HasSubstr(rule));
   }
-  for (const auto& rule :
-       {rule_with("", option("Metrics", "Enabled")), rule_with(criteria("Enabled", "Disabled"), ""),
-        rule_with(criteria("Disabled", "Enabled"), "")})
+  for (const auto& rule : {rule_with("", option("Metrics", "Enabled")),
+                           rule_with(criteria("Disabled", "Enabled"), "")})
     EXPECT_EQ(world.set_rules("left", rule).status, 501);
   for (const auto& wrong : {option("Metrics", "off"), option("Metrics", "Disabled", "<Other/>")})
     EXPECT_EQ(world.set_rules("left", rule_with("", wrong)).status, 400);

@@ -115,6 +115,7 @@ public:
     under_faults_ = false;
     mix_.classes.stop();
     mix_.events.stop();
+    mix_.kms.stop();
     mix_.tokens.finish();
     mix_.found.add_all("copies", mix_.copies.mistakes());
     mix_.pieces.stop();
@@ -208,6 +209,7 @@ private:
     mix_.quotas.begin({"work", "mix", "kept", "files"});
     mix_.classes.begin();
     mix_.events.begin();
+    mix_.kms.begin();
     set_loads(std::nullopt);
     return true;
   }
@@ -258,7 +260,7 @@ private:
       return mix_.clients.finished() && mix_.races.finished() && mix_.buckets.finished() &&
              mix_.users.finished() && mix_.policies.finished() && mix_.versions.finished() &&
              mix_.quotas.finished() && mix_.pieces.finished() && mix_.tickets.finished() &&
-             mix_.files.finished();
+             mix_.files.finished() && mix_.kms.finished();
     };
     if (!mix_.cluster->time().run_until(finished, 120s))
       mix_.found.add("progress", "the workloads are not through 120 s after the last fault");

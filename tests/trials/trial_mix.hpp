@@ -17,6 +17,7 @@
 #include "tests/trials/files/file_workload.hpp"
 #include "tests/trials/findings.hpp"
 #include "tests/trials/growth_workload.hpp"
+#include "tests/trials/kms_workload.hpp"
 #include "tests/trials/lookup_workload.hpp"
 #include "tests/trials/piece_workload.hpp"
 #include "tests/trials/quota_workload.hpp"
@@ -69,6 +70,7 @@ struct trial_mix {
   copy_watch copies{*cluster, faults.unlucky()};
   state_watch states{*cluster, found};
   growth_workload growth{*cluster};
+  kms_workload kms{*cluster};
   std::size_t actors = 0;  ///< of a cluster at rest
   trial_report report;
 };

@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/documents.hpp"
 #include "actors/s3_gateway/tags.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/kms/key_names.hpp"
 #include "runtime/policy/arn.hpp"
 
 namespace dunlin::s3 {
@@ -63,8 +64,11 @@ void read_replica_selection(const xml_element& in, replica_rule& rule) {
   const auto* criteria = in.child("SourceSelectionCriteria");
   if (!criteria) return;
   expect_children(*criteria, {"SseKmsEncryptedObjects", "ReplicaModifications"});
-  if (const auto* option = criteria->child("SseKmsEncryptedObjects"))
-    *rule.mutable_kms_objects() = read_disabled(*option);
+  if (const auto* option = criteria->child("SseKmsEncryptedObjects")) {
+    expect_children(*option, {"Status"});
+    rule.set_kms_objects_enabled(has_enabled_status(*option));
+    if (!rule.kms_objects_enabled()) rule.mutable_kms_objects();
+  }
   if (const auto* option = criteria->child("ReplicaModifications"))
     *rule.mutable_replica_modifications() = read_disabled(*option);
 }
@@ -72,8 +76,14 @@ void read_replica_selection(const xml_element& in, replica_rule& rule) {
 void write_replica_selection(xml_writer& xml, const replica_rule& rule) {
   if (rule.has_existing_objects())
     write_disabled(xml, "ExistingObjectReplication", rule.existing_objects());
-  if (!rule.has_kms_objects() && !rule.has_replica_modifications()) return;
+  if (!rule.kms_objects_enabled() && !rule.has_kms_objects() && !rule.has_replica_modifications())
+    return;
   xml.open("SourceSelectionCriteria");
+  if (rule.kms_objects_enabled()) {
+    xml.open("SseKmsEncryptedObjects");
+    xml.text("Status", "Enabled");
+    xml.close();
+  }
   if (rule.has_kms_objects()) write_disabled(xml, "SseKmsEncryptedObjects", rule.kms_objects());
   if (rule.has_replica_modifications())
     write_disabled(xml, "ReplicaModifications", rule.replica_modifications());
@@ -111,8 +121,15 @@ void read_replica_filter(const xml_element& in, replica_rule& rule) {
 }
 
 void read_replica_destination(const xml_element& in, replica_rule& rule) {
-  refuse_elements(in, {"AccessControlTranslation", "EncryptionConfiguration"});
-  expect_children(in, {"Bucket", "StorageClass", "Account", "ReplicationTime", "Metrics"});
+  refuse_elements(in, {"AccessControlTranslation"});
+  expect_children(in, {"Bucket", "StorageClass", "Account", "ReplicationTime", "Metrics",
+                       "EncryptionConfiguration"});
+  if (const auto* option = in.child("EncryptionConfiguration")) {
+    expect_children(*option, {"ReplicaKmsKeyID"});
+    rule.set_replica_kms_key(std::string(trimmed(option->text_of("ReplicaKmsKeyID"))));
+    if (const auto& id = rule.replica_kms_key(); !kms::parse_key_id(id, accounts::default_id))
+      throw invalid_argument("ReplicaKmsKeyID", id, "Give the name or the ARN of a KMS key.");
+  }
   if (const auto* option = in.child("ReplicationTime"))
     *rule.mutable_replication_time() = read_disabled(*option, "Time");
   if (const auto* option = in.child("Metrics"))
@@ -213,6 +230,11 @@ std::string replication_document(const replication::Rules& rules) {
     xml.text("Bucket", std::string(destination_arn) + rule.destination());
     if (!rule.account().empty()) xml.text("Account", rule.account());
     if (!rule.storage_class().empty()) xml.text("StorageClass", rule.storage_class());
+    if (!rule.replica_kms_key().empty()) {
+      xml.open("EncryptionConfiguration");
+      xml.text("ReplicaKmsKeyID", rule.replica_kms_key());
+      xml.close();
+    }
     if (rule.has_replication_time())
       write_disabled(xml, "ReplicationTime", rule.replication_time(), "Time");
     if (rule.has_metrics()) write_disabled(xml, "Metrics", rule.metrics(), "EventThreshold");
