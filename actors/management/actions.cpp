@@ -61,6 +61,7 @@ void add_of_holders(std::vector<action>& all, holder kind) {
 std::vector<action> all_actions() {
   std::vector<action> all = {
       {"CreateUser", about::new_holder, create_holder, {"UserName", "Path", "Tags"}},
+      {"UpdateUser", about::holder, update_user, {"UserName", "NewUserName", "NewPath"}, false},
       {"ListGroupsForUser", about::own_user, list_groups_for_user, paged({"UserName"})},
       {"CreateAccessKey", about::self, create_access_key, {"UserName"}},
       {"ListAccessKeys", about::own_user, list_access_keys, paged({"UserName"})},

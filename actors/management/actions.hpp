@@ -37,6 +37,9 @@ task<void> get_holder(call& at);
 task<void> list_holders(call& at);
 task<void> delete_holder(call& at);
 
+// update_user.cpp
+task<void> update_user(call& at);
+
 // groups.cpp
 task<void> get_group(call& at);
 task<void> add_user_to_group(call& at);

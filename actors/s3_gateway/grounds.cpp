@@ -29,12 +29,16 @@ class gatherer {
 public:
   gatherer(context& c, bool sure, gathered& to) : c_(c), sure_(sure), to_(to) {}
 
+  bool lacks_inline_policy = false;
+
   task<void> add_holder(const v1::UserRecord& holder) {
     for (const auto& name : holder.attached())
       co_await add_policy(name, to_.grounds.policies);
     for (const auto& name : holder.inline_policies()) {
       auto key = holder.name() + "/" + name;
+      const auto before = to_.grounds.policies.size();
       co_await add_policy(std::move(key), to_.grounds.policies);
+      if (to_.grounds.policies.size() == before) lacks_inline_policy = true;
     }
     for (const auto& name : holder.groups()) {
       const auto group = co_await fetch(cached::user, name);
@@ -119,6 +123,12 @@ task<gathered> gather(context& c, bool sure) {
   const auto held = c.signed_in.record;
   gatherer all(c, sure, out);
   co_await all.add_holder(held->user().user());
+  // A user that was just renamed has taken its inline policies along, and they may deny something.
+  if (all.lacks_inline_policy) {
+    c.signed_in.confirmed = false;
+    co_await confirm_user(c);
+    if (c.user != held->user().key().user()) co_return co_await gather(c, sure);
+  }
   if (c.session) co_await all.add_session(*c.session);
   co_return out;
 }

@@ -24,6 +24,7 @@
 #include "messages/events/desk.hpp"
 #include "messages/files/manager.hpp"
 #include "messages/replication/desk.hpp"
+#include "messages/sealing/desk.hpp"
 #include "messages/sizes/manager.hpp"
 #include "messages/tenants/desk.hpp"
 
@@ -126,6 +127,12 @@ std::vector<admin_route>& admin_routes() {
       in_console(route<damage::DamageOrder, damage::DamageReport, damage::desk_actor>(
           "GET", "/v1/damage", reading, "scrub manager",
           "Lists the scrubs and the first lost objects.")),
+      route<sealing::SealingOrder, sealing::SealingReport, sealing::desk_actor>(
+          "POST", "/v1/sealing", admin, "sealing manager",
+          "Counts or rewraps what older sealing keys protect."),
+      in_console(route<sealing::SealingOrder, sealing::SealingReport, sealing::desk_actor>(
+          "GET", "/v1/sealing", reading, "sealing manager",
+          "Names the sealing keys of all nodes, and counts the sealed secrets.")),
       in_console(route<events::TargetOrder, events::TargetReport, events::desk_actor>(
           "POST", "/v1/events", admin, "event desk", "Tests or purges an event target.")),
       in_console(route<events::TargetOrder, events::TargetReport, events::desk_actor>(

@@ -3,6 +3,7 @@
 #include "apps/admin/routes.hpp"
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/crypto/secret_sealer.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/version.hpp"
 #include "runtime/topology/admin_keys.hpp"
@@ -25,14 +26,6 @@ std::string url_for_others(const topology::cluster& of, const topology::node& se
                            topology::endpoint at) {
   if (topology::wildcard(at)) at.host = self.control.host;
   return of.s3_scheme() + "://" + at.text();
-}
-
-std::vector<std::string> sealing_key_names(const topology::cluster& of) {
-  std::vector<std::string> names;
-  if (const auto keys = read_sealing_keys(of))
-    for (const auto& key : *keys)
-      names.push_back(crypto::hex(crypto::name_of_key(key)));
-  return names;
 }
 
 bool is_loopback_peer(const std::string& address) {
@@ -88,7 +81,9 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   admin.fixed.roles = role_names(self);
   if (self.s3) admin.fixed.s3 = url_for_others(of, self, *self.s3);
   if (self.balancer) admin.fixed.balancer = url_for_others(of, self, *self.balancer);
-  if (self.roles.contains(topology::role::access)) admin.fixed.sealing_keys = sealing_key_names(of);
+  if (self.roles.contains(topology::role::access))
+    admin.fixed.sealing_keys =
+        running.find<std::shared_ptr<const crypto::secret_sealer>>("secret sealer")->names();
   admin.inspector = running.inspector();
   admin.balance = running.balance();
   admin.discovery = running.find<discovery_actor>("discovery");

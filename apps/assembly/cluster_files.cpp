@@ -37,13 +37,13 @@ constexpr std::string_view url64 =
 
 using plain_text::trimmed;
 
-/// Says whether the rest of a line is blank or a comment.
+}  // namespace
+
 bool ends_line(std::string_view rest) {
   rest = trimmed(rest);
   return rest.empty() || rest.front() == '#' || rest.front() == ';';
 }
 
-/// Removes quotes, also those of a word processor, and a comment that follows a blank.
 std::string_view value_in(std::string_view text) {
   using quotes = std::pair<std::string_view, std::string_view>;
   text = trimmed(text);
@@ -57,6 +57,8 @@ std::string_view value_in(std::string_view text) {
     if (const auto before = trimmed(text.substr(0, at)); before.size() < at) return before;
   return text;
 }
+
+namespace {
 
 /// Adds quotes if the value would not be read back without them.
 std::string as_written(const std::string& value) {
@@ -204,21 +206,6 @@ result<std::string> read_token(const topology::cluster& of) {
   const auto token = std::string(trimmed(*text));
   if (token.empty() || token.find_first_of("\r\n") != token.npos) return ec::damaged;
   return token;
-}
-
-result<std::vector<std::string>> read_sealing_keys(const topology::cluster& of) {
-  std::vector<std::string> keys;
-  if (!there(sealing_keys_file(of))) return keys;
-  const auto text = crypto::read_secret_file(sealing_keys_file(of));
-  if (!text) return text.error();
-  std::istringstream lines(*text);
-  for (std::string line; std::getline(lines, line);) {
-    if (ends_line(line)) continue;
-    auto key = crypto::from_base64(value_in(line));
-    if (!key || key->size() != crypto::key_bytes) return ec::damaged;
-    keys.push_back(std::move(*key));
-  }
-  return keys;
 }
 
 static std::string incarnation_file(const topology::cluster& of, const node_id& name) {

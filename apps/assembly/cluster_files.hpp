@@ -2,7 +2,7 @@
 ///   FOLDER/tls/ca, FOLDER/tls/NODE   CA and bundles (runtime/crypto/cluster_ca.hpp)
 ///   FOLDER/credentials               the root user's S3 keys, in the form of ~/.aws/credentials
 ///   FOLDER/admin-token               bearer token of the admin plane
-///   FOLDER/sealing-keys              keys for SSE-S3, one a line in base64
+///   FOLDER/sealing-keys              the master keys (sealing_file.hpp)
 ///   FOLDER/run                       pid files and lock of `dunlin up`
 ///   NODE_FOLDER/log                  what the node writes on stderr
 #pragma once
@@ -46,8 +46,11 @@ std::string groups_token(const std::string& admin_token);
 /// ec::not_found before `init`; ec::damaged if either key is missing.
 result<credentials> read_credentials(const topology::cluster& of);
 result<std::string> read_token(const topology::cluster& of);
-/// Raw. None if the file is not there; ec::damaged if a line is no key.
-result<std::vector<std::string>> read_sealing_keys(const topology::cluster& of);
+
+/// Says whether the rest of a line is blank or a comment.
+bool ends_line(std::string_view rest);
+/// Removes quotes, also those of a word processor, and a comment that follows a blank.
+std::string_view value_in(std::string_view text);
 
 std::string render(const credentials& keys);
 result<credentials> parse_credentials(std::string_view text);

@@ -2,6 +2,7 @@
 
 #include "apps/assembly/admin_tokens.hpp"
 #include "apps/assembly/cluster_files.hpp"
+#include "apps/assembly/sealing_file.hpp"
 #include "runtime/crypto/pem_files.hpp"
 #include "runtime/observe/log.hpp"
 
@@ -21,6 +22,23 @@ void forget_mark(const std::string& path) {
     log::warn("node.founding_mark_not_removed", {{"file", path}, {"reason", std::strerror(errno)}});
 }
 
+/// A node that started without its wrapped keys would refuse most requests until its next start.
+result<void> load_sealing_keys(const topology::cluster& of, node_options& options) try {
+  constexpr std::chrono::seconds vault_patience{20};
+  if (const auto file = read_sealing_file(sealing_keys_file(of)))
+    options.sealing_keys = unwrap_sealing_keys(of, *file, vault_patience);
+  else
+    options.warnings.push_back(
+        sealing_keys_file(of) +
+        " cannot be read as lines of 32 bytes in base64: this node serves no encrypted objects and "
+        "no users but root until you copy the file from another node and restart it");
+  return {};
+} catch (const std::runtime_error& error) {
+  log::error("node.sealing_keys_not_unwrapped",
+             {{"file", sealing_keys_file(of)}, {"reason", error.what()}});
+  return ec::unavailable;
+}
+
 }  // namespace
 
 result<std::unique_ptr<node>> begin_life(caf::actor_system& system, const topology::cluster& of,
@@ -32,13 +50,7 @@ result<std::unique_ptr<node>> begin_life(caf::actor_system& system, const topolo
     options.client_key = *token;
     options.secrets = watch_tokens(of, *token);
   }
-  if (auto keys = read_sealing_keys(of))
-    options.sealing_keys = std::move(*keys);
-  else
-    options.warnings.push_back(
-        sealing_keys_file(of) +
-        " cannot be read as lines of 32 bytes in base64: this node serves no encrypted objects "
-        "until you copy the file from another node and restart it");
+  if (auto loaded = load_sealing_keys(of, options); !loaded) return loaded.error();
   const auto mark = founding_mark(of, name);
   auto founds = read_mark(of, name);
   if (!founds) {

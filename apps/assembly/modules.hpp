@@ -7,8 +7,10 @@
 #include "actors/partition/files/module.hpp"
 #include "actors/partition/operators/module.hpp"
 #include "actors/partition/replication/module.hpp"
+#include "actors/partition/sealing/module.hpp"
 #include "actors/partition/sizes/module.hpp"
 #include "actors/partition/usage/module.hpp"
+#include "actors/partition/users/module.hpp"
 
 #include <algorithm>
 #include <mutex>
@@ -18,10 +20,11 @@ namespace dunlin::assembly {
 /// Objects, buckets and users are part of the machine itself, so they are not listed.
 inline std::vector<machine::module_spec> product_modules() {
   return {
-      files::file_commands(),       files::session_commands(),      files::loan_commands(),
-      classes::page_commands(),     events::backlog_commands(),     replication::piece_commands(),
-      replication::pair_commands(), tenants::usage_commands(),      damage::damage_commands(),
-      sizes::sums_commands(),       operators::operator_commands(),
+      sealing::rewrap_commands(),     users::rename_commands(),      files::file_commands(),
+      files::session_commands(),      files::loan_commands(),        classes::page_commands(),
+      events::backlog_commands(),     replication::piece_commands(), replication::pair_commands(),
+      tenants::usage_commands(),      damage::damage_commands(),     sizes::sums_commands(),
+      operators::operator_commands(),
   };
 }
 

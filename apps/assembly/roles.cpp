@@ -12,6 +12,7 @@
 #include "apps/assembly/node_replication.hpp"
 #include "apps/assembly/node_rest.hpp"
 #include "apps/assembly/node_sealing.hpp"
+#include "apps/assembly/node_sealing_manager.hpp"
 #include "apps/assembly/node_sizes.hpp"
 #include "apps/assembly/node_tenants.hpp"
 #include "apps/assembly/seed.hpp"
@@ -389,6 +390,7 @@ std::vector<role_description>& all_roles() {
       {.name = "warden", .start = keep_warden},
       {.name = "nfs", .start = keep_nfs_gateway, .listen = {listen_for_nfs}},
       {.name = "scrub manager", .start = keep_scrub_manager},
+      {.name = "sealing manager", .start = keep_sealing_manager},
       {.name = "disk watcher", .needs_layout = false, .start = keep_disk_watcher},
       {.name = "operators", .start = keep_registrar},
       {.name = "size manager", .start = keep_size_manager, .on_map = {wake_size_manager}},

@@ -87,7 +87,7 @@ public:
         moment_{in, at_ms},
         crew_{in.jobs(), [this] { keep_alive(); }} {}
 
-  taken run(std::set<std::string> wanted, std::int64_t at_ms) {
+  taken run(std::set<std::string> wanted, std::int64_t at_ms, bool seals_secrets) {
     const auto root = read_root(in_);  // the moment's own commands have just set its time
     moment_.rewind();
     v1::SavedCluster saved;
@@ -112,12 +112,17 @@ public:
     if (const auto settings = settings_to_save(map, links, moment_.history());
         settings.ByteSizeLong() > 0)
       saved.add_identities(store_rows(as_rows(settings)));
-    if (saved.whole()) save_identities(saved);
     if (auto* meter = in_.meter())
       for (const auto& bucket : saved.buckets())
         count_work(bucket.record().id(), *meter);
     for (auto& bucket : *saved.mutable_buckets())
       save_bucket(bucket);
+    // An archive that needs no sealing key for its data must restore its users without one, too.
+    // An encrypted archive protects the secrets itself.
+    const auto is_sealed = [](const v1::SavedBucket& one) { return !one.sealed_by().empty(); };
+    const auto needs_keys = has_kms_objects_ || std::ranges::any_of(saved.buckets(), is_sealed);
+    if (saved.whole())
+      save_identities(saved, seals_secrets || (needs_keys && !archive_.is_encrypted()));
     const auto stranded = note_standbys(links, saved);
     crew_.finish();
     moment_.confirm();
@@ -151,7 +156,7 @@ private:
     return name;
   }
 
-  void save_identities(v1::SavedCluster& saved) {
+  void save_identities(v1::SavedCluster& saved, bool seals_secrets) {
     std::map<std::string, std::vector<v1::AccessKeyRecord>> keys;
     const auto add_key = [&](const auto& row) {
       const auto key = record_in<v1::AccessKeyRecord>(row);
@@ -159,8 +164,7 @@ private:
       if (key.user() != "root" && !key.secret().empty())
         (crypto::sealed_by(key.secret()).empty() ? has_plain_secrets_ : has_sealed_secrets_) = true;
     };
-    // An encrypted archive protects the secrets itself, so it restores them without sealing keys.
-    moment_.each_row(0, table::access_keys, {}, add_key, !archive_.is_encrypted());
+    moment_.each_row(0, table::access_keys, {}, add_key, seals_secrets);
     v1::SavedRows rows;
     std::size_t bytes = 0;
     const auto added = [&](const google::protobuf::Message& item) {
@@ -321,6 +325,7 @@ private:
           leave_out(bucket, version.key());
         continue;
       }
+      has_kms_objects_ = has_kms_objects_ || record.encryption().has_kms();
       bucket.set_versions(bucket.versions() + amount_of(version).objects);
       bucket.set_bytes(bucket.bytes() + amount_of(version).bytes);
       if (const auto by = kms::sealing_key_needed(record.encryption()) +
@@ -342,7 +347,7 @@ private:
   moment moment_;
   std::set<std::string> fresh_rows_;
   std::atomic<std::uint64_t> new_bytes_ = 0;
-  bool has_plain_secrets_ = false, has_sealed_secrets_ = false;
+  bool has_plain_secrets_ = false, has_sealed_secrets_ = false, has_kms_objects_ = false;
   std::mutex guard_;
   std::set<std::size_t> lost_;
   bool has_lost_segments_ = false;  ///< in the bucket that is being saved
@@ -352,7 +357,7 @@ private:
 }  // namespace
 
 taken take_backup(surroundings& in, const archive& into, const std::set<std::string>& buckets,
-                  std::int64_t at_ms) {
+                  std::int64_t at_ms, bool seals_secrets) {
   // It might be of other buckets, and would be replaced.
   if (at_ms != 0 && std::ranges::count(into.backups(), name_of_backup(at_ms)) > 0)
     throw std::runtime_error{
@@ -361,7 +366,7 @@ taken take_backup(surroundings& in, const archive& into, const std::set<std::str
   v1::NoteFacts facts;
   facts.set_founding(keys::read_number(in.random_bytes(sizeof(std::uint64_t))) | 1U);
   note_facts(in, facts);
-  auto made = taker{in, into, at_ms}.run(buckets, at_ms);
+  auto made = taker{in, into, at_ms}.run(buckets, at_ms, seals_secrets);
   facts.set_last_backup_ms(made.saved.taken_ms());
   if (made.saved.whole() && at_ms == 0) note_facts(in, facts);
   return made;

@@ -19,7 +19,9 @@ struct taken {
 
 /// Saves these buckets, or without any name all buckets, users and policies. It reports, counts and
 /// leaves out the versions and files that are lost. Unless `at_ms` is 0, it saves that past time.
+/// Secret keys stay sealed if that is asked for, or if an unencrypted archive has encrypted
+/// objects.
 taken take_backup(surroundings& in, const archive& into, const std::set<std::string>& buckets,
-                  std::int64_t at_ms = 0);
+                  std::int64_t at_ms = 0, bool seals_secrets = false);
 
 }  // namespace dunlin::backup

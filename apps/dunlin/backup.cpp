@@ -49,6 +49,7 @@ constexpr std::chrono::days history_max{90};
 struct backup_wish {
   std::vector<std::string> buckets;
   std::string at;
+  bool seals_secrets = false;
 };
 
 /// Of a time that mistake_in_time() has taken: where it begins.
@@ -85,7 +86,8 @@ int keep_history(const std::string& file, const std::optional<std::string>& keep
 backup::taken take(backup::surroundings& in, const backup::archive& into, const backup_wish& wish,
                    const std::string& file) try {
   return backup::take_backup(in, into, {wish.buckets.begin(), wish.buckets.end()},
-                             wish.at.empty() ? 0 : beginning_of(wish.at).value_or(0));
+                             wish.at.empty() ? 0 : beginning_of(wish.at).value_or(0),
+                             wish.seals_secrets);
 } catch (const backup::out_of_reach&) {
   throw std::runtime_error{fmt::format("no backup of {} can be taken; {}", wish.at,
                                        told_history(backup::read_history(in), file))};
@@ -135,6 +137,8 @@ int create_backup(const std::string& file, const archive_arguments& where,
   if (all.sealed)
     std::cout << "Encrypted objects need the file sealing-keys, which is not in it.\n";
   const auto listed = report_listed_losses({*cluster, *token}, taken.saved);
+  if (wish.seals_secrets && taken.has_plain_secrets)
+    return complain("the cluster had not sealed all secret keys: see dunlin sealing status");
   if (all.unreadable == 0) return taken.stranded > 0 ? failed : listed;
   return complain(fmt::format("{} versions could not be read, and are not in it", all.unreadable));
 }
@@ -273,6 +277,8 @@ void add_backup_create(CLI::App& backup, action& chosen) {
       ->add_option("--bucket", wish->buckets,
                    "back up only this bucket, without users; may be repeated")
       ->allow_extra_args(false);
+  command->add_flag("--sealed-secrets", wish->seals_secrets,
+                    "keep the secret keys of users sealed, so that a restore needs sealing-keys");
   jobs_option(*command, *where);
   command->callback([=, &chosen] { chosen = [=] { return create_backup(*file, *where, *wish); }; });
 }

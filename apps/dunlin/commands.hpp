@@ -57,6 +57,7 @@ using node_runner = std::function<int(const topology::cluster&, const node_id&)>
   ROW("Operate", add_restart)                                            \
   ROW("Operate", add_upgrade)                                            \
   ROW("Operate", add_renew)                                              \
+  ROW("Operate", add_sealing)                                            \
   ROW("Operate", add_admin)                                              \
   ROW("Operate", add_operator)                                           \
   ROW("Operate", add_cache)                                              \

@@ -4,6 +4,7 @@
 #include "apps/assembly/cluster_files.hpp"
 #include "apps/assembly/folder_guard.hpp"
 #include "apps/assembly/node_classes.hpp"
+#include "apps/assembly/sealing_file.hpp"
 #include "apps/dunlin/launch.hpp"
 #include "apps/dunlin/poll.hpp"
 #include "runtime/crypto/cluster_ca.hpp"
@@ -150,8 +151,13 @@ private:
     judge(
         assembly::read_credentials(of_), assembly::credentials_file(of_),
         "aws_access_key_id and aws_secret_access_key, under [default] if it has several profiles");
-    judge(assembly::read_sealing_keys(of_), assembly::sealing_keys_file(of_),
-          "one key of 32 bytes in base64 on each line");
+    const auto sealing = assembly::read_sealing_file(assembly::sealing_keys_file(of_));
+    judge(sealing, assembly::sealing_keys_file(of_), assembly::sealing_line_rule);
+    try {
+      if (sealing) assembly::unwrap_sealing_keys(of_, *sealing);
+    } catch (const std::runtime_error& error) {
+      add_once(found.warnings, fmt::format("nodes cannot start now, because {}", error.what()));
+    }
   }
 
   void look_at_pair(const std::string& section, const std::string& certificate,

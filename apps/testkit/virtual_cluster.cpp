@@ -153,8 +153,7 @@ assembly::node_options virtual_cluster::options_of(const node_id& name) {
   assembly::node_options options;
   options.ballast_bytes_max = shape_.ballast_bytes_max;
   options.own_threads = false;
-  options.sealing_keys = {
-      std::string(32, machine.topology.options.region == root_.region ? 'k' : 'r')};
+  options.sealing_keys = sealing_keys(machine.topology.options.region == root_.region);
   options.seed = assembly::credentials{root_of(name).access_key, root_of(name).secret};
   options.secrets = [&machine] { return machine.tokens; };
   options.checkpoint_bytes = shape_.checkpoint_bytes;

@@ -122,6 +122,11 @@ public:
   /// The admin tokens that count on its machine, the newest first; never none.
   std::vector<std::string>& tokens(const node_id& name) { return machines_.at(name).tokens; }
 
+  /// The file `sealing-keys` of the first region, or of all others. A node reads it when it starts.
+  std::vector<std::string>& sealing_keys(bool of_first_region = true) {
+    return of_first_region ? sealing_keys_ : other_sealing_keys_;
+  }
+
   /// As SIGSTOP and SIGCONT: no actor of the node runs, what it is sent waits, its timers run out.
   void pause(const node_id& name);
   void resume(const node_id& name);
@@ -428,6 +433,8 @@ private:
   std::shared_ptr<virtual_store> store_ = std::make_shared<virtual_store>(time_.events());
   virtual_targets targets_{time_.events(), seed_};
   credentials root_;
+  std::vector<std::string> sealing_keys_{std::string(32, 'k')};
+  std::vector<std::string> other_sealing_keys_{std::string(32, 'r')};
   std::unique_ptr<virtual_clients> clients_;  // with streams
   request_watch asked_;
   std::vector<std::shared_ptr<leg_table>> books_;  // of all lives

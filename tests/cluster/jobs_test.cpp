@@ -16,11 +16,10 @@ using jobs::JobStatus;
 
 /// A new job needs a row here, with a partition that it uses, and work in EveryJob::SetUp().
 const std::map<std::string, partition_id> partition_of_job{
-    {"check_damage", 0},     {"scrub", 0},     {"clean_files", 1},     {"deliver_usage", 0},
-    {"end_transactions", 1}, {"expire", 1},    {"measure_space", 1},   {"reclaim", 1},
-    {"recode", 1},           {"replicate", 1}, {"resume_deletions", 0},
-    {"export_sizes", 1},
-    {"share_quotas", 1},
+    {"check_damage", 0},     {"scrub", 0},       {"clean_files", 1},      {"deliver_usage", 0},
+    {"end_transactions", 1}, {"expire", 1},      {"measure_space", 1},    {"reclaim", 1},
+    {"recode", 1},           {"replicate", 1},   {"resume_deletions", 0}, {"export_sizes", 1},
+    {"share_quotas", 1},     {"rewrap_keys", 0}, {"seal_secrets", 0},
 };
 
 /// Each partition has one replica, and the root partition is not on the node of partition 1.
@@ -40,6 +39,7 @@ knobs cluster_for_jobs() {
 class EveryJob : public ::testing::TestWithParam<std::pair<const std::string, partition_id>> {
 protected:
   void SetUp() override {
+    cluster.sealing_keys().emplace_back(32, 'n');
     cluster.start_all();
     ASSERT_TRUE(cluster.wait_until_ready(30s));
     for (const auto* bucket : {"/data", "/copy"}) {

@@ -103,6 +103,7 @@ public:
     for (std::uint32_t second = 1; second <= mix_.what.seconds || is_thin(second); ++second) {
       mix_.cluster->time().run_for(1s);
       mix_.growth.work(second);
+      mix_.sealing.work(second);
       if (second % rows_every == 0)
         mix_.states.check_ticks_and_rows(mix_.files.bucket_id());
       else
@@ -111,6 +112,7 @@ public:
         mix_.backups.work(14s, mix_.may_lack_good_copies());
     }
     if (mix_.growth.has_begun()) ++mix_.report.faults["grow"];
+    if (mix_.sealing.rotates()) ++mix_.report.faults["rotate_sealing_key"];
     mix_.faults.end();
     under_faults_ = false;
     mix_.classes.stop();
@@ -139,6 +141,7 @@ public:
     check_coherence(mix_);
     await_moves(mix_);
     check_rest(mix_);
+    mix_.found.add_all("sealing", mix_.sealing.finish());
     if (mix_.what.seed % recovers_every == 0) lose_majority();
     check_end();
   }
@@ -202,6 +205,7 @@ private:
       return false;
     }
     if (mix_.cluster->shape().reshaped) mix_.copies.begin();
+    mix_.sealing.begin("sealed");
     if (mix_.cluster->shape().keeps_history) mix_.backups.keep_history();
     mix_.files.begin();
     mix_.versions.begin();

@@ -23,6 +23,7 @@
 #include "tests/trials/quota_workload.hpp"
 #include "tests/trials/race_workload.hpp"
 #include "tests/trials/scenes.hpp"
+#include "tests/trials/sealing_workload.hpp"
 #include "tests/trials/state_watch.hpp"
 #include "tests/trials/ticket_workload.hpp"
 #include "tests/trials/trial_report.hpp"
@@ -71,6 +72,7 @@ struct trial_mix {
   state_watch states{*cluster, found};
   growth_workload growth{*cluster};
   kms_workload kms{*cluster};
+  sealing_workload sealing{*cluster};
   std::size_t actors = 0;  ///< of a cluster at rest
   trial_report report;
 };

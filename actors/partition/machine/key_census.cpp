@@ -18,8 +18,8 @@ void key_census::step(kv_store& store, const v1::HashRange& range) {
   const auto is_gone = [&](const auto& one) {
     v1::ObjectRecord example;
     const auto value = store.get(table::objects, one.second);
-    return !value ||
-           (example.ParseFromString(*value) && example.encryption().sealed_by() != one.first);
+    return !value || (example.ParseFromString(*value) &&
+                      kms::sealing_key_needed(example.encryption()) != one.first);
   };
   if (std::erase_if(examples_, is_gone) > 0) again_ = true;
   if (const auto now = range.SerializeAsString(); std::exchange(range_, now) != now) again_ = true;

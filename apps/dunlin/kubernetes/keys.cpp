@@ -1,6 +1,7 @@
 #include "apps/dunlin/kubernetes/keys.hpp"
 
 #include "apps/assembly/cluster_files.hpp"
+#include "apps/assembly/sealing_file.hpp"
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/crypto/cluster_ca.hpp"
 #include "runtime/crypto/hash.hpp"
@@ -22,9 +23,11 @@ constexpr std::array required_keys{"access-key",   "secret-key", "admin-token",
                                    "sealing-keys", "tls.crt",    "tls.key"};
 
 void expect_all_sealing_keys(const std::string& before, const std::string& after) {
-  std::istringstream lines(before);
-  for (std::string line; std::getline(lines, line);)
-    if (boost::trim(line); !line.starts_with('#') && after.find(line) == std::string::npos)
+  const auto held = assembly::parse_sealing_file(before),
+             given = assembly::parse_sealing_file(after);
+  if (!held || !given) return;  // install_keys() refuses a damaged file
+  for (const auto& line : held->lines)
+    if (!given->find(line.name) && !given->has_retired(line.name))
       throw std::runtime_error(
           "sealing-keys of the existing Secret lacks a key that the cluster has: objects may be "
           "encrypted with it, so add it again");
@@ -89,9 +92,8 @@ text_map install_keys(const release& of, text_map keys) {
   for (const std::string name : {"credentials", "admin-token", "sealing-keys"})
     write_text_file(of.secrets_folder() + "/" + name, keys.at(name));
   write_text_file(of.secrets_folder() + "/tls/ca/certificate.pem", keys.at("tls.crt"));
-  topology::cluster reader;
-  reader.options.folder = of.secrets_folder();
-  if (const auto sealing = assembly::read_sealing_keys(reader); !sealing || sealing->empty())
+  if (const auto sealing = assembly::parse_sealing_file(keys.at("sealing-keys"));
+      !sealing || sealing->lines.empty())
     throw std::runtime_error("each line of sealing-keys must be 32 bytes in base64");
   for (auto& [name, bytes] : keys)
     bytes = crypto::base64(bytes);

@@ -1,5 +1,6 @@
 #include "apps/assembly/cluster_files.hpp"
 
+#include "apps/assembly/sealing_file.hpp"
 #include "runtime/crypto/cluster_ca.hpp"
 #include "runtime/crypto/random.hpp"
 #include "tests/unit/apps/temp_folder.hpp"
@@ -53,7 +54,7 @@ TEST(ClusterFiles, InitMakesCaBundlesKeysAndTokenForTheirOwnerOnly) {
   EXPECT_EQ(mode_of(assembly::credentials_file(cluster)), 0600u);
   EXPECT_EQ(mode_of(assembly::token_file(cluster)), 0600u);
   EXPECT_EQ(mode_of(assembly::sealing_keys_file(cluster)), 0600u);
-  EXPECT_THAT(*assembly::read_sealing_keys(cluster), SizeIs(1));
+  EXPECT_THAT(assembly::read_sealing_file(assembly::sealing_keys_file(cluster))->lines, SizeIs(1));
 }
 
 TEST(ClusterFiles, ASecondInitChangesNothing) {

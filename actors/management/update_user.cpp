@@ -1,0 +1,71 @@
+// UpdateUser, which changes a user's name or path.
+#include "actors/management/actions.hpp"
+#include "actors/s3_gateway/access.hpp"
+#include "messages/cache_types.hpp"
+#include "messages/users/protocol.hpp"
+#include "runtime/policy/arn.hpp"
+
+namespace dunlin::iam {
+
+namespace {
+
+/// The new parameters follow the rules of those with which a user is created.
+call with_new_name_and_path(const call& at, const v1::UserRecord& user) {
+  call made{.c = at.c, .account = at.account};
+  const auto* name = at.find("NewUserName");
+  const auto* path = at.find("NewPath");
+  made.parameters.push_back(
+      {"UserName", name ? *name : std::string(policy::plain_name(user.name()))});
+  if (path || !user.particulars().path().empty())
+    made.parameters.push_back({"Path", path ? *path : user.particulars().path()});
+  return made;
+}
+
+task<void> expect_no_buckets(call& at, std::string name) {
+  v1::PartitionQuery query;
+  query.mutable_list_buckets()->set_owner(name);
+  query.mutable_list_buckets()->set_items_max(1);
+  const auto found = co_await ask_root(at, query);
+  if (!found.buckets().empty())
+    throw error("UnmodifiableEntity", "A user that owns buckets cannot be renamed, and " +
+                                          spoken(name) + " owns " + found.buckets(0).name() + ".");
+}
+
+}  // namespace
+
+task<void> update_user(call& at) {
+  auto name = user_name(at);
+  auto found = co_await user_to_change(at, name);
+  if (found.user().root())
+    throw error("UnmodifiableEntity", "The name and the path of the root user cannot change.");
+  const auto wanted = with_new_name_and_path(at, found.user());
+  auto particulars = found.user().particulars();
+  particulars.set_path(new_path(wanted));
+  const auto new_name = user_name(wanted);
+  // As with AWS, the caller needs the right for the user's new ARN too.
+  if (!at.c.root_user) {
+    std::vector<s3::permission> all(1);
+    all[0].action = "iam:UpdateUser";
+    all[0].resource = policy::user_arn(new_name, particulars.path());
+    all[0].facts = policy::facts_of_resource(particulars);
+    co_await s3::expect_rights(at.c, std::move(all), false);
+  }
+  if (new_name == name) {
+    co_await change_particulars(at, std::move(found), std::move(particulars), false);
+    co_return;
+  }
+  co_await expect_no_buckets(at, name);
+  users::Rename rename;
+  rename.set_name(name);
+  rename.set_if_tick(found.user().tick());
+  rename.set_new_name(new_name);
+  rename.set_path(particulars.path());
+  auto items = keys_of(found);
+  for (const auto& policy_name : found.user().inline_policies())
+    items.push_back({cached::policy, new_name + "/" + policy_name});
+  auto command = users::protocol.command("", "", rename);
+  auto what = "rename " + spoken(name) + " to " + spoken(new_name);
+  co_await change(at, std::move(command), std::move(items), std::move(what));
+}
+
+}  // namespace dunlin::iam

@@ -1,0 +1,48 @@
+#include "apps/assembly/node_sealing_manager.hpp"
+
+#include "actors/sealing_manager/sealing_manager.hpp"
+#include "apps/assembly/node_sealing.hpp"
+#include "messages/sealing/release.hpp"
+#include "runtime/jobs/ownership.hpp"
+
+namespace dunlin::assembly {
+
+result<void> keep_sealing_manager(node_state& node) {
+  const auto& of = node.of;
+  auto cluster = std::make_shared<cluster_io::setup>(*node.client_setup());
+  cluster->hops = nullptr;
+  const auto peers = [links = of.links, nodes = of.nodes] {
+    std::map<node_id, sealing::peer_actor> all;
+    for (const auto& one : nodes->all())
+      if (!nodes->is_spare(one.name))
+        all[one.name] = links->at<sealing::peer_actor>(one.name, "sealing_manager");
+    return all;
+  };
+  const auto is_owner = [nodes = of.nodes, connected = of.connected_peers(), self = of.self.name] {
+    const auto up = connected();
+    std::vector<node_id> candidates;
+    for (const auto& one : nodes->all())
+      if (one.roles.contains(topology::role::access) && !nodes->is_spare(one.name) &&
+          (one.name == self || up.contains(one.name)))
+        candidates.push_back(one.name);
+    return jobs::is_owner(self, candidates, "sealing keys");
+  };
+  const auto made =
+      sealing::spawn_manager(of.system, {.self = of.self.name,
+                                         .is_access = node.has(topology::role::access),
+                                         .cluster = cluster,
+                                         .secrets = secret_sealer_of(of.options),
+                                         .peers = peers,
+                                         .is_owner = is_owner,
+                                         .older_node = of.node_older_than(sealing::release, true),
+                                         .clock = of.ports.clock,
+                                         .random = of.ports.random,
+                                         .counts = of.ports.counts,
+                                         .board = of.board,
+                                         .job_states = of.job_states});
+  node.keep_and_offer("sealing manager", made.desk);
+  of.links->serve("sealing_manager", 0, made.peer);
+  return {};
+}
+
+}  // namespace dunlin::assembly
