@@ -10,6 +10,7 @@
 #include "messages/damage/protocol.hpp"
 #include "messages/events/rules.hpp"
 #include "messages/files/protocol.hpp"
+#include "messages/operators/protocol.hpp"
 #include "messages/replication/rules.hpp"
 #include "messages/set_id.hpp"
 #include "messages/tenants/protocol.hpp"
@@ -184,6 +185,10 @@ v1::Layout fill(guest_cluster& cluster) {
   for (const auto& command : {user, access, policy, note, tenants::protocol.command("", "", usage),
                               damage::protocol.command("", "", {})})
     EXPECT_EQ(cluster.run(0, command)->status(), status::OK);
+  operators::OperatorChange sign_in;
+  sign_in.mutable_signed_in()->set_name("carol");
+  sign_in.mutable_signed_in()->set_source("ldap");
+  cluster.run(0, operators::protocol.command("", "", sign_in));
   return orphans;
 }
 

@@ -85,6 +85,7 @@ public:
     mix_.buckets.begin();
     mix_.users.begin();
     mix_.policies.begin();
+    mix_.operators.begin();
     mix_.faults.begin();
     every(250ms, [this] { mix_.classes.work(); });
     every(400ms, [this] { mix_.events.work(); });
@@ -257,6 +258,7 @@ private:
     mix_.versions.stop();
     mix_.quotas.stop();
     mix_.tickets.stop();
+    mix_.operators.stop();
     mix_.lookups.stop();
     mix_.files.stop();
     mix_.files.expect_no_old_intents();
@@ -264,7 +266,7 @@ private:
       return mix_.clients.finished() && mix_.races.finished() && mix_.buckets.finished() &&
              mix_.users.finished() && mix_.policies.finished() && mix_.versions.finished() &&
              mix_.quotas.finished() && mix_.pieces.finished() && mix_.tickets.finished() &&
-             mix_.files.finished() && mix_.kms.finished();
+             mix_.operators.finished() && mix_.files.finished() && mix_.kms.finished();
     };
     if (!mix_.cluster->time().run_until(finished, 120s))
       mix_.found.add("progress", "the workloads are not through 120 s after the last fault");

@@ -62,6 +62,7 @@ void check_answers(trial_mix& mix) {
   mix.found.add_all("files", mix.files.mistakes());
   mix.kms.read_all();
   mix.found.add_all("kms", mix.kms.mistakes());
+  mix.found.add_all("operators", mix.operators.mistakes());
   mix.tickets.read_all();
   mix.found.add_all("tickets", mix.tickets.mistakes());
   mix.quotas.fill_up();

@@ -19,6 +19,7 @@
 #include "tests/trials/growth_workload.hpp"
 #include "tests/trials/kms_workload.hpp"
 #include "tests/trials/lookup_workload.hpp"
+#include "tests/trials/operator_workload.hpp"
 #include "tests/trials/piece_workload.hpp"
 #include "tests/trials/quota_workload.hpp"
 #include "tests/trials/race_workload.hpp"
@@ -73,6 +74,7 @@ struct trial_mix {
   growth_workload growth{*cluster};
   kms_workload kms{*cluster};
   sealing_workload sealing{*cluster};
+  operator_workload operators{*cluster};
   std::size_t actors = 0;  ///< of a cluster at rest
   trial_report report;
 };
