@@ -153,6 +153,14 @@ std::vector<action> all_actions() {
        assume_role_with_web_identity,
        {"RoleArn", "RoleSessionName", "WebIdentityToken", "DurationSeconds", "Policy",
         "PolicyArns"}},
+      {"AssumeRoleWithLDAPIdentity",
+       about::session,
+       assume_role_with_ldap_identity,
+       {"LDAPUsername", "LDAPPassword", "RoleArn", "DurationSeconds", "Policy", "PolicyArns"}},
+      {"GetFederationToken",
+       about::session,
+       get_federation_token,
+       {"Name", "DurationSeconds", "Policy", "PolicyArns"}},
 
       // ---- what nobody can have ----
       {"ListSSHPublicKeys", about::own_user,
@@ -172,6 +180,7 @@ std::vector<action> all_actions() {
       {"GetLoginProfile", about::own_user, no_login_profile, {"UserName"}},
       {"DeleteLoginProfile", about::holder, no_login_profile, {"UserName"}, false},
   };
+  add_provider_actions(all);
   for (const auto kind : {holder::user, holder::group, holder::role})
     add_of_holders(all, kind);
   return all;

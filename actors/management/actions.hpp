@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/management/call.hpp"
+#include "actors/s3_gateway/access.hpp"
 
 #include <span>
 
@@ -18,7 +19,9 @@ enum class about : std::uint8_t {
   policies,
   new_policy,
   policy,
-  session,  ///< of STS: it decides itself
+  new_provider,
+  provider,  ///< an identity provider, or all of them
+  session,   ///< of STS: it decides itself
 };
 
 struct action {
@@ -91,12 +94,24 @@ task<void> change_particulars(call& at, v1::QueryReply holder, v1::Particulars w
                               bool new_trust);
 task<void> change_tags(call& at);
 task<void> list_tags(call& at);
+/// Applies Tags and TagKeys. Keys that differ only in case are the same.
+void retag(const call& at, v1::Particulars& of);
+void write_tag_page(call& at, const v1::Particulars& of);
+
+// providers.cpp
+void add_provider_actions(std::vector<action>& all);
+/// The ARN that a call is about, and its tags. `is_new`: the parameter Url names the provider.
+task<s3::permission> provider_subject(call& at, bool is_new);
 
 // sessions.cpp
 task<void> get_caller_identity(call& at);
 task<void> get_session_token(call& at);
 task<void> assume_role(call& at);
-/// The only action that needs no signature.
+task<void> get_federation_token(call& at);
 task<void> assume_role_with_web_identity(call& at);
+task<void> assume_role_with_ldap_identity(call& at);
+
+/// A token or a password takes the place of the signature.
+inline bool is_unsigned(const action& one) { return one.name.starts_with("AssumeRoleWith"); }
 
 }  // namespace dunlin::iam

@@ -72,6 +72,8 @@ task<v1::Particulars> particulars_of(call& at, std::string name, bool of_policy)
 /// The ARN that the action is about, and what conditions may ask of it.
 task<s3::permission> subject_of(call& at, about what) {
   s3::permission out;
+  if (what == about::new_provider || what == about::provider)
+    out = co_await provider_subject(at, what == about::new_provider);
   if (what == about::holders)
     out.resource = policy::user_arn(policy::stored_name(at.kind, "", at.account));
   if (what == about::policies)
@@ -97,7 +99,8 @@ task<s3::permission> subject_of(call& at, about what) {
 task<void> authorize(call& at, const action& chosen) {
   if (chosen.what == about::session) co_return;
   if (at.c.session && policy::kind_of(at.c.user) == policy::holder::user)
-    throw error("AccessDenied", "Keys from GetSessionToken cannot be used with IAM.");
+    throw error("AccessDenied",
+                "Keys from GetSessionToken or GetFederationToken cannot be used with IAM.");
   if (at.c.root_user) co_return;  // it has no policies
   const auto name = "iam:" + chosen.name;
   auto wanted = co_await subject_of(at, chosen.what);
@@ -108,8 +111,7 @@ task<void> authorize(call& at, const action& chosen) {
   const bool own = chosen.what == about::own_user && user_name(at, true) == at.c.user;
   std::vector<s3::permission> all(1, wanted);
   // Tags may decide rights, so who makes something needs the right to tag it.
-  const auto tagging =
-      "iam:Tag" + std::string(chosen.what == about::new_policy ? "Policy" : title_of(at.kind));
+  const auto tagging = "iam:Tag" + chosen.name.substr(std::string_view("Create").size());
   if (chosen.name.starts_with("Create") && !tags_given(at).empty())
     all.emplace_back(wanted).action = tagging;
   co_await s3::expect_rights(at.c, std::move(all), own);
@@ -141,7 +143,7 @@ task<void> serve(s3::context& c) {
   co_await s3::find_regions(c);
   const auto body = co_await read_request(at);
   const auto& at_service = service_of(at);
-  if (const auto* known = find_action(at); known && known->run == assume_role_with_web_identity) {
+  if (const auto* known = find_action(at); known && is_unsigned(*known)) {
     s3::expect_fresh_users(c);
   } else {
     c.proof = s3::read_iam_claim(c.request(), c.where, s3::regions_taken(c), c.world.now_ms(), body,
@@ -187,7 +189,7 @@ bool is_management_request(const http::request& request) {
   // A bucket that the Host names is listed at the same path.
   if (request.target.starts_with("/?") && (request.method == "GET" || request.method == "POST")) {
     const auto signature = s3::header_text(request, "authorization");
-    return request.target.find("Action=AssumeRoleWithWebIdentity") != std::string::npos ||
+    return request.target.find("Action=AssumeRoleWith") != std::string::npos ||
            signature.find("/iam/aws4_request") != signature.npos ||
            signature.find("/sts/aws4_request") != signature.npos;
   }

@@ -9,11 +9,8 @@
 
 namespace dunlin::iam {
 
-namespace {
+static constexpr int iam_tags_max = 50;
 
-constexpr int iam_tags_max = 50;
-
-/// Keys that differ in case only are one.
 void retag(const call& at, v1::Particulars& of) {
   std::map<std::string, v1::Header> tags;
   const auto given = tags_given(at);
@@ -28,8 +25,6 @@ void retag(const call& at, v1::Particulars& of) {
     *of.add_tags() = std::move(tag);
   s3::check_tags(*of.mutable_tags(), iam_tags_max);
 }
-
-}  // namespace
 
 std::optional<v1::Particulars> new_particulars(const call& at) {
   v1::Particulars given;
@@ -77,6 +72,10 @@ task<void> list_tags(call& at) {
     const auto found = co_await get_user(at, std::move(name));
     of = found.user().particulars();
   }
+  write_tag_page(at, of);
+}
+
+void write_tag_page(call& at, const v1::Particulars& of) {
   std::vector<std::string> keys;
   for (const auto& tag : of.tags())
     keys.push_back(tag.name());

@@ -1,5 +1,6 @@
 // STS: who has signed, and temporary keys.
 #include "actors/management/actions.hpp"
+#include "actors/management/providers.hpp"
 #include "actors/management/session_contents.hpp"
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/regions.hpp"
@@ -7,8 +8,11 @@
 #include "actors/s3_gateway/sign_in.hpp"
 #include "actors/s3_gateway/tenancy.hpp"
 #include "actors/s3_gateway/times.hpp"
-#include "runtime/oidc/verifier.hpp"
+#include "actors/s3_gateway/trusted_proxies.hpp"
+#include "runtime/identity/service.hpp"
 #include "runtime/policy/read_document.hpp"
+
+#include <fmt/format.h>
 
 #include <utility>
 
@@ -19,7 +23,21 @@ namespace {
 constexpr std::uint32_t session_seconds_min = 900, hour_seconds = 3600;
 constexpr std::uint32_t user_seconds_max = 36 * hour_seconds, user_seconds = 12 * hour_seconds;
 constexpr std::size_t session_policy_bytes_max = 2048;
-constexpr std::size_t session_policies_max = 10;
+constexpr std::size_t session_policies_max = 10, federated_name_bytes_max = 32;
+constexpr auto policy_of_no_rights =
+    R"({"Version":"2012-10-17","Statement":{"Effect":"Deny","Action":"*","Resource":"*"}})";
+
+std::string federated_arn(const call& at, const std::string& name) {
+  return fmt::format("arn:aws:sts::{}:federated-user/{}", at.account, name);
+}
+
+bool is_federated(const call& at) { return at.c.session && at.c.session->federated(); }
+
+std::uint32_t seconds_of_user(const call& at) {
+  const auto seconds =
+      number(at, "DurationSeconds", session_seconds_min, user_seconds_max).value_or(user_seconds);
+  return at.c.root_user ? std::min(seconds, hour_seconds) : seconds;
+}
 
 void write_credentials(call& at, v1::Session session, const v1::AccessKeyRecord& parent,
                        std::uint32_t seconds) {
@@ -109,7 +127,7 @@ task<v1::QueryReply> find_role(call& at, s3::permission& wanted) {
 task<void> grant_role(call& at, const v1::QueryReply& found, v1::Session session) {
   const auto& role = found.user();
   at.account = accounts::of(role.name());
-  session.set_name(*at.find("RoleSessionName"));
+  if (session.name().empty()) session.set_name(*at.find("RoleSessionName"));
   const bool chained = policy::kind_of(at.c.user) == policy::holder::role;
   const auto most = chained ? hour_seconds : role.particulars().session_seconds_max();
   const auto seconds =
@@ -122,44 +140,106 @@ task<void> grant_role(call& at, const v1::QueryReply& found, v1::Session session
   at.xml.close();
 }
 
-task<oidc::verdict> verified_identity(call& at) {
+identity::service& sign_in_service(const call& at) {
+  const auto& service = at.c.world.options().sign_in;
+  if (!service) throw error("NotImplemented", "This endpoint has no identity providers.");
+  return *service;
+}
+
+/// Only the operator's providers and those of the role's own account can vouch for the token.
+task<oidc::verdict> verified_identity(call& at, std::string role_arn) {
   using oidc::verdict;
   constexpr int polls_max = 160;
   auto token = text(at, "WebIdentityToken", 20'000);
   token.erase(token.find_last_not_of(" \r\n") + 1);  // clients send a token file as it is
-  const auto& providers = at.c.world.options().web_identities;
-  if (!providers) throw error("InvalidIdentityToken", "The topology file has no [[oidc]] table.");
-  auto said = providers->check(token, at.c.world.now_ms());
+  auto& service = sign_in_service(at);
+  const std::string account(accounts::of(policy::holder_of_arn(policy::holder::role, role_arn)));
+  const auto issuer = oidc::claimed_issuer(token);
+  std::optional<oidc::account_provider> own;
+  if (service.takes_account_providers() && issuer.starts_with("https://")) {
+    co_await s3::ask_home(at.c);
+    const auto tenant = co_await s3::active_tenant(at.c, account);
+    if (tenant && s3::is_reachable(at.c, account)) own = co_await provider_of(at, account, issuer);
+  }
+  const auto check = [&] {
+    return service.tokens().check(token, at.c.world.now_ms(), own ? &*own : nullptr);
+  };
+  auto said = check();
   for (int polls = 0; said.is == verdict::pending && polls < polls_max; ++polls) {
     auto pausing = at.c.world.pause(std::chrono::milliseconds(50));
     co_await pausing;
-    said = providers->check(token, at.c.world.now_ms());
+    said = check();
   }
   if (said.is == verdict::invalid) throw error("InvalidIdentityToken", said.reason);
   if (said.is == verdict::expired) throw error("ExpiredTokenException", said.reason);
   if (said.is != verdict::valid) throw error("IDPCommunicationError", said.reason);
+  at.c.audit_caller = identity::caller_of(said.claims, issuer);
+  const auto* named = service.provider(issuer);
+  if (named && identity::entitlement_of(named->grants, said.claims).withholds(role_arn))
+    throw error("AccessDenied", "No grant gives this role to this identity.");
+  co_return said;
+}
+
+task<identity::outcome> verified_password(call& at) {
+  using identity::outcome;
+  constexpr int polls_max = 3000;
+  auto checking = sign_in_service(at).start_password_check({text(at, "LDAPUsername", 2048),
+                                                            text(at, "LDAPPassword", 2048),
+                                                            s3::address_of(at.c.request().peer)});
+  if (!checking.valid()) throw error("Throttling", "Too many people are signing in. Try again.");
+  for (int polls = 0; !call_threads::is_ready(checking); ++polls) {
+    if (polls == polls_max) throw error("IDPCommunicationError", "The directory does not answer.");
+    auto pausing = at.c.world.pause(std::chrono::milliseconds(15));
+    co_await pausing;
+  }
+  auto said = checking.get();
+  if (said.is == outcome::refused) throw error("AccessDenied", said.reason);
+  if (said.is == outcome::throttled) throw error("Throttling", said.reason);
+  if (said.is == outcome::unavailable) throw error("IDPCommunicationError", said.reason);
   co_return said;
 }
 
 }  // namespace
 
 task<void> get_caller_identity(call& at) {
-  at.xml.text("Arn", s3::caller_arn(at.c));
-  at.xml.text("UserId", s3::caller_id(at.c));
+  const auto name = is_federated(at) ? at.c.session->name() : "";
+  at.xml.text("Arn", name.empty() ? s3::caller_arn(at.c) : federated_arn(at, name));
+  at.xml.text("UserId", name.empty() ? s3::caller_id(at.c) : at.account + ":" + name);
   at.xml.text("Account", at.account);
   co_return;
 }
 
 task<void> get_session_token(call& at) {
   if (at.c.session) throw error("AccessDenied", "GetSessionToken needs a long-term access key.");
-  const auto seconds =
-      number(at, "DurationSeconds", session_seconds_min, user_seconds_max).value_or(user_seconds);
-  write_credentials(at, {}, at.c.signed_in.record->user().key(),
-                    at.c.root_user ? std::min(seconds, hour_seconds) : seconds);
+  write_credentials(at, {}, at.c.signed_in.record->user().key(), seconds_of_user(at));
   co_return;
 }
 
+// A user can seal sessions of its own under any name. Policies and audit records therefore see the
+// user, and the name only labels the session.
+task<void> get_federation_token(call& at) {
+  if (at.c.session) throw error("AccessDenied", "GetFederationToken needs a long-term access key.");
+  v1::Session session;
+  session.set_federated(true);
+  session.set_name(checked_name(at, "Name", federated_name_bytes_max));
+  if (session.name().size() < 2) throw error("ValidationError", "Name needs 2 letters or more.");
+  const auto seconds = seconds_of_user(at);
+  const auto arn = federated_arn(at, session.name());
+  std::vector<s3::permission> wanted(1, s3::permission{"sts:GetFederationToken", arn});
+  co_await s3::expect_rights(at.c, std::move(wanted), false);
+  co_await limit_session(at, session);
+  if (session.policy().empty() && session.managed_policies().empty())
+    session.set_policy(policy_of_no_rights);
+  write_credentials(at, session, at.c.signed_in.record->user().key(), seconds);
+  at.xml.open("FederatedUser");
+  at.xml.text("FederatedUserId", at.account + ":" + session.name());
+  at.xml.text("Arn", arn);
+  at.xml.close();
+}
+
 task<void> assume_role(call& at) {
+  if (is_federated(at))
+    throw error("AccessDenied", "Keys from GetFederationToken cannot assume a role.");
   auto wanted = role_wish(at, "sts:AssumeRole");
   if (const auto* id = at.find("ExternalId")) wanted.facts.push_back({"sts:externalid", *id});
   const auto* before = at.c.session ? &*at.c.session : nullptr;
@@ -182,7 +262,7 @@ task<void> assume_role(call& at) {
 
 task<void> assume_role_with_web_identity(call& at) {
   auto wanted = role_wish(at, "sts:AssumeRoleWithWebIdentity");
-  const auto identity = co_await verified_identity(at);
+  const auto identity = co_await verified_identity(at, wanted.resource);
   policy::named_values tags;
   for (const auto& [key, value] : identity.tags) {
     auto& tag = *tags.Add();
@@ -201,10 +281,34 @@ task<void> assume_role_with_web_identity(call& at) {
     throw error("AccessDenied",
                 "The token has session tags, so the role's trust policy must also allow "
                 "sts:TagSession to this identity.");
+  session.set_account_provider(identity.is_of_account);
   co_await grant_role(at, found, session);
   at.xml.text("SubjectFromWebIdentityToken", identity.subject);
   at.xml.text("Provider", identity.claims.find("iss")->second);
   at.xml.text("Audience", identity.audience);
+}
+
+task<void> assume_role_with_ldap_identity(call& at) {
+  const std::string directory(topology::directory_name);
+  const auto person = co_await verified_password(at);
+  at.c.audit_caller = identity::caller_of(person.claims, directory);
+  // MinIO's clients name no role.
+  const auto* named = at.find("RoleArn");
+  if (named ? !person.granted.has(*named) : person.granted.roles.empty())
+    throw error("AccessDenied",
+                named ? "No grant gives you this role." : "No grant gives you a role.");
+  s3::permission wanted{"sts:AssumeRoleWithLDAPIdentity",
+                        named ? *named : person.granted.roles.front()};
+  auto& session = at.c.session.emplace();
+  session.set_name(identity::session_name_of(person.name));
+  wanted.facts.push_back({"sts:rolesessionname", session.name()});
+  add_claims(session, directory, person.claims);
+  const auto found = co_await find_role(at, wanted);
+  if (!trusts_identity(at, found, wanted))
+    throw error("AccessDenied", "The role " + wanted.resource +
+                                    " does not exist, or its trust policy does not allow you "
+                                    "sts:AssumeRoleWithLDAPIdentity.");
+  co_await grant_role(at, found, session);
 }
 
 }  // namespace dunlin::iam

@@ -111,7 +111,7 @@ task<gathered> gather(context& c, bool sure) {
     if (c.what->on_a_bucket()) co_await confirm_bucket(c);
   }
   out.sure = c.anonymous() || c.signed_in.confirmed;
-  out.grounds.root = c.root_user;
+  out.grounds.root = !c.anonymous() && c.signed_in.record->user().user().root();
   if (c.what->on_a_bucket()) {
     out.sure = out.sure && c.bucket_sure;
     out.grounds.owner = !c.anonymous() && c.bucket.owner() == c.user;

@@ -76,6 +76,12 @@ policy::facts facts_of(const context& c, const further_facts& further) {
         key.starts_with(lower(c.session->provider()) + ":"))
       throw error("AccessDenied", "A policy depends on " + std::string(key) +
                                       ", but the token's claims were too large for a session.");
+    if (c.session && c.session->account_provider() &&
+        key.starts_with(lower(c.session->provider()) + ":") &&
+        policy::values_of(circumstances_of(c), further, "aws:resourceaccount").at(0) != c.account())
+      throw error("AccessDenied", "A policy depends on " + std::string(key) +
+                                      ", but the claims of an account's own provider count only "
+                                      "in that account.");
     return found;
   };
 }

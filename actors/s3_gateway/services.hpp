@@ -25,8 +25,8 @@
 #include <string_view>
 #include <vector>
 
-namespace dunlin::oidc {
-class verifier;
+namespace dunlin::identity {
+class service;
 }
 
 namespace dunlin::s3 {
@@ -55,7 +55,7 @@ struct options {
   v1::BucketAcls::Ownership ownership = v1::BucketAcls::BucketOwnerEnforced;  ///< for new buckets
   bool signature_v2 = false;  ///< whether version 2 is accepted in the Authorization header
   std::chrono::milliseconds lifecycle_day = std::chrono::days(1);
-  std::shared_ptr<oidc::verifier> web_identities{};  ///< null: the topology names no provider
+  std::shared_ptr<identity::service> sign_in{};  ///< null: there are no providers and no directory
   /// Returns whether the operator lets the bucket send events to the target. Null: there are none.
   std::function<bool(const std::string& target, const v1::BucketRecord& bucket)> may_notify{};
   crypto::secret_sealer secrets{};            ///< opens the secrets of access keys

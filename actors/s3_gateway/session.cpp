@@ -8,11 +8,16 @@ namespace dunlin::s3 {
 static constexpr std::size_t seal_bytes = 32;
 static constexpr std::size_t session_secret_letters = 40;
 
-/// Releases before 19 would ignore tags, and so the Deny statements that depend on them. They
-/// compute another seal for such a session, and refuse it.
+/// Releases before 19 would ignore tags, and so the Deny statements that depend on them. Those
+/// before 20 would ignore two more restrictions. They compute another seal, and refuse the session.
+static const char* seal_label(const v1::Session& what) {
+  if (what.federated() || what.account_provider()) return " of a restricted session ";
+  return what.tags().empty() ? " of a session " : " of a tagged session ";
+}
+
 static session_keys keys_of_session(const v1::Session& what, const std::string& said,
                                     std::string_view parent_secret) {
-  const auto subject = (what.tags().empty() ? " of a session " : " of a tagged session ") + said;
+  const auto subject = seal_label(what) + said;
   const auto secret = crypto::hmac_sha256(parent_secret, "secret" + subject);
   const auto seal = crypto::hmac_sha256(parent_secret, "token" + subject);
   return {crypto::base64(secret).substr(0, session_secret_letters), crypto::base64(seal + said)};

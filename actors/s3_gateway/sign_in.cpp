@@ -85,7 +85,8 @@ std::optional<failure> sign_in(context& c, const cache_answer& said) {
   }
   c.signed_in = said;
   c.user = key.user();
-  c.root_user = user.root();
+  // Federated keys get none of the root user's exemptions from policies.
+  c.root_user = user.root() && !(c.session && c.session->federated());
   return {};
 }
 

@@ -12,7 +12,7 @@
 #include "apps/assembly/node_sealing.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/services.hpp"
-#include "runtime/oidc/verifier.hpp"
+#include "runtime/identity/service.hpp"
 #include "runtime/policy/wildcard.hpp"
 #include "runtime/topology/values.hpp"
 
@@ -51,8 +51,6 @@ s3_gateway_options gateway_options(const node_context& of) {
   options.protocol.ownership = s3::ownership_named(file.object_ownership).value();
   options.protocol.signature_v2 = file.signature_v2;
   options.protocol.lifecycle_day = file.lifecycle_day;
-  if (!file.oidc.empty())
-    options.protocol.web_identities = std::make_shared<oidc::verifier>(file.oidc, of.board);
   for (const auto& proxy : file.trusted_proxies)
     options.trusted_proxies.push_back(policy::network_of(proxy).value());
   // Partitions agree on a release among their voters, but every access node must be able to read.
@@ -98,6 +96,8 @@ request_starter start_requests(const node_context& of, const cache_part& caches,
     for (const auto& [type, cache] : theirs)
       if (&theirs != &own) parts.beside.emplace(type, cache);
   auto options = gateway_options(of);
+  options.protocol.sign_in =
+      offered.find<std::shared_ptr<identity::service>>(identity::service_name);
   options.protocol.tenants = offered.find<std::shared_ptr<tenants::board>>("tenant board");
   return s3_request_starter(std::move(options), std::move(parts));
 }

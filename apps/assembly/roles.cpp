@@ -22,6 +22,7 @@
 #include "messages/sealing/release.hpp"
 #include "messages/services.hpp"
 #include "runtime/crypto/cipher.hpp"
+#include "runtime/identity/service.hpp"
 #include "runtime/observe/goal_watch.hpp"
 #include "runtime/observe/log.hpp"
 
@@ -265,6 +266,9 @@ result<void> keep_access(node_state& node) {
     return std::chrono::duration_cast<goal_watch::time>(clock.now().time_since_epoch());
   };
   node.offer("goal watch", std::make_shared<goal_watch>(now, node.of.ports.counts));
+  node.offer(identity::service_name, std::make_shared<identity::service>(
+                                         node.of.cluster.options, node.of.self, node.of.board,
+                                         node.of.ports.counts, node.of.ports.clock));
   node.access = start_access(node.of, node.router, node.link, node.caches, node.storage,
                              node.region, node.offered);
   node.keep("coordinator", node.access.coordinator);

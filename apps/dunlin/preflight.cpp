@@ -11,6 +11,7 @@
 #include "runtime/crypto/pem_files.hpp"
 #include "runtime/crypto/shown_certificate.hpp"
 #include "runtime/disk/posix_disk.hpp"
+#include "runtime/identity/flaws.hpp"
 #include "runtime/kerberos/context.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/oidc/key_source.hpp"
@@ -188,6 +189,8 @@ private:
     } catch (const kerberos::failure& why) {
       fail("nfs.keytab {} cannot be used: {}", set_.nfs.keytab, why.reason);
     }
+    for (const auto& flaw : identity::flaws_of(set_, self))
+      fail("{}", flaw);
     for (const auto& one : set_.oidc) {
       if (!one.ca_file.empty() && !sockets::client_context("localhost", one.ca_file))
         fail("oidc.ca_file {} is missing, unreadable or not a PEM certificate", one.ca_file);

@@ -64,14 +64,18 @@ std::vector<std::string> token::texts(std::string_view claim) const {
     if (one.is_bool() || one.is_int64()) all.push_back(json::serialize(one));
   };
   const auto* found = claims_.if_contains(claim);
+  json::value whole;
+  if (json::error_code ignored; !found && claim.starts_with('/'))
+    found = (whole = claims_).find_pointer(claim, ignored);
   if (found) add(*found);
   if (found && found->is_array()) std::ranges::for_each(found->get_array(), add);
   return all;
 }
 
-bool token::is_signed_by(const json::array& keys) const {
-  return !claims_.empty() && std::ranges::any_of(keys, [this](const json::value& one) {
-    if (!suits(one, algorithm_, key_id_)) return false;
+bool token::is_signed_by(const json::array& keys, std::size_t tries_max) const {
+  std::size_t tries = 0;
+  return !claims_.empty() && std::ranges::any_of(keys, [&](const json::value& one) {
+    if (!suits(one, algorithm_, key_id_) || ++tries > tries_max) return false;
     const auto text = json::serialize(one);
     const std::unique_ptr<cjose_jwk_t, decltype(&cjose_jwk_release)> key(
         cjose_jwk_import(text.data(), text.size(), nullptr), cjose_jwk_release);

@@ -20,9 +20,10 @@ public:
   /// in it is proved.
   const boost::json::object& claims() const { return claims_; }
   /// Returns the values of a claim that is a string, an integer, a truth value or a list of these.
+  /// A name that begins with a slash is a JSON pointer.
   std::vector<std::string> texts(std::string_view claim) const;
-  /// `keys` is the list in a JWK Set.
-  bool is_signed_by(const boost::json::array& keys) const;
+  /// `keys` is the list in a JWK Set. At most `tries_max` keys that suit the token are tried.
+  bool is_signed_by(const boost::json::array& keys, std::size_t tries_max) const;
 
 private:
   std::string compact_, algorithm_, key_id_;

@@ -116,6 +116,7 @@ bool describes_new_object(std::string_view key) {
 }
 
 bool names_a_claim(std::string_view key) {
+  if (key == "ldap:username" || key == "ldap:user" || key == "ldap:groups") return true;
   const auto colon = key.find(':');
   return colon != key.npos &&
          (key.find_first_of("./[") < colon || key.find_first_of("0123456789", colon) == colon + 1);

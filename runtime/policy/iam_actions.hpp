@@ -57,7 +57,7 @@ inline constexpr std::string_view actions_of_iam =
     "UploadServerCertificate UploadSigningCertificate ";
 
 inline constexpr std::string_view actions_of_sts =
-    "AssumeRole AssumeRoleWithSAML AssumeRoleWithWebIdentity AssumeRoot "
+    "AssumeRole AssumeRoleWithLDAPIdentity AssumeRoleWithSAML AssumeRoleWithWebIdentity AssumeRoot "
     "DecodeAuthorizationMessage GetAccessKeyInfo GetCallerIdentity GetDelegatedAccessToken "
     "GetFederationToken GetServiceBearerToken GetSessionToken GetWebIdentityToken SetContext "
     "SetSourceIdentity TagSession ";

@@ -6,11 +6,11 @@
 #include "runtime/topology/congestion_keys.hpp"
 #include "runtime/topology/event_keys.hpp"
 #include "runtime/topology/file_reader.hpp"
-#include "runtime/topology/identity_keys.hpp"
 #include "runtime/topology/kms_keys.hpp"
 #include "runtime/topology/pool_keys.hpp"
 #include "runtime/topology/queue_keys.hpp"
 #include "runtime/topology/service_keys.hpp"
+#include "runtime/topology/sign_in_keys.hpp"
 #include "runtime/topology/storage_keys.hpp"
 #include "runtime/topology/tenant_keys.hpp"
 
@@ -27,8 +27,9 @@ std::span<const file_section> file_sections() {
       {read_congestion_section},
       {read_kms_section, describe_kms},
       {read_console_section},
-      {.read = [](file_reader& in) { in.options().oidc = read_providers(in.root, in.folder); },
-       .sample = "[[oidc]]"},
+      {.read = read_providers, .sample = "[[oidc]]\n[[oidc.grant]]"},
+      {.read = read_directory, .sample = "[[ldap.grant]]"},
+      {read_sign_in},
       {.read = [](file_reader& in) { in.options().classes = read_classes(in.root); },
        .sample = "[[class]]"},
       {.read = [](file_reader& in) { read_targets_and_feeds(in.root, in.folder, in.options()); },

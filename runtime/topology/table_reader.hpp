@@ -191,7 +191,7 @@ public:
   /// Calls `read` with a reader for each [[key]].
   template <class Read>
   void each_table(const std::string& key, std::size_t most, const Read& read) {
-    const auto wanted = fmt::format("[[{}]] once for each", key);
+    const auto wanted = fmt::format("[[{}{}]] once for each", where_, key);
     const auto* list = take(key, toml::node_type::array, wanted);
     if (!list) return;
     if (!list->is_array_of_tables() || list->as_array()->size() > most) {
@@ -199,7 +199,7 @@ public:
       return;
     }
     for (const auto& entry : *list->as_array()) {
-      table_reader from{entry.as_table(), key + ".", mistakes_};
+      table_reader from{entry.as_table(), where_ + key + ".", mistakes_};
       read(from);
       from.finish();
     }

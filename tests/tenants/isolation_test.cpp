@@ -94,6 +94,8 @@ protected:
         {{"RoleName", "same"}, {"Path", "/hidden/"}, {"AssumeRolePolicyDocument", trusting("*")}});
     world.must_iam(owner.root, "CreatePolicy",
                    {{"PolicyName", "same"}, {"Path", "/hidden/"}, {"PolicyDocument", everything}});
+    world.must_iam(owner.root, "CreateOpenIDConnectProvider",
+                   {{"Url", "https://same.invalid"}, {"ClientIDList.member.1", "hidden"}});
     world.must_iam(
         owner.root, "AttachRolePolicy",
         {{"RoleName", "same"}, {"PolicyArn", "arn:aws:iam::aws:policy/AmazonS3FullAccess"}});
@@ -113,6 +115,10 @@ protected:
         {"AccessKeyId", keys_of.alice.access_key},
         {"Status", "Inactive"},
         {"VersionId", "v1"},
+        {"Url", "https://same.invalid"},
+        {"OpenIDConnectProviderArn",
+         "arn:aws:iam::" + arns_of.account + ":oidc-provider/same.invalid"},
+        {"Name", "?"},
         {"RoleSessionName", "session"}};
     std::erase_if(form, [&](const auto& one) { return !s3::contains(what.parameters, one.first); });
     return form;
@@ -123,6 +129,7 @@ protected:
     const auto before = identities_of(victim);
     for (const auto& what : iam::actions()) {
       if (what.what == iam::about::new_holder || what.what == iam::about::new_policy) continue;
+      if (what.what == iam::about::new_provider) continue;
       const auto form = form_for(what, "same", victim, victim);
       const auto said = world.call_iam(caller.root, what.name, form);
       EXPECT_EQ(said.status == 200, form.empty()) << what.name << said.body;

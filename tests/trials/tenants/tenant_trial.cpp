@@ -29,6 +29,8 @@ public:
     auto limit = tenant_order(TenantOrder::SET, "three");
     limit.set_requests_per_second(2 + pick(10));
     world_.must_tenants(limit);
+    for (auto& one : all_)
+      federate(one);
     before_ = world_.recorded_requests();
     for (int round = 0; round < 3; ++round) {
       change_rights();
@@ -55,6 +57,8 @@ private:
   struct party : customer {
     bool may_alice_leave = false, is_suspended = false;
     std::set<std::string> admitted_keys{};
+    credentials federated{};  ///< they must get the same answers as the root user's keys
+    std::string token{};
   };
   struct tally {
     std::vector<std::chrono::nanoseconds> answered_at;
@@ -69,6 +73,14 @@ private:
 
   std::size_t pick(std::size_t among) { return random_() % among; }
   node_id any_node() { return world_.nodes_of(pick(2) == 0 ? first_site : second_site)[pick(3)]; }
+
+  void federate(party& one) {
+    const auto said = world_.must_iam(
+        one.root, "GetFederationToken",
+        {{"Name", "guest"}, {"Policy", allowing(R"("Action": "s3:*", "Resource": "*")")}});
+    one.federated = {element_of(said, "AccessKeyId"), element_of(said, "SecretAccessKey")};
+    one.token = element_of(said, "SessionToken");
+  }
 
   void suspend(party& one, bool is_suspended) {
     if (std::exchange(one.is_suspended, is_suspended) != is_suspended)
@@ -149,6 +161,8 @@ private:
     const auto& target = copies ? caller : owner;
     std::vector<http::header> headers(copies ? 1 : 0,
                                       {"x-amz-copy-source", owner.bucket + "/data"});
+    const auto is_federated = is_root && ++root_requests_ % 3 == 0;
+    if (is_federated) headers.push_back({"x-amz-security-token", caller.token});
     auto& count = sent_[target.bucket + " s3:" + what.name];
     count.region = target.region;
     const auto story = fmt::format("{} by {} {} on {}", what.name, is_root ? "root" : "alice",
@@ -156,7 +170,8 @@ private:
     // A refused copy is the caller's own request for its own bucket.
     const auto is_recorded = may || (copies && !caller.is_suspended);
     world_.send_as(
-        who, any_node(), what.method, "/" + target.bucket + what.key, "", what.body,
+        is_federated ? caller.federated : who, any_node(), what.method,
+        "/" + target.bucket + what.key, "", what.body,
         [=, this, &count](const auto& said) {
           if (is_recorded && said.tries > 1) count.unknown += said.tries - 1;
           if (said.status == 0 || said.status >= 500)
@@ -214,7 +229,7 @@ private:
   std::map<std::string, std::uint64_t> before_;
   std::string crashed_region_;
   std::chrono::nanoseconds crashed_at_{};
-  std::uint64_t crossed_ = 0, refused_ = 0, repeated_before_ = repeated_reads();
+  std::uint64_t crossed_ = 0, refused_ = 0, root_requests_ = 0, repeated_before_ = repeated_reads();
   tenant_world world_;  // the last, because open requests call back while it ends
 };
 

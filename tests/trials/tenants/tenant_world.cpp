@@ -71,7 +71,7 @@ std::map<std::string, std::uint64_t> tenant_world::recorded_requests() {
 virtual_cluster::answer tenant_world::call_iam(credentials who, const std::string& action,
                                                const iam_form& form) {
   who.service = action.starts_with("AssumeRole") || action == "GetCallerIdentity" ||
-                        action == "GetSessionToken"
+                        action == "GetSessionToken" || action == "GetFederationToken"
                     ? "sts"
                     : "iam";
   auto body = "Action=" + action;
