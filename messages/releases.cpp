@@ -169,6 +169,10 @@ static bool came_with_tenants(const v1::Command& command) {
 }
 
 static std::uint32_t release_of_fields(const v1::Command& command) {
+  constexpr std::uint32_t release_of_encrypted_files = 20;
+  if (command.set_bucket_rules().rules().encrypted_files() ||
+      command.piece().rules().encrypted_files())
+    return release_of_encrypted_files;
   const auto uses_kms = [](const auto& in) { return in.record().encryption().has_kms(); };
   if (uses_kms(command.put_object()) || uses_kms(command.create_upload()) ||
       uses_kms(command.revival().version()))

@@ -4,6 +4,7 @@
 #include "messages/classes/policy.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/files/adoption.hpp"
+#include "runtime/files/content_keys.hpp"
 #include "runtime/files/segments.hpp"
 #include "runtime/side_by_side.hpp"
 
@@ -24,6 +25,8 @@ public:
 
   /// Returns the key after which the next page begins, or nothing after the last page.
   task<std::string> check_page(std::string after) {
+    // A plan needs the key only to compare the objects' encryption with it.
+    if (!is_file_bucket(bucket_)) co_await add_content_key(cluster_, bucket_, settings_);
     if (after.empty()) co_await check_settings();
     auto next = co_await each_key(after, &converter::check_key);
     co_await check_uploads(after, next);
@@ -108,8 +111,13 @@ private:
       report_.add_obstacles("the bucket has a standby");
     if (find_setting(bucket_, v1::BucketSetting::LIFECYCLE))
       report_.add_obstacles("the bucket has lifecycle rules");
-    if (find_setting(bucket_, v1::BucketSetting::ENCRYPTION))
-      report_.add_obstacles("the bucket encrypts by default");
+    if (setting_of<v1::EncryptionRule>(bucket_, v1::BucketSetting::ENCRYPTION)
+            .value_or(v1::EncryptionRule())
+            .by_default() != settings_.has_encryption())
+      report_.add_obstacles("the bucket's default encryption has just been changed");
+    if (settings_.has_encryption())
+      report_.add_consequences(
+          "The bucket stays encrypted for good. Objects that are not encrypted stay plain text.");
     const auto has_events = !found.rules().notifications().empty();
     const auto policy = classes::policy_of(bucket_);
     const auto has_tiers = std::ranges::any_of(policy.tiers(), [](const auto& one) {
@@ -167,14 +175,28 @@ private:
     }
   }
 
+  /// Returns why a file cannot have that encryption, or nothing.
+  std::string objection_to(const v1::Encryption& stored) const {
+    if (stored.sealed_by().empty()) return "is encrypted with a key of the client";
+    if (!settings_.has_encryption())
+      return "is encrypted, but the bucket has no default encryption";
+    if (has_same_protection(stored, *settings_.encryption().keys().rbegin())) return {};
+    return "is encrypted with another key or context than the bucket's default";
+  }
+
   task<void> check_upload(const v1::ListedUpload& upload) {
     const auto& key = upload.key();
-    const auto object = [&](const char* why) {
+    const auto object = [&](std::string_view why) {
       report_.set_open_uploads(report_.open_uploads() + 1);
       report_.add_obstacles(
           fmt::format("an open upload to {:?} {}; complete or abort it", key, why));
     };
-    if (upload.record().has_encryption()) co_return object("is encrypted");
+    if (upload.record().has_encryption()) {
+      if (const auto why = objection_to(upload.record().encryption()); !why.empty())
+        co_return object(why);
+    } else if (settings_.has_encryption()) {
+      co_return object("is not encrypted");
+    }
     if (components_of(key).empty() || key.ends_with('/')) co_return object("names no file");
     const auto is_directory = co_await has_keys_below(key);
     if (is_directory) co_return object("names the directory of other keys");
@@ -193,15 +215,20 @@ private:
   }
 
   task<void> check_key(const std::string& key, const v1::ObjectRecord& record) {
-    const auto object = [&](const char* why) {
+    const auto object = [&](std::string_view why) {
       report_.add_obstacles(fmt::format("{:?} {}", key, why));
     };
     if (record.checksum().composite()) report_.set_lost_checksums(report_.lost_checksums() + 1);
-    if (record.has_encryption()) object("is encrypted");
+    if (const auto why = objection_to(record.encryption()); record.has_encryption() && !why.empty())
+      object(why);
     if (components_of(key).empty()) co_return object("is not a path");
     if (key.ends_with('/') && record.size() > 0) object("names a directory, but has contents");
-    const auto pages = co_await pages_of(key, record);
-    if (std::ranges::any_of(pages.runs(), classes::is_external, &v1::PageRun::replica_set)) {
+    const Cipher unneeded;
+    const auto runs = co_await runs_of(key, record, unneeded);
+    const auto is_external = [](const NewSegment& one) {
+      return classes::is_external(one.pages().runs(0).replica_set());
+    };
+    if (std::ranges::any_of(runs, is_external)) {
       report_.set_external_objects(report_.external_objects() + 1);
       report_.set_external_bytes(report_.external_bytes() + record.size());
     }
@@ -209,23 +236,30 @@ private:
     if (is_directory) object("is also the directory of other keys");
   }
 
-  task<v1::Layout> pages_of(const std::string& key, const v1::ObjectRecord& record) {
-    auto pages = record.layout();
+  /// Only the rows of the parts have their nonces.
+  task<std::vector<NewSegment>> runs_of(const std::string& key, const v1::ObjectRecord& record,
+                                        Cipher cipher) {
+    std::vector<NewSegment> runs;
+    const auto needs_parts = !record.upload_id().empty() &&
+                             (record.layout().runs().empty() || cipher.content_key() != 0);
+    if (!needs_parts) add_lent_runs(runs, record.layout(), cipher);
     v1::PartitionQuery query;
     auto& wish = *query.mutable_list_parts();
     wish.set_bucket_id(bucket_.id());
     wish.set_key(key);
     wish.set_upload_id(record.upload_id());
     wish.set_items_max(1000);
-    for (auto more = pages.runs().empty() && !record.upload_id().empty(); more;) {
+    for (auto more = needs_parts; more;) {
       const auto page = co_await ask(query);
       more = page.truncated();
       for (const auto& part : page.parts()) {
-        pages.MergeFrom(part.layout());
+        cipher.set_nonce(part.nonce());
+        if (std::ranges::binary_search(record.parts(), part.number()))
+          add_lent_runs(runs, part.layout(), cipher);
         wish.set_after(part.number());
       }
     }
-    co_return pages;
+    co_return runs;
   }
 
   task<void> link_key(const std::string& key, const v1::ObjectRecord& record) {
@@ -235,20 +269,28 @@ private:
     put.mutable_put_object()->mutable_precondition()->add_if_none_match("*");
     *put.mutable_put_object()->mutable_record() = record_for_file(record);
     tune(cluster_, settings_, put);
+    keyring keys(cluster_, "", bucket_.id(), settings_);
+    Cipher cipher;
+    if (record.has_encryption()) cipher = co_await keys.borrow_key(record.encryption());
     const std::string_view body = record.body().bytes();
-    for (std::size_t at = 0; at < body.size(); at += body_bytes_max)
-      *put.add_data() = small_segment(body.substr(at, body_bytes_max));
+    for (std::size_t at = 0; at < body.size(); at += body_bytes_max) {
+      segment_key own_key;
+      if (!record.has_encryption()) own_key = co_await keys.new_segment_key();
+      auto& segment = *put.add_data() =
+          small_segment(body.substr(at, body_bytes_max), std::move(own_key));
+      if (record.has_encryption()) (*segment.mutable_cipher() = cipher).set_offset(at);
+    }
     v1::Item item;
     item.set_bucket_id(bucket_.id());
     item.set_key(key);
     item.set_upload_id(record.upload_id());
-    const auto pages = co_await pages_of(key, record);
+    const auto runs = co_await runs_of(key, record, cipher);
     auto bytes = body.size();
-    for (const auto& run : pages.runs())
-      bytes += run.length();
+    for (const auto& one : runs)
+      bytes += one.pages().runs(0).length();
     demand(bytes == record.size(), fmt::format("some bytes of {:?} are missing", key));
-    auto linking = pages.runs().empty() ? call(cluster_, bucket_.id(), put)
-                                        : adopt(cluster_, item, pages, put);
+    auto linking =
+        runs.empty() ? call(cluster_, bucket_.id(), put) : adopt(cluster_, item, runs, put);
     const auto reply = co_await linking;
     demand(reply.error() == OK || reply.error() == ERR_PRECONDITION,
            fmt::format("{:?} could not be converted: {}", key, Error_Name(reply.error())), true);
@@ -275,6 +317,7 @@ private:
       co_await pausing;
     }
     co_await set_rule(v1::BucketRules::CONVERTED);
+    if (settings_.has_encryption()) co_await finish_encryption(cluster_, bucket_.id(), false);
     LoanCommand command;
     command.set_step(LoanCommand::DROP_OBJECTS);
     for (int sent = 0; sent < 16 && !from.empty(); ++sent) {
@@ -310,6 +353,7 @@ task<void> convert_bucket(cluster_client& cluster, const order_options& options,
     settings.set_conversion(FileSettings::CHECKING);
     co_await require_release(cluster, options, bucket.id());
     co_await sign_if_possible(cluster, options, bucket.id(), settings);
+    co_await add_content_key(cluster, bucket, settings);
     co_await store_settings(cluster, bucket, &settings);
   } else if (settings_of(bucket).conversion() != FileSettings::DONE) {
     co_await work.take_step();

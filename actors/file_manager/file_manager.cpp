@@ -106,8 +106,10 @@ private:
 
   task<void> adjust(cluster_client& cluster, v1::BucketRecord bucket) const {
     try {
-      if (bucket.state() == v1::BucketRecord::ACTIVE)
+      if (bucket.state() == v1::BucketRecord::ACTIVE) {
+        co_await complete_encryption(cluster, bucket);
         co_await upgrade_bucket(cluster, options_.orders, bucket);
+      }
     } catch (const jobs::failure&) {
       // The cluster is not upgraded yet, or does not answer. The warning stays until a later round.
     }

@@ -30,6 +30,14 @@ task<void> upgrade_bucket(cluster_client& cluster, const order_options& options,
 task<void> refuse_unsigned_handles(cluster_client& cluster, const order_options& options,
                                    v1::BucketRecord& bucket);
 
+// encryption.cpp
+/// Returns the default encryption that the order asks for.
+v1::EncryptionRule wanted_encryption(const BucketOrder& order);
+task<void> encrypt_bucket(cluster_client& cluster, v1::BucketRecord& bucket,
+                          v1::EncryptionRule rule);
+/// Finishes an interrupted order, and lets the partitions of a former standby refuse plain text.
+task<void> complete_encryption(cluster_client& cluster, v1::BucketRecord& bucket);
+
 // reports.cpp
 task<void> list_sessions(cluster_client& cluster, std::string_view after, BucketReport& report);
 /// Lists locks, transactions or directory graphs.

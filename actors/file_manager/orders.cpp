@@ -2,6 +2,8 @@
 
 #include "messages/account.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/files/content_keys.hpp"
+#include "runtime/kms/data_keys.hpp"
 #include "runtime/policy/network.hpp"
 
 #include <fmt/format.h>
@@ -28,6 +30,8 @@ void add_bucket(const cluster_client& cluster, BucketReport& report,
   shown.set_name(bucket.name());
   shown.set_partitions(1 + piece_with(cluster, bucket.id(), shard_count - 1));
   if (is_file_bucket(bucket)) *shown.mutable_files() = without_key(settings_of(bucket));
+  if (const auto keys = keys_of(bucket); !keys.empty())
+    shown.set_encryption(protection_text(keys.back()));
 }
 
 task<v1::CommandReply> change_root(cluster_client& cluster, const v1::Command& command) {
@@ -77,11 +81,24 @@ task<void> create_bucket(cluster_client& cluster, const order_options& options,
   const auto owner = co_await owner_for(cluster, order.tenant());
   wish.set_owner(owner);
   wish.set_region(options.region);
+  demand(order.encryption().empty() || order.has_files(), "only a file bucket takes `encryption`");
+  if (order.encryption().empty()) {
+    kms::add_default_encryption(cluster, wish);
+  } else {
+    auto& setting = *wish.add_settings();
+    setting.set_kind(v1::BucketSetting::ENCRYPTION);
+    setting.set_value(wanted_encryption(order).SerializeAsString());
+  }
   if (order.has_files()) {
     auto settings = wanted_settings(options, order);
     // An older node would take the bucket for an empty object bucket.
     co_await require_release(cluster, options, wish.id());
     co_await sign_if_possible(cluster, options, wish.id(), settings);
+    v1::BucketRecord planned;
+    planned.set_id(wish.id());
+    planned.set_owner(owner);
+    *planned.mutable_settings() = wish.settings();
+    co_await add_content_key(cluster, planned, settings);
     *wish.add_settings() = as_setting(settings);
   }
   if (options.ownership != v1::BucketAcls::BucketOwnerEnforced) {
@@ -100,6 +117,7 @@ task<void> create_bucket(cluster_client& cluster, const order_options& options,
     is_ours = co_await claiming;
   }
   demand(is_ours, "the bucket " + order.bucket() + " exists already");
+  if (!keys_of(reply.bucket()).empty()) co_await finish_encryption(cluster, wish.id(), false);
   add_bucket(cluster, report, reply.bucket());
 }
 
@@ -134,6 +152,9 @@ task<void> run_on_bucket(cluster_client& cluster, const order_options& options,
     co_await change_export(cluster, options, order, bucket);
   } else if (order.action() == BucketOrder::SIGN_HANDLES) {
     co_await refuse_unsigned_handles(cluster, options, bucket);
+  } else if (order.action() == BucketOrder::ENCRYPT) {
+    auto encrypting = encrypt_bucket(cluster, bucket, wanted_encryption(order));
+    co_await encrypting;
   } else if (order.action() == BucketOrder::TUNE) {
     co_await tune_bucket(cluster, options, bucket, order, report);
   } else if (order.action() == BucketOrder::CONVERT) {
@@ -199,6 +220,7 @@ task<void> run_order(cluster_client& cluster, const order_options& options,
     case BucketOrder::TRANSACTIONS:
     case BucketOrder::GRAPHS:
     case BucketOrder::SIGN_HANDLES:
+    case BucketOrder::ENCRYPT:
     case BucketOrder::TUNE:
     case BucketOrder::CONVERT: return run_on_bucket(cluster, options, order, report);
     default: throw jobs::refusal("this node does not know that action");

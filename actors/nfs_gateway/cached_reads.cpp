@@ -90,6 +90,7 @@ task<shared_reply> map_for_reading(compound& c, Query& query) {
   const auto within = query.read().offset() % cell_bytes;
   Query cell;
   cell.set_read_cell(query.read().offset() / cell_bytes);
+  cell.set_decrypts(true);
   // A read from the start of a cell usually needs its whole map, which a revalidation spares.
   const auto uses_cache = is_known_read_open(c, query.state()) &&
                           within + query.read().length() <= cell_bytes &&

@@ -33,7 +33,9 @@ auto consolidator::take_from(std::uint64_t inode, written_file& file) -> std::op
   for (; !cells.empty(); cells.erase(cells.begin()), --cells_) {
     const auto [cell, writes] = *cells.begin();
     if (writes < writes_of_fragmented_cell && !wants_stripes(*file.in)) continue;
-    if (!found) found = run{file.in->id, inode, cell, cell, classes::placement_in(file.in->policy)};
+    if (!found)
+      found = run{file.in->id,  inode, cell, cell, classes::placement_in(file.in->policy),
+                  file.in->name};
     if (cell != found->end || cell == files::stripe_end(file.in->settings, found->first)) break;
     ++found->end;
   }
@@ -60,8 +62,11 @@ task<void> consolidate_run(gateway& node, cluster_client& cluster, consolidator:
   while (run.first < run.end) {
     files::consolidated done{run.end};
     try {
-      done = co_await files::consolidate(cluster, run.bucket_id, node.options.random->next(),
-                                         run.inode, run.first, run.end);
+      // The bucket may have been encrypted since the last write.
+      files::keyring keys(cluster, run.bucket_name, run.bucket_id);
+      co_await keys.reload();
+      done = co_await files::consolidate(keys, node.options.random->next(), run.inode, run.first,
+                                         run.end);
     } catch (const files::unanswered&) {
       // The file is whole as it is.
     }

@@ -19,6 +19,7 @@ public:
     std::string bucket_id;
     std::uint64_t inode, first, end;
     v1::Placement placement{};
+    std::string bucket_name{};
   };
 
   void note_write(time now, const volume_ptr& in, std::uint64_t inode, std::uint64_t offset,

@@ -14,6 +14,22 @@ constexpr std::uint64_t shared_read_bytes_min = 64U << 10U;
 constexpr milliseconds commit_trusted{1000}, slow_read{100};
 constexpr int folds_per_write_max = 64;
 
+keyring keys_in(compound& c, const file_ref& file) {
+  return {c.cluster, file.in->name, file.in->id, file.in->settings};
+}
+
+/// Makes the operation begin again, with the keys that the near cache has lacked.
+task<void> repeat_with_keys(compound& c) {
+  DUNLIN_REACHED("nfs.plain_text_refused");
+  c.staged.Clear();
+  auto keys = keys_in(c, c.file());
+  co_await keys.reload(true);
+  const auto newer = std::make_shared<volume>(*c.file().in);
+  *newer->settings.mutable_encryption() = keys.known();
+  c.file().in = newer;
+  throw unanswered{ec::stale};
+}
+
 void note_read(Usage& used, const Map& map, std::uint64_t length, milliseconds took) {
   used.set_reads(used.reads() + 1);
   used.set_read_pieces(used.read_pieces() + map.pieces_size());
@@ -33,10 +49,11 @@ task<void> make_room(compound& c, std::uint64_t cell) {
     co_return;
   }
   std::optional<unanswered> silence;
+  auto outcome = OK;
   try {
     c.cluster.placement = classes::placement_in(file.in->policy);
-    const auto outcome = co_await fold_cell(c.cluster, file.in->id, c.node.options.random->next(),
-                                            file.number, cell);
+    auto keys = keys_in(c, file);
+    outcome = co_await fold_cell(keys, c.node.options.random->next(), file.number, cell);
     DUNLIN_REACHED("nfs.cell_folded");
     auto& used = c.node.usage[file.in->id];
     used.set_folds(used.folds() + 1);
@@ -52,6 +69,7 @@ task<void> make_room(compound& c, std::uint64_t cell) {
   for (const auto& resume : waiting.mapped())
     resume(true);
   if (silence) throw *silence;
+  if (outcome == ERR_MUST_ENCRYPT) co_await repeat_with_keys(c);
 }
 
 task<void> commit_write(compound& c, Command& command) {
@@ -62,6 +80,7 @@ task<void> commit_write(compound& c, Command& command) {
       co_return;
     }
     if (reply.error() == ERR_UNFINISHED) continue;
+    if (reply.error() == ERR_MUST_ENCRYPT) co_await repeat_with_keys(c);
     co_await make_room(c, reply.cell());
     ++folds;
   }
@@ -82,9 +101,13 @@ task<void> require_commits(compound& c, Command empty_write) {
 }
 
 task<void> store_bytes(compound& c, Command& command, std::string_view bytes) {
+  auto keys = keys_in(c, c.file());
   if (!c.staged.has_pages() &&
       bytes.size() <= std::min(c.node.options.small_bytes, body_bytes_max)) {
-    if (!bytes.empty()) *command.add_data() = small_segment(bytes);
+    if (!bytes.empty()) {
+      auto key = co_await keys.new_segment_key();
+      *command.add_data() = small_segment(bytes, std::move(key));
+    }
     try {
       co_await commit_write(c, command);
       co_return;
@@ -98,8 +121,8 @@ task<void> store_bytes(compound& c, Command& command, std::string_view bytes) {
     if (c.staged.id() == 0) c.staged.set_id(c.node.options.random->next());
     co_await require_commits(c, command);
     c.cluster.placement = classes::placement_in(c.file().in->policy);
-    auto writing = paged_segment(c.cluster, c.file().in->id, shard_of(c.file().number),
-                                 c.staged.id(), std::make_shared<const std::string>(bytes));
+    auto writing =
+        paged_segment(keys, shard_of(c.file().number), c.staged.id(), std::string(bytes));
     c.staged = co_await writing;
   }
   *command.add_data() = c.staged;
@@ -114,6 +137,7 @@ task<void> ops::read(compound& c) {
   *query.mutable_state() = read_state(c);
   query.mutable_read()->set_offset(c.in.u64());
   query.mutable_read()->set_length(room_for(c, std::min(c.in.u32(), io_bytes_max)));
+  query.set_decrypts(true);
   const auto reply = co_await map_for_reading(c, query);
   const auto& map = reply->map();
   const auto begin = std::min(query.read().offset(), map.end());
@@ -121,11 +145,12 @@ task<void> ops::read(compound& c) {
   c.out.flag(begin + length == reply->inode().size()).u32(length);
   const auto began = c.node.now();
   c.cluster.read_hint.set_threshold(c.file().in->settings.congestion_threshold());
+  auto keys = keys_in(c, c.file());
   try {
     if (length >= shared_read_bytes_min && length % 4 == 0 && c.position + 1 == c.operations) {
-      c.tail = co_await read_shared(c.cluster, map, begin, length);
+      c.tail = co_await read_shared(keys, map, begin, length);
     } else {
-      co_await read_mapped(c.cluster, map, begin, length, c.out.bytes);
+      co_await read_mapped(keys, map, begin, length, c.out.bytes);
       c.out.bytes.append(-length & 3U, '\0');
     }
   } catch (const unanswered& met) {
@@ -210,10 +235,12 @@ task<void> ops::copy(compound& c) {
   for (const auto& run : c.staged.pages().runs())
     length += run.length();
   if (length == 0) {
+    query.set_decrypts(true);
     const auto source = co_await ask(c, *c.saved, query);
     require(query.read().offset() <= source.inode().size(), ERR_INVAL);
     length = source.map().end() - source.map().begin();
-    co_await read_mapped(c.cluster, source.map(), source.map().begin(), length, bytes);
+    auto keys = keys_in(c, *c.saved);
+    co_await read_mapped(keys, source.map(), source.map().begin(), length, bytes);
   }
   co_await store_bytes(c, command, bytes);
   c.out.u32(0).u64(length).u32(file_sync).u64(write_verifier).flag(true).flag(true);

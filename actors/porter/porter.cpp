@@ -3,7 +3,7 @@
 #include "messages/classes/protocol.hpp"
 #include "messages/piece.hpp"
 #include "runtime/client/actor_client.hpp"
-#include "runtime/files/calls.hpp"
+#include "runtime/files/keyring.hpp"
 #include "runtime/jobs/context.hpp"
 #include "runtime/storage/kv_store.hpp"
 
@@ -137,10 +137,15 @@ coro::task<v1::PorterAnswer> call_files(porter_state& at, std::string bucket_id,
   auto cluster = at.work->new_client();
   v1::PorterAnswer answer;
   try {
+    if constexpr (std::is_same_v<Message, files::Command>)
+      if (wish.has_rewrap()) co_await files::rewrap_segments(cluster, wish);
     const auto reply = co_await files::call(cluster, bucket_id, wish);
     answer.set_files(reply.SerializeAsString());
-  } catch (const jobs::failure&) {
-    answer = failed(ec::unavailable);
+  } catch (const jobs::failure& met) {
+    files::Reply refusal;
+    refusal.set_error(files::ERR_ACCESS);
+    if (met.code != files::key_refused) co_return failed(ec::unavailable);
+    answer.set_files(refusal.SerializeAsString());
   }
   co_return answer;
 }
@@ -168,7 +173,9 @@ porter_shell::behavior_type porter(porter_shell::stateful_pointer<porter_state> 
       cluster_io::setup{.router = options.router,
                         .coordinator = options.coordinator,
                         .random = options.random,
-                        .map = options.map});
+                        .map = options.map,
+                        .keys = options.keys,
+                        .key_service = options.key_service});
   self->state.options = std::move(options);
   auto* work = &self->state.work.emplace(self, cluster);
   return {

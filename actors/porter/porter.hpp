@@ -1,9 +1,11 @@
 /// PORTER: handle and contract in messages/porter.hpp.
 #pragma once
 
+#include "messages/kms/service.hpp"
 #include "messages/partition.hpp"
 #include "messages/porter.hpp"
 #include "messages/storage.hpp"
+#include "runtime/client/cluster.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/crypto/secret_sealer.hpp"
 #include "runtime/map_board.hpp"
@@ -19,6 +21,8 @@ struct porter_options {
   std::shared_ptr<random_source> random{};
   std::shared_ptr<const map_board> map{};
   crypto::secret_sealer secrets{};
+  std::shared_ptr<kms::keyring> keys{};
+  kms::service_actor key_service{};
 };
 
 porter_actor spawn_porter(caf::actor_system& system, porter_options options);

@@ -2,6 +2,9 @@
 
 #include "actors/replication/intake.hpp"
 #include "actors/replication/stages.hpp"
+#include "messages/files/protocol.hpp"
+#include "runtime/crypto/cipher.hpp"
+#include "runtime/kms/data_keys.hpp"
 
 namespace dunlin::replication {
 namespace {
@@ -85,6 +88,29 @@ task<void> copy_quota(site& at, const std::string& bucket_id, const v1::BucketRu
   }
 }
 
+/// Wraps the content keys of an encrypted file bucket with the keys of this region.
+task<void> take_content_keys(site& at, const Pair& own, Call& call) {
+  auto& bucket = *call.mutable_settings()->mutable_bucket();
+  auto settings = files::settings_of(bucket);
+  if (settings.encryption().keys_size() != call.content_keys_size())
+    throw refusal("the settings of an encrypted file bucket have come without its keys");
+  if (!settings.has_encryption()) co_return;
+  const auto found = co_await at.survey(own.bucket_id());
+  if (found.release < files::release_of_encrypted_files)
+    throw jobs::failure{"the standby of an encrypted file bucket needs release 20 on all nodes"};
+  auto cluster = at.work.new_client();
+  for (int index = 0; index < call.content_keys_size(); ++index) {
+    auto& key = *settings.mutable_encryption()->mutable_keys(index);
+    if (call.content_keys(index).size() != crypto::key_bytes) throw refusal("a key is damaged");
+    key.set_wrapped_key(call.content_keys(index));
+    auto wrapped = co_await kms::wrap_received(cluster, key, bucket.id());
+    key = std::move(wrapped);
+  }
+  v1::ChangeBucket change;
+  *change.add_set() = files::as_setting(settings);
+  replace_settings(bucket, change);
+}
+
 task<void> take_settings(site& at, const Pair& own, const Settings& given) {
   if (given.bucket().id() != own.bucket_id() || given.bucket().name() != own.name())
     throw refusal("the settings are those of another bucket");
@@ -107,7 +133,9 @@ task<Answer> update_copy(site& at, const Pair& own, Call& call) {
   if (call.has_open()) {
     co_await open_session(at, own, call.open(), answer);
   } else if (call.has_settings()) {
+    co_await take_content_keys(at, own, call);
     co_await take_settings(at, own, call.settings());
+    answer.set_took_content_keys(true);
   } else if (call.has_progress()) {
     PieceCommand command;
     command.set_session(call.session());

@@ -1,6 +1,8 @@
 #include "actors/replication/standby_session.hpp"
 
 #include "actors/replication/stages.hpp"
+#include "messages/files/protocol.hpp"
+#include "runtime/kms/data_keys.hpp"
 #include "runtime/policy/read_document.hpp"
 
 namespace dunlin::replication {
@@ -33,7 +35,15 @@ task<void> send_settings(site& at, const Pair& pair, const v1::BucketRecord& buc
     principal.set_name(name);
     principal.set_created_ms(is_meant ? user.created_ms() : -1);
   }
-  co_await at.call(pair.peer(), call);
+  auto cluster = at.work.new_client();
+  const auto keys = files::keys_of(bucket);
+  for (const auto& key : keys) {
+    auto secret = co_await kms::unwrap_for_transfer(cluster, key);
+    call.add_content_keys(std::move(secret));
+  }
+  const auto answer = co_await at.call(pair.peer(), call);
+  if (!keys.empty() && !answer.took_content_keys())
+    throw jobs::failure{"the standby of an encrypted file bucket needs release 20 on all nodes"};
 }
 
 task<void> standby_session::open() {
@@ -103,8 +113,23 @@ task<bool> standby_session::update_settings(v1::BucketRules rules) {
     throw;
   }
   sent_bucket_tick_ = bucket.tick();
+  sent_keys_ = std::max(sent_keys_, files::keys_of(bucket).size());
   sent_rules_ = rules_for_standby(rules).SerializeAsString();
   co_return true;
+}
+
+task<void> standby_session::send_keys_of(const PieceReply& page) {
+  std::size_t needed = 0;
+  files::Segment segment;
+  for (const auto& parcel : page.parcels())
+    for (const auto& entry : parcel.entries())
+      if (entry.has_row() && entry.id().starts_with(static_cast<char>(files::segment_table)) &&
+          segment.ParseFromString(entry.row().payload()))
+        needed = std::max<std::size_t>(needed, segment.cipher().content_key());
+  if (needed <= sent_keys_) co_return;
+  const auto now = co_await job_->at.survey(job_->pair.bucket_id());
+  co_await update_settings(now.rules);
+  if (needed > sent_keys_) throw jobs::failure{"the standby lacks a key of the file bucket"};
 }
 
 }  // namespace dunlin::replication

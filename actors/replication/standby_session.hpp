@@ -19,6 +19,8 @@ public:
   task<bool> update_settings(v1::BucketRules rules);
   /// Whether the standby has got the rules under which these versions were written.
   bool has_sent(const v1::BucketRules& rules) const;
+  /// Makes sure that the standby has the content keys of these rows of files.
+  task<void> send_keys_of(const PieceReply& page);
 
 private:
   task<void> open();
@@ -27,6 +29,7 @@ private:
   job_ptr job_;
   std::uint64_t id_, session_ = 0, run_ = 0, sent_bucket_tick_ = 0;
   std::uint32_t release_ = 0;  ///< of the standby's pieces, as it has last said
+  std::size_t sent_keys_ = 0;
   std::optional<std::string> sent_rules_;
   jobs::permit_counter openers_;
 };

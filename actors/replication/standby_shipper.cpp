@@ -131,6 +131,7 @@ private:
       if (page.time_ms() <= cut_ms)
         throw jobs::failure{"the clocks of the bucket's partitions differ too much"};
       is_exact = is_exact && !page.missed_cut();
+      co_await session_->send_keys_of(page);
       auto sending = send_cargo(at_, route, {page.parcels().begin(), page.parcels().end()});
       const auto said = co_await sending;
       co_await send_receipts(*job_, lane, key, page, said);

@@ -51,6 +51,23 @@ private:
       throw refusal(fmt::format("there is no bucket {:?} to salvage into", name));
     if (prefix_.empty() && name == pair_.name())
       throw refusal("salvaging into the same bucket needs a prefix, as in BUCKET/stranded/");
+    RootQuery query;
+    query.set_settings(pair_.bucket_id());
+    const auto saved = co_await at_.ask_root(query);
+    settings_ = files::settings_of(saved.settings().bucket());
+    if (!settings_.has_encryption()) co_return;
+    Call greeting;
+    greeting.mutable_probe()->set_mode(Shipment::SALVAGE);
+    const auto terms = co_await call_destination(greeting);
+    if (terms.key_seed().empty())
+      throw refusal("the files are encrypted, so " + name + " must have default encryption");
+  }
+
+  task<Answer> call_destination(Call call) {
+    call.set_bucket(destination_.name());
+    return at_.call(
+        destination_.state() == v1::BucketRecord::ELSEWHERE ? destination_.region() : "",
+        std::move(call));
   }
 
   /// A shipment may have arrived without its receipt.
@@ -98,6 +115,7 @@ private:
 
   task<files::Reply> find_file(const std::string& key, std::uint64_t offset, std::uint64_t length) {
     files::Query query;
+    query.set_decrypts(true);
     query.mutable_get_object()->set_key(key);
     query.mutable_get_object()->mutable_span()->set_offset(offset);
     query.mutable_get_object()->mutable_span()->set_length(length);
@@ -106,11 +124,13 @@ private:
 
   task<std::string> read_file(std::string key, std::uint64_t offset, std::uint64_t length) {
     std::string bytes;
-    for (copy_client cluster(at_); bytes.size() < length;) {
+    copy_client cluster(at_);
+    files::keyring keys(cluster, "", pair_.bucket_id(), settings_);
+    while (bytes.size() < length) {
       const auto found = co_await find_file(key, offset + bytes.size(), length - bytes.size());
       const auto& map = found.map();
       if (map.begin() == map.end()) throw jobs::failure{"the file ends early"};
-      co_await files::read_mapped(cluster, map, map.begin(), map.end() - map.begin(), bytes);
+      co_await files::read_mapped(keys, map, map.begin(), map.end() - map.begin(), bytes);
     }
     co_return bytes;
   }
@@ -175,13 +195,8 @@ private:
     entry.set_is_new(true);
     entry.mutable_version()->clear_retention();
     entry.mutable_version()->clear_legal_hold();
-    cargo_route route{pair_.bucket_id(), Shipment::SALVAGE, [this](Call call) {
-                        call.set_bucket(destination_.name());
-                        return at_.call(destination_.state() == v1::BucketRecord::ELSEWHERE
-                                            ? destination_.region()
-                                            : "",
-                                        std::move(call));
-                      }};
+    cargo_route route{pair_.bucket_id(), Shipment::SALVAGE,
+                      std::bind_front(&stranded_page::call_destination, this)};
     if (pair_.files()) route.read = std::bind_front(&stranded_page::read_file, this, parcel.key());
     const auto said = co_await send_versions(at_, route, copy, source);
     write.set_error(said[0].why);
@@ -195,6 +210,7 @@ private:
   PieceReply cursor_;
   v1::BucketRecord destination_;
   std::string prefix_;
+  files::FileSettings settings_;  ///< as they were when this region lost the bucket
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include "actors/s3_gateway/acl/verbs.hpp"
 #include "actors/s3_gateway/events/verbs.hpp"
+#include "actors/s3_gateway/files/file_encryption.hpp"
 #include "actors/s3_gateway/replication/verbs.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/website/verbs.hpp"
@@ -204,7 +205,7 @@ std::span<const operation> operations() {
       setting("PutBucketEncryption", "PUT", "encryption", "s3:PutEncryptionConfiguration",
               put_encryption),
       setting("DeleteBucketEncryption", "DELETE", "encryption", "s3:PutEncryptionConfiguration",
-              unset<v1::BucketSetting::ENCRYPTION>),
+              delete_encryption),
       setting("GetPublicAccessBlock", "GET", "publicAccessBlock", "s3:GetBucketPublicAccessBlock",
               get_public_access),
       setting("PutPublicAccessBlock", "PUT", "publicAccessBlock", "s3:PutBucketPublicAccessBlock",

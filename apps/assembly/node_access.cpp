@@ -125,7 +125,9 @@ access_part start_access(const node_context& of, const partition_router_actor& r
                                         offered.find<classes::store_link_actor>("store link"),
                                         of.ports.counts});
   made.porter = spawn_porter(of.system, {router, made.coordinator, of.cluster.options.page_bytes,
-                                         of.ports.random, of.map, secret_sealer_of(of.options)});
+                                         of.ports.random, of.map, secret_sealer_of(of.options),
+                                         offered.find<std::shared_ptr<kms::keyring>>("keyring"),
+                                         offered.find<kms::service_actor>("key service")});
 
   s3_gateway_parts parts;
   parts.world = region.world;

@@ -2,6 +2,8 @@
 
 #include "actors/partition/files/rows.hpp"
 #include "apps/backup/calls.hpp"
+#include "apps/backup/restore_run.hpp"
+#include "runtime/kms/sealing.hpp"
 
 #include <algorithm>
 
@@ -27,6 +29,20 @@ files::Reply call_files(surroundings& in, const std::string& bucket_id, const fi
   v1::PorterCall call;
   call.mutable_files()->set_query(query.SerializeAsString());
   return reply_of_files(in, bucket_id, call);
+}
+
+void expect_content_keys(const restore_source& source, const v1::BucketRecord& saved) {
+  for (const auto& key : files::keys_of(saved))
+    if (const auto name = kms::sealing_key_needed(key);
+        !name.empty() && !source.sealing_keys.contains(name))
+      throw std::runtime_error{saved.name() + " cannot be restored: " + missing_key};
+}
+
+void note_content_keys(v1::SavedBucket& bucket) {
+  for (const auto& key : files::keys_of(bucket.record()))
+    if (const auto name = kms::sealing_key_needed(key);
+        !name.empty() && std::ranges::count(bucket.sealed_by(), name) == 0)
+      bucket.add_sealed_by(name);
 }
 
 bool is_decision(const v1::ModuleRow& row) {

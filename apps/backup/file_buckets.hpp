@@ -33,6 +33,12 @@ bool is_decision(const v1::ModuleRow& row);
 /// bucket, so the restored one would store them outside its own range. Other rows stay as they are.
 void drop_pending_events(v1::ModuleRow& row);
 
+struct restore_source;
+/// Throws unless all access nodes have the sealing keys that an encrypted file bucket needs.
+void expect_content_keys(const restore_source& source, const v1::BucketRecord& saved);
+/// Adds the names of those sealing keys to the list of the saved bucket.
+void note_content_keys(v1::SavedBucket& bucket);
+
 /// Returns the setting that closes a file bucket during its restore.
 inline v1::BucketSetting closed_for_restore(const v1::BucketRecord& bucket) {
   auto settings = files::settings_of(bucket);

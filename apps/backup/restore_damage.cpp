@@ -129,6 +129,7 @@ private:
     files::Query query;
     query.set_inode(file.target().inode());
     query.mutable_read()->set_length(files::file_bytes_max);
+    query.set_decrypts(true);  // the bytes are only copied
     for (auto more = true; more;) {
       const auto reply = call_files(in_, bucket_.id(), query);
       if (reply.error() != files::OK && reply.error() != files::ERR_STALE)

@@ -3,6 +3,7 @@
 #include "apps/backup/restore_run.hpp"
 #include "apps/backup/saved_tree.hpp"
 #include "messages/piece.hpp"
+#include "runtime/crypto/cipher.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/files/segments.hpp"
 
@@ -26,6 +27,13 @@ files::Attributes attributes_of(const files::Inode& saved) {
   return made;
 }
 
+bool continues(const saved_tree::stretch& first, const saved_tree::stretch& next) {
+  auto cipher = first.cipher;
+  if (cipher.content_key() != 0) cipher.set_offset(cipher.offset() + first.bytes.size());
+  return next.offset == first.offset + first.bytes.size() &&
+         next.cipher.SerializeAsString() == cipher.SerializeAsString();
+}
+
 /// Changes the tree of a bucket as its root user. Any command may be sent twice, so a refusal that
 /// a repetition would cause is checked by a look. The functions throw `files::refusal`.
 struct tree_writer {
@@ -34,7 +42,8 @@ struct tree_writer {
     if (const auto settings = files::settings_of(bucket); settings.leaf_entries() != 0) {
       auto& tuning = *command.mutable_tuning();
       tuning.set_leaf_entries(settings.leaf_entries());
-      tuning.set_patches(settings.patches());
+      // Encrypted patches cannot be joined here, and each may cut another one in two.
+      tuning.set_patches(command.has_rewrap() ? 4 * files::patches_max : settings.patches());
       if (command.has_create()) tuning.set_shard(random_number() % files::shard_count);
     }
     return call_files(in, bucket.id(), command);
@@ -70,13 +79,34 @@ struct tree_writer {
     return made.number();
   }
 
-  void write(std::uint64_t file, std::uint64_t offset, const std::string& bytes) const {
+  /// The porter wraps the key for the bucket, so this program needs no sealing key.
+  void prepare_cipher(saved_tree::stretch& part, files::Command& command) const {
+    const auto keys = files::keys_of(bucket);
+    if (const auto number = part.cipher.content_key(); number != 0) {
+      if (number > saved_keys.size()) throw damage{"the backup lacks a key of the file bucket"};
+      files::require(!keys.empty(), files::ERR_ENCR_ALG_UNSUPP);
+      *command.mutable_rewrap()->mutable_from() = saved_keys[number - 1];
+    } else if (!keys.empty()) {
+      part.cipher.set_wrapped_key(in.random_bytes(crypto::key_bytes));
+      files::apply_cipher(part.cipher.wrapped_key(), part.cipher, 0, part.bytes);
+    }
+    if (keys.empty()) return;
+    *command.mutable_rewrap()->mutable_to() = keys.back();
+    part.cipher.set_content_key(keys.size());
+  }
+
+  void write(std::uint64_t file, saved_tree::stretch part) const {
+    files::Command command;
+    command.set_write_at(part.offset);
+    prepare_cipher(part, command);
+    const auto& bytes = part.bytes;
+    const auto is_small = bytes.size() <= file_body_bytes_max && !part.has_pages;
     auto code = files::ERR_FENCED;
     for (auto attempt = 0; code == files::ERR_FENCED && attempt < segment_attempts_max; ++attempt) {
-      files::Command command;
-      command.set_write_at(offset);
-      *command.add_data() =
-          bytes.size() <= file_body_bytes_max ? files::small_segment(bytes) : paged(file, bytes);
+      command.clear_data();
+      auto& data = *command.add_data() =
+          is_small ? files::small_segment(bytes) : paged(file, bytes);
+      if (command.has_rewrap()) *data.mutable_cipher() = part.cipher;
       code = call(file, command).error();
     }
     files::require(code == files::OK, code);
@@ -119,6 +149,7 @@ struct tree_writer {
 
   surroundings& in;
   const v1::BucketRecord& bucket;
+  std::vector<v1::Encryption> saved_keys;  ///< of the bucket in the backup
 };
 
 /// Returns what precedes the last name of a path, with its slash.
@@ -135,6 +166,9 @@ std::string refusal_text(files::Error code) {
     return "something of another type has its name, or the name of one of its directories";
   if (code == files::ERR_BADNAME) return "a file cannot have that path";
   if (code == files::ERR_DQUOT) return "the bucket's quota is used up";
+  if (code == files::ERR_ENCR_ALG_UNSUPP)
+    return "it is encrypted, and the bucket is not: run `dunlin bucket encrypt` first";
+  if (code == files::ERR_ACCESS) return "the KMS key of one of the two buckets cannot be used";
   return "the cluster answers " + files::Error_Name(code);
 }
 
@@ -142,7 +176,9 @@ class tree_restorer {
 public:
   tree_restorer(surroundings& in, const restore_source& source, const v1::SavedBucket& saved,
                 const v1::BucketRecord& bucket)
-      : tree_(source.from, saved, [&in] { in.heed(); }), writer_{in, bucket}, run_{in, source} {}
+      : tree_(source.from, saved, [&in] { in.heed(); }),
+        writer_{in, bucket, files::keys_of(saved.record())},
+        run_{in, source} {}
 
   /// `as` replaces `prefix`. Unless `is_prefix`, the prefix must be a whole path.
   restored restore(const std::string& prefix, const std::string& as, bool is_prefix) {
@@ -278,16 +314,17 @@ private:
   }
 
   void copy_contents(const files::Inode& saved, std::uint64_t to) const {
-    std::uint64_t start = 0;
-    std::string stripe;
-    tree_.read(saved, [&](std::uint64_t offset, const std::string& bytes) {
+    saved_tree::stretch stripe;
+    tree_.read(saved, [&](const saved_tree::stretch& next) {
       const auto goes_on =
-          offset == start + stripe.size() && stripe.size() + bytes.size() <= piece_bytes_max;
-      if (!goes_on && !stripe.empty()) writer_.write(to, start, std::exchange(stripe, {}));
-      if (stripe.empty()) start = offset;
-      stripe += bytes;
+          continues(stripe, next) && stripe.bytes.size() + next.bytes.size() <= piece_bytes_max;
+      if (!goes_on && !stripe.bytes.empty()) writer_.write(to, std::exchange(stripe, {}));
+      if (stripe.bytes.empty())
+        stripe = next;
+      else
+        stripe.bytes += next.bytes;
     });
-    if (!stripe.empty()) writer_.write(to, start, stripe);
+    if (!stripe.bytes.empty()) writer_.write(to, std::move(stripe));
   }
 
   void copy_xattrs(const files::Inode& saved, std::uint64_t to) const {
@@ -332,6 +369,7 @@ restored restore_files(surroundings& in, const restore_source& source, const v1:
   };
   if (files::components_of(without_slashes(wish.as)).empty())
     throw std::runtime_error{fmt::format("{:?} is not a path in a file bucket", wish.as)};
+  expect_content_keys(source, saved_bucket(source, wish.bucket).record());
   tree_restorer restorer(in, source, saved_bucket(source, wish.bucket), into);
   return restorer.restore(trimmed(wish.key), trimmed(wish.as), is_prefix);
 }

@@ -31,6 +31,7 @@ static std::string id_for(restore_run& run, const v1::SavedBucket& bucket, const
 
 void expect_room(restore_run& run, const v1::SavedBucket& bucket, const std::string& as) {
   if (auto* meter = run.in.meter()) meter->expect(bucket.versions(), bucket.bytes());
+  expect_content_keys(run.source, bucket.record());
   const auto there = bucket_now(run.in, as);
   if (there && there->state() == v1::BucketRecord::ELSEWHERE)
     throw std::runtime_error{fmt::format(
@@ -97,6 +98,12 @@ v1::BucketRecord make_bucket(restore_run& run, const v1::SavedBucket& bucket,
       run.in.tell(as + " gets no replication rules");
       command.mutable_set_bucket_rules()->mutable_rules()->clear_replication();
     }
+    order(run.in, routed(to_bucket(record.id()), command), doing);
+  }
+  if (!files::keys_of(record).empty()) {
+    // A partition of an earlier release refuses this, and would lose the keys of segments.
+    command.mutable_set_bucket_rules()->set_bucket_id(record.id());
+    command.mutable_set_bucket_rules()->mutable_rules()->set_encrypted_files(true);
     order(run.in, routed(to_bucket(record.id()), command), doing);
   }
   if (as != record.name() && !record.policy().empty()) {

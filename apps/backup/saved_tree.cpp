@@ -39,6 +39,40 @@ private:
   std::map<std::string, std::string> pieces_;
 };
 
+/// Joins the plain slices of a cell. The holes before and between them become zeros.
+saved_tree::stretch flattened(std::uint64_t start, const std::vector<saved_tree::stretch>& layers) {
+  saved_tree::stretch all{start, {}};
+  for (const auto& one : layers) {
+    all.bytes.resize(
+        std::max<std::size_t>(all.bytes.size(), one.offset - start + one.bytes.size()));
+    all.bytes.replace(one.offset - start, one.bytes.size(), one.bytes);
+  }
+  return all;
+}
+
+/// Returns in order what no later layer covers, up to `end`. Cipher texts cannot be joined.
+std::vector<saved_tree::stretch> visible_parts(const std::vector<saved_tree::stretch>& layers,
+                                               std::uint64_t end) {
+  std::set<std::uint64_t> borders;
+  for (const auto& one : layers)
+    borders.insert({std::min(one.offset, end), std::min(one.offset + one.bytes.size(), end)});
+  std::vector<saved_tree::stretch> parts;
+  const saved_tree::stretch* last = nullptr;
+  for (auto at = borders.begin(); at != borders.end() && std::next(at) != borders.end(); ++at) {
+    const saved_tree::stretch* top = nullptr;
+    for (const auto& one : layers)
+      if (one.offset <= *at && *at < one.offset + one.bytes.size()) top = &one;
+    if (top && top != last) {
+      parts.push_back({*at, {}, top->cipher, top->has_pages});
+      if (top->cipher.content_key() != 0)
+        parts.back().cipher.set_offset(top->cipher.offset() + *at - top->offset);
+    }
+    if (top) parts.back().bytes.append(top->bytes, *at - top->offset, *std::next(at) - *at);
+    last = top;
+  }
+  return parts;
+}
+
 }  // namespace
 
 saved_tree::saved_tree(const archive& from, const v1::SavedBucket& bucket,
@@ -167,30 +201,34 @@ bool saved_tree::is_whole(const files::Inode& file) const {
   return true;
 }
 
-void saved_tree::read(
-    const files::Inode& file,
-    const std::function<void(std::uint64_t offset, const std::string& bytes)>& take) const {
+void saved_tree::read(const files::Inode& file,
+                      const std::function<void(const stretch&)>& take) const {
   segment_reader pages(from_);
-  const auto bytes_of = [&](const files::Cell::Slice& slice) {
+  const auto read_slice = [&](std::uint64_t start, const files::Cell::Slice& slice) {
+    stretch made{start + slice.offset(), {}};
     const auto found = scan(files::rows::segment.beside(file.number()) / slice.segment());
-    if (found.empty()) return std::string();
+    if (found.empty()) throw damage{"the backup lacks some bytes of a file"};
     const auto& saved = found.begin()->second;
-    if (!saved.parts().empty())
-      return pages.read(saved.parts(0).layout(), slice.segment_offset(), slice.length());
-    const auto body = payload_in<files::Segment>(saved).body().bytes();
-    return body.substr(std::min<std::uint64_t>(slice.segment_offset(), body.size()),
-                       slice.length());
+    const auto segment = payload_in<files::Segment>(saved);
+    const auto& body = segment.body().bytes();
+    const auto from = slice.segment_offset();
+    made.has_pages = !saved.parts().empty();
+    made.bytes = made.has_pages
+                     ? pages.read(saved.parts(0).layout(), from, slice.length())
+                     : body.substr(std::min<std::uint64_t>(from, body.size()), slice.length());
+    if (made.bytes.size() != slice.length()) throw damage{"the backup lacks some bytes of a file"};
+    if (segment.has_cipher())
+      (made.cipher = segment.cipher()).set_offset(segment.cipher().offset() + from);
+    return made;
   };
-  for (const auto& [offset, cell] : cells(file)) {
-    std::string bytes;
-    for (const auto& slice : cell.slices()) {
-      const auto part = bytes_of(slice);
-      if (part.size() != slice.length()) throw damage{"the backup lacks some bytes of a file"};
-      bytes.resize(std::max(bytes.size(), slice.offset() + part.size()));
-      bytes.replace(slice.offset(), part.size(), part);
-    }
-    bytes.resize(std::min<std::uint64_t>(bytes.size(), file.size() - offset));
-    take(offset, bytes);
+  for (const auto& [start, cell] : cells(file)) {
+    std::vector<stretch> layers;
+    for (const auto& slice : cell.slices())
+      layers.push_back(read_slice(start, slice));
+    if (std::ranges::all_of(layers, [](const auto& one) { return one.cipher.content_key() == 0; }))
+      layers = {flattened(start, layers)};
+    for (const auto& one : visible_parts(layers, file.size()))
+      take(one);
   }
 }
 

@@ -28,9 +28,15 @@ public:
 
   /// Returns false if the cluster had lost some bytes of the file before the backup.
   bool is_whole(const files::Inode& file) const;
+  /// Consecutive bytes of a file, as they are stored.
+  struct stretch {
+    std::uint64_t offset = 0;
+    std::string bytes;
+    files::Cipher cipher{};  ///< of the first byte; empty for plain text
+    bool has_pages = false;
+  };
   /// Passes the bytes of a file in order, at most one cell at a time, and passes over holes.
-  void read(const files::Inode& file,
-            const std::function<void(std::uint64_t offset, const std::string& bytes)>& take) const;
+  void read(const files::Inode& file, const std::function<void(const stretch&)>& take) const;
 
 private:
   using row_name = std::tuple<std::uint32_t, std::string, std::string>;  ///< table, key and suffix

@@ -257,6 +257,7 @@ private:
       bucket.set_had_standby(rules.standby().role() != v1::StandbyRule::NONE);
       rules.clear_standby();
     });
+    note_content_keys(bucket);
     save_table(table::objects, partitions, bucket, *bucket.mutable_rows());
     save_table(table::uploads, partitions, bucket, *bucket.mutable_uploads());
     for (const auto partition : partitions)

@@ -28,13 +28,13 @@ constexpr std::chrono::milliseconds split_poll_interval{250};
 struct bucket_words {
   std::shared_ptr<std::string> file;
   BucketOrder::Action action{};
-  std::string bucket, transaction, automatic, class_name, tenant;
+  std::string bucket, transaction, automatic, class_name, tenant, kms_key;
   std::vector<std::string> clients, security;
   std::uint32_t partitions = 1, patches = 0, leaf_entries = 0, threshold = 0;
   bool tls = false, only_plan = false, apply = false;
   std::vector<std::uint32_t> stripes;
   bool files = false, closed = false, read_only = false, trust_root = false, as_json = false;
-  bool only_files = false;
+  bool only_files = false, encrypts = false;
 
   BucketOrder order() const {
     BucketOrder made;
@@ -47,6 +47,8 @@ struct bucket_words {
     made.set_apply(apply);
     made.set_class_name(class_name);
     made.set_tenant(tenant);
+    if (encrypts || !kms_key.empty()) made.set_encryption(kms_key.empty() ? "AES256" : "aws:kms");
+    made.set_kms_key(kms_key);
     if (!automatic.empty())
       made.set_automatic(automatic == "on" ? BucketOrder::ON : BucketOrder::OFF);
     if (!files) return made;
@@ -134,8 +136,11 @@ void show_buckets_as_json(const BucketReport& report, const bucket_sizes& known)
   std::cout << boost::json::serialize(all) << "\n";
 }
 
-int run_bucket(const bucket_words& words, const order_client& client) {
+int run_bucket(const bucket_words& words, order_client& client) {
   auto order = words.order();
+  if (order.action() == BucketOrder::CREATE || order.action() == BucketOrder::CONVERT ||
+      order.action() == BucketOrder::ENCRYPT)
+    client.prefer_access_nodes();
   // A conversion stops all writes, so it begins only if its plan has found nothing.
   order.set_only_plan(words.action == BucketOrder::CONVERT);
   auto all = give_whole_order(client, order);
@@ -218,6 +223,16 @@ void take_export_words(CLI::App& command, bucket_words& words) {
         ->needs(files);
 }
 
+void take_encryption_words(CLI::App& command, bucket_words& words) {
+  auto* key = command.add_option("--kms-key", words.kms_key,
+                                 "encrypt its files with this KMS key, instead of AES256");
+  words.encrypts = words.action == BucketOrder::ENCRYPT;
+  if (words.encrypts) return;
+  key->needs("--files");
+  command.add_flag("--encrypt", words.encrypts, "encrypt the contents of its files")
+      ->needs("--files");
+}
+
 void add_bucket_delete(CLI::App& parent, action& chosen) {
   const auto name = std::make_shared<std::string>();
   const auto run = [name](const account_client& account) {
@@ -249,6 +264,8 @@ void add_bucket(CLI::App& app, action& chosen) {
       command.add_option("--class", words->class_name, "its storage class (docs/durability.md)");
       command.add_option("--tenant", words->tenant, "its owner (docs/tenants.md)");
     }
+    if (what == BucketOrder::CREATE || what == BucketOrder::ENCRYPT)
+      take_encryption_words(command, *words);
     if (what == BucketOrder::LIST_ALL)
       command.add_flag("--files", words->only_files, "only the file buckets")
           ->excludes(command.add_option("--tenant", words->tenant, "only this tenant's buckets"));
@@ -267,6 +284,8 @@ void add_bucket(CLI::App& app, action& chosen) {
   add("list", BucketOrder::LIST_ALL, "List all buckets, with their sizes, tenants and exports.");
   add_bucket_delete(parent, chosen);
   add("export", BucketOrder::EXPORT, "Replace the rules for a file bucket's NFS clients.");
+  add("encrypt", BucketOrder::ENCRYPT,
+      "Encrypt all later writes to a file bucket, for good, or change its key.");
   add("sessions", BucketOrder::SESSIONS, "List the NFS clients and the nodes that serve them.");
   add("locks", BucketOrder::LOCKS, "List the byte-range locks in a file bucket.");
   add("transactions", BucketOrder::TRANSACTIONS,

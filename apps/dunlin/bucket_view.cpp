@@ -43,8 +43,9 @@ void show_exports(const topology::cluster& of, const BucketOrder& order, const B
   for (const auto& one : report.buckets()) {
     const auto spread =
         one.partitions() > 1 ? fmt::format("; in {} partitions", one.partitions()) : "";
-    std::cout << fmt::format("{}: {}{}{}{}{}\n", one.name(), export_text(one), spread,
-                             one.tenant().empty() ? "" : "; of tenant " + one.tenant(),
+    std::cout << fmt::format("{}: {}{}{}{}{}{}\n", one.name(), export_text(one),
+                             one.encryption().empty() ? "" : "; encrypted with " + one.encryption(),
+                             spread, one.tenant().empty() ? "" : "; of tenant " + one.tenant(),
                              one.region().empty() ? "" : "; in region " + one.region(),
                              size_text(known, one.name()));
     if (!order.has_files() || one.files().clients().empty()) continue;

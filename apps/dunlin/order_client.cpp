@@ -7,10 +7,19 @@
 
 namespace dunlin::commands {
 
-http::call order_call(const std::string& path, const google::protobuf::Message& order) {
+/// A node of an earlier release refuses a field that it does not know, even an empty one.
+static boost::json::object without_empty_fields(const boost::json::object& all) {
   boost::json::object fields;
-  for (const auto& one : assembly::to_object(order))
-    if (!one.value().is_null() && one.value() != "") fields.insert(one);
+  for (const auto& one : all)
+    if (const auto* inner = one.value().if_object())
+      fields.emplace(one.key(), without_empty_fields(*inner));
+    else if (!one.value().is_null() && one.value() != "")
+      fields.insert(one);
+  return fields;
+}
+
+http::call order_call(const std::string& path, const google::protobuf::Message& order) {
+  const auto fields = without_empty_fields(assembly::to_object(order));
   return {.method = "POST", .target = path, .body = boost::json::serialize(fields)};
 }
 

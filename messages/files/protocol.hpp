@@ -23,6 +23,7 @@ inline constexpr std::uint32_t release_of_quiet_conversions = 18;
 /// From this release on, handles are signed, hard links are protected, clients have principals and
 /// extended attributes count as space.
 inline constexpr std::uint32_t release_of_guards = 19;
+inline constexpr std::uint32_t release_of_encrypted_files = 20;
 
 inline std::uint32_t release_of(const Command& command) {
   const auto is_new = command.has_tuning() || command.has_chain() || command.caller().proven() ||
@@ -31,6 +32,8 @@ inline std::uint32_t release_of(const Command& command) {
   for (const auto& one : command.data())
     if (!one.storage_class().empty()) release = release_of_quiet_conversions;
   if (command.has_count_xattrs()) release = release_of_guards;
+  if (std::ranges::any_of(command.data(), &NewSegment::has_cipher))
+    release = release_of_encrypted_files;
   for (const auto& one : command.batch().all())
     release = std::max(release, release_of(one));
   return release;
@@ -113,7 +116,16 @@ inline bool is_file_bucket(const v1::BucketRecord& bucket) {
 
 /// An object bucket gets the defaults, which admit no client.
 inline FileSettings settings_of(const v1::BucketRecord& bucket) {
-  return setting_of<FileSettings>(bucket, v1::BucketSetting::FILES).value_or(FileSettings());
+  auto settings =
+      setting_of<FileSettings>(bucket, v1::BucketSetting::FILES).value_or(FileSettings());
+  if (settings.has_encryption()) settings.set_restoring(settings.encryption().restoring());
+  return settings;
+}
+
+/// Returns the wrapped content keys. Only an encrypted file bucket has some.
+inline std::vector<v1::Encryption> keys_of(const v1::BucketRecord& bucket) {
+  const auto all = settings_of(bucket).encryption().keys();
+  return {all.begin(), all.end()};
 }
 
 inline bool accepts_unsigned_handles(const FileSettings& settings) {
@@ -124,10 +136,15 @@ inline bool accepts_unsigned_handles(const FileSettings& settings) {
 inline FileSettings without_key(FileSettings settings) {
   settings.set_unsigned_handles(accepts_unsigned_handles(settings));
   settings.clear_handle_key();
+  settings.clear_encryption();
   return settings;
 }
 
-inline v1::BucketSetting as_setting(const FileSettings& settings) {
+inline v1::BucketSetting as_setting(FileSettings settings) {
+  if (settings.has_encryption()) {
+    settings.mutable_encryption()->set_restoring(settings.restoring());
+    settings.set_restoring(true);
+  }
   v1::BucketSetting made;
   made.set_kind(v1::BucketSetting::FILES);
   made.set_value(settings.SerializeAsString());

@@ -31,25 +31,33 @@ task<void> choose_shard(cluster_client& cluster, const std::string& bucket_id, C
   if (reply.has_shard()) put.mutable_tuning()->set_shard(reply.shard());
 }
 
-task<Reply> adopt(cluster_client& cluster, const v1::Item& lender, const v1::Layout& pages,
-                  Command put) {
+void add_lent_runs(std::vector<NewSegment>& to, const v1::Layout& pages, Cipher cipher) {
+  for (const auto& run : pages.runs()) {
+    auto& segment = to.emplace_back();
+    *segment.mutable_pages()->add_runs() = run;
+    if (cipher.content_key() != 0) *segment.mutable_cipher() = cipher;
+    cipher.set_offset(cipher.offset() + run.length());
+  }
+}
+
+task<Reply> adopt(cluster_client& cluster, const v1::Item& lender,
+                  const std::vector<NewSegment>& runs, Command put) {
   co_await choose_shard(cluster, lender.bucket_id(), put);
   Command draft;
   draft.set_inode(first_number(put.tuning().shard()));
   draft.mutable_extend_draft();
   Reply reply;
   // Only an empty draft is checked against the quota's number of objects.
-  if (!put.converts() || pages.runs().empty()) reply = co_await borrow(cluster, lender, draft);
-  for (auto run = pages.runs().begin(); run != pages.runs().end() && reply.error() == OK;) {
-    for (std::uint64_t bytes = 0; run != pages.runs().end() && bytes < drafted_bytes_max &&
-                                  draft.data_size() < drafted_runs_max;
+  if (!put.converts() || runs.empty()) reply = co_await borrow(cluster, lender, draft);
+  for (auto run = runs.begin(); run != runs.end() && reply.error() == OK;) {
+    for (std::uint64_t bytes = 0;
+         run != runs.end() && bytes < drafted_bytes_max && draft.data_size() < drafted_runs_max;
          ++run) {
-      auto& segment = *draft.add_data();
+      auto& segment = *draft.add_data() = *run;
       segment.set_id(random_number(cluster) | paged_bit);
-      *segment.mutable_pages()->add_runs() = *run;
       *segment.mutable_lender() = lender;
       segment.set_storage_class(put.put_object().record().storage_class());
-      bytes += run->length();
+      bytes += run->pages().runs(0).length();
     }
     reply = co_await borrow(cluster, lender, draft);
   }

@@ -20,6 +20,7 @@ task<mapped_cell> look_at_cell(cluster_client& cluster, const std::string& bucke
   Query query;
   query.set_inode(inode);
   query.set_read_cell(index);
+  query.set_decrypts(true);
   mapped_cell cell;
   cell.reply = co_await call(cluster, bucket_id, query);
   std::multimap<std::uint64_t, std::uint64_t> lengths;
@@ -35,61 +36,77 @@ task<mapped_cell> look_at_cell(cluster_client& cluster, const std::string& bucke
   co_return cell;
 }
 
-task<Command> begin_fold(cluster_client& cluster, const std::string& bucket_id,
-                         std::uint64_t random, const mapped_cell& first) {
-  auto segment =
-      co_await begin_segment(cluster, bucket_id, shard_of(first.reply.inode().number()), random);
-  Command command;
-  command.set_inode(first.reply.inode().number());
-  command.mutable_fold()->set_offset(first.begin);
-  command.mutable_fold()->set_read_tick(first.reply.map().tick());
-  *command.add_data() = std::move(segment);
-  co_return command;
-}
+/// The copy of some cells, which then replaces them.
+class running_fold {
+public:
+  running_fold(keyring& keys, segment_key key)
+      : keys_(keys), writer_(keys.cluster, std::move(key)) {}
 
-task<void> copy_cell(cluster_client& cluster, const mapped_cell& cell) {
-  const auto bytes =
-      co_await read_shared(cluster, cell.reply.map(), cell.begin, cell.end - cell.begin);
-  auto writing = answered(cluster.write(bytes));
-  co_await writing;
-}
+  task<void> begin(std::uint64_t random, const mapped_cell& first) {
+    command_.set_inode(first.reply.inode().number());
+    command_.mutable_fold()->set_offset(first.begin);
+    command_.mutable_fold()->set_read_tick(first.reply.map().tick());
+    return writer_.begin(keys_.bucket_id, shard_of(command_.inode()), random);
+  }
 
-task<Error> commit_fold(cluster_client& cluster, const std::string& bucket_id, Command& command) {
-  co_await finish_segment(cluster, *command.mutable_data(0));
-  const auto reply = co_await call(cluster, bucket_id, command);
-  co_return reply.error();
-}
+  task<void> copy(const mapped_cell& cell) {
+    const auto& map = cell.reply.map();
+    // The bucket was encrypted after this node had read its settings.
+    if (!writer_.encrypts() && std::ranges::any_of(map.pieces(), &Map::Piece::has_cipher))
+      throw unanswered{ec::stale};
+    std::string bytes;
+    co_await read_mapped(keys_, map, cell.begin, cell.end - cell.begin, bytes);
+    auto writing = writer_.write(std::move(bytes));
+    co_await writing;
+  }
+
+  task<Error> commit() {
+    auto segment = co_await writer_.finish();
+    *command_.add_data() = std::move(segment);
+    const auto reply = co_await call(keys_.cluster, keys_.bucket_id, command_);
+    co_return reply.error();
+  }
+
+private:
+  keyring& keys_;
+  segment_writer writer_;
+  Command command_;
+};
 
 }  // namespace
 
-task<Error> fold_cell(cluster_client& cluster, const std::string& bucket_id, std::uint64_t random,
-                      std::uint64_t inode, std::uint64_t cell) {
-  const auto found = co_await look_at_cell(cluster, bucket_id, inode, cell);
+task<Error> fold_cell(keyring& keys, std::uint64_t random, std::uint64_t inode,
+                      std::uint64_t cell) {
+  const auto found = co_await look_at_cell(keys.cluster, keys.bucket_id, inode, cell);
   if (found.reply.map().pieces_size() < 2) co_return found.reply.error();
-  auto command = co_await begin_fold(cluster, bucket_id, random, found);
-  co_await copy_cell(cluster, found);
-  const auto outcome = co_await commit_fold(cluster, bucket_id, command);
+  co_await keys.catch_up(found.reply.map());
+  auto key = co_await keys.new_segment_key();
+  running_fold fold(keys, std::move(key));
+  co_await fold.begin(random, found);
+  co_await fold.copy(found);
+  const auto outcome = co_await fold.commit();
   co_return outcome;
 }
 
 // The later cells are read at later ticks. A patch from that time is copied, and also stays on top.
-task<consolidated> consolidate(cluster_client& cluster, const std::string& bucket_id,
-                               std::uint64_t random, std::uint64_t inode, std::uint64_t first,
-                               std::uint64_t end) {
+task<consolidated> consolidate(keyring& keys, std::uint64_t random, std::uint64_t inode,
+                               std::uint64_t first, std::uint64_t end) {
   end = std::min(end, first + folded_cells_max);
   consolidated done{first + 1};
-  auto cell = co_await look_at_cell(cluster, bucket_id, inode, first);
+  auto cell = co_await look_at_cell(keys.cluster, keys.bucket_id, inode, first);
   const auto may_go_on = [&] { return done.next_cell < end && cell.end % cell_bytes == 0; };
   if (!cell.is_dense || (cell.reply.map().pieces_size() < 2 && !may_go_on())) co_return done;
-  auto command = co_await begin_fold(cluster, bucket_id, random, cell);
+  auto key = co_await keys.new_segment_key();
+  running_fold fold(keys, std::move(key));
+  co_await fold.begin(random, cell);
   for (;; ++done.next_cell) {
-    co_await copy_cell(cluster, cell);
+    co_await fold.copy(cell);
     done.bytes += cell.end - cell.begin;
     if (!may_go_on()) break;
-    cell = co_await look_at_cell(cluster, bucket_id, inode, done.next_cell);
+    cell = co_await look_at_cell(keys.cluster, keys.bucket_id, inode, done.next_cell);
     if (!cell.is_dense || cell.begin % cell_bytes != 0) break;
   }
-  const auto outcome = co_await commit_fold(cluster, bucket_id, command);
+  const auto outcome = co_await fold.commit();
   if (outcome != OK) done.bytes = 0;
   co_return done;
 }

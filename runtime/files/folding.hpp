@@ -2,13 +2,12 @@
 /// ERR_PRECONDITION if a truncation, a run or another fold came first. Both throw `unanswered`.
 #pragma once
 
-#include "runtime/files/calls.hpp"
+#include "runtime/files/keyring.hpp"
 
 namespace dunlin::files {
 
 /// Makes room for further patches. Holes between the slices become zeros.
-task<Error> fold_cell(cluster_client& cluster, const std::string& bucket_id, std::uint64_t random,
-                      std::uint64_t inode, std::uint64_t cell);
+task<Error> fold_cell(keyring& keys, std::uint64_t random, std::uint64_t inode, std::uint64_t cell);
 
 struct consolidated {
   std::uint64_t next_cell = 0;  ///< is always beyond the first
@@ -16,8 +15,7 @@ struct consolidated {
 };
 
 /// Rewrites the cells from `first` up to `end`, but stops at a hole.
-task<consolidated> consolidate(cluster_client& cluster, const std::string& bucket_id,
-                               std::uint64_t random, std::uint64_t inode, std::uint64_t first,
-                               std::uint64_t end);
+task<consolidated> consolidate(keyring& keys, std::uint64_t random, std::uint64_t inode,
+                               std::uint64_t first, std::uint64_t end);
 
 }  // namespace dunlin::files

@@ -1,27 +1,38 @@
 /// SEGMENTS: how an access node writes and reads the bytes of files. All throw `unanswered`.
 #pragma once
 
-#include "runtime/files/calls.hpp"
+#include "runtime/files/keyring.hpp"
 
 namespace dunlin::files {
 
 /// The bytes will be stored in the partition.
-NewSegment small_segment(std::string_view bytes);
+NewSegment small_segment(std::string_view bytes, segment_key key = {});
 
-/// Between these two, the caller writes the bytes with cluster_client::write().
-task<NewSegment> begin_segment(cluster_client& cluster, const std::string& bucket_id,
-                               std::uint32_t shard, std::uint64_t random);
-task<void> finish_segment(cluster_client& cluster, NewSegment& segment);
+/// Writes the pages of one segment, and encrypts them if the key is not empty.
+class segment_writer {
+public:
+  segment_writer(cluster_client& cluster, segment_key key)
+      : cluster_(cluster), key_(std::move(key)) {}
 
-task<NewSegment> paged_segment(cluster_client& cluster, const std::string& bucket_id,
-                               std::uint32_t shard, std::uint64_t random, buffer bytes);
+  task<void> begin(const std::string& bucket_id, std::uint32_t shard, std::uint64_t random);
+  task<void> write(std::string bytes);
+  task<NewSegment> finish();
+  bool encrypts() const { return static_cast<bool>(key_); }
+
+private:
+  cluster_client& cluster_;
+  segment_key key_;
+  NewSegment segment_;
+};
+
+task<NewSegment> paged_segment(keyring& keys, std::uint32_t shard, std::uint64_t random,
+                               std::string bytes);
 
 /// Appends a range that lies within the map.
-task<void> read_mapped(cluster_client& cluster, const Map& map, std::uint64_t offset,
-                       std::uint64_t length, std::string& into);
+task<void> read_mapped(keyring& keys, const Map& map, std::uint64_t offset, std::uint64_t length,
+                       std::string& into);
 
-/// Returns a range that is not empty. It is not copied if it lies within one page.
-task<buffer> read_shared(cluster_client& cluster, const Map& map, std::uint64_t offset,
-                         std::uint64_t length);
+/// Returns a range that is not empty. Plain text within one page is not copied.
+task<buffer> read_shared(keyring& keys, const Map& map, std::uint64_t offset, std::uint64_t length);
 
 }  // namespace dunlin::files

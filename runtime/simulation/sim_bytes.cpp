@@ -50,6 +50,13 @@ void sim_bytes::write_block(std::uint64_t number, std::uint64_t at, std::string_
   std::memcpy(own(bytes).data() + at, data.data(), data.size());
 }
 
+bool sim_bytes::has_text(std::string_view text) const {
+  return std::ranges::any_of(blocks_, [&](const auto& one) {
+    return one.second &&
+           std::string_view(one.second->data(), block_bytes).find(text) != std::string_view::npos;
+  });
+}
+
 void sim_bytes::write(std::uint64_t offset, std::string_view data) {
   size_ = std::max(size_, offset + data.size());
   while (!data.empty()) {

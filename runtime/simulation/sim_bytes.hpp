@@ -24,6 +24,8 @@ public:
   std::uint64_t growth(std::uint64_t offset, std::uint64_t size) const;
 
   std::size_t read(std::uint64_t offset, char* target, std::size_t size) const;
+  /// Searches each block by itself, so it misses a text that crosses a border.
+  bool has_text(std::string_view text) const;
   void write(std::uint64_t offset, std::string_view data);
   void resize(std::uint64_t size);
   /// Reads as zeros; whole blocks are given back.

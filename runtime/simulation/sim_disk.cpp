@@ -272,6 +272,13 @@ std::map<std::string, std::uint64_t> sim_disk::durable_files(const std::string& 
   return found;
 }
 
+std::vector<std::string> sim_disk::files_with(std::string_view text) const {
+  std::vector<std::string> found;
+  for (const auto& [path, of] : files_)
+    if (of->now.has_text(text)) found.push_back(path);
+  return found;
+}
+
 std::uint64_t sim_disk::used_bytes() const {
   std::uint64_t used = 0;
   for (const auto& [path, of] : files_)

@@ -95,6 +95,9 @@ public:
   /// Durable bytes of the files below a folder, by path; not counted as a call.
   std::map<std::string, std::uint64_t> durable_files(const std::string& folder) const;
 
+  /// The paths of the files that have the text within one block; not counted as a call.
+  std::vector<std::string> files_with(std::string_view text) const;
+
   const counts& counted() const { return counts_; }
   std::uint64_t used_bytes() const;
   /// A snapshot of what the files show now, with all of it durable.

@@ -20,13 +20,13 @@ LOADS = [("getattr", 1, 16, 1.3), ("read", 4096, 16, 1.0), ("read", 1 << 20, 4, 
 
 
 @contextlib.contextmanager
-def dunlin() -> Iterator[Cluster]:
+def dunlin(*options: str) -> Iterator[Cluster]:
     cluster = Cluster(BASE_PORT, roles='["database", "storage", "access", "queue"]')
     file = Path(cluster.file)
     for node, port in enumerate(PORTS, 1):
         file.write_text(file.read_text().replace(f'name = "n{node}"', f'name = "n{node}"\nnfs = "127.0.0.1:{port}"'))
     with cluster:
-        subprocess.run([DUNLIN, "bucket", "create", cluster.file, "export", "--files", "--clients", "127.0.0.1"], check=True,
+        subprocess.run([DUNLIN, "bucket", "create", cluster.file, "export", "--files", "--clients", "127.0.0.1", *options], check=True,
                        stdout=subprocess.DEVNULL)
         yield cluster
 
@@ -72,6 +72,20 @@ def rates(seconds: int) -> list[dict]:
     return figures
 
 
+def encryption(seconds: int) -> list[dict]:
+    figures = []
+    for load, size, in_flight in ("read", 4096, 16), ("read", 1 << 20, 4), ("write", 4096, 16), ("write", 1 << 20, 4):
+        means = []
+        for options in (), ("--encrypt",):
+            with dunlin(*options):
+                means.append(statistics.mean(rate(port, load, size, in_flight, seconds) for port in PORTS))
+        plain, encrypted = means
+        figures.append(figure(f"{load} {size >> 10} KiB, {in_flight} in flight, encrypted over plain", encrypted / plain, "x", ">=0.6",
+                              encrypted >= 0.6 * plain, f"encrypted {encrypted:.0f}, plain {plain:.0f} a second; {conditions()}"))
+        show(figures[-1])
+    return figures
+
+
 def memory(mib: int) -> list[dict]:
     with dunlin() as cluster:
         pids = [node["pid"] for node in cluster.status()["nodes"]]
@@ -101,5 +115,5 @@ def idle(seconds: int) -> list[dict]:
 def run(seconds: int, quick: bool = False, only: str | None = None) -> list[dict]:
     parts = {"rates": lambda: rates(seconds), "memory": lambda: memory(64 if quick else 1024), "idle": lambda: idle(15 if quick else 60),
              "directories": lambda: in_cluster(trees.directories, PORTS, 20_000 if quick else 1_000_000, seconds),
-             "keys": lambda: in_cluster(trees.deep_keys, seconds), "congestion": trees.congestion}
+             "keys": lambda: in_cluster(trees.deep_keys, seconds), "congestion": trees.congestion, "encryption": lambda: encryption(seconds)}
     return [one for name in chosen(only, parts) for one in guarded([(name, "", None)], parts[name])]

@@ -1,5 +1,6 @@
 #include "actors/partition/files/contents.hpp"
 
+#include "actors/partition/machine/versions.hpp"
 #include "runtime/observe/planted.hpp"
 
 #include <algorithm>
@@ -53,9 +54,17 @@ bool is_crowded(const Cell& cell, const Tuning& tuning) {
          stored > cell_stored_bytes_max;
 }
 
+void require_cipher_if_due(const transaction& tx, const NewSegment& data) {
+  if (data.has_cipher())
+    return require(data.cipher().content_key() != 0 && !tx.command().has_rewrap(), ERR_INVAL);
+  const auto rules = machine::rules_of(tx.stored().partition(), tx.stored().bucket_id());
+  require(!rules.encrypted_files(), ERR_MUST_ENCRYPT);
+}
+
 std::uint64_t add_segment(transaction& tx, const Inode& file, const NewSegment& data,
                           std::uint64_t slices) {
   require(data.has_body() != data.has_pages(), ERR_INVAL);
+  require_cipher_if_due(tx, data);
   const auto id = data.has_body() ? tx.next_tick() : data.id();
   const auto at = rows::segment.beside(file.number()) / id;
   // A random id that is taken already makes the writer draw another one.
@@ -64,6 +73,7 @@ std::uint64_t add_segment(transaction& tx, const Inode& file, const NewSegment& 
   segment.set_slices(static_cast<std::uint32_t>(slices));
   if (data.has_body()) *segment.mutable_body() = data.body();
   segment.set_storage_class(data.storage_class());
+  if (data.has_cipher()) *segment.mutable_cipher() = data.cipher();
   v1::ModuleRecord record;
   if (!data.pages().runs().empty()) *record.mutable_pages() = data.pages();
   if (data.has_lender()) *record.mutable_lender() = data.lender();
@@ -212,6 +222,7 @@ std::size_t map_cell(const view& in, const Inode& file, const Cell& cell, std::u
     piece.mutable_pages()->Swap(record.mutable_pages());
     require(segment.has_value(), ERR_IO);  // a damaged backup was restored without it
     if (segment->has_body()) piece.mutable_body()->Swap(segment->mutable_body());
+    if (segment->has_cipher()) piece.mutable_cipher()->Swap(segment->mutable_cipher());
     bytes += piece.ByteSizeLong();
   }
   return bytes;
@@ -225,6 +236,8 @@ void write_segment(transaction& tx, Inode& file, std::uint64_t offset, const New
   require(offset <= file_bytes_max, ERR_FBIG);
   const auto end = offset + length, first = offset / cell_bytes, last = (end - 1) / cell_bytes;
   set_size(tx, file, std::max(file.size(), end));
+  if (file.used() == 0 || file.content_key() != 0)
+    file.set_content_key(data.cipher().content_key());
   slice added;
   added.set_segment(add_segment(tx, file, data, last - first + 1));
   added.set_tick(file.content_tick());
@@ -246,6 +259,7 @@ Error fold(transaction& tx, Inode& file, const Command::Fold& wish, const NewSeg
   const auto first = wish.offset() / cell_bytes, last = (end - 1) / cell_bytes;
   require(end > wish.offset() && last - first < folded_cells_max, ERR_INVAL);
   if (!has_only_patches_since(tx, file, wish.read_tick(), first, last)) return ERR_PRECONDITION;
+  if (!data.has_cipher()) file.clear_content_key();
   slice base;
   base.set_segment(add_segment(tx, file, data, last - first + 1));
   base.set_tick(wish.read_tick());

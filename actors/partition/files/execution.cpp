@@ -154,7 +154,13 @@ void execute(const piece& here, machine::module_writer& stored, const Command& c
 void execute(const piece& here, const Query& query, Reply& reply) {
   row_source source(here, query);
   guarded(reply, [&] {
-    if (!query.has_plan()) return run_query(view(source), query, reply);
+    if (!query.has_plan()) {
+      run_query(view(source), query, reply);
+      // An access node before release 20 would take cipher text for the contents.
+      return require(
+          query.decrypts() || std::ranges::none_of(reply.map().pieces(), &Map::Piece::has_cipher),
+          ERR_IO);
+    }
     transaction tx(source, query.plan(), nullptr);
     run_once(tx, query.plan(), reply);
   });

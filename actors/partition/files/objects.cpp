@@ -230,6 +230,8 @@ void get_object(const view& in, const Query::GetObject& wish, Reply& reply) {
   if (!path.object) return reply.set_error(ERR_NOENT);
   *reply.mutable_object() = std::move(*path.object);
   *reply.mutable_inode()->mutable_ctime() = path.file.ctime();
+  reply.mutable_inode()->set_used(path.file.used());
+  reply.mutable_inode()->set_content_key(path.file.content_key());
   *reply.mutable_map() = map_of(in, path.file, wish.span());
 }
 

@@ -40,11 +40,13 @@ v1::CommandReply apply(context& at, const v1::SetBucketRules& command) {
   if (given.has_lock()) *rules.mutable_lock() = given.lock();
   if (given.has_notifications()) rules.set_notifications(given.notifications());
   if (given.has_replication()) rules.set_replication(given.replication());
+  if (given.encrypted_files()) rules.set_encrypted_files(true);
   const auto is_versioned = rules.versioning() != v1::BucketRules::NEVER;
   if (given.has_conversion() && rules.conversion() != v1::BucketRules::CONVERTED)
     rules.set_conversion(given.conversion());
-  if ((is_versioned ? rules.conversion() != v1::BucketRules::UNCONVERTED
-                    : !given.has_conversion() && !given.has_notifications()) ||
+  if ((is_versioned
+           ? rules.conversion() != v1::BucketRules::UNCONVERTED
+           : !given.has_conversion() && !given.has_notifications() && !given.encrypted_files()) ||
       ((rules.has_lock() || !rules.replication().empty()) &&
        rules.versioning() != v1::BucketRules::ENABLED) ||
       (given.conversion() == v1::BucketRules::FROZEN &&

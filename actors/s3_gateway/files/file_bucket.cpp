@@ -2,6 +2,7 @@
 
 #include "actors/s3_gateway/acl/rights.hpp"
 #include "actors/s3_gateway/events/verbs.hpp"
+#include "actors/s3_gateway/files/file_encryption.hpp"
 #include "actors/s3_gateway/object_read.hpp"
 #include "actors/s3_gateway/version_id.hpp"
 #include "runtime/files/adoption.hpp"
@@ -21,6 +22,7 @@ v1::CommandReply::Status object_status(files::Error code) {
     case files::OK: return v1::CommandReply::OK;
     case files::ERR_NOENT: return v1::CommandReply::NO_SUCH_KEY;
     case files::ERR_PRECONDITION: return v1::CommandReply::PRECONDITION_FAILED;
+    case files::ERR_MUST_ENCRYPT:
     case files::ERR_DELAY: return v1::CommandReply::BACKLOG_FULL;
     case files::ERR_DQUOT: return v1::CommandReply::OVER_QUOTA;
     case files::ERR_STALE:  // a part was replaced during the completion
@@ -31,12 +33,18 @@ v1::CommandReply::Status object_status(files::Error code) {
   }
 }
 
+void throw_if_key_refused(const files::unanswered& silence) {
+  if (silence.code == files::key_refused)
+    throw error("AccessDenied", "The bucket's key cannot be used: " + silence.why + ".");
+}
+
 template <class T>
 task<T> with_s3_errors(task<T> work) {
   try {
     auto value = co_await work;
     co_return value;
   } catch (const files::unanswered& silence) {
+    throw_if_key_refused(silence);
     if (silence.transaction.empty()) throw error_of(silence.code);
     throw error("ServiceUnavailable",
                 "The outcome is unknown. An operator can ask for the transaction " +
@@ -56,6 +64,7 @@ task<files::Reply> map_file(context& c, const files::Query::Span& span) {
   files::Query query;
   query.mutable_get_object()->set_key(c.where.key);
   *query.mutable_get_object()->mutable_span() = span;
+  query.set_decrypts(true);
   auto reply = co_await ask_files(c, query);
   c.file_map.reset(reply.release_map());
   co_return reply;
@@ -78,7 +87,7 @@ files::Query::Span likely_span(const context& c) try {
 
 template <class Record>
 void expect_storable(const context& c, const Record& record, std::uint64_t bytes) {
-  if (record.has_encryption()) throw not_with_files("server-side encryption");
+  expect_buckets_encryption(c, record.encryption());
   if (record.has_retention() || record.legal_hold() != v1::HOLD_UNSET)
     throw not_with_files("object lock");
   if (files::components_of(c.where.key).empty())
@@ -101,22 +110,23 @@ task<files::Reply> name_file(context& c, files::Command& command, const byte_sou
 task<void> write_stripes(context& c, files::Command& command, std::string piece, byte_source& body,
                          bool has_ended) {
   const auto settings = files::settings_of(c.bucket);
+  auto keys = keys_of_files(c);
   if (!piece.empty()) co_await files::choose_shard(c.world, c.bucket.id(), command);
   for (std::uint64_t size = 0; !piece.empty();) {
     const auto end = size + files::stripe_bytes(settings, command.data_size());
     const auto random = files::random_number(c.world);
-    auto stripe =
-        co_await files::begin_segment(c.world, c.bucket.id(), command.tuning().shard(), random);
+    auto key = co_await keys.new_segment_key();
+    files::segment_writer stripe(c.world, std::move(key));
+    co_await stripe.begin(c.bucket.id(), command.tuning().shard(), random);
     while (!piece.empty() && size < end) {
       size += piece.size();
       if (size > files::put_bytes_max) throw error("EntityTooLarge");
-      auto writing = files::answered(
-          c.world.write(std::make_shared<const std::string>(std::exchange(piece, {}))));
+      auto writing = stripe.write(std::exchange(piece, {}));
       co_await writing;
       if (!has_ended) piece = co_await body.next();
     }
-    co_await files::finish_segment(c.world, stripe);
-    *command.add_data() = std::move(stripe);
+    auto segment = co_await stripe.finish();
+    *command.add_data() = std::move(segment);
   }
 }
 
@@ -128,7 +138,9 @@ task<files::Reply> put_file(context& c, files::Command& command, byte_source& bo
                           first.size() <= std::min(set.small_bytes(), files::body_bytes_max);
   if (fits_a_row) {
     co_await body.next();  // the end proves the body
-    *command.add_data() = files::small_segment(first);
+    auto keys = keys_of_files(c);
+    auto key = co_await keys.new_segment_key();
+    *command.add_data() = files::small_segment(first, std::move(key));
     try {
       auto reply = co_await name_file(c, command, body);
       co_return reply;
@@ -147,7 +159,7 @@ files::Command put_command(context& c, v1::ObjectRecord record, v1::Precondition
   files::Command command;
   auto& put = *command.mutable_put_object();
   put.set_key(c.where.key);
-  *put.mutable_record() = std::move(record);
+  (*put.mutable_record() = std::move(record)).clear_encryption();
   *put.mutable_precondition() = std::move(wanted);
   note_cause(c);
   files::tune(c.world, files::settings_of(c.bucket), command);
@@ -184,15 +196,21 @@ bool holds_files(const context& c) {
 void expect_possible_upload(const context& c, const v1::UploadRecord& upload) {
   if (!holds_files(c)) return;
   expect_storable(c, upload, 1);
+  if (!upload.has_encryption() && files::settings_of(c.bucket).has_encryption())
+    throw error("InvalidRequest",
+                "The bucket was encrypted after this upload had begun: abort it, and begin again.");
   if (files::settings_of(c.bucket).leaf_entries() == 0)
     throw not_with_files("multipart uploads until all nodes are upgraded");
 }
 
 void expect_possible_with_files(const context& c) {
-  static const names lacking{"PutBucketVersioning", "PutObjectLockConfiguration",
-                             "PutObjectRetention",  "PutObjectLegalHold",
-                             "PutBucketEncryption", "PutBucketLifecycleConfiguration",
-                             "GetObjectPlace",      "PlanObject",
+  static const names lacking{"PutBucketVersioning",
+                             "PutObjectLockConfiguration",
+                             "PutObjectRetention",
+                             "PutObjectLegalHold",
+                             "PutBucketLifecycleConfiguration",
+                             "GetObjectPlace",
+                             "PlanObject",
                              "CommitObject"};
   if (!files::is_file_bucket(c.bucket) || c.what->name == "DeleteBucket") return;
   if (contains(lacking, c.what->name)) throw not_with_files(c.what->name);
@@ -217,6 +235,13 @@ task<cache_answer> find_file(context& c) {
   said.confirmed = true;
   said.tick = reply.object().tick();
   if (!reply.has_object()) co_return said;
+  // An empty file counts as encrypted if its first write would be.
+  if (auto keys = keys_of_files(c);
+      reply.inode().content_key() != 0 || (reply.inode().used() == 0 && keys.encrypts())) {
+    auto finding = with_s3_errors(keys.content_key(reply.inode().content_key()));
+    auto key = co_await finding;
+    *reply.mutable_object()->mutable_encryption() = std::move(key);
+  }
   auto record = std::make_shared<v1::CachedRecord>();
   record->set_allocated_object(reply.release_object());
   said.record = std::move(record);
@@ -238,9 +263,11 @@ task<buffer> read_file(context& c, const v1::ObjectRecord& record, byte_range ra
   }
   const auto length = std::min({range.length, bytes_max, c.file_map->end() - range.offset});
   buffer bytes;
+  auto keys = keys_of_files(c);
   try {
-    bytes = co_await files::read_shared(c.world, *c.file_map, range.offset, length);
+    bytes = co_await files::read_shared(keys, *c.file_map, range.offset, length);
   } catch (const files::unanswered& silence) {
+    throw_if_key_refused(silence);
     throw unreadable{silence.code};
   }
   co_return bytes;
@@ -257,12 +284,25 @@ task<v1::ObjectRecord> store_file(context& c, v1::ObjectRecord record, v1::Preco
   const auto& time = reply.inode().mtime();
   put.mutable_record()->set_size(reply.inode().size());
   put.mutable_record()->set_modified_ms(time.seconds() * 1000 + time.nanos() / 1'000'000);
+  if (const auto keys = files::keys_of(c.bucket); !keys.empty())
+    *put.mutable_record()->mutable_encryption() = keys.back();
   co_return put.record();
 }
 
 task<void> complete_file(context& c, const v1::UploadRecord& upload, v1::ObjectRecord object,
-                         const v1::Layout& pages, const v1::Precondition& wanted) {
+                         const std::vector<v1::PartRecord>& parts, const v1::Precondition& wanted) {
   expect_possible_upload(c, upload);
+  auto keys = keys_of_files(c);
+  files::Cipher cipher;
+  if (upload.has_encryption()) {
+    auto borrowing = with_s3_errors(keys.borrow_key(upload.encryption()));
+    cipher = co_await borrowing;
+  }
+  std::vector<files::NewSegment> pages;
+  for (const auto& part : parts) {
+    cipher.set_nonce(part.nonce());
+    files::add_lent_runs(pages, part.layout(), cipher);
+  }
   object.set_owner(upload.owner());
   object.set_storage_class(upload.storage_class());
   *object.mutable_content_headers() = upload.content_headers();

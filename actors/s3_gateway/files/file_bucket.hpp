@@ -26,7 +26,7 @@ task<v1::ObjectRecord> store_file(context& c, v1::ObjectRecord record, v1::Preco
                                   byte_source& body);
 /// The file borrows the pages of the parts, and the upload ends.
 task<void> complete_file(context& c, const v1::UploadRecord& upload, v1::ObjectRecord object,
-                         const v1::Layout& pages, const v1::Precondition& wanted);
+                         const std::vector<v1::PartRecord>& parts, const v1::Precondition& wanted);
 task<v1::CommandReply> change_file(context& c, const v1::ChangeObject& wish);
 
 /// Returns the outcomes of at least the first wish, or none if the bucket is deleted.

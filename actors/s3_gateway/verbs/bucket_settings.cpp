@@ -3,6 +3,7 @@
 #include "actors/s3_gateway/bucket_write.hpp"
 #include "actors/s3_gateway/documents.hpp"
 #include "actors/s3_gateway/encryption.hpp"
+#include "actors/s3_gateway/files/file_encryption.hpp"
 #include "actors/s3_gateway/lifecycle_rules.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 
@@ -98,6 +99,11 @@ task<void> put_encryption(context& c) {
   expect_children(configuration, {"Rule"});
   const auto rule = read_encryption_rule(child_of(configuration, "Rule"));
   co_await expect_usable_rule(c, rule);
+  if (files::is_file_bucket(c.bucket)) {
+    co_await set_file_encryption(c, rule);
+    co_await answer_status(c, 200);
+    co_return;
+  }
   auto bytes = rule.SerializeAsString();
   co_await store_setting(c, v1::BucketSetting::ENCRYPTION, std::move(bytes));
 }

@@ -105,10 +105,11 @@ task<void> complete_upload(context& c) {
   const auto stored = co_await stored_parts(c, upload_id);
   auto object = object_of(c, upload.upload(), parts, stored);
   if (holds_files(c)) {
-    v1::Layout pages;
+    std::vector<v1::PartRecord> chosen;
+    chosen.reserve(parts.size());
     for (const auto& part : parts)
-      pages.MergeFrom(stored.at(part.number).layout());
-    co_await complete_file(c, upload.upload(), object, pages, wanted);
+      chosen.push_back(stored.at(part.number));
+    co_await complete_file(c, upload.upload(), object, chosen, wanted);
     co_await answer_complete(c, object, count);
     co_return;
   }

@@ -12,6 +12,13 @@ D.verb("file_bucket(BUCKET [, REGION])", 'Creates the file bucket "/name", which
     D.tell("create the file bucket %s", path)
   end)
 
+D.verb("encrypt_files(BUCKET [, KMS_KEY [, REGION]])", "Encrypts all later writes to a file bucket, with AES256 or with a KMS key.",
+  function(path, key, region)
+    local report = order(region, {action = "ENCRYPT", bucket = D.bucket_name(path), encryption = key and "aws:kms" or "AES256", kms_key = key})
+    if report.refusal ~= "" then D.fail("cannot encrypt %s: %s", path, report.refusal) end
+    D.tell("encrypt the file bucket %s", path)
+  end)
+
 --- Repeats an order until it has no further page or step. Returns one list of all its reports.
 local function whole_order(region, fields, list)
   local all = {}

@@ -283,10 +283,9 @@ void race_conversion(std::uint64_t seed) {
   put.set_key("folder/object");
   put.mutable_record()->set_etag("kept");
   put.mutable_record()->set_size(5);
+  files::keyring keys(at.store, "", put.bucket_id());
   *put.mutable_record()->mutable_layout() =
-      at_once(files::paged_segment(at.store, put.bucket_id(), 0, 1,
-                                   std::make_shared<std::string>("bytes")))
-          .pages();
+      at_once(files::paged_segment(keys, 0, 1, "bytes")).pages();
   at.store.apply(cluster_io::to_bucket(put.bucket_id()), command);
   at.interrupt(
       static_cast<int>(seed % 40), [&] { convert_home(at.store); },

@@ -100,7 +100,7 @@ task<void> file_model::make_directory(const place& at) {
 
 task<void> file_model::write(node& file, std::size_t length_max) {
   const auto offset = random_() % written_span, length = 1 + random_() % length_max;
-  const auto bytes = crypto::seeded_random(random_()).bytes(length);
+  const auto bytes = marked_bytes(random_(), length);
   file.bytes.resize(std::max(file.bytes.size(), offset + length));
   file.bytes.replace(offset, length, bytes);
   return write_patiently(client_, file.remote, file.start + offset, bytes, pause_);

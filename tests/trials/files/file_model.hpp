@@ -3,6 +3,7 @@
 #pragma once
 
 #include "tests/trials/files/local_files.hpp"
+#include "tests/trials/files/plain_text.hpp"
 
 #include <random>
 

@@ -100,7 +100,8 @@ void race_folds(std::uint64_t seed) {
     patch();
     patch();
     at.store.before_command = [&] { random.next() % 2 == 0 ? patch() : cut(random.next() % 40); };
-    at_once(files::fold_cell(at.store, at.store.bucket_id, random.next(), inode, 0));
+    files::keyring keys(at.store, "", at.store.bucket_id);
+    at_once(files::fold_cell(keys, random.next(), inode, 0));
     at.store.before_command = nullptr;
     expect_of_files(at_once(at.client.read(file, 0, span)) == expected,
                     "a file has other bytes after a fold");
@@ -126,8 +127,8 @@ void race_consolidations(std::uint64_t seed) {
       at_once(at.client.truncate(file, start + offset));
       at_once(at.client.truncate(file, start + span));
     };
-    const auto done =
-        at_once(files::consolidate(at.store, at.store.bucket_id, random.next(), inode, 0, 2));
+    files::keyring keys(at.store, "", at.store.bucket_id);
+    const auto done = at_once(files::consolidate(keys, random.next(), inode, 0, 2));
     expect_of_files(done.bytes == (truncates ? 0 : span) &&
                         at_once(at.client.read(file, start, span)) == expected,
                     "a consolidation has the wrong outcome");

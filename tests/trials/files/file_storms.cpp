@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 using coro::task;
 
 static std::string converted_body(std::size_t index) {
-  return crypto::seeded_random(index).bytes(1 + index * 9000);
+  return marked_bytes(index, 1 + index * 9000);
 }
 static constexpr std::array converted_keys{"/converted/-", "/converted/a/b", "/converted/a/c/d"};
 
@@ -95,6 +95,11 @@ task<void> file_workload::split_bucket() {
 void file_workload::fill_object_bucket() {
   expect_of_files(cluster_.call(cluster_.access_nodes().front(), "PUT", "/converted").status == 200,
                   "no bucket to convert");
+  if (encryption_ == encryption::from_the_start)
+    expect_of_files(cluster_.call(cluster_.access_nodes().front(), "PUT", "/converted",
+                                  "encryption=", encryption_configuration())
+                            .status == 200,
+                    "the bucket to convert cannot be encrypted");
   for (std::size_t index = 0; index < converted_keys.size(); ++index)
     expect_of_files(cluster_.call(cluster_.access_nodes().front(), "PUT", converted_keys.at(index),
                                   "", converted_body(index))
@@ -119,6 +124,33 @@ task<void> file_workload::convert_bucket() {
     const auto got = co_await getting;
     expect_of_files(got.status == 200 ? got.body == converted_body(index) : got.status != 404,
                     "a conversion has changed an object");
+  }
+}
+
+/// Turns the encryption on, or changes the key, while the clients write.
+task<void> file_workload::change_keys() {
+  std::mt19937_64 random(cluster_.seed() * 7919 + 72);
+  for (auto uses_kms = true; !is_stopping_; uses_kms = !uses_kms) {
+    for (auto left = 5 + random() % 30; left > 0 && !is_stopping_; --left)
+      co_await pause_(1s);
+    files::BucketOrder order;
+    order.set_action(files::BucketOrder::ENCRYPT);
+    order.set_bucket("files");
+    order.set_encryption(uses_kms ? "aws:kms" : "AES256");
+    const auto through = cluster_.any_access_node(random);
+    if (is_stopping_ || !cluster_.runs(through)) continue;
+    auto ordering = give_bucket_order(cluster_, through, order);
+    co_await ordering;
+  }
+}
+
+/// Logs are cut and extents are compacted, so one search at the end would miss much.
+task<void> file_workload::watch_disks() {
+  for (int second = 1; !is_stopping_; ++second) {
+    co_await pause_(1s);
+    if (second % 20 != 0 && !is_stopping_) continue;
+    const auto found = find_plain_text(cluster_);
+    expect_of_files(found.empty(), found.empty() ? "" : found.front());
   }
 }
 

@@ -16,7 +16,7 @@ file_workload::file_workload(virtual_cluster& cluster)
       }) {}
 
 void file_workload::begin() {
-  bucket_id_ = create_file_bucket(cluster_, "files");
+  bucket_id_ = create_file_bucket(cluster_, "files", encryption_ == encryption::from_the_start);
   files::BucketOrder small;
   small.set_action(files::BucketOrder::TUNE);
   small.set_bucket("files");
@@ -33,6 +33,9 @@ void file_workload::begin() {
     auto& mount = mounts_.emplace_back(cluster_, fmt::format("nfs-{}", mounts_.size()), random_());
     tasks_.emplace_back(guarded(run_client(mount, work), &mount)).start();
   }
+  if (encryption_ != encryption::never) tasks_.emplace_back(guarded(change_keys())).start();
+  if (encryption_ == encryption::from_the_start)
+    tasks_.emplace_back(guarded(watch_disks())).start();
 }
 
 task<void> file_workload::run_client(virtual_mount& mount, role work) {
@@ -108,7 +111,7 @@ task<void> file_workload::count_under_lock(nfs::client& client, const nfs::remot
 task<void> file_workload::read_through_cache(nfs::client& client, const nfs::remote_file& root) {
   constexpr std::size_t pieces = 24, piece_bytes = 300;
   constexpr std::uint64_t start = 2 * files::cell_bytes - pieces / 2 * piece_bytes;
-  const auto bytes = crypto::seeded_random(random_()).bytes(pieces * piece_bytes);
+  const auto bytes = marked_bytes(random_(), pieces * piece_bytes);
   const nfs::open_options to_read{.access = files::share_read};
   co_await pause_(1ms * (random_() % 20'000));
   auto creating = client.open(root, "scattered");
@@ -169,7 +172,7 @@ task<void> file_workload::get_from_model(const file_model& model) {
 task<void> file_workload::put_and_read(nfs::client& client, const nfs::remote_file& root) {
   const auto name = fmt::format("put-{}", random_());
   const auto length = random_() % 30'000;
-  const auto body = crypto::seeded_random(random_()).bytes(length);
+  const auto body = marked_bytes(random_(), length);
   const auto path = "/files/" + name;
   if (random_() % 2 == 0) {
     const auto is_stored = co_await upload_in_parts(path, body);

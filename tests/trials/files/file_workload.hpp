@@ -1,6 +1,7 @@
 /// FILE WORKLOAD (F16): NFS clients among the faults. One runs the file model and compares both
 /// protocols. Two more add to a counter under a lock. Others rename, fill a directory, split
-/// the bucket and convert another one. No fault may cause an error or a repeat.
+/// the bucket and convert another one. No fault may cause an error or a repeat. One seed in three
+/// encrypts both buckets, and no disk may then hold their plain text. Another one encrypts later.
 #pragma once
 
 #include "tests/trials/files/file_model.hpp"
@@ -36,6 +37,8 @@ private:
   coro::task<void> split_bucket();
   void fill_object_bucket();
   coro::task<void> convert_bucket();
+  coro::task<void> change_keys();
+  coro::task<void> watch_disks();
   coro::task<bool> upload_in_parts(const std::string& path, const std::string& body);
   coro::task<void> follow_model(nfs::client& client, const nfs::remote_file& root);
   coro::task<void> count_under_lock(nfs::client& client, const nfs::remote_file& root);
@@ -45,7 +48,10 @@ private:
   coro::async<virtual_cluster::answer> s3(const std::string& method, const std::string& target,
                                           const std::string& body, std::uint64_t from = 0);
 
+  enum class encryption : std::uint8_t { never, from_the_start, later };
+
   virtual_cluster& cluster_;
+  encryption encryption_ = static_cast<encryption>(cluster_.seed() % 3);
   std::mt19937_64 random_;
   pause_function pause_;
   std::string bucket_id_;

@@ -63,11 +63,21 @@ partition_rows bucket_rows(virtual_cluster& cluster) {
   return all;
 }
 
-std::string create_file_bucket(virtual_cluster& cluster, const std::string& name) {
+std::string encryption_configuration(const std::string& algorithm, const std::string& kms_key) {
+  return "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
+         "<SSEAlgorithm>" +
+         algorithm + "</SSEAlgorithm>" +
+         (kms_key.empty() ? "" : "<KMSMasterKeyID>" + kms_key + "</KMSMasterKeyID>") +
+         "</ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
+}
+
+std::string create_file_bucket(virtual_cluster& cluster, const std::string& name,
+                               bool is_encrypted) {
   files::BucketOrder order;
   order.set_action(files::BucketOrder::CREATE);
   order.set_bucket(name);
   order.mutable_files()->add_clients("10.0.0.0/8");
+  if (is_encrypted) order.set_encryption("AES256");
   const auto through = cluster.access_nodes().front();
   auto report = order_bucket(cluster, through, order);
   for (int attempt = 0; report.for_now() && attempt < 100; ++attempt) {

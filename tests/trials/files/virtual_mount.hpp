@@ -17,7 +17,11 @@ partition_rows bucket_rows(virtual_cluster& cluster);
 files::BucketReport order_bucket(virtual_cluster& cluster, const node_id& through,
                                  const files::BucketOrder& order);
 /// Creates a file bucket that is open to all simulated clients, and returns its id.
-std::string create_file_bucket(virtual_cluster& cluster, const std::string& name);
+std::string create_file_bucket(virtual_cluster& cluster, const std::string& name,
+                               bool is_encrypted = false);
+/// Returns the body of a PutBucketEncryption.
+std::string encryption_configuration(const std::string& algorithm = "AES256",
+                                     const std::string& kms_key = {});
 
 /// Runs the cluster until the task has ended. Throws if that takes a minute.
 template <class T>

@@ -7,10 +7,23 @@ import {Card, Page, Show, Table, Tabs, Text} from "../parts/widgets";
 import {bucketViews} from "./file_bucket";
 
 interface Export {clients: string[], security: string[], needs_tls: boolean, read_only: boolean, trust_root: boolean, restoring: boolean, conversion: string}
-interface Buckets {buckets: {name: string, partitions: number, files: Export}[]}
+interface Buckets {buckets: {name: string, partitions: number, encryption?: string, files: Export}[]}
 interface Clients {next: string, clients: {id: string, owner: string, address: string, nodes: string[], adoptions: number}[]}
 
 const networks = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean);
+
+const encrypting = (keyName: string): Record<string, string> => keyName ? {encryption: "aws:kms", kms_key: keyName} : {encryption: "AES256"};
+
+function Encryption({bucket, now}: {bucket: string, now?: string}): VNode {
+  return <div class="row">
+    <Text of={now || "none"}/>
+    <Action label={now ? "Change key" : "Encrypt"} fields={{key: {label: "KMS key", hint: "empty for AES256", optional: true}}}
+      command={({key}) => command("bucket", "encrypt", "FILE", bucket, ...key ? ["--kms-key", key] : [])}
+      run={({key}) => post("/v1/buckets", {action: "ENCRYPT", bucket, ...encrypting(key)})}>
+      <p>This applies to later writes. Existing contents stay as they are, and encryption cannot be turned off.</p>
+    </Action>
+  </div>;
+}
 
 function Service({after}: {after: string}): VNode {
   return <Page title="File service">
@@ -24,6 +37,7 @@ function Service({after}: {after: string}): VNode {
         Access: one => one.files.read_only ? "read-only" : "read and write",
         Root: one => one.files.trust_root ? "trusted" : "squashed",
         Security: ({files}) => (files.security.join(", ") || "any") + (files.needs_tls ? " over TLS" : ""),
+        Encryption: one => <Encryption bucket={one.name} now={one.encryption}/>,
         Partitions: one => one.partitions,
       }}/>}</Show>
     </Card>
