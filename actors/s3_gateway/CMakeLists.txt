@@ -6,7 +6,7 @@ dunlin_library(s3_core
     verbs/abort_upload.cpp verbs/bucket_policy.cpp verbs/complete_upload.cpp verbs/create_bucket.cpp verbs/create_upload.cpp
     verbs/delete_bucket.cpp verbs/delete_object.cpp verbs/delete_objects.cpp verbs/get_object.cpp
     verbs/head_bucket.cpp verbs/list_buckets.cpp verbs/list_objects.cpp verbs/list_parts.cpp
-    verbs/list_uploads.cpp verbs/put_object.cpp verbs/upload_part.cpp
+    reach.cpp verbs/own_view.cpp verbs/list_uploads.cpp verbs/put_object.cpp verbs/upload_part.cpp
     chunks.cpp presigned.cpp sigv2.cpp object_read.cpp verbs/fixed_settings.cpp copy_source.cpp remote_source.cpp verbs/copy.cpp
     cors.cpp digests.cpp documents.cpp encryption.cpp expiry.cpp form_data.cpp form_policy.cpp grounds.cpp lifecycle_rules.cpp object_lock.cpp
     older_form.cpp part_list.cpp principals.cpp removal.cpp request_facts.cpp session.cpp tags.cpp version_id.cpp
@@ -14,7 +14,7 @@ dunlin_library(s3_core
     verbs/post_object.cpp verbs/versioning.cpp direct.cpp regions.cpp verbs/direct_write.cpp verbs/places.cpp
     acl/grants.cpp acl/requests.cpp acl/rights.cpp acl/verbs.cpp website/configuration.cpp website/endpoint.cpp website/verbs.cpp files/file_bucket.cpp files/file_encryption.cpp
     tenancy.cpp events/configuration.cpp events/verbs.cpp replication/configuration.cpp replication/verbs.cpp
-  LINK dunlin::kms dunlin::tenancy dunlin::event_rules dunlin::file_client dunlin::cluster_map dunlin::tickets dunlin::topology Boost::json dunlin::lifecycle dunlin::releases dunlin::vocabulary dunlin::planted dunlin::policy_facts dunlin::protocol dunlin::crypto dunlin::crc32 dunlin::crc32c pugixml::pugixml fmt::fmt ALONE verbs/delete_objects.cpp files/file_bucket.cpp)
+  LINK dunlin::sizes_protocol dunlin::kms dunlin::tenancy dunlin::event_rules dunlin::file_client dunlin::cluster_map dunlin::tickets dunlin::topology Boost::json dunlin::lifecycle dunlin::releases dunlin::vocabulary dunlin::planted dunlin::policy_facts dunlin::protocol dunlin::crypto dunlin::crc32 dunlin::crc32c pugixml::pugixml fmt::fmt ALONE verbs/delete_objects.cpp files/file_bucket.cpp)
 
 # Shell: one actor a request.
 dunlin_library(s3_gateway GROUP endpoints

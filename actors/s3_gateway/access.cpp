@@ -47,6 +47,12 @@ task<std::optional<v1::UploadRecord>> named_upload(context& c) {
   co_return std::nullopt;
 }
 
+policy::asker asker_at_bucket(const context& c) {
+  auto who = asker_of(c, c.bucket.policy_tick());
+  if (std::ranges::count(c.bucket.reused_names(), who.name) > 0) who.newer = true;
+  return who;
+}
+
 struct judgement {
   std::vector<bool> may;
   bool sure = true;
@@ -60,8 +66,7 @@ task<judgement> judge_each(context& c, const std::vector<permission>& wanted, bo
   if (needs_tags(c, on, wanted)) co_await pin_object(c);
   judgement out;
   out.sure = on.sure;
-  auto who = asker_of(c, c.bucket.policy_tick());
-  if (std::ranges::count(c.bucket.reused_names(), who.name) > 0) who.newer = true;
+  const auto who = asker_at_bucket(c);
   for (const auto& each : wanted) {
     auto given = each.facts;
     policy::question asked{who, each.action, each.resource, facts_of(c, given)};
@@ -96,7 +101,13 @@ task<judgement> judge_surely(context& c, const std::vector<permission>& wanted, 
 
 void expect_all(const context& c, const std::vector<permission>& wanted, const judgement& said) {
   for (std::size_t i = 0; i < wanted.size(); ++i)
-    if (!said.may[i]) throw denied(c, wanted[i]);
+    if (!said.may[i]) {
+      auto refusal = denied(c, wanted[i]);
+      if (!c.anonymous() && !c.is_foreign() && (wanted.size() == 1 || !said.is_denied))
+        refusal.message += said.is_denied ? " with an explicit deny in a policy"
+                                          : " because no policy allows the action";
+      throw refusal;
+    }
 }
 
 permission permission_to_see_key(const context& c) {
@@ -177,6 +188,11 @@ task<bool> may_as_known(context& c, permission wanted) {
   const std::vector<permission> one(1, std::move(wanted));
   const auto said = co_await judge_each(c, one, false, false);
   co_return said.all();
+}
+
+bool policies_allow(const context& c, const policy::grounds& on, const permission& wanted) {
+  return policy::may(
+      on, {asker_at_bucket(c), wanted.action, wanted.resource, facts_of(c, wanted.facts)});
 }
 
 task<void> authorize(context& c) {

@@ -38,6 +38,9 @@ task<std::vector<bool>> may_each(context& c, std::vector<permission> wanted, boo
 /// By what caches say: for what an answer shows besides, where a no refuses nothing.
 task<bool> may_as_known(context& c, permission wanted);
 
+/// The same by policies that were gathered before, without ACLs.
+bool policies_allow(const context& c, const policy::grounds& on, const permission& wanted);
+
 /// Whether the request asks to bypass governance on its object, and may.
 bool asks_to_bypass(const http::request& request);
 task<bool> bypasses_governance(context& c);

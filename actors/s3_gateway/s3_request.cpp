@@ -230,6 +230,8 @@ public:
   }
 
   int status() const { return status_; }
+  std::uint64_t received_bytes() const { return bytes_in_; }
+  std::uint64_t sent_bytes() const { return bytes_out_; }
   /// From the request's head to that of the answer; nothing if none was sent.
   std::optional<caf::timespan> answered_after() const { return answered_after_; }
   /// The same without the upload, whose pace is the client's.
@@ -299,6 +301,12 @@ void count(const s3_request_state& state, int status, const s3::operation& what)
       .counter(begin + "_requests_total", "Requests answered, by class of status",
                {{"status", std::to_string(status / 100) + "xx"}})
       .add();
+  if (const auto bytes = state.world->received_bytes())
+    numbers.counter(begin + "_received_bytes_total", "Bytes of request bodies.")
+        .add(static_cast<double>(bytes));
+  if (const auto bytes = state.world->sent_bytes())
+    numbers.counter(begin + "_sent_bytes_total", "Bytes of response bodies.")
+        .add(static_cast<double>(bytes));
   if (const auto took = state.world->answered_after())
     numbers
         .timing(begin + "_answer_seconds",

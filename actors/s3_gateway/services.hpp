@@ -60,6 +60,8 @@ struct options {
   std::function<bool(const std::string& target, const v1::BucketRecord& bucket)> may_notify{};
   crypto::secret_sealer secrets{};            ///< opens the secrets of access keys
   std::shared_ptr<tenants::board> tenants{};  ///< null: nothing is queued or recorded
+  std::vector<std::string> event_targets{};   ///< their names
+  bool list_reachable_buckets = false;        ///< for a caller who may not list all
 };
 
 class services : public virtual cluster_io::cluster_client {

@@ -1,8 +1,8 @@
 // This file carries out the orders of `dunlin tenant`.
-#include "actors/tenant_manager/billing.hpp"
 #include "actors/tenant_manager/office.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/tenancy/billing.hpp"
 #include "runtime/topology/values.hpp"
 
 namespace dunlin::tenants {

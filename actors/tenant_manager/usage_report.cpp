@@ -1,7 +1,7 @@
 // One page of a usage report, and what the report lacks.
-#include "actors/tenant_manager/billing.hpp"
 #include "actors/tenant_manager/office.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/tenancy/billing.hpp"
 
 #include <fmt/chrono.h>
 

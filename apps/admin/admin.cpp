@@ -6,6 +6,7 @@
 #include "apps/admin/admin_cache.hpp"
 #include "apps/admin/admin_clock.hpp"
 #include "apps/admin/admin_faults.hpp"
+#include "apps/admin/admin_history.hpp"
 #include "apps/admin/admin_http.hpp"
 #include "apps/admin/admin_inspect.hpp"
 #include "apps/admin/admin_kms.hpp"
@@ -204,6 +205,10 @@ std::vector<admin_route>& admin_routes() {
       in_console({"GET", "/traffic", reading,
                   "Returns how many S3 and NFS requests the node has served and failed.",
                   show_traffic}),
+      in_console({"GET", "/v1/history", reading,
+                  "Returns the node's [traffic of the last hour](console.md#the-history), and "
+                  "how fast its disks fill.",
+                  show_history}),
       in_console({"GET", "/log", admin, "Returns the last 128 KiB of the log.", show_log,
                   route_style::self_served}),
       {"POST", "/inspect", reading,

@@ -1,5 +1,6 @@
 #include "apps/admin/admin_listener.hpp"
 
+#include "apps/admin/admin_history.hpp"
 #include "apps/admin/routes.hpp"
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/crypto/hash.hpp"
@@ -89,6 +90,7 @@ result<std::unique_ptr<http::server>> start_admin(caf::actor_system& system, pro
   admin.discovery = running.find<discovery_actor>("discovery");
   admin.steward = running.find<steward_actor>("steward");
   admin.roles = running.roles();
+  record_history(system, ports.counts, admin);
   admin.envoy = running.find<envoy_actor>("envoy");
   admin.nodes = [&running] { return running.nodes(); };
   admin.manager_of = [&running](const node_id& name) { return running.manager_of(name); };

@@ -69,13 +69,14 @@ void set_trouble_gauges(metrics& counts, const node_status& own) {
 
 /// Without a view, the node exports none of these series.
 void set_verdict_gauges(metrics& counts, const commands::cluster_view* view) {
-  gauge_series verdicts, troubles, failures, lost;
+  gauge_series verdicts, troubles, failures, losses, lost;
   if (view != nullptr) {
     using enum commands::verdict;
     for (const auto one : {ok, degraded, down})
       verdicts[{{"verdict", std::string(to_string(one))}}] = one == view->health ? 1 : 0;
     troubles = by_trouble_kind(count_troubles(*view));
     failures[metrics::labels()] = static_cast<double>(view->survives.failures);
+    losses[metrics::labels()] = static_cast<double>(view->survives.losses);
     lost[metrics::labels()] = static_cast<double>(view->facts.lost_objects);
   }
   counts.replace_gauges("dunlin_cluster_verdict",
@@ -86,6 +87,9 @@ void set_verdict_gauges(metrics& counts, const commands::cluster_view* view) {
   counts.replace_gauges("dunlin_cluster_survivable_failures",
                         "Further nodes that may fail while all data can be read and written.",
                         failures);
+  counts.replace_gauges("dunlin_cluster_survivable_losses",
+                        "Further nodes that may be lost for good while a copy of all data remains.",
+                        losses);
   counts.replace_gauges("dunlin_lost_objects", "Objects and files that `dunlin damage` lists.",
                         lost);
 }

@@ -1,5 +1,6 @@
 #include "apps/admin/admin_views.hpp"
 
+#include "apps/admin/history.hpp"
 #include "apps/assembly/proto_json.hpp"
 #include "messages/files/manager.hpp"
 #include "messages/tenants/desk.hpp"
@@ -114,20 +115,11 @@ void show_requests(const admin_call& call) {
 }
 
 void show_traffic(const admin_call& call) {
-  double s3 = 0, nfs = 0, errors = 0;
-  std::istringstream lines(call.counts.text());
-  for (std::string line; std::getline(lines, line);) {
-    const auto value_if = [&](std::string_view name) {
-      return line.starts_with(name) ? std::stod(line.substr(line.rfind(' '))) : 0;
-    };
-    s3 += value_if("dunlin_s3_requests_total");
-    nfs += value_if("dunlin_nfs_request_seconds_count");
-    errors += value_if(R"(dunlin_s3_requests_total{status="5xx"})") +
-              value_if("dunlin_nfs_unanswered_total");
-  }
+  const auto totals = totals_in(call.counts.text());
   respond_json(call.exchange,
-               fmt::format(R"({{"s3":{:.0f},"nfs":{:.0f},"errors":{:.0f},"clock_ms":{}}})", s3, nfs,
-                           errors, hop_time(&call.system) / std::chrono::milliseconds(1)));
+               fmt::format(R"({{"s3":{:.0f},"nfs":{:.0f},"errors":{:.0f},"clock_ms":{}}})",
+                           totals.s3, totals.nfs, totals.errors,
+                           hop_time(&call.system) / std::chrono::milliseconds(1)));
 }
 
 void show_log(const admin_call& call) {

@@ -58,6 +58,9 @@ s3_gateway_options gateway_options(const node_context& of) {
   options.protocol.small_bytes = [links = of.links, map = of.map, bytes = file.small_bytes] {
     return map->get() || links->all_peers_run(release_of_small_bodies) ? bytes : 0;
   };
+  options.protocol.list_reachable_buckets = file.list_reachable_buckets;
+  for (const auto& target : file.targets)
+    options.protocol.event_targets.push_back(target.name);
   options.protocol.may_notify = [all = file.targets](const std::string& name,
                                                      const v1::BucketRecord& bucket) {
     const auto target = std::ranges::find(all, name, &topology::event_target::name);

@@ -235,8 +235,11 @@ void judge(cluster_view& view, const std::vector<trouble>& of_cluster) {
 
 std::string survival_text(const cluster_view& view) {
   if (view.health == verdict::down) return {};
-  return fmt::format("nodes that may fail: {} (limited by {})\n", view.survives.failures,
-                     view.survives.limited_by);
+  return fmt::format(
+      "nodes that may fail: {} (limited by {})\n"
+      "nodes that may be lost without losing data: {} (limited by {})\n",
+      view.survives.failures, view.survives.limited_by, view.survives.losses,
+      view.survives.losses_limited_by);
 }
 
 std::string certificates_text(const cluster_view& view) {
@@ -261,10 +264,20 @@ json::object health_object(const cluster_view& view) {
   std::vector<std::string> kinds;
   for (const auto& [kind, count] : count_troubles(view))
     kinds.push_back(kind);
+  json::array troubles;
+  for (const auto& one : view.troubles)
+    troubles.emplace_back(json::object{{"kind", one.kind}, {"text", one.text}});
+  for (const auto& node : view.nodes)
+    for (const auto& one : node.troubles)
+      troubles.emplace_back(
+          json::object{{"kind", one.kind}, {"text", one.text}, {"node", node.name}});
   return {{"verdict", to_string(view.health)},
           {"reason", view.reason},
           {"kinds", array(kinds)},
+          {"troubles", std::move(troubles)},
           {"warnings", array(view.warnings)},
+          {"survives_losses", view.survives.losses},
+          {"losses_limited_by", view.survives.losses_limited_by},
           {"survives", view.survives.failures},
           {"limited_by", view.survives.limited_by},
           {"survives_by_class", json::value_from(view.survives.by_class)}};

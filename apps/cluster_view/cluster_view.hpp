@@ -54,6 +54,9 @@ struct survival {
   std::size_t failures = 0;
   std::string limited_by;
   std::map<std::string, std::size_t> by_class;  ///< the same for the data of one storage class
+  /// How many more nodes may be lost with their disks, while a copy of everything remains.
+  std::size_t losses = 0;
+  std::string losses_limited_by{};
 };
 
 struct cluster_view {

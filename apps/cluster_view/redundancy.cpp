@@ -37,6 +37,9 @@ public:
                                        : why_it_is_missing(*found->second, part);
       if (!why.empty()) group.missing[name] = std::move(why);
     }
+    // One replica of a partition is enough for `dunlin recover`.
+    if (part != unreliable::nothing)
+      group.needed_for_data = part == unreliable::metadata ? 1 : group.needed;
     group.wanted = std::max(group.wanted, group.needed);
     all_.push_back(std::move(group));
   }
@@ -93,6 +96,12 @@ std::size_t margin_of(const node_group& group) {
   return group.nodes.size() - std::min(group.nodes.size(), group.missing.size() + group.needed);
 }
 
+std::size_t data_margin_of(const node_group& group) {
+  if (group.needed_for_data == 0) return std::numeric_limits<std::size_t>::max();
+  return group.nodes.size() -
+         std::min(group.nodes.size(), group.missing.size() + group.needed_for_data);
+}
+
 /// Returns the troubles that no group shows.
 std::vector<std::string> general_obstacles(const cluster_view& view) {
   std::vector<std::string> all;
@@ -132,6 +141,9 @@ survival survival_of(const std::vector<node_group>& groups) {
   if (groups.empty()) return {};
   const auto& weakest = *std::ranges::min_element(groups, {}, margin_of);
   survival found{margin_of(weakest), weakest.what, {}};
+  const auto& thinnest = *std::ranges::min_element(groups, {}, data_margin_of);
+  found.losses = thinnest.needed_for_data == 0 ? 0 : data_margin_of(thinnest);
+  found.losses_limited_by = thinnest.what;
   auto common = std::numeric_limits<std::size_t>::max();
   for (const auto& one : groups)
     if (one.storage_class.empty()) common = std::min(common, margin_of(one));

@@ -17,6 +17,7 @@ struct node_group {
   std::size_t needed = 1;                    ///< to serve
   std::size_t wanted = 1;                    ///< to remain after a planned stop; at least `needed`
   std::map<node_id, std::string> missing{};  ///< why these of the nodes do not count now
+  std::size_t needed_for_data = 0;           ///< to recover what it stores; 0: it stores nothing
 };
 
 std::vector<node_group> groups_of(const topology::cluster& of, const cluster_view& view);

@@ -121,7 +121,7 @@ private:
 bool is_gathered(const std::string& path) {
   static const std::set<std::string> all{"/balance",         "/coherence",     "/requests",
                                          "/requests/failed", "/requests/slow", "/status",
-                                         "/traffic",         "/v1/jobs"};
+                                         "/traffic",         "/v1/history",    "/v1/jobs"};
   return all.contains(path);
 }
 

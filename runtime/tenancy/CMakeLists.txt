@@ -1,1 +1,2 @@
-dunlin_library(tenancy GROUP client SOURCES board.cpp fair_queue.cpp lookup.cpp meter.cpp rate_limit.cpp LINK dunlin::usage_protocol dunlin::vocabulary)
+dunlin_library(tenancy GROUP client SOURCES billing.cpp board.cpp fair_queue.cpp lookup.cpp meter.cpp rate_limit.cpp
+  LINK dunlin::policy dunlin::tenant_orders_protocol dunlin::usage_protocol dunlin::vocabulary)

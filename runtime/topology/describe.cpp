@@ -105,6 +105,7 @@ setting_words described(const settings& what) {
     into["s3.trusted_proxies"] = fmt::format("{}", fmt::join(what.trusted_proxies, ", "));
   if (what.object_ownership != settings{}.object_ownership)
     into["s3.object_ownership"] = what.object_ownership;
+  if (what.list_reachable_buckets) into["s3.list_reachable_buckets"] = show(true);
   if (what.signature_v2) into["s3.signature_v2"] = show(true);
   if (what.lifecycle_day != settings{}.lifecycle_day)
     into["s3.lifecycle_day"] = show_duration(what.lifecycle_day);

@@ -54,6 +54,7 @@ void read_s3_section(file_reader& file) {
                                         mode != "BucketOwnerPreferred" && mode != "ObjectWriter")
     from.refuse("object_ownership", fmt::format("'{}' is unknown", mode),
                 "give BucketOwnerEnforced, BucketOwnerPreferred or ObjectWriter");
+  from.flag("list_reachable_buckets", to.list_reachable_buckets);
   from.flag("signature_v2", to.signature_v2);
   from.duration("lifecycle_day", to.lifecycle_day, std::chrono::seconds(1), std::chrono::days(1));
   from.number("requests_max", to.requests_max, 1, 65536);

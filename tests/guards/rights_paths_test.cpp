@@ -502,6 +502,10 @@ TEST_F(RightsPaths, EachOperationHeedsADenyOnTheKeysOfItsCaller) {
                          "ListTagsForResource", "TagResource",    "UntagResource"};
   for (const auto& what : s3::operations()) {
     if (s3::contains(others, what.name)) continue;
+    // These describe the caller's rights, and tests/adoption/own_view_test.cpp covers them.
+    if (s3::contains({"GetOwnAccount", "ListReachableBuckets", "GetOwnUsage", "GetBucketRights"},
+                     what.name))
+      continue;
     std::set<std::string> query;
     for (const auto selector : what.selectors)
       query.insert(std::string(selector) + (selector == "partNumber" ? "=1" : "="));

@@ -1,6 +1,6 @@
-#include "actors/tenant_manager/billing.hpp"
 #include "apps/assembly/modules.hpp"
 #include "runtime/storage/memory_store.hpp"
+#include "runtime/tenancy/billing.hpp"
 #include "tests/tenants/fixture.hpp"
 
 namespace dunlin::testkit {

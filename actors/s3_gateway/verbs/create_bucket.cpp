@@ -112,7 +112,11 @@ task<void> create_bucket(context& c) {
   if (!valid_new_bucket_name(c.where.bucket)) {
     // Some clients create their bucket before each upload, and it may be older than the rule.
     const auto existing = co_await confirm(c, cached::bucket, c.where.bucket);
-    if (!existing.record) throw error("InvalidBucketName");
+    if (!existing.record)
+      throw error(
+          "InvalidBucketName",
+          "A bucket name has no hyphen beside a dot, and none of the beginnings and endings "
+          "that S3 reserves, such as xn-- and -s3alias.");
   }
   const auto& region = c.world.options().region;
   v1::TagSet tags;

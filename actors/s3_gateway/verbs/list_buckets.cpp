@@ -1,4 +1,5 @@
 #include "actors/s3_gateway/acl/grants.hpp"
+#include "actors/s3_gateway/reach.hpp"
 #include "actors/s3_gateway/regions.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
@@ -21,9 +22,21 @@ void write_bucket(xml_writer& xml, const v1::BucketRecord& bucket, const std::st
   xml.close();
 }
 
+/// Returns false if the caller is shown only the buckets that it can reach.
+task<bool> may_list_all(context& c) {
+  const auto wanted = permissions_of(c);
+  if (c.world.options().list_reachable_buckets) {
+    const auto may = co_await may_each(c, wanted);
+    co_return static_cast<bool>(may.front());
+  }
+  co_await expect_rights(c, wanted);
+  co_return true;
+}
+
 }  // namespace
 
 task<void> list_buckets(context& c) {
+  const auto sees_all = co_await may_list_all(c);
   const auto prefix = c.where.value("prefix");
   const auto region = c.where.value("bucket-region");
   auto limit = buckets_max;
@@ -61,6 +74,10 @@ task<void> list_buckets(context& c) {
           accounts::of(bucket.owner()) != c.account())
         continue;
       if (!region.empty() && region_of(c, bucket) != region) continue;
+      if (!sees_all) {
+        const auto is_reachable = co_await can_reach(c, bucket);
+        if (!is_reachable) continue;
+      }
       write_bucket(xml, bucket, region_of(c, bucket));
       ++listed;
     }

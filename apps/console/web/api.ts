@@ -9,12 +9,14 @@ export interface NodeView {
 export interface PartitionView {id: number, range: string, leader: string | null, term: number, replicas: string[], resting: boolean}
 interface NodeStatus {
   uptime_s: number,
+  storage?: {capacity?: number, room?: number, lacking?: number},
   peers: {node: string, connected: boolean}[],
   partitions: {id: number, applied: number, commit: number}[],
   disks: {folder: string, class: string, state: string, bytes: number, room: number}[],
 }
 interface Health {
   verdict: string, reason: string, warnings: string[], survives: number, limited_by: string, survives_by_class: Record<string, number>,
+  survives_losses: number, losses_limited_by: string, troubles: {kind: string, text: string, node?: string}[],
 }
 export interface Cluster {
   view: {nodes: NodeView[], partitions: PartitionView[], backup_age_s: number | null, health: Health},
@@ -34,6 +36,8 @@ async function request<T>(path: string, token: string | undefined, timeoutMs: nu
 }
 
 export const operatorSession = (secret: string): Promise<Session> => request("/session", secret, 5000, {});
+export const signLink = async (host: string, target: string): Promise<string> =>
+  (await request<{signature: string}>("/link", session.ticket, 8000, {host, target})).signature;
 export const askLab = <T>(line: string): Promise<T> => request("/lab", session.ticket, 600_000, line);
 export const getCluster = (): Promise<Cluster> => request("/cluster", session.ticket, 3000);
 export const getAll = <T>(path: string): Promise<Report<T>[]> => request(`/all${path}`, session.ticket, 3000);

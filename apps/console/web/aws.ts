@@ -1,6 +1,9 @@
 // S3, IAM and STS calls with the user's own signature.
-import {session, site, type Signer} from "./session";
+import {signLink} from "./api";
+import {replaceSession, session, site, type Signer} from "./session";
 import {escape, hex, queryText, sha256, Signature, type Fields} from "./signing";
+
+export {element} from "./xml";
 
 export class Refusal extends Error {
   constructor(readonly status: number, readonly code: string, message: string) { super(message ? `${code}: ${message}` : code); }
@@ -21,7 +24,6 @@ const regions = new Map<string, string>();
 
 export const all = (root: ParentNode | null, selector: string): Element[] => [...root?.querySelectorAll(selector) ?? []];
 export const text = (root: ParentNode | null, selector: string): string => root?.querySelector(selector)?.textContent ?? "";
-export const element = (name: string, value: string | number): string => `<${name}>${String(value).replace(/[<>&]/g, one => `&#${one.charCodeAt(0)};`)}</${name}>`;
 export const pathOf = (bucket: string, key?: string): string => `/${escape(bucket)}${key ? `/${key.split("/").map(escape).join("/")}` : ""}`;
 /** Decodes a key in a listing that has `encoding-type=url`. */
 export const decoded = (key: string): string => decodeURIComponent(key.replaceAll("+", " "));
@@ -32,7 +34,7 @@ function signatureFor(service = "s3", signer = session.signer, region = site.reg
 }
 
 // Only XMLHttpRequest reports the progress of an upload, and parses XML under Trusted Types.
-function pass(method: string, target: string, headers: Fields, options: Options): Promise<XMLHttpRequest> {
+function pass(method: string, target: string, headers: Fields, options: Options, outer: Fields = {}): Promise<XMLHttpRequest> {
   return new Promise((resolve, reject) => {
     options.signal?.throwIfAborted();
     const request = new XMLHttpRequest(), abort = (): void => request.abort();
@@ -40,6 +42,7 @@ function pass(method: string, target: string, headers: Fields, options: Options)
     request.setRequestHeader("Pass-Method", method);
     request.setRequestHeader("Pass-Target", target);
     for (const [name, value] of Object.entries(headers)) request.setRequestHeader(`Pass-Header-${name}`, value);
+    for (const [name, value] of Object.entries(outer)) request.setRequestHeader(name, value);
     if (options.binary) request.responseType = "arraybuffer"; else request.overrideMimeType("text/xml; charset=utf-8");
     request.upload.onprogress = sent => options.progress?.(sent.loaded);
     request.onloadend = () => {
@@ -53,6 +56,8 @@ function pass(method: string, target: string, headers: Fields, options: Options)
 
 function answerOf(request: XMLHttpRequest): Answer {
   const status = Number(request.getResponseHeader("Pass-Status") ?? request.status), isText = request.responseType === "";
+  if (request.status === 401) replaceSession({});
+  if (request.status !== 200 && isText && request.responseText.startsWith("{")) throw new Refusal(status, JSON.parse(request.responseText).error, "");
   const xml = isText && request.responseText.startsWith("<") ? request.responseXML : null;
   if (status >= 300 || xml?.documentElement.nodeName === "Error")
     throw new Refusal(status, text(xml, "Code") || `The request failed with status ${status}.`, text(xml, "Message"));
@@ -61,12 +66,15 @@ function answerOf(request: XMLHttpRequest): Answer {
 }
 
 async function send(method: string, path: string, options: Options, region?: string): Promise<XMLHttpRequest> {
-  const {query = {}, body = ""} = options, signature = signatureFor(options.service, options.signer, region);
+  const {query = {}, body = "", signer = session.signer} = options, target = [path, queryText(query)].filter(Boolean).join("?");
   const payload = body instanceof Blob && body.size > hashedBytesMax ? "UNSIGNED-PAYLOAD" : hex(await sha256(body));
-  const headers = {...options.headers, ...signature.token("x-amz-security-token"), "host": new URL(site.s3).host, "x-amz-date": signature.time, "x-amz-content-sha256": payload};
+  const unsigned = {...options.headers, "host": new URL(site.s3).host, "x-amz-content-sha256": payload};
+  if (signer?.byNode)
+    return pass(method, target, unsigned, options, {"Authorization": `Bearer ${session.ticket}`, "Pass-Scope": `${region ?? site.region}/${options.service ?? "s3"}`});
+  const signature = signatureFor(options.service, signer, region), headers = {...unsigned, ...signature.token("x-amz-security-token"), "x-amz-date": signature.time};
   const authorization = `AWS4-HMAC-SHA256 Credential=${signature.credential}, SignedHeaders=${Object.keys(headers).sort().join(";")}, ` +
     `Signature=${await signature.of(method, path, query, headers, payload)}`;
-  return pass(method, [path, queryText(query)].filter(Boolean).join("?"), {...headers, authorization}, options);
+  return pass(method, target, {...headers, authorization}, options);
 }
 
 /** The node forwards a request to another region once it is signed for that region. */
@@ -78,10 +86,19 @@ export async function call(method: string, path: string, options: Options = {}):
   return answerOf(await send(method, path, options, region));
 }
 
+export const callJson = async <T>(path: string, query: Fields, signal?: AbortSignal): Promise<T> => JSON.parse((await call("GET", path, {query, signal})).text);
+export const checksumOf = async (body: string): Promise<Fields> => ({"x-amz-checksum-sha256": btoa(String.fromCharCode(...await sha256(body)))});
+
+/** Returns nothing if the subresource is not set. */
+export const settingOf = (path: string, name: string): Promise<Answer | null> => call("GET", path, {query: {[name]: ""}}).catch(failure => {
+  if (failure instanceof Refusal && failure.status === 404 && failure.code !== "NoSuchBucket") return null;
+  throw failure;
+});
+
 /** Replaces a subresource such as `policy` or `tagging`. An empty body deletes it. */
 export async function configure(path: string, name: string, body: string): Promise<void> {
-  const query = {[name]: ""}, checksum = btoa(String.fromCharCode(...await sha256(body)));
-  await (body.trim() ? call("PUT", path, {query, body, headers: {"x-amz-checksum-sha256": checksum}}) : call("DELETE", path, {query}));
+  const query = {[name]: ""};
+  await (body.trim() ? call("PUT", path, {query, body, headers: await checksumOf(body)}) : call("DELETE", path, {query}));
 }
 
 export async function iam(Action: string, values: Fields = {}, options: Options = {}): Promise<Document | null> {
@@ -89,7 +106,17 @@ export async function iam(Action: string, values: Fields = {}, options: Options 
   return (await call("POST", "/", {service: "iam", body, headers, ...options})).xml;
 }
 
-export const ownAccount = async (): Promise<string> => text(await iam("GetCallerIdentity", {Version: "2011-06-15"}, {service: "sts"}), "Account");
+/** Returns the members of all pages of a listing. */
+export async function iamList(action: string, values: Fields = {}): Promise<Element[]> {
+  const members: Element[] = [];
+  let Marker = "";
+  do {
+    const page = await iam(action, {...values, ...Marker && {Marker}});
+    members.push(...all(page, "member"));
+    Marker = text(page, "Marker");
+  } while (Marker);
+  return members;
+}
 
 /** The token replaces the signature. */
 export async function assumeRole(role: string, RoleSessionName: string, WebIdentityToken: string): Promise<Document | null> {
@@ -106,5 +133,7 @@ export async function presign(bucket: string, key: string, seconds: number, more
     ...more, "response-content-disposition": "attachment", "X-Amz-Algorithm": "AWS4-HMAC-SHA256", "X-Amz-Credential": signature.credential,
     "X-Amz-Date": signature.time, "X-Amz-Expires": String(seconds), "X-Amz-SignedHeaders": "host", ...signature.token("X-Amz-Security-Token"),
   };
-  return `${origin}${path}?${queryText(query)}&X-Amz-Signature=${await signature.of("GET", pathOf(bucket, key), query, {host}, "UNSIGNED-PAYLOAD")}`;
+  const signed = session.signer?.byNode ? await signLink(host, `${pathOf(bucket, key)}?${queryText(query)}`)
+    : await signature.of("GET", pathOf(bucket, key), query, {host}, "UNSIGNED-PAYLOAD");
+  return `${origin}${path}?${queryText(query)}&X-Amz-Signature=${signed}`;
 }

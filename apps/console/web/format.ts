@@ -2,6 +2,7 @@
 
 export const sum = (all: number[]): number => all.reduce((total, one) => total + one, 0);
 export const count = (number: number): string => Math.round(number).toLocaleString("en");
+export const plural = (number: number, noun: string): string => `${count(number)} ${noun}${number === 1 ? "" : "s"}`;
 export const percent = (part: number): string => `${Math.round(100 * part)} %`;
 export const when = (iso: string): string => Date.parse(iso) > 0 ? new Date(iso).toLocaleString("sv") : "–";
 

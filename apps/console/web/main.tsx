@@ -1,5 +1,6 @@
 // The frame of the console, and which page a URL shows.
 import {render, type VNode} from "preact";
+import {account, may, signedIn} from "./account";
 import {operatorSession} from "./api";
 import {link, reason} from "./format";
 import type {Place} from "./hooks";
@@ -25,33 +26,68 @@ import {Requests} from "./pages/requests";
 import {Brand, SignIn} from "./pages/sign_in";
 import {Tenants} from "./pages/tenants";
 import {Usage} from "./pages/usage";
-import {Users} from "./pages/users";
+import {accessLabel, Users} from "./pages/users";
 import {Transfers} from "./parts/transfers";
+import {Text} from "./parts/widgets";
 import {replaceSession, session, site} from "./session";
 
-type Entry = [path: string, label: string, page: (place: Place) => VNode];
+/** The page appears in the menu if `isOffered` is truthy. */
+type Entry = [path: string, label: string, page: (place: Place) => VNode, isOffered: unknown];
 
-const only = (condition: unknown, ...entries: Entry[]): Entry[] => condition ? entries : [];
-const sections = Object.entries(site.seed ? {Simulation: only(session.ticket, ["lab", "Lab", Lab])} : {
-  Cluster: only(session.ticket, ["overview", "Overview", Overview], ["nodes", "Nodes", Nodes], ["pools", "Pools", Pools], ["partitions", "Partitions", Partitions],
-    ["classes", "Storage classes", Classes], ["damage", "Damage", Damage], ["events", "Events", Events], ["caches", "Caches", Caches],
-    ["balance", "Balancing", Balance], ["files", "File service", Files], ["regions", "Regions", Regions], ["replication", "Replication", Replication]),
-  Customers: only(session.ticket, ["tenants", "Tenants", Tenants], ["usage", "Usage", Usage]),
-  Inspect: only(session.ticket, ["requests", "Requests", Requests], ["jobs", "Jobs", Jobs], ["actors", "Actors", Actors],
-    ...only(session.mayChange, ["log", "Log", Log])),
-  Data: only(session.signer, ["buckets", "Buckets", Buckets], ["users", "Access", Users]),
-}).filter(([, entries]) => entries.length > 0);
+const {ticket, signer, mayChange} = session;
+const menu: Record<string, Entry[]> = site.seed ? {Simulation: [["lab", "Lab", Lab, ticket]]} : {
+  Data: [
+    ["buckets", "Buckets", Buckets, signer || ticket],
+    ["users", accessLabel, Users, signer && accessLabel],
+    ["usage", "Usage", Usage, !ticket && account.tenant && may("s3:GetStorageLensDashboard")],
+  ],
+  Cluster: [
+    ["overview", "Overview", Overview, ticket],
+    ["nodes", "Nodes", Nodes, ticket],
+    ["classes", "Storage classes", Classes, ticket],
+    ["damage", "Damage", Damage, ticket],
+    ["files", "File service", Files, ticket],
+    ["events", "Events", Events, ticket],
+    ["replication", "Replication", Replication, ticket],
+    ["regions", "Regions", Regions, ticket],
+  ],
+  Customers: [
+    ["tenants", "Tenants", Tenants, ticket],
+    ["usage", "Usage", Usage, ticket],
+  ],
+  Security: [
+  ],
+  Mechanisms: [
+    ["partitions", "Partitions", Partitions, ticket],
+    ["caches", "Caches", Caches, ticket],
+    ["balance", "Balancing", Balance, ticket],
+    ["pools", "Pools", Pools, ticket],
+    ["requests", "Requests", Requests, ticket],
+    ["jobs", "Jobs", Jobs, ticket],
+    ["actors", "Actors", Actors, ticket],
+    ["log", "Log", Log, mayChange],
+  ],
+};
+const sections = Object.entries(menu).map(([name, entries]) => ({name, entries: entries.filter(one => one[3])})).filter(one => one.entries.length > 0);
+
+function Section({name, entries, chosen}: {name: string, entries: Entry[], chosen: string}): VNode {
+  const links = entries.map(([path, label]) => <a href={link(path)} aria-current={path === chosen && "page"}>{label}</a>);
+  return name === "Mechanisms" ? <details open={entries.some(([path]) => path === chosen)}><summary>{name}</summary><div>{links}</div></details>
+    : <>{sections.length > 1 && <small>{name}</small>}{links}</>;
+}
 
 function Frame(): VNode {
-  const [wanted, query] = location.hash.slice(1).split("?"), pages = sections.flatMap(([, entries]) => entries);
-  const [chosen, title, Current] = pages.find(([path]) => path === wanted) ?? pages[0];
+  const [wanted, query] = location.hash.slice(1).split("?"), pages = sections.flatMap(one => one.entries), [name, role] = signedIn();
+  const [chosen, title, Current] = pages.find(([path]) => path === wanted) ?? pages.find(([path]) => path === "overview") ?? pages[0];
   document.title = `${title} · ${site.cluster} · Dunlin`;
   return <div class="frame">
     <aside>
       <Brand/>
-      <nav>{sections.map(([name, entries]) =>
-        <><small>{name}</small>{entries.map(([path, label]) => <a href={link(path)} aria-current={path === chosen && "page"}>{label}</a>)}</>)}</nav>
-      <button onClick={() => { history.replaceState(null, "", location.pathname); replaceSession({}); }}>Sign out</button>
+      <nav>{sections.map(one => <Section {...one} chosen={chosen}/>)}</nav>
+      <div class="person">
+        {!site.seed && <span><b><Text of={name}/></b><small><Text of={role}/></small></span>}
+        <button onClick={() => { history.replaceState(null, "", location.pathname); replaceSession({}); }}>Sign out</button>
+      </div>
     </aside>
     <main class="stack"><Transfers/><Current key={location.hash} {...Object.fromEntries(new URLSearchParams(query))}/></main>
   </div>;

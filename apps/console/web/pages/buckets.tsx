@@ -1,31 +1,92 @@
+// The list of buckets, and the frame of one bucket's pages.
 import type {VNode} from "preact";
-import {all, call, element, pathOf, text} from "../aws";
-import {link, when} from "../format";
+import {useState} from "preact/hooks";
+import {bucketRights, may, reachableBuckets, type BucketSummary, type Size} from "../account";
+import {post} from "../api";
+import {call, element, pathOf} from "../aws";
+import {bytes, count, link, plural, reason, sum} from "../format";
 import {useLoaded, type Place} from "../hooks";
 import {Action} from "../parts/action";
-import {Card, Page, Show, Table, Tabs, Text} from "../parts/widgets";
-import {site} from "../session";
-import {BucketSettings} from "./bucket_settings";
-import {Folder} from "./folder";
+import {Badge, Card, Page, Show, Table, Tabs, Text} from "../parts/widgets";
+import {setVersioning} from "../rules";
+import {session, site} from "../session";
+import type {Fields} from "../signing";
+import {BucketSettings, maySeeSettings} from "./bucket_settings";
+import {Folder, folderOf} from "./folder";
 import {ObjectDetails} from "./object";
 import {Versions} from "./versions";
 
 const placement = site.region === "us-east-1" ? "" : `<CreateBucketConfiguration>${element("LocationConstraint", site.region)}</CreateBucketConfiguration>`;
+const allAccounts = "All accounts";
 
-function BucketList(): VNode {
-  const fields = {bucket: {label: "Name"}};
+const about = (size: Size): string => size.exact ? "" : "~";
+const sizeText = (size: Size): string => about(size) + bytes(size.bytes) + (size.bytes_max === undefined ? "" : ` of ${bytes(size.bytes_max)}`);
+const Public = ({of}: {of?: BucketSummary}): VNode => <>{of?.public && <Badge tone="warn">public</Badge>}</>;
+
+async function createBucket({bucket, versions, locks}: Fields): Promise<void> {
+  // In one region, S3 takes the repeated creation of an own bucket for a success.
+  if (await call("HEAD", pathOf(bucket)).then(() => true, () => false)) throw new Error(`The bucket ${bucket} exists already.`);
+  await call("PUT", pathOf(bucket), {body: placement, headers: {...locks && {"x-amz-bucket-object-lock-enabled": "true"}}});
+  if (versions && !locks) await setVersioning(bucket, "Enabled").catch(failure => { throw new Error(`The bucket is created, but without versioning. ${reason(failure)}`); });
+}
+
+function OwnBuckets({after}: {after?: string}): VNode {
+  const [search, setSearch] = useState("");
+  return <Card><Show of={useLoaded(() => reachableBuckets(after))}>{({buckets, next}) => {
+    const sizes = buckets.flatMap(one => one.size ?? []), hasRegions = buckets.some(one => one.region !== site.region);
+    return <>
+      {buckets.length > 0 && <header>
+        <input type="search" aria-label="Name contains" placeholder="Name contains…" onInput={event => setSearch(event.currentTarget.value.toLowerCase())}/>
+        <small>{plural(buckets.length, "bucket")}{next || after ? " on this page" : ""}{sizes.length === buckets.length && `, ${bytes(sum(sizes.map(one => one.bytes)))}`}</small>
+      </header>}
+      <Table rows={buckets.filter(one => one.name.includes(search))} id={one => one.name}
+        empty={search ? "No name contains that." : may("s3:CreateBucket") ? "You have no buckets yet." : "No bucket is shared with you yet. Ask an administrator for access."} columns={{
+          "Name": one => <><a href={link("buckets", {bucket: one.name})}>{one.name}</a> <Public of={one}/></>,
+          "Size": ({size}) => size ? sizeText(size) : "–",
+          "Objects": ({size}) => size ? about(size) + count(size.objects) : "–",
+          "Kind": one => one.kind ?? "–",
+          "Class": one => one.class ?? "–",
+          ...hasRegions && {"Region": (one: BucketSummary) => one.region},
+          "Created": one => new Date(one.created_ms).toLocaleDateString("sv"),
+          "": ({name: bucket, may_delete, may_configure}) => <div class="row">
+            {may_configure && <a class="button" href={link("buckets", {bucket, show: "Settings"})}>Settings</a>}
+            {may_delete && <Action label="Delete" danger title={`Delete the empty bucket ${bucket}?`} run={() => call("DELETE", pathOf(bucket))}/>}
+          </div>,
+        }}/>
+      {next && <a href={link("buckets", {after: next})}>Next page</a>}
+    </>;
+  }}</Show></Card>;
+}
+
+/** An operator sees the sizes of all buckets, but not their contents. */
+function EveryBucket({after = ""}: {after?: string}): VNode {
+  interface Row extends Size {name: string, account: string, classes: {name: string, bytes: number}[], quota?: {limits?: {bytes?: number}}}
+  return <Card><Show of={useLoaded(() => post<{buckets: Row[], next: string}>("/v1/sizes", {after}))}>{({buckets, next}) => <>
+    <Table rows={buckets} empty="The cluster has no buckets." columns={{
+      "Name": one => <a href={link("classes", {bucket: one.name})}>{one.name}</a>,
+      "Account": one => <code>{one.account}</code>,
+      "Size": one => sizeText({...one, bytes_max: one.quota?.limits?.bytes}),
+      "Objects": one => about(one) + count(one.objects),
+      "By class": one => one.classes.map(part => `${part.name} ${bytes(part.bytes)}`).join(", ") || "–",
+    }}/>
+    {next && <a href={link("buckets", {show: allAccounts, after: next})}>Next page</a>}
+  </>}</Show></Card>;
+}
+
+function BucketList({show, after}: Place): VNode {
+  const bucket = {label: "Name"}, isOwn = session.signer && !(session.ticket && show === allAccounts);
+  const fields = {
+    bucket: {...bucket, help: "Use 3 to 63 lower-case letters, digits, hyphens and dots."}, versions: {label: "Keep every version of an object", check: true},
+    locks: {label: "Allow object lock", check: true, help: "This also keeps every version, and cannot be turned off again."},
+  };
   return <Page title="Buckets" actions={<>
-    <Action label="Open by name" fields={fields} run={async ({bucket}) => { location.hash = link("buckets", {bucket}); }}/>
-    <Action label="Create bucket" fields={fields} run={({bucket}) => call("PUT", pathOf(bucket), {body: placement})}/>
-  </>}>
-    <Card><Show of={useLoaded(() => call("GET", "/"))}>{({xml}) =>
-      <Table rows={all(xml, "Bucket").map(one => ({bucket: text(one, "Name"), made: text(one, "CreationDate")}))} id={one => one.bucket}
-        empty="You have no buckets yet." columns={{
-          "Name": ({bucket}) => <a href={link("buckets", {bucket})}>{bucket}</a>,
-          "Created": one => when(one.made),
-          "": ({bucket}) => <Action label="Delete" danger title={`Delete the empty bucket ${bucket}?`} run={() => call("DELETE", pathOf(bucket))}/>,
-        }}/>}</Show></Card>
-  </Page>;
+    {session.signer && session.ticket &&
+      <Tabs of={{"Default account": link("buckets"), [allAccounts]: link("buckets", {show: allAccounts})}} chosen={isOwn ? "Default account" : allAccounts}/>}
+    {isOwn && <Action label="Open by name" fields={{bucket}} run={async values => { location.hash = link("buckets", values); }}>
+      <p class="muted">The list lacks the buckets that other accounts share with you.</p>
+    </Action>}
+    {isOwn && may("s3:CreateBucket") && <Action label="Create bucket" primary fields={fields} run={createBucket}/>}
+  </>}>{isOwn ? <OwnBuckets after={after}/> : <EveryBucket after={after}/>}</Page>;
 }
 
 function Path({bucket, path}: {bucket: string, path: string}): VNode {
@@ -37,12 +98,20 @@ function Path({bucket, path}: {bucket: string, path: string}): VNode {
   </>;
 }
 
-export function Buckets({bucket, prefix = "", object, show = "Objects", after, version}: Place): VNode {
-  if (!bucket) return <BucketList/>;
-  const tabs = Object.fromEntries(["Objects", "Versions", "Settings"].map(one => [one, link("buckets", {bucket, prefix: object ?? prefix, show: one})]));
-  return <Page title={<Path bucket={bucket} path={object ?? prefix}/>} actions={<Tabs of={tabs} chosen={show}/>}>
-    {object ? <ObjectDetails bucket={bucket} name={object}/>
-      : show === "Settings" ? <BucketSettings bucket={bucket}/>
-        : show === "Versions" ? <Versions bucket={bucket} prefix={prefix} after={after} version={version}/> : <Folder bucket={bucket} prefix={prefix} after={after}/>}
+function Bucket({bucket = "", prefix = "", object, show = "Objects", after, version}: Place): VNode {
+  const path = object ?? prefix, loaded = useLoaded(() => bucketRights(bucket, folderOf(path))), rights = loaded.data, summary = rights?.bucket;
+  const shown = rights ? ["Objects", ...may("s3:ListBucketVersions", rights) && summary?.kind !== "files" ? ["Versions"] : [], ...maySeeSettings(rights) ? ["Settings"] : []] : [];
+  const tabs = Object.fromEntries(shown.map(one => [one, link("buckets", {bucket, prefix: path, show: one})]));
+  return <Page title={<Path bucket={bucket} path={path}/>} actions={<>
+    <Public of={summary}/>
+    {summary?.size && <small>{plural(summary.size.objects, "object")}, {sizeText(summary.size)}</small>}
+    {shown.length > 1 && <Tabs of={tabs} chosen={show}/>}
+  </>}>
+    <Show of={loaded}>{known => object ? <ObjectDetails bucket={bucket} name={object} rights={known}/>
+      : show === "Settings" ? <BucketSettings bucket={bucket} rights={known}/>
+        : show === "Versions" ? <Versions bucket={bucket} prefix={prefix} after={after} version={version} rights={known}/>
+          : <Folder bucket={bucket} prefix={prefix} after={after} rights={known}/>}</Show>
   </Page>;
 }
+
+export const Buckets = (place: Place): VNode => place.bucket && session.signer ? <Bucket {...place}/> : <BucketList {...place}/>;

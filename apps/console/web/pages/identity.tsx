@@ -1,72 +1,83 @@
 // One user, group, role or policy.
 import type {VNode} from "preact";
-import {all, iam, text} from "../aws";
+import {may} from "../account";
+import {iam, iamList, text} from "../aws";
 import {link, when} from "../format";
 import {useLoaded, type Loaded} from "../hooks";
-import {Action} from "../parts/action";
+import {createKey, grantBucket, replacePolicy} from "../identities";
+import {Action, Dialog, Form} from "../parts/action";
 import {Badge, Card, Lines, Show, Table, Text} from "../parts/widgets";
+import {bucketNames} from "../rules";
 import type {Fields} from "../signing";
+import {grantFields} from "./bucket_access";
 
-/** Loads all pages of a listing. */
-function useMembers(action: string, values: Fields): Loaded<Element[]> {
-  return useLoaded(async () => {
-    const members: Element[] = [];
-    let Marker = "";
-    do {
-      const page = await iam(action, {...values, ...Marker && {Marker}});
-      members.push(...all(page, "member"));
-      Marker = text(page, "Marker");
-    } while (Marker);
-    return members;
-  });
-}
+const useMembers = (action: string, values: Fields): Loaded<Element[]> => useLoaded(() => iamList(action, values));
 
 export function Keys({who}: {who: Fields}): VNode {
-  const create = async (): Promise<string> => {
-    const made = await iam("CreateAccessKey", who);
-    return `AWS_ACCESS_KEY_ID=${text(made, "AccessKeyId")}\nAWS_SECRET_ACCESS_KEY=${text(made, "SecretAccessKey")}`;
-  };
-  return <Card title="Access keys" actions={<Action label="Create key" run={create}><p>The secret is shown only once.</p></Action>}>
+  return <Card title="Access keys" actions={may("iam:CreateAccessKey") && <Action label="Create key" run={() => createKey(who)}><p>The secret is shown only once.</p></Action>}>
     <Show of={useMembers("ListAccessKeys", who)}>{keys =>
       <Table rows={keys.map(one => ({id: text(one, "AccessKeyId"), isActive: text(one, "Status") === "Active", made: text(one, "CreateDate")}))} id={one => one.id} columns={{
         "Key": one => <code>{one.id}</code>,
         "Status": one => <Badge tone={one.isActive ? "ok" : "quiet"}>{one.isActive ? "active" : "inactive"}</Badge>,
         "Created": one => when(one.made),
         "": ({id, isActive}) => <div class="row">
-          <Action label={isActive ? "Deactivate" : "Activate"} title={id} run={() => iam("UpdateAccessKey", {...who, AccessKeyId: id, Status: isActive ? "Inactive" : "Active"})}/>
-          <Action label="Delete" danger title={`Delete the key ${id}?`} run={() => iam("DeleteAccessKey", {...who, AccessKeyId: id})}/>
+          {may("iam:UpdateAccessKey") && <Action label={isActive ? "Deactivate" : "Activate"} title={id}
+            run={() => iam("UpdateAccessKey", {...who, AccessKeyId: id, Status: isActive ? "Inactive" : "Active"})}/>}
+          {may("iam:DeleteAccessKey") && <Action label="Delete" danger title={`Delete the key ${id}?`} run={() => iam("DeleteAccessKey", {...who, AccessKeyId: id})}/>}
         </div>,
       }}/>}</Show>
   </Card>;
 }
 
-function PolicyText({title, load}: {title: string, load: () => Promise<Document | null>}): VNode {
-  return <Card title={<Text of={title}/>}>
-    <Show of={useLoaded(load)}>{xml => <Lines of={decodeURIComponent(text(xml, "Document, PolicyDocument, AssumeRolePolicyDocument"))}/>}</Show>
-  </Card>;
+interface PolicyProps {title: string, load: () => Promise<Document | null>, store: false | ((document: string) => Promise<unknown>), remove?: VNode | false}
+
+function PolicyText({title, load, store, remove}: PolicyProps): VNode {
+  const loaded = useLoaded(async () => JSON.stringify(JSON.parse(decodeURIComponent(text(await load(), "Document, PolicyDocument, AssumeRolePolicyDocument"))), null, 2));
+  return <Card title={<Text of={title}/>} actions={<>
+    {store && loaded.data && <Action label="Edit" title={title} fields={{body: {label: "JSON, as IAM defines it", lines: 18, value: loaded.data}}} run={({body}) => store(body)}/>}
+    {remove}
+  </>}><Show of={loaded}>{shown => <Lines of={shown}/>}</Show></Card>;
+}
+
+/** Without the right to list policies, the user can still type an ARN. */
+function Attach({kind, who, close}: {kind: string, who: Fields, close: () => void}): VNode {
+  const known = useLoaded(() => iamList("ListPolicies", {Scope: "All"}).catch(() => []));
+  return <Show of={known}>{all => <Form label="Attach" cancel={close} run={values => iam(`Attach${kind}Policy`, {...who, ...values})} fields={{
+    PolicyArn: all.length === 0 ? {label: "ARN of the policy"}
+      : {label: "Policy", value: "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess", choices: Object.fromEntries(all.map(one => [text(one, "Arn"), text(one, "PolicyName")]))},
+  }}/>}</Show>;
 }
 
 function Policies({kind, who}: {kind: string, who: Fields}): VNode {
-  const fields = {PolicyArn: {label: "ARN of the policy", value: "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess"}};
+  const mayPut = may(`iam:Put${kind}Policy`);
   return <>
-    <Card title="Attached policies" actions={<Action label="Attach" fields={fields} run={values => iam(`Attach${kind}Policy`, {...who, ...values})}/>}>
+    <Card title="Attached policies" actions={<>
+      {mayPut && <Action label="Grant a bucket" fields={{bucket: {label: "Bucket", suggestions: bucketNames}, ...grantFields}} run={values => grantBucket(kind, who, values)}/>}
+      {may(`iam:Attach${kind}Policy`) && <Dialog label="Attach">{close => <Attach kind={kind} who={who} close={close}/>}</Dialog>}
+    </>}>
       <Show of={useMembers(`ListAttached${kind}Policies`, who)}>{members => <Table rows={members.map(one => text(one, "PolicyArn"))} id={String} columns={{
         "Policy": name => <a href={link("users", {show: "Policies", name})}><Text of={name}/></a>,
-        "": PolicyArn => <Action label="Detach" danger title={`Detach ${PolicyArn}?`} run={() => iam(`Detach${kind}Policy`, {...who, PolicyArn})}/>,
+        "": PolicyArn => may(`iam:Detach${kind}Policy`) &&
+          <Action label="Detach" danger title={`Detach ${PolicyArn}?`} run={() => iam(`Detach${kind}Policy`, {...who, PolicyArn})}/>,
       }}/>}</Show>
     </Card>
-    <Show of={useMembers(`List${kind}Policies`, who)}>{members => members.map(({textContent: name}) =>
-      <PolicyText key={name} title={`Inline policy ${name}`} load={() => iam(`Get${kind}Policy`, {...who, PolicyName: name})}/>)}</Show>
+    <Show of={useMembers(`List${kind}Policies`, who)}>{members => members.map(({textContent: PolicyName}) =>
+      <PolicyText key={PolicyName} title={`Inline policy ${PolicyName}`} load={() => iam(`Get${kind}Policy`, {...who, PolicyName})}
+        store={mayPut && (PolicyDocument => iam(`Put${kind}Policy`, {...who, PolicyName, PolicyDocument}))}
+        remove={may(`iam:Delete${kind}Policy`) &&
+          <Action label="Remove" danger title={`Remove the policy ${PolicyName}?`} run={() => iam(`Delete${kind}Policy`, {...who, PolicyName})}/>}/>)}</Show>
   </>;
 }
 
 /** Shows the groups of a user, or the users of a group. */
 function Membership({other, who}: {other: "User" | "Group", who: Fields}): VNode {
-  const field = `${other}Name`;
-  return <Card title={`${other}s`} actions={<Action label="Add" fields={{[field]: {label: other}}} run={values => iam("AddUserToGroup", {...who, ...values})}/>}>
+  const field = `${other}Name`, suggestions = async (): Promise<string[]> => (await iamList(`List${other}s`)).map(one => text(one, field));
+  return <Card title={`${other}s`} actions={may("iam:AddUserToGroup") &&
+    <Action label="Add" fields={{[field]: {label: other, suggestions}}} run={values => iam("AddUserToGroup", {...who, ...values})}/>}>
     <Show of={useMembers(other === "User" ? "GetGroup" : "ListGroupsForUser", who)}>{members => <Table rows={members.map(one => text(one, field))} id={String} columns={{
       "Name": name => <a href={link("users", {show: `${other}s`, name})}><Text of={name}/></a>,
-      "": name => <Action label="Remove" danger title={`Remove ${name} from this list?`} run={() => iam("RemoveUserFromGroup", {...who, [field]: name})}/>,
+      "": name => may("iam:RemoveUserFromGroup") &&
+        <Action label="Remove" danger title={`Remove ${name} from this list?`} run={() => iam("RemoveUserFromGroup", {...who, [field]: name})}/>,
     }}/>}</Show>
   </Card>;
 }
@@ -77,10 +88,13 @@ async function currentVersion(PolicyArn: string): Promise<Document | null> {
 
 export function Identity({kind, name}: {kind: string, name: string}): VNode {
   const who = {[`${kind}Name`]: name};
-  if (kind === "Policy") return <PolicyText title="Document" load={() => currentVersion(name)}/>;
+  if (kind === "Policy") return <PolicyText title="Document" load={() => currentVersion(name)}
+    store={may("iam:CreatePolicyVersion") && !name.startsWith("arn:aws:iam::aws:") && (document => replacePolicy(name, document))}/>;
   return <>
     {kind === "User" && <Keys who={who}/>}
-    {kind === "Role" ? <PolicyText title="Who may assume it" load={() => iam("GetRole", who)}/> : <Membership other={kind === "User" ? "Group" : "User"} who={who}/>}
+    {kind === "Role" ? <PolicyText title="Who may assume it" load={() => iam("GetRole", who)}
+      store={may("iam:UpdateAssumeRolePolicy") && (PolicyDocument => iam("UpdateAssumeRolePolicy", {...who, PolicyDocument}))}/>
+      : <Membership other={kind === "User" ? "Group" : "User"} who={who}/>}
     <Policies kind={kind} who={who}/>
   </>;
 }

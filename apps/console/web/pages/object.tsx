@@ -1,12 +1,16 @@
 import type {VNode} from "preact";
 import {useEffect} from "preact/hooks";
-import {all, call, configure, element, pathOf, presign, text} from "../aws";
+import {may, type BucketRights} from "../account";
+import {all, call, configure, element, pathOf, presign, settingOf, text} from "../aws";
 import {bytes, reason, when} from "../format";
 import {useLoaded} from "../hooks";
 import {Action} from "../parts/action";
+import {Copy} from "../parts/copy";
 import {Card, Lines, Show, Table, Text} from "../parts/widgets";
+import {lockModes} from "../rules";
 import {session} from "../session";
 import type {Fields} from "../signing";
+import {xmlOf} from "../xml";
 
 interface Named {bucket: string, name: string}
 
@@ -18,10 +22,22 @@ const lifetimes: Record<string, number> = {"1 hour": 3600, "1 day": 86_400, "7 d
 export const Download = ({bucket, name, query}: Named & {query?: Fields}): VNode =>
   <button onClick={() => presign(bucket, name, 300, query).then(url => open(url, "_blank", "noopener"), failure => alert(reason(failure)))}>Download</button>;
 
-export const DeleteObject = ({bucket, name}: Named): VNode =>
-  <Action label="Delete" danger title={`Delete ${name}?`} run={() => call("DELETE", pathOf(bucket, name))}>
-    <p>You can undo this only if the bucket keeps versions.</p>
-  </Action>;
+export const CopyLinks = ({bucket, names, label = "Copy link"}: {bucket: string, names: string[], label?: string}): VNode =>
+  <Copy label={label} title={session.signer?.ends ? "Anyone with the link can download the object for a day, or until your session ends."
+    : "Anyone with the link can download the object for a day."}
+  text={async () => (await Promise.all(names.map(name => presign(bucket, name, lifetimes["1 day"])))).join("\n")}/>;
+
+function Locks({path, headers, rights}: {path: string, headers: Fields, rights: BucketRights}): VNode {
+  const isOn = useLoaded(() => settingOf(path.slice(0, path.indexOf("/", 1)), "object-lock")).data, isHeld = headers["x-amz-object-lock-legal-hold"] === "ON";
+  const fields = {Mode: {label: "Mode", choices: lockModes, value: headers["x-amz-object-lock-mode"]}, days: {label: "Days from now", least: 1}};
+  const retain = ({Mode, days}: Fields): Promise<void> =>
+    configure(path, "retention", xmlOf("Retention", {Mode, RetainUntilDate: new Date(Date.now() + Number(days) * 86_400_000).toISOString()}));
+  return <>
+    {isOn && may("s3:PutObjectRetention", rights) && <Action label="Set retention" fields={fields} run={retain}><p>Nobody can delete this version meanwhile.</p></Action>}
+    {isOn && may("s3:PutObjectLegalHold", rights) &&
+      <Action label={isHeld ? "Lift legal hold" : "Set legal hold"} run={() => configure(path, "legal-hold", xmlOf("LegalHold", {Status: isHeld ? "OFF" : "ON"}))}/>}
+  </>;
+}
 
 function Preview({path, size, type}: {path: string, size: number, type: string}): VNode {
   const image = size <= imageBytesMax && imageTypes.find(one => one === type);
@@ -34,23 +50,23 @@ function Preview({path, size, type}: {path: string, size: number, type: string})
     image ? <img src={shown} alt="The object"/> : shown.includes("\0") ? <p class="empty">This object is not text.</p> : <Lines of={shown}/>}</Show></Card>;
 }
 
-function Tags({path}: {path: string}): VNode {
+function Tags({path, mayChange}: {path: string, mayChange: boolean}): VNode {
   const read = async (): Promise<Fields[]> =>
     all((await call("GET", path, {query: {tagging: ""}})).xml, "Tag").map(one => ({key: text(one, "Key"), value: text(one, "Value")}));
   const replace = async (key: string, by: Fields[]): Promise<void> => {
     const tags = [...(await read()).filter(one => one.key !== key), ...by].map(one => `<Tag>${element("Key", one.key)}${element("Value", one.value)}</Tag>`);
     await configure(path, "tagging", `<Tagging><TagSet>${tags.join("")}</TagSet></Tagging>`);
   };
-  return <Card title="Tags" actions={<Action label="Set tag" fields={{key: {label: "Key"}, value: {label: "Value", optional: true}}} run={tag => replace(tag.key, [tag])}/>}>
+  return <Card title="Tags" actions={mayChange && <Action label="Set tag" fields={{key: {label: "Key"}, value: {label: "Value", optional: true}}} run={tag => replace(tag.key, [tag])}/>}>
     <Show of={useLoaded(read)}>{tags => <Table rows={tags} id={one => one.key} columns={{
       "Key": one => <Text of={one.key}/>,
       "Value": one => <Text of={one.value}/>,
-      "": one => <Action label="Remove" danger title={`Remove the tag ${one.key}?`} run={() => replace(one.key, [])}/>,
+      "": one => mayChange && <Action label="Remove" danger title={`Remove the tag ${one.key}?`} run={() => replace(one.key, [])}/>,
     }}/>}</Show>
   </Card>;
 }
 
-export function ObjectDetails({bucket, name}: Named): VNode {
+export function ObjectDetails({bucket, name, rights}: Named & {rights: BucketRights}): VNode {
   const path = pathOf(bucket, name);
   return <Show of={useLoaded(() => call("HEAD", path))}>{({headers}) => {
     const size = Number(headers["content-length"]), type = headers["content-type"] ?? "";
@@ -64,8 +80,10 @@ export function ObjectDetails({bucket, name}: Named): VNode {
             {session.signer?.ends && <p>The link ends with your session at {new Date(session.signer.ends).toLocaleTimeString()}, if that is earlier.</p>}
             <p>Anyone with the link can download this object, for as long as your access key may.</p>
           </Action>
+          <Copy label="Copy key" text={() => name}/>
+          <Locks path={path} headers={headers} rights={rights}/>
         </>}><Table rows={rows} columns={{Name: one => one[0], Value: one => <Text of={one[1]}/>}}/></Card>
-        <Tags path={path}/>
+        {may("s3:GetObjectTagging", rights) && <Tags path={path} mayChange={may("s3:PutObjectTagging", rights)}/>}
       </div>
       {size > 0 && <Preview key={headers.etag + type} path={path} size={size} type={type}/>}
     </>;

@@ -1,23 +1,29 @@
 // What tenants have used in this region, summed for each bucket.
 import type {VNode} from "preact";
 import {get} from "../api";
+import {callJson} from "../aws";
 import {bytes, count, link, sum} from "../format";
 import {type Place, useLoaded} from "../hooks";
 import {Action} from "../parts/action";
-import {Card, Notice, Page, Show, Table} from "../parts/widgets";
+import {Card, Figure, Notice, Page, Show, Table} from "../parts/widgets";
+import {session} from "../session";
 
 const amounts = ["requests", "bytes_in", "bytes_out", "byte_hours", "cost_micros"] as const;
 type Line = Record<"account" | "tenant" | "bucket" | "plan", string> & Record<typeof amounts[number], number>;
-interface Report {lines: Line[], csv: string, missing: string[], crashes: string[], next: string}
+type Limits = Record<"used_bytes" | "space_bytes" | "requests_per_second" | "bytes_per_second", number>;
+/** Only an operator's report has `crashes`, and only a tenant's own has the limits. */
+interface Report extends Partial<Limits> {lines: Line[], csv: string, missing: string[], crashes?: string[], next: string}
 
 const linesMax = 100_000;
 const money = (micros: number): string => (micros / 1e6).toFixed(6);
 
-async function load(words: string[]): Promise<Report> {
-  const path = `/usage/${words.map(one => encodeURIComponent(one || "-")).join("/")}/`, all = await get<Report>(path);
+async function load(tenant: string, from: string, to: string): Promise<Report> {
+  const pageAt = (after: string): Promise<Report> => !session.ticket ? callJson("/", {"dunlin-usage": "", from, to, after})
+    : get(`/usage/${[tenant, from, to].map(one => encodeURIComponent(one || "-")).join("/")}/${after}`);
+  const all = await pageAt("");
   while (all.next) {
     if (all.lines.length > linesMax) throw new Error("The report is too long for the console. Choose one tenant or fewer days, or run dunlin usage.");
-    const page = await get<Report>(path + all.next);
+    const page = await pageAt(all.next);
     all.lines.push(...page.lines);
     all.csv += page.csv;
     all.next = page.next;
@@ -40,11 +46,20 @@ function save(name: string, text: string): void {
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
 
+const OwnLimits = ({used_bytes = 0, space_bytes, requests_per_second, bytes_per_second}: Partial<Limits>): VNode => <div class="figures">
+  <Figure name="Space" value={bytes(used_bytes)} tone={space_bytes && used_bytes >= space_bytes ? "bad" : undefined}
+    note={space_bytes ? `of ${bytes(space_bytes)}, as last measured` : "as last measured; there is no limit"}/>
+  <Figure name="Request limit" value={requests_per_second ? `${count(requests_per_second)}/s` : "None"}/>
+  <Figure name="Bandwidth limit" value={bytes_per_second ? `${bytes(bytes_per_second)}/s` : "None"}/>
+</div>;
+
 export function Usage({tenant = "", from = "", to = ""}: Place): VNode {
   const day = {optional: true, hint: "YYYY-MM-DD"};
-  const fields = {tenant: {label: "Tenant", value: tenant, optional: true}, from: {label: "First day", value: from, ...day}, to: {label: "Last day", value: to, ...day}};
+  const fields = {tenant: {label: "Tenant", value: tenant, optional: true, when: () => session.ticket},
+    from: {label: "First day", value: from, ...day}, to: {label: "Last day", value: to, ...day}};
   return <Page title="Usage" actions={<Action label="Choose" fields={fields} run={values => Promise.resolve(location.assign(link("usage", values)))}/>}>
-    <Show of={useLoaded(() => load([tenant, from, to]))}>{({lines, csv, missing, crashes}) => <>
+    <Show of={useLoaded(() => load(tenant, from, to))}>{({lines, csv, missing, crashes = [], ...limits}) => <>
+      {!session.ticket && <OwnLimits {...limits}/>}
       {missing.map(one => <Notice tone="bad">The report is incomplete: {one}.</Notice>)}
       {crashes.map(one => <Notice tone="warn">Up to a minute of requests may be unrecorded, because {one}.</Notice>)}
       <Card title={`From ${from || "the first of the month"} to ${to || "today"}: ${money(sum(lines.map(one => one.cost_micros)))}`} actions={<>
@@ -52,7 +67,7 @@ export function Usage({tenant = "", from = "", to = ""}: Place): VNode {
         <button onClick={() => save("usage.json", JSON.stringify({lines, missing, crashes}))}>Save JSON</button>
       </>}>
         <Table rows={byBucket(lines)} empty="Nothing was recorded on these days." columns={{
-          "Tenant": one => one.tenant || one.account,
+          ...session.ticket && {"Tenant": (one: Line) => one.tenant || one.account},
           "Bucket": one => one.bucket || "–",
           "Priced by": one => one.plan,
           "Requests": one => count(one.requests),
@@ -61,6 +76,7 @@ export function Usage({tenant = "", from = "", to = ""}: Place): VNode {
           "GiB-hours": one => (one.byte_hours / 2 ** 30).toFixed(3),
           "Cost": one => money(one.cost_micros),
         }}/>
+        {!session.ticket && <small>The requests of the last minute may not be counted yet.</small>}
       </Card>
     </>}</Show>
   </Page>;

@@ -23,8 +23,8 @@ export const Page = ({title, actions, children}: Titled): VNode =>
   <><header><h1>{title}</h1><div class="row">{actions}</div></header>{children}</>;
 export const Card = ({title, actions, children}: Titled): VNode =>
   <section class="card">{title && <header><h2>{title}</h2><div class="row">{actions}</div></header>}{children}</section>;
-export const Figure = ({name, value, note}: {name: string, value: string, note?: string}): VNode =>
-  <div class="card"><span class="muted">{name}</span><b>{value}</b><small>{note}</small></div>;
+export const Figure = ({name, value, note, tone}: {name: string, value: string, note?: string, tone?: Tone}): VNode =>
+  <div class={`card ${tone ?? ""}`}><span class="muted">{name}</span><b>{value}</b><small>{note}</small></div>;
 
 /** `of` maps each label to its link. */
 export const Tabs = ({of, chosen}: {of: Record<string, string>, chosen: string}): VNode =>
@@ -42,12 +42,14 @@ interface TableProps<T> {
   rows: T[], columns: Record<string, (row: T) => ComponentChildren>, empty?: string,
   /** A table with actions needs it, so that an open dialog stays with its row. */
   id?: (row: T) => string | number,
+  /** Replaces the names of some columns in the heading. */
+  headings?: Record<string, ComponentChildren>,
 }
 
-export function Table<T>({rows, columns, empty = "There are none.", id}: TableProps<T>): VNode {
+export function Table<T>({rows, columns, empty = "There are none.", id, headings}: TableProps<T>): VNode {
   if (rows.length === 0) return <p class="empty">{empty}</p>;
   return <div class="scroll"><table>
-    <thead><tr>{Object.keys(columns).map(name => <th>{name}</th>)}</tr></thead>
+    <thead><tr>{Object.keys(columns).map(name => <th>{headings?.[name] ?? name}</th>)}</tr></thead>
     <tbody>{rows.map((row, index) => <tr key={id?.(row) ?? index}>{Object.values(columns).map(cell => <td>{cell(row)}</td>)}</tr>)}</tbody>
   </table></div>;
 }

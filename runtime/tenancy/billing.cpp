@@ -1,4 +1,4 @@
-#include "actors/tenant_manager/billing.hpp"
+#include "runtime/tenancy/billing.hpp"
 
 #include "runtime/policy/iso_time.hpp"
 

@@ -1,0 +1,65 @@
+// Deletes many objects, and whole folders.
+import {all, call, checksumOf, decoded, pathOf, text} from "./aws";
+import {plural, reason} from "./format";
+import type {Progress} from "./parts/action";
+import type {Fields} from "./signing";
+import {xmlOf} from "./xml";
+
+interface Doomed {Key: string, VersionId?: string}
+/** A folder stands for all keys that begin with its own. */
+export interface Entry {key: string, isFolder: boolean}
+
+const batchMax = 1000;
+/** XML cannot carry these characters. */
+const needsUrl = ({Key}: Doomed): boolean => /[\p{Cc}\uFFFE\uFFFF]/u.test(Key);
+
+/** Returns a sentence for each object that stays. */
+async function deleteBatch(bucket: string, batch: Doomed[]): Promise<string[]> {
+  const failures: string[] = [], plain = batch.filter(one => !needsUrl(one));
+  for (const {Key, VersionId} of batch.filter(needsUrl))
+    await call("DELETE", pathOf(bucket, Key), {query: {...VersionId && {versionId: VersionId}}}).catch(failure => failures.push(`${Key}: ${reason(failure)}`));
+  if (plain.length === 0) return failures;
+  const body = xmlOf("Delete", {Quiet: "true", Object: plain.map(one => ({...one}))});
+  const {xml} = await call("POST", pathOf(bucket), {query: {delete: ""}, body, headers: await checksumOf(body)});
+  return [...failures, ...all(xml, "Error").map(one => `${text(one, "Key")}: ${text(one, "Code")}: ${text(one, "Message")}`)];
+}
+
+async function* batchesIn(bucket: string, {key, isFolder}: Entry, withVersions: boolean): AsyncGenerator<Doomed[]> {
+  for (let from: Fields | null = {}; from;) {
+    const query: Fields = {...withVersions ? {versions: ""} : {"list-type": "2"}, "prefix": key, "encoding-type": "url", "max-keys": String(batchMax), ...from};
+    const {xml} = await call("GET", pathOf(bucket), {query});
+    const listed = all(xml, "Contents, Version, DeleteMarker").map(one => ({Key: decoded(text(one, "Key")), VersionId: text(one, "VersionId") || undefined}));
+    const batch = listed.filter(one => isFolder || one.Key === key);
+    yield batch;
+    from = text(xml, "IsTruncated") !== "true" || batch.length < listed.length ? null
+      : withVersions ? {"key-marker": decoded(text(xml, "NextKeyMarker")), "version-id-marker": text(xml, "NextVersionIdMarker")}
+        : {"continuation-token": text(xml, "NextContinuationToken")};
+  }
+}
+
+/** Goes on after a refused object, and throws at the end if any stays. */
+export async function deleteEntries(bucket: string, entries: Entry[], withVersions: boolean, {say, signal}: Progress): Promise<void> {
+  let deleted = 0, refused = 0, firstRefusal = "";
+  const run = async (batch: Doomed[]): Promise<void> => {
+    signal.throwIfAborted();
+    const failures = await deleteBatch(bucket, batch);
+    deleted += batch.length - failures.length;
+    refused += failures.length;
+    firstRefusal ||= failures[0] ?? "";
+    say(`Deleted ${plural(deleted, "object")} so far. Cancel stops the deletion.`);
+  };
+  // A directory of a file bucket can go only after its contents.
+  const folderKeys: Doomed[] = [];
+  try {
+    if (!withVersions) await run(entries.filter(one => !one.isFolder).map(one => ({Key: one.key})));
+    for (const entry of entries.filter(one => one.isFolder || withVersions))
+      for await (const batch of batchesIn(bucket, entry, withVersions)) {
+        folderKeys.push(...batch.filter(one => one.Key.endsWith("/")));
+        await run(batch.filter(one => !one.Key.endsWith("/")));
+      }
+    while (folderKeys.length > 0) await run(folderKeys.splice(-batchMax).reverse());
+  } catch (failure) {
+    throw new Error(`The deletion stopped after ${plural(deleted, "object")}. ${reason(failure)}`);
+  }
+  if (refused > 0) throw new Error(`Deleted ${plural(deleted, "object")}, but could not delete ${refused}. ${firstRefusal}`);
+}

@@ -1,0 +1,102 @@
+// Who may use a bucket: its policy, and whether it is public.
+import type {VNode} from "preact";
+import {account, may, type BucketRights} from "../account";
+import {configure, iam, iamList, pathOf, settingOf, text} from "../aws";
+import {useLoaded} from "../hooks";
+import {Action, type Field} from "../parts/action";
+import {Badge, Card, Notice, Show, Table, Text} from "../parts/widgets";
+import {allowsEverybody, bucketArn, grant, keysIn, levels, listOf, principalsOf, type Policy, type Statement} from "../policies";
+import type {Fields} from "../signing";
+import {treeOf, xmlOf} from "../xml";
+
+export const grantFields: Record<string, Field> = {
+  level: {label: "May", choices: levels},
+  folder: {label: "Only in this folder", optional: true, hint: "reports/", when: values => values.level !== "all"},
+};
+
+async function policyOf(bucket: string): Promise<Policy> {
+  const stored = await settingOf(pathOf(bucket), "policy");
+  return stored ? JSON.parse(stored.text) : {Statement: []};
+}
+
+async function changePolicy(bucket: string, change: (all: Statement[]) => Statement[]): Promise<void> {
+  const policy = await policyOf(bucket), Statement = change(listOf(policy.Statement));
+  await configure(pathOf(bucket), "policy", Statement.length > 0 ? JSON.stringify({Version: "2012-10-17", ...policy, Statement}) : "");
+}
+
+async function changeBlock(bucket: string, flags: Fields): Promise<void> {
+  const stored = (await settingOf(pathOf(bucket), "publicAccessBlock"))?.xml;
+  if (stored || Object.values(flags).includes("true"))
+    await configure(pathOf(bucket), "publicAccessBlock", xmlOf("PublicAccessBlockConfiguration", {...stored && treeOf(stored.documentElement), ...flags}));
+}
+
+async function makePublic(bucket: string, {folder, lists}: Fields): Promise<void> {
+  const everybody = {Effect: "Allow", Principal: "*"};
+  const added: Statement[] = [{...everybody, Action: "s3:GetObject", Resource: `${bucketArn(bucket)}/${keysIn(folder)}`}];
+  if (lists) added.push({...everybody, Action: "s3:ListBucket", Resource: bucketArn(bucket), ...folder && {Condition: {StringLike: {"s3:prefix": keysIn(folder)}}}});
+  await changeBlock(bucket, {BlockPublicPolicy: "false", RestrictPublicBuckets: "false"});
+  await changePolicy(bucket, all => [...all, ...added]);
+}
+
+async function makePrivate(bucket: string): Promise<void> {
+  await changePolicy(bucket, all => all.filter(one => !allowsEverybody(one)));
+  await changeBlock(bucket, {IgnorePublicAcls: "true", BlockPublicPolicy: "true", RestrictPublicBuckets: "true"});
+}
+
+async function grantTo(bucket: string, {user, level, folder}: Fields): Promise<void> {
+  // A user's ARN contains its path, which only IAM knows.
+  const AWS = user.startsWith("arn:") ? user
+    : await iam("GetUser", {UserName: user}).then(xml => text(xml, "Arn"), () => `arn:aws:iam::${account.account}:user/${user}`);
+  await changePolicy(bucket, all => [...all, ...grant(bucket, level, folder).map(one => ({Principal: {AWS}, ...one}))]);
+}
+
+const whoIn = (one: Statement): string => one.NotPrincipal ? "Everybody, with exceptions"
+  : principalsOf(one).map(name => name === "*" ? "Everybody" : name.replace(`arn:aws:iam::${account.account}:`, "")).join(", ");
+const inWords = (names: Statement["Action"], others: Statement["Action"]): string =>
+  (others ? "all but " : "") + listOf(names ?? others).map(one => one.replace(/^(arn:aws:s3:::|s3:)/, "")).join(", ");
+
+export function BucketAccess({bucket, rights}: {bucket: string, rights: BucketRights}): VNode {
+  const policy = useLoaded(() => policyOf(bucket)), statements = listOf(policy.data?.Statement), mayChange = may("s3:PutBucketPolicy", rights) && policy.data;
+  const isPublic = rights.bucket?.public ?? statements.some(allowsEverybody);
+  // Storing the policy again, or lifting the block, could put such a statement into force.
+  const isHeldBack = !isPublic && statements.some(one => allowsEverybody(one) && !one.Condition);
+  const user = {label: "User", help: "Give a user of this account, or the ARN of a user or role.",
+    suggestions: async () => (await iamList("ListUsers")).map(one => text(one, "UserName"))};
+  const body = {label: "JSON, as S3 defines it. An empty text removes the policy.", lines: 14, optional: true,
+    value: statements.length > 0 ? JSON.stringify(policy.data, null, 2) : ""};
+  const opens = {label: "I know that this lets everybody in, even without a key.", check: true, when: (values: Fields) => !isPublic && opensUp(values.body)};
+  const store = async (values: Fields): Promise<void> => {
+    if (opens.when(values) && !values.opens) throw new Error("This policy allows something to everybody. Confirm that first.");
+    await configure(pathOf(bucket), "policy", values.body);
+  };
+  return <Card title={<>Access <Badge tone={isPublic ? "warn" : "quiet"}>{isPublic ? "public" : "private"}</Badge></>} actions={mayChange && <>
+    {!isHeldBack && <Action label="Grant access" title={`Let a user into ${bucket}`} fields={{user, ...grantFields}} run={values => grantTo(bucket, values)}/>}
+    {isPublic || isHeldBack ? <Action key="private" label="Make private" title={`Make ${bucket} private?`} run={() => makePrivate(bucket)}>
+      <p>This removes each statement that allows something to everybody, and blocks public access.</p>
+    </Action> : <Action key="public" label="Make public" danger title={`Make ${bucket} public?`} run={values => makePublic(bucket, values)}
+      fields={{folder: {label: "Only this folder", optional: true, hint: "images/"}, lists: {label: "Everybody may also list the objects", check: true}}}>
+      <Notice tone="warn">Anybody who can reach this cluster can then download the objects, without a key. This also lifts the bucket's block on public policies.</Notice>
+    </Action>}
+    <Action label="Edit document" title="Bucket policy" fields={{body, opens}} run={store}/>
+  </>}>
+    {isHeldBack && <Notice tone="warn">The policy allows something to everybody, but requests without a key are still refused. Make private removes that.</Notice>}
+    <Show of={policy}>{() => <Table rows={[...new Set(statements.map(whoIn))]} id={String}
+      empty="The bucket has no policy. Users reach it through their own policies." columns={{
+        "Who": who => <Text of={who}/>,
+        "Rights": who => statements.filter(one => whoIn(one) === who).map(one => <p class="text">
+          {one.Effect === "Allow" ? "May" : <b>May not</b>} <Text of={`${inWords(one.Action, one.NotAction)} on ${inWords(one.Resource, one.NotResource)}`}/>
+          {one.Condition && <span class="muted" title={JSON.stringify(one.Condition)}>, under a condition</span>}
+        </p>),
+        "": who => mayChange && <Action label="Remove" danger title={`Remove these statements about ${who}?`}
+          run={() => changePolicy(bucket, all => all.filter(one => whoIn(one) !== who))}/>,
+      }}/>}</Show>
+  </Card>;
+}
+
+function opensUp(document: string): boolean {
+  try {
+    return listOf((JSON.parse(document) as Policy).Statement).some(allowsEverybody);
+  } catch {
+    return false;
+  }
+}
