@@ -2,6 +2,7 @@
 
 #include "messages/account.hpp"
 #include "messages/clock_jump.hpp"
+#include "messages/key_limits.hpp"
 #include "messages/rights_release.hpp"
 
 #include <algorithm>
@@ -168,11 +169,21 @@ static bool came_with_tenants(const v1::Command& command) {
   }
 }
 
+static bool came_with_imports(const v1::Command& command) {
+  const auto& version = command.revival().version();
+  return !version.record().foreign_version().empty() || version.replaces_tick() != 0 ||
+         command.create_access_key().has_limits() ||
+         has_limited_key(command.revival().identity()) ||
+         std::ranges::any_of(command.world().copy().items(), has_limited_key) ||
+         std::ranges::any_of(command.world().take_over().items(), has_limited_key);
+}
+
 static std::uint32_t release_of_fields(const v1::Command& command) {
   constexpr std::uint32_t release_of_encrypted_files = 20;
   if (command.set_bucket_rules().rules().encrypted_files() ||
       command.piece().rules().encrypted_files())
     return release_of_encrypted_files;
+  if (came_with_imports(command)) return release_of_key_limits;
   const auto uses_kms = [](const auto& in) { return in.record().encryption().has_kms(); };
   if (uses_kms(command.put_object()) || uses_kms(command.create_upload()) ||
       uses_kms(command.revival().version()))

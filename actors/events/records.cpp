@@ -31,6 +31,7 @@ json::object object_of(const Event& event) {
   if (event.kind() <= COMPLETION || event.kind() >= TAGS_PUT) made["eTag"] = event.etag();
   if (event.has_version())
     made["versionId"] = event.version() == 0 ? "null" : fmt::format("{:016x}", event.version());
+  if (!event.foreign_version().empty()) made["versionId"] = event.foreign_version();
   made["sequencer"] = fmt::format("{:016X}", event.tick());
   return made;
 }

@@ -1,5 +1,7 @@
 #include "actors/management/actions.hpp"
 
+#include "actors/management/limited_keys.hpp"
+
 #include <fmt/format.h>
 
 #include <utility>
@@ -183,6 +185,7 @@ std::vector<action> all_actions() {
   add_provider_actions(all);
   for (const auto kind : {holder::user, holder::group, holder::role})
     add_of_holders(all, kind);
+  add_limited_key_actions(all);
   return all;
 }
 

@@ -1,7 +1,9 @@
 #include "actors/management/answer.hpp"
 
+#include "actors/management/limited_keys.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "actors/s3_gateway/times.hpp"
+#include "messages/key_limits.hpp"
 #include "runtime/policy/arn.hpp"
 #include "runtime/policy/facts.hpp"
 
@@ -47,8 +49,9 @@ void write_holder(s3::xml_writer& xml, std::string_view element, const v1::UserR
 void write_key(s3::xml_writer& xml, const v1::AccessKeyRecord& key) {
   xml.text("UserName", policy::plain_name(key.user()));
   xml.text("AccessKeyId", key.access_key());
-  xml.text("Status", key.revoked() ? "Inactive" : "Active");
+  xml.text("Status", is_active(key) ? "Active" : "Inactive");
   xml.text("CreateDate", s3::iso_time(key.created_ms()));
+  write_limits(xml, key);
 }
 
 std::string version_id(std::uint32_t version) { return "v" + std::to_string(version); }

@@ -1,6 +1,7 @@
 #include "actors/management/manage.hpp"
 
 #include "actors/management/actions.hpp"
+#include "actors/management/limited_keys.hpp"
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/body.hpp"
 #include "actors/s3_gateway/ending.hpp"
@@ -97,12 +98,15 @@ task<s3::permission> subject_of(call& at, about what) {
 }
 
 task<void> authorize(call& at, const action& chosen) {
+  expect_open_to_key(at, chosen);
   if (chosen.what == about::session) co_return;
   if (at.c.session && policy::kind_of(at.c.user) == policy::holder::user)
     throw error("AccessDenied",
                 "Keys from GetSessionToken or GetFederationToken cannot be used with IAM.");
   if (at.c.root_user) co_return;  // it has no policies
-  const auto name = "iam:" + chosen.name;
+  // A limited key needs the same right as any other, so that a Deny of that right holds.
+  const auto name =
+      "iam:" + (chosen.name == "CreateLimitedAccessKey" ? "CreateAccessKey" : chosen.name);
   auto wanted = co_await subject_of(at, chosen.what);
   wanted.action = name;
   policy::append(wanted.facts, policy::facts_of_request_tags(tags_given(at)));

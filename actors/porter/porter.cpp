@@ -1,10 +1,12 @@
 #include "actors/porter/porter.hpp"
 
 #include "messages/classes/protocol.hpp"
+#include "messages/importing/imported.hpp"
 #include "messages/piece.hpp"
 #include "runtime/client/actor_client.hpp"
 #include "runtime/files/keyring.hpp"
 #include "runtime/jobs/context.hpp"
+#include "runtime/kms/data_keys.hpp"
 #include "runtime/storage/kv_store.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
@@ -34,13 +36,22 @@ v1::PorterAnswer failed(ec why) {
   return answer;
 }
 
+/// An import changes and removes only single versions, as it has just read them.
+bool is_for_imports(const v1::Command& it) {
+  const auto is_exact = [](const auto& wish) {
+    return wish.has_version() && wish.precondition().if_tick() != 0;
+  };
+  return it.module().module() == importing::module_id || is_exact(it.change_object()) ||
+         (it.has_remove_versions() && std::ranges::all_of(it.remove_versions().all(), is_exact));
+}
+
 bool is_for_backups(const v1::RoutedCommand& wish) {
   const auto& it = wish.command();
   return !it.has_client() &&
          (it.has_moment() || it.has_revival() || it.has_create_upload() || it.has_put_part() ||
           it.has_abort_upload() || it.has_set_bucket_rules() || it.has_set_quota() ||
           it.has_change_bucket() || it.has_set_balance() || it.has_note_facts() ||
-          it.module().module() == classes::protocol.id);
+          it.module().module() == classes::protocol.id || is_for_imports(it));
 }
 
 /// A secret whose sealing key is missing stays sealed.
@@ -150,12 +161,28 @@ coro::task<v1::PorterAnswer> call_files(porter_state& at, std::string bucket_id,
   co_return answer;
 }
 
+/// The key is wrapped as the bucket's default encryption says, or else for SSE-S3.
+coro::task<v1::PorterAnswer> make_data_key(porter_state& at, v1::BucketRecord bucket) {
+  auto cluster = at.work->new_client();
+  v1::PorterAnswer answer;
+  try {
+    auto making = kms::new_data_key(cluster, kms::wish_of(bucket).value_or(kms::wish{}));
+    auto made = co_await making;
+    answer.set_data_key(std::move(made.secret));
+    *answer.mutable_encryption() = std::move(made.stored);
+  } catch (const jobs::failure& met) {
+    answer.set_refusal(met.why);
+  }
+  co_return answer;
+}
+
 coro::task<v1::PorterAnswer> errand_for(porter_state& at, v1::PorterCall& call) {
   if (const auto& wish = call.files(); wish.has_command())
     return call_files<files::Command>(at, wish.bucket_id(), wish.command());
   if (const auto& wish = call.files(); wish.has_query())
     return call_files<files::Query>(at, wish.bucket_id(), wish.query());
   if (call.has_query()) return ask_partition(at, call.query(), call.sealed_secrets());
+  if (call.has_new_key()) return make_data_key(at, call.new_key().bucket());
   if (call.has_read()) return read_piece(at, call.read());
   if (call.has_write()) return write_piece(at, std::move(*call.mutable_write()));
   return tell_partitions(at, std::move(call));

@@ -115,6 +115,7 @@ private:
       places_.push_back(index);
       auto& sent = *chosen_.emplace_back(parcel).mutable_entries(0)->mutable_version();
       if (is_untagged) sent.clear_tags();
+      sent.clear_foreign_version();
       if (sent.encryption().has_kms()) ask_for_key(rule->replica_kms_key(), chosen_.back());
       if (is_foreign() || !rule->storage_class().empty())
         sent.set_storage_class(rule->storage_class());

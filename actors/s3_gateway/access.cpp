@@ -21,7 +21,7 @@ bool any_asks(const policy::grounds& on, bool policy::document::*about) {
     return std::ranges::any_of(all, [&](const auto& one) { return (*one).*about; });
   };
   return asks(on.policies) || asks(on.denials) || asks(on.foreign) ||
-         (on.limits && asks(*on.limits));
+         (on.limits && asks(*on.limits)) || (on.key_policy && (*on.key_policy).*about);
 }
 
 /// S3 knows an object's tags when it is read or described, not when it is replaced or deleted.

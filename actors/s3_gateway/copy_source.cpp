@@ -28,7 +28,7 @@ target source_named(std::string_view text) {
     throw wrong;
   }
   if (out.key.empty()) throw wrong;
-  version_named(out);
+  check_version_parameter(out);
   return out;
 }
 
@@ -129,7 +129,7 @@ task<void> copy_source::open_here() {
 void copy_source::add_version(std::vector<http::header>& to) const {
   const auto before = to.size();
   if (!remote_)
-    add_version_id(to, from_, record().version());
+    add_version_id(to, from_, record());
   else if (const auto& id = remote_->piece().version_id(); !id.empty())
     to.push_back({"", id});
   if (to.size() > before) to.back().name = "x-amz-copy-source-version-id";

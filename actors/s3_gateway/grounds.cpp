@@ -121,6 +121,10 @@ task<gathered> gather(context& c, bool sure) {
   }
   if (c.anonymous()) co_return out;
   const auto held = c.signed_in.record;
+  if (const auto& key = held->user().key(); !key.limits().policy().empty())
+    out.grounds.key_policy = c.world.documents().get("key " + key.access_key(), key.tick(), [&key] {
+      return to_document(policy::read_user_document(key.limits().policy()));
+    });
   gatherer all(c, sure, out);
   co_await all.add_holder(held->user().user());
   // A user that was just renamed has taken its inline policies along, and they may deny something.

@@ -127,7 +127,7 @@ void check_parameters(const operation& chosen, const target& where) {
 const operation& operation_of(const http::request& request, const target& where) {
   const auto& chosen = selected_by(request, where);
   check_parameters(chosen, where);
-  version_named(where);
+  check_version_parameter(where);
   check_headers(chosen, request);
   return chosen;
 }

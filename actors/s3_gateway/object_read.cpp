@@ -1,9 +1,9 @@
 #include "actors/s3_gateway/object_read.hpp"
 
 #include "actors/s3_gateway/files/file_bucket.hpp"
+#include "actors/s3_gateway/foreign_versions.hpp"
 #include "actors/s3_gateway/object_write.hpp"
 #include "actors/s3_gateway/times.hpp"
-#include "actors/s3_gateway/version_id.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/classes/policy.hpp"
@@ -30,7 +30,7 @@ failure absence(const context& c, v1::CommandReply::Status status, const v1::Obj
   missing.details.emplace_back("Key", c.where.key);
   if (!found.delete_marker()) return missing;
   missing.headers = {{"x-amz-delete-marker", "true"},
-                     {"x-amz-version-id", show_version(found.version())}};
+                     {"x-amz-version-id", shown_version(c, found)}};
   if (status == v1::CommandReply::DELETE_MARKER) {
     missing.headers.push_back({"Last-Modified", http_time(found.modified_ms())});
     missing.headers.push_back({"Allow", "DELETE"});
@@ -70,7 +70,7 @@ task<cache_answer> ask_cache(context& c, bool confirmed) {
 }
 
 task<cache_answer> find_object(context& c, bool confirmed) {
-  const auto version = version_named(c.where);
+  const auto version = co_await requested_version(c);
   cache_answer said;
   if (holds_files(c)) {
     said = co_await find_file(c);
@@ -108,9 +108,9 @@ task<void> pin_object(context& c, bool confirmed) {
   c.judged = std::move(said);
 }
 
-void add_version_id(std::vector<http::header>& to, const context& c, std::uint64_t version) {
-  if (version != 0 || find_setting(c.bucket, v1::BucketSetting::VERSIONS))
-    to.push_back({"x-amz-version-id", show_version(version)});
+void add_version_id(std::vector<http::header>& to, const context& c, const v1::ObjectRecord& of) {
+  if (of.version() != 0 || find_setting(c.bucket, v1::BucketSetting::VERSIONS))
+    to.push_back({"x-amz-version-id", shown_version(c, of)});
 }
 
 task<void> part_cursor::fetch_rows() {

@@ -18,7 +18,7 @@ task<cache_answer> resolve_object(context& c, bool confirmed);
 task<void> pin_object(context& c, bool confirmed = true);
 
 /// x-amz-version-id, unless the bucket has never had versions.
-void add_version_id(std::vector<http::header>& to, const context& c, std::uint64_t version);
+void add_version_id(std::vector<http::header>& to, const context& c, const v1::ObjectRecord& of);
 
 /// Thrown where a record leads to no bytes: the object may have been replaced since.
 struct unreadable {

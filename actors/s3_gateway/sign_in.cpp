@@ -6,6 +6,7 @@
 #include "actors/s3_gateway/sigv2.hpp"
 #include "actors/s3_gateway/tenancy.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/key_limits.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
@@ -71,7 +72,7 @@ std::optional<failure> sign_in(context& c, const cache_answer& said) {
   const auto& [user, key] = std::tie(said.record->user().user(), said.record->user().key());
   // The key of a role signs nothing itself; it seals sessions.
   const bool of_role = c.session && policy::kind_of(key.user()) == policy::holder::role;
-  if ((key.revoked() && !of_role) || key.secret().empty() ||
+  if ((!is_active(key) && !of_role) || has_expired(key, c.world.now_ms()) || key.secret().empty() ||
       !is_reachable(c, accounts::of(key.user())))
     return unknown_key(c);
   if (c.session && !of_role && has_fields_of_roles(*c.session)) return error("InvalidToken");

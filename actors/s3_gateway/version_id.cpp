@@ -1,9 +1,11 @@
 #include "actors/s3_gateway/version_id.hpp"
 
 #include "actors/s3_gateway/error.hpp"
+#include "messages/importing/imported.hpp"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 
 namespace dunlin::s3 {
@@ -18,6 +20,15 @@ std::optional<v1::VersionId> parse_version(std::string_view text) {
   v1::VersionId out;
   out.set_id(id);
   return out;
+}
+
+bool may_be_a_version(std::string_view text) {
+  return !text.empty() && text.size() <= importing::foreign_version_bytes_max &&
+         std::ranges::all_of(text, [](char one) { return one > ' ' && one <= '~'; });
+}
+
+void check_version_parameter(const target& where) {
+  if (!may_be_a_version(where.value("versionId"))) version_named(where);
 }
 
 std::optional<v1::VersionId> version_named(const target& where, std::string_view name) {

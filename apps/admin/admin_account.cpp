@@ -68,6 +68,7 @@ http::request signed_request(const AccountOrder& order, const v1::AccessKeyRecor
   const auto is_iam = order.action() == AccountOrder::IAM;
   http::request made{.method = is_iam                                        ? "POST"
                                : order.action() == AccountOrder::HEAD_BUCKET ? "HEAD"
+                               : order.action() == AccountOrder::PUT_BUCKET  ? "PUT"
                                                                              : "DELETE",
                      .target = is_iam ? "/" : "/" + order.bucket(),
                      .headers = {},
@@ -76,6 +77,7 @@ http::request signed_request(const AccountOrder& order, const v1::AccessKeyRecor
                      .secure = true,  // it crosses no network
                      .id = outer.id,
                      .on_behalf_of = caller};
+  if (!order.setting().empty()) made.target += "?" + s3_client::url_encoded(order.setting()) + "=";
   std::vector<std::string> lines{
       "x-amz-content-sha256: " + crypto::hex(crypto::sha256::of(order.form())),
       "content-length: " + std::to_string(order.form().size())};

@@ -5,6 +5,7 @@
 #include "actors/partition/damage/module.hpp"
 #include "actors/partition/events/module.hpp"
 #include "actors/partition/files/module.hpp"
+#include "actors/partition/importing/module.hpp"
 #include "actors/partition/operators/module.hpp"
 #include "actors/partition/replication/module.hpp"
 #include "actors/partition/sealing/module.hpp"
@@ -24,7 +25,7 @@ inline std::vector<machine::module_spec> product_modules() {
       files::session_commands(),      files::loan_commands(),        classes::page_commands(),
       events::backlog_commands(),     replication::piece_commands(), replication::pair_commands(),
       tenants::usage_commands(),      damage::damage_commands(),     sizes::sums_commands(),
-      operators::operator_commands(),
+      operators::operator_commands(), importing::origin_commands(),
   };
 }
 

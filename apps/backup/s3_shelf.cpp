@@ -1,38 +1,15 @@
 #include "apps/backup/s3_shelf.hpp"
 
-#include "runtime/monotonic.hpp"
-#include "runtime/s3_client/client.hpp"
+#include "runtime/s3_client/blocking_channel.hpp"
 
 #include <fmt/format.h>
 
 #include <stdexcept>
-#include <thread>
 #include <utility>
 
 namespace dunlin::backup {
 
 namespace {
-
-using std::chrono::milliseconds;
-
-/// Waits on the calling thread, so the client's tasks never suspend.
-class blocking_channel final : public s3_client::channel {
-public:
-  explicit blocking_channel(const std::string& ca_file) : web_{{ca_file}} {}
-
-  coro::task<s3_client::web_answer> exchange(
-      std::shared_ptr<const s3_client::store_request> request, milliseconds timeout) override {
-    co_return web_.send(s3_client::call_for(*request, timeout));
-  }
-  coro::task<void> pause(milliseconds span) override {
-    std::this_thread::sleep_for(span);
-    co_return;
-  }
-  milliseconds now() override { return monotonic_now(); }
-
-private:
-  s3_client::web web_;
-};
 
 s3_client::client_options client_options_of(const s3_place& place) {
   using s3_client::bucket_url;
@@ -79,7 +56,7 @@ private:
     }
   }
 
-  blocking_channel channel_;
+  s3_client::blocking_channel channel_;
   s3_client::client store_;
 };
 

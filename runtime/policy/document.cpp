@@ -120,10 +120,16 @@ bool denies(const grounds& on, const question& asked) {
     return judge(all, asked) == verdict::denied;
   };
   return does(on.policies) || does(on.foreign) || does(on.denials) ||
-         (on.limits && does(*on.limits));
+         (on.limits && does(*on.limits)) ||
+         (on.key_policy && judge(*on.key_policy, asked) == verdict::denied);
+}
+
+static bool exceeds_key(const grounds& on, const question& asked) {
+  return on.key_policy && judge(*on.key_policy, asked) != verdict::allowed;
 }
 
 bool forbids(const grounds& on, const question& asked) {
+  if (exceeds_key(on, asked)) return true;
   if (asked.who().foreign && !on.root && judge(on.policies, asked) != verdict::allowed &&
       !planted<"bucket_allow_suffices">())
     return true;
@@ -131,6 +137,7 @@ bool forbids(const grounds& on, const question& asked) {
 }
 
 bool may(const grounds& on, const question& asked) {
+  if (exceeds_key(on, asked)) return false;
   if (asked.who().foreign &&
       !planted(on.root ? bug::root_crosses_accounts : bug::own_allow_suffices))
     return !forbids(on, asked) && judge(on.foreign, asked) != verdict::silent;

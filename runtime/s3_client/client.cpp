@@ -143,6 +143,14 @@ task<std::optional<std::string>> client::get(std::string key, std::string range)
   co_return bytes;
 }
 
+task<web_answer> client::read(reading wish) {
+  auto url = wish.key.empty() ? options_.url.bucket : url_of(wish.key);
+  if (!wish.query.empty()) url += "?" + wish.query;
+  operation what{{wish.is_head ? "HEAD" : "GET", std::move(url), {}, std::move(wish.range)}};
+  what.request.headers = std::move(wish.headers);
+  co_return co_await send(what);
+}
+
 task<void> client::put_tags(std::string key, tag_list tags) {
   pugi::xml_document document;
   auto all = document.append_child("Tagging").append_child("TagSet");

@@ -88,6 +88,13 @@ public:
   coro::task<void> put(std::string key, std::string body, header_lines headers = {});
   /// Returns nothing if the key is missing, and no bytes if the range "FIRST-LAST" lies beyond it.
   coro::task<std::optional<std::string>> get(std::string key, std::string range = {});
+  /// Makes a GET or HEAD, and returns the whole answer. An empty key means the bucket itself.
+  struct reading {
+    std::string key{}, query{}, range{};
+    header_lines headers{};
+    bool is_head = false;
+  };
+  coro::task<web_answer> read(reading wish);
   /// For these three, a missing key is no failure.
   coro::task<void> put_tags(std::string key, tag_list tags);
   coro::task<void> remove(std::string key);

@@ -68,6 +68,7 @@ void set_call(CURL* handle, const web_call& call) {
   set(handle, CURLOPT_PROTOCOLS_STR, "http,https");
   set(handle, CURLOPT_CUSTOMREQUEST, call.method.c_str());
   set(handle, CURLOPT_NOSIGNAL, 1L);
+  set(handle, CURLOPT_PATH_AS_IS, 1L);  // "a/../b" is a key of its own
   set(handle, CURLOPT_CONNECTTIMEOUT, connect_seconds_max);
   if (call.method == "HEAD") set(handle, CURLOPT_NOBODY, 1L);
   set(handle, CURLOPT_LOW_SPEED_LIMIT, call.may_be_silent ? 0L : 1L);
@@ -136,6 +137,10 @@ web_answer web::send(const web_call& call) {
   if (curl_header* etag = nullptr;
       curl_easy_header(own.get(), "ETag", 0, CURLH_HEADER, -1, &etag) == CURLHE_OK)
     answer.etag = etag->value;
+  if (call.method == "GET" || call.method == "HEAD")
+    for (curl_header* one = nullptr;
+         (one = curl_easy_nextheader(own.get(), CURLH_HEADER, -1, one)) != nullptr;)
+      answer.headers.emplace_back(one->name, one->value);
   const std::scoped_lock held{guard_};
   idle_.push_back(std::move(own));
   return answer;

@@ -37,6 +37,7 @@ struct web_answer {
   long status = 0;  ///< 0: none came, and the body says why
   std::string body;
   std::string etag{};
+  std::vector<std::pair<std::string, std::string>> headers{};  ///< only of a GET or HEAD
 };
 
 class web {

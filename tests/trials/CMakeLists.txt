@@ -13,4 +13,4 @@ dunlin_library(trials NODE COLD
     trial_checks.cpp rows/contents.cpp rows/identities.cpp rows/outbox.cpp rows/ticks.cpp growth_workload.cpp
   LINK dunlin::local_files dunlin::metadata_proxy dunlin::backup dunlin::relay dunlin::testkit)
 
-dunlin_library(local_files COLD SOURCES files/local_files.cpp LINK dunlin::usage_module dunlin::replication_module dunlin::event_module dunlin::class_module dunlin::file_module dunlin::nfs_client dunlin::nfs_core dunlin::piece_walk dunlin::storage)
+dunlin_library(local_files COLD SOURCES files/local_files.cpp LINK dunlin::usage_module dunlin::importing_module dunlin::replication_module dunlin::event_module dunlin::class_module dunlin::file_module dunlin::nfs_client dunlin::nfs_core dunlin::piece_walk dunlin::storage)

@@ -140,6 +140,7 @@ v1::ListedObject listed(const std::string& key, const v1::ObjectRecord& record) 
   item.set_tick(record.tick());
   item.set_storage_class(record.storage_class());
   item.set_version(record.version());
+  item.set_foreign_version(record.foreign_version());
   item.set_delete_marker(record.delete_marker());
   if (record.has_checksum()) {
     item.mutable_checksum()->set_algorithm(record.checksum().algorithm());
@@ -190,6 +191,7 @@ status::Status list_objects(const context& at, const v1::PartitionQuery& whole,
   list.run([&](const keys::tail& tail, std::string_view value) {
     const auto record = context::parse<v1::ObjectRecord>(value);
     auto& item = *reply.add_objects() = listed(tail.key, record);
+    if (query.versions() && record.version() == 0) item.set_place(place_of(record));
     if (query.with_tags()) *item.mutable_tags() = record.tags();
     reply.set_next_after(tail.key);
   });

@@ -50,6 +50,7 @@ events::Event notifier::describe(const events::Rule& rule, events::Kind kind, st
   event.set_size(version.size());
   event.set_etag(version.etag());
   if (is_versioned_) event.set_version(version.version());
+  if (is_versioned_) event.set_foreign_version(version.foreign_version());
   *event.mutable_cause() = at_.running->cause();
   event.set_request(at_.running->trace_id());
   return event;

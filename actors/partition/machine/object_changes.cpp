@@ -45,6 +45,7 @@ void change_record(const v1::ChangeObject& command, v1::ObjectRecord& record) {
   if (record.acl().owner().empty()) record.clear_acl();
   if (!command.storage_class().empty()) record.set_storage_class(command.storage_class());
   if (!command.has_metadata()) return;
+  record.clear_foreign_version();  // an import must not replace it any more
   *record.mutable_content_headers() = command.metadata().content_headers();
   *record.mutable_user_metadata() = command.metadata().user_metadata();
 }

@@ -55,6 +55,20 @@ v1::CommandReply add_anew(context& at, object_name name, const v1::ObjectRecord&
   return add_version(at, name, record, find_newest(at, name), rules_of(at, name.bucket_id));
 }
 
+/// Makes room for an imported null version. It changes nothing unless that can then be added.
+status::Status drop_replaced(context& at, object_name name, const v1::Revival::Version& wish) {
+  const auto& record = wish.record();
+  if (wish.anew() || record.version() != 0 || place_of(record) == 0) return status::INVALID;
+  const auto old = find_version(at, name, {});
+  if (!old || old->record.tick() != wish.replaces_tick() || old->record.foreign_version().empty())
+    return status::PRECONDITION_FAILED;
+  if (old->record.legal_hold() == v1::HOLD_ON || is_retained(at, old->record, false))
+    return status::LOCKED;
+  if (find_at(at, name, place_of(record))) return status::ALREADY_EXISTS;
+  drop_version(at, name, *old);
+  return status::OK;
+}
+
 v1::CommandReply revive(context& at, const v1::Revival::Version& wish) {
   const object_name name{wish.bucket_id(), wish.key()};
   auto record = wish.record();
@@ -70,6 +84,8 @@ v1::CommandReply revive(context& at, const v1::Revival::Version& wish) {
     return reply(status::ALREADY_EXISTS);
   if (awaits_replication(record) && !is_replicated(rules_of(at, name.bucket_id), name.key, record))
     record.clear_replication();
+  if (wish.replaces_tick() != 0)
+    if (const auto code = drop_replaced(at, name, wish); code != status::OK) return reply(code);
   auto answer = wish.anew() ? add_anew(at, name, record) : add_former_version(at, name, record);
   if (answer.status() == status::OK && !record.upload_id().empty())
     at.store.erase(table::uploads, keys::upload(name.bucket_id, name.key, record.upload_id()));

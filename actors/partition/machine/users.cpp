@@ -3,6 +3,7 @@
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/directory.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/key_limits.hpp"
 #include "messages/releases.hpp"
 #include "messages/sealing/release.hpp"
 #include "runtime/observe/planted.hpp"
@@ -14,6 +15,8 @@
 namespace dunlin::machine {
 
 static constexpr int keys_of_user_max = 8;
+/// Backups and other regions get all keys of a user in one record.
+static constexpr std::size_t limited_keys_max = 100, limited_keys_bytes_max = 48U << 10U;
 
 std::optional<v1::UserRecord> find_user_named(const context& at, std::string_view name) {
   return at.get<v1::UserRecord>(table::users, name);
@@ -109,13 +112,15 @@ static v1::CommandReply reply_of_key(const context& at, std::string_view access_
 }
 
 static void add_key(context& at, const std::string& user, const std::string& access_key,
-                    const std::string& secret, bool revoked) {
+                    const std::string& secret, bool revoked,
+                    const v1::KeyLimits* limits = nullptr) {
   complete_index(at);
   v1::AccessKeyRecord key;
   key.set_access_key(access_key);
   key.set_secret(secret);
   key.set_user(user);
   key.set_revoked(revoked);
+  if (limits) *key.mutable_limits() = *limits;
   key.set_created_ms(at.state.leader_time_ms());
   at.put(table::access_keys, key.access_key(), key);
   at.store.put(table::user_keys, keys::user_key(key.user(), key.access_key()), {});
@@ -205,6 +210,17 @@ v1::CommandReply apply(context& at, const v1::DeleteUser& command) {
   return reply(status::OK, at.next_tick());
 }
 
+static bool has_room_for(const context& at, const v1::CreateAccessKey& command) {
+  std::size_t alike = 0, bytes = command.ByteSizeLong();
+  for (const auto& key : keys_of(at, command.user())) {
+    if (key.has_limits() != command.has_limits()) continue;
+    ++alike;
+    bytes += key.ByteSizeLong();
+  }
+  if (!command.has_limits()) return alike < keys_of_user_max;
+  return alike < limited_keys_max && bytes <= limited_keys_bytes_max;
+}
+
 /// Sealing makes a secret longer than a name may be.
 static bool is_secret(const context& at, std::string_view text) {
   if (at.state.release() < sealing::release || text.size() <= name_bytes_max) return is_name(text);
@@ -218,9 +234,10 @@ v1::CommandReply apply(context& at, const v1::CreateAccessKey& command) {
   auto user = find_user_named(at, command.user());
   if (!user) return reply(status::NO_SUCH_KEY, at.state.tick());
   if (find_key(at, command.access_key())) return reply(status::ALREADY_EXISTS, at.state.tick());
-  if (keys_of(at, user->name()).size() >= keys_of_user_max)
-    return reply(at.at_limit(), at.state.tick());
-  add_key(at, user->name(), command.access_key(), command.secret(), false);
+  if (command.has_limits() && user->root()) return reply(status::INVALID);
+  if (!has_room_for(at, command)) return reply(at.at_limit(), at.state.tick());
+  add_key(at, user->name(), command.access_key(), command.secret(), command.has_limits(),
+          command.has_limits() ? &command.limits() : nullptr);
   store_user(at, *user);
   return reply_of_key(at, command.access_key());
 }
@@ -240,10 +257,13 @@ v1::CommandReply apply(context& at, const v1::SetAccessKey& command) {
   auto user = find_user_named(at, command.user());
   auto key = find_key_of(at, command.user(), command.access_key());
   if (!user || !key) return reply(status::NO_SUCH_KEY, at.state.tick());
-  if (key->revoked() == command.revoked()) return reply_of_key(at, key->access_key());
+  if (is_active(*key) != command.revoked()) return reply_of_key(at, key->access_key());
   if (command.revoked() && last_way_in(at, *user, *key))
     return reply(status::IN_USE, at.state.tick());
-  key->set_revoked(command.revoked());
+  if (key->has_limits())
+    key->mutable_limits()->set_active(!command.revoked());
+  else
+    key->set_revoked(command.revoked());
   at.put(table::access_keys, key->access_key(), *key);
   store_user(at, *user);
   return reply_of_key(at, key->access_key());

@@ -217,6 +217,7 @@ v1::CommandReply add_version(context& at, object_name name, v1::ObjectRecord rec
   record.set_tick(tick);
   record.set_version(enabled ? tick : 0);
   record.clear_place();
+  record.clear_foreign_version();
   record.set_null_place(enabled && newest ? null_place_of(newest->record) : 0);
   retain_by_default(at, rules.lock(), record);
   const auto is_due = at.running->cause().operation() != v1::Cause::LIFECYCLE &&

@@ -76,7 +76,7 @@ task<void> put_bucket_acl(context& c) {
 task<void> get_object_acl(context& c) {
   const auto found = co_await resolve_object(c, true);
   std::vector<http::header> headers;
-  add_version_id(headers, c, found.record->object().version());
+  add_version_id(headers, c, found.record->object());
   auto document = acl_document(effective_acl(c, found.record->object().acl()));
   co_await answer_xml(c, std::move(document), std::move(headers));
 }
@@ -91,7 +91,7 @@ task<void> put_object_acl(context& c) {
   if (is_private(acl, c.bucket.owner())) acl.Clear();
   if (acl.owner().empty() && !object.has_acl()) {
     std::vector<http::header> headers;
-    add_version_id(headers, c, object.version());
+    add_version_id(headers, c, object);
     co_await answer(c, 200, std::move(headers), std::string());
     co_return;
   }

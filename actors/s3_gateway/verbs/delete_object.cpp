@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/acl/rights.hpp"
 #include "actors/s3_gateway/conditions.hpp"
+#include "actors/s3_gateway/foreign_versions.hpp"
 #include "actors/s3_gateway/removal.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/version_id.hpp"
@@ -29,7 +30,8 @@ task<std::optional<std::vector<v1::Removal>>> remove_one(context& c, removal_wis
 task<void> delete_object(context& c) {
   removal_wish wish;
   wish.set_key(c.where.key);
-  if (const auto version = version_named(c.where)) *wish.mutable_version() = *version;
+  const auto version = co_await requested_version(c);
+  if (version) *wish.mutable_version() = *version;
   if (auto wanted = write_precondition(c.request()); !empty(wanted))
     *wish.mutable_precondition() = std::move(wanted);
   auto all = co_await remove_one(c, wish);
@@ -45,8 +47,8 @@ task<void> delete_object(context& c) {
   std::vector<http::header> headers;
   if (done.marker()) headers.push_back({"x-amz-delete-marker", "true"});
   if (wish.has_version() || done.marker())
-    headers.push_back({"x-amz-version-id",
-                       show_version(wish.has_version() ? wish.version().id() : done.version())});
+    headers.push_back({"x-amz-version-id", version ? std::string(c.where.value("versionId"))
+                                                   : show_version(done.version())});
   co_await answer(c, 204, std::move(headers), std::string());
 }
 

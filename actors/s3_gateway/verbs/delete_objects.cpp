@@ -2,6 +2,7 @@
 #include "actors/s3_gateway/conditions.hpp"
 #include "actors/s3_gateway/digests.hpp"
 #include "actors/s3_gateway/documents.hpp"
+#include "actors/s3_gateway/foreign_versions.hpp"
 #include "actors/s3_gateway/removal.hpp"
 #include "actors/s3_gateway/verbs.hpp"
 #include "actors/s3_gateway/version_id.hpp"
@@ -36,7 +37,6 @@ entry read_entry(const xml_element& object) {
   const auto version = trimmed(object.text_of("VersionId"));
   if (version.empty()) return out;
   out.version_text = version;
-  if (const auto id = parse_version(version)) *out.wish.mutable_version() = *id;
   return out;
 }
 
@@ -89,9 +89,12 @@ task<void> judge_entries(context& c, std::vector<entry>& all) {
     auto& one = all[i];
     one.refused.reset();
     one.wish.set_bypass_governance(one.version_text && bypasses[i]);
-    if (!deletes[i] || !compares[i])
-      one.refused = error("AccessDenied");
-    else if (one.version_text && !one.wish.has_version())
+    if (!deletes[i] || !compares[i]) one.refused = error("AccessDenied");
+    if (one.refused || !one.version_text) continue;
+    const auto id = co_await resolve_version(c, one.wish.key(), *one.version_text);
+    if (id)
+      *one.wish.mutable_version() = *id;
+    else
       one.refused = error("NoSuchVersion");
   }
 }

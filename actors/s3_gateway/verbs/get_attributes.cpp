@@ -85,7 +85,7 @@ task<void> get_attributes(context& c) {
   xml.close();
   std::vector<http::header> headers;
   headers.push_back({"Last-Modified", http_time(object.modified_ms())});
-  add_version_id(headers, c, object.version());
+  add_version_id(headers, c, object);
   auto document = xml.take();
   co_await answer_xml(c, std::move(document), std::move(headers));
 }

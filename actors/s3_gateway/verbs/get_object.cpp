@@ -111,7 +111,7 @@ task<void> send_object(context& c, const v1::ObjectRecord& record, int whole_sta
   // Every object can be read at once, which S3's clients know as the state of a restored one.
   if (classes::is_archive_tier(record.storage_class()))
     headers.push_back({"x-amz-restore", R"(ongoing-request="false")"});
-  add_version_id(headers, c, record.version());
+  add_version_id(headers, c, record);
   add_encryption(headers, c, record.encryption());
   add_replication_status(headers, record);
   if (!c.where.find("versionId")) add_expiry(headers, c, record);

@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/acl/requests.hpp"
 #include "actors/s3_gateway/checksum.hpp"
 #include "actors/s3_gateway/files/file_bucket.hpp"
+#include "actors/s3_gateway/foreign_versions.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
@@ -37,10 +38,8 @@ wish read_wish(const target& where) {
   if (where.find("versions")) {
     out.kind = listing::versions;
     out.after = position_of(where, "key-marker");
-    if (where.value("version-id-marker").empty()) return out;
-    if (out.after.empty())
+    if (!where.value("version-id-marker").empty() && out.after.empty())
       throw error("InvalidArgument", "A version-id-marker needs a key-marker.");
-    out.after_version = version_named(where, "version-id-marker");
     return out;
   }
   if (out.kind == listing::v1) {
@@ -53,16 +52,18 @@ wish read_wish(const target& where) {
   return out;
 }
 
-void write_object(xml_writer& xml, const v1::ListedObject& object, const std::string& owner,
-                  const wish& w) {
+void write_object(xml_writer& xml, const context& c, const v1::ListedObject& object,
+                  const std::string& owner, const wish& w) {
   const bool versions = w.kind == listing::versions;
   xml.open(object.delete_marker() ? "DeleteMarker" : versions ? "Version" : "Contents");
   xml.text("Key", shown(object.key(), w.url));
   if (versions) {
-    xml.text("VersionId", show_version(object.version()));
+    xml.text("VersionId", shown_version(c, object));
     xml.boolean("IsLatest", !object.noncurrent());
   }
-  xml.text("LastModified", iso_time(object.modified_ms()));
+  // Tools remember the time that the other store has listed.
+  const auto time = object.foreign_version().empty() ? iso_time : exact_iso_time;
+  xml.text("LastModified", time(object.modified_ms()));
   if (!object.delete_marker()) {
     xml.text("ETag", "\"" + object.etag() + "\"");
     write_checksum_kind(xml, object.checksum());
@@ -73,8 +74,8 @@ void write_object(xml_writer& xml, const v1::ListedObject& object, const std::st
   xml.close();
 }
 
-void write_position(xml_writer& xml, const wish& w, const target& where,
-                    const v1::QueryReply& reply) {
+void write_position(xml_writer& xml, const wish& w, const context& c, const v1::QueryReply& reply) {
+  const auto& where = c.where;
   if (w.kind == listing::versions) {
     xml.text("KeyMarker", shown(w.after, w.url));
     xml.text("VersionIdMarker", where.value("version-id-marker"));
@@ -82,7 +83,7 @@ void write_position(xml_writer& xml, const wish& w, const target& where,
     xml.text("NextKeyMarker", shown(reply.next_after(), w.url));
     // Behind a common prefix there is no version to go on from.
     if (!reply.objects().empty() && reply.objects().rbegin()->key() == reply.next_after())
-      xml.text("NextVersionIdMarker", show_version(reply.objects().rbegin()->version()));
+      xml.text("NextVersionIdMarker", shown_version(c, *reply.objects().rbegin()));
     return;
   }
   if (w.kind == listing::v1) {
@@ -108,10 +109,10 @@ std::string document_of(const context& c, const wish& w, const v1::QueryReply& r
   xml.number("MaxKeys", w.items_max);
   if (w.url) xml.text("EncodingType", "url");
   xml.boolean("IsTruncated", reply.truncated());
-  write_position(xml, w, c.where, reply);
+  write_position(xml, w, c, reply);
   const bool has_acls = acls_of(c.bucket).has_value();
   for (const auto& object : reply.objects())
-    write_object(xml, object,
+    write_object(xml, c, object,
                  has_acls && !object.acl_owner().empty() ? object.acl_owner() : c.bucket.owner(),
                  w);
   write_prefixes(xml, reply.common_prefixes(), w.url);
@@ -153,7 +154,12 @@ task<v1::QueryReply> full_page(context& c, const wish& w) {
 }  // namespace
 
 task<void> list_objects(context& c) {
-  const auto w = read_wish(c.where);
+  auto w = read_wish(c.where);
+  if (const std::string marker(c.where.value("version-id-marker"));
+      w.kind == listing::versions && !marker.empty()) {
+    w.after_version = co_await resolve_version(c, w.after, marker);
+    if (!w.after_version) w.after_version = version_named(c.where, "version-id-marker");
+  }
   v1::QueryReply reply;
   // S3 answers max-keys=0 with an empty, complete list.
   if (w.items_max > 0) reply = co_await full_page(c, w);

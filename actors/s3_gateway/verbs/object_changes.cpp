@@ -1,13 +1,14 @@
 /// What a version has beside its bytes, and may get later: tags, retention, legal hold.
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/documents.hpp"
+#include "actors/s3_gateway/foreign_versions.hpp"
 #include "actors/s3_gateway/object_lock.hpp"
 #include "actors/s3_gateway/object_read.hpp"
 #include "actors/s3_gateway/object_write.hpp"
 #include "actors/s3_gateway/tags.hpp"
 #include "actors/s3_gateway/times.hpp"
 #include "actors/s3_gateway/verbs.hpp"
-#include "actors/s3_gateway/version_id.hpp"
+#include "messages/bucket_settings.hpp"
 
 #include <utility>
 
@@ -26,7 +27,7 @@ task<void> expect_right_with(context& c, further_facts facts) {
 task<void> answer_detail(context& c, const v1::ObjectRecord& of, xml_writer& xml) {
   xml.close();
   std::vector<http::header> headers;
-  add_version_id(headers, c, of.version());
+  add_version_id(headers, c, of);
   return answer_xml(c, xml.take(), std::move(headers));
 }
 
@@ -42,7 +43,8 @@ task<failure> no_lock(context& c) {
 task<void> change_version(context& c, v1::ChangeObject change, int status) {
   change.set_bucket_id(c.bucket.id());
   change.set_key(c.where.key);
-  if (const auto version = version_named(c.where)) *change.mutable_version() = *version;
+  const auto version = co_await requested_version(c);
+  if (version) *change.mutable_version() = *version;
   if (c.judged) {
     const auto judged = co_await resolve_object(c, true);
     change.mutable_precondition()->set_if_tick(judged.tick);
@@ -54,7 +56,9 @@ task<void> change_version(context& c, v1::ChangeObject change, int status) {
     throw error("ServiceUnavailable", "The object was changed meanwhile. Try again.");
   expect_ok(reply.status());
   std::vector<http::header> headers;
-  add_version_id(headers, c, reply.version());
+  auto shown = co_await look_up_shown_version(c, reply.version());
+  if (reply.version() != 0 || find_setting(c.bucket, v1::BucketSetting::VERSIONS))
+    headers.push_back({"x-amz-version-id", std::move(shown)});
   co_await answer(c, status, std::move(headers), std::string());
 }
 
