@@ -63,6 +63,7 @@ struct judgement {
 task<judgement> judge_each(context& c, const std::vector<permission>& wanted, bool own, bool sure) {
   auto on = co_await gather(c, sure);
   if (own) on.grounds.owner = true;
+  c.has_key_denials = policy::may_deny_keys(on.grounds);
   if (needs_tags(c, on, wanted)) co_await pin_object(c);
   judgement out;
   out.sure = on.sure;
@@ -182,6 +183,16 @@ task<std::vector<bool>> may_each(context& c, std::vector<permission> wanted, boo
 task<void> expect_rights(context& c, std::vector<permission> wanted, bool own) {
   const auto said = co_await judge_surely(c, wanted, own);
   expect_all(c, wanted, said);
+}
+
+task<void> expect_not_denied(context& c, permission wanted) {
+  for (auto sure = false;; sure = true) {
+    const auto on = co_await gather(c, sure);
+    const policy::question asked{asker_of(c, c.bucket.policy_tick()), wanted.action,
+                                 wanted.resource, facts_of(c, wanted.facts)};
+    if (!policy::denies(on.grounds, asked)) co_return;
+    if (sure || on.sure) throw denied(c, wanted);
+  }
 }
 
 task<bool> may_as_known(context& c, permission wanted) {

@@ -35,6 +35,9 @@ task<void> authorize(context& c);
 task<void> expect_rights(context& c, std::vector<permission> wanted, bool own = false);
 task<std::vector<bool>> may_each(context& c, std::vector<permission> wanted, bool own = false);
 
+/// Throws AccessDenied only if a Deny statement applies.
+task<void> expect_not_denied(context& c, permission wanted);
+
 /// By what caches say: for what an answer shows besides, where a no refuses nothing.
 task<bool> may_as_known(context& c, permission wanted);
 

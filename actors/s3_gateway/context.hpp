@@ -43,6 +43,7 @@ struct context {
   /// The object whose tags or ACL have decided: no other may be served or changed.
   std::optional<cache_answer> judged{};
   bool replaces_only_judged = false;  ///< an ACL allows this write, but not over another's object
+  bool has_key_denials = false;       ///< one of the caller's policies may deny a KMS key
   std::vector<http::header> cors{};   ///< for whatever is answered
   shared_world regions{};             ///< null: the cluster stands alone
   std::optional<bool> home_heard{};   ///< since the request came; none: it was not asked

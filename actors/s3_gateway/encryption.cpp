@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/encryption.hpp"
 
+#include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/header_guard.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/dunlin/v1/settings.pb.h"
@@ -107,10 +108,16 @@ void expect_sealing_key(const context& c, const kms::wish& wanted) {
                 "the cluster's file sealing-keys.");
 }
 
-void begin_to_use(context& c, const kms::key_name& key) {
+/// The right to the object includes that to its key, unless a policy denies the action.
+task<void> begin_to_use(context& c, std::string_view action, kms::key_name key) {
+  const auto& region = c.world.options().region;
   std::erase_if(c.audit_details, [](const auto& one) { return one.first == "kms_key"; });
-  c.audit_details.emplace_back("kms_key", kms::arn_of(key, c.world.options().region));
+  c.audit_details.emplace_back("kms_key", kms::arn_of(key, region));
   if (c.anonymous()) throw error("InvalidArgument", "SSE-KMS needs a signed request.");
+  if (!c.has_key_denials) co_return;
+  permission wanted{action, kms::arn_of(key, region)};
+  wanted.facts.push_back({"kms:viaservice", "s3." + region + ".amazonaws.com"});
+  co_await expect_not_denied(c, wanted);
 }
 
 std::string kms_arn_of(const context& c, const v1::Encryption& stored) {
@@ -133,7 +140,7 @@ task<data_key> new_data_key(context& c) {
   const auto wrapping = customer_key(c.request());
   try {
     if (auto wanted = wish_in(c, !wrapping.empty())) {
-      if (wanted->key) begin_to_use(c, *wanted->key);
+      if (wanted->key) co_await begin_to_use(c, "kms:GenerateDataKey", *wanted->key);
       expect_sealing_key(c, *wanted);
       auto making = kms::new_data_key(c.world, std::move(*wanted));
       auto made = co_await making;
@@ -163,7 +170,10 @@ task<data_key> open_data_key(context& c, const v1::Encryption& stored, std::stri
     if (!secret) throw error(wrong_key, "This is encrypted with another key than you sent.");
     co_return data_key{std::move(*secret), stored};
   }
-  if (stored.has_kms()) begin_to_use(c, {stored.kms().account(), stored.kms().key()});
+  if (stored.has_kms()) {
+    auto judging = begin_to_use(c, "kms:Decrypt", {stored.kms().account(), stored.kms().key()});
+    co_await judging;
+  }
   try {
     auto secret = co_await kms::open_data_key(c.world, stored);
     co_return data_key{std::move(secret), stored};

@@ -128,6 +128,21 @@ static bool exceeds_key(const grounds& on, const question& asked) {
   return on.key_policy && judge(*on.key_policy, asked) != verdict::allowed;
 }
 
+bool may_deny_keys(const grounds& on) {
+  const auto covers = [](const statement& one, std::string_view action) {
+    return one.other_actions !=
+           std::ranges::any_of(one.actions, [&](const auto& some) { return some.matches(action); });
+  };
+  const auto does = [&](const std::vector<document_ptr>& all) {
+    for (const auto& each : all)
+      for (const auto& one : each->statements)
+        if (!one.allows && (covers(one, "kms:decrypt") || covers(one, "kms:generatedatakey")))
+          return true;
+    return false;
+  };
+  return does(on.policies) || does(on.denials) || (on.limits && does(*on.limits));
+}
+
 bool forbids(const grounds& on, const question& asked) {
   if (exceeds_key(on, asked)) return true;
   if (asked.who().foreign && !on.root && judge(on.policies, asked) != verdict::allowed &&

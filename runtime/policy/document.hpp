@@ -114,6 +114,9 @@ struct grounds {
 /// Whether a Deny statement applies.
 bool denies(const grounds& on, const question& asked);
 
+/// Whether any Deny statement covers the use of KMS keys, whatever its resources and conditions.
+bool may_deny_keys(const grounds& on);
+
 /// Whether a denial or a session's limits rule it out, whatever an ACL may grant. For a foreign
 /// caller, so does the lack of an Allow in its own account.
 bool forbids(const grounds& on, const question& asked);

@@ -61,7 +61,7 @@ class Cases:
     def prepare(self, name, cluster=None):
         cluster = cluster or self.cluster
         self.assertIn(arn(name), self.does("kms", "create", cluster.file, name))
-        s3 = cluster.s3("n1")
+        s3 = self.enterContext(contextlib.closing(cluster.s3("n1")))
         s3.create_bucket(Bucket=name)
         rule = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": f"alias/{name}"}, "BucketKeyEnabled": True}
         s3.put_bucket_encryption(Bucket=name, ServerSideEncryptionConfiguration={"Rules": [rule]})

@@ -227,6 +227,29 @@ TEST(KmsRequests, APolicySeesTheArnHoweverTheKeyIsNamed) {
   EXPECT_EQ(put({}), "AccessDenied");
 }
 
+TEST(KmsRequests, ADenialOfAKeyHoldsForReadsWritesAndCopies) {
+  key_world world("");
+  const auto own = world.add_customer("default");
+  const auto bucket = "/" + own.bucket;
+  world.put(bucket + "/a", under("k"));
+  world.put(bucket + "/b", under("default"));
+  world.must_iam(
+      own.root, "PutUserPolicy",
+      {{"UserName", "alice"},
+       {"PolicyName", "keys"},
+       {"PolicyDocument", R"({"Statement":[{"Effect":"Allow","Action":"s3:*","Resource":"*"},
+                      {"Effect":"Deny","Action":"kms:*","Resource":"arn:aws:kms:*:*:key/k"}]})"}});
+  world.time().run_for(5s);
+  const auto tries = [&](const char* method, const char* key, const header_list& headers) {
+    return code_of(world.as(own.alice, first_site, method, bucket + key, "", headers));
+  };
+  EXPECT_EQ(tries("GET", "/a", {}), "AccessDenied");
+  EXPECT_EQ(tries("PUT", "/c", under("alias/k")), "AccessDenied");
+  EXPECT_EQ(tries("PUT", "/c", {{"x-amz-copy-source", bucket + "/a"}}), "AccessDenied");
+  EXPECT_EQ(tries("GET", "/b", {}), "OK");
+  EXPECT_EQ(tries("PUT", "/c", under("default")), "OK");
+}
+
 TEST(KmsRequests, ACopyOntoItselfTakesTheNewKey) {
   key_world world("");
   world.must(first_site, "PUT", "/flat");

@@ -4,6 +4,7 @@
 #include "actors/partition/machine/pending_rows.hpp"
 #include "apps/testkit/faults/chaos.hpp"
 #include "tests/trials/findings.hpp"
+#include "tests/trials/kms_workload.hpp"
 #include "tests/trials/regions/proxy_reader.hpp"
 #include "tests/trials/regions/site_clients.hpp"
 #include "tests/trials/regions/two_way_workload.hpp"
@@ -58,6 +59,8 @@ private:
   void prepare() {
     world_.must(first_site, "PUT", "/plain");
     if (one_in(2)) world_.encrypt_by_default(first_site, "plain");
+    if (world_.seed() % 3 == 0)
+      world_.must(first_site, "PUT", "/plain?encryption=", kms_rule("", true));
     world_.make_versioned(first_site, "kept");
     world_.make_versioned(second_site, "mirror");
     create_file_bucket(world_, "tree");
