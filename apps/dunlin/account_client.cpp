@@ -114,6 +114,20 @@ void account_client::delete_bucket(const std::string& name) const {
   }
 }
 
+void account_client::put_bucket(const std::string& name, const std::string& setting,
+                                const std::string& document) const {
+  auto order = order_on_bucket(AccountOrder::PUT_BUCKET, name);
+  order.set_setting(setting);
+  order.set_form(document);
+  expect_success(send(std::move(order)));
+}
+
+void account_client::delete_setting(const std::string& bucket, const std::string& setting) const {
+  auto order = order_on_bucket(AccountOrder::DELETE_BUCKET, bucket);
+  order.set_setting(setting);
+  expect_success(send(std::move(order)));
+}
+
 CLI::App& add_account_command(CLI::App& parent, action& chosen, const std::string& name,
                               const std::string& about, account_action run) {
   auto& command = *parent.add_subcommand(name, about);

@@ -26,6 +26,10 @@ public:
                               const std::string& element = "member") const;
   bool has_bucket(const std::string& name) const;
   void delete_bucket(const std::string& name) const;
+  /// `setting` is a subresource of S3, such as "cors". Without one, this creates the bucket.
+  void put_bucket(const std::string& name, const std::string& setting,
+                  const std::string& document) const;
+  void delete_setting(const std::string& bucket, const std::string& setting) const;
 
 private:
   tenants::AccountReport send(tenants::AccountOrder order) const;

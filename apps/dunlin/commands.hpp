@@ -54,6 +54,7 @@ using node_runner = std::function<int(const topology::cluster&, const node_id&)>
   ROW("Operate", add_partition)                                          \
   ROW("Operate", add_backup)                                             \
   ROW("Operate", add_restore)                                            \
+  ROW("Operate", add_import)                                             \
   ROW("Operate", add_restart)                                            \
   ROW("Operate", add_upgrade)                                            \
   ROW("Operate", add_renew)                                              \

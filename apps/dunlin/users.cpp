@@ -1,5 +1,11 @@
 // dunlin user and dunlin key (docs/command-line.md).
+#include "actors/s3_gateway/target.hpp"
+#include "actors/s3_gateway/times.hpp"
 #include "apps/dunlin/account_client.hpp"
+#include "runtime/crypto/random.hpp"
+#include "runtime/policy/iso_time.hpp"
+#include "runtime/text.hpp"
+#include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -8,7 +14,7 @@ namespace dunlin::commands {
 namespace {
 
 struct user_words {
-  std::string user, key;
+  std::string user, key, policy_file, expires;
 
   xml_fields named() const { return {{"UserName", user}}; }
 };
@@ -54,8 +60,25 @@ account_output delete_user(const user_words& words, const account_client& accoun
   return {fmt::format("deleted the user {}\n", words.user), {{"deleted", words.user}}};
 }
 
+/// Returns nothing unless the text is a time or a duration from now.
+std::optional<std::int64_t> expiry_in(const std::string& text) {
+  if (const auto time = policy::parse_iso_time(text)) return time;
+  const auto span = topology::parse_duration(text);
+  return span ? std::optional{crypto::system_wall_clock{}.now_ms() + span->count()} : std::nullopt;
+}
+
 account_output create_key(const user_words& words, const account_client& account) {
-  const auto made = account.iam("CreateAccessKey", words.named(), "AccessKey").at(0);
+  constexpr std::size_t policy_file_bytes_max = 32U << 10U;
+  auto wish = words.named();
+  if (!words.expires.empty())
+    wish["Expiration"] = s3::exact_iso_time(expiry_in(words.expires).value_or(0));
+  if (!words.policy_file.empty()) {
+    const auto document = plain_text::read_file(words.policy_file, policy_file_bytes_max);
+    if (!document) throw std::runtime_error("cannot read a policy from " + words.policy_file);
+    wish["PolicyDocument"] = *document;
+  }
+  const auto* creation = wish.size() > 1 ? "CreateLimitedAccessKey" : "CreateAccessKey";
+  const auto made = account.iam(creation, wish, "AccessKey").at(0);
   const auto &id = made.at("AccessKeyId"), &secret = made.at("SecretAccessKey");
   return {fmt::format("# The secret is shown only now.\nAWS_ACCESS_KEY_ID={}\n"
                       "AWS_SECRET_ACCESS_KEY={}\n",
@@ -69,11 +92,22 @@ account_output list_access_keys(const user_words& words, const account_client& a
   for (const auto& one : account.iam("ListAccessKeys", words.named())) {
     const auto is_active = one.at("Status") == "Active";
     const auto& created = one.at("CreateDate");
-    text += fmt::format("{}  {:<8}  created {}\n", one.at("AccessKeyId"),
+    text += fmt::format("{}  {:<8}  created {}", one.at("AccessKeyId"),
                         is_active ? "active" : "inactive",
                         created.starts_with("1970") ? "with the cluster" : created);
-    all.push_back(boost::json::object{
-        {"access_key", one.at("AccessKeyId")}, {"active", is_active}, {"created", created}});
+    boost::json::object key{
+        {"access_key", one.at("AccessKeyId")}, {"active", is_active}, {"created", created}};
+    if (one.contains("Limited")) key["limited"] = true;
+    if (one.contains("Expiration")) {
+      key["expires"] = one.at("Expiration");
+      text += ", valid until " + one.at("Expiration");
+    }
+    if (one.contains("PolicyDocument")) {
+      key["policy"] = s3::form_decoded(one.at("PolicyDocument"));
+      text += ", with a policy of its own";
+    }
+    text += "\n";
+    all.push_back(std::move(key));
   }
   return {all.empty() ? words.user + " has no keys\n" : text, {{"keys", all}}};
 }
@@ -90,6 +124,18 @@ void add_user_command(CLI::App& parent, action& chosen, const char* name, const 
                                       [=](const auto& account) { return run(*words, account); });
   if (run != list_users) command.add_option("USER", words->user, "the user's name")->required();
   if (run == delete_key) command.add_option("KEY", words->key, "the access key id")->required();
+  if (run != create_key) return;
+  // An unset shell variable must not give a key without limits.
+  command
+      .add_option("--policy-file", words->policy_file,
+                  "a policy in JSON; the key may do only what it and the user's policies allow")
+      ->check([](const std::string& word) { return word.empty() ? "the name is empty" : ""; });
+  command
+      .add_option("--expires", words->expires,
+                  "when the key stops working: a duration such as 90d, or a date or time in UTC")
+      ->check([](const std::string& word) {
+        return expiry_in(word) ? "" : "write 90d, 2030-01-31 or 2030-01-31T12:00:00Z";
+      });
 }
 
 }  // namespace

@@ -1,0 +1,243 @@
+#include "apps/importing/import.hpp"
+
+#include "actors/s3_gateway/target.hpp"
+#include "apps/cluster_view/room_view.hpp"
+#include "apps/importing/bucket_settings.hpp"
+#include "apps/importing/identities.hpp"
+#include "messages/account.hpp"
+#include "messages/bucket_settings.hpp"
+#include "messages/importing/protocol.hpp"
+
+#include <fmt/format.h>
+
+namespace dunlin::importing {
+
+namespace {
+
+using commands::amount;
+
+struct bucket_job {
+  std::unique_ptr<source_bucket> from;
+  std::vector<bucket_setting> settings{};
+  bool has_ended = false;  ///< an earlier run has finished its import
+  bool has_failed = false;
+
+  const std::string& name() const { return from->name(); }
+};
+
+class importer {
+public:
+  importer(const import_wish& wish, const source_store& from, destination& cluster, account& in,
+           report& to)
+      : wish_{wish}, from_{from}, cluster_{cluster}, in_{in}, to_{to} {}
+
+  void run() {
+    policy_review review(to_, is(pass_kind::plan), wish_.replaced_policies);
+    if (wish_.identities) users_ = plan_identities(*wish_.identities, wish_.root_user, review, to_);
+    const auto names = bucket_names();
+    for (const auto& name : names)
+      or_leave_out(name, [&] { jobs_.push_back(examine(name, review)); });
+    if (is(pass_kind::plan)) {
+      import_identities();
+      each_bucket([&](bucket_job& job) { show_plan(job); });
+    }
+    review.expect_safe();
+    if (is(pass_kind::plan)) return;
+    if (!is(pass_kind::compare_all)) {
+      import_identities();
+      each_bucket([&](bucket_job& job) { copy(job); });
+    }
+    if (is(pass_kind::copy)) return;
+    each_bucket([&](bucket_job& job) { compare(job); });
+    if (wish_.buckets.empty()) report_deleted_buckets(names);
+  }
+
+private:
+  bool is(pass_kind kind) const { return wish_.pass.kind == kind; }
+
+  template <class Step>
+  bool or_leave_out(const std::string& bucket, Step step) {
+    try {
+      cluster_.in.heed();
+      step();
+      return true;
+    } catch (const obstacle& met) {
+      to_.leave_out(fmt::format("bucket {:?}: {}", bucket, met.what()));
+      return false;
+    }
+  }
+
+  template <class Step>
+  void each_bucket(Step step) {
+    for (auto& job : jobs_)
+      if (!job.has_failed) job.has_failed = !or_leave_out(job.name(), [&] { step(job); });
+  }
+
+  std::set<std::string> bucket_names() const {
+    const auto listed = wish_.buckets.empty() ? from_.list_buckets() : wish_.buckets;
+    if (!listed)
+      throw std::runtime_error{"the source's keys may not list buckets; name them with --bucket"};
+    return {listed->begin(), listed->end()};
+  }
+
+  bool has_user(const std::string& stored_name) {
+    if (accounts::of(stored_name) == wish_.account &&
+        users_.users.contains(std::string(accounts::local_name(stored_name))))
+      return true;
+    v1::PartitionQuery query;
+    query.mutable_get_user()->set_name(stored_name);
+    return cluster_.ask(backup::to_partition(0), query).has_user();
+  }
+
+  void expect_usable(const v1::BucketRecord& bucket) const {
+    if (bucket.state() != v1::BucketRecord::ACTIVE)
+      throw obstacle{"its name is in use in another region, or the bucket is being deleted"};
+    if (accounts::of(bucket.owner()) != wish_.account)
+      throw obstacle{"its name belongs to another account here"};
+    if (find_setting(bucket, v1::BucketSetting::FILES)) throw obstacle{"it is a file bucket here"};
+    const auto source = origin_setting.of(bucket).value_or(Origin()).source();
+    if (!source.empty() && source != from_.url && !wish_.again && !is(pass_kind::compare_all))
+      throw obstacle{
+          fmt::format("it was imported from {}; if that is the same store, give --again", source)};
+  }
+
+  bucket_job examine(const std::string& name, policy_review& review) {
+    if (!s3::valid_bucket_name(name)) throw obstacle{"S3 does not allow its name"};
+    bucket_job job{std::make_unique<source_bucket>(from_, name)};
+    if (const auto held = cluster_.find_bucket(name)) {
+      expect_usable(*held);
+      job.has_ended = !wish_.again && origin_setting.of(*held).value_or(Origin()).finished();
+    }
+    settings_wish wanted{
+        .without = wish_.without,
+        .policies = {.account = wish_.account,
+                     .has_user = [this](const std::string& user) { return has_user(user); }},
+        .region = wish_.region,
+        .shows_changes = is(pass_kind::plan)};
+    if (wish_.quotas) wanted.quota = wish_.quotas->contains(name) ? wish_.quotas->at(name) : 0;
+    job.settings = read_settings(*job.from, wanted, review, to_);
+    return job;
+  }
+
+  void import_identities() {
+    if (!wish_.identities) return;
+    const auto is_ended = [](const bucket_job& job) { return job.has_ended; };
+    // The operator may have taken rights away since the move.
+    if (!jobs_.empty() && std::ranges::all_of(jobs_, is_ended)) return;
+    const auto host = from_.url.substr(from_.url.find("//") + 2);
+    apply_identities(users_, in_,
+                     {"/imported/" + host + "/", is(pass_kind::plan), is(pass_kind::last)}, to_);
+    std::size_t keys = 0;
+    for (const auto& [name, user] : users_.users)
+      keys += user.keys.size();
+    to_.say(fmt::format("identities: {} users with {} access keys, {} groups, {} policies",
+                        users_.users.size(), keys, users_.groups.size(), users_.policies.size()));
+  }
+
+  v1::BucketRecord record_of(const bucket_job& job) {
+    return cluster_.find_bucket(job.name()).value_or(v1::BucketRecord());
+  }
+
+  pass_totals pass(bucket_job& job, pass_kind kind) {
+    auto options = wish_.pass;
+    options.kind = kind;
+    options.has_locks = std::ranges::any_of(job.settings, [](const bucket_setting& one) {
+      return one.name == "object-lock" && !one.document.empty();
+    });
+    return run_pass(*job.from, cluster_, record_of(job), options, to_);
+  }
+
+  static std::string contents(const bucket_job& job, const pass_totals& all) {
+    return fmt::format("bucket {}: {} keys, {} versions, {} delete markers, {}", job.name(),
+                       all.keys, all.versions, all.markers, amount(all.bytes));
+  }
+
+  void mention_open_uploads(bucket_job& job) {
+    if (job.from->setting("uploads").value_or("").find("<Upload>") != std::string::npos)
+      to_.say(fmt::format("bucket {}: unfinished multipart uploads are not copied", job.name()));
+  }
+
+  void show_plan(bucket_job& job) {
+    const auto all = pass(job, pass_kind::plan);
+    to_.say(fmt::format("{}; to copy: {} versions and markers, {}", contents(job, all), all.copied,
+                        amount(all.copied_bytes)));
+    for (const auto is_late : {false, true}) {
+      std::vector<std::string> names;
+      for (const auto& one : job.settings)
+        if (one.is_late == is_late && !one.document.empty()) names.push_back(one.name);
+      if (!names.empty())
+        to_.say(fmt::format("  settings{}: {}", is_late ? " after the last pass" : "",
+                            fmt::join(names, ", ")));
+    }
+    mention_open_uploads(job);
+  }
+
+  void copy(bucket_job& job) {
+    if (job.has_ended && is(pass_kind::last)) return;
+    if (job.has_ended)
+      throw obstacle{"its import has ended; --again would undo what clients have deleted since"};
+    if (!cluster_.find_bucket(job.name())) in_.put(job.name(), "", "");
+    const auto bucket = record_of(job);
+    expect_usable(bucket);
+    mark_bucket(cluster_, bucket, from_.url, false);
+    apply_settings(job.settings, false, job.name(), cluster_, in_, to_);
+    const auto problems = to_.left_out();
+    const auto all = pass(job, wish_.pass.kind);
+    auto line = fmt::format("bucket {}: copied {} versions and markers, {}", job.name(), all.copied,
+                            amount(all.copied_bytes));
+    if (is(pass_kind::last))
+      line += fmt::format("; updated {}, deleted {}", all.updated, all.deleted);
+    if (all.vanished > 0)
+      line += fmt::format("; the source has changed {} meanwhile", all.vanished);
+    to_.say(line);
+    if (to_.left_out() == problems) complete_.insert(job.name());
+  }
+
+  void compare(bucket_job& job) {
+    const auto problems = [this] { return to_.differences() + to_.left_out(); };
+    const auto before = problems();
+    // A last pass has just compared the details of each version.
+    const auto is_fresh = is(pass_kind::last) && !job.has_ended;
+    const auto all = pass(job, is_fresh ? pass_kind::compare_listings : pass_kind::compare_all);
+    if (is_fresh) {
+      mention_open_uploads(job);
+      // Lifecycle rules would make the two sides differ, so they follow the comparison.
+      apply_settings(job.settings, true, job.name(), cluster_, in_, to_);
+    } else if (record_of(job).id().empty()) {
+      to_.differ(fmt::format("bucket {}: this cluster does not have it", job.name()));
+    } else {
+      for (const auto& name : unapplied_settings(job.settings, record_of(job)))
+        to_.differ(fmt::format("bucket {}: its setting {} is not imported", job.name(), name));
+    }
+    const auto is_equal = problems() == before && (!is_fresh || complete_.contains(job.name()));
+    if (is_equal && is_fresh) mark_bucket(cluster_, record_of(job), from_.url, true);
+    to_.say(fmt::format("{}; {}", contents(job, all),
+                        is_equal ? "both sides are equal" : "the two sides differ"));
+  }
+
+  void report_deleted_buckets(const std::set<std::string>& in_source) {
+    for (const auto& bucket : cluster_.list_buckets())
+      if (origin_setting.of(bucket).value_or(Origin()).source() == from_.url &&
+          accounts::of(bucket.owner()) == wish_.account && !in_source.contains(bucket.name()))
+        to_.differ(fmt::format("bucket {}: the source no longer has it; delete it here yourself",
+                               bucket.name()));
+  }
+
+  const import_wish& wish_;
+  const source_store& from_;
+  destination& cluster_;
+  account& in_;
+  report& to_;
+  identity_plan users_;
+  std::vector<bucket_job> jobs_;
+  std::set<std::string> complete_;  ///< buckets whose pass has left nothing out
+};
+
+}  // namespace
+
+void run_import(const import_wish& wish, const source_store& from, destination& cluster,
+                account& in, report& to) {
+  importer(wish, from, cluster, in, to).run();
+}
+
+}  // namespace dunlin::importing
