@@ -31,13 +31,18 @@ export function Keys({who}: {who: Fields}): VNode {
 
 interface PolicyProps {title: string, load: () => Promise<Document | null>, store: false | ((document: string) => Promise<unknown>), remove?: VNode | false}
 
-function PolicyText({title, load, store, remove}: PolicyProps): VNode {
-  const loaded = useLoaded(async () => JSON.stringify(JSON.parse(decodeURIComponent(text(await load(), "Document, PolicyDocument, AssumeRolePolicyDocument"))), null, 2));
-  return <Card title={<Text of={title}/>} actions={<>
-    {store && loaded.data && <Action label="Edit" title={title} fields={{body: {label: "JSON, as IAM defines it", lines: 18, value: loaded.data}}} run={({body}) => store(body)}/>}
-    {remove}
-  </>}><Show of={loaded}>{shown => <Lines of={shown}/>}</Show></Card>;
-}
+const usePolicy = (load: PolicyProps["load"]): Loaded<string> =>
+  useLoaded(async () => JSON.stringify(JSON.parse(decodeURIComponent(text(await load(), "Document, PolicyDocument, AssumeRolePolicyDocument"))), null, 2));
+
+const PolicyForm = ({load, store, close}: PolicyProps & {close: () => void}): VNode => <Show of={usePolicy(load)}>{value =>
+  <Form label="Edit" cancel={close} fields={{body: {label: "JSON, as IAM defines it", lines: 18, value}}} run={async ({body}) => store && store(body)}/>}</Show>;
+
+export const EditPolicy = (props: PolicyProps): VNode | false =>
+  props.store && <Dialog label="Edit" title={props.title}>{close => <PolicyForm {...props} close={close}/>}</Dialog>;
+
+const PolicyText = (props: PolicyProps): VNode => <Card title={<Text of={props.title}/>} actions={<><EditPolicy {...props}/>{props.remove}</>}>
+  <Show of={usePolicy(props.load)}>{shown => <Lines of={shown}/>}</Show>
+</Card>;
 
 /** Without the right to list policies, the user can still type an ARN. */
 function Attach({kind, who, close}: {kind: string, who: Fields, close: () => void}): VNode {
@@ -82,14 +87,15 @@ function Membership({other, who}: {other: "User" | "Group", who: Fields}): VNode
   </Card>;
 }
 
-async function currentVersion(PolicyArn: string): Promise<Document | null> {
-  return iam("GetPolicyVersion", {PolicyArn, VersionId: text(await iam("GetPolicy", {PolicyArn}), "DefaultVersionId")});
-}
+export const managedPolicy = (PolicyArn: string, title: string): PolicyProps => ({
+  title,
+  load: async () => iam("GetPolicyVersion", {PolicyArn, VersionId: text(await iam("GetPolicy", {PolicyArn}), "DefaultVersionId")}),
+  store: may("iam:CreatePolicyVersion") && !PolicyArn.startsWith("arn:aws:iam::aws:") && (document => replacePolicy(PolicyArn, document)),
+});
 
 export function Identity({kind, name}: {kind: string, name: string}): VNode {
   const who = {[`${kind}Name`]: name};
-  if (kind === "Policy") return <PolicyText title="Document" load={() => currentVersion(name)}
-    store={may("iam:CreatePolicyVersion") && !name.startsWith("arn:aws:iam::aws:") && (document => replacePolicy(name, document))}/>;
+  if (kind === "Policy") return <PolicyText {...managedPolicy(name, "Document")}/>;
   return <>
     {kind === "User" && <Keys who={who}/>}
     {kind === "Role" ? <PolicyText title="Who may assume it" load={() => iam("GetRole", who)}

@@ -9,7 +9,7 @@ import {Card, Page, Show, Table, Tabs, Text} from "../parts/widgets";
 import {policyText} from "../policies";
 import {bucketNames} from "../rules";
 import {grantFields} from "./bucket_access";
-import {Identity, Keys} from "./identity";
+import {EditPolicy, Identity, Keys, managedPolicy} from "./identity";
 
 /** IAM names its actions and parameters after `kind`. `parts` are deleted with it. */
 interface Kind {plural: string, kind: string, parts: string, more?: Record<string, Field>}
@@ -42,10 +42,13 @@ function Directory({of: {plural, kind, parts, more}, after}: {of: Kind, after?: 
           "Name": ({name, arn}) => <a href={link("users", {show: plural, name: kind === "Policy" ? arn : name})}><Text of={name}/></a>,
           "ARN": one => <code><Text of={one.arn}/></code>,
           "Created": one => when(one.made),
-          "": ({name, arn}) => may(`iam:Delete${kind}`) && !arn.startsWith("arn:aws:iam::aws:") && !(kind === "User" && name === "root") &&
-            <Action label="Delete" danger title={`Delete ${name}?`} run={() => deleteIdentity(kind, kind === "Policy" ? {PolicyArn: arn} : {[`${kind}Name`]: name})}>
-              <p>This also deletes its {parts}.</p>
-            </Action>,
+          "": ({name, arn}) => <div class="row">
+            {kind === "Policy" && <EditPolicy {...managedPolicy(arn, name)}/>}
+            {may(`iam:Delete${kind}`) && !arn.startsWith("arn:aws:iam::aws:") && !(kind === "User" && name === "root") &&
+              <Action label="Delete" danger title={`Delete ${name}?`} run={() => deleteIdentity(kind, kind === "Policy" ? {PolicyArn: arn} : {[`${kind}Name`]: name})}>
+                <p>This also deletes its {parts}.</p>
+              </Action>}
+          </div>,
         }}/>
       {text(xml, "Marker") && <a href={link("users", {show: plural, after: text(xml, "Marker")})}>Next page</a>}
     </>}</Show>
