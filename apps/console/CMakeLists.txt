@@ -12,5 +12,5 @@ add_custom_command(OUTPUT installed DEPENDS ${web}/package.json ${web}/package-l
 add_custom_command(OUTPUT assets.cpp DEPENDS installed ${web_files} VERBATIM COMMAND node ${web}/build.mjs)
 dunlin_library(console_assets LEAN COLD SOURCES ${CMAKE_CURRENT_BINARY_DIR}/assets.cpp)
 
-dunlin_library(console NODE COLD GROUP console SOURCES browser.cpp console.cpp lab.cpp overview.cpp pass.cpp relay.cpp reporter.cpp sign_in.cpp
+dunlin_library(console NODE COLD GROUP console SOURCES browser.cpp company_sign_in.cpp console.cpp lab.cpp overview.cpp pass.cpp relay.cpp reporter.cpp sign_in.cpp
   LINK dunlin::s3_gateway dunlin::jobs dunlin::admin dunlin::cluster_view dunlin::console_assets dunlin::console_protocol dunlin::console_tickets dunlin::scenario)

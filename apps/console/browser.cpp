@@ -14,11 +14,10 @@ static constexpr auto content_policy =
     "blob:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for "
     "'script'; trusted-types 'none'; connect-src 'self'";
 
-static void send_asset(const http::exchange_ptr& to, const asset& file,
-                       const std::string& origins) {
+static void send_asset(const http::exchange_ptr& to, const asset& file) {
   http::response head{200,
                       {{"Content-Type", std::string(file.type)},
-                       {"Content-Security-Policy", content_policy + origins},
+                       {"Content-Security-Policy", content_policy},
                        {"Cross-Origin-Opener-Policy", "same-origin"},
                        {"Referrer-Policy", "no-referrer"},
                        {"X-Content-Type-Options", "nosniff"},
@@ -54,10 +53,9 @@ bool admit_browser(const http::exchange_ptr& exchange, const std::vector<std::st
   return false;
 }
 
-void serve_asset(const http::exchange_ptr& exchange, const std::string& path,
-                 const std::string& origins) {
+void serve_asset(const http::exchange_ptr& exchange, const std::string& path) {
   for (const auto& file : assets())
-    if (file.path == path) return send_asset(exchange, file, origins);
+    if (file.path == path) return send_asset(exchange, file);
   assembly::refuse(exchange, 404, "no such path");
 }
 

@@ -9,10 +9,8 @@ namespace dunlin::console {
 /// localhost need not be among the `names`.
 bool admit_browser(const http::exchange_ptr& exchange, const std::vector<std::string>& names);
 
-/// Answers with a file of the pages under the content security policy, or with 404. The pages may
-/// also call the `origins`, each of which begins with a space.
-void serve_asset(const http::exchange_ptr& exchange, const std::string& path,
-                 const std::string& origins = "");
+/// Answers with a file of the pages under the content security policy, or with 404.
+void serve_asset(const http::exchange_ptr& exchange, const std::string& path);
 
 /// Returns the name or address in a Host header, without its port.
 std::string host_name_in(const std::string& header);

@@ -4,6 +4,7 @@
 #include "apps/admin/admin_http.hpp"
 #include "apps/cluster_view/urls.hpp"
 #include "apps/console/browser.hpp"
+#include "apps/console/company_sign_in.hpp"
 #include "apps/console/overview.hpp"
 #include "apps/console/pass.hpp"
 #include "apps/console/sign_in.hpp"
@@ -31,6 +32,7 @@ struct site {
   reporter nodes;
   std::shared_ptr<sign_in> entrance;
   const wall_clock& clock;
+  std::shared_ptr<company_sign_in> company{};
 
   bool takes_operators() const {
     return of.options.console.operators ||
@@ -42,21 +44,15 @@ struct site {
     return commands::public_s3_url(of, &self, host_name_in(*request.find("Host")));
   }
 
-  boost::json::array providers() const {
-    boost::json::array all;
-    for (const auto& one : of.options.oidc)
-      if (!one.console_client.empty())
-        all.push_back(
-            {{"issuer", one.issuer}, {"client", one.console_client}, {"role", one.console_role}});
-    return all;
-  }
-
-  std::string provider_origins() const {
-    std::string all;
-    for (const auto& one : of.options.oidc)
-      if (!one.console_client.empty())
-        all += " " + one.issuer.substr(0, one.issuer.find('/', sizeof("http://")));
-    return all;
+  std::string site_json(const http::request& request) const {
+    auto all = company->offers();
+    all.insert({{"cluster", of.options.name},
+                {"node", self.name},
+                {"region", of.options.region},
+                {"s3", public_s3(request)},
+                {"gates", of.gated()},
+                {"operators", takes_operators()}});
+    return boost::json::serialize(all);
   }
 
   void serve(const http::exchange_ptr& exchange) const {
@@ -66,19 +62,12 @@ struct site {
     if (!admit_browser(exchange, names)) return;
     const auto path = request.target.substr(0, request.target.find('?'));
     if (path.starts_with("/api/")) return serve_operator(exchange, path.substr(4));
+    if (path.starts_with("/sign-in/")) return company->serve(exchange, path);
     if (request.method == "POST" && path == "/pass")
       return request.find("Pass-Scope") ? serve_operator(exchange, path) : pass(exchange, s3);
     if (request.method != "GET") return refuse(exchange, 405, "this path takes only GET");
-    if (path == "/site")
-      return respond_json(
-          exchange, boost::json::serialize(boost::json::object{{"cluster", of.options.name},
-                                                               {"node", self.name},
-                                                               {"region", of.options.region},
-                                                               {"s3", public_s3(request)},
-                                                               {"gates", of.gated()},
-                                                               {"providers", providers()},
-                                                               {"operators", takes_operators()}}));
-    serve_asset(exchange, path, provider_origins());
+    if (path == "/site") return respond_json(exchange, site_json(request));
+    serve_asset(exchange, path);
   }
 
   void serve_operator(const http::exchange_ptr& plain, const std::string& path) const {
@@ -154,8 +143,12 @@ struct site {
   }
 };
 
-result<std::unique_ptr<http::server>> listen(assembly::process_ports& ports, const site& pages) {
+result<std::unique_ptr<http::server>> listen(assembly::process_ports& ports, site pages) {
   const auto& set = pages.of.options;
+  pages.company = std::make_shared<company_sign_in>(company_sign_in::parts{
+      set, pages.running.find<std::shared_ptr<identity::service>>(identity::service_name),
+      pages.takes_operators() ? pages.entrance : nullptr,
+      pages.running.find<std::shared_ptr<audit::sink>>(audit::sink_name), ports.random});
   http::server_options options;
   options.listen = assembly::to_socket(*pages.self.console);
   options.wildcard = true;  // the topology's rules have decided

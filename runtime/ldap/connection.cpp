@@ -65,8 +65,12 @@ public:
   ldap_conncb callbacks{on_connect, [](LDAP*, Sockbuf*, ldap_conncb*) {}, this};
 
 private:
-  static int on_connect(LDAP*, Sockbuf* buffer, LDAPURLDesc*, sockaddr*, ldap_conncb* callbacks) {
+  static int on_connect(LDAP* handle, Sockbuf* buffer, LDAPURLDesc*, sockaddr*,
+                        ldap_conncb* callbacks) {
     auto& self = *static_cast<socket_deadline*>(callbacks->lc_arg);
+    // With a network timeout, OpenLDAP 2.5 waits for the TLS handshake in a busy loop.
+    const timeval no_timeout{-1, 0};
+    ldap_set_option(handle, LDAP_OPT_NETWORK_TIMEOUT, &no_timeout);
     auto bytes_max = message_bytes_max;
     ber_sockbuf_ctrl(buffer, LBER_SB_OPT_SET_MAX_INCOMING, &bytes_max);
     ber_socket_t socket = -1;

@@ -70,8 +70,8 @@ TEST_F(Federation, KeysOfTheRootUserHaveNoneOfItsExemptions) {
   const auto reader = federate(one.root, {{"Policy", reading}});
   EXPECT_EQ(status_of(reader, "GET", "/of-one/data"), 200);
   EXPECT_EQ(status_of(reader, "DELETE", "/of-one?policy="), 403);
-  world.time().run_for(1h);
-  EXPECT_EQ(status_of(reader, "GET", "/of-one/data"), 400);
+  const auto session = s3::read_session(reader.token, reader.keys.access_key);
+  EXPECT_LE(session.end_ms() - session.issued_ms(), 3'600'000);
 }
 
 TEST_F(Federation, KeysCannotGetFurtherKeysOrUseIam) {

@@ -31,7 +31,7 @@ class Routes(http.server.BaseHTTPRequestHandler):
         text = json.dumps(body).encode()
         self.send_response(status)
         self.send_header("Content-Length", str(len(text)))
-        for name, value in {"Content-Type": "application/json", "Access-Control-Allow-Origin": "*", **headers}.items():
+        for name, value in {"Content-Type": "application/json", **headers}.items():
             self.send_header(name, value)
         self.end_headers()
         self.wfile.write(text)
@@ -40,7 +40,7 @@ class Routes(http.server.BaseHTTPRequestHandler):
         issuer, (path, _, query) = self.server, self.path.partition("?")
         issuer.requests += 1
         if path == "/Realm/.well-known/openid-configuration":
-            return self.answer(200, {"issuer": issuer.url, "jwks_uri": issuer.url + "/keys",
+            return self.answer(200, {"issuer": issuer.url, "jwks_uri": issuer.url + "/keys", "token_endpoint_auth_methods_supported": issuer.methods,
                                      "authorization_endpoint": issuer.url + "/login", "token_endpoint": issuer.url + "/token"})
         if path != "/Realm/login":
             return self.answer(200 if path == "/Realm/keys" else 404, issuer.key_set())
@@ -48,11 +48,18 @@ class Routes(http.server.BaseHTTPRequestHandler):
         issuer.codes[code] = wish
         self.answer(302, {}, Location=f"{wish['redirect_uri']}?code={code}&state={wish['state']}")
 
+    def secret_in(self, form):
+        if self.server.methods == ["client_secret_post"]:
+            return form.get("client_id"), form.get("client_secret")
+        return tuple(map(urllib.parse.unquote_plus, base64.b64decode(self.headers.get("Authorization", "")[6:]).decode().split(":")))
+
     def do_POST(self):
         form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
         wish = self.server.codes.pop(form["code"])
         if unpadded(hashlib.sha256(form["code_verifier"].encode()).digest()) != wish["code_challenge"]:
             return self.answer(400, {"error": "invalid_grant"})
+        if self.server.secret and self.secret_in(form) != (wish["client_id"], self.server.secret):
+            return self.answer(401, {"error": "invalid_client"})
         token = self.server.token(**{"aud": wish["client_id"], "nonce": wish["nonce"], **self.server.person})
         self.answer(200, {"access_token": "unused", "token_type": "Bearer", "id_token": token})
 
@@ -65,6 +72,7 @@ class Issuer(http.server.ThreadingHTTPServer):
         self.name = f"127.0.0.1:{self.server_port}/Realm"
         self.url = ("https://" if tls else "http://") + self.name
         self.codes, self.person, self.requests = {}, {}, 0
+        self.secret, self.methods = None, ["client_secret_basic", "client_secret_post"]
         self.rotate()
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
 

@@ -118,9 +118,9 @@ export async function iamList(action: string, values: Fields = {}): Promise<Elem
   return members;
 }
 
-/** The token replaces the signature. */
-export async function assumeRole(role: string, RoleSessionName: string, WebIdentityToken: string): Promise<Document | null> {
-  const body = queryText({Action: "AssumeRoleWithWebIdentity", RoleArn: `arn:aws:iam::000000000000:role/${role}`, RoleSessionName, WebIdentityToken});
+/** A token or a password replaces the signature. */
+export async function assumeRole(parameters: Fields): Promise<Document | null> {
+  const body = queryText(parameters);
   return answerOf(await pass("POST", "/", {"host": new URL(site.s3).host, "content-type": "application/x-www-form-urlencoded"}, {body})).xml;
 }
 

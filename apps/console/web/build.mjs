@@ -8,7 +8,7 @@ const web = fileURLToPath(new URL(".", import.meta.url));
 /** @type {typeof import("esbuild")} */
 const esbuild = createRequire(resolve("package.json"))("esbuild");
 
-const notices = Object.entries({"@noble/hashes": "LICENSE", preact: "LICENSE", oauth4webapi: "LICENSE.md"})
+const notices = Object.entries({"@noble/hashes": "LICENSE", preact: "LICENSE"})
   .map(([name, file]) => `/* This file contains ${name}.\n\n${readFileSync(join("node_modules", name, file), "utf8")}*/`);
 const script = esbuild.buildSync({
   entryPoints: [join(web, "main.tsx")], nodePaths: [resolve("node_modules")], bundle: true, minify: true, write: false, format: "esm",

@@ -2,9 +2,9 @@
 import {render, type VNode} from "preact";
 import {account, may, signedIn} from "./account";
 import {operatorSession} from "./api";
+import {returnFromProvider, type Person} from "./company";
 import {link, reason} from "./format";
 import type {Place} from "./hooks";
-import {returnFromProvider} from "./oidc";
 import {Actors} from "./pages/actors";
 import {Balance} from "./pages/balance";
 import {Buckets} from "./pages/buckets";
@@ -95,16 +95,18 @@ function Frame(): VNode {
 
 async function show(): Promise<void> {
   const code = /^#code=([\w-]+)/.exec(location.hash)?.[1], query = new URLSearchParams(location.search);
-  let problem = "";
+  let problem = "", returned: Person | undefined;
   if (code || query.has("state")) {
     history.replaceState(null, "", location.pathname);
     try {
-      return replaceSession(code ? await operatorSession(code) : {signer: await returnFromProvider(query)});
+      if (code) return replaceSession(await operatorSession(code));
+      returned = await returnFromProvider(query);
+      if (!returned) return;
     } catch (failure) {
       problem = reason(failure);
     }
   }
-  render(sections.length > 0 && !problem ? <Frame/> : <SignIn problem={problem}/>, document.getElementById("app") as HTMLElement);
+  render(sections.length > 0 && !problem && !returned ? <Frame/> : <SignIn problem={problem} returned={returned}/>, document.getElementById("app") as HTMLElement);
   scrollTo(0, 0);
 }
 

@@ -1,7 +1,9 @@
 import type {VNode} from "preact";
+import {useState} from "preact/hooks";
 import {operatorSession} from "../api";
 import {iam} from "../aws";
-import {leaveForProvider} from "../oidc";
+import {enter, leaveForProvider, signInWithPassword, type Person} from "../company";
+import {visible} from "../format";
 import {Form} from "../parts/action";
 import {Card, Notice} from "../parts/widgets";
 import {replaceSession, site} from "../session";
@@ -15,19 +17,35 @@ async function withKeys({access, secret}: Fields): Promise<void> {
 
 export const Brand = (): VNode => <div class="brand"><img src="icon.svg" alt=""/><span><b>Dunlin</b><small>{site.cluster} · {site.region}</small></span></div>;
 
-export function SignIn({problem}: {problem: string}): VNode {
+function RoleChoice({person}: {person: Person}): VNode {
+  return <main class="stack entrance">
+    <Brand/>
+    <Card title="Choose a role">
+      <Form label="Use this role" fields={{role: {label: `Roles of ${visible(person.name)}`, choices: person.roles}}} run={({role}) => enter(person, role)}/>
+    </Card>
+  </main>;
+}
+
+/** `returned` has come back from a provider, and has several roles. */
+export function SignIn({problem, returned}: {problem: string, returned?: Person}): VNode {
+  const [person, setPerson] = useState(returned);
+  if (person) return <RoleChoice person={person}/>;
   return <main class="stack entrance">
     <Brand/>
     {problem && <Notice tone="bad">{problem}</Notice>}
     {!isSecureContext && <p class="muted">This connection is not encrypted. Use it only in a network that you trust.</p>}
     {site.providers?.map(one => <Card title={`Use your account at ${new URL(one.issuer).hostname}`}>
-      <Form label="Continue" fields={{role: {label: "Role", value: one.role}}} run={({role}) => leaveForProvider({...one, role: role.trim()})}/>
+      <Form label="Continue" fields={one.hasGrants ? {} : {role: {label: "Role", value: one.role}}} run={({role = one.role}) => leaveForProvider({...one, role: role.trim()})}/>
     </Card>)}
+    {site.directory && <Card title="Use your company account">
+      <Form label="Sign in with password" fields={{user: {label: "User name"}, password: {label: "Password", secret: true}}}
+        run={async ({user, password}) => setPerson(await signInWithPassword(user.trim(), password))}/>
+    </Card>}
     {site.seed ? <p>Open the link that <code>dunlin console</code> has printed.</p> : <Card title="Use your buckets">
       <Form label="Sign in" fields={{access: {label: "Access key"}, secret: {label: "Secret key", secret: true}}} run={withKeys}/>
     </Card>}
     {site.operators && <Card title="Operate the cluster">
-      <Form label="Sign in as operator" fields={{token: {label: "Admin token or reading token", secret: true}}}
+      <Form label="Sign in as operator" fields={{token: {label: "Personal token, admin token or reading token", secret: true}}}
         run={async ({token}) => replaceSession(await operatorSession(token.trim()))}>
         <p class="muted">Open the link that <code>dunlin console</code> prints, or paste a token.</p>
       </Form>
