@@ -1,5 +1,7 @@
 #include "actors/management/actions.hpp"
 
+#include "actors/management/key_use.hpp"
+
 #include "actors/management/limited_keys.hpp"
 
 #include <fmt/format.h>
@@ -72,6 +74,7 @@ std::vector<action> all_actions() {
        update_access_key,
        {"UserName", "AccessKeyId", "Status"},
        false},
+      {"GetAccessKeyLastUsed", about::access_key, get_access_key_last_used, {"AccessKeyId"}},
       {"DeleteAccessKey", about::self, delete_access_key, {"UserName", "AccessKeyId"}, false},
 
       {"CreateGroup", about::new_holder, create_holder, {"GroupName", "Path"}, true, holder::group},

@@ -14,8 +14,9 @@ enum class about : std::uint8_t {
   holders,
   new_holder,
   holder,
-  self,      ///< a user; without a name, the one who asks
-  own_user,  ///< the same, and a user may do it to itself
+  self,        ///< a user; without a name, the one who asks
+  own_user,    ///< the same, and a user may do it to itself
+  access_key,  ///< the user who has the key AccessKeyId; a user may do it to its own keys
   policies,
   new_policy,
   policy,

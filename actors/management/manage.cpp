@@ -1,8 +1,11 @@
 #include "actors/management/manage.hpp"
 
 #include "actors/management/actions.hpp"
+#include "actors/management/key_use.hpp"
+#include "actors/management/recording.hpp"
 #include "actors/management/limited_keys.hpp"
 #include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/audit/recording.hpp"
 #include "actors/s3_gateway/body.hpp"
 #include "actors/s3_gateway/ending.hpp"
 #include "actors/s3_gateway/regions.hpp"
@@ -84,7 +87,11 @@ task<s3::permission> subject_of(call& at, about what) {
     out.resource = policy::policy_arn(new_policy_name(at), new_path(at));
   if (!out.resource.empty()) co_return out;
   const bool of_policy = what == about::policy;
-  const auto name = of_policy ? policy_of_arn(at) : user_name(at, what != about::holder);
+  std::string name;
+  if (what == about::access_key)
+    name = co_await owner_of_key(at);
+  else
+    name = of_policy ? policy_of_arn(at) : user_name(at, what != about::holder);
   const auto has = co_await particulars_of(at, name, of_policy);
   out.resource =
       of_policy ? policy::policy_arn(name, has.path()) : policy::user_arn(name, has.path());
@@ -112,7 +119,11 @@ task<void> authorize(call& at, const action& chosen) {
   policy::append(wanted.facts, policy::facts_of_request_tags(tags_given(at)));
   for (const auto& key : members(at, "TagKeys"))
     wanted.facts.push_back({"aws:tagkeys", key});
-  const bool own = chosen.what == about::own_user && user_name(at, true) == at.c.user;
+  bool own = chosen.what == about::own_user && user_name(at, true) == at.c.user;
+  if (chosen.what == about::access_key) {
+    const auto owner = co_await owner_of_key(at);
+    own = owner == at.c.user;
+  }
   std::vector<s3::permission> all(1, wanted);
   // Tags may decide rights, so who makes something needs the right to tag it.
   const auto tagging = "iam:Tag" + chosen.name.substr(std::string_view("Create").size());
@@ -142,11 +153,16 @@ const service& service_of(const call& at) {
   return signature.find("/sts/aws4_request") == signature.npos ? of_iam : of_sts;
 }
 
-task<void> serve(s3::context& c) {
+task<void> serve(s3::context& c, s3::recorded_call& recorded) {
   call at{c};
   co_await s3::find_regions(c);
   const auto body = co_await read_request(at);
   const auto& at_service = service_of(at);
+  recorded.service = at_service.name;
+  if (const auto* known = find_action(at)) {
+    recorded = {at_service.name, known->name, category_of(*known)};
+    note_parameters(at);
+  }
   if (const auto* known = find_action(at); known && is_unsigned(*known)) {
     s3::expect_fresh_users(c);
   } else {
@@ -173,6 +189,7 @@ task<void> serve(s3::context& c) {
   std::vector<http::header> headers;
   headers.push_back({"Content-Type", "text/xml"});
   auto document = at.xml.take();
+  note_granted_key(at, document);
   co_await s3::answer(c, 200, std::move(headers), std::move(document));
 }
 
@@ -205,13 +222,18 @@ bool is_management_request(const http::request& request) {
 
 task<s3::outcome> manage(s3::services& world) {
   s3::context c{world};
-  auto served = serve(c);
+  s3::recorded_call recorded{of_iam.name, s3::no_operation.name, audit::category::read};
+  auto served = serve(c, recorded);
   auto met = co_await s3::failure_of(std::move(served));
   if (met) met = co_await s3::pass_on(c, std::move(met));
-  if (!met) co_return s3::outcome();
+  if (!met) {
+    s3::record_request(c, {}, recorded);
+    co_return s3::outcome();
+  }
   const auto why = to_iam(std::move(*met));
   auto said = error_answer(why, c.request().id);
   auto out = co_await s3::end_failed(c, why, std::move(said));
+  s3::record_request(c, out, recorded);
   co_return out;
 }
 

@@ -1,5 +1,6 @@
 #include "actors/nfs_gateway/compound.hpp"
 
+#include "actors/nfs_gateway/auditing.hpp"
 #include "actors/nfs_gateway/tenancy.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/cache_types.hpp"
@@ -160,6 +161,7 @@ task<Reply> ask(compound& c, const file_ref& about, Query& query) {
 task<Reply> change(compound& c, const file_ref& about, Command& command) {
   (*command.mutable_stamp() = c.stamp).set_operation(c.position);
   stamp_by_port(c, command);
+  note_for_audit(c, about, command);
   if (about.in) tune(c.cluster, about.in->settings, command);
   if (c.current) c.current->known.reset();
   if (c.saved) c.saved->known.reset();

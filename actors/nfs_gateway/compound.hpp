@@ -51,6 +51,7 @@ struct compound {
   std::unique_ptr<tenants::turn> turn{};
   std::vector<tenants::metered_call> calls{};  ///< recorded if the request is answered
   bool is_repeated = false;
+  std::unique_ptr<audit::record> audited{};  ///< of the running operation
 
   /// NFS has no credentials that name a tenant, so the address decides.
   std::string_view account() const { return accounts::of(request.endpoint); }

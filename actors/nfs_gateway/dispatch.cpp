@@ -1,4 +1,5 @@
 // Runs the operations of a compound.
+#include "actors/nfs_gateway/auditing.hpp"
 #include "actors/nfs_gateway/operations.hpp"
 #include "actors/nfs_gateway/tenancy.hpp"
 #include "messages/classes/policy.hpp"
@@ -154,6 +155,7 @@ task<Error> run_patiently(compound& c, const operation& what) {
       if (unreadable == unreadable_attempts_max) co_return ERR_IO;
       if (c.node.now() > deadline) {
         compare_with_goal(c, what.code, operation_patience, ERR_IO);
+        audit_operation(c, what.name, std::nullopt);
         throw;
       }
     }
@@ -179,6 +181,7 @@ task<Error> run_operation(compound& c) {
   if (outcome == OK) outcome = co_await run_patiently(c, what);
   compare_with_goal(c, code, c.node.now() - began, outcome);
   count(c.node, what, outcome);
+  audit_operation(c, what.name, outcome);
   if (outcome == OK) {
     note_call(c, code, what.name, start + 4);
     co_return OK;

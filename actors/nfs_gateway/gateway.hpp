@@ -5,6 +5,7 @@
 #include "actors/nfs_gateway/consolidator.hpp"
 #include "actors/nfs_gateway/reporter.hpp"
 #include "actors/nfs_gateway/session_table.hpp"
+#include "runtime/audit/record.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/files/batcher.hpp"
 #include "runtime/observe/goal_watch.hpp"
@@ -33,6 +34,7 @@ struct gateway_options {
   std::map<std::string, std::vector<std::uint32_t>> principals{};
   std::shared_ptr<tenants::board> tenants{};  ///< null: nothing is queued or recorded
   std::shared_ptr<goal_watch> goals{};        ///< may be null
+  std::shared_ptr<audit::sink> audit_sink{};  ///< may be null
 };
 
 struct gss_context;

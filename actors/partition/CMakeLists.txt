@@ -6,6 +6,7 @@ dunlin_library(raft LEAN GROUP raft
 dunlin_library(raft_invariants LEAN GROUP raft SOURCES raft/raft_invariants.cpp LINK dunlin::raft)
 
 add_subdirectory(machine)
+add_subdirectory(audit)
 add_subdirectory(files)
 add_subdirectory(classes)
 add_subdirectory(events)

@@ -5,6 +5,7 @@
 #include "actors/s3_gateway/grounds.hpp"
 #include "actors/s3_gateway/listing.hpp"
 #include "actors/s3_gateway/object_read.hpp"
+#include "runtime/audit/access_log.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -219,6 +220,27 @@ task<void> authorize(context& c) {
   const auto said = co_await judge_surely(c, wanted, own);
   if (!said.all() && !said.is_denied && c.what->serves_cached_object) co_await reveal_absence(c);
   expect_all(c, wanted, said);
+}
+
+bool may_deliver_log(context& c, std::string_view source_bucket) {
+  policy::circumstances of{c.world.now_ms(), c.world.options().region, c.bucket_account()};
+  of.service = audit::logging_service;
+  const policy::fact_list given{{"aws:sourceaccount", std::string(c.bucket_account())},
+                                {"aws:sourcearn", policy::bucket_arn(source_bucket)},
+                                {"s3:x-amz-acl", "bucket-owner-full-control"}};
+  const policy::question asked(
+      {.name = "", .provider = std::string(audit::log_delivery)}, "s3:PutObject",
+      policy::object_arn(c.where.bucket, c.where.key),
+      [&](std::string_view name) { return policy::values_of(of, given, name); });
+  const auto said = c.bucket.policy().empty() ? policy::verdict::silent
+                                              : policy::judge(*bucket_document(c), asked);
+  if (said != policy::verdict::silent) return said == policy::verdict::allowed;
+  const auto acls = acls_of(c.bucket);
+  return acls && std::ranges::any_of(acls->acl().grants(), [](const auto& grant) {
+           return grant.group() == v1::Acl::LOG_DELIVERY &&
+                  (grant.permission() == v1::Acl::WRITE ||
+                   grant.permission() == v1::Acl::FULL_CONTROL);
+         });
 }
 
 bool asks_to_bypass(const http::request& request) {

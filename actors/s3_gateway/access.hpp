@@ -51,6 +51,9 @@ task<bool> bypasses_governance(context& c);
 /// What to answer in place of `met`: that an object is missing only hears who may list its bucket.
 task<failure> hiding_absence(context& c, failure met);
 
+/// Whether the bucket's policy or ACL lets the logging service store this log of another bucket.
+bool may_deliver_log(context& c, std::string_view source_bucket);
+
 /// Who has signed, to a policy that was put at that tick.
 policy::asker asker_of(const context& c, std::uint64_t policy_tick);
 

@@ -52,7 +52,8 @@ struct context {
   /// The audit record gets these. They must not hold secrets.
   std::vector<std::pair<std::string, std::string>> audit_details{};
   std::vector<audit::object_result> audit_objects{};
-  std::string audit_caller{};  ///< names a caller who has not signed, such as "ldap:alice"
+  std::string audit_caller{};   ///< names a caller who has not signed, such as "ldap:alice"
+  std::string audit_account{};  ///< the account that may see the record of such a caller
 
   bool anonymous() const { return !signed_in.record; }
   std::string_view account() const { return accounts::of(user); }

@@ -2,6 +2,9 @@
 
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/acl/requests.hpp"
+#include "actors/s3_gateway/audit/access_lines.hpp"
+#include "actors/s3_gateway/audit/recording.hpp"
+#include "actors/s3_gateway/audit/verbs.hpp"
 #include "actors/s3_gateway/body.hpp"
 #include "actors/s3_gateway/conditions.hpp"
 #include "actors/s3_gateway/copy_source.hpp"
@@ -98,6 +101,10 @@ task<void> serve(context& c) {
   co_await find_regions(c);
   const std::string_view raw = c.request().target;
   c.where = parse_target(c.host.website ? raw.substr(0, raw.find('?')) : raw, c.host.bucket);
+  if (is_log_delivery(c.request())) {
+    co_await deliver_log(c);
+    co_return;
+  }
   if (c.request().method == "OPTIONS") {
     co_await preflight(c);
     co_return;
@@ -193,6 +200,7 @@ task<outcome> handle(services& world) {
   if (met) met = co_await pass_on(c, std::move(met));
   if (!met) {
     outcome done{0, {}, false, c.what, {}, std::move(usage), std::move(goal)};
+    record_s3_request(c, done);
     co_return done;
   }
   add_subject(c, *met);
@@ -207,6 +215,7 @@ task<outcome> handle(services& world) {
   auto out = co_await end_failed(c, *met, std::move(said));
   out.usage = std::move(usage);
   out.goal = std::move(goal);
+  record_s3_request(c, out);
   co_return out;
 }
 

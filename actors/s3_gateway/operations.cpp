@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/operations.hpp"
 
 #include "actors/s3_gateway/acl/verbs.hpp"
+#include "actors/s3_gateway/audit/verbs.hpp"
 #include "actors/s3_gateway/events/verbs.hpp"
 #include "actors/s3_gateway/files/file_encryption.hpp"
 #include "actors/s3_gateway/replication/verbs.hpp"
@@ -226,6 +227,18 @@ std::span<const operation> operations() {
       setting("PutBucketWebsite", "PUT", "website", "s3:PutBucketWebsite", put_website),
       setting("DeleteBucketWebsite", "DELETE", "website", "s3:DeleteBucketWebsite",
               unset<v1::BucketSetting::WEBSITE>),
+      setting("GetBucketLogging", "GET", "logging", "s3:GetBucketLogging", get_logging),
+      setting("PutBucketLogging", "PUT", "logging", "s3:PutBucketLogging", put_logging),
+      // Not of S3. The right is that of AWS for the same purpose, so s3:Get* does not include it.
+      {.name = "GetAuditRecords",
+       .method = "GET",
+       .on = scope::service,
+       .selectors = {"dunlin-audit"},
+       .parameters = {"since", "until", "caller", "bucket", "prefix", "operation", "request-id",
+                      "denied", "failed", "oldest-first", "cursor", "max-records"},
+       .action = "cloudtrail:LookupEvents",
+       .bucket = bucket_source::nobody,
+       .verb = get_audit_records},
 
       // ---- objects ----
       {.name = "ListObjects",
@@ -477,8 +490,6 @@ std::span<const operation> operations() {
 
       question("GetBucketAccelerateConfiguration", "accelerate", "s3:GetAccelerateConfiguration",
                [](context& c) { return answer_empty(c, "AccelerateConfiguration"); }),
-      question("GetBucketLogging", "logging", "s3:GetBucketLogging",
-               [](context& c) { return answer_empty(c, "BucketLoggingStatus"); }),
       question("GetBucketNotificationConfiguration", "notification", "s3:GetBucketNotification",
                get_notifications),
       setting("PutBucketNotificationConfiguration", "PUT", "notification",

@@ -1,5 +1,7 @@
 #include "actors/s3_gateway/s3_request.hpp"
 
+#include "actors/s3_gateway/audit/port.hpp"
+#include "actors/s3_gateway/audit/recording.hpp"
 #include "actors/s3_gateway/trusted_proxies.hpp"
 #include "messages/error.hpp"
 #include "runtime/client/call.hpp"
@@ -23,7 +25,7 @@ constexpr std::size_t hop_path_bytes_max = 200;
 
 using client_setup = std::shared_ptr<const cluster_io::setup>;
 
-constexpr std::chrono::seconds envoy_timeout{15}, target_timeout{15};
+constexpr std::chrono::seconds envoy_timeout{15}, target_timeout{15}, auditor_timeout{30};
 /// Clients that ignore Retry-After would otherwise keep the node busy with refusals.
 constexpr std::chrono::milliseconds refusal_pause{500};
 /// The same for a full node. It refuses at once, and then leaves the connection alone for so long.
@@ -53,7 +55,9 @@ client_setup setup_of(const s3_gateway_options& options, const s3_gateway_parts&
 }
 
 /// Adds the HTTP exchange and the other regions to the cluster client.
-class request_services final : public s3::services, public cluster_io::actor_client {
+class request_services final : public s3::services,
+                               public s3::audit_port,
+                               public cluster_io::actor_client {
 public:
   /// `turned` is called whenever the coroutine may have ended.
   request_services(s3_request_actor::pointer self, std::function<void()> turned,
@@ -92,6 +96,7 @@ public:
     using answer = s3::async<result<void>>;
     return answer{[this, head = std::move(head), body = std::move(body)](answer::resume done) {
       status_ = head.status;
+      note_head(head);
       answered_after_ = self_->clock().now() - began_;
       const auto pause = pace_sent(body);
       // Nothing is left to do, and to hear that it has left would wake a worker once more.
@@ -150,6 +155,31 @@ public:
         [](const events::TargetReport& said) { return said.refusal().empty(); }, {});
   }
 
+  s3::audit_port* auditing() override { return parts_->recorder ? this : nullptr; }
+  audit::recorder& recorder() override { return *parts_->recorder; }
+
+  s3::answer_facts answer() const override {
+    return {status_,
+            is_relayed_,
+            bytes_in_,
+            bytes_out_,
+            whole_bytes_,
+            version_,
+            self_->clock().now() - began_,
+            response_time()};
+  }
+
+  s3::async<result<audit::RecordPage>> find_records(audit::RecordQuery query) override {
+    return call<audit::RecordPage, audit::RecordPage>(
+        parts_->auditor, auditor_timeout, std::move(query),
+        [](audit::RecordPage said) { return said; }, {});
+  }
+
+  s3::async<result<audit::KeyUse>> last_use(audit::KeyQuery query) override {
+    return call<audit::KeyUse, audit::KeyUse>(parts_->auditor, auditor_timeout, std::move(query),
+                                              [](audit::KeyUse said) { return said; }, {});
+  }
+
   shared_world regions() const override {
     return parts_->world ? parts_->world->get() : services::regions();
   }
@@ -164,7 +194,10 @@ public:
     order.client = exchange_;
     using answer = s3::async<http::relayed>;
     return answer{[this, order = std::move(order)](answer::resume done) {
-      on_relayed_ = std::move(done);
+      on_relayed_ = [this, done = std::move(done)](const http::relayed& outcome) {
+        is_relayed_ = outcome.status != 0;
+        done(outcome);
+      };
       parts_->forwards->pass(order, [me = s3_request_actor(self_)](const http::relayed& outcome) {
         caf::anon_send(me, outcome);
       });
@@ -240,6 +273,15 @@ public:
   }
 
 private:
+  void note_head(const http::response& head) {
+    whole_bytes_ = head.content_length;
+    for (const auto& [name, value] : head.headers)
+      if (name == "x-amz-version-id")
+        version_ = value;
+      else if (name == "Content-Range")
+        whole_bytes_ = s3::parse_number(value.substr(value.find('/') + 1), UINT64_MAX).value_or(0);
+  }
+
   template <class Step>
   void after(std::chrono::milliseconds pause, Step step) {
     if (pause.count() == 0) return step();
@@ -278,6 +320,9 @@ private:
   std::optional<tenants::turn> turn_;
   std::uint64_t bytes_in_ = 0, bytes_out_ = 0, last_piece_bytes_ = 0;
   int status_ = 0;
+  bool is_relayed_ = false;
+  std::uint64_t whole_bytes_ = 0;
+  std::string version_;
   caf::actor_clock::time_point began_ = self_->clock().now();
   std::optional<caf::timespan> answered_after_;
   caf::timespan uploaded_after_{};
@@ -397,6 +442,13 @@ void refuse_s3_request(const http::exchange_ptr& exchange) {
   // The exchange lives until its answer has left.
   exchange->respond(std::move(refusal.head), std::move(refusal.body),
                     [exchange](const result<void>&) {});
+}
+
+http::acceptor recording_refusal(std::shared_ptr<audit::sink> sink) {
+  return [sink = std::move(sink)](const http::exchange_ptr& exchange) {
+    if (sink) s3::record_overload(*sink, exchange->request());
+    refuse_s3_request(exchange);
+  };
 }
 
 }  // namespace dunlin

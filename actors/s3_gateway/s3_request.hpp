@@ -4,12 +4,14 @@
 #pragma once
 
 #include "actors/s3_gateway/handle.hpp"
+#include "messages/audit/desk.hpp"
 #include "messages/envoy.hpp"
 #include "messages/events/desk.hpp"
 #include "messages/kms/service.hpp"
 #include "messages/near_cache.hpp"
 #include "messages/partition.hpp"
 #include "messages/storage.hpp"
+#include "runtime/audit/recorder.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/http/exchange.hpp"
 #include "runtime/jobs/context.hpp"
@@ -82,6 +84,8 @@ struct s3_gateway_parts {
   events::desk_actor targets{};
   std::shared_ptr<goal_watch> goals{};                    ///< may be null
   std::shared_ptr<cluster_io::suspect_board> suspects{};  ///< may be null
+  std::shared_ptr<audit::recorder> recorder{};            ///< null: nothing is recorded
+  audit::desk_actor auditor{};
 };
 
 /// How access_node starts and refuses requests, without knowing this folder. The first turn follows
@@ -91,6 +95,8 @@ request_starter s3_request_starter(s3_gateway_options options, s3_gateway_parts 
 
 /// Answers 503 SlowDown in S3's words.
 void refuse_s3_request(const http::exchange_ptr& exchange);
+/// Returns a function that also records the refusal. The sink may be null.
+http::acceptor recording_refusal(std::shared_ptr<audit::sink> sink);
 
 }  // namespace dunlin
 

@@ -31,6 +31,8 @@ class service;
 
 namespace dunlin::s3 {
 
+class audit_port;
+
 /// Of clients that go straight to storage nodes.
 struct direct_options {
   tickets::sealer seals;
@@ -88,6 +90,9 @@ public:
                                           const std::string& /*bucket*/) {
     return ready(result<bool>(ec::unavailable));
   }
+
+  /// Null: nothing is recorded.
+  virtual audit_port* auditing() { return nullptr; }
 
   /// Other regions; as given here, of a cluster without gates. Null: not known yet, ask the envoy.
   virtual shared_world regions() const {

@@ -20,6 +20,7 @@
 #include "apps/admin/admin_world.hpp"
 #include "apps/admin/routes.hpp"
 #include "apps/assembly/quota_status.hpp"
+#include "messages/audit/desk.hpp"
 #include "messages/classes/manager.hpp"
 #include "messages/damage/desk.hpp"
 #include "messages/events/desk.hpp"
@@ -128,6 +129,12 @@ std::vector<admin_route>& admin_routes() {
       in_console(route<damage::DamageOrder, damage::DamageReport, damage::desk_actor>(
           "GET", "/v1/damage", reading, "scrub manager",
           "Lists the scrubs and the first lost objects.")),
+      in_console(route<audit::AuditOrder, audit::AuditReport, audit::desk_actor>(
+          "GET", "/v1/audit", reading, "auditor", "Lists each node's audit spool and losses.")),
+      in_console(route<audit::AuditOrder, audit::AuditReport, audit::desk_actor>(
+          "POST", "/v1/audit", admin, "auditor", "Acknowledges lost audit records.")),
+      in_console(route<audit::RecordQuery, audit::RecordPage, audit::desk_actor>(
+          "POST", "/v1/audit/records", reading, "auditor", "Finds audit records on all nodes.")),
       route<sealing::SealingOrder, sealing::SealingReport, sealing::desk_actor>(
           "POST", "/v1/sealing", admin, "sealing manager",
           "Counts or rewraps what older sealing keys protect."),

@@ -148,6 +148,9 @@ access_part start_access(const node_context& of, const partition_router_actor& r
   parts.key_service = offered.find<kms::service_actor>("key service");
   parts.goals = offered.find<std::shared_ptr<goal_watch>>("goal watch");
   parts.targets = offered.find<events::desk_actor>("event desk");
+  parts.recorder = offered.find<std::shared_ptr<audit::recorder>>("audit recorder");
+  parts.auditor = offered.find<audit::desk_actor>("auditor");
+  const auto refuse = recording_refusal(parts.recorder);
   if (storage.at_hand) parts.at_hand = std::bind_front(range_at_hand, storage.at_hand);
   auto managing = parts;
   parts.handle = s3::handle;
@@ -158,8 +161,7 @@ access_part start_access(const node_context& of, const partition_router_actor& r
         std::bind_front(&connection_table::add_direct, of.connections, std::ref(of.system));
 
   access_node_options access;
-  access.gate = made.gate =
-      std::make_shared<request_gate>(of.cluster.options.requests_max, refuse_s3_request);
+  access.gate = made.gate = std::make_shared<request_gate>(of.cluster.options.requests_max, refuse);
   access.start =
       [s3 = start_requests(of, caches, offered, services::s3, std::move(parts)),
        iam = start_requests(of, caches, offered, services::management, std::move(managing)),
@@ -171,7 +173,7 @@ access_part start_access(const node_context& of, const partition_router_actor& r
             !s3::read_host(s3::header_text(exchange->request(), "host"), names).website;
         return (manages ? iam : s3)(parent, std::move(exchange));
       };
-  access.refuse = refuse_s3_request;
+  access.refuse = refuse;
   made.entry = of.system.spawn(access_node, std::move(access));
   return made;
 }

@@ -79,7 +79,8 @@ result<void> keep_nfs_gateway(node_state& node) {
        .keytab = set.nfs.keytab,
        .principals = set.nfs.principals,
        .tenants = node.offered.find<std::shared_ptr<tenants::board>>("tenant board"),
-       .goals = node.offered.find<std::shared_ptr<goal_watch>>("goal watch")},
+       .goals = node.offered.find<std::shared_ptr<goal_watch>>("goal watch"),
+       .audit_sink = node.offered.find<std::shared_ptr<audit::sink>>(audit::sink_name)},
       cluster);
   node.keep("nfs gateway", gateway.actor);
   node.nfs =

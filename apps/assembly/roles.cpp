@@ -1,5 +1,6 @@
 #include "apps/assembly/roles.hpp"
 
+#include "apps/assembly/node_audit.hpp"
 #include "actors/partition_router/secret_gate.hpp"
 #include "apps/assembly/node_classes.hpp"
 #include "apps/assembly/node_damage.hpp"
@@ -346,6 +347,7 @@ result<void> rehost(node_state& node, const map_change& change) {
 
 std::vector<role_description>& all_roles() {
   static std::vector<role_description> all{
+      {.name = "audit sink", .start = offer_audit_sink},
       {.name = "router", .needs_layout = false, .start = start_router},
       {.name = "folder", .needs_layout = false, .start = keep_folder_roles},
       {.name = "discovery",
@@ -381,6 +383,10 @@ std::vector<role_description>& all_roles() {
        .drain = {deliver_usage},
        .on_map = {follow_tenants},
        .stop = {save_usage}},
+      {.name = "auditor",
+       .start = keep_auditor,
+       .listen = {connect_auditor},
+       .stop = {close_audit_files}},
       {.name = "access",
        .enabled_by = role::access,
        .start = keep_access,

@@ -50,6 +50,7 @@ const std::vector<kind_row>& kind_rows() {
       {"unavailable_buckets", nothing, {"unavailable buckets", "disputed names"}},
       {"events", nothing, {"event target ", "feed ", "carrier"}},
       {"nfs", nothing, {"nfs "}},
+      {"audit", nothing, {"audit records"}},
       {"usage", nothing, {"usage file"}},
       {"other"}};
   // clang-format on

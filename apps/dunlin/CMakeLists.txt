@@ -8,7 +8,7 @@ configure_file(laptop_topology.hpp.in laptop_topology.hpp @ONLY)
 # One file a subcommand. The library is apart from main.cpp so that tests can run the same commands
 # over another run_node.
 set(with_cli11
-    admin.cpp apply.cpp archive_access.cpp backup.cpp balance.cpp bucket.cpp bucket_view.cpp cache.cpp check.cpp classes.cpp clock.cpp coherence.cpp completion.cpp console.cpp damage.cpp disks.cpp
+    admin.cpp apply.cpp archive_access.cpp audit.cpp backup.cpp balance.cpp bucket.cpp bucket_view.cpp cache.cpp check.cpp classes.cpp clock.cpp coherence.cpp completion.cpp console.cpp damage.cpp disks.cpp
     dispatch.cpp down.cpp env.cpp events.cpp replication.cpp store_words.cpp explain.cpp faults.cpp help.cpp init.cpp light_client.cpp load.cpp members.cpp moves.cpp node.cpp
     operators.cpp proxy.cpp quota.cpp reading_token.cpp recover.cpp regions.cpp renew.cpp renew_keys.cpp restart.cpp restore.cpp run.cpp scrub.cpp sealing.cpp shell.cpp
     jobs.cpp kms.cpp pool.cpp status.cpp tenants.cpp up.cpp usage.cpp what_if.cpp worlds.cpp

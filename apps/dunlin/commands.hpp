@@ -64,6 +64,7 @@ using node_runner = std::function<int(const topology::cluster&, const node_id&)>
   ROW("Operate", add_cache)                                              \
   ROW("Operate", add_coherence)                                          \
   ROW("Operate", add_balance)                                            \
+  ROW("Operate", add_audit)                                              \
   ROW("Operate", add_events)                                             \
   ROW("Operate", add_pool)                                               \
   ROW("Operate", add_tenant)                                             \

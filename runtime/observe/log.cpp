@@ -94,6 +94,29 @@ void write(level severity, std::string_view event, fields values) {
     last_bytes -= last_lines.front().size();
 }
 
+void write_objects(std::string_view event, std::string_view objects) {
+  if (level::info < lowest_level.load(std::memory_order_relaxed)) return;
+  const auto members = fmt::format(R"(,"level":"info","event":"{}")", event);
+  std::string lines;
+  for (std::size_t end = 0; (end = objects.find('\n')) != std::string_view::npos;
+       objects.remove_prefix(end + 1)) {
+    const auto after_time = std::min(objects.find(','), end);
+    lines.append(objects, 0, after_time)
+        .append(members)
+        .append(objects, after_time, end + 1 - after_time);
+  }
+  if (lines.empty()) return;
+  if (const auto lock = std::scoped_lock{guard}; other_sink) {
+    for (std::size_t at = 0, end = 0; at < lines.size(); at = end + 1) {
+      end = lines.find('\n', at);
+      other_sink(level::info, lines.substr(at, end - at));
+    }
+    return;
+  }
+  lines.pop_back();
+  stderr_logger().log(spdlog::level::info, lines);
+}
+
 std::vector<std::string> tail() {
   const auto lock = std::scoped_lock{guard};
   return {last_lines.begin(), last_lines.end()};

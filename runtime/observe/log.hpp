@@ -35,6 +35,10 @@ using fields = std::initializer_list<field>;
 
 void write(level severity, std::string_view event, fields values);
 
+/// Writes each line of `objects`, which is a JSON object in ASCII with a time, as an event at the
+/// level info. They go out in one write, and do not enter the log's tail.
+void write_objects(std::string_view event, std::string_view objects);
+
 inline void debug(std::string_view event, fields values = {}) {
   write(level::debug, event, values);
 }

@@ -51,7 +51,7 @@ enum class key_scope : std::uint8_t {
   any,
   management,  ///< those of IAM and STS
   tagging,     ///< the same, although AWS also has the key in S3
-  services,    ///< a service assumes a role
+  services,    ///< a service assumes a role, or delivers a log
 };
 
 struct condition_key {

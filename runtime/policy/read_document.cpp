@@ -341,7 +341,7 @@ private:
           add_principal(who, what);
         else if (member.key() == "Federated" && of_.kind == subject::role)
           add_provider(who);
-        else if (member.key() == "Service" && of_.kind == subject::role)
+        else if (member.key() == "Service")
           out_.providers.push_back(fmt::format("service:{}", who));
   }
 

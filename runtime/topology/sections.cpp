@@ -1,6 +1,7 @@
 #include "runtime/topology/sections.hpp"
 
 #include "runtime/topology/admin_keys.hpp"
+#include "runtime/topology/audit_keys.hpp"
 #include "runtime/topology/class_keys.hpp"
 #include "runtime/topology/cluster_keys.hpp"
 #include "runtime/topology/congestion_keys.hpp"
@@ -36,6 +37,7 @@ std::span<const file_section> file_sections() {
        .describe = describe_events,
        .sample = "[[target]]\n[[feed]]"},
       {read_admin_section, describe_admin_section},
+      {read_audit_section, describe_audit},
       {read_queue_section},
       {read_cache_sections},
       {read_balance_section},

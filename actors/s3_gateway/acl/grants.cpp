@@ -11,6 +11,14 @@
 
 namespace dunlin::s3 {
 
+std::string canonical_id(const std::string& owner) {
+  if (owner == anonymous_owner) return "65a011a29cdf8ec533ec3d1ccaae921c";
+  auto id = crypto::hex(crypto::sha256::of("dunlin owner " + owner));
+  // A tenant's id begins with its account, so that a grant to it needs no lookup.
+  if (accounts::is_tenants(owner)) id.replace(0, accounts::default_id.size(), accounts::of(owner));
+  return id;
+}
+
 namespace {
 
 constexpr int grants_max = 100;
@@ -24,15 +32,6 @@ constexpr auto group_uris =
 constexpr auto grant_headers = std::to_array<std::string_view>(
     {"x-amz-grant-read", "x-amz-grant-write", "x-amz-grant-read-acp", "x-amz-grant-write-acp",
      "x-amz-grant-full-control"});
-
-/// Clients keep these ids, so the formula never changes. The anonymous id is that of AWS.
-std::string canonical_id(const std::string& owner) {
-  if (owner == anonymous_owner) return "65a011a29cdf8ec533ec3d1ccaae921c";
-  auto id = crypto::hex(crypto::sha256::of("dunlin owner " + owner));
-  // A tenant's id begins with its account, so that a grant to it needs no lookup.
-  if (accounts::is_tenants(owner)) id.replace(0, accounts::default_id.size(), accounts::of(owner));
-  return id;
-}
 
 /// Earlier releases showed the name as the id.
 std::string owner_with_id(std::string_view id, const acl_owners& owners) {

@@ -14,6 +14,9 @@ namespace dunlin::s3 {
 /// The owner of what was written without a signature. No user can have this name.
 inline const std::string anonymous_owner = "~anonymous";
 
+/// Clients keep these ids, so the formula never changes. The anonymous id is that of AWS.
+std::string canonical_id(const std::string& owner);
+
 std::optional<v1::BucketAcls::Ownership> ownership_named(std::string_view name);
 
 /// Writes an element with the owner's canonical id and name.

@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/acl/requests.hpp"
 
 #include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/audit/access_lines.hpp"
 
 namespace dunlin::s3 {
 
@@ -27,7 +28,7 @@ bool may_refuse_acl(const context& c) {
 
 std::optional<v1::Acl> acl_of_new_object(const context& c) {
   const auto acls = acls_of(c.bucket);
-  const bool bucket_owns = !acls || !c.anonymous() ||
+  const bool bucket_owns = !acls || !c.anonymous() || is_log_delivery(c.request()) ||
                            (acls->ownership() == v1::BucketAcls::BucketOwnerPreferred &&
                             header_text(c.request(), "x-amz-acl") == "bucket-owner-full-control");
   auto acl =

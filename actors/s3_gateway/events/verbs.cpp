@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/events/verbs.hpp"
 
+#include "actors/s3_gateway/audit/access_lines.hpp"
 #include "actors/s3_gateway/documents.hpp"
 #include "actors/s3_gateway/events/configuration.hpp"
 #include "actors/s3_gateway/tenancy.hpp"
@@ -56,6 +57,7 @@ void note_cause(context& c) {
   if (c.what->name == "CopyObject") cause.set_operation(v1::Cause::COPY);
   if (c.what->name == "DeleteObjectTagging") cause.set_operation(v1::Cause::DELETE_TAGS);
   cause.set_principal(c.anonymous() ? "Anonymous" : shown_user(c.user, c.bucket_account()));
+  if (is_log_delivery(c.request())) cause.set_principal(std::string(audit::logging_service));
   if (!c.is_foreign()) cause.set_address(address_of(c.request().peer));
 }
 

@@ -145,11 +145,15 @@ task<void> delete_objects(context& c) {
   expect_digest(c);
   const auto request = co_await read_body_as(c, "Delete", xml_list_bytes_max);
   auto all = read_entries(request);
+  for (const auto& one : all)
+    c.audit_objects.push_back({one.wish.key(), one.version_text.value_or(""), "OutcomeUnknown"});
   const bool lives = co_await remove_what_may(c, all);
   // A sealed bucket may have a successor by now, and in that the keys may be there (O4).
   bool same = true;
   if (!lives) same = co_await still_the_bucket(c);
   if (!same) co_await remove_what_may(c, all);
+  for (std::size_t i = 0; i < all.size(); ++i)
+    c.audit_objects[i].error = all[i].refused ? all[i].refused->code : "";
   const bool quiet = trimmed(request.text_of("Quiet")) == "true";
   xml_writer xml;
   xml.open_root("DeleteResult");

@@ -1,0 +1,124 @@
+#include "actors/audit/auditor.hpp"
+
+#include "actors/audit/scan.hpp"
+#include "actors/audit/tasks.hpp"
+
+namespace dunlin::audit {
+namespace {
+
+using namespace std::chrono_literals;
+
+using auditor_shell = desk_actor::extend_with<peer_actor>::extend<caf::reacts_to<errand_turn>,
+                                                                  caf::reacts_to<caf::update_atom>>;
+
+constexpr auto flush_pause = 50ms, settle_pause = 1000ms;
+constexpr auto key_use_interval = 5min;
+
+class auditor final : public auditor_shell::base {
+public:
+  auditor(caf::actor_config& config, auditor_options options)
+      : auditor_shell::base(config), at_(std::in_place, this, std::move(options)) {
+    const auto& with = at_->with;
+    add_job({.name = "deliver_audit_records",
+             .pace = {.interval = 200ms, .first_pause = 0s, .busy_pause = 1ms, .retry = {1s, 5s}},
+             .notice = "audit records wait on this node, because "},
+            deliver_records, [files = with.files] {
+              return files->has_backlog(changes) || files->has_backlog(requests);
+            });
+    add_job({.name = "deliver_access_logs",
+             .pace = {.interval = with.settings.access_log_interval},
+             .notice = "server access logs wait on this node, because "},
+            deliver_access_logs, [files = with.files] { return files->has_backlog(access_log); });
+    add_job({.name = "save_key_uses", .pace = {.interval = key_use_interval}}, save_key_uses,
+            [source = with.source] { return source->has_unsaved_uses(); });
+  }
+
+  const char* name() const override { return "auditor"; }
+  void on_exit() override { at_.reset(); }
+
+  behavior_type make_behavior() override {
+    return {
+        [this](const RecordQuery& query) { return at_->work.respond(find_records(*at_, query)); },
+        [this](const AuditOrder& order) { return at_->work.respond(report_nodes(*at_, order)); },
+        [this](const KeyQuery& query) { return at_->work.respond(last_use(*at_, query)); },
+        [this](const Scan& wish) {
+          flush();
+          return scan(*at_->with.files, wish);
+        },
+        [this](const NodeOrder& order) {
+          flush();
+          auto report = at_->with.files->report(order.acknowledge());
+          report.set_node(at_->with.node);
+          if (report.error().empty()) report.set_error(at_->target_error);
+          return report;
+        },
+        [this](const UnsavedUseQuery& query) {
+          const auto& key = query.access_key();
+          return to_message(key, at_->with.source->unsaved_use(key), at_->with.region);
+        },
+        [this](const errand_turn& turn) { at_->work.take(turn); },
+        [this](caf::update_atom) { flush(); },
+    };
+  }
+
+private:
+  /// The job has no timer while it has no work, so an idle node stays quiet.
+  void add_job(jobs::job declared, task<void> (*step)(auditor_state&, jobs::progress&),
+               std::function<bool()> has_work) {
+    declared.is_enabled = [&is_running = is_running_[declared.name],
+                           has_work = std::move(has_work)] { return is_running = has_work(); };
+    declared.step = [this, step](jobs::progress& run) { return step(*at_, run); };
+    at_->work.add(std::move(declared));
+  }
+
+  /// The first record after a pause is written at once. Under load, each write takes a batch.
+  void flush() {
+    if (at_->with.files->flush()) {
+      settle_soon();
+      once(is_flush_due_, flush_pause, [this] { flush(); });
+    }
+    wake_jobs();
+  }
+
+  void settle_soon() {
+    once(is_settle_due_, settle_pause, [this] {
+      if (!at_->with.files->settle()) settle_soon();
+      wake_jobs();
+    });
+  }
+
+  void wake_jobs() {
+    for (const auto& [name, is_running] : is_running_)
+      if (!is_running) at_->work.wake(name);
+    if (is_running_.at("deliver_audit_records") || is_running_.at("deliver_access_logs"))
+      settle_soon();  // they move the positions
+  }
+
+  void once(bool& is_due, std::chrono::milliseconds pause, std::function<void()> step) {
+    if (std::exchange(is_due, true)) return;
+    at_->work.later(pause, [&is_due, step = std::move(step)] {
+      is_due = false;
+      step();
+    });
+  }
+
+  std::map<std::string, bool> is_running_;
+  bool is_flush_due_ = false, is_settle_due_ = false;
+  std::optional<auditor_state> at_;
+};
+
+}  // namespace
+
+running_auditor spawn_auditor(caf::actor_system& system, auditor_options options) {
+  const auto source = options.source;
+  const auditor_shell actor = options.own_thread
+                                  ? system.spawn<auditor, caf::detached>(std::move(options))
+                                  : system.spawn<auditor, caf::lazy_init>(std::move(options));
+  source->on_work([weak = actor.address()] {
+    if (const auto alive = caf::actor_cast<auditor_shell>(weak))
+      caf::anon_send(alive, caf::update_atom::value);
+  });
+  return {actor, actor};
+}
+
+}  // namespace dunlin::audit

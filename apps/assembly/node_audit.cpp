@@ -1,0 +1,120 @@
+#include "apps/assembly/node_audit.hpp"
+
+#include "actors/audit/auditor.hpp"
+#include "apps/assembly/whole_file.hpp"
+#include "messages/audit/protocol.hpp"
+#include "runtime/observe/log.hpp"
+
+namespace dunlin::assembly {
+
+namespace {
+
+/// The gateway starts after the auditor.
+struct gateway_slot {
+  std::mutex guard;
+  http::acceptor requests;
+};
+
+std::shared_ptr<audit::store> open_audit_files(const node_context& of,
+                                               std::shared_ptr<audit::recorder> source) {
+  static constexpr auto state_file = "audit/state";
+  constexpr std::size_t state_bytes_max = 64U << 20U;
+  audit::SpoolState saved;
+  if (const auto bytes = read_whole_file(of.ports.storage, state_file, state_bytes_max);
+      !bytes || (*bytes && !parse_checksummed(**bytes, saved))) {
+    // All that the spools hold is then delivered again.
+    log::warn("audit.state_damaged", {{"file", state_file}});
+    saved.Clear();
+    saved.set_is_open(true);
+  }
+  const auto save = [storage = &of.ports.storage](const audit::SpoolState& state) {
+    return write_whole_file(*storage, state_file, checksummed(state));
+  };
+  return std::make_shared<audit::store>(
+      audit::store::parts{
+          of.ports.storage, of.cluster.options.sections.get<topology::audit_settings>(),
+          disk_reserve(of.ports.storage), std::move(source), of.ports.counts, of.board, save},
+      std::move(saved));
+}
+
+auto audit_peers(const node_context& of) {
+  return [links = of.links, nodes = of.nodes, peers = of.connected_peers(), self = of.self.name] {
+    std::map<node_id, audit::auditor_peer> all;
+    const auto connected = peers();
+    for (const auto& one : nodes->all())
+      if (one.name == self || connected.contains(one.name) ||
+          !(nodes->is_spare(one.name) || nodes->is_removed(one.name)))
+        all[one.name] = {links->at<audit::peer_actor>(one.name, "auditor"),
+                         one.roles.contains(topology::role::access)};
+    return all;
+  };
+}
+
+}  // namespace
+
+result<void> offer_audit_sink(node_state& node) {
+  const auto& of = node.of;
+  const auto& requests = of.cluster.options.sections.get<topology::audit_settings>().requests;
+  auto most = audit::category::denial;
+  if (requests == "writes") most = audit::category::write;
+  if (requests == "all") most = audit::category::read;
+  const auto made = std::make_shared<audit::recorder>(
+      audit::recorder::options{of.self.name, of.incarnation, most, of.ports.clock});
+  node.offer(audit::sink_name, std::shared_ptr<audit::sink>(made));
+  node.offer("audit recorder", made);
+  return {};
+}
+
+result<void> keep_auditor(node_state& node) {
+  const auto& of = node.of;
+  const auto& file = of.cluster.options;
+  const auto slot = std::make_shared<gateway_slot>();
+  audit::auditor_options options{
+      .node = of.self.name,
+      .region = file.region,
+      .settings = file.sections.get<topology::audit_settings>(),
+      .source = node.offered.find<std::shared_ptr<audit::recorder>>("audit recorder"),
+      .outlets = of.ports.outlets,
+      .gateway =
+          [slot](http::exchange_ptr exchange) {
+            const std::scoped_lock held(slot->guard);
+            if (slot->requests) slot->requests(std::move(exchange));
+          },
+      .router = node.router,
+      .peers = audit_peers(of),
+      .older_node = of.node_older_than(audit::release),
+      .clock = of.ports.clock,
+      .random = of.ports.random,
+      .counts = of.ports.counts,
+      .job_states = of.job_states,
+      .own_thread = of.options.own_threads};
+  for (const auto& one : file.targets)
+    if (one.name == options.settings.target) options.topic = one.topic;
+  options.files = open_audit_files(of, options.source);
+  node.offer("audit files", options.files);
+  node.offer("audit gateway", slot);
+  const auto made = audit::spawn_auditor(of.system, std::move(options));
+  node.keep_and_offer("auditor", made.desk);
+  of.links->serve("auditor", 0, made.peer);
+  return {};
+}
+
+result<void> connect_auditor(node_state& node) {
+  const auto slot = node.offered.find<std::shared_ptr<gateway_slot>>("audit gateway");
+  if (!slot || !node.access.entry) return {};
+  const std::scoped_lock held(slot->guard);
+  slot->requests = acceptor_of(node.access.entry, node.access.gate);
+  return {};
+}
+
+// A simulated node stops only by a crash.
+void close_audit_files(node_state& node) {
+  if (const auto slot = node.offered.find<std::shared_ptr<gateway_slot>>("audit gateway")) {
+    const std::scoped_lock held(slot->guard);
+    slot->requests = nullptr;
+  }
+  const auto files = node.offered.find<std::shared_ptr<audit::store>>("audit files");
+  if (files && node.of.options.own_threads) files->close();
+}
+
+}  // namespace dunlin::assembly

@@ -1,0 +1,74 @@
+/// The sink of a node. It keeps lines in memory until the auditor takes them. Thread safe.
+#pragma once
+
+#include "runtime/audit/record.hpp"
+#include "runtime/clock.hpp"
+
+#include <array>
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+
+namespace dunlin::audit {
+
+/// Each stream has its own share of the spool, so a flood of requests cannot push out the changes
+/// of rights. The numbers are stored.
+enum stream : std::uint8_t { changes, requests, access_log };
+inline constexpr std::size_t stream_count = 3, record_stream_count = 2;
+
+struct key_use {
+  std::int64_t time_ms = 0;
+  std::string service;
+};
+using key_uses = std::map<std::string, key_use, std::less<>>;  ///< by access key id
+
+class recorder final : public sink {
+public:
+  static constexpr std::size_t waiting_bytes_max = 16U << 20U, key_uses_max = 200'000;
+
+  struct options {
+    std::string node;
+    std::uint64_t incarnation = 0;
+    category most = category::denial;  ///< it and the categories before it are recorded
+    std::shared_ptr<const wall_clock> clock;
+  };
+  struct batch {
+    std::string lines;
+    std::uint64_t count = 0, dropped = 0;
+  };
+  using batches = std::array<batch, stream_count>;
+
+  explicit recorder(options given);
+
+  bool wants(category kind) const override { return kind <= options_.most; }
+  void add(const record& one) override;
+  void add_access_lines(std::string_view lines);
+
+  /// `wake` is called for the first line after a take() that has found none, and for the first
+  /// use of a key. It must not block.
+  void on_work(std::function<void()> wake);
+  batches take();
+
+  void note_use(std::string_view access_key, std::string_view service, std::int64_t time_ms);
+  bool has_unsaved_uses() const;
+  key_uses unsaved_uses() const;
+  key_use unsaved_use(std::string_view access_key) const;
+  /// Forgets the key, unless it has been used again.
+  void on_use_saved(const std::string& access_key, std::int64_t time_ms);
+
+private:
+  void append(stream to, std::string_view lines, std::size_t count);
+
+  const options options_;
+  const std::string id_prefix_;
+  std::atomic<std::uint64_t> last_number_ = 0;
+  mutable std::mutex guard_;
+  batches waiting_;
+  key_uses uses_;
+  bool is_awake_ = false;
+  std::function<void()> wake_;
+};
+
+}  // namespace dunlin::audit

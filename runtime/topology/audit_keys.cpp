@@ -1,0 +1,36 @@
+#include "runtime/topology/audit_keys.hpp"
+
+#include "runtime/topology/file_reader.hpp"
+
+namespace dunlin::topology {
+
+void read_audit_section(file_reader& file) {
+  auto from = file.section("audit");
+  auto& to = file.options().sections.edit<audit_settings>();
+  if (from.text("requests", to.requests) && to.requests != "changes" && to.requests != "writes" &&
+      to.requests != "all")
+    from.refuse("requests", fmt::format("{:?} is unknown", to.requests),
+                R"(give "changes", "writes" or "all")");
+  if (from.text("target", to.target) &&
+      std::ranges::count(file.options().targets, to.target, &event_target::name) == 0)
+    from.refuse("target", "names no [[target]]", "give the name of one");
+  to.log = to.target.empty();
+  from.flag("log", to.log);
+  from.size("spool_max", to.spool_max, 64U << 10U, std::uint64_t{1} << 40U);
+  from.duration("access_log_interval", to.access_log_interval, std::chrono::seconds(1),
+                std::chrono::hours(1));
+  from.finish();
+}
+
+void describe_audit(const settings& what, std::map<std::string, std::string>& into) {
+  const auto& set = what.sections.get<audit_settings>();
+  const audit_settings usual;
+  if (set.requests != usual.requests) into["audit.requests"] = set.requests;
+  if (!set.target.empty()) into["audit.target"] = set.target;
+  if (set.log != set.target.empty()) into["audit.log"] = set.log ? "true" : "false";
+  if (set.spool_max != usual.spool_max) into["audit.spool_max"] = show_size(set.spool_max);
+  if (set.access_log_interval != usual.access_log_interval)
+    into["audit.access_log_interval"] = show_duration(set.access_log_interval);
+}
+
+}  // namespace dunlin::topology
