@@ -3,6 +3,7 @@
 #include "actors/sealing_manager/rows.hpp"
 #include "messages/cluster_map.hpp"
 #include "runtime/client/actor_client.hpp"
+#include "runtime/files/content_keys.hpp"
 #include "runtime/jobs/metadata.hpp"
 #include "runtime/kms/data_keys.hpp"
 #include "runtime/observe/reached.hpp"
@@ -45,6 +46,16 @@ task<std::optional<v1::Encryption>> rewrap_key(office& at, bool with_kms, v1::En
   co_return co_await kms::rewrap(cluster, stored);
 }
 
+task<void> rewrap_bucket(office& at, const Row& row, rewrap_pass pass) {
+  v1::BucketRecord bucket;
+  if (!bucket.ParseFromString(row.value())) throw jobs::failure{"a bucket cannot be parsed"};
+  auto cluster = at.work.new_client();
+  auto rewrapping =
+      files::rewrap_keys(cluster, bucket, std::bind_front(rewrap_key, std::ref(at), pass.with_kms));
+  const auto has_changed = co_await rewrapping;
+  pass.run.add(has_changed ? 1 : 0);
+}
+
 template <class Record>
 task<void> rewrap_with_kms(office& at, Row row, Command& into) {
   Record record;
@@ -57,7 +68,9 @@ task<void> rewrap_with_kms(office& at, Row row, Command& into) {
 }
 
 task<void> rewrap_any(office& at, Row& row, rewrap_pass pass, Command& into) {
-  if (pass.with_kms && row.kind() == Row::VERSION)
+  if (row.kind() == Row::BUCKET)
+    co_await rewrap_bucket(at, row, pass);
+  else if (pass.with_kms && row.kind() == Row::VERSION)
     co_await rewrap_with_kms<v1::ObjectRecord>(at, row, into);
   else if (pass.with_kms && row.kind() == Row::UPLOAD)
     co_await rewrap_with_kms<v1::UploadRecord>(at, row, into);

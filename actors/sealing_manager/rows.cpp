@@ -37,6 +37,16 @@ bool rewrap(const secret_sealer& with, v1::AccessKeyRecord& key) {
   return secret.has_value();
 }
 
+bool rewrap(const secret_sealer& with, replication::Settings& standby) {
+  auto settings = files::settings_of(standby.bucket());
+  auto has_changed = false;
+  for (auto& key : *settings.mutable_encryption()->mutable_keys())
+    if (rewrap(with, key)) has_changed = true;
+  for (auto& one : *standby.mutable_bucket()->mutable_settings())
+    if (has_changed && one.kind() == v1::BucketSetting::FILES) one = files::as_setting(settings);
+  return has_changed;
+}
+
 struct store_secret {
   std::size_t key_index;
   std::string plain;
@@ -86,6 +96,7 @@ bool rewrap_row(const secret_sealer& with, Row& row) {
     case Row::VERSION: return rewrap_as<v1::ObjectRecord>(with, row);
     case Row::UPLOAD: return rewrap_as<v1::UploadRecord>(with, row);
     case Row::ACCESS_KEY: return rewrap_as<v1::AccessKeyRecord>(with, row);
+    case Row::STANDBY: return rewrap_as<replication::Settings>(with, row);
     case Row::MAP: return rewrap_as<v1::ClusterMap>(with, row);
     case Row::STORE: return rewrap_as<replication::Store>(with, row);
     default: return false;

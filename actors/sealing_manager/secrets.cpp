@@ -2,8 +2,11 @@
 #include "actors/sealing_manager/office.hpp"
 #include "actors/sealing_manager/rows.hpp"
 #include "messages/account.hpp"
+#include "messages/files/protocol.hpp"
 #include "messages/world.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/jobs/metadata.hpp"
+#include "runtime/kms/sealing.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <fmt/format.h>
@@ -14,6 +17,7 @@ namespace {
 
 constexpr std::size_t secret_examples_max = 100, new_secret_bytes = 30;
 constexpr auto lost_notice = "sealed secrets", plain_notice = "plain secrets";
+constexpr auto files_notice = "sealed secrets of file buckets";
 
 v1::AccessKeyRecord access_key_in(const Row& row) {
   v1::AccessKeyRecord key;
@@ -90,6 +94,28 @@ void show_secrets(const manager_options& with, const secret_counts& counts,
                      "the secrets of access keys are stored in plain text, because " + obstacle);
 }
 
+/// Partitions report the keys of their objects, but a file bucket has its keys in its record.
+task<bool> show_locked_file_buckets(office& at) {
+  v1::ListBuckets filter;
+  filter.set_having(v1::BucketSetting::FILES);
+  for (jobs::bucket_pages pages(at.work, filter); pages.has_more();) {
+    const auto page = co_await pages.next();
+    for (const auto& bucket : page)
+      for (const auto& key : files::keys_of(bucket)) {
+        const auto name = crypto::hex(kms::sealing_key_needed(key));
+        if (name.empty() || at.options.secrets.has_key(name)) continue;
+        at.options.board->post(
+            files_notice, notices::weight::trouble,
+            fmt::format("the file bucket {} needs sealing key {}, which the file "
+                        "sealing-keys lacks here: put it back and restart the node",
+                        bucket.name(), name));
+        co_return true;
+      }
+  }
+  at.options.board->withdraw(files_notice);
+  co_return false;
+}
+
 }  // namespace
 
 task<secret_counts> count_secrets(office& at) {
@@ -138,10 +164,16 @@ task<void> seal_secrets(office& at, jobs::progress& run) {
   const auto& with = at.options;
   // A node without keys also looks, so that it reports what it lacks.
   run.idle = with.secrets.has_keys() && !with.is_owner();
-  if (run.idle) co_return show_secrets(with, {}, {});
+  if (run.idle) {
+    with.board->withdraw(files_notice);
+    co_return show_secrets(with, {}, {});
+  }
   const auto is_upgraded = co_await at.is_upgraded();
   if (is_upgraded) {
     co_await seal_all_secrets(at, run);
+    auto has_locked = false;
+    if (with.is_access) has_locked = co_await show_locked_file_buckets(at);
+    if (has_locked) run.next_pause = waiting_pause;
   } else {
     run.idle = true;
     run.next_pause = waiting_pause;

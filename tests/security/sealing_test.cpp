@@ -1,5 +1,6 @@
 // Sealed secrets of access keys, and rewrapping, on two simulated regions with different keys.
 #include "apps/assembly/sealing_file.hpp"
+#include "messages/kms/desk.hpp"
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/secret_sealer.hpp"
@@ -103,7 +104,7 @@ protected:
 
 TEST_F(Sealing, EachRegionSealsAllKindsOfSecretsWithItsOwnKey) {
   const auto tenant = add_customer("one");
-  add_role(plain, "worker", "000000000000:root");
+  add_role(plain, "worker", "000000000000:user/alice");
   must_iam(root(), "CreateGroup", {{"GroupName", "staff"}});
   time().run_for(3s);
   EXPECT_THAT(keys_in_use("n1"), ElementsAre(name_of(home_key)));
@@ -122,7 +123,7 @@ TEST_F(Sealing, TheStoredTextIsNoSecret) {
 }
 
 TEST_F(Sealing, ALostKeyIsReportedAndLeavesRootAWayBack) {
-  add_role(plain, "worker", "000000000000:root");
+  add_role(plain, "worker", "000000000000:user/alice");
   restart_with({new_key});
   const auto refused = as(plain.alice, first_site, "GET", "/", "");
   EXPECT_EQ(refused.status, 503);
@@ -139,6 +140,44 @@ TEST_F(Sealing, ALostKeyIsReportedAndLeavesRootAWayBack) {
   restart_with({new_key, home_key});
   EXPECT_EQ(status_for(plain.alice), 200);
   EXPECT_EQ(troubles_in(first_site), "");
+}
+
+TEST_F(Sealing, AFileBucketWithoutItsKeyIsReported) {
+  create_file_bucket(*this, "home");
+  encrypt_by_default(first_site, "home");
+  restart_with({new_key});
+  EXPECT_THAT(troubles_in(first_site), HasSubstr("home needs sealing key " + name_of(home_key)));
+}
+
+TEST_F(Sealing, KmsDataMoveToTheNewestVersionOfTheirKeyOnRequest) {
+  const auto version_stored = [&] {
+    v1::ObjectRecord record;
+    const auto rows = rows_in(first_site);
+    for (const auto& [row, value] : rows.of(table::objects))
+      if (record.ParseFromString(value) && record.encryption().has_kms()) break;
+    return record.encryption().kms().version();
+  };
+  const auto order_key = [&](kms::KeyOrder::Action action) {
+    kms::KeyOrder order;
+    order.set_action(action);
+    order.set_key_name("books");
+    return wait_for_callback<kms::KeyReport>(*this, [&](auto done) {
+      order_role(*this, roles("n1").find<kms::desk_actor>("key manager"), order, kms::KeyReport(),
+                 std::function<void(const kms::KeyReport&)>(done));
+    });
+  };
+  const auto path = "/" + plain.bucket + "/book";
+  ASSERT_EQ(order_key(kms::KeyOrder::CREATE).refusal(), "");
+  must(first_site, "PUT", path, "text",
+       {{"x-amz-server-side-encryption", "aws:kms"},
+        {"x-amz-server-side-encryption-aws-kms-key-id", "books"}});
+  const auto before = version_stored();
+  ASSERT_EQ(order_key(kms::KeyOrder::ROTATE).refusal(), "");
+  time().run_for(3s);
+  EXPECT_EQ(order_sealing(*this, "n1", SealingOrder::REWRAP).rewrapped(), 0U);
+  EXPECT_EQ(order_sealing(*this, "n1", SealingOrder::REWRAP, true).rewrapped(), 1U);
+  EXPECT_EQ(version_stored(), before + 1);
+  EXPECT_EQ(must(first_site, "GET", path).body, "text");
 }
 
 TEST_F(Sealing, ANodeWithoutKeysStoresNoPlainSecret) {
@@ -223,6 +262,7 @@ TEST_F(Sealing, AStandbyIsRewrappedByItsOwnRegion) {
 
 TEST_F(Sealing, TheHistoryHoldsAKeyUntilItExpires) {
   v1::Command keep;
+  keep.mutable_moment()->set_id(1);
   keep.mutable_moment()->set_step(v1::MomentCommand::KEEP);
   keep.mutable_moment()->set_keep_ms(90'000);
   for (const auto id : partitions())
@@ -245,7 +285,7 @@ TEST(SealingOfThreeNodes, WaitsForTheUpgradeAndForEveryNodesKey) {
     world.set_release(name, newest_release);
     world.crash(name);
     world.start(name);
-    world.time().run_for(15s);
+    world.time().run_for(9s);
   };
   restart("n1");
   restart("n2");

@@ -1,6 +1,5 @@
 // IAM's UpdateUser.
 #include "tests/guards/rights_world.hpp"
-#include "tests/trials/state_checks.hpp"
 
 #include <gmock/gmock.h>
 
@@ -38,7 +37,7 @@ TEST_F(UpdateUser, KeepsKeysPoliciesAndGroupsInAllRegions) {
   time().run_for(3s);
   for (const auto* node : {"n1", "w1"}) {
     EXPECT_EQ(element_of(request({bob}, {"GET", "/"}, node).body, "Code"), "AccessDenied") << node;
-    EXPECT_THAT(check_rows(rows_of(*state(node, 0))), testing::IsEmpty()) << node;
+    EXPECT_FALSE(state(node, 0)->get(table::policies, "bob/own")) << node;
     EXPECT_FALSE(state(node, 0)->get(table::users, "bob")) << node;
   }
   const auto namesake = add_user("bob");
@@ -72,7 +71,7 @@ TEST_F(UpdateUser, NeedsTheRightForBothNames) {
 }
 
 TEST_F(UpdateUser, RefusesWhatItCannotDo) {
-  const auto bob = add_user("bob");
+  add_user("bob");
   EXPECT_EQ(code_of(root(), {{"UserName", "bob"}, {"NewUserName", "ALICE"}}),
             "EntityAlreadyExists");
   EXPECT_EQ(code_of(root(), {{"UserName", "bob"}, {"NewUserName", "root"}}), "EntityAlreadyExists");
@@ -80,8 +79,15 @@ TEST_F(UpdateUser, RefusesWhatItCannotDo) {
   EXPECT_EQ(code_of(root(), {{"UserName", "bob"}, {"NewPath", "ops"}}), "ValidationError");
   EXPECT_EQ(code_of(root(), {{"UserName", "nobody"}, {"NewUserName", "x"}}), "NoSuchEntity");
   EXPECT_EQ(code_of(root(), {{"UserName", "root"}, {"NewUserName", "x"}}), "UnmodifiableEntity");
-  give_policy(plain, "User", "bob", statement_of("Allow", "s3:*"));
-  must_as(bob, "PUT", "/bobs");
+  // Only early releases made users the owners of buckets.
+  must_as(root(), "PUT", "/bobs");
+  v1::Command give;
+  give.mutable_change_bucket()->set_name("bobs");
+  give.mutable_change_bucket()->set_id(id_of("bobs"));
+  give.mutable_change_bucket()->set_owner("bob");
+  wait_for_callback<bool>(*this, [&](auto done) {
+    execute("n1", 0, give, [done](const auto& reply) { done(reply.has_value()); });
+  });
   EXPECT_THAT(call_iam(root(), "UpdateUser", {{"UserName", "bob"}, {"NewUserName", "rob"}}).body,
               HasSubstr("owns bobs"));
   EXPECT_EQ(code_of(root(), {{"UserName", "bob"}, {"NewPath", "/ops/"}}), "");

@@ -19,8 +19,9 @@ using sealing::SealingReport;
 static constexpr auto sealed_text = "written under the old sealing key";
 
 SealingReport order_sealing(virtual_cluster& cluster, const node_id& through,
-                            SealingOrder::Action action) {
+                            SealingOrder::Action action, bool with_kms) {
   SealingOrder order;
+  order.set_kms(with_kms);
   order.set_action(action);
   order.set_request(std::to_string(cluster.time().now().count()));
   for (const auto end = cluster.time().now() + 30s;; cluster.time().run_for(250ms)) {

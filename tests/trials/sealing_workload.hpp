@@ -9,7 +9,7 @@ namespace dunlin::testkit {
 
 /// Waits in virtual time, and repeats the order while it runs or is refused for now.
 sealing::SealingReport order_sealing(virtual_cluster& cluster, const node_id& through,
-                                     sealing::SealingOrder::Action action);
+                                     sealing::SealingOrder::Action action, bool with_kms = false);
 
 /// Returns the names of the tables in which some running replica has a row under that sealing key.
 std::vector<std::string> tables_sealed_by(virtual_cluster& cluster, const std::string& key);

@@ -23,6 +23,7 @@ import {Pools} from "./pages/pools";
 import {Regions} from "./pages/regions";
 import {Replication} from "./pages/replication";
 import {Requests} from "./pages/requests";
+import {Sealing} from "./pages/sealing";
 import {Brand, SignIn} from "./pages/sign_in";
 import {Tenants} from "./pages/tenants";
 import {Usage} from "./pages/usage";
@@ -56,6 +57,7 @@ const menu: Record<string, Entry[]> = site.seed ? {Simulation: [["lab", "Lab", L
     ["usage", "Usage", Usage, ticket],
   ],
   Security: [
+    ["sealing", "Sealing keys", Sealing, ticket],
   ],
   Mechanisms: [
     ["partitions", "Partitions", Partitions, ticket],
