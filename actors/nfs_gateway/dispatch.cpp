@@ -150,7 +150,7 @@ task<Error> run_patiently(compound& c, const operation& what) {
       // Any other operation waits for room, because an earlier attempt may have succeeded.
       if (silence.code == ec::disk_full && (what.code == op::write || what.code == op::copy))
         co_return ERR_NOSPC;
-      if (silence.code == key_refused) co_return ERR_ACCESS;
+      if (is_key_refused(silence)) co_return ERR_ACCESS;
       if (silence.code == ec::damaged || silence.code == ec::not_found) ++unreadable;
       if (unreadable == unreadable_attempts_max) co_return ERR_IO;
       if (c.node.now() > deadline) {

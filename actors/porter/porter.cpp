@@ -155,7 +155,7 @@ coro::task<v1::PorterAnswer> call_files(porter_state& at, std::string bucket_id,
   } catch (const jobs::failure& met) {
     files::Reply refusal;
     refusal.set_error(files::ERR_ACCESS);
-    if (met.code != files::key_refused) co_return failed(ec::unavailable);
+    if (!files::is_key_refused(met)) co_return failed(ec::unavailable);
     answer.set_files(refusal.SerializeAsString());
   }
   co_return answer;

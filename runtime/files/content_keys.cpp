@@ -1,7 +1,6 @@
 #include "runtime/files/content_keys.hpp"
 
 #include "runtime/crypto/cipher.hpp"
-#include "runtime/files/keyring.hpp"
 #include "runtime/kms/data_keys.hpp"
 #include "runtime/kms/keyring.hpp"
 
@@ -73,7 +72,8 @@ task<std::string> open_key(cluster_client& cluster, v1::Encryption stored) {
   } catch (const kms::failure& met) {
     const auto may_pass =
         met.cause == kms::reason::unavailable || met.cause == kms::reason::no_sealing_key;
-    unanswered silence(may_pass ? ec::unavailable : key_refused);
+    unanswered silence(may_pass ? ec::unavailable : ec::refused);
+    silence.retryable = may_pass;
     silence.why = met.why;
     throw unanswered(silence);
   }

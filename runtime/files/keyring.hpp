@@ -6,8 +6,10 @@
 
 namespace dunlin::files {
 
-/// The code of `unanswered` if a KMS key is disabled or deleted, so that a retry would not help.
-inline constexpr ec key_refused = ec::refused;
+/// Returns whether a KMS key is disabled or deleted, so that a retry would not help.
+inline bool is_key_refused(const jobs::failure& met) {
+  return met.code == ec::refused && !met.retryable;
+}
 
 /// Encrypts or decrypts bytes that stand at `offset` of their segment.
 void apply_cipher(std::string_view secret, const Cipher& cipher, std::uint64_t offset,

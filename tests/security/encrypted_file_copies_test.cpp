@@ -1,5 +1,7 @@
-// The contents of encrypted file buckets in conversions, backups and standbys.
+// The contents of encrypted file buckets in conversions, storage classes, backups and standbys.
 #include "tests/security/encrypted_files_fixture.hpp"
+#include "tests/trials/classes/class_orders.hpp"
+#include "tests/trials/damage/damage_world.hpp"
 
 namespace dunlin::testkit {
 namespace {
@@ -47,6 +49,25 @@ TEST_F(EncryptedFiles, AConversionKeepsTheCipherTextOfObjects) {
     EXPECT_TRUE(get("/old/" + key) == bytes) << key;
     EXPECT_EQ(encryption_of("/old/" + key), key == "plain" ? "" : "AES256") << key;
   }
+  EXPECT_THAT(find_plain_text(cluster), IsEmpty());
+}
+
+TEST(EncryptedClasses, RecodingAndScrubsWorkOnCipherText) {
+  damage_world world(seeds(1).front());
+  auto& cluster = world.cluster;
+  std::cout << "DUNLIN_SEED=" << cluster.seed() << "\n";
+  ASSERT_EQ(cluster.call("n1", "PUT", "/home", "encryption=", encryption_configuration()).status,
+            200);
+  const auto bytes = marked_bytes(1, 200'000);
+  ASSERT_EQ(cluster.call("n1", "PUT", "/home/file", "", bytes).status, 200);
+  for (const auto* name : {"wide", "far"}) {
+    ASSERT_EQ(order_class(cluster, moving_to("home", name)).refusal(), "");
+    cluster.time().run_for(30s);
+    EXPECT_TRUE(cluster.call("n2", "GET", "/home/file").body == bytes) << name;
+    EXPECT_EQ(world.scrub("home", true).progress().lost(), 0U) << name;
+  }
+  EXPECT_TRUE(std::ranges::any_of(
+      cluster.store().objects, [&](const auto& one) { return one.second.size() >= bytes.size(); }));
   EXPECT_THAT(find_plain_text(cluster), IsEmpty());
 }
 

@@ -3,6 +3,7 @@
 #include "runtime/ask.hpp"
 #include "runtime/files/content_keys.hpp"
 #include "runtime/files/segments.hpp"
+#include "runtime/observe/reached.hpp"
 #include "tests/security/encrypted_files_fixture.hpp"
 
 namespace dunlin::testkit {
@@ -177,6 +178,26 @@ TEST_F(EncryptedFiles, ADisabledKmsKeyClosesTheContentsThatItProtects) {
   EXPECT_EQ(get("/home/before"), "first");
   order_key(kms::KeyOrder::ENABLE);
   EXPECT_EQ(run(client.read(file, 0, 9)), "second");
+}
+
+TEST_F(EncryptedFiles, AGatewayWithAnOutdatedCacheFetchesTheKeys) {
+  cluster.instruct("a2", {"bucket", std::nullopt, set_cache{.staleness_max = 20s}});
+  virtual_mount direct(cluster, "direct", 2);
+  const auto file = run(direct.client.open(run(direct.client.mount("home")), "file"));
+  cluster.time().run_for(1s);
+  cluster.lose_cache_updates("a2", 1);
+  const auto refusals = [] {
+    const auto& all = reached_place::all();
+    return (*std::ranges::find(all, std::string_view("nfs.plain_text_refused"),
+                               &reached_place::name))
+        ->times();
+  };
+  const auto before = refusals();
+  ASSERT_EQ(encrypt().status, 200);
+  run(direct.client.write(file, 0, std::string(50'000, 'x')));
+  EXPECT_EQ(refusals(), before + 1);
+  EXPECT_EQ(run(direct.client.read(file, 49'998, 9)), "xx");
+  EXPECT_EQ(encryption_of("/home/file"), "AES256");
 }
 
 TEST_F(EncryptedFiles, EncryptionWaitsForTheUpgradeOfEveryNode) {

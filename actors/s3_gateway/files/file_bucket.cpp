@@ -34,7 +34,7 @@ v1::CommandReply::Status object_status(files::Error code) {
 }
 
 void throw_if_key_refused(const files::unanswered& silence) {
-  if (silence.code == files::key_refused)
+  if (files::is_key_refused(silence))
     throw error("AccessDenied", "The bucket's key cannot be used: " + silence.why + ".");
 }
 
