@@ -48,14 +48,14 @@ void reach::add_examples(const policy::document& from) {
 
 bool reach::may(const permission& wanted) const { return policies_allow(c_, on_, wanted); }
 
-bool reach::may_on_some(std::string_view action, const std::string& head,
-                        std::string_view kind) const {
-  return may({action, head + std::string(kind) + 'x'}) ||
-         std::ranges::any_of(resources_, [&](const example& one) {
-           const auto name = one.fixed + one.rest;
-           return name.starts_with(kind) && name.find('/', kind.size()) == std::string::npos &&
-                  may({action, head + name});
-         });
+std::vector<std::string> reach::names_for(std::string_view action, const std::string& head,
+                                          const std::string& kind) const {
+  std::vector<std::string> all(1, "x");
+  for (const auto& one : resources_)
+    if (const auto whole = one.fixed + one.rest; whole.starts_with(kind))
+      all.push_back(whole.substr(kind.size()));
+  std::erase_if(all, [&](const std::string& name) { return !may({action, head + kind + name}); });
+  return all;
 }
 
 bool reach::may_in(std::string_view action, const std::string& folder) const {

@@ -14,8 +14,9 @@ public:
   reach(const context& c, policy::grounds on);
 
   bool may(const permission& wanted) const;
-  /// Returns whether the action is allowed on some ARN of the form `head` + `kind` + name.
-  bool may_on_some(std::string_view action, const std::string& head, std::string_view kind) const;
+  /// Returns examples of names such that the action is allowed on the ARN `head` + `kind` + name.
+  std::vector<std::string> names_for(std::string_view action, const std::string& head,
+                                     const std::string& kind) const;
   /// Returns whether it is allowed on some object that lies directly in the folder.
   bool may_in(std::string_view action, const std::string& folder) const;
   bool may_list(const std::string& folder) const;

@@ -86,15 +86,24 @@ TEST_F(OwnView, AHomeFolderIsFoundAndADenyCounts) {
               HasSubstr("because no policy allows"));
 }
 
+TEST_F(OwnView, AListingOfTheTopFolderDoesNotShowTheSize) {
+  give_alice(R"({"Effect": "Allow", "Action": "s3:ListBucket", "Resource": "arn:aws:s3:::homes",
+    "Condition": {"StringEquals": {"s3:prefix": "", "s3:delimiter": "/"}}})");
+  EXPECT_FALSE(read(one.alice, "/homes?dunlin-rights=").at("bucket").as_object().contains("size"));
+}
+
 TEST_F(OwnView, TheAccountsRightsFollowPatternsOfNames) {
   world.allow_alice(one, false);
+  world.must_iam(one.root, "DeleteUserPolicy", {{"UserName", "alice"}, {"PolicyName", "own"}});
+  give_alice(R"({"Effect": "Allow", "Action": "s3:*", "Resource": "arn:aws:s3:::homes"})");
+  EXPECT_THAT(texts(read(one.alice, "/?dunlin-account=").at("rights")), IsEmpty());
   give_alice(R"(
     {"Effect": "Allow", "Action": "s3:CreateBucket", "Resource": "arn:aws:s3:::alice-*"},
     {"Effect": "Allow", "Action": "iam:CreateAccessKey",
      "Resource": "arn:aws:iam::*:user/${aws:username}"})");
   const auto own = read(one.alice, "/?dunlin-account=");
   EXPECT_EQ(own.at("tenant"), "one");
-  EXPECT_THAT(texts(own.at("rights")), ElementsAre("s3:CreateBucket", "iam:CreateAccessKey"));
+  EXPECT_THAT(texts(own.at("rights")), ElementsAre("iam:CreateAccessKey", "s3:CreateBucket"));
 }
 
 TEST_F(OwnView, ALongListComesInPages) {
@@ -114,8 +123,9 @@ TEST_F(OwnView, ATenantReadsOnlyItsOwnUsage) {
   EXPECT_THAT(texts(usage.at("lines"), "account"), testing::Each(one.account));
   EXPECT_EQ(world.as(one.alice, first_site, "GET", "/?dunlin-usage=", "").status, 403);
   EXPECT_EQ(world.as(plain.root, first_site, "GET", "/?dunlin-usage=", "").status, 400);
-  for (const std::string wrong : {"from=yesterday", "from=2999-01-01", "after=zz"})
-    EXPECT_EQ(world.as(one.root, first_site, "GET", "/?dunlin-usage=&" + wrong, "").status, 400);
+  for (const std::string wrong :
+       {"dunlin-usage=&from=yesterday", "dunlin-usage=&from=2999-01-01", "after=zz&dunlin-usage="})
+    EXPECT_EQ(world.as(one.root, first_site, "GET", "/?" + wrong, "").status, 400) << wrong;
 }
 
 }  // namespace

@@ -8,7 +8,6 @@ from tests.process.console.lab import *  # noqa: E402, F401, F403
 from tests.process.console.operators import *  # noqa: E402, F401, F403
 from tests.process.console.providers import *  # noqa: E402, F401, F403
 from tests.process.console.served import *  # noqa: E402, F401, F403
-from tests.process.console.users import *  # noqa: E402, F401, F403
 
 if __name__ == "__main__":
     unittest.main(warnings="ignore")

@@ -23,6 +23,7 @@ class Browser:
         options.add_experimental_option("prefs", {"download.default_directory": str(downloads)})
         self.driver = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
         self.run = self.driver.execute_script
+        self.steps = 0  # clicks, filled fields and chosen files
 
     def look_like(self, width, scheme):
         self.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {"width": width, "height": 860, "deviceScaleFactor": 1, "mobile": False})
@@ -56,11 +57,31 @@ class Browser:
             except StaleElementReferenceException:
                 return False
         self.until(f"a click on {label}", attempt)
+        self.steps += 1
+
+    def select(self, *keys):
+        for key in keys:
+            self.until(f"the row {key}", lambda: self.find(f'[aria-label="Select {key}"]'))[0].click()
+            self.steps += 1
+
+    def upload(self, file):
+        self.until("the file picker", lambda: self.find("[type=file]"))[0].send_keys(str(file))
+        self.steps += 2  # the button, and the choice
+
+    def copy(self, label, within=""):
+        """Returns what the button has put on the clipboard."""
+        self.driver.execute_cdp_cmd("Browser.grantPermissions", {"permissions": ["clipboardReadWrite", "clipboardSanitizedWrite"]})
+        self.click(label, within)
+        self.until("the button's confirmation", lambda: self.find(".copied"))
+        return self.run("return navigator.clipboard.readText()")
 
     def fill(self, **values):
         for name, value in values.items():
             field, = self.until(f"the field {name}", lambda: self.find(f'[name="{name}"]'))
-            self.run("arguments[0].value = arguments[1]; arguments[0].dispatchEvent(new Event('input'))", field, value)
+            self.run("""const [field, value] = arguments;
+                field[field.type === 'checkbox' ? 'checked' : 'value'] = value;
+                field.dispatchEvent(new Event('input'))""", field, value)
+            self.steps += 1
 
     def act(self, label, within="", **values):
         """Runs an action through its dialog. Returns its result or refusal, or an empty text."""

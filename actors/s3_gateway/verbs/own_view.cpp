@@ -7,6 +7,7 @@
 #include "actors/s3_gateway/files/file_bucket.hpp"
 #include "actors/s3_gateway/reach.hpp"
 #include "actors/s3_gateway/regions.hpp"
+#include "messages/cache_types.hpp"
 #include "messages/classes/policy.hpp"
 #include "runtime/client/sizes.hpp"
 #include "runtime/crypto/hash.hpp"
@@ -42,7 +43,7 @@ const names rights_on_objects{
     "s3:DeleteObject",     "s3:DeleteObjectVersion", "s3:GetObjectTagging",
     "s3:PutObjectTagging", "s3:PutObjectLegalHold",  "s3:PutObjectRetention"};
 /// By the beginning of their ARN's last part.
-const std::map<std::string_view, names> rights_on_identities{
+const std::map<std::string, names> rights_on_identities{
     {"user/",
      {"iam:ListUsers", "iam:CreateUser", "iam:DeleteUser", "iam:AttachUserPolicy",
       "iam:DetachUserPolicy", "iam:PutUserPolicy", "iam:DeleteUserPolicy"}},
@@ -62,10 +63,20 @@ boost::json::array as_json_list(const std::vector<std::string>& all) {
   return boost::json::array(all.begin(), all.end());
 }
 
+/// Full rights to a bucket that exists include the right to create it, which is of no use.
+task<bool> may_create_a_bucket(context& c, const reach& can) {
+  const auto allowed = can.names_for("s3:CreateBucket", policy::bucket_arn(""), "");
+  for (const auto& name : allowed) {
+    if (name.find('/') != std::string::npos) continue;
+    if (!valid_bucket_name(name)) co_return true;  // it stands for a pattern
+    const auto known = co_await look_up(c, cached::bucket, name);
+    if (!known.record) co_return true;
+  }
+  co_return false;
+}
+
 boost::json::array account_rights(const context& c, const reach& can) {
   boost::json::array all;
-  if (can.may_on_some("s3:CreateBucket", policy::bucket_arn(""), ""))
-    all.emplace_back("s3:CreateBucket");
   if (const auto usage = operation_named("GetOwnUsage").action;
       can.may({usage, policy::bucket_arn("*")}))
     all.emplace_back(usage);
@@ -74,9 +85,9 @@ boost::json::array account_rights(const context& c, const reach& can) {
   const auto head = "arn:aws:iam::" + std::string(c.account()) + ":";
   for (const auto& [kind, actions] : rights_on_identities)
     for (const auto action : actions)
-      if (can.may_on_some(action, head, kind)) all.emplace_back(action);
+      if (!can.names_for(action, head, kind).empty()) all.emplace_back(action);
   for (const auto action : rights_on_keys)
-    if (can.may_on_some(action, head, "user/") || can.may({action, caller_arn(c)}))
+    if (!can.names_for(action, head, "user/").empty() || can.may({action, caller_arn(c)}))
       all.emplace_back(action);
   return all;
 }
@@ -142,7 +153,8 @@ task<boost::json::object> summary_of(context& there, const reach& can, const v1:
   out["class"] = class_of_new_objects(map, bucket);
   out["has_versions"] = find_setting(bucket, v1::BucketSetting::VERSIONS) != nullptr;
   out["public"] = is_open_to_everybody(there);
-  if (can.may_list("")) co_await sums.add_size(bucket, out);
+  const auto lists_all = can.may({"s3:ListBucket", arn, {{"s3:prefix", "x"}}}) && can.may_list("");
+  if (lists_all) co_await sums.add_size(bucket, out);
   co_return out;
 }
 
@@ -180,10 +192,13 @@ task<tenants::UsageReply> ask_usage(context& c, tenants::UsageQuery query) {
 task<void> get_own_account(context& c) {
   auto known = co_await gather(c, false);
   const reach can(c, std::move(known.grounds));
+  auto rights = account_rights(c, can);
+  const auto may_create = co_await may_create_a_bucket(c, can);
+  if (may_create) rights.emplace_back("s3:CreateBucket");
   boost::json::object out{{"arn", caller_arn(c)},
                           {"account", c.account()},
                           {"has_keys", !c.session},
-                          {"rights", account_rights(c, can)}};
+                          {"rights", std::move(rights)}};
   if (accounts::is_tenants(c.user)) out["tenant"] = c.tenant->name();
   co_await answer_json(c, out);
 }

@@ -16,15 +16,15 @@ export function stepsOf(all: History[]): {stepMs: number, steps: Step[]} {
   const stepMs = intervalMs * Math.ceil(spanMs / stepsMax / intervalMs);
   const steps = Array.from({length: Math.floor(spanMs / stepMs) + 1}, (): Step => all.map(() => []));
   all.forEach(({intervals}, node) => {
-    const newestMs = intervals.at(-1)?.age_ms ?? 0;
-    for (const one of intervals) {
-      // A timer that fires a little late must not leave a step empty.
-      const first = Math.round((one.age_ms - newestMs) / intervalMs), count = Math.max(1, Math.round(one.span_ms / intervalMs) + 1);
-      for (let slot = first; slot < first + count; slot++) {
+    const slotOf = (one: Interval): number => Math.round((one.age_ms - intervals[intervals.length - 1].age_ms) / intervalMs);
+    intervals.forEach((one, at) => {
+      // A timer that fires late must not leave a step empty.
+      const last = Math.max(slotOf(one), at > 0 ? slotOf(intervals[at - 1]) - 1 : 0);
+      for (let slot = slotOf(one); slot <= last; slot++) {
         const step = steps[Math.floor(slot * intervalMs / stepMs)]?.[node];
-        if (step && !step.includes(one) && (slot < first + count - 1 || step.length === 0)) step.push(one);
+        if (step && !step.includes(one)) step.push(one);
       }
-    }
+    });
   });
   return {stepMs, steps: steps.reverse()};
 }

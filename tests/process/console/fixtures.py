@@ -1,15 +1,20 @@
 """Importing this module starts the one browser that all tests of the console share."""
 import atexit
 import http.client
+import json
 import os
 import pathlib
+import re
 import shutil
+import socket
 import tempfile
 import unittest
 import urllib.parse
 
+import boto3
 from tests.support.browser import Browser
 from tests.support.cluster import Cluster, dunlin, free_ports
+from tests.support.s3_client import S3Client
 
 scratch = pathlib.Path(tempfile.mkdtemp(prefix="dunlin-console-"))
 atexit.register(shutil.rmtree, scratch)
@@ -19,6 +24,15 @@ atexit.register(page.driver.quit)
 
 def place(**values):
     return "buckets?" + urllib.parse.urlencode(values)
+
+
+def row(name):
+    """Returns the XPath of the table row that has a link of this name."""
+    return f'//tr[.//a[.="{name}"]]'
+
+
+def card(title):
+    return f'//section[header/h2="{title}"]'
 
 
 def add_addresses(cluster, **ports):
@@ -65,6 +79,56 @@ class Served(InBrowser):
         page.driver.get("about:blank")
         page.driver.get(link or self.link())
         page.see("Nodes and leaders")
+
+    def sign_in_with(self, access, secret):
+        page.driver.get(f"http://127.0.0.1:{self.port}/site")
+        page.run("sessionStorage.clear()")
+        page.driver.get(f"http://127.0.0.1:{self.port}/")
+        page.fill(access=access, secret=secret)
+        page.click("Sign in")
+        page.see("Sign out")
+
+    def create_user(self, name, *allowed):
+        """Returns the user's access key and secret."""
+        root = self.cluster.environment()
+        iam = boto3.client("iam", "us-east-1", endpoint_url=self.cluster.url("n1"), aws_access_key_id=root["AWS_ACCESS_KEY_ID"],
+                           aws_secret_access_key=root["AWS_SECRET_ACCESS_KEY"])
+        iam.create_user(UserName=name)
+        if allowed:
+            document = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", **one} for one in allowed]}
+            iam.put_user_policy(UserName=name, PolicyName="own", PolicyDocument=json.dumps(document))
+        key = iam.create_access_key(UserName=name)["AccessKey"]
+        return key["AccessKeyId"], key["SecretAccessKey"]
+
+    def client_of(self, text):
+        """Returns a client for the keys that a dialog or a command has shown."""
+        keys = dict(re.findall(r"(AWS_\w+)=(\S+)", text))
+        client = S3Client("127.0.0.1", self.cluster.ports["n1"]["s3"], {"AWS_DEFAULT_REGION": "us-east-1", **keys}, 30)
+        self.addCleanup(client.close)
+        return client
+
+    def anonymous(self, path):
+        line = http.client.HTTPConnection("127.0.0.1", self.cluster.ports["n1"]["s3"], timeout=30)
+        self.addCleanup(line.close)
+        line.request("GET", path)
+        return line.getresponse().status
+
+    def keys(self, bucket):
+        return [one["Key"] for one in self.s3.list_objects_v2(Bucket=bucket).get("Contents", [])]
+
+    def fill(self, bucket, keys, prefix=""):
+        """Unsigned requests on plain sockets are many times as fast as an SDK."""
+        self.s3.create_bucket(Bucket=bucket)
+        self.s3.delete_public_access_block(Bucket=bucket)
+        rule = {"Effect": "Allow", "Principal": "*", "Action": "s3:PutObject", "Resource": f"arn:aws:s3:::{bucket}/*"}
+        self.s3.put_bucket_policy(Bucket=bucket, Policy=json.dumps({"Statement": [rule]}))
+        address = "127.0.0.1", int(self.cluster.url("n1").rsplit(":", 1)[1])
+        lines = [self.enterContext(socket.create_connection(address, 60)) for _ in range(125)]
+        for first in range(0, keys, len(lines)):
+            for number, line in enumerate(lines, first):
+                line.sendall(f"PUT /{bucket}/{prefix}{number:05} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 1\r\n\r\nx".encode())
+            for line in lines:
+                self.assertIn(b"HTTP/1.1 200", line.recv(4096))
 
     def ask(self, method, path, token="", **headers):
         line = http.client.HTTPConnection("127.0.0.1", self.port, timeout=30)

@@ -1,7 +1,6 @@
 """Q16: these tests drive the pages for buckets and access."""
 import json
 import re
-import socket
 
 from selenium.webdriver import ActionChains, Keys
 from tests.process.console.fixtures import Served, add_addresses, page, place, scratch
@@ -18,15 +17,15 @@ class Users(Served):
     def test_Q16_uploads_versions_and_settings(self):
         self.sign_in()
         page.go("buckets")
-        self.assertIn("InvalidBucketName", page.act("Create bucket", bucket="A"))
+        self.assertIn("InvalidBucketName: A bucket name has 3 to 63", page.act("Create bucket", bucket="A"))
         self.assertEqual(page.act("Create bucket", bucket="photos"), "")
         page.see("photos")
         self.check_looks("buckets")
         page.go(place(bucket="photos", show="Settings"))
-        self.assertIn("MalformedPolicy", page.act("Set policy", body="{"))
-        self.assertEqual([page.act("Enable versioning"), page.act("Set lifecycle"), page.act("Set quota", gib="2")], [""] * 3)
+        self.assertIn("MalformedPolicy", page.act("Edit document", body="{"))
+        self.assertEqual([page.act("Enable versioning"), page.act("Add rule", abort="7"), page.act("Set quota", gib="2")], [""] * 3)
         page.see("of 2.0 GiB")
-        page.see("DaysAfterInitiation")
+        page.see("abort uploads after 7 days")
         self.check_looks("settings")
 
         file = scratch / "large file.bin"
@@ -34,7 +33,7 @@ class Users(Served):
         dunlin("bucket", "create", self.cluster.file, "tree", "--files")
         for done, bucket in enumerate(("tree", "photos"), 1):
             page.go(place(bucket=bucket))
-            page.find("[type=file]")[0].send_keys(str(file))
+            page.upload(file)
             page.see(f"Uploaded {done} of {done}")
             self.assertEqual(sha(self.stored(bucket, file.name)), sha(file.read_bytes()))
         self.assertTrue(self.s3.head_object(Bucket="photos", Key=file.name)["ETag"].endswith('-2"'))
@@ -88,20 +87,6 @@ class Users(Served):
         page.go(place(bucket="hostile", object="picture"))
         page.until("the picture", lambda: page.run("return document.querySelector('main img')?.naturalWidth") == 1280)
 
-    def fill(self, bucket, keys):
-        """Unsigned requests on plain sockets are many times as fast as an SDK."""
-        self.s3.create_bucket(Bucket=bucket)
-        self.s3.delete_public_access_block(Bucket=bucket)
-        rule = {"Effect": "Allow", "Principal": "*", "Action": "s3:PutObject", "Resource": f"arn:aws:s3:::{bucket}/*"}
-        self.s3.put_bucket_policy(Bucket=bucket, Policy=json.dumps({"Statement": [rule]}))
-        address = "127.0.0.1", int(self.cluster.url("n1").rsplit(":", 1)[1])
-        lines = [self.enterContext(socket.create_connection(address, 60)) for _ in range(125)]
-        for first in range(0, keys, len(lines)):
-            for number, line in enumerate(lines, first):
-                line.sendall(f"PUT /{bucket}/{number:05} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 1\r\n\r\nx".encode())
-            for line in lines:
-                self.assertIn(b"HTTP/1.1 200", line.recv(4096))
-
     def test_a_folder_of_100000_keys_loads_one_page(self):
         self.fill("many", 100_000)
         self.sign_in()
@@ -125,7 +110,7 @@ class Users(Served):
             page.see(words)
         self.assertEqual(page.act("Attach"), "")
         page.go("users")
-        page.act("Create user", UserName="reader")
+        page.act("Create user", UserName="reader", key="")
         self.check_looks("users")
         page.click("reader")
         self.assertEqual(page.act("Add", GroupName="readers"), "")
@@ -139,10 +124,12 @@ class Users(Served):
         page.see("shared")
         self.assertNotIn("Overview", page.text())
         self.assertNotIn(secret, page.run("return JSON.stringify([sessionStorage, localStorage, document.cookie])"))
-        ActionChains(page.driver).send_keys(Keys.TAB * 5, Keys.ENTER).perform()
+        self.assertNotIn("Create bucket", page.text())
+        ActionChains(page.driver).send_keys(Keys.TAB * 4, Keys.ENTER).perform()
         page.see("Cancel")
-        ActionChains(page.driver).send_keys("mine", Keys.ENTER).perform()
-        page.see("AccessDenied")
+        ActionChains(page.driver).send_keys("shared", Keys.ENTER).perform()
+        page.see("Nothing is here")
+        self.assertNotIn("Upload files", page.text())
 
 
 class Encrypted(Served):
@@ -163,9 +150,9 @@ class Encrypted(Served):
         page.go(place(bucket="secure", show="Settings"))
         rule = {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::secure/*",
                 "Condition": {"Bool": {"aws:SecureTransport": "false"}}}
-        self.assertEqual(page.act("Set policy", body=json.dumps({"Version": "2012-10-17", "Statement": [rule]})), "")
+        self.assertEqual(page.act("Edit document", body=json.dumps({"Version": "2012-10-17", "Statement": [rule]})), "")
         page.go(place(bucket="secure"))
-        page.find("[type=file]")[0].send_keys(str(scratch / "certificate.pem"))
+        page.upload(scratch / "certificate.pem")
         page.see("Uploaded 1 of 1")
         page.go(place(bucket="secure", object="certificate.pem"))
         page.see("BEGIN CERTIFICATE")
@@ -192,7 +179,7 @@ class Regions(Served):
         page.click("far")
         page.see("Nothing is here")
         (scratch / "letter").write_text("across the gate")
-        page.find("[type=file]")[0].send_keys(str(scratch / "letter"))
+        page.upload(scratch / "letter")
         page.see("Uploaded 1 of 1")
         self.assertEqual(self.stored("far", "letter"), b"across the gate")
         page.go(place(bucket="far", object="letter"))

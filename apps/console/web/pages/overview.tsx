@@ -15,6 +15,7 @@ const verdicts: Record<string, string> = {ok: "The cluster is healthy", degraded
 /** With `choose`, a click selects a node instead of opening its page. */
 interface MapProps {cluster: Cluster, chosen?: string[], choose?: (node: string) => void}
 
+const limit = (group: string): string => `limited by ${group.replace(/^the (meta)?data of /, "").replace(/ (?=\d)/, "\u00a0")}`;
 const spaceTone = (part: number): Tone => part >= 0.9 ? "bad" : part >= 0.8 ? "warn" : "accent";
 
 /** Whatever new data cannot use counts as taken. */
@@ -79,17 +80,17 @@ function Forecast({cluster, histories}: {cluster: Cluster, histories: (History &
 export function Summary({cluster, forecast, children, ...choice}: MapProps & {forecast?: VNode, children?: ComponentChildren}): VNode {
   const {health, partitions, backup_age_s} = cluster.view, nodes = cluster.view.nodes.filter(one => !["removed", "spare"].includes(one.state));
   const ready = nodes.filter(one => one.state === "ready").length, space = spaceOf(cluster.reports), isDown = health.verdict === "down";
-  const lacking = sum(current(cluster.reports).map(one => one.storage?.lacking ?? 0)), more = ready < nodes.length ? "more node" : "node";
+  const lacking = sum(current(cluster.reports).map(one => one.storage?.lacking ?? 0));
   return <>
     <Verdict health={health}/>
     <Warnings view={cluster.view}/>
     <div class="figures">
       <Figure name="Nodes ready" value={`${ready} of ${nodes.length}`} tone={ready < nodes.length ? "bad" : undefined}
         note={`${partitions.filter(one => one.leader).length} of ${partitions.length} partitions have a leader`}/>
-      <Figure name="Stays available if" value={isDown ? "–" : plural(health.survives, more)} tone={health.survives === 0 ? "warn" : undefined}
-        note={isDown ? "It is not available now." : `${health.survives === 1 ? "fails" : "fail"}; limited by ${health.limited_by}`}/>
-      <Figure name="Keeps its data if" value={plural(health.survives_losses, more)} tone={health.survives_losses === 0 ? "bad" : undefined}
-        note={`${health.survives_losses === 1 ? "is" : "are"} lost for good; ${lacking > 0 ? `${count(lacking)} copies are missing` : `limited by ${health.losses_limited_by}`}`}/>
+      <Figure name="May still fail" value={isDown ? "–" : plural(health.survives, "node")} tone={health.survives === 0 ? "warn" : undefined}
+        note={isDown ? "There is an outage now." : `without an outage, ${limit(health.limited_by)}`}/>
+      <Figure name="May still be lost" value={plural(health.survives_losses, "node")} tone={health.survives_losses === 0 ? "bad" : undefined}
+        note={`without data loss${lacking > 0 ? `; ${count(lacking)} copies are missing` : `, ${limit(health.losses_limited_by)}`}`}/>
       <Figure name="Space taken" value={space ? percent(space.part) : "–"} tone={space && space.part >= 0.8 ? spaceTone(space.part) : undefined}
         note={space ? `${bytes(space.room)} of ${bytes(space.capacity)} are free${ready < nodes.length ? " on the nodes that answer" : ""}` : "No node has told it."}/>
       {forecast}

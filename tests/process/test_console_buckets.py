@@ -1,0 +1,10 @@
+"""The console's pages for buckets and access, in Chromium. See test_console.py."""
+import pathlib
+import sys
+import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.process.console.users import *  # noqa: E402, F401, F403
+
+if __name__ == "__main__":
+    unittest.main(warnings="ignore")
