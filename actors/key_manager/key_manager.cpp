@@ -37,6 +37,13 @@ public:
   }
 
   void serve(const bucket_key_call& call, promise answer) {
+    if (!keys_.uses_vault()) {
+      const std::string why = "stored objects need Vault, but the node has no kms.address";
+      options_.board->post("vault", notices::weight::trouble,
+                           why + ": add it, and restart the node");
+      answer.deliver(bucket_key{.secret = "", .cause = reason::no_sealing_key, .why = why});
+      return;
+    }
     const auto name =
         call.wrapped.empty() ? call.scope : name_in_cache(call.vault_key, call.wrapped);
     if (const auto found = shared_.find(name); found != shared_.end()) {

@@ -8,6 +8,7 @@
 #include "runtime/jobs/runner.hpp"
 #include "runtime/kms/keyring.hpp"
 #include "runtime/observe/metrics.hpp"
+#include "runtime/observe/notices.hpp"
 #include "runtime/s3_client/transport.hpp"
 
 namespace dunlin::kms {
@@ -18,6 +19,7 @@ struct manager_options {
   std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<metrics> counts;
   std::shared_ptr<jobs::registry> job_states;
+  std::shared_ptr<notices> board;
   std::string region;
   bool is_access_node = false;  ///< only those need Vault, and watch it
 };

@@ -47,8 +47,11 @@ failure error_of_keys(const kms::failure& met) {
     case kms::reason::disabled: return error("KMS.DisabledException", sentence);
     case kms::reason::rejected: return error("KMS.KMSInvalidStateException", sentence);
     case kms::reason::older_node: return error("NotImplemented", sentence);
-    default: return error("ServiceUnavailable", sentence);
+    case kms::reason::no_sealing_key: return error("ServiceUnavailable", sentence);
+    case kms::reason::unavailable: break;
   }
+  // The details name the operator's files and paths, so only the status shows them.
+  return error("ServiceUnavailable", "The key service is not available. Try again later.");
 }
 
 v1::EncryptionRule encryption_rule_of(const context& c) {

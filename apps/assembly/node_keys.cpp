@@ -22,6 +22,7 @@ result<void> keep_key_manager(node_state& node) {
                                      .clock = of.ports.clock,
                                      .counts = of.ports.counts,
                                      .job_states = of.job_states,
+                                     .board = of.board,
                                      .region = of.cluster.options.region,
                                      .is_access_node = node.has(topology::role::access)});
   node.keep_and_offer("key manager", made.desk);

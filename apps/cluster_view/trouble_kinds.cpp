@@ -41,7 +41,7 @@ const std::vector<kind_row>& kind_rows() {
       {"clock", nothing, {"time of "}},
       {"clock_jump", nothing, {"clock jump"}},
       {"old_release", nothing, {"release of "}},
-      {"sealing_keys", nothing, {"sealed secrets"}},
+      {"sealing_keys", nothing, {"vault", "sealed secrets"}},
       {"unfinished", nothing, {"closed file buckets"}},
       {"moves", nothing, {"moves that wait", "declared classes"}},
       {"sweep", nothing, {"collector."}},

@@ -50,9 +50,6 @@ task<bucket_key> fetch(cluster_client& cluster, bucket_key_call call) {
     if (auto known =
             keys.unwrapped_keys.find(keys.now(), name_in_cache(call.vault_key, call.wrapped)))
       co_return bucket_key{std::move(*known), std::move(call.wrapped)};
-  if (!keys.uses_vault())
-    throw failure(reason::unavailable,
-                  "the key is in Vault, but this node's topology file has no kms.address");
   auto asking = cluster.ask_key_service(call);
   auto said = co_await asking;
   if (!said) throw failure(reason::unavailable, "Vault has not answered in time");

@@ -90,7 +90,8 @@ class Cases:
         upload = {"Bucket": "parts", "Key": "large", "UploadId": made["UploadId"]}
         tags = [self.s3.upload_part(PartNumber=1, Body=LARGE, **upload)["ETag"],
                 self.s3.upload_part_copy(PartNumber=2, CopySource="parts/paged", **upload)["CopyPartResult"]["ETag"]]
-        done = self.s3.complete_multipart_upload(MultipartUpload={"Parts": [{"PartNumber": n + 1, "ETag": tag} for n, tag in enumerate(tags)]}, **upload)
+        parts = [{"PartNumber": number, "ETag": tag} for number, tag in enumerate(tags, 1)]
+        done = self.s3.complete_multipart_upload(MultipartUpload={"Parts": parts}, **upload)
         self.assertEqual(done["SSEKMSKeyId"], arn("default"))
         self.expect("parts", "large", LARGE + BODIES["paged"], arn("default"))
         self.assertEqual(self.s3.get_object(Bucket="parts", Key="large", Range=f"bytes={len(LARGE) - 5}-{len(LARGE) + 4}")["Body"].read(),

@@ -296,6 +296,18 @@ TEST(KmsVault, RetiringAVersionInVaultStopsOnlyItsObjects) {
   EXPECT_EQ(world.get("/left/new").body, "readable text");
 }
 
+TEST(KmsVault, ANodeWithoutItsAddressSaysSo) {
+  key_world world(with_vault);
+  world.put("/left/a", under("k"));
+  auto text = world.shape().topology;
+  world.set_topology("n1", text.erase(text.find(with_vault), with_vault.size()));
+  world.crash("n1");
+  world.start("n1");
+  world.time().run_for(10s);
+  EXPECT_EQ(world.get("/left/a").status, 503);
+  EXPECT_THAT(world.troubles_in(first_site), HasSubstr("stored objects need Vault"));
+}
+
 TEST(KmsVault, ConcurrentRequestsShareOneCall) {
   key_world world(with_vault);
   world.put("/left/a", under("k"));

@@ -44,15 +44,6 @@ KeyReport order_key(virtual_cluster& in, const node_id& through, KeyOrder::Actio
       in, [&](const auto& done) { give_key_order(in, through, action, name, tenant, done); });
 }
 
-std::string kms_rule(const std::string& key, bool bucket_key) {
-  return fmt::format(
-      "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
-      "<SSEAlgorithm>aws:kms</SSEAlgorithm><KMSMasterKeyID>{}</KMSMasterKeyID>"
-      "</ApplyServerSideEncryptionByDefault><BucketKeyEnabled>{}</BucketKeyEnabled></Rule>"
-      "</ServerSideEncryptionConfiguration>",
-      key, bucket_key);
-}
-
 kms_workload::kms_workload(virtual_cluster& cluster)
     : cluster_(cluster), random_(cluster.seed() + 7070) {}
 

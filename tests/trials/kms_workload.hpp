@@ -13,8 +13,6 @@ namespace dunlin::testkit {
 /// Sends an order to a node's key manager, and waits in virtual time.
 kms::KeyReport order_key(virtual_cluster& in, const node_id& through, kms::KeyOrder::Action action,
                          const std::string& name, const std::string& tenant = {});
-/// Returns the body of PutBucketEncryption for that key.
-std::string kms_rule(const std::string& key, bool bucket_key);
 
 class kms_workload {
 public:

@@ -25,6 +25,7 @@ import {Replication} from "./pages/replication";
 import {Requests} from "./pages/requests";
 import {Sealing} from "./pages/sealing";
 import {Brand, SignIn} from "./pages/sign_in";
+import {EncryptionKeys} from "./pages/keys";
 import {Tenants} from "./pages/tenants";
 import {Usage} from "./pages/usage";
 import {accessLabel, Users} from "./pages/users";
@@ -58,6 +59,7 @@ const menu: Record<string, Entry[]> = site.seed ? {Simulation: [["lab", "Lab", L
   ],
   Security: [
     ["sealing", "Sealing keys", Sealing, ticket],
+    ["kms", "Encryption keys", EncryptionKeys, ticket],
   ],
   Mechanisms: [
     ["partitions", "Partitions", Partitions, ticket],

@@ -146,6 +146,18 @@ class Operators(Served):
 class Customers(Served):
     nodes = 1
 
+    def test_a_kms_key_is_disabled_and_another_is_created(self):
+        self.sign_in()
+        page.go("kms")
+        page.see("built-in key store")
+        page.act("Disable")
+        page.see("disabled")
+        page.act("Create key", name="payroll")
+        page.see("key/payroll")
+        self.check_looks("kms")
+        keys = json.loads(dunlin("kms", "list", self.cluster.file, "--json").stdout)["keys"]
+        self.assertEqual({key["name"]: key["enabled"] for key in keys}, {"default": False, "payroll": True})
+
     def test_F15_a_tenant_is_created_and_its_usage_shows(self):
         self.sign_in()
         page.go("tenants")

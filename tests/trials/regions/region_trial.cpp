@@ -4,7 +4,6 @@
 #include "actors/partition/machine/pending_rows.hpp"
 #include "apps/testkit/faults/chaos.hpp"
 #include "tests/trials/findings.hpp"
-#include "tests/trials/kms_workload.hpp"
 #include "tests/trials/regions/proxy_reader.hpp"
 #include "tests/trials/regions/site_clients.hpp"
 #include "tests/trials/regions/two_way_workload.hpp"

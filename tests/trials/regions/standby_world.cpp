@@ -95,6 +95,15 @@ std::string header_of(const virtual_cluster::answer& said, std::string_view name
   return found == said.headers.end() ? "" : found->value;
 }
 
+std::string kms_rule(const std::string& key, bool bucket_key) {
+  return fmt::format(
+      "<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault>"
+      "<SSEAlgorithm>aws:kms</SSEAlgorithm><KMSMasterKeyID>{}</KMSMasterKeyID>"
+      "</ApplyServerSideEncryptionByDefault><BucketKeyEnabled>{}</BucketKeyEnabled></Rule>"
+      "</ServerSideEncryptionConfiguration>",
+      key, bucket_key);
+}
+
 std::string replication_rule(const std::string& destination, const std::string& filter,
                              int priority, bool delete_markers) {
   return fmt::format(

@@ -19,6 +19,8 @@ std::string header_of(const virtual_cluster::answer& said, std::string_view name
 std::string replication_rule(const std::string& destination, const std::string& filter = {},
                              int priority = 1, bool delete_markers = true);
 std::string replication_configuration(const std::string& rules);
+/// Returns the body of PutBucketEncryption for that key.
+std::string kms_rule(const std::string& key, bool bucket_key);
 
 class standby_world : public virtual_cluster {
 public:
