@@ -86,13 +86,15 @@ struct envoy_wish {
     claim,          ///< the name of a row that is CLAIMING, which then is ACTIVE or gone
     release,        ///< the name of a bucket that is gone
     check_tenants,  ///< whether all other regions know tenants
+    check_release,  ///< whether all other regions that answer have agreed to `release`
   };
   kind what = kind::look;
   v1::BucketRecord bucket{};
+  std::uint32_t release = 0;
 };
 struct envoy_answer {
   bool granted = true;         ///< of a claim
-  std::string older_region{};  ///< the first that does not confirm that it knows tenants
+  std::string older_region{};  ///< the first that fails a check
 };
 
 /// What an entrance adds to a request that it forwards. Only gates believe them.

@@ -74,6 +74,8 @@ task<void> keep_showing_unavailable(embassy& at);
 std::vector<v1::Region> other_joined_regions(const v1::WorldState& state);
 /// Returns the first region that does not confirm that all its nodes know tenants.
 task<std::string> region_without_tenants(embassy& at);
+/// Returns the first region that answers with an earlier release.
+task<std::string> region_before(embassy& at, std::uint32_t release);
 /// Throws unless the region's root partition has confirmed release 15.
 void expect_terms_known(const std::string& region, std::uint32_t release);
 

@@ -64,6 +64,8 @@ coro::task<void> grant(embassy& at, envoy_wish wish, wish_promise promise) {
       co_await region::release_name(at, wish.bucket);
     else if (wish.what == envoy_wish::kind::check_tenants)
       answer.older_region = co_await region::region_without_tenants(at);
+    else if (wish.what == envoy_wish::kind::check_release)
+      answer.older_region = co_await region::region_before(at, wish.release);
     else
       co_await at.look();
     promise.deliver(answer);

@@ -90,6 +90,16 @@ task<std::string> region_without_tenants(embassy& at) {
   co_return std::string();
 }
 
+task<std::string> region_before(embassy& at, std::uint32_t release) {
+  const auto state = co_await at.look();
+  const auto others = other_joined_regions(state);
+  for (const auto& one : others) {
+    const auto reply = co_await at.exchange_news(one);
+    if (reply && reply->release() < release) co_return one.name();
+  }
+  co_return std::string();
+}
+
 void expect_terms_known(const std::string& region, std::uint32_t release) {
   if (release < release_of_promotions)
     throw cannot(

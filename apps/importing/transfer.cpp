@@ -166,7 +166,7 @@ private:
 
   void copy_whole() {
     const auto held = wanted_.size > large_piece_bytes ? take_slot() : slot{};
-    by_.await_turn(wanted_.size);
+    by_.await_turn(by_.reserve_turn(wanted_.size));
     std::string bytes;
     describe(&bytes);
     by_.bytes_read_ += bytes.size();
@@ -289,8 +289,8 @@ private:
       if (under_way_.size() == pieces_of_a_version_max) finish_piece();
       const auto length = std::min(piece_bytes_max, size - done);
       auto held = take_slot();
-      const auto carry = [this, start, done, length, nonce] {
-        by_.await_turn(length);
+      const auto carry = [this, start, done, length, nonce, turn = by_.reserve_turn(length)] {
+        by_.await_turn(turn);
         written made{by_.from_.read(item_.key(), wanted_, start + done, length), {}};
         by_.bytes_read_ += length;
         made.layout = write(made.plain, nonce, done);
@@ -345,11 +345,15 @@ transfer::transfer(source_bucket& from, destination& to, v1::BucketRecord bucket
       options_{options},
       pacer_{options.bytes_per_second} {}
 
-void transfer::await_turn(std::uint64_t bytes) {
+std::chrono::milliseconds transfer::reserve_turn(std::uint64_t bytes) {
+  return pacer_.delay(bytes, to_.in.now_ms());
+}
+
+void transfer::await_turn(std::chrono::milliseconds delay) {
   constexpr std::chrono::milliseconds step{200};
-  for (auto left = pacer_.delay(bytes, to_.in.now_ms()); left.count() > 0; left -= step) {
+  for (; delay.count() > 0; delay -= step) {
     to_.in.heed();
-    to_.in.pause(std::min(left, step));
+    to_.in.pause(std::min(delay, step));
   }
 }
 

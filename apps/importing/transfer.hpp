@@ -43,7 +43,8 @@ public:
 
 private:
   class version_copy;
-  void await_turn(std::uint64_t bytes);
+  std::chrono::milliseconds reserve_turn(std::uint64_t bytes);
+  void await_turn(std::chrono::milliseconds delay);
   void change(const std::string& key, const v1::ObjectRecord& held, v1::ChangeObject wish);
 
   source_bucket& from_;

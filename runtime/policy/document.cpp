@@ -140,7 +140,8 @@ bool may_deny_keys(const grounds& on) {
           return true;
     return false;
   };
-  return does(on.policies) || does(on.denials) || (on.limits && does(*on.limits));
+  return does(on.policies) || does(on.denials) || (on.limits && does(*on.limits)) ||
+         (on.key_policy && does({on.key_policy}));
 }
 
 bool forbids(const grounds& on, const question& asked) {

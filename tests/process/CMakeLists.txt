@@ -49,6 +49,7 @@ process_tests(shell serve moves operations disasters site_loss slow_disks events
 # These use the ports of a released cluster or of laptop.toml.
 process_tests(first_object backup QUICK FIXED_PORTS)
 process_tests(restore_damage)
+process_tests(import LONG)
 process_tests(sealing plain_text)
 process_tests(kms)
 process_tests(kubernetes LONG)

@@ -308,6 +308,8 @@ user_workload::change user_workload::create_key(account& one) {
   one.keys.emplace_back(key, secret);
   command.set_access_key(key);
   command.set_secret(secret);
+  // A limited key without a policy must behave like any other, although it is stored as revoked.
+  if (secrets_ % 3 == 0) command.mutable_limits()->set_active(true);
   made.then.keys[key] = {secret, false};
   return made;
 }
