@@ -156,6 +156,8 @@ int run_bucket(const bucket_words& words, order_client& client) {
     order.set_action(BucketOrder::LIST);
     all = give_whole_order(client, order);
   }
+  if (!order.encryption().empty() && all.refusal().find("not a BucketOrder") != std::string::npos)
+    return complain("encrypted file buckets need release 20 on all nodes");
   if (!all.refusal().empty()) return complain(all.refusal());
   if (const auto why = spread_bucket({client}, words); !why.empty())
     return complain("the bucket exists, but in fewer partitions: " + why);

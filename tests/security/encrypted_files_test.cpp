@@ -180,24 +180,50 @@ TEST_F(EncryptedFiles, ADisabledKmsKeyClosesTheContentsThatItProtects) {
   EXPECT_EQ(run(client.read(file, 0, 9)), "second");
 }
 
-TEST_F(EncryptedFiles, AGatewayWithAnOutdatedCacheFetchesTheKeys) {
-  cluster.instruct("a2", {"bucket", std::nullopt, set_cache{.staleness_max = 20s}});
-  virtual_mount direct(cluster, "direct", 2);
-  const auto file = run(direct.client.open(run(direct.client.mount("home")), "file"));
+TEST(EncryptedFilesAndCaches, AGatewayWithAnOutdatedCacheFetchesTheKeys) {
+  auto topology = files_topology() + "[cache.bucket]\nstaleness_max = \"20s\"\n";
+  topology.insert(topology.find("\"database\""), "\"queue\", ");
+  virtual_cluster cluster{seeds(1).front(), topology};
+  std::cout << "DUNLIN_SEED=" << cluster.seed() << "\n";
+  cluster.start_all();
+  ASSERT_TRUE(cluster.wait_until_ready(30s));
+  create_file_bucket(cluster, "home");
+  cluster.time().run_for(3s);
+  const auto run = [&](auto work) { return await_in(cluster, std::move(work)); };
+  virtual_mount at_a2(cluster, "client", 2);
+  const auto file = run(at_a2.client.open(run(at_a2.client.mount("home")), "file"));
   cluster.time().run_for(1s);
-  cluster.lose_cache_updates("a2", 1);
-  const auto refusals = [] {
-    const auto& all = reached_place::all();
-    return (*std::ranges::find(all, std::string_view("nfs.plain_text_refused"),
-                               &reached_place::name))
-        ->times();
-  };
-  const auto before = refusals();
+  cluster.lose_cache_updates("d1", 1);
+  const auto* refusals = *std::ranges::find(
+      reached_place::all(), std::string_view("nfs.plain_text_refused"), &reached_place::name);
+  const auto before = refusals->times();
+  ASSERT_EQ(cluster.call("a1", "PUT", "/home", "encryption=", encryption_configuration()).status,
+            200);
+  run(at_a2.client.write(file, 0, std::string(50'000, 'x')));
+  EXPECT_EQ(refusals->times(), before + 1);
+  EXPECT_EQ(run(at_a2.client.read(file, 49'998, 9)), "xx");
+  EXPECT_EQ(header_of(cluster.call("a1", "HEAD", "/home/file"), sse_header), "AES256");
+}
+
+TEST_F(EncryptedFiles, WritesAfterTheChangeOfASealingKeyGetANewContentKey) {
   ASSERT_EQ(encrypt().status, 200);
-  run(direct.client.write(file, 0, std::string(50'000, 'x')));
-  EXPECT_EQ(refusals(), before + 1);
-  EXPECT_EQ(run(direct.client.read(file, 49'998, 9)), "xx");
-  EXPECT_EQ(encryption_of("/home/file"), "AES256");
+  s3("PUT", "before", "first");
+  const auto restart_with = [&](std::vector<std::string> keys) {
+    cluster.sealing_keys() = std::move(keys);
+    for (const auto& name : cluster.nodes())
+      cluster.crash(name);
+    cluster.start_all();
+    cluster.time().run_for(60s);
+  };
+  const std::string next(32, 'n');
+  restart_with({next, cluster.sealing_keys().front()});
+  restart_with({next});
+  s3("PUT", "after", "second");
+  std::multiset<std::uint32_t> used;
+  for (const auto& one : segments_in(rows()))
+    used.insert(one.cipher().content_key());
+  EXPECT_THAT(used, testing::ElementsAre(1, 2));
+  EXPECT_EQ(get("/home/before") + get("/home/after"), "firstsecond");
 }
 
 TEST_F(EncryptedFiles, EncryptionWaitsForTheUpgradeOfEveryNode) {
