@@ -1,6 +1,7 @@
 #include "actors/s3_gateway/encryption.hpp"
 
 #include "actors/s3_gateway/access.hpp"
+#include "actors/s3_gateway/audit/access_lines.hpp"
 #include "actors/s3_gateway/header_guard.hpp"
 #include "messages/bucket_settings.hpp"
 #include "messages/dunlin/v1/settings.pb.h"
@@ -116,7 +117,8 @@ task<void> begin_to_use(context& c, std::string_view action, kms::key_name key) 
   const auto& region = c.world.options().region;
   std::erase_if(c.audit_details, [](const auto& one) { return one.first == "kms_key"; });
   c.audit_details.emplace_back("kms_key", kms::arn_of(key, region));
-  if (c.anonymous()) throw error("InvalidArgument", "SSE-KMS needs a signed request.");
+  if (c.anonymous() && !is_log_delivery(c.request()))
+    throw error("InvalidArgument", "SSE-KMS needs a signed request.");
   if (!c.has_key_denials) co_return;
   permission wanted{action, kms::arn_of(key, region)};
   wanted.facts.push_back({"kms:viaservice", "s3." + region + ".amazonaws.com"});

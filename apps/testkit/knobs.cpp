@@ -393,6 +393,15 @@ void draw_upkeep(drawer& from, knobs& to) {
                      fmt::format("free_min = {}\n", free_min));
 }
 
+void draw_audit(drawer& from, std::string& topology) {
+  constexpr std::array levels{"changes", "writes", "all"};
+  topology.insert(
+      topology.find("[objects]"),
+      fmt::format("[[target]]\nname = 'audit'\nurl = 'amqp://127.0.0.1'\n[audit]\ntarget "
+                  "= 'audit'\naccess_log_interval = '3s'\nrequests = '{}'\n",
+                  levels.at(from.one_of<int>("audited requests", {0, 0, 1, 2}))));
+}
+
 void draw_targets(drawer& from, std::string& topology) {
   const auto table = [](const char* name) {
     return fmt::format("[[target]]\nname = '{}'\nurl = 'amqp://127.0.0.1'\nbuckets = '*'\n", name);
@@ -484,6 +493,7 @@ knobs draw_knobs(std::uint64_t seed) {
   if (from.one_of<int>("vault", {1, 0}) == 1)
     drawn.topology.insert(drawn.topology.find("[objects]"),
                           "[kms]\naddress = \"http://127.0.0.1:8200\"\ncache_time = \"1s\"\n\n");
+  draw_audit(from, drawn.topology);
   drawn.told = std::move(from.told);
   return drawn;
 }

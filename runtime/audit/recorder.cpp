@@ -7,6 +7,14 @@
 
 namespace dunlin::audit {
 
+/// Anybody can send changes that are refused, and clients change objects and files by the thousand.
+static stream stream_of(const record& one) {
+  const auto is_refused = (one.status >= 400 && one.status < 500) || one.error == "SlowDown" ||
+                          (one.status >= 500 && one.caller.empty());
+  const auto is_of_data = !one.key.empty() || one.service == "nfs";
+  return one.kind == category::change && !is_refused && !is_of_data ? changes : requests;
+}
+
 recorder::recorder(options given)
     : options_(std::move(given)),
       id_prefix_(escaped(options_.node) + '-' + std::to_string(options_.incarnation) + '-') {}
@@ -18,8 +26,7 @@ void recorder::add(const record& one) {
   line.reserve(usual_bytes);
   const auto count =
       append_json(line, one, {options_.clock->now_ms(), options_.node, id_prefix_, ++last_number_});
-  // Unpacking an archive over NFS makes thousands of changes each second.
-  append(one.kind == category::change && one.service != "nfs" ? changes : requests, line, count);
+  append(stream_of(one), line, count);
 }
 
 void recorder::add_access_lines(std::string_view lines) {

@@ -6,6 +6,7 @@
 #include "apps/backup/restoring.hpp"
 #include "apps/backup/taking.hpp"
 #include "apps/backup/upkeep.hpp"
+#include "messages/audit/protocol.hpp"
 #include "messages/classes/protocol.hpp"
 #include "messages/damage/protocol.hpp"
 #include "messages/events/rules.hpp"
@@ -189,6 +190,10 @@ v1::Layout fill(guest_cluster& cluster) {
   sign_in.mutable_signed_in()->set_name("carol");
   sign_in.mutable_signed_in()->set_source("ldap");
   cluster.run(0, operators::protocol.command("", "", sign_in));
+  audit::AuditCommand used;
+  used.add_uses()->set_access_key("KEY");
+  used.mutable_uses(0)->set_time_ms(cluster.wall_ms());
+  EXPECT_EQ(cluster.run(0, audit::protocol.command("", "", used))->status(), status::OK);
   return orphans;
 }
 

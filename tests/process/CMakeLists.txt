@@ -39,6 +39,7 @@ endfunction()
 
 process_tests(clients replication nfs.Operations QUICK)
 process_tests(command_line systemd)
+process_tests(audit console_audit)
 process_tests(encrypted_files)
 process_tests(image LONG)
 process_tests(classes tenants QUICK LONG)

@@ -1,6 +1,6 @@
 # What proves Dunlin's own code on the testkit: workloads, checks of its insides, and their mix.
 dunlin_library(trials NODE COLD
-  SOURCES backup_workload.cpp brake_check.cpp bucket_policy_workload.cpp bucket_workload.cpp cache_checks.cpp client_workload.cpp clock_check.cpp copy_watch.cpp hang_check.cpp kms_workload.cpp layout_check.cpp line_checks.cpp lookup_workload.cpp
+  SOURCES audit_workload.cpp backup_workload.cpp brake_check.cpp bucket_policy_workload.cpp bucket_workload.cpp cache_checks.cpp client_workload.cpp clock_check.cpp copy_watch.cpp hang_check.cpp kms_workload.cpp layout_check.cpp line_checks.cpp lookup_workload.cpp
     object_workload.cpp page_ledger.cpp quiet_checks.cpp race_workload.cpp register_workload.cpp rest_checks.cpp state_checks.cpp trial.cpp user_workload.cpp
     operator_workload.cpp piece_workload.cpp quota_check.cpp sums_check.cpp quota_workload.cpp ticket_workload.cpp version_workload.cpp recovery_check.cpp
     files/chain_races.cpp files/file_storms.cpp files/file_checks.cpp files/file_model.cpp files/file_races.cpp files/file_workload.cpp files/plain_text.cpp files/virtual_mount.cpp files/reader_crowd.cpp

@@ -89,6 +89,7 @@ public:
     mix_.faults.begin();
     every(250ms, [this] { mix_.classes.work(); });
     every(400ms, [this] { mix_.events.work(); });
+    every(500ms, [this] { mix_.audits.work(); });
     if (mix_.cluster->shape().renewed) {
       mix_.renewals.equip();
       mix_.orders.on_newcomer([this] { mix_.renewals.equip(); });
@@ -124,6 +125,7 @@ public:
     mix_.pieces.stop();
     mix_.found.add_all("orders", mix_.orders.end());
     await_progress();
+    mix_.found.add_all("audit", mix_.audits.finish());
     mix_.found.add_all("renewal", mix_.renewals.mistakes());
     mix_.found.add_all("growth", mix_.growth.finish());
     await_moves(mix_);
@@ -214,6 +216,7 @@ private:
     mix_.quotas.begin({"work", "mix", "kept", "files"});
     mix_.classes.begin();
     mix_.events.begin();
+    mix_.audits.begin();
     mix_.kms.begin();
     set_loads(std::nullopt);
     return true;

@@ -7,6 +7,7 @@
 #include "apps/testkit/faults/reshaper.hpp"
 #include "apps/testkit/faults/token_renewer.hpp"
 #include "apps/testkit/knobs.hpp"
+#include "tests/trials/audit_workload.hpp"
 #include "tests/trials/backup_workload.hpp"
 #include "tests/trials/bucket_policy_workload.hpp"
 #include "tests/trials/bucket_workload.hpp"
@@ -75,6 +76,7 @@ struct trial_mix {
   kms_workload kms{*cluster};
   sealing_workload sealing{*cluster};
   operator_workload operators{*cluster};
+  audit_workload audits{*cluster};
   std::size_t actors = 0;  ///< of a cluster at rest
   trial_report report;
 };

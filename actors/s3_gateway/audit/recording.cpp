@@ -16,6 +16,8 @@ bool denies_access(const outcome& out) {
 }
 
 bool is_denial(const context& c, const outcome& out) {
+  // The lines are dropped, and nobody but the audit log hears of it.
+  if (is_log_delivery(c.request())) return out.status / 100 == 4;
   // A full quota also gives 403, but says nothing about rights.
   return (denies_access(out) && out.code != "QuotaExceeded") ||
          std::ranges::count(c.audit_objects, "AccessDenied", &audit::object_result::error) > 0;

@@ -77,9 +77,10 @@ task<bool> may_create_a_bucket(context& c, const reach& can) {
 
 boost::json::array account_rights(const context& c, const reach& can) {
   boost::json::array all;
-  if (const auto usage = operation_named("GetOwnUsage").action;
-      can.may({usage, policy::bucket_arn("*")}))
-    all.emplace_back(usage);
+  for (const auto* name : {"GetOwnUsage", "GetAuditRecords"})
+    if (const auto action = operation_named(name).action;
+        can.may({action, policy::bucket_arn("*")}))
+      all.emplace_back(action);
   // IAM refuses the temporary keys of a user.
   if (c.session && policy::kind_of(c.user) == policy::holder::user) return all;
   const auto head = "arn:aws:iam::" + std::string(c.account()) + ":";

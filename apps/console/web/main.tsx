@@ -6,6 +6,7 @@ import {returnFromProvider, type Person} from "./company";
 import {link, reason} from "./format";
 import type {Place} from "./hooks";
 import {Actors} from "./pages/actors";
+import {Audit} from "./pages/audit";
 import {Balance} from "./pages/balance";
 import {Buckets} from "./pages/buckets";
 import {Caches} from "./pages/caches";
@@ -58,6 +59,7 @@ const menu: Record<string, Entry[]> = site.seed ? {Simulation: [["lab", "Lab", L
     ["usage", "Usage", Usage, ticket],
   ],
   Security: [
+    ["audit", "Audit log", Audit, ticket || (signer && may("cloudtrail:LookupEvents"))],
     ["sealing", "Sealing keys", Sealing, ticket],
     ["kms", "Encryption keys", EncryptionKeys, ticket],
   ],

@@ -1,0 +1,155 @@
+"""The audit log and server access logs on real processes, with boto3, a webhook and `dunlin audit`."""
+import json
+import os
+import select
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.request
+
+import boto3
+from botocore.exceptions import ClientError
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", ".."))
+from tests.support.brokers import Webhook  # noqa: E402
+from tests.support.cluster import BINARY, Cluster, ClusterTest, dunlin, wait_for  # noqa: E402
+
+
+def client(cluster, service, node="n1", key=None):
+    env = cluster.environment()
+    key = key or {"AccessKeyId": env["AWS_ACCESS_KEY_ID"], "SecretAccessKey": env["AWS_SECRET_ACCESS_KEY"]}
+    return boto3.session.Session().client(service, endpoint_url=cluster.url(node), region_name=env["AWS_DEFAULT_REGION"],
+                                          aws_access_key_id=key["AccessKeyId"], aws_secret_access_key=key["SecretAccessKey"])
+
+
+def records(cluster, *words):
+    done = dunlin("audit", cluster.file, "--json", *words)
+    assert done.returncode == 0, done.stderr
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+def wait_records(cluster, count, *words):
+    """A request's record is made just after its answer."""
+    return wait_for(f"{count} records of {words}", 20, lambda: len(found := records(cluster, *words)) >= count and found)
+
+
+class Records(ClusterTest):
+    extra = '[audit]\nrequests = "all"\naccess_log_interval = "1s"\n'
+
+    def test_it_tells_who_read_and_deleted_a_bucket(self):
+        cluster, iam = self.cluster, client(self.cluster, "iam")
+        iam.create_user(UserName="mallory")
+        iam.attach_user_policy(UserName="mallory", PolicyArn="arn:aws:iam::aws:policy/AdministratorAccess")
+        key = iam.create_access_key(UserName="mallory")["AccessKey"]
+        self.assertNotIn("LastUsedDate", iam.get_access_key_last_used(AccessKeyId=key["AccessKeyId"])["AccessKeyLastUsed"])
+        name = "pay\x1b[2J roll\n.csv"
+        cluster.s3("n1").create_bucket(Bucket="payroll")
+        cluster.s3("n1").put_object(Bucket="payroll", Key=name, Body=b"figures")
+        link = client(cluster, "s3", "n2", key).generate_presigned_url("get_object", {"Bucket": "payroll", "Key": name})
+        with urllib.request.urlopen(link, timeout=20) as answer:
+            self.assertEqual(answer.read(), b"figures")
+        client(cluster, "s3", "n3", key).delete_object(Bucket="payroll", Key=name)
+        client(cluster, "s3", "n1", key).delete_bucket(Bucket="payroll")
+
+        found = wait_records(cluster, 3, "--user", "mallory")
+        self.assertCountEqual([(one["node"], one["operation"], one.get("key")) for one in found],
+                              [("n2", "GetObject", name), ("n3", "DeleteObject", name), ("n1", "DeleteBucket", None)])
+        self.assertEqual(found, records(cluster, "--since", "1h", "--user", key["AccessKeyId"]))
+        self.assertEqual(records(cluster, "--operation", "AttachUserPolicy")[0]["details"]["UserName"], "mallory")
+        table = dunlin("audit", cluster.file, "--user", "mallory").stdout
+        self.assertEqual((len(table.splitlines()), "\x1b" in table), (3, False))
+        used = iam.get_access_key_last_used(AccessKeyId=key["AccessKeyId"])
+        self.assertEqual((used["UserName"], used["AccessKeyLastUsed"]["ServiceName"]), ("mallory", "s3"))
+
+        with open(os.path.join(cluster.folder, "data/n2/log"), encoding="utf-8") as log:
+            text = log.read()
+        self.assertIn({**found[0], "level": "info", "event": "audit"}, [json.loads(line) for line in text.splitlines() if '"audit"' in line])
+        text += json.dumps(records(cluster, "--since", "1h"))
+        self.assertNotIn(key["SecretAccessKey"], text)
+        self.assertNotIn("Signature", text)
+
+    def test_follow_prints_new_records_of_all_nodes(self):
+        self.cluster.s3("n1").create_bucket(Bucket="followed")
+        wait_records(self.cluster, 1, "--bucket", "followed")
+        with subprocess.Popen([BINARY, "audit", self.cluster.file, "--follow", "--bucket", "followed"], stdout=subprocess.PIPE, bufsize=0) as child:
+            try:
+                def next_line():
+                    self.assertTrue(select.select([child.stdout], [], [], 30)[0])
+                    return child.stdout.readline().decode()
+                self.assertIn("s3:CreateBucket followed ok", next_line())
+                for node in self.cluster.names:
+                    with self.assertRaises(ClientError):
+                        self.cluster.s3(node).get_object(Bucket="followed", Key=node)
+                    self.assertIn(f"s3:GetObject followed/{node} NoSuchKey", next_line())
+            finally:
+                child.kill()
+
+    def test_orders_of_operators_and_the_shell(self):
+        self.assertEqual(dunlin("tenant", "create", self.cluster.file, "acme").returncode, 0)
+        made = wait_records(self.cluster, 1, "--operation", "POST /v1/tenants")[-1]
+        self.assertEqual((made["category"], made["caller"], made["details"]["tenant"]), ("change", "token:admin", "acme"))
+        self.assertEqual(records(self.cluster, "--tenant", "acme"), [])
+        done = subprocess.run([BINARY, "shell", self.cluster.file], input='print(audit{operation = "POST /v1/tenants", last = 1}[1].id)\n',
+                              capture_output=True, text=True, timeout=60)
+        self.assertIn(made["id"], done.stdout, done.stderr)
+        for words, code in ((["--tenant", "nobody"], 1), (["--node", "n9"], 1), (["--since", "yesterday"], 2)):
+            self.assertEqual(dunlin("audit", self.cluster.file, *words).returncode, code, words)
+
+    def test_server_access_logs(self):
+        s3 = self.cluster.s3("n2")
+        for name in ("site", "site-logs"):
+            s3.create_bucket(Bucket=name)
+        s3.put_bucket_policy(Bucket="site-logs", Policy=json.dumps({"Version": "2012-10-17", "Statement": [{
+            "Effect": "Allow", "Principal": {"Service": "logging.s3.amazonaws.com"}, "Action": "s3:PutObject",
+            "Resource": "arn:aws:s3:::site-logs/*", "Condition": {"ArnLike": {"aws:SourceArn": "arn:aws:s3:::site"}}}]}))
+        wanted = {"TargetBucket": "site-logs", "TargetPrefix": "logs/"}
+        s3.put_bucket_logging(Bucket="site", BucketLoggingStatus={"LoggingEnabled": wanted})
+        self.assertEqual(self.cluster.s3("n3").get_bucket_logging(Bucket="site")["LoggingEnabled"], wanted)
+        s3.delete_objects(Bucket="site", Delete={"Objects": [{"Key": "a"}, {"Key": "b"}]})
+
+        def logs():
+            listed = s3.list_objects_v2(Bucket="site-logs").get("Contents", [])
+            return "".join(s3.get_object(Bucket="site-logs", Key=one["Key"])["Body"].read().decode() for one in listed)
+        text = wait_for("the log of the deletion", 30, lambda: "BATCH" in (text := logs()) and text)
+        for part in ('REST.POST.MULTI_OBJECT_DELETE - "POST /site?delete HTTP/1.1" 200', "BATCH.DELETE.OBJECT a - 204", "OBJECT b - 204"):
+            self.assertIn(part, text)
+
+
+class Target(unittest.TestCase):
+    def test_records_wait_for_a_webhook_through_a_kill_and_losses_are_counted(self):
+        hook = Webhook()
+        self.addCleanup(hook.close)
+        secret = self.enterContext(tempfile.NamedTemporaryFile("w", encoding="ascii"))
+        secret.write("k" * 32)
+        secret.flush()
+        cluster = Cluster(nodes=1, partitions=1, extra='[audit]\nrequests = "all"\ntarget = "siem"\nspool_max = "64KiB"\n'
+                          f'[[target]]\nname = "siem"\nurl = "http://127.0.0.1:{hook.server_port}/audit"\nsecret_file = "{secret.name}"\n')
+        self.addCleanup(cluster.close)
+        hook.status = 503
+        cluster.up("--no-restart")
+        s3 = cluster.s3("n1")
+        sent = [s3.create_bucket(Bucket="kept")["ResponseMetadata"]["RequestId"]]
+        sent += [s3.head_bucket(Bucket="kept")["ResponseMetadata"]["RequestId"] for _ in range(120)]
+
+        def state():
+            return json.loads(dunlin("audit", "status", cluster.file, "--json").stdout)["nodes"][0]
+        self.assertGreater(state()["lost"], 0)
+        self.assertIn("audit records or access log lines are lost", dunlin("status", cluster.file).stdout)
+        self.assertEqual(dunlin("audit", "acknowledge", cluster.file).returncode, 0)
+        wait_records(cluster, 1, "--request", sent[-1])
+        cluster.kill("n1")
+        hook.status = 200
+        hook.requests.clear()
+        cluster.start_node("n1")
+
+        def heard():
+            return {one.get("request_id", one["operation"]) for one in (json.loads(body) for _, _, body in list(hook.requests))}
+        wait_for("the waiting records", 40, lambda: {sent[0], sent[-1], "UncleanStop"} <= heard())
+        self.assertEqual(state()["unclean_stops"], 1)
+        self.assertEqual(dunlin("audit", "acknowledge", cluster.file).returncode, 0)
+        cluster.wait_verdict("ok")
+
+
+if __name__ == "__main__":
+    unittest.main(warnings="ignore")
