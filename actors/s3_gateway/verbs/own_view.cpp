@@ -59,6 +59,11 @@ const std::map<std::string, names> rights_on_identities{
      {"iam:ListPolicies", "iam:CreatePolicy", "iam:DeletePolicy", "iam:CreatePolicyVersion"}}};
 const names rights_on_keys{"iam:CreateAccessKey", "iam:UpdateAccessKey", "iam:DeleteAccessKey"};
 
+/// IAM refuses a key that has a policy or an expiry of its own.
+bool has_signed_with_limits(const context& c) {
+  return c.signed_in.record->user().key().has_limits();
+}
+
 boost::json::array as_json_list(const std::vector<std::string>& all) {
   return boost::json::array(all.begin(), all.end());
 }
@@ -83,6 +88,7 @@ boost::json::array account_rights(const context& c, const reach& can) {
       all.emplace_back(action);
   // IAM refuses the temporary keys of a user.
   if (c.session && policy::kind_of(c.user) == policy::holder::user) return all;
+  if (has_signed_with_limits(c)) return all;
   const auto head = "arn:aws:iam::" + std::string(c.account()) + ":";
   for (const auto& [kind, actions] : rights_on_identities)
     for (const auto action : actions)
@@ -198,7 +204,7 @@ task<void> get_own_account(context& c) {
   if (may_create) rights.emplace_back("s3:CreateBucket");
   boost::json::object out{{"arn", caller_arn(c)},
                           {"account", c.account()},
-                          {"has_keys", !c.session},
+                          {"has_keys", !c.session && !has_signed_with_limits(c)},
                           {"rights", std::move(rights)}};
   if (accounts::is_tenants(c.user)) out["tenant"] = c.tenant->name();
   co_await answer_json(c, out);

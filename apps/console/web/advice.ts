@@ -23,7 +23,7 @@ const advice: Record<string, Advice> = {
   clock: {text: "Correct the clock of that node."},
   clock_jump: {text: "Correct the clocks. If they are right, accept their time with dunlin clock accept."},
   old_release: {page: "nodes", text: "Install the release that the other nodes run."},
-  sealing_keys: {text: "Give every access node the same file of sealing keys."},
+  sealing_keys: {text: "Give every node the current file of sealing keys."},
   unfinished: {page: "files", text: "Wait for the restore or conversion. If none is running, repeat it."},
   moves: {page: "nodes", text: "Start the nodes that the move waits for, or add space."},
   sweep: {page: "jobs", text: "A partition may have lost metadata. Read the manual's page Recovery before you change anything."},
@@ -35,6 +35,7 @@ const advice: Record<string, Advice> = {
   job: {page: "jobs", text: "Remove the cause that the last error names. The job then retries by itself."},
   events: {page: "events", text: "Start the target, or purge its backlog if its events are no longer needed."},
   nfs: {page: "requests?show=Failed", text: "Look up the step at which the request has failed."},
+  audit: {text: "Check the destinations of the audit records, and the free space in the node's folder."},
   usage: {text: "Check the disk that holds the node's folder."},
 };
 

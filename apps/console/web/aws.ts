@@ -22,6 +22,13 @@ const hashedBytesMax = 1 << 30;
 /** The regions of the buckets that have redirected a request. */
 const regions = new Map<string, string>();
 
+/** A browser has only six connections. In an outage, the reads of a page that the user has left would hold them all. */
+let leaving = new AbortController();
+addEventListener("hashchange", () => {
+  leaving.abort();
+  leaving = new AbortController();
+});
+
 export const all = (root: ParentNode | null, selector: string): Element[] => [...root?.querySelectorAll(selector) ?? []];
 export const text = (root: ParentNode | null, selector: string): string => root?.querySelector(selector)?.textContent ?? "";
 export const pathOf = (bucket: string, key?: string): string => `/${escape(bucket)}${key ? `/${key.split("/").map(escape).join("/")}` : ""}`;
@@ -78,7 +85,8 @@ async function send(method: string, path: string, options: Options, region?: str
 }
 
 /** The node forwards a request to another region once it is signed for that region. */
-export async function call(method: string, path: string, options: Options = {}): Promise<Answer> {
+export async function call(method: string, path: string, given: Options = {}): Promise<Answer> {
+  const options = {...given, signal: given.signal ?? (method === "GET" ? leaving.signal : undefined)};
   const bucket = path.split("/")[1], first = await send(method, path, options, regions.get(bucket));
   const region = first.getResponseHeader("Pass-Header-X-Amz-Bucket-Region");
   if (first.getResponseHeader("Pass-Status") !== "301" || !region) return answerOf(first);

@@ -25,7 +25,8 @@ class Forms(Served):
 
     def test_a_lifecycle_form_keeps_the_rules_that_it_cannot_show(self):
         self.open_settings("aging")
-        expert = {"ID": "by tag", "Status": "Enabled", "Filter": {"And": {"Prefix": "a<b&c", "Tags": [{"Key": "kind", "Value": "old"}]}}, "Expiration": {"Days": 9}}
+        expert = {"ID": "by tag", "Status": "Enabled", "Expiration": {"Days": 9},
+                  "Filter": {"And": {"Prefix": "a<b&c", "Tags": [{"Key": "kind", "Value": "old"}]}}}
         self.assertIn("at least one", page.act("Add rule", card("Lifecycle")))
         # The page has not seen this rule.
         self.s3.put_bucket_lifecycle_configuration(Bucket="aging", LifecycleConfiguration={"Rules": [expert]})

@@ -14,7 +14,7 @@ class Figures(Served):
             return sum(one["received"] for one in (self.cluster.ask_admin("n2", "/v1/history", 10) or {"intervals": []})["intervals"])
         page.until("the node's next sample", lambda: received() == 4 << 20)
         self.sign_in()
-        # The upload has taken one or two intervals of ten seconds.
+        # 4 MiB in a little over ten seconds are about 400 KiB/s.
         page.until("the axis of the throughput", lambda: re.search(r"S3 throughput\s+now\s+(400|600) KiB/s\s+(200|300) KiB/s\s+0 B/s", page.text()))
         page.until("both figures", lambda: re.search(r"May still fail\s+1 node\s.*May still be lost\s+2 nodes", page.text(), re.S))
         self.check_looks("overview")

@@ -2,6 +2,7 @@
 import type {VNode} from "preact";
 import {account, may, type BucketRights} from "../account";
 import {configure, iam, iamList, pathOf, settingOf, text} from "../aws";
+import {visible} from "../format";
 import {useLoaded} from "../hooks";
 import {Action, type Field} from "../parts/action";
 import {Badge, Card, Notice, Show, Table, Text} from "../parts/widgets";
@@ -11,7 +12,7 @@ import {treeOf, xmlOf} from "../xml";
 
 export const grantFields: Record<string, Field> = {
   level: {label: "May", choices: levels},
-  folder: {label: "Only in this folder", optional: true, hint: "reports/", when: values => values.level !== "all"},
+  folder: {label: "Only in this folder", optional: true, hint: "the whole bucket", when: values => values.level !== "all"},
 };
 
 async function policyOf(bucket: string): Promise<Policy> {
@@ -55,6 +56,9 @@ const whoIn = (one: Statement): string => one.NotPrincipal ? "Everybody, with ex
 const inWords = (names: Statement["Action"], others: Statement["Action"]): string =>
   (others ? "all but " : "") + listOf(names ?? others).map(one => one.replace(/^(arn:aws:s3:::|s3:)/, "")).join(", ");
 
+const conditionsOf = ({Condition = {}}: Statement): string =>
+  Object.entries(Condition).flatMap(([test, keys]) => Object.entries(keys).map(([key, values]) => `${key} ${test} ${values}`)).join(" and ");
+
 export function BucketAccess({bucket, rights}: {bucket: string, rights: BucketRights}): VNode {
   const policy = useLoaded(() => policyOf(bucket)), statements = listOf(policy.data?.Statement), mayChange = may("s3:PutBucketPolicy", rights) && policy.data;
   const isPublic = rights.bucket?.public ?? statements.some(allowsEverybody);
@@ -69,12 +73,12 @@ export function BucketAccess({bucket, rights}: {bucket: string, rights: BucketRi
     if (opens.when(values) && !values.opens) throw new Error("This policy allows something to everybody. Confirm that first.");
     await configure(pathOf(bucket), "policy", values.body);
   };
-  return <Card title={<>Access <Badge tone={isPublic ? "warn" : "quiet"}>{isPublic ? "public" : "private"}</Badge></>} actions={mayChange && <>
+  return <Card title={<>Access {rights.bucket?.public !== undefined && <Badge tone={isPublic ? "warn" : "quiet"}>{isPublic ? "public" : "private"}</Badge>}</>} actions={mayChange && <>
     {!isHeldBack && <Action label="Grant access" title={`Let a user into ${bucket}`} fields={{user, ...grantFields}} run={values => grantTo(bucket, values)}/>}
     {isPublic || isHeldBack ? <Action key="private" label="Make private" title={`Make ${bucket} private?`} run={() => makePrivate(bucket)}>
       <p>This removes each statement that allows something to everybody, and blocks public access.</p>
     </Action> : <Action key="public" label="Make public" danger title={`Make ${bucket} public?`} run={values => makePublic(bucket, values)}
-      fields={{folder: {label: "Only this folder", optional: true, hint: "images/"}, lists: {label: "Everybody may also list the objects", check: true}}}>
+      fields={{folder: {label: "Only this folder", optional: true, hint: "the whole bucket"}, lists: {label: "Everybody may also list the objects", check: true}}}>
       <Notice tone="warn">Anybody who can reach this cluster can then download the objects, without a key. This also lifts the bucket's block on public policies.</Notice>
     </Action>}
     <Action label="Edit document" title="Bucket policy" fields={{body, opens}} run={store}/>
@@ -83,9 +87,9 @@ export function BucketAccess({bucket, rights}: {bucket: string, rights: BucketRi
     <Show of={policy}>{() => <Table rows={[...new Set(statements.map(whoIn))]} id={String}
       empty="The bucket has no policy. Users reach it through their own policies." columns={{
         "Who": who => <Text of={who}/>,
-        "Rights": who => statements.filter(one => whoIn(one) === who).map(one => <p class="text">
-          {one.Effect === "Allow" ? "May" : <b>May not</b>} <Text of={`${inWords(one.Action, one.NotAction)} on ${inWords(one.Resource, one.NotResource)}`}/>
-          {one.Condition && <span class="muted" title={JSON.stringify(one.Condition)}>, under a condition</span>}
+        "Rights": who => statements.filter(one => whoIn(one) === who).map(one => <p class="sentence">
+          {one.Effect === "Allow" ? "May" : <b>May not</b>} {visible(`${inWords(one.Action, one.NotAction)} on ${inWords(one.Resource, one.NotResource)}`)}
+          {one.Condition && <span class="muted"> if {visible(conditionsOf(one))}</span>}
         </p>),
         "": who => mayChange && <Action label="Remove" danger title={`Remove these statements about ${who}?`}
           run={() => changePolicy(bucket, all => all.filter(one => whoIn(one) !== who))}/>,

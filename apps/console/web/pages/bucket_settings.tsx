@@ -46,7 +46,8 @@ function Quota({bucket}: {bucket: string}): VNode {
   </>}</Show></Card>;
 }
 
-function Encryption(placed: Placed): VNode {
+/** The encryption of a file bucket cannot be turned off. */
+function Encryption({isFinal, ...placed}: Placed & {isFinal: boolean}): VNode {
   const keys = useLoaded(() => kmsKeys(placed.bucket).catch(() => [])).data;
   const valuesOf = (stored: Tree): Fields => ({
     algorithm: textAt(stored, "Rule/ApplyServerSideEncryptionByDefault/SSEAlgorithm"), key: textAt(stored, "Rule/ApplyServerSideEncryptionByDefault/KMSMasterKeyID"),
@@ -59,11 +60,11 @@ function Encryption(placed: Placed): VNode {
   const form = (stored: Tree): VNode | null => {
     if (!keys) return null;
     const {algorithm, key} = valuesOf(stored), known = [...new Set([key, ...keys])].filter(Boolean);
-    const choices = {"AES256": "With the cluster's key (SSE-S3)", "aws:kms": "With a KMS key (SSE-KMS)", "": "No"};
+    const choices = {"AES256": "With the cluster's key (SSE-S3)", "aws:kms": "With a KMS key (SSE-KMS)", ...!isFinal && {"": "No"}};
     return <Action label="Set encryption" run={store} fields={{
       algorithm: {label: "Encrypt new objects", choices, value: algorithm || "AES256"},
       key: {label: "Key", value: known[0], optional: true, suggestions: async () => known, when: values => values.algorithm === "aws:kms"},
-    }}><p class="muted">The objects that the bucket has now stay as they are.</p></Action>;
+    }}><p class="muted">The objects that the bucket has now stay as they are.{isFinal && " A file bucket stays encrypted for good."}</p></Action>;
   };
   return <SettingCard {...placed} of={encryption} actions={form}>{stored => {
     const {algorithm, key} = valuesOf(stored);
@@ -108,7 +109,7 @@ export function BucketSettings({bucket, rights}: {bucket: string, rights: Bucket
     <div class="columns wide">
       {hasObjects && card("BucketVersioning", placed => <Versioning {...placed}/>)}
       {session.ticket && <Quota bucket={bucket}/>}
-      {hasObjects && card("EncryptionConfiguration", placed => <Encryption {...placed}/>)}
+      {card("EncryptionConfiguration", placed => <Encryption {...placed} isFinal={!hasObjects}/>)}
       {hasObjects && card("BucketObjectLockConfiguration", placed => <Lock {...placed}/>)}
     </div>
     {hasObjects && card("LifecycleConfiguration", placed => <RuleCard {...placed} of={lifecycle}/>)}

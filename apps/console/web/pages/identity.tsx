@@ -2,11 +2,11 @@
 import type {VNode} from "preact";
 import {may} from "../account";
 import {iam, iamList, text} from "../aws";
-import {link, when} from "../format";
+import {link, visible, when} from "../format";
 import {useLoaded, type Loaded} from "../hooks";
 import {createKey, grantBucket, replacePolicy} from "../identities";
 import {Action, Dialog, Form} from "../parts/action";
-import {Badge, Card, Lines, Show, Table, Text} from "../parts/widgets";
+import {Card, Lines, Show, State, Table, Text} from "../parts/widgets";
 import {bucketNames} from "../rules";
 import type {Fields} from "../signing";
 import {grantFields} from "./bucket_access";
@@ -16,9 +16,14 @@ const useMembers = (action: string, values: Fields): Loaded<Element[]> => useLoa
 export function Keys({who}: {who: Fields}): VNode {
   return <Card title="Access keys" actions={may("iam:CreateAccessKey") && <Action label="Create key" run={() => createKey(who)}><p>The secret is shown only once.</p></Action>}>
     <Show of={useMembers("ListAccessKeys", who)}>{keys =>
-      <Table rows={keys.map(one => ({id: text(one, "AccessKeyId"), isActive: text(one, "Status") === "Active", made: text(one, "CreateDate")}))} id={one => one.id} columns={{
-        "Key": one => <code>{one.id}</code>,
-        "Status": one => <Badge tone={one.isActive ? "ok" : "quiet"}>{one.isActive ? "active" : "inactive"}</Badge>,
+      <Table rows={keys.map(one => ({id: text(one, "AccessKeyId"), isActive: text(one, "Status") === "Active", made: text(one, "CreateDate"),
+        ends: text(one, "Expiration"), policy: decodeURIComponent(text(one, "PolicyDocument"))}))} id={one => one.id} columns={{
+        "Key": one => <code>{visible(one.id)}</code>,
+        "Status": one => <State of={Date.parse(one.ends) < Date.now() ? "expired" : one.isActive ? "active" : "inactive"}/>,
+        "Limits": ({ends, policy}) => <>
+          {ends ? `until ${when(ends)} ` : !policy && "–"}
+          {policy && <Dialog label="Own policy">{close => <><Lines of={policy}/><div><button onClick={close}>Close</button></div></>}</Dialog>}
+        </>,
         "Created": one => when(one.made),
         "": ({id, isActive}) => <div class="row">
           {may("iam:UpdateAccessKey") && <Action label={isActive ? "Deactivate" : "Activate"} title={id}

@@ -9,7 +9,7 @@ interface Parent {children?: ComponentChildren}
 interface Titled extends Parent {title?: ComponentChildren, actions?: ComponentChildren}
 
 const tones: Record<string, Tone> = {ok: "ok", ready: "ok", serving: "ok", home: "ok", joined: "ok", down: "bad", error: "bad", info: "quiet", removed: "quiet",
-  spare: "quiet", active: "ok", deleted: "quiet"};
+  spare: "quiet", active: "ok", deleted: "quiet", inactive: "quiet"};
 export const toneOf = (state: string): Tone => tones[state] ?? "warn";
 
 export const Badge = ({tone, children}: Parent & {tone: Tone}): VNode => <span class={`badge ${tone}`}>{children}</span>;
