@@ -3,6 +3,7 @@
 #include "apps/console/tickets.hpp"
 #include "apps/dunlin/own_cluster.hpp"
 #include "runtime/crypto/random.hpp"
+#include "runtime/topology/admin_keys.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
@@ -18,6 +19,12 @@ static std::string endpoints(const topology::cluster& of, const topology::node& 
   if (!of.balanced()) return fmt::format("S3 {:<28}", direct);
   return fmt::format("S3 {:<28} direct {:<28}", node.balancer ? balancer_url(of, node) : "-",
                      direct);
+}
+
+static std::string admin_url(const topology::cluster& of, const topology::node& node) {
+  const auto& set = of.options.sections.get<topology::admin_settings>();
+  const auto is_plain = !set.require_tls && (set.insecure || node.admin.loopback());
+  return (is_plain ? "http://" : "https://") + node.admin.text();
 }
 
 /// The text as one word of a POSIX shell.
@@ -71,8 +78,8 @@ std::string start_up_card(const topology::cluster& of, const std::string& binary
   auto card = fmt::format("\n  Cluster '{}' is up: {} {}.\n\n", of.options.name, of.nodes.size(),
                           of.nodes.size() == 1 ? "node" : "nodes");
   for (const auto& node : of.nodes)
-    card += fmt::format("    {:<10} {} admin http://{}\n", node.name, endpoints(of, node),
-                        node.admin.text());
+    card += fmt::format("    {:<10} {} admin {}\n", node.name, endpoints(of, node),
+                        admin_url(of, node));
   card += fmt::format("\n  S3 keys      {}\n  Admin token  {}\n  Logs         {}\n",
                       assembly::credentials_file(of), assembly::token_file(of),
                       assembly::log_file(of.nodes.front()));

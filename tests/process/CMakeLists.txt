@@ -42,6 +42,7 @@ process_tests(command_line systemd)
 process_tests(audit console_audit)
 process_tests(encrypted_files)
 process_tests(image LONG)
+process_tests(admin_tls)
 process_tests(classes tenants QUICK LONG)
 process_tests(topology_edits replaced_disks hosts coherence access full_disk bad_input operators discovery regions renewal honest_status
   guards alerts compatibility web_identity pools jobs clock damage restart_and_drain tools library.Library.test_installed)

@@ -173,6 +173,19 @@ class Chart(unittest.TestCase):
         self.wait("the cluster is ok", lambda: self.status()["health"]["verdict"] == "ok")
         self.expect_object()
 
+    def test_only_an_older_cluster_keeps_plain_http_at_the_admin_port(self):
+        settings = SETTINGS + '[admin]\ninsecure = "{admin-insecure}"\n'
+        for _ in "founded", "upgraded":
+            self.install(nodes=1, settings=settings)
+            self.settle()
+            self.assertIn("insecure = false", self.read("controller/topology/cluster.toml"))
+        self.assertEqual(self.read("controller/secrets/tls/ca/certificate.pem"), self.kubernetes.secret()["tls.crt"])
+        self.stop_controller()
+        del self.kubernetes.objects["configmaps/store-topology"]["data"]["admin-insecure"]  # release 19 has not stored it
+        self.install(nodes=1, settings=settings)
+        self.settle()
+        self.assertIn("insecure = true", self.read("controller/topology/cluster.toml"))
+
     def test_given_keys_are_checked_and_used(self):
         self.kubernetes.unschedulable.add("store-0")
         self.install(nodes=1, found="false")

@@ -151,7 +151,7 @@ TEST_F(Operators, RightsExpiryAndRevocationApplyAtOnceOnEveryNode) {
 }
 
 TEST_F(Operators, AReaderGainsNoRightAndNoTime) {
-  const auto bob = add("bob", "read", 3600);
+  const auto bob = add("bob", "read", 20);
   add("alice", "change");
   for (const auto* action : {"ADD", "SET_RIGHTS", "ISSUE_TOKEN", "REVOKE", "REMOVE"})
     for (const auto& token : {bob, assembly::reading_token(shared_token)})
@@ -164,7 +164,7 @@ TEST_F(Operators, AReaderGainsNoRightAndNoTime) {
               HasSubstr("outlast"));
   const auto copy = order(bob, {{"action", "ISSUE_TOKEN"}}).token();
   EXPECT_EQ(reads(copy), 200);
-  cluster.time().run_for(3601s);
+  cluster.time().run_for(21s);
   EXPECT_EQ(reads(copy), 401);
 }
 

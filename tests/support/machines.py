@@ -25,8 +25,6 @@ replica_sets = 12
 [s3]
 insecure = true
 domain = "store.test"
-[admin]
-insecure = true
 """
 NODE = """[[node]]
 name = "{name}"

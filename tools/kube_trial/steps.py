@@ -3,6 +3,7 @@ import base64
 import contextlib
 import json
 import random
+import ssl
 import subprocess
 import threading
 import time
@@ -160,9 +161,9 @@ def install(store: Release) -> None:
 
 def use(store: Release) -> None:
     """The manual's commands, NFS, the metrics and forwarded ports work."""
-    def fetch(url: str, token: str = "") -> str:
+    def fetch(url: str, token: str = "", trust: ssl.SSLContext | None = None) -> str:
         request = urllib.request.Request(url, headers={"Authorization": f"Bearer {token}"} if token else {})
-        with urllib.request.urlopen(request, timeout=30) as answer:
+        with urllib.request.urlopen(request, timeout=30, context=trust) as answer:
             return str(answer.read().decode())
 
     for words in "create photos", "create volumes --files", "export volumes --clients 10.0.0.0/8 --no-root-squash":
@@ -170,7 +171,10 @@ def use(store: Release) -> None:
     store.s3().put_object(Bucket="volumes", Key="greeting", Body=b"hello")
     address = store.ready_addresses()[0]
     expect(run("nfs-cat", f"nfs://{address}/volumes/greeting?version=4").stdout == "hello", "NFS shows the object")
-    expect("dunlin_cluster_verdict" in fetch(f"http://{address}:7113/metrics", store.keys()["reading-token"]), "the reading token gets metrics")
+    trust = ssl.create_default_context(cadata=store.keys()["tls.crt"])
+    trust.check_hostname = False  # the certificate names the pod, not its address
+    metrics = fetch(f"https://{address}:7113/metrics", store.keys()["reading-token"], trust)
+    expect("dunlin_cluster_verdict" in metrics, "the reading token gets metrics")
     with subprocess.Popen(["kubectl", "-n", NAMESPACE, "port-forward", "svc/store", "9000", "9001"], stdout=subprocess.PIPE, text=True) as forward:
         try:
             wait_for("both ports are forwarded", lambda: forward.stdout and "9001" in forward.stdout.readline())

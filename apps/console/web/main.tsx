@@ -18,6 +18,7 @@ import {Jobs} from "./pages/jobs";
 import {Lab} from "./pages/lab";
 import {Log} from "./pages/log";
 import {Nodes} from "./pages/nodes";
+import {Operators} from "./pages/operators";
 import {Overview} from "./pages/overview";
 import {Partitions} from "./pages/partitions";
 import {Pools} from "./pages/pools";
@@ -62,6 +63,7 @@ const menu: Record<string, Entry[]> = site.seed ? {Simulation: [["lab", "Lab", L
     ["audit", "Audit log", Audit, ticket || (signer && may("cloudtrail:LookupEvents"))],
     ["sealing", "Sealing keys", Sealing, ticket],
     ["kms", "Encryption keys", EncryptionKeys, ticket],
+    ["operators", "Operators", Operators, ticket],
   ],
   Mechanisms: [
     ["partitions", "Partitions", Partitions, ticket],
