@@ -1,10 +1,12 @@
 // Sealed secrets of access keys, and rewrapping, on two simulated regions with different keys.
 #include "apps/assembly/sealing_file.hpp"
+#include "apps/backup/moment.hpp"
 #include "messages/kms/desk.hpp"
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/secret_sealer.hpp"
 #include "tests/guards/rights_world.hpp"
+#include "tests/trials/backup_workload.hpp"
 #include "tests/trials/classes/class_orders.hpp"
 #include "tests/trials/files/virtual_mount.hpp"
 #include "tests/trials/sealing_workload.hpp"
@@ -261,14 +263,8 @@ TEST_F(Sealing, AStandbyIsRewrappedByItsOwnRegion) {
 }
 
 TEST_F(Sealing, TheHistoryHoldsAKeyUntilItExpires) {
-  v1::Command keep;
-  keep.mutable_moment()->set_id(1);
-  keep.mutable_moment()->set_step(v1::MomentCommand::KEEP);
-  keep.mutable_moment()->set_keep_ms(90'000);
-  for (const auto id : partitions())
-    wait_for_callback<bool>(*this, [&](auto done) {
-      execute("n1", id, keep, [done](const auto& reply) { done(reply.has_value()); });
-    });
+  virtual_surroundings porters(*this);
+  backup::moment(porters).keep_history(90s);
   must(first_site, "PUT", "/" + plain.bucket + "/a", "object", sse);
   restart_with({new_key, home_key});
   const auto key = reported(home_key);
