@@ -7,6 +7,7 @@
 #include <future>
 #include <mutex>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace dunlin {
@@ -25,8 +26,10 @@ public:
     if (running_.size() >= most_ || static_cast<std::size_t>(own) >= most_of_one_caller_) return {};
     std::packaged_task<std::invoke_result_t<Call>()> task(std::move(call));
     auto result = task.get_future();
+    // What the call has captured must not stay until the thread's entry is erased.
+    auto run = [task = std::move(task)]() mutable { std::exchange(task, {})(); };
     try {
-      running_.push_back({caller, std::async(std::launch::async, std::move(task))});
+      running_.push_back({caller, std::async(std::launch::async, std::move(run))});
     } catch (const std::system_error&) {
       return {};  // the process may not have another thread
     }

@@ -83,9 +83,10 @@ failure to_iam(failure what) {
   return error(what.status >= 500 ? "ServiceFailure" : "ValidationError", std::move(what.message));
 }
 
-std::string error_body(const failure& what, std::string_view request_id) {
+std::string error_body(const failure& what, std::string_view request_id,
+                       std::string_view of_service) {
   s3::xml_writer xml;
-  xml.open_root("ErrorResponse", name_space);
+  xml.open_root("ErrorResponse", of_service);
   xml.open("Error");
   xml.text("Type", what.status < 500 ? "Sender" : "Receiver");
   xml.text("Code", what.code);

@@ -18,7 +18,8 @@ failure error(std::string_view code, std::string message);
 /// What S3's failures of signature, limits and cluster are called here.
 failure to_iam(failure what);
 
-/// The XML document of a failure.
-std::string error_body(const failure& what, std::string_view request_id);
+/// The XML document of a failure. MinIO's clients read it only in the namespace of its service.
+std::string error_body(const failure& what, std::string_view request_id,
+                       std::string_view of_service);
 
 }  // namespace dunlin::iam

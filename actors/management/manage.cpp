@@ -2,8 +2,8 @@
 
 #include "actors/management/actions.hpp"
 #include "actors/management/key_use.hpp"
-#include "actors/management/recording.hpp"
 #include "actors/management/limited_keys.hpp"
+#include "actors/management/recording.hpp"
 #include "actors/s3_gateway/access.hpp"
 #include "actors/s3_gateway/audit/recording.hpp"
 #include "actors/s3_gateway/body.hpp"
@@ -193,8 +193,9 @@ task<void> serve(s3::context& c, s3::recorded_call& recorded) {
   co_await s3::answer(c, 200, std::move(headers), std::move(document));
 }
 
-s3::refusal error_answer(const failure& what, const std::string& request_id) {
-  auto body = std::make_shared<const std::string>(error_body(what, request_id));
+s3::refusal error_answer(const failure& what, const std::string& request_id, const service& from) {
+  auto body =
+      std::make_shared<const std::string>(iam::error_body(what, request_id, from.name_space));
   http::response head;
   head.status = what.status;
   head.headers.push_back({"Content-Type", "text/xml"});
@@ -231,7 +232,7 @@ task<s3::outcome> manage(s3::services& world) {
     co_return s3::outcome();
   }
   const auto why = to_iam(std::move(*met));
-  auto said = error_answer(why, c.request().id);
+  auto said = error_answer(why, c.request().id, recorded.service == of_sts.name ? of_sts : of_iam);
   auto out = co_await s3::end_failed(c, why, std::move(said));
   s3::record_request(c, out, recorded);
   co_return out;

@@ -193,6 +193,7 @@ task<identity::outcome> verified_password(call& at) {
     co_await pausing;
   }
   auto said = checking.get();
+  if (!said.name.empty()) at.c.audit_details.emplace_back("ldap_user", said.name);
   if (said.is == outcome::refused) throw error("AccessDenied", said.reason);
   if (said.is == outcome::throttled) throw error("Throttling", said.reason);
   if (said.is == outcome::unavailable) throw error("IDPCommunicationError", said.reason);
@@ -302,6 +303,7 @@ task<void> assume_role_with_ldap_identity(call& at) {
   auto& session = at.c.session.emplace();
   session.set_name(identity::session_name_of(person.name));
   wanted.facts.push_back({"sts:rolesessionname", session.name()});
+  at.c.audit_account = accounts::of(policy::holder_of_arn(policy::holder::role, wanted.resource));
   add_claims(session, directory, person.claims);
   const auto found = co_await find_role(at, wanted);
   if (!trusts_identity(at, found, wanted))

@@ -118,6 +118,7 @@ void company_sign_in::answer(const order& given, const identity::outcome& said,
   using identity::operator_right;
   constexpr std::array statuses{200, 403, 503, 429};
   given.note("identity_source", source);
+  if (!said.name.empty()) given.note("person", said.name);
   if (said.is != identity::outcome::accepted)
     return assembly::refuse(given.exchange, statuses.at(said.is), said.reason);
   const auto right = parts_.operators ? said.granted.as_operator : operator_right::none;

@@ -10,6 +10,8 @@ struct outcome {
 
   kind is = refused;
   std::string reason{};  ///< a sentence for the person
+  /// After a refusal it is set only if the directory knows the name. Any other text could be a
+  /// password in the wrong field, and must not be recorded.
   std::string name{};
   claim_values claims{};
   entitlement granted{};

@@ -17,6 +17,7 @@ static bool is_plausible(const password_attempt& given) {
 
 static outcome outcome_of(const ldap::account& found,
                           const std::vector<topology::sign_in_grant>& grants) {
+  if (!found.is_proved) return {outcome::refused, wrong_password, found.name};
   outcome made{outcome::accepted, "", found.name, {{"username", found.name}, {"user", found.dn}}};
   for (const auto& group : found.groups)
     made.claims.emplace("groups", group);

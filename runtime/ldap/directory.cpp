@@ -36,13 +36,14 @@ std::optional<account> authenticate(const topology::directory_settings& settings
   bind_service(server, settings, url);
   auto users = server.search(settings.user_base, filled_filter(settings.user_filter, name, ""),
                              {settings.name_attribute, member_of}, 1);
-  if (users.size() != 1 || !server.bind(users.front().dn, password)) return {};
+  if (users.size() != 1 || users.front().dn.empty()) return {};
   auto& user = users.front();
   const auto& names = user.values[settings.name_attribute];
   if (names.empty())
     throw failure(user.dn + " has no value for ldap.name_attribute " + settings.name_attribute,
                   false);
-  account found{std::ranges::min(names), normal_dn(user.dn), {}};
+  account found{std::ranges::min(names), normal_dn(user.dn), server.bind(user.dn, password)};
+  if (!found.is_proved) return found;
   if (settings.group_base.empty()) {
     std::ranges::transform(user.values[member_of], std::back_inserter(found.groups), normal_dn);
     return found;

@@ -9,11 +9,12 @@ namespace dunlin::ldap {
 struct account {
   std::string name;  ///< as the directory spells it, whatever the person has typed
   std::string dn;
-  std::vector<std::string> groups;
+  bool is_proved = false;  ///< the password is right; otherwise the groups are unknown
+  std::vector<std::string> groups{};
 };
 
-/// Searches as the service account, and then binds as the user. Returns nothing if the name or the
-/// password is wrong.
+/// Searches as the service account, and then binds as the user. Returns nothing if nobody has
+/// the name.
 std::optional<account> authenticate(const topology::directory_settings& settings,
                                     const std::string& url, const std::string& name,
                                     const std::string& password);

@@ -45,7 +45,7 @@ process_tests(image LONG)
 process_tests(admin_tls)
 process_tests(classes tenants QUICK LONG)
 process_tests(topology_edits replaced_disks hosts coherence access full_disk bad_input operators discovery regions renewal honest_status
-  guards alerts compatibility web_identity pools jobs clock damage restart_and_drain tools library.Library.test_installed)
+  guards alerts compatibility web_identity sign_in pools jobs clock damage restart_and_drain tools library.Library.test_installed)
 process_tests(shell serve moves operations disasters site_loss slow_disks events LONG)
 
 # These use the ports of a released cluster or of laptop.toml.

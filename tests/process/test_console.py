@@ -4,6 +4,7 @@ import sys
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.process.console.company import *  # noqa: E402, F401, F403
 from tests.process.console.lab import *  # noqa: E402, F401, F403
 from tests.process.console.named_operators import *  # noqa: E402, F401, F403
 from tests.process.console.operators import *  # noqa: E402, F401, F403

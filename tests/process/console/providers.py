@@ -38,7 +38,7 @@ class Providers(Served):
         page.see("reports")
         self.assertNotIn("code=", page.driver.current_url)
         self.assertNotIn("Overview", page.text())
-        self.assertIn("AccessDenied", page.act("Create bucket", bucket="mine"))
+        self.assertNotIn("Create bucket", page.text())
         page.go(place(bucket="reports", object="q1"))
         direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         self.assertEqual(direct.open(page.act("Share")).read(), b"figures")
