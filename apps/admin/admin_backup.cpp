@@ -2,6 +2,7 @@
 
 #include "apps/admin/admin_http.hpp"
 #include "messages/error.hpp"
+#include "messages/importing/imported.hpp"
 #include "messages/piece.hpp"
 #include "runtime/audit/recorded_exchange.hpp"
 #include "runtime/observe/log.hpp"
@@ -21,6 +22,11 @@ void log_beginning(const v1::PorterCall& call, const http::exchange_ptr& exchang
   if (call.commands().empty()) return;
   const auto& peer = exchange->request().peer;
   const auto& first = call.commands(0).command();
+  if (auto* record = audit::record_of(exchange);
+      record && first.module().module() == importing::module_id) {
+    record->kind = audit::category::change;
+    record->details.emplace_back("action", "IMPORT");
+  }
   const auto& bucket = first.revival().bucket().name();
   const auto begins = first.moment().step() == v1::MomentCommand::BEGIN;
   if (!begins && !first.revival().has_bucket()) return;

@@ -47,7 +47,11 @@ void refuse(const http::exchange_ptr& to, int status, const std::string& message
 
 void read_body(const http::exchange_ptr& from, std::function<void(const std::string&)> done,
                std::size_t bytes_max) {
-  read_on(from, std::make_shared<body_so_far>(body_so_far{{}, std::move(done), bytes_max}));
+  const auto body = std::make_shared<body_so_far>(body_so_far{{}, std::move(done), bytes_max});
+  // Growing would copy each piece of a restore or an import several times.
+  body->bytes.reserve(
+      std::min<std::uint64_t>(from->request().content_length.value_or(0), bytes_max));
+  read_on(from, body);
 }
 
 }  // namespace dunlin::assembly

@@ -84,6 +84,7 @@ public:
     while (ours.peek())
       dispatch(workers, ours.take(), {});
     workers.finish();
+    if (is(pass_kind::last)) cluster_.abort_import_uploads(bucket_id_);
     return totals_;
   }
 

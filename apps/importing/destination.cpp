@@ -113,6 +113,28 @@ v1::ObjectRecord destination::record_of(const std::string& bucket_id, const std:
   return ask(backup::to_bucket(bucket_id), query).object();
 }
 
+void destination::abort_import_uploads(const std::string& bucket_id) {
+  v1::PartitionQuery query;
+  auto& wish = *query.mutable_list_uploads();
+  wish.set_bucket_id(bucket_id);
+  wish.set_items_max(listed_at_once);
+  for (auto has_more = true; has_more;) {
+    const auto page = ask(backup::to_bucket(bucket_id), query);
+    for (const auto& one : page.uploads()) {
+      // The placeholders of replication have no owner.
+      if (!one.record().placeholder() || one.record().owner().empty()) continue;
+      v1::Command abort;
+      abort.mutable_abort_upload()->set_bucket_id(bucket_id);
+      abort.mutable_abort_upload()->set_key(one.key());
+      abort.mutable_abort_upload()->set_upload_id(one.record().upload_id());
+      execute(backup::to_bucket(bucket_id), std::move(abort));
+    }
+    wish.set_key_marker(page.next_after());
+    wish.set_upload_id_marker(page.next_upload_id());
+    has_more = page.truncated();
+  }
+}
+
 cluster_listing::cluster_listing(destination& from, const std::string& bucket_id,
                                  const std::string& prefix)
     : from_{from}, has_more_{!bucket_id.empty()} {

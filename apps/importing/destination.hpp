@@ -48,6 +48,8 @@ public:
   std::vector<version> versions_of(const std::string& bucket_id, const std::string& key);
   v1::ObjectRecord record_of(const std::string& bucket_id, const std::string& key,
                              const version& which);
+  /// Drops the parts that interrupted passes have left of versions which the source no longer has.
+  void abort_import_uploads(const std::string& bucket_id);
 
 private:
   struct waiting_command;

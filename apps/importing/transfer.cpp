@@ -154,14 +154,21 @@ private:
           "--no-etag-check"};
   }
 
-  v1::Layout write(std::string bytes, const std::string& nonce, std::uint64_t offset) const {
-    if (!data_key_.empty()) crypto::apply_keystream(data_key_, nonce, offset, bytes);
+  /// It only borrows the bytes, so that they need no copy to be hashed afterwards.
+  v1::Layout write(std::string& bytes, const std::string& nonce, std::uint64_t offset) const {
     v1::PorterCall call;
     auto& wish = *call.mutable_write();
     *wish.mutable_item() = item_;
     *wish.mutable_placement() = classes::placement_of(by_.bucket_, record_.storage_class());
-    wish.set_bytes(std::move(bytes));
-    return by_.to_.call(call).layout();
+    if (data_key_.empty()) {
+      wish.mutable_bytes()->swap(bytes);
+    } else {
+      wish.set_bytes(bytes);
+      crypto::apply_keystream(data_key_, nonce, offset, *wish.mutable_bytes());
+    }
+    auto layout = by_.to_.call(call).layout();
+    if (data_key_.empty()) wish.mutable_bytes()->swap(bytes);
+    return layout;
   }
 
   void copy_whole() {
@@ -177,7 +184,7 @@ private:
     if (bytes.empty()) return;
     const auto& nonce = record_.encryption().nonce();
     if (bytes.size() > by_.options_.small_bytes) {
-      *record_.mutable_layout() = write(std::move(bytes), nonce, 0);
+      *record_.mutable_layout() = write(bytes, nonce, 0);
       return;
     }
     if (!data_key_.empty()) crypto::apply_keystream(data_key_, nonce, 0, bytes);

@@ -185,6 +185,23 @@ TEST_P(ImportAmongFaults, AFaultySourceDamagesAndDeletesNothing) {
   EXPECT_EQ(cluster.call("a1", "GET", "/old/k0").body, "good");
 }
 
+TEST_P(ImportAmongFaults, TheLastPassDropsOnlyTheUploadsOfEarlierPasses) {
+  v1::Command create;
+  create.mutable_create_upload()->set_bucket_id(bucket.id());
+  create.mutable_create_upload()->set_key("interrupted");
+  auto& upload = *create.mutable_create_upload()->mutable_record();
+  upload.set_upload_id(std::string(16, 'u'));
+  upload.set_owner("root");
+  upload.set_placeholder(true);
+  ASSERT_EQ(destination.execute(backup::to_bucket(bucket.id()), create).status(),
+            backup::status::OK);
+  ASSERT_EQ(cluster.call("a1", "POST", "/old/of-a-client", "uploads=").status, 200);
+  pass(pass_kind::last);
+  const auto left = cluster.call("a1", "GET", "/old", "uploads=").body;
+  EXPECT_THAT(left, testing::HasSubstr("of-a-client"));
+  EXPECT_THAT(left, testing::Not(testing::HasSubstr("interrupted")));
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, ImportAmongFaults, testing::Values(9201, 9202, 9203));
 
 }  // namespace
