@@ -11,7 +11,7 @@ namespace dunlin {
 
 class secret_gate {
 public:
-  /// `may_seal_seed` returns false if a node of an earlier release takes part in the founding.
+  /// `may_seal_seed` returns whether all nodes are known to open sealed secrets.
   secret_gate(crypto::secret_sealer sealer, std::function<bool()> may_seal_seed);
 
   /// If this returns true, the router passes the answer to question() to learn() first.

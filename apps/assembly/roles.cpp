@@ -1,7 +1,7 @@
 #include "apps/assembly/roles.hpp"
 
-#include "apps/assembly/node_audit.hpp"
 #include "actors/partition_router/secret_gate.hpp"
+#include "apps/assembly/node_audit.hpp"
 #include "apps/assembly/node_classes.hpp"
 #include "apps/assembly/node_damage.hpp"
 #include "apps/assembly/node_disk_watch.hpp"
@@ -57,7 +57,7 @@ result<void> start_router(node_state& node) {
   options.hops = node.of.hops;
   options.secrets = std::make_shared<secret_gate>(
       secret_sealer_of(node.of.options),
-      [older = node.of.node_older_than(sealing::release, true)] { return older().empty(); });
+      [older = node.of.node_older_than(sealing::release)] { return older().empty(); });
   node.offer("secret sealer",
              std::make_shared<const crypto::secret_sealer>(secret_sealer_of(node.of.options)));
   options.find = [links = node.of.links](const node_id& at, partition_id id) {
@@ -141,6 +141,12 @@ result<void> start_manager(node_state& node) {
       node.database.replicas->all().contains(0)) {
     options.seed = make_seed(node.of.cluster, *node.of.options.seed);
     if (node.of.founded) *options.seed->mutable_map() = *node.of.founded;
+    // The root user's key is sealed only if all nodes have told their release.
+    if (!node.of.options.sealing_keys.empty())
+      options.awaits_peers = [any = node.of.node_older_than(sealing::release),
+                              connected = node.of.node_older_than(sealing::release, true)] {
+        return !any().empty() && connected().empty();
+      };
   }
 
   node_roles roles;

@@ -12,6 +12,7 @@
 #include "tests/trials/sealing_workload.hpp"
 #include "tests/trials/state_checks.hpp"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 namespace dunlin::testkit {
@@ -313,6 +314,54 @@ TEST(SealingOfThreeNodes, WaitsForTheUpgradeAndForEveryNodesKey) {
   EXPECT_THAT(report.obstacle(), HasSubstr("n3 is down"));
   EXPECT_THAT(report.keys(),
               Not(Contains(testing::Property(&SealingReport::Key::can_retire, true))));
+}
+
+/// The node d1 founds the cluster alone, and s1 is a spare.
+class SealingOfSeparateRoles : public testing::Test {
+protected:
+  static std::string topology_text() {
+    std::string text =
+        "[cluster]\nname = 'apart'\n[metadata]\npartitions = 1\nreplicas = 1\n"
+        "[objects]\nreplicas = 1\n[[pool]]\nname = 'disks'\nrole = 'storage'\n";
+    int port = 7100;
+    for (const auto* node : {"name = 'd1'\nroles = ['database', 'storage']",
+                             "name = 'a1'\nroles = ['access']\ns3 = '127.0.0.1:7000'",
+                             "name = 's1'\nroles = ['storage']\npool = 'disks'"}) {
+      text += fmt::format("[[node]]\n{}\n", node);
+      for (const auto* key : {"control", "bulk", "admin"})
+        text += fmt::format("{} = '127.0.0.1:{}'\n", key, ++port);
+    }
+    return text;
+  }
+  void restart(const node_id& name) {
+    cluster.crash(name);
+    cluster.start(name);
+    cluster.time().run_for(12s);
+  }
+
+  virtual_cluster cluster{1, topology_text()};
+};
+
+TEST_F(SealingOfSeparateRoles, TheFoundingSealsNothingWhileANodeIsUnknown) {
+  cluster.set_release("a1", 19);
+  cluster.start("d1");
+  ASSERT_TRUE(cluster.wait_until_ready(30s));
+  cluster.start("a1");
+  cluster.time().run_for(12s);
+  EXPECT_THAT(tables_sealed_by(cluster, home_key), IsEmpty());
+
+  cluster.set_release("a1", newest_release);
+  restart("a1");
+  EXPECT_THAT(tables_sealed_by(cluster, home_key), ElementsAre("access_keys"));
+}
+
+TEST_F(SealingOfSeparateRoles, TheFoundingWaitsForANodeThatIsALittleLate) {
+  cluster.start("d1");
+  cluster.time().run_for(1s);
+  cluster.start("a1");
+  ASSERT_TRUE(cluster.wait_until_ready(30s));
+  EXPECT_THAT(tables_sealed_by(cluster, home_key), ElementsAre("access_keys"));
+  EXPECT_THAT(cluster.disk("d1").files_with(cluster.root().secret), IsEmpty());
 }
 
 }  // namespace
