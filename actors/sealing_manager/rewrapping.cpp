@@ -92,18 +92,24 @@ task<bool> rewrap_page(office& at, partition_id id, Reply& page, rewrap_pass pas
   co_return std::cmp_equal(replaced, command.rows_size());
 }
 
+/// A partition's history expires only as it applies commands. After a failure it is merely longer.
+task<void> expire_history(office& at, partition_id id) {
+  auto sending = at.work.try_execute(jobs::to_partition(id), protocol.command("", "", Command()));
+  co_await sending;
+}
+
 /// With a pass, it also rewraps what it finds.
 task<scan_result> scan_all(office& at, std::vector<std::string> keys, const rewrap_pass* pass) {
   scan_result found;
   const auto before = co_await jobs::read_map(at.work);
   for (const auto id : partitions_in(before)) {
+    if (!pass) co_await expire_history(at, id);
     Query query;
     auto& scan = *query.mutable_scan();
     scan.mutable_keys()->Assign(keys.begin(), keys.end());
     scan.set_with_rows(pass != nullptr);
     scan.set_kms(pass != nullptr && pass->with_kms);
     for (auto more = true; more;) {
-      scan.set_now_ms(at.options.clock->now_ms());
       auto page = co_await at.ask(id, query);
       for (const auto& use : page.uses())
         add_use(found.uses, use);

@@ -22,7 +22,6 @@ struct manager_options {
   std::function<bool()> is_owner;
   /// Returns a connected node of an earlier release, or an empty name.
   std::function<node_id()> older_node;
-  std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<random_source> random;
   std::shared_ptr<metrics> counts;
   std::shared_ptr<notices> board;

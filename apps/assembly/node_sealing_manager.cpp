@@ -35,7 +35,6 @@ result<void> keep_sealing_manager(node_state& node) {
                                          .peers = peers,
                                          .is_owner = is_owner,
                                          .older_node = of.node_older_than(sealing::release, true),
-                                         .clock = of.ports.clock,
                                          .random = of.ports.random,
                                          .counts = of.ports.counts,
                                          .board = of.board,

@@ -275,6 +275,18 @@ TEST_F(Sealing, TheHistoryHoldsAKeyUntilItExpires) {
   EXPECT_TRUE(reported(home_key).can_retire());
 }
 
+TEST_F(Sealing, AClockThatJumpsAheadDoesNotFreeAKeyOfTheHistory) {
+  virtual_surroundings porters(*this);
+  backup::moment(porters).keep_history(1h);
+  must(first_site, "PUT", "/" + plain.bucket + "/a", "object", sse);
+  restart_with({new_key, home_key});
+  set_clock("n1", 48h);
+  time().run_for(5s);
+  const auto key = reported(home_key);
+  EXPECT_FALSE(key.can_retire());
+  EXPECT_THAT(uses_of(key), ElementsAre("rows of the history"));
+}
+
 TEST(SealingOfThreeNodes, WaitsForTheUpgradeAndForEveryNodesKey) {
   standby_world world(1, 3, "", 19);
   const auto secrets = [&] { return order_sealing(world, "n1", SealingOrder::SHOW); };

@@ -113,8 +113,9 @@ private:
     bytes_ += value.size();
     if (planted<"rewrap_skips_uploads">() && where == table::uploads) return true;
     const auto undone = where == table::meta ? read_undo_row(row) : std::nullopt;
-    const auto until_ms = undone ? undone->time_ms + at_.state.history().keep_ms() : 0;
-    if (undone && until_ms < wish_.now_ms()) return true;
+    const auto& history = at_.state.history();
+    if (undone && (history.keep_ms() == 0 || undone->time_ms <= history.since_ms())) return true;
+    const auto until_ms = undone ? undone->time_ms + history.keep_ms() : 0;
     const auto has_secrets = (undone ? undone->where : where) == table::access_keys ||
                              (at_.root() && row.starts_with(former_prefix));
     auto is_found = wish_.kms() && may_have_kms_key(where, value);
