@@ -16,7 +16,7 @@ struct manager_options {
   bool is_access = false;
   std::shared_ptr<const cluster_io::setup> cluster;
   crypto::secret_sealer secrets;
-  /// Returns the managers of all nodes but the spares, including this one.
+  /// Returns the managers of all nodes but the stopped spares, including this one.
   std::function<std::map<node_id, peer_actor>()> peers;
   /// Returns whether this node runs the jobs. For a while, two nodes may.
   std::function<bool()> is_owner;

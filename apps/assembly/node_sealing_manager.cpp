@@ -11,10 +11,13 @@ result<void> keep_sealing_manager(node_state& node) {
   const auto& of = node.of;
   auto cluster = std::make_shared<cluster_io::setup>(*node.client_setup());
   cluster->hops = nullptr;
-  const auto peers = [links = of.links, nodes = of.nodes] {
+  // A spare that runs may still drain its clients, or be taken into use with the keys that it has.
+  const auto peers = [links = of.links, nodes = of.nodes, connected = of.connected_peers(),
+                      self = of.self.name] {
+    const auto up = connected();
     std::map<node_id, sealing::peer_actor> all;
     for (const auto& one : nodes->all())
-      if (!nodes->is_spare(one.name))
+      if (!nodes->is_spare(one.name) || one.name == self || up.contains(one.name))
         all[one.name] = links->at<sealing::peer_actor>(one.name, "sealing_manager");
     return all;
   };

@@ -376,5 +376,22 @@ TEST_F(SealingOfSeparateRoles, TheFoundingWaitsForANodeThatIsALittleLate) {
   EXPECT_THAT(cluster.disk("d1").files_with(cluster.root().secret), IsEmpty());
 }
 
+TEST_F(SealingOfSeparateRoles, ASpareHoldsAKeyWhileItRuns) {
+  const auto can_retire = [&] {
+    return std::ranges::any_of(order_sealing(cluster, "a1", SealingOrder::CHECK).keys(),
+                               &SealingReport::Key::can_retire);
+  };
+  cluster.start_all();
+  cluster.time().run_for(12s);
+  cluster.sealing_keys() = {new_key, home_key};
+  restart("d1");
+  restart("a1");
+  EXPECT_FALSE(can_retire());
+  EXPECT_THAT(order_sealing(cluster, "a1", SealingOrder::SHOW).obstacle(), HasSubstr("s1"));
+  cluster.crash("s1");
+  cluster.time().run_for(30s);
+  EXPECT_TRUE(can_retire());
+}
+
 }  // namespace
 }  // namespace dunlin::testkit
