@@ -99,28 +99,33 @@ task<void> expire_history(office& at, partition_id id) {
 }
 
 /// With a pass, it also rewraps what it finds.
+task<void> scan_partition(office& at, partition_id id, const std::vector<std::string>& keys,
+                          const rewrap_pass* pass, scan_result& found) {
+  Query query;
+  auto& scan = *query.mutable_scan();
+  scan.mutable_keys()->Assign(keys.begin(), keys.end());
+  scan.set_with_rows(pass != nullptr);
+  scan.set_kms(pass != nullptr && pass->with_kms);
+  for (auto more = true; more;) {
+    auto page = co_await at.ask(id, query);
+    for (const auto& use : page.uses())
+      add_use(found.uses, use);
+    if (pass) {
+      const auto is_whole = co_await rewrap_page(at, id, page, *pass);
+      found.has_moved = found.has_moved || !is_whole;
+    }
+    more = page.has_next();
+    *scan.mutable_cursor() = page.next();
+    if (more) co_await at.work.sleep(page_pause);
+  }
+}
+
 task<scan_result> scan_all(office& at, std::vector<std::string> keys, const rewrap_pass* pass) {
   scan_result found;
   const auto before = co_await jobs::read_map(at.work);
   for (const auto id : partitions_in(before)) {
     if (!pass) co_await expire_history(at, id);
-    Query query;
-    auto& scan = *query.mutable_scan();
-    scan.mutable_keys()->Assign(keys.begin(), keys.end());
-    scan.set_with_rows(pass != nullptr);
-    scan.set_kms(pass != nullptr && pass->with_kms);
-    for (auto more = true; more;) {
-      auto page = co_await at.ask(id, query);
-      for (const auto& use : page.uses())
-        add_use(found.uses, use);
-      if (pass) {
-        const auto is_whole = co_await rewrap_page(at, id, page, *pass);
-        found.has_moved = found.has_moved || !is_whole;
-      }
-      more = page.has_next();
-      *scan.mutable_cursor() = page.next();
-      if (more) co_await at.work.sleep(page_pause);
-    }
+    co_await scan_partition(at, id, keys, pass, found);
     ++found.partitions;
   }
   const auto after = co_await jobs::read_map(at.work);
@@ -139,6 +144,11 @@ task<Reply> list_stores(office& at) {
 
 task<scan_result> count_uses(office& at, std::vector<std::string> keys) {
   auto found = co_await scan_all(at, keys, nullptr);
+  // A switch moves the keys of a file bucket between two tables of the root, in either direction.
+  auto unused = keys;
+  for (const auto& use : found.uses)
+    std::erase(unused, use.key());
+  if (!unused.empty()) co_await scan_partition(at, 0, unused, nullptr, found);
   const auto stores = co_await list_stores(at);
   for (const auto& row : stores.rows())
     for (const auto& name : keys_of_stores(at.options.secrets, row))

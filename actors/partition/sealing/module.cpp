@@ -4,6 +4,7 @@
 #include "actors/partition/machine/directory.hpp"
 #include "actors/partition/machine/former_rows.hpp"
 #include "actors/partition/machine/pair_rows.hpp"
+#include "actors/partition/machine/pending_rows.hpp"
 #include "actors/partition/machine/undo_log.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/bucket_hash.hpp"
@@ -51,10 +52,11 @@ void add_row(Reply& to, Row::Kind kind, std::string_view key, std::string_view v
   row.set_digest(bucket_hash(value));
 }
 
-/// A wrapped key moves from an upload to a version, from there to a module's rows, and from any of
-/// them into the history. In this order a scan meets it, even if it moves meanwhile.
+/// A wrapped key moves from a standby's staged rows to an upload or a version, from an upload to a
+/// version, from there to a module's rows, and from any of them into the history. In this order a
+/// scan meets it, even if it moves meanwhile.
 std::vector<table> scan_order() {
-  std::vector<table> all{table::uploads, table::objects};
+  std::vector<table> all{staged_table, table::uploads, table::objects};
   constexpr std::array without_keys{table::meta,    table::bodies,        table::parts,
                                     table::garbage, table::garbage_items, table::outbox,
                                     table::answers, table::pages,         table::extents};
@@ -116,8 +118,9 @@ private:
     const auto& history = at_.state.history();
     if (undone && (history.keep_ms() == 0 || undone->time_ms <= history.since_ms())) return true;
     const auto until_ms = undone ? undone->time_ms + history.keep_ms() : 0;
-    const auto has_secrets = (undone ? undone->where : where) == table::access_keys ||
-                             (at_.root() && row.starts_with(former_prefix));
+    const auto has_secrets =
+        (undone ? undone->where : where) == table::access_keys ||
+        (where == table::meta && row.starts_with(former_row(table::access_keys, {})));
     auto is_found = wish_.kms() && may_have_kms_key(where, value);
     for (const auto& key : patterns_) {
       if (value.find(has_secrets ? key.in_secret : key.in_encryption) == std::string_view::npos)
@@ -143,8 +146,8 @@ private:
     if (where == table::access_keys) return "access keys";
     if (where == table::buckets) return "file buckets";
     if (where == table::meta) return "rows of a running backup";
-    return where == pair_table ? "standbys"
-                               : "rows of the table " + std::string(spec_of(where).name);
+    if (where == pair_table || where == staged_table) return "standbys";
+    return "rows of the table " + std::string(spec_of(where).name);
   }
 
   const context& at_;
