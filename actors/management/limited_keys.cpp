@@ -8,6 +8,7 @@
 #include "messages/cache_types.hpp"
 #include "messages/key_limits.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/crypto/secret_sealer.hpp"
 #include "runtime/policy/iso_time.hpp"
 
 #include <utility>
@@ -80,6 +81,9 @@ v1::CreateAccessKey key_given(const call& at) {
       !std::ranges::all_of(wanted.secret(), [](char one) { return one > ' ' && one <= '~'; }))
     throw error("ValidationError",
                 "The SecretAccessKey must have 8 to 160 characters of ASCII, without blanks.");
+  if (!crypto::sealed_by(wanted.secret()).empty())
+    throw error("ValidationError",
+                "The SecretAccessKey must not have the form of a sealed secret.");
   const auto is_inactive = flag(at, "Inactive");
   // Only a limited key can be created inactive, so that it never works for a moment.
   if (is_inactive || flag(at, "Limited") || at.find("PolicyDocument") || at.find("Expiration")) {

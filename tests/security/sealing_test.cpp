@@ -125,6 +125,16 @@ TEST_F(Sealing, TheStoredTextIsNoSecret) {
   EXPECT_EQ(status_for(plain.alice), 200);
 }
 
+TEST_F(Sealing, AnImportedSecretCannotPassForASealedOne) {
+  const auto status_of_import = [&](const std::string& secret) {
+    return call_iam(root(), "ImportAccessKey",
+                    {{"UserName", "alice"}, {"AccessKeyId", "mine"}, {"SecretAccessKey", secret}})
+        .status;
+  };
+  EXPECT_EQ(status_of_import("sealed:0123456789abcdef:AAAA"), 400);
+  EXPECT_EQ(status_of_import("sealed:by-a-user"), 200);
+}
+
 TEST_F(Sealing, ALostKeyIsReportedAndLeavesRootAWayBack) {
   add_role(plain, "worker", "000000000000:user/alice");
   restart_with({new_key});
