@@ -38,6 +38,8 @@ static void restore_contents(restore_run& run, const v1::SavedBucket& bucket,
                              const std::string& as) {
   const auto there = bucket_now(run.in, as);
   run.report_losses(bucket, [](const std::string&) { return true; });
+  for (const auto& key : files::keys_of(bucket.record()))
+    run.report_kms_key(key);
   if (is_open_tree(there)) {
     report_missing_settings(run, bucket, *there);
     return run.in.tell(as + " was restored before, and stays as it is");

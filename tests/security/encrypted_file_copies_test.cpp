@@ -120,6 +120,18 @@ TEST_F(EncryptedBackups, BucketsAndSingleFilesComeBackWithoutPlainText) {
   EXPECT_THAT(find_plain_text(cluster), IsEmpty());
 }
 
+TEST_F(EncryptedBackups, ARestoreReportsAKmsKeyThatTheClusterLacks) {
+  ASSERT_EQ(encrypt("home", "alias/aws/s3").status, 200);
+  take_backup();
+  auto& record = *saved.mutable_buckets(0)->mutable_record();
+  auto settings = files::settings_of(record);
+  settings.mutable_encryption()->mutable_keys(0)->mutable_kms()->set_key("absent");
+  v1::ChangeBucket change;
+  *change.add_set() = files::as_setting(settings);
+  replace_settings(record, change);
+  EXPECT_EQ(backup::restore_bucket(*porters, source(), "home", "copy").missing_settings, 1U);
+}
+
 TEST_F(EncryptedBackups, ARestoreEncryptsWhatWasSavedAsPlainText) {
   const auto file = run(client.open(root, "file"));
   std::string model;
