@@ -134,7 +134,7 @@ std::vector<admin_route>& admin_routes() {
       in_console(route<audit::AuditOrder, audit::AuditReport, audit::desk_actor>(
           "POST", "/v1/audit", admin, "auditor", "Acknowledges lost audit records.")),
       in_console(route<audit::RecordQuery, audit::RecordPage, audit::desk_actor>(
-          "POST", "/v1/audit/records", reading, "auditor", "Finds audit records on all nodes.")),
+          "POST", "/v1/audit/records", named, "auditor", "Finds audit records on all nodes.")),
       route<sealing::SealingOrder, sealing::SealingReport, sealing::desk_actor>(
           "POST", "/v1/sealing", admin, "sealing manager",
           "Counts or rewraps what older sealing keys protect."),

@@ -108,7 +108,12 @@ struct routed_call {
     auto caller = vouched_caller(request);
     caller.set_may_change(name == "token:admin");
     if (auto* record = audit::record_of(exchange)) record->caller = name;
-    if (admit_caller(exchange, {.caller = caller}, false)) serve(caller);
+    if (!admit_caller(exchange, {.caller = caller}, false)) return;
+    if (row.token == admin_token::named && !caller.may_change() && caller.name().empty())
+      return refuse(exchange, 403,
+                    "the shared reading token may not read this; the call needs a personal token, "
+                    "or FOLDER/admin-token");
+    serve(caller);
   }
 };
 
@@ -158,7 +163,7 @@ void dispatch(caf::actor_system& system, metrics& counts,
 }
 
 std::string describe_routes() {
-  constexpr std::array tokens{"none", "application", "reading", "admin"};
+  constexpr std::array tokens{"none", "application", "reading", "personal", "admin"};
   std::string text = "| route | token | purpose |\n| --- | --- | --- |\n";
   for (const auto& row : admin_routes())
     text += fmt::format("| `{} {}` | {} | {} |\n", row.method, row.path,

@@ -17,6 +17,7 @@ enum class admin_token : std::uint8_t {
   none,
   application,  ///< that of `dunlin members token`; a GET also accepts the reading token
   reading,
+  named,  ///< that of a named operator, even one who only reads; not the shared reading token
   admin,
 };
 

@@ -116,7 +116,7 @@ TEST_F(Operators, EveryRouteChecksAndNamesAPersonalToken) {
     const std::string method(row.method), path(row.path);
     SCOPED_TRACE(method + " " + path);
     EXPECT_EQ(call("n2", revoked, method, path).status, 401);
-    if (row.token == assembly::admin_token::reading ||
+    if (row.token == assembly::admin_token::reading || row.token == assembly::admin_token::named ||
         (row.token == assembly::admin_token::application && method == "GET"))
       continue;
     records->all.clear();
@@ -125,6 +125,17 @@ TEST_F(Operators, EveryRouteChecksAndNamesAPersonalToken) {
     EXPECT_EQ(records->all[0].caller, "operator:bob");
     EXPECT_EQ(records->all[0].kind, audit::category::denial);
   }
+}
+
+TEST_F(Operators, AuditRecordsAreOpenToANamedReaderButNotToTheReadingToken) {
+  const auto finds = [&](const std::string& token) {
+    return call("n2", token, "POST", "/v1/audit/records", "{}").status;
+  };
+  const auto monitoring = assembly::reading_token(shared_token);
+  EXPECT_EQ(finds(add("bob", "read")), 200);
+  EXPECT_EQ(finds(shared_token), 200);
+  EXPECT_EQ(finds(monitoring), 403);
+  EXPECT_EQ(call("n2", monitoring, "GET", "/v1/audit").status, 200);
 }
 
 TEST_F(Operators, RightsExpiryAndRevocationApplyAtOnceOnEveryNode) {

@@ -60,7 +60,7 @@ const menu: Record<string, Entry[]> = site.seed ? {Simulation: [["lab", "Lab", L
     ["usage", "Usage", Usage, ticket],
   ],
   Security: [
-    ["audit", "Audit log", Audit, ticket || (signer && may("cloudtrail:LookupEvents"))],
+    ["audit", "Audit log", Audit, (ticket && (mayChange || session.name)) || (signer && may("cloudtrail:LookupEvents"))],
     ["sealing", "Sealing keys", Sealing, ticket],
     ["kms", "Encryption keys", EncryptionKeys, ticket],
     ["operators", "Operators", Operators, ticket],

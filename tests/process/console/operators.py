@@ -125,6 +125,7 @@ class Operators(Served):
         routes = [("GET", path, 200, 200) for path in ["cluster", "all/traffic", *(f"node/n2/{one}" for one in views)]]
         routes += [("POST", f"node/n2/{one}", 403, 400) for one in ("layout", "cache", "balance", "quota")]
         routes += [("POST", f"node/n2/{one}", 404, 404) for one in ("backup", "inspect", "recover", "faults", "nodes", "region")]
+        routes += [("POST", "node/n2/v1/audit/records", 403, 200)]
         routes += [("GET", "node/n2/log", 403, 200), ("POST", "node/n2/v1/buckets", 403, 200), ("GET", "all/log", 404, 404),
                    ("GET", "node/n9/status", 404, 404)]
         strangers = "", token, "a" + reader[1:], reader.replace("-", "0-"), self.link().split("=")[1]
