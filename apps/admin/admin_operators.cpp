@@ -16,7 +16,6 @@ static void answer_operator_order(const http::exchange_ptr& exchange,
                {"operator", order.name()},
                {"refusal", report.refusal()}});
     auto* record = audit::record_of(exchange);
-    if (record && !report.refusal().empty() && !report.is_denied()) record->error = "Failed";
     if (record && !report.token().empty())
       record->details.emplace_back("new_token_id", report.operators(0).tokens(0).id());
   }

@@ -1,6 +1,7 @@
 #include "apps/admin/admin_world.hpp"
 
 #include "apps/admin/admin_http.hpp"
+#include "apps/admin/routes.hpp"
 #include "apps/assembly/json_reader.hpp"
 #include "apps/assembly/proto_json.hpp"
 #include "messages/error.hpp"
@@ -23,11 +24,8 @@ void answer_by(caf::actor_system& system, const Role& role, std::chrono::seconds
                Question question, const http::exchange_ptr& exchange, Failed failed) {
   system.spawn([=](caf::event_based_actor* self) {
     self->request(role, time, question)
-        .then(
-            [exchange](const Answer& said) {
-              respond_json(exchange, boost::json::serialize(to_object(said)));
-            },
-            [failed](const caf::error& why) { failed(why); });
+        .then([exchange](const Answer& said) { respond_message(exchange, said); },
+              [failed](const caf::error& why) { failed(why); });
   });
 }
 

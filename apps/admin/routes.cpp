@@ -58,6 +58,12 @@ http::exchange_ptr with_record(const admin_options& options, const admin_route& 
                          options.roles.find<std::shared_ptr<audit::sink>>(audit::sink_name), begun);
 }
 
+bool has_refusal(const google::protobuf::Message& report) {
+  const auto* field = report.GetDescriptor()->FindFieldByName("refusal");
+  return field && field->type() == google::protobuf::FieldDescriptor::TYPE_STRING &&
+         !report.GetReflection()->GetString(report, field).empty();
+}
+
 /// A call whose route is known.
 struct routed_call {
   caf::actor_system& system;
@@ -181,6 +187,8 @@ bool read_request(const admin_call& call, google::protobuf::Message& into) {
 }
 
 void respond_message(const http::exchange_ptr& to, const google::protobuf::Message& reply) {
+  // A report has the status 200 even if its order was refused.
+  if (auto* record = audit::record_of(to); record && has_refusal(reply)) record->error = "Failed";
   respond_json(to, boost::json::serialize(to_object(reply)));
 }
 

@@ -138,6 +138,15 @@ TEST_F(Operators, AuditRecordsAreOpenToANamedReaderButNotToTheReadingToken) {
   EXPECT_EQ(call("n2", monitoring, "GET", "/v1/audit").status, 200);
 }
 
+TEST_F(Operators, TheRecordOfARefusedOrderHasAnError) {
+  const auto error_of = [&](const std::string& body) {
+    EXPECT_EQ(call("n2", shared_token, "POST", "/v1/tenants", body).status, 200);
+    return records->all.back().error;
+  };
+  EXPECT_EQ(error_of(R"({"action": "SUSPEND", "tenant": "nobody"})"), "Failed");
+  EXPECT_EQ(error_of(R"({"action": "LIST"})"), "");
+}
+
 TEST_F(Operators, RightsExpiryAndRevocationApplyAtOnceOnEveryNode) {
   const auto alice = add("alice", "change"), brief = add("bob", "read", 60);
   EXPECT_EQ(changes(alice), 400);
