@@ -64,6 +64,14 @@ bool has_refusal(const google::protobuf::Message& report) {
          !report.GetReflection()->GetString(report, field).empty();
 }
 
+/// Protobuf also takes names in camel case, numbers for enums, and text that is not strict JSON.
+void describe_as_understood(audit::record& to, const google::protobuf::Message& order) {
+  google::protobuf::util::JsonPrintOptions style;
+  style.preserve_proto_field_names = true;
+  if (std::string json; google::protobuf::util::MessageToJsonString(order, &json, style).ok())
+    audit::describe_order(to, json);
+}
+
 /// A call whose route is known.
 struct routed_call {
   caf::actor_system& system;
@@ -183,6 +191,8 @@ bool read_request(const admin_call& call, google::protobuf::Message& into) {
   if (!read.ok())
     refuse(call.exchange, 400,
            "the body is not a " + into.GetDescriptor()->name() + ": " + read.message().as_string());
+  if (auto* record = audit::record_of(call.exchange); record && read.ok())
+    describe_as_understood(*record, into);
   return read.ok();
 }
 

@@ -65,10 +65,13 @@ private:
 };
 
 bool names_a_subject(std::string_view member) {
-  static constexpr std::array<std::string_view, 24> known{
-      "action", "name",   "tenant", "account", "node",      "nodes",  "target",   "class",
-      "store",  "region", "user",   "role",    "partition", "rights", "operator", "key_name",
-      "duty",   "state",  "id",     "alias",   "quota",     "force",  "path",     "access_key"};
+  static constexpr auto known = std::to_array<std::string_view>(
+      {"action",  "name",       "tenant",      "account",    "node",     "nodes",
+       "member",  "target",     "class",       "class_name", "store",    "region",
+       "user",    "role",       "partition",   "rights",     "operator", "key_name",
+       "kms_key", "encryption", "duty",        "state",      "id",       "alias",
+       "quota",   "bytes_max",  "objects_max", "copies",     "rule",     "salvage",
+       "setting", "force",      "discard",     "only_plan",  "path",     "access_key"});
   return std::ranges::find(known, member) != known.end();
 }
 
@@ -100,10 +103,13 @@ void describe_order(record& into, std::string_view json) {
         (value.is_array() && std::ranges::any_of(value.get_array(), is_nested)))
       continue;
     auto text = value.is_string() ? std::string(value.get_string()) : boost::json::serialize(value);
-    if (member.key() == "bucket")
+    const std::string_view name = member.key();
+    if (name == "bucket") {
       into.bucket = std::move(text);
-    else if (names_a_subject(member.key()))
-      into.details.emplace_back(member.key(), std::move(text));
+    } else if (names_a_subject(name)) {
+      std::erase_if(into.details, [name](const auto& one) { return one.first == name; });
+      into.details.emplace_back(name, std::move(text));
+    }
   }
 }
 

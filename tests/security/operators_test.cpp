@@ -147,6 +147,23 @@ TEST_F(Operators, TheRecordOfARefusedOrderHasAnError) {
   EXPECT_EQ(error_of(R"({"action": "LIST"})"), "");
 }
 
+TEST_F(Operators, ARecordNamesTheSubjectOfAnOrderHoweverItIsSpelt) {
+  using testing::Pair;
+  const auto details_of = [&](const std::string& path, const std::string& body) {
+    call("n2", shared_token, "POST", path, body);
+    return records->all.back().details;
+  };
+  for (const auto* body :
+       {R"({"action": "DISABLE", "key_name": "payroll"})", R"({"action": 2, "keyName": "payroll"})",
+        R"({"action": "DISABLE", "key_name": "payroll",})"})
+    EXPECT_THAT(
+        details_of("/v1/kms", body),
+        testing::UnorderedElementsAre(Pair("action", "DISABLE"), Pair("key_name", "payroll")))
+        << body;
+  EXPECT_THAT(details_of("/layout", R"({"action": "REMOVE", "node": "n3", "only_plan": true})"),
+              testing::Contains(Pair("only_plan", "true")));
+}
+
 TEST_F(Operators, RightsExpiryAndRevocationApplyAtOnceOnEveryNode) {
   const auto alice = add("alice", "change"), brief = add("bob", "read", 60);
   EXPECT_EQ(changes(alice), 400);
