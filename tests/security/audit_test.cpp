@@ -224,6 +224,20 @@ TEST(Audit, AForwardedRequestIsRecordedOnlyInTheRegionOfItsBucket) {
             "192.0.2.7:4000 us-east-1 4");
 }
 
+TEST(Audit, AForwardedRequestOfAnOperatorIsAlsoRecordedWhereTheNameIsKnown) {
+  audit_world world("");
+  world.must(second_site, "PUT", "/far");
+  const auto record_of = [&](const signer& who) {
+    auto head = world.head_of(who, {"DELETE", "/far"});
+    head.on_behalf_of = "operator:olga";
+    return world.describe(
+        world.hand_over(world.entry(), head),
+        {"category", "operation", "bucket", "status", "error", "details/on_behalf_of"});
+  };
+  EXPECT_EQ(record_of(world.alice), "denial DeleteBucket far 403 Failed operator:olga");
+  EXPECT_EQ(record_of(world.boss), "change DeleteBucket far 204 - operator:olga");
+}
+
 class AuditFiles : public Files {
 protected:
   /// Returns the NFS records since the last call.

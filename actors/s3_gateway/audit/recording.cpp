@@ -81,12 +81,14 @@ void record_request(context& c, const outcome& out, const recorded_call& call) {
   const auto& request = c.request();
   if (!c.anonymous() && !c.session && request.on_behalf_of.empty())
     sink.note_use(c.proof.access_key, call.service, c.world.now_ms());
-  const auto kind = is_denial(c, out) ? audit::category::denial : call.kind;
+  auto kind = is_denial(c, out) ? audit::category::denial : call.kind;
   const auto is_logged =
       find_module_setting(c.bucket, audit::logging.id) != nullptr && !is_log_delivery(request);
-  if (!sink.wants(kind) && !is_logged) return;
+  if (!sink.wants(kind) && !is_logged && request.on_behalf_of.empty()) return;
   auto answer = port->answer();
-  if (answer.is_relayed) return;
+  // The other region records the request too, but only this one knows the operator's name.
+  if (answer.is_relayed && request.on_behalf_of.empty()) return;
+  if (answer.is_relayed && answer.status == 403) kind = audit::category::denial;
 
   audit::record one{kind, std::string(call.service), std::string(call.operation), request.id};
   one.caller = c.anonymous() ? c.audit_caller : caller_arn(c);
@@ -100,6 +102,7 @@ void record_request(context& c, const outcome& out, const recorded_call& call) {
   one.user_agent = header_text(request, "user-agent");
   one.status = answer.status == 0 ? out.status : answer.status;
   one.error = out.code;
+  if (answer.is_relayed && answer.status >= 400) one.error = "Failed";
   one.bytes_in = answer.bytes_in;
   one.bytes_out = answer.bytes_out;
   one.duration_us =
@@ -108,7 +111,7 @@ void record_request(context& c, const outcome& out, const recorded_call& call) {
   one.objects = std::move(c.audit_objects);
   add_request_details(c, one);
   sink.add(one);
-  if (is_logged) sink.add_access_lines(access_lines(c, one, answer));
+  if (is_logged && !answer.is_relayed) sink.add_access_lines(access_lines(c, one, answer));
 }
 
 void record_s3_request(context& c, const outcome& out) {
