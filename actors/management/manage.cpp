@@ -161,7 +161,7 @@ task<void> serve(s3::context& c, s3::recorded_call& recorded) {
   recorded.service = at_service.name;
   if (const auto* known = find_action(at)) {
     recorded = {at_service.name, known->name, category_of(*known)};
-    note_parameters(at);
+    note_parameters(at, *known);
   }
   if (const auto* known = find_action(at); known && is_unsigned(*known)) {
     s3::expect_fresh_users(c);

@@ -13,15 +13,16 @@ audit::category category_of(const action& chosen) {
   return reads ? audit::category::read : audit::category::change;
 }
 
-void note_parameters(call& at) {
+void note_parameters(call& at, const action& chosen) {
   static constexpr auto subjects = std::to_array<std::string_view>(
       {"UserName", "NewUserName", "GroupName", "RoleName", "RoleArn", "RoleSessionName", "Name",
        "PolicyName", "PolicyArn", "VersionId", "Status", "Path", "NewPath", "DurationSeconds",
        "Url", "OpenIDConnectProviderArn", "ClientID"});
   for (const auto name : subjects)
     if (const auto* value = at.find(name)) at.c.audit_details.emplace_back(name, *value);
-  // A call without a signature belongs to the account of the role that it asks for.
-  if (const auto* arn = at.find("RoleArn"))
+  // Such a call has no signature, so it belongs to the account of the role that it asks for. An
+  // account must not see a refused LDAP call, whose record says whether the directory has the name.
+  if (const auto* arn = at.find("RoleArn"); arn && chosen.name == "AssumeRoleWithWebIdentity")
     if (const auto role = policy::holder_of_arn(policy::holder::role, *arn); !role.empty())
       at.c.audit_account = accounts::of(role);
 }

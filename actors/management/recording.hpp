@@ -8,7 +8,7 @@ namespace dunlin::iam {
 audit::category category_of(const action& chosen);
 
 /// Adds the parameters that name what the call is about. Only known ones are taken.
-void note_parameters(call& at);
+void note_parameters(call& at, const action& chosen);
 
 /// Adds the id of the key that an answer grants, by which its later requests can be found.
 void note_granted_key(call& at, std::string_view answer);

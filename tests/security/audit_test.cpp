@@ -212,6 +212,23 @@ TEST(Audit, ATenantSeesOnlyItsOwnRecords) {
   EXPECT_EQ(world.send_call({one.root}, {"GET", "/?cursor=x&dunlin-audit="}).status, 400);
 }
 
+TEST(Audit, NamingARoleShowsItsAccountNoRefusedPasswordOrSignature) {
+  audit_world world("");
+  const auto one = world.add_customer("one");
+  const auto account_of = [&](const std::string& action) {
+    const auto call = audit_world::query_call(
+        fmt::format("Action={}&RoleArn=arn:aws:iam::{}:role/any", action, one.account));
+    auto stranger = world.alice;
+    stranger.keys.service = "sts";
+    stranger.keys.secret = "wrong";
+    return world.describe(world.send_call(stranger, call), {"account"});
+  };
+  EXPECT_EQ(account_of("AssumeRoleWithLDAPIdentity&LDAPUsername=bob&LDAPPassword=guess"), "-");
+  EXPECT_EQ(account_of("AssumeRole&RoleSessionName=me"), "-");
+  EXPECT_EQ(account_of("AssumeRoleWithWebIdentity&RoleSessionName=me&WebIdentityToken=none"),
+            one.account);
+}
+
 TEST(Audit, AForwardedRequestIsRecordedOnlyInTheRegionOfItsBucket) {
   audit_world world(everything);
   world.must(second_site, "PUT", "/far");
