@@ -17,16 +17,23 @@ namespace {
 
 constexpr std::chrono::seconds porter_time{50};
 
+/// A restore sends each user, policy and setting of the cluster in a call of its own.
+void note_import_or_restore(const v1::Command& command, audit::record& to) {
+  const auto& revival = command.revival();
+  const auto imports = command.module().module() == importing::module_id;
+  if (!imports && !revival.has_identity() && !revival.has_cluster_setting()) return;
+  to.kind = audit::category::change;
+  to.details.emplace_back("action", imports ? "IMPORT" : "RESTORE");
+  to.details.emplace_back("user", revival.identity().user().name());
+  to.details.emplace_back("policy", revival.identity().policy().name());
+}
+
 /// Who takes or restores a backup is told once, not for each piece.
 void log_beginning(const v1::PorterCall& call, const http::exchange_ptr& exchange) {
   if (call.commands().empty()) return;
   const auto& peer = exchange->request().peer;
   const auto& first = call.commands(0).command();
-  if (auto* record = audit::record_of(exchange);
-      record && first.module().module() == importing::module_id) {
-    record->kind = audit::category::change;
-    record->details.emplace_back("action", "IMPORT");
-  }
+  if (auto* record = audit::record_of(exchange)) note_import_or_restore(first, *record);
   const auto& bucket = first.revival().bucket().name();
   const auto begins = first.moment().step() == v1::MomentCommand::BEGIN;
   if (!begins && !first.revival().has_bucket()) return;

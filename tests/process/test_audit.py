@@ -96,6 +96,18 @@ class Records(ClusterTest):
         for words, code in ((["--tenant", "nobody"], 1), (["--node", "n9"], 1), (["--since", "yesterday"], 2)):
             self.assertEqual(dunlin("audit", self.cluster.file, *words).returncode, code, words)
 
+    def test_a_restore_names_the_users_that_it_brings_back(self):
+        client(self.cluster, "iam").create_user(UserName="returning")
+        archive = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "archive")
+        done = dunlin("backup", "create", self.cluster.file, archive)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        other = Cluster(nodes=1, partitions=1)
+        self.addCleanup(other.close)
+        other.up()
+        done = dunlin("restore", other.file, archive)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn({"action": "RESTORE", "user": "returning"}, [one.get("details") for one in records(other, "--operation", "POST /backup")])
+
     def test_server_access_logs(self):
         s3 = self.cluster.s3("n2")
         for name in ("site", "site-logs"):
