@@ -2,6 +2,7 @@
 
 #include "actors/audit/scan.hpp"
 #include "actors/audit/tasks.hpp"
+#include "messages/error.hpp"
 
 namespace dunlin::audit {
 namespace {
@@ -13,6 +14,7 @@ using auditor_shell = desk_actor::extend_with<peer_actor>::extend<caf::reacts_to
 
 constexpr auto flush_pause = 50ms, settle_pause = 1000ms;
 constexpr auto key_use_interval = 5min;
+constexpr std::size_t tenant_searches_max = 4;
 
 class auditor final : public auditor_shell::base {
 public:
@@ -38,7 +40,7 @@ public:
 
   behavior_type make_behavior() override {
     return {
-        [this](const RecordQuery& query) { return at_->work.respond(find_records(*at_, query)); },
+        [this](const RecordQuery& query) { return start_search(query); },
         [this](const AuditOrder& order) { return at_->work.respond(report_nodes(*at_, order)); },
         [this](const KeyQuery& query) { return at_->work.respond(last_use(*at_, query)); },
         [this](const Scan& wish) {
@@ -62,6 +64,23 @@ public:
   }
 
 private:
+  /// A search reads megabytes on every node, on the thread that also writes the records.
+  caf::typed_response_promise<RecordPage> start_search(const RecordQuery& query) {
+    const auto& tenant = query.filter().tenant();
+    if (tenant.empty() || searching_tenants_.count(tenant) < tenant_searches_max)
+      return at_->work.respond(search(query));
+    auto refusal = make_response_promise<RecordPage>();
+    refusal.deliver(make_error(ec::overloaded));
+    return refusal;
+  }
+
+  task<RecordPage> search(RecordQuery query) {
+    const auto own = searching_tenants_.insert(query.filter().tenant());
+    auto page = co_await find_records(*at_, query);
+    searching_tenants_.erase(own);
+    co_return page;
+  }
+
   /// The job has no timer while it has no work, so an idle node stays quiet.
   void add_job(jobs::job declared, task<void> (*step)(auditor_state&, jobs::progress&),
                std::function<bool()> has_work) {
@@ -103,6 +122,7 @@ private:
   }
 
   std::map<std::string, bool> is_running_;
+  std::multiset<std::string> searching_tenants_;
   bool is_flush_due_ = false, is_settle_due_ = false;
   std::optional<auditor_state> at_;
 };

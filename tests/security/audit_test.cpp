@@ -212,6 +212,30 @@ TEST(Audit, ATenantSeesOnlyItsOwnRecords) {
   EXPECT_EQ(world.send_call({one.root}, {"GET", "/?cursor=x&dunlin-audit="}).status, 400);
 }
 
+TEST(Audit, ANodeRunsOnlyFourSearchesOfOneTenantAtOnce) {
+  audit_world world("");
+  const auto one = world.add_customer("one"), two = world.add_customer("two");
+  const auto desk = world.roles("n1").find<audit::desk_actor>("auditor");
+  for (int round = 0; round < 2; ++round) {
+    std::map<std::string, int> answered;
+    int refused = 0;
+    world.time().system().spawn([&](caf::event_based_actor* self) {
+      for (int number = 0; number < 7; ++number) {
+        audit::RecordQuery query;
+        const auto account = number < 6 ? one.account : two.account;
+        query.mutable_filter()->set_tenant(account);
+        self->request(desk, 10s, query)
+            .then([&answered, account](const audit::RecordPage&) { ++answered[account]; },
+                  [&refused](const caf::error&) { ++refused; });
+      }
+    });
+    world.time().run_for(11s);
+    EXPECT_EQ(answered[one.account], 4);
+    EXPECT_EQ(answered[two.account], 1);
+    EXPECT_EQ(refused, 2);
+  }
+}
+
 TEST(Audit, NamingARoleShowsItsAccountNoRefusedPasswordOrSignature) {
   audit_world world("");
   const auto one = world.add_customer("one");
