@@ -44,7 +44,7 @@ void or_leave_out(report& to, std::string_view kind, const std::string& name, Ad
 }
 
 void plan_user(const minio_identities& given, const std::string& name,
-               const std::set<std::string>& unusable, identity_plan& plan) {
+               const std::set<std::string>& unusable, identity_plan& plan, report& to) {
   expect_name(name, user_name_max);
   identity_plan::holder user{policies_of(given.policies_of_users, name, plan, unusable)};
   for (const auto& [group, about] : given.groups) {
@@ -55,7 +55,15 @@ void plan_user(const minio_identities& given, const std::string& name,
   }
   if (user.groups.size() > attached_max) throw obstacle{"it is in more than 10 groups"};
   const auto& about = given.users.at(name);
-  user.keys[name] = {about.secret, about.is_enabled};
+  auto is_active = about.is_enabled;
+  for (const auto& group : user.groups) {
+    if (given.groups.at(group).is_enabled) continue;
+    // MinIO refuses all requests of such a user, whatever its other policies allow.
+    is_active = false;
+    to.say(fmt::format("user {:?}: its keys are inactive, because its group {:?} is disabled", name,
+                       group));
+  }
+  user.keys[name] = {about.secret, is_active};
   plan.users[name] = std::move(user);
 }
 
@@ -84,7 +92,7 @@ void plan_service_account(const minio_identities& given, const std::string& id,
         about.parent)};
   } else if (!plan.users.contains(user)) {
     throw obstacle{fmt::format("its parent {:?} is left out", user)};
-  } else if (!parent->second.is_enabled) {
+  } else if (!plan.users.at(user).keys.at(user).is_active) {
     key.is_active = false;
   }
   plan.users[user].keys[id] = std::move(key);
@@ -114,7 +122,7 @@ identity_plan plan_identities(const minio_identities& given, const std::string& 
       plan.groups[one.first].policies = std::move(policies);
     });
   for (const auto& one : given.users)
-    or_leave_out(to, "user", one.first, [&] { plan_user(given, one.first, unusable, plan); });
+    or_leave_out(to, "user", one.first, [&] { plan_user(given, one.first, unusable, plan, to); });
   for (const auto& one : given.service_accounts)
     or_leave_out(to, "service account", one.first,
                  [&] { plan_service_account(given, one.first, root_user, review, plan); });

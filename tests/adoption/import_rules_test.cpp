@@ -164,5 +164,18 @@ TEST(ImportOfUsers, AUserIsLeftOutWithAGroupThatCouldDenyItSomething) {
   EXPECT_THAT(key.policy, HasSubstr("Deny"));
 }
 
+TEST(ImportOfUsers, ADisabledGroupTakesAllRightsFromItsMembers) {
+  minio_identities given;
+  given.users = {{"ann", {"ann-secret", true}}, {"bob", {"bob-secret", true}}};
+  given.groups["former"] = {{"ann"}, false};
+  given.service_accounts = {{"of-ann", {"ann", "a-secret", true}}};
+  report said([](const std::string&) {});
+  policy_review review(said, false, {});
+  const auto plan = plan_identities(given, "admin", review, said);
+  EXPECT_FALSE(plan.users.at("ann").keys.at("ann").is_active);
+  EXPECT_FALSE(plan.users.at("ann").keys.at("of-ann").is_active);
+  EXPECT_TRUE(plan.users.at("bob").keys.at("bob").is_active);
+}
+
 }  // namespace
 }  // namespace dunlin::importing
