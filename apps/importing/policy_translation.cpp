@@ -157,6 +157,8 @@ private:
                    [](const std::string& one) { return one == "s3:DeleteObjectVersion"; });
     for (const auto& [given, implied] : implied_actions) {
       if (!names(given) || names(implied)) continue;
+      // MinIO looks for a Deny of this action by itself, so a NotAction does not spare it.
+      if (!allows() && !lists_actions() && implied == "s3:DeleteObjectVersion") continue;
       actions_.emplace_back(implied);
       changes.push_back(fmt::format("adds {}, which MinIO includes in {}", implied, given));
     }
@@ -173,6 +175,9 @@ private:
       if (slash == one.npos || one.find_first_not_of('*', slash + 1) != one.npos) continue;
       const auto bucket = one.substr(0, slash);
       if (std::ranges::count(resources_, bucket) > 0) continue;
+      // "team-*/" names only buckets, but "team-*" would also name all their objects.
+      if (one.ends_with('/') && bucket.find_first_of("*?") != bucket.npos)
+        throw obstacle{fmt::format("no resource here names only the buckets of {}", one)};
       resources_.push_back(bucket);
       changes.push_back(fmt::format("adds {}, which MinIO includes in {}", bucket, one));
     }

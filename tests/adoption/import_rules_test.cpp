@@ -115,6 +115,14 @@ TEST(ImportOfPolicies, ADenyCoversVersionsAndTheBucketAsInMinio) {
   EXPECT_EQ(verdict_on(deny, "s3:ListBucket", "arn:aws:s3:::other"), policy::verdict::silent);
 }
 
+TEST(ImportOfPolicies, ADenyOfAllButDeleteObjectStillProtectsVersions) {
+  const std::string deny =
+      R"({"Effect": "Deny", "NotAction": "s3:DeleteObject", "Resource": "arn:aws:s3:::docs/*"})";
+  EXPECT_EQ(verdict_on(deny, "s3:DeleteObject", "arn:aws:s3:::docs/a"), policy::verdict::silent);
+  EXPECT_EQ(verdict_on(deny, "s3:DeleteObjectVersion", "arn:aws:s3:::docs/a"),
+            policy::verdict::denied);
+}
+
 TEST(ImportOfPolicies, NoWildcardReachesIam) {
   for (const auto* actions : {R"("Action": "*")", R"("NotAction": "s3:PutObject")",
                               R"("NotAction": "admin:*")", R"("Action": ["s3:*", "iam:*"])"}) {
@@ -129,6 +137,7 @@ TEST(ImportOfPolicies, WhatCannotBeTranslatedIsLostFromAnAllowAndStopsADeny) {
   for (const auto* rest :
        {R"("Action": "s3:GetObject", "Resource": "arn:aws:s3:::docs/${jwt:sub}")",
         R"("Action": "s3:*", "Resource": "*", "Condition": {"StringEquals": {"aws:groups": "a"}})",
+        R"("Action": "s3:*", "Resource": "arn:aws:s3:::team-*/")",
         R"("Action": 5, "Resource": "*")"}) {
     const auto allow =
         translate_policy(with_statements(std::string(R"({"Effect": "Allow", )") + rest + "}"), {});
