@@ -6,12 +6,14 @@
 #include <fmt/format.h>
 
 #include <future>
+#include <set>
 
 namespace dunlin::importing {
 
 namespace {
 
 constexpr std::int64_t progress_interval_ms = 2000;
+constexpr std::size_t unlisted_keys_max = 10'000;
 
 /// Reads the source's versions key by key. The next page is fetched while one is worked on.
 class source_listing {
@@ -72,6 +74,7 @@ public:
       if (listed->key <= position_) {
         // MinIO does not list all keys in the order of their bytes.
         workers.finish();
+        unlisted_.erase(listed->key);
         held = cluster_.versions_of(bucket_id_, listed->key);
       } else {
         position_ = listed->key;
@@ -84,6 +87,8 @@ public:
     while (ours.peek())
       dispatch(workers, ours.take(), {});
     workers.finish();
+    for (const auto& key : unlisted_)
+      report_unlisted(key);
     if (is(pass_kind::last)) cluster_.abort_import_uploads(bucket_id_);
     return totals_;
   }
@@ -141,8 +146,8 @@ private:
       step();
     } catch (const vanished&) {
       add(&pass_totals::vanished);
-      if (is(pass_kind::compare_all))
-        differ(key, which, "the source lists it, but does not have it");
+      // The listings that follow a last pass would not show the details that it has missed.
+      if (reads_details()) differ(key, which, "the source lists it, but does not have it");
     } catch (const obstacle& met) {
       to_.leave_out(fmt::format("{}, version {}: {}", name_of(key), which.id, met.what()));
     }
@@ -201,10 +206,26 @@ private:
 
   /// Nothing is deleted on the word of a listing alone.
   void remove(const std::string& key, const version& held) {
-    if (from_.has(key, held)) return;
-    if (!is(pass_kind::last)) return differ(key, held, "the source no longer has it");
+    const auto is_there = from_.has(key, held);
+    if (!is(pass_kind::last))
+      return is_there ? note_unlisted(key) : differ(key, held, "the source no longer has it");
+    if (is_there) return;
     transfer_.remove(key, held);
     add(&pass_totals::deleted);
+  }
+
+  /// The report waits for the end of the listing, because the key may still come out of order.
+  void note_unlisted(const std::string& key) {
+    const std::scoped_lock held{guard_};
+    if (unlisted_.size() < unlisted_keys_max)
+      unlisted_.insert(key);
+    else
+      report_unlisted(key);
+  }
+
+  void report_unlisted(const std::string& key) {
+    to_.differ(
+        fmt::format("{}: the source has versions of it that its listing leaves out", name_of(key)));
   }
 
   source_bucket& from_;
@@ -213,8 +234,9 @@ private:
   const pass_options& options_;
   report& to_;
   transfer transfer_;
-  std::mutex guard_;  ///< of the totals; only the calling thread uses the members after them
+  std::mutex guard_;  ///< of the next two; only the calling thread uses the members after them
   pass_totals totals_;
+  std::set<std::string> unlisted_;
   std::string position_;
   bool has_checked_rights_ = false;
   std::int64_t began_ms_, shown_ms_;

@@ -54,6 +54,7 @@ public:
 
 private:
   bool is(pass_kind kind) const { return wish_.pass.kind == kind; }
+  std::uint64_t problems() const { return to_.differences() + to_.left_out(); }
 
   template <class Step>
   bool or_leave_out(const std::string& bucket, Step step) {
@@ -181,7 +182,7 @@ private:
     expect_usable(bucket);
     mark_bucket(cluster_, bucket, from_.url, false);
     apply_settings(job.settings, false, job.name(), cluster_, in_, to_);
-    const auto problems = to_.left_out();
+    const auto before = problems();
     const auto all = pass(job, wish_.pass.kind);
     auto line = fmt::format("bucket {}: copied {} versions and markers, {}", job.name(), all.copied,
                             amount(all.copied_bytes));
@@ -190,11 +191,10 @@ private:
     if (all.vanished > 0)
       line += fmt::format("; the source has changed {} meanwhile", all.vanished);
     to_.say(line);
-    if (to_.left_out() == problems) complete_.insert(job.name());
+    if (problems() == before) complete_.insert(job.name());
   }
 
   void compare(bucket_job& job) {
-    const auto problems = [this] { return to_.differences() + to_.left_out(); };
     const auto before = problems();
     // A last pass has just compared the details of each version.
     const auto is_fresh = is(pass_kind::last) && !job.has_ended;
@@ -230,7 +230,7 @@ private:
   report& to_;
   identity_plan users_;
   std::vector<bucket_job> jobs_;
-  std::set<std::string> complete_;  ///< buckets whose pass has left nothing out
+  std::set<std::string> complete_;  ///< buckets whose pass has met no problem
 };
 
 }  // namespace

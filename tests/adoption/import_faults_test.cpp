@@ -26,7 +26,7 @@ public:
     std::string etag() const { return crypto::hex(crypto::md5::of(bytes.value_or(""))); }
   };
   std::vector<version> all;  ///< by key, the newest first
-  bool damages_bytes = false, lists_nothing = false;
+  bool damages_bytes = false, lists_nothing = false, serves_nothing = false;
 
   void write(const version& one) {
     std::erase_if(all, [&](const version& old) { return old.key == one.key && old.id == one.id; });
@@ -51,7 +51,7 @@ private:
     if (where.find("versioning")) return {200, "<V><Status>Suspended</Status></V>"};
     if (where.find("versions")) return {200, page_for(where)};
     const auto found = find(where.key, where.value("versionId"));
-    if (found == all.end()) return {404, ""};
+    if (found == all.end() || serves_nothing) return {404, ""};
     if (!found->bytes) return {405, ""};
     if (where.find("tagging")) return {200, "<Tagging/>"};
     return {200, damages_bytes ? std::string(found->bytes->size(), '?') : *found->bytes,
@@ -177,7 +177,13 @@ TEST_P(ImportAmongFaults, AFaultySourceDamagesAndDeletesNothing) {
   source.lists_nothing = true;
   pass(pass_kind::last);
   expect_the_source_in_the_cluster();
+  EXPECT_THAT(pass(pass_kind::compare_listings),
+              testing::Contains(testing::HasSubstr("its listing leaves out")));
   source.lists_nothing = false;
+  source.serves_nothing = true;
+  EXPECT_THAT(pass(pass_kind::last), testing::Contains(testing::HasSubstr("does not have it")));
+  source.serves_nothing = false;
+  expect_the_source_in_the_cluster();
   source.damages_bytes = true;
   source.write({"k0", "null", "next", 1'800'000'000'001});
   EXPECT_THAT(pass(pass_kind::last),
