@@ -192,17 +192,31 @@ private:
     record_.mutable_body()->set_bytes(std::move(bytes));
   }
 
+  /// Returns none if the source does not show them all. MinIO does not if their numbers have gaps.
+  std::vector<std::uint64_t> sizes_of_parts(std::uint32_t count) const {
+    std::vector<std::uint64_t> sizes;
+    auto rest = wanted_.size;
+    for (std::uint32_t number = 1; number <= count; ++number) {
+      by_.to_.in.heed();
+      const auto size = by_.from_.part_size(item_.key(), wanted_, number);
+      if (!size || *size > rest) return {};
+      rest -= sizes.emplace_back(*size);
+    }
+    if (rest != 0) sizes.clear();
+    return sizes;
+  }
+
   void copy_in_pieces() {
     describe(nullptr);
     const auto parts = parts_in(wanted_.etag);
-    const auto first = parts > 1 ? by_.from_.part_size(item_.key(), wanted_, 1) : std::nullopt;
-    has_source_parts_ = first.has_value();
-    if (!first && wanted_.size <= part_bytes_max) {
+    const auto sizes = parts > 1 ? sizes_of_parts(parts) : std::vector<std::uint64_t>{};
+    has_source_parts_ = !sizes.empty();
+    if (!has_source_parts_ && wanted_.size <= part_bytes_max) {
       start_pieces(0, wanted_.size, record_.encryption().nonce());
       finish_pieces();
       *record_.mutable_layout() = std::move(layout_);
     } else {
-      copy_parts(first, parts);
+      copy_parts(sizes);
     }
     if (has_source_parts_)
       expect_etag(crypto::md5::of(part_sums_));
@@ -250,27 +264,22 @@ private:
   }
 
   /// Without the source's parts, it cuts the version into the largest ones that S3 allows.
-  void copy_parts(std::optional<std::uint64_t> size, std::uint32_t count) {
-    if (!size) count = static_cast<std::uint32_t>(((wanted_.size - 1) / part_bytes_max) + 1);
+  void copy_parts(std::vector<std::uint64_t> sizes) {
+    for (auto rest = has_source_parts_ ? 0 : wanted_.size; rest > 0; rest -= sizes.back())
+      sizes.push_back(std::min(part_bytes_max, rest));
     const auto kept = open_upload();
     record_.set_upload_id(item_.upload_id());
     std::uint64_t offset = 0;
-    for (std::uint32_t number = 1; number <= count; ++number) {
-      if (!has_source_parts_)
-        size = std::min(part_bytes_max, wanted_.size - offset);
-      else if (number > 1)
-        size = by_.from_.part_size(item_.key(), wanted_, number);
-      if (!size || *size > wanted_.size - offset ||
-          (number == count && offset + *size != wanted_.size))
-        throw obstacle{"the sizes of its parts do not add up"};
-      if (const auto old = kept.find(number); old != kept.end() && old->second.size() == *size) {
+    for (std::uint32_t number = 1; number <= sizes.size(); ++number) {
+      const auto size = sizes[number - 1];
+      if (const auto old = kept.find(number); old != kept.end() && old->second.size() == size) {
         finish_pieces();
         const auto sum = crypto::from_hex(old->second.etag());
         part_sums_ += sum ? *sum : "";
       } else {
-        start_part(number, offset, *size);
+        start_part(number, offset, size);
       }
-      offset += *size;
+      offset += size;
       record_.add_parts(number);
       if (number % parts_a_mark == 0) record_.add_part_marks(offset);
     }

@@ -1,6 +1,7 @@
 """dunlin import, with the commands of docs/moving-in.md. The source is a second Dunlin with a stored export in MinIO's format, and a
 real MinIO if DUNLIN_PEERS names a folder with the programs minio and mc."""
 import datetime
+import itertools
 import json
 import os
 import pathlib
@@ -55,11 +56,11 @@ def status_of(call, **arguments):
         return error.response["ResponseMetadata"]["HTTPStatusCode"]
 
 
-def upload(s3, bucket, key, sizes, **more):
+def upload(s3, bucket, key, sizes, step=1, **more):
     where = {"Bucket": bucket, "Key": key}
     where["UploadId"] = s3.create_multipart_upload(**where, **more)["UploadId"]
     parts = [{"PartNumber": number, "ETag": s3.upload_part(**where, PartNumber=number, Body=content(number, size))["ETag"]}
-             for number, size in enumerate(sizes, 1)]
+             for number, size in zip(itertools.count(1, step), sizes)]
     s3.complete_multipart_upload(**where, MultipartUpload={"Parts": parts})
 
 
@@ -134,6 +135,7 @@ class Trial:
         for key in self.odd_keys + ["public"]:
             old.put_object(Bucket="docs", Key=key, Body=b"" if key.endswith("/") else key.encode())
         upload(old, "docs", "parts", [5 * MIB + 1, 9 * MIB, 17], Tagging="large=yes")
+        upload(old, "docs", "with gaps", [5 * MIB, 9], step=2)
         upload(old, "plain", "one part", [300])
         old.put_object(Bucket="plain", Key="whole", Body=content(7, 9 * MIB))
         for key in ("changed", "deleted", "kept"):
