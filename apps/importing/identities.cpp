@@ -43,8 +43,10 @@ public:
   }
 
 private:
-  void change(const std::string& action, const fields& parameters) {
-    in_.iam(action, parameters, "none");
+  std::vector<fields> change(const std::string& action, const fields& parameters,
+                             const std::string& element = "none") {
+    if (options_.only_compares) throw obstacle{"this cluster lacks it, or has it in another state"};
+    return in_.iam(action, parameters, element);
   }
 
   fields_by_name listed(const std::string& action, fields parameters, const std::string& name) {
@@ -65,7 +67,11 @@ private:
       write_it();
     } catch (const obstacle& met) {
       failed_.insert(kind + " " + name);
-      to_.leave_out(fmt::format("{} {:?}: {}", kind, name, met.what()));
+      const auto line = fmt::format("{} {:?}: {}", kind, name, met.what());
+      if (options_.only_compares)
+        to_.differ(line);
+      else
+        to_.leave_out(line);
     }
   }
 
@@ -75,7 +81,7 @@ private:
       if (options_.is_dry_run) return;
       const fields wish{
           {"PolicyName", name}, {"Path", options_.path}, {"PolicyDocument", document}};
-      policies_[name] = in_.iam("CreatePolicy", wish, "Policy").at(0);
+      policies_[name] = change("CreatePolicy", wish, "Policy").at(0);
       return;
     }
     const auto& arn = held->second.at("Arn");
@@ -125,8 +131,22 @@ private:
         change("RemoveUserFromGroup", {who, {"GroupName", one}});
   }
 
+  /// IAM does not show secrets, so they are not compared.
+  static bool shows(const fields& about, const identity_plan::key& key) {
+    const auto field = [&](const char* name) { return about.contains(name) ? about.at(name) : ""; };
+    return (field("Status") == "Active") == key.is_active &&
+           s3::form_decoded(field("PolicyDocument")) == key.policy &&
+           field("Expiration") == (key.expires_ms == 0 ? "" : s3::iso_time(key.expires_ms));
+  }
+
+  fields_by_name keys_of(const std::string& user) {
+    return listed("ListAccessKeys", {{"UserName", user}}, "AccessKeyId");
+  }
+
   void write_keys(const std::string& user, const identity_plan::holder& wanted) {
+    const auto held = options_.only_compares ? keys_of(user) : fields_by_name{};
     for (const auto& [id, key] : wanted.keys) {
+      if (held.contains(id) && shows(held.at(id), key)) continue;
       fields wish{{"UserName", user}, {"AccessKeyId", id}, {"SecretAccessKey", key.secret}};
       if (key.is_limited) wish["Limited"] = "true";
       if (!key.is_active) wish["Inactive"] = "true";
@@ -136,11 +156,24 @@ private:
     }
   }
 
-  /// Keys that were created here begin with AKIA, and stay as they are.
+  /// A key that has failed may still have the wider limits of an earlier pass.
   void deactivate_keys(const std::string& user, const identity_plan::holder& except) {
-    for (const auto& [id, about] : listed("ListAccessKeys", {{"UserName", user}}, "AccessKeyId")) {
-      if (except.keys.contains(id) || about.at("Status") != "Active" || id.starts_with("AKIA"))
+    for (const auto& [id, about] : keys_of(user)) {
+      const auto is_wanted = except.keys.contains(id);
+      if (about.at("Status") != "Active" || (is_wanted && !failed_.contains("access key " + id)))
         continue;
+      if (!is_wanted && id != user && id.starts_with("AKIA")) {
+        to_.say(
+            fmt::format("kept the access key {:?} of {:?}: the export lacks it, but it may have "
+                        "been created here",
+                        id, user));
+        continue;
+      }
+      if (options_.only_compares) {
+        if (!is_wanted && !failed_.contains("user " + user))
+          to_.differ(fmt::format("access key {:?}: it is active, but the export lacks it", id));
+        continue;
+      }
       change("UpdateAccessKey", {{"UserName", user}, {"AccessKeyId", id}, {"Status", "Inactive"}});
       to_.say(fmt::format("deactivated the access key {:?} of {:?}", id, user));
     }

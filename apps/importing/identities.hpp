@@ -31,6 +31,7 @@ struct identity_options {
   std::string path;  ///< IAM's path of all that the import creates; it changes nothing else
   bool is_dry_run = false;
   bool with_deletions = false;  ///< deactivates the keys that the export no longer has
+  bool only_compares = false;   ///< reports each change that it would make as a difference
 };
 
 /// Can be repeated. A user gets keys only after all its policies are in place.

@@ -43,10 +43,8 @@ public:
     }
     review.expect_safe();
     if (is(pass_kind::plan)) return;
-    if (!is(pass_kind::compare_all)) {
-      import_identities();
-      each_bucket([&](bucket_job& job) { copy(job); });
-    }
+    import_identities();
+    if (!is(pass_kind::compare_all)) each_bucket([&](bucket_job& job) { copy(job); });
     if (is(pass_kind::copy)) return;
     each_bucket([&](bucket_job& job) { compare(job); });
     if (wish_.buckets.empty()) report_deleted_buckets(names);
@@ -124,10 +122,17 @@ private:
     if (!wish_.identities) return;
     const auto is_ended = [](const bucket_job& job) { return job.has_ended; };
     // The operator may have taken rights away since the move.
-    if (!jobs_.empty() && std::ranges::all_of(jobs_, is_ended)) return;
+    const auto has_ended = !jobs_.empty() && std::ranges::all_of(jobs_, is_ended);
+    const auto only_compares = has_ended || is(pass_kind::compare_all);
+    if (has_ended && !is(pass_kind::compare_all))
+      to_.say("the import of all buckets has ended, so only --again would change identities");
     const auto host = from_.url.substr(from_.url.find("//") + 2);
     apply_identities(users_, in_,
-                     {"/imported/" + host + "/", is(pass_kind::plan), is(pass_kind::last)}, to_);
+                     {.path = "/imported/" + host + "/",
+                      .is_dry_run = is(pass_kind::plan) && !only_compares,
+                      .with_deletions = is(pass_kind::last) || only_compares,
+                      .only_compares = only_compares},
+                     to_);
     std::size_t keys = 0;
     for (const auto& [name, user] : users_.users)
       keys += user.keys.size();

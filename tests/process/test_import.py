@@ -342,7 +342,17 @@ class Refusals(Move):
         self.assertRegex(self.shell("dunlin key list bob"), "valid until .*, with a policy of its own")
         self.shell("dunlin user delete alice@example.com")
         self.export({**IDENTITIES, "users": {name: one for name, one in IDENTITIES["users"].items() if name != "bob"}})
-        self.assertIn('deactivated the access key "bob"', self.shell(LAST))
+        self.assertIn('differs: access key "bob"', self.shell('dunlin import "$SOURCE" --iam-export old-iam-info.zip --compare', code=1))
+        self.assertEqual(status_of(bob.list_objects_v2, Bucket="docs"), 200)
+        said = self.shell(LAST)
+        self.assertIn('deactivated the access key "bob"', said)
+        self.assertIn(f'kept the access key "{made["access_key"]}"', said)
+        self.assertEqual(status_of(bob.list_objects_v2, Bucket="docs"), 403)
+
+        # The import has ended, so another export is compared instead of being applied or ignored.
+        self.assertIn("nothing differs", self.shell(LAST))
+        self.export()
+        self.assertIn('differs: access key "bob"', self.shell(LAST, code=1))
         self.assertEqual(status_of(bob.list_objects_v2, Bucket="docs"), 403)
 
 
