@@ -158,6 +158,7 @@ private:
   }
 
   void work(const std::string& key, const key_plan& plan) {
+    add(&pass_totals::conflicts, plan.conflicts.size());
     // The comparison that follows the last pass names its conflicts.
     if (!is(pass_kind::last))
       for (const auto& conflict : plan.conflicts)

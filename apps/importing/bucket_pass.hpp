@@ -25,7 +25,8 @@ struct pass_options {
 struct pass_totals {
   std::uint64_t keys = 0, versions = 0, markers = 0, bytes = 0;  ///< in the source
   std::uint64_t copied = 0, copied_bytes = 0, updated = 0, deleted = 0;
-  std::uint64_t vanished = 0;  ///< the source has changed them during the pass
+  std::uint64_t vanished = 0;   ///< the source has changed them during the pass
+  std::uint64_t conflicts = 0;  ///< with what clients have written in the cluster
 };
 
 /// A bucket without an id does not exist in the cluster; a pass that only reads accepts that.

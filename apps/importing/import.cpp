@@ -199,6 +199,16 @@ private:
     if (problems() == before) complete_.insert(job.name());
   }
 
+  void withhold_lifecycle(bucket_job& job) {
+    const auto has_rules = [](const bucket_setting& one) {
+      return one.name == "lifecycle" && !one.document.empty();
+    };
+    if (std::erase_if(job.settings, has_rules) > 0)
+      to_.leave_out(fmt::format(
+          "bucket {}: its lifecycle rules, which could delete what clients have written here",
+          job.name()));
+  }
+
   void compare(bucket_job& job) {
     const auto before = problems();
     // A last pass has just compared the details of each version.
@@ -206,6 +216,7 @@ private:
     const auto all = pass(job, is_fresh ? pass_kind::compare_listings : pass_kind::compare_all);
     if (is_fresh) {
       mention_open_uploads(job);
+      if (all.conflicts > 0) withhold_lifecycle(job);
       // Lifecycle rules would make the two sides differ, so they follow the comparison.
       apply_settings(job.settings, true, job.name(), cluster_, in_, to_);
     } else if (record_of(job).id().empty()) {

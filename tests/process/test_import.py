@@ -310,7 +310,11 @@ class Refusals(Move):
         upload(self.old, "flat", "large", [5 * MIB, 9 * MIB])
         self.old.put_object(Bucket="versions", Key="sealed", Body=content(1, 50_000), ServerSideEncryption="AES256")
         self.old.put_object(Bucket="flat", Key="theirs", Body=b"unreadable", SSECustomerAlgorithm="AES256", SSECustomerKey=b"k" * 32)
+        self.old.put_bucket_lifecycle_configuration(Bucket="flat", LifecycleConfiguration={"Rules": [
+            {"ID": "all", "Status": "Enabled", "Filter": {"Prefix": ""}, "Expiration": {"Days": 1}}]})
         said = self.shell('dunlin import "$SOURCE" --last', code=1)
+        self.assertIn("left out: bucket flat: its lifecycle rules", said)
+        self.assertEqual(status_of(self.new.get_bucket_lifecycle_configuration, Bucket="flat"), 404)
         self.assertRegex(said, 'left out: flat "theirs", .*SSE-C')
         for bucket in ("flat", "versions"):
             self.assertIn(f'differs: {bucket} "both": a client has written to it', said)
