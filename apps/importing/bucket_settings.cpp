@@ -65,6 +65,7 @@ public:
     if (!load(name, kind.content)) return {};
     if (name == "versioning") adapt_versioning();
     if (name == "encryption") adapt_encryption();
+    if (name == "tagging") sort_tags();
     if (name == "lifecycle") adapt_lifecycle();
     if (name == "notification") adapt_notification();
     if (xml_.select_node(kind.content).node().empty()) return {};
@@ -98,6 +99,15 @@ private:
       note("it gets SSE-S3 instead of the source's KMS key, unless it has a default here already");
     algorithm.text() = "AES256";
     remove("//KMSMasterKeyID | //BucketKeyEnabled");
+  }
+
+  /// MinIO writes them in another order each time, which would look like a change.
+  void sort_tags() {
+    std::multimap<std::string, pugi::xml_node> all;
+    for (const auto& one : xml_.select_nodes("//Tag"))
+      all.emplace(one.node().child_value("Key"), one.node());
+    for (const auto& [key, tag] : all)
+      tag.parent().append_move(tag);
   }
 
   void adapt_lifecycle() {

@@ -48,6 +48,17 @@ texts texts_in(const json::value& in) {
   return all;
 }
 
+/// MinIO writes these lists in another order each time, which would look like a change.
+void sort_lists(json::value& in) {
+  if (in.is_object())
+    for (auto& member : in.get_object())
+      sort_lists(member.value());
+  if (!in.is_array() || !std::ranges::all_of(in.get_array(), &json::value::is_string)) return;
+  auto all = texts_in(in);
+  std::ranges::sort(all);
+  in = json::value_from(all);
+}
+
 std::string document_of(json::array statements) {
   return json::serialize(
       json::object{{"Version", policy_version}, {"Statement", std::move(statements)}});
@@ -79,6 +90,8 @@ public:
   /// Returns nothing if the statement can never apply here.
   std::optional<json::object> run() {
     it_.erase("Sid");  // MinIO allows any text, and the same one twice
+    for (auto& member : it_)
+      sort_lists(member.value());
     action_field_ = it_.contains("NotAction") ? "NotAction" : "Action";
     resource_field_ = it_.contains("NotResource") ? "NotResource" : "Resource";
     if (!it_.contains(action_field_)) throw obstacle{"it has no Action"};

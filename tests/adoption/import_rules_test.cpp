@@ -123,6 +123,17 @@ TEST(ImportOfPolicies, ADenyOfAllButDeleteObjectStillProtectsVersions) {
             policy::verdict::denied);
 }
 
+TEST(ImportOfPolicies, TheOrderOfAListDoesNotChangeTheResult) {
+  const auto translated = [](const std::string& actions, const std::string& agents) {
+    const auto statement = R"({"Effect": "Allow", "Resource": "*", "Action": )" + actions +
+                           R"(, "Condition": {"StringEquals": {"aws:UserAgent": )" + agents + "}}}";
+    return translate_policy(with_statements(statement), {}).document;
+  };
+  const auto first = translated(R"(["s3:GetObject", "s3:PutObject"])", R"(["a", "b"])");
+  EXPECT_THAT(first, HasSubstr("s3:PutObject"));
+  EXPECT_EQ(first, translated(R"(["s3:PutObject", "s3:GetObject"])", R"(["b", "a"])"));
+}
+
 TEST(ImportOfPolicies, NoWildcardReachesIam) {
   for (const auto* actions : {R"("Action": "*")", R"("NotAction": "s3:PutObject")",
                               R"("NotAction": "admin:*")", R"("Action": ["s3:*", "iam:*"])"}) {

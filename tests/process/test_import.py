@@ -147,6 +147,8 @@ class Trial:
         old.put_object_lock_configuration(Bucket="locked", ObjectLockConfiguration={
             "ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 3}}})
         old.put_bucket_tagging(Bucket="docs", Tagging={"TagSet": [{"Key": "team", "Value": "red"}]})
+        # MinIO gives these in another order each time.
+        old.put_bucket_tagging(Bucket="plain", Tagging={"TagSet": [{"Key": key, "Value": "1"} for key in "abcdefg"]})
         old.put_bucket_lifecycle_configuration(Bucket="docs", LifecycleConfiguration={"Rules": [
             {"ID": "old", "Status": "Enabled", "Filter": {"Prefix": "tmp/"}, "Expiration": {"Days": 30}}]})
         old.put_bucket_policy(Bucket="docs", Policy=json.dumps({"Version": "2012-10-17", "Statement": [self.public_statement]}))
