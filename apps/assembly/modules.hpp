@@ -26,7 +26,7 @@ inline std::vector<machine::module_spec> product_modules() {
       files::session_commands(),      files::loan_commands(),        classes::page_commands(),
       events::backlog_commands(),     replication::piece_commands(), replication::pair_commands(),
       tenants::usage_commands(),      damage::damage_commands(),     sizes::sums_commands(),
-      operators::operator_commands(),       audit::audit_commands(), importing::origin_commands(),
+      operators::operator_commands(), audit::audit_commands(),       importing::origin_commands(),
   };
 }
 

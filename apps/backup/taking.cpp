@@ -10,8 +10,8 @@
 #include "messages/account.hpp"
 #include "messages/replication/rules.hpp"
 #include "runtime/crypto/hash.hpp"
-#include "runtime/kms/sealing.hpp"
 #include "runtime/crypto/secret_sealer.hpp"
+#include "runtime/kms/sealing.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 // dunlin import (docs/moving-in.md).
-#include "apps/dunlin/load.hpp"
 #include "apps/importing/import.hpp"
+#include "apps/dunlin/load.hpp"
 
 #include "apps/dunlin/account_client.hpp"
 #include "apps/dunlin/archive_access.hpp"

@@ -117,7 +117,8 @@ TEST_F(Sums, FollowWritesOverwritesUploadsAndDeletions) {
   EXPECT_THAT(mistakes(), IsEmpty());
   run(delete_keys({"a", "k"}));
   EXPECT_EQ(used(), figures(0, 0));
-  EXPECT_FALSE(store.get(dunlin::machine::sums_table, keys::bucket(bucket))) << "an empty bucket has no row";
+  EXPECT_FALSE(store.get(dunlin::machine::sums_table, keys::bucket(bucket)))
+      << "an empty bucket has no row";
 }
 
 TEST_F(Sums, CountTheRowsOfAnEarlierReleaseWhileClientsWrite) {
