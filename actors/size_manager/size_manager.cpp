@@ -181,7 +181,8 @@ private:
       const auto measured = co_await measure_all(page, true);
       buckets += std::ssize(page);
       run.add(measured.size());
-      largest.insert(largest.end(), measured.begin(), measured.end());
+      std::copy_if(measured.begin(), measured.end(), std::back_inserter(largest),
+                   [](const auto& one) { return one.exact(); });
       std::stable_sort(largest.begin(), largest.end(), [](const auto& one, const auto& other) {
         return one.bytes() > other.bytes();
       });
