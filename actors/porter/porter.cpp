@@ -1,11 +1,14 @@
 #include "actors/porter/porter.hpp"
 
+#include "messages/bucket_hash.hpp"
 #include "messages/classes/protocol.hpp"
 #include "messages/importing/imported.hpp"
 #include "messages/piece.hpp"
+#include "messages/sealing/protocol.hpp"
 #include "runtime/client/actor_client.hpp"
 #include "runtime/files/keyring.hpp"
 #include "runtime/jobs/context.hpp"
+#include "runtime/jobs/metadata.hpp"
 #include "runtime/kms/data_keys.hpp"
 #include "runtime/storage/kv_store.hpp"
 
@@ -77,6 +80,38 @@ coro::task<v1::PorterAnswer> ask_partition(porter_state& at, v1::RoutedQuery wis
   co_return answer;
 }
 
+/// An earlier restore may have sealed the user's secrets with a key that the operator has since
+/// replaced by the former cluster's. The backup's secrets then take their place. Returns false if
+/// the root partition has not answered.
+coro::task<bool> renew_lost_secrets(porter_state& at, v1::DirectoryItem saved) {
+  const auto& secrets = at.options.secrets;
+  if (!secrets.has_keys()) co_return true;
+  v1::PartitionQuery query;
+  query.mutable_get_user()->set_name(saved.user().name());
+  auto asking = at.work->try_ask(jobs::to_partition(0), query);
+  auto stored = co_await asking;
+  if (!stored) co_return false;
+  sealing::Command command;
+  for (auto& key : *stored->mutable_access_keys()) {
+    const auto& id = key.access_key();
+    const auto former = std::ranges::find(saved.keys(), id, &v1::AccessKeyRecord::access_key);
+    if (former == saved.keys().end() || secrets.open(id, key.secret())) continue;
+    const auto secret = secrets.open(id, former->secret());
+    if (!secret) continue;
+    auto& row = *command.add_rows();
+    row.set_kind(sealing::Row::ACCESS_KEY);
+    row.set_key(id);
+    row.set_digest(bucket_hash(key.SerializeAsString()));
+    key.set_secret(secrets.seal(id, *secret));
+    row.set_value(key.SerializeAsString());
+  }
+  if (command.rows().empty()) co_return true;
+  auto storing =
+      at.work->try_execute(jobs::to_partition(0), sealing::protocol.command("", "", command));
+  const auto reply = co_await storing;
+  co_return reply.has_value() && reply->status() == v1::CommandReply::OK;
+}
+
 coro::task<v1::PorterAnswer> tell_partitions(porter_state& at, v1::PorterCall call) {
   if (!std::ranges::all_of(call.commands(), is_for_backups)) co_return failed(ec::invalid_argument);
   std::map<int, std::pair<partition_router_actor, v1::RoutedCommand>> all;
@@ -87,6 +122,12 @@ coro::task<v1::PorterAnswer> tell_partitions(porter_state& at, v1::PorterCall ca
         at.work->request<v1::CommandReply>(at.options.router, role_timeout, all[0].second);
     auto reply = co_await asking;
     if (!reply) co_return failed(reply.error());
+    const auto& identity = call.commands(0).command().revival().identity();
+    if (!identity.keys().empty() && reply->status() == v1::CommandReply::ALREADY_EXISTS) {
+      auto renewing = renew_lost_secrets(at, identity);
+      const auto is_renewed = co_await renewing;
+      if (!is_renewed) co_return failed(ec::unavailable);
+    }
     v1::PorterAnswer answer;
     *answer.add_commands() = std::move(*reply);
     co_return answer;

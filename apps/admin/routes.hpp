@@ -90,22 +90,27 @@ void relay_order(caf::actor_system& system, const Handle& role, const http::exch
   });
 }
 
+template <class Message>
+std::string with_article() {
+  const auto& name = Message::descriptor()->name();
+  return (name.find_first_of("AEIO") == 0 ? "an `" : "a `") + name + "`";
+}
+
 /// Makes a route that passes its JSON body to the actor which a role offers under that name.
 template <class Request, class Reply, class Handle>
 admin_route route(std::string_view method, std::string_view path, admin_token token,
                   const std::string& role, const std::string& summary) {
-  return {
-      method, path, token,
-      summary +
-          (method == "GET" ? " It" : " It takes a `" + Request::descriptor()->name() + "` and") +
-          " returns a `" + Reply::descriptor()->name() + "`.",
-      [role](const admin_call& call) {
-        const auto actor = call.options.roles.find<Handle>(role);
-        if (!actor) return refuse(call.exchange, 503, "this node does not run the role " + role);
-        Request request;
-        if (read_request(call, request))
-          relay_order<Reply>(call.system, actor, call.exchange, request);
-      }};
+  return {method, path, token,
+          summary + (method == "GET" ? " It" : " It takes " + with_article<Request>() + " and") +
+              " returns " + with_article<Reply>() + ".",
+          [role](const admin_call& call) {
+            const auto actor = call.options.roles.find<Handle>(role);
+            if (!actor)
+              return refuse(call.exchange, 503, "this node does not run the role " + role);
+            Request request;
+            if (read_request(call, request))
+              relay_order<Reply>(call.system, actor, call.exchange, request);
+          }};
 }
 
 }  // namespace dunlin::assembly

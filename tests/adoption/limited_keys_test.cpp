@@ -32,7 +32,8 @@ protected:
 };
 
 TEST_F(LimitedKeys, BothPoliciesMustAllowARequestWhateverTheBucketGrants) {
-  const auto key = limited_key(statement_of("Allow", "s3:GetObject"));
+  const auto key = limited_key(statement_of("Allow", "s3:GetObject") + "," +
+                               statement_of("Allow", "sts:GetFederationToken"));
   const auto session = rights_world::session_in(call(key, "sts", "GetSessionToken"));
   const auto federated = rights_world::session_in(
       call(key, "sts",

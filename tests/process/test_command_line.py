@@ -52,10 +52,11 @@ class FileWord(InAFolder):
     WITHOUT_CLUSTER = {"proxy", "get", "put", "ls", "version", "serve", "ready", "balance what-if",
                        "backup list", "backup keys", "backup verify", "backup prune"}
     WORDS = {"SETTING...": "mode=bounded", "REQUEST...": "0123456789ABCDEF", "ID": "1", "PLAN": "space", "DUTY": "draining",
-             "SCENARIO": "steps.lua", "MAPPING...": "GLACIER=cold", "ARCHIVE": "/nowhere/archive", "URL": "https://localhost/store"}
+             "SCENARIO": "steps.lua", "MAPPING...": "GLACIER=cold", "ARCHIVE": "/nowhere/archive", "URL": "https://localhost/store",
+             "SOURCE": "https://localhost"}
     OPTIONS = {"bucket export": "--closed", "partition split": "--at b/k", "pool run": "--start true --stop true",
                "tenant price": "--gib-month 1 --million-reads 1 --million-writes 1 --gib-sent 1", "admin quota set": "--bytes 1G",
-               "class add": "--copies 1", "node": "n1"}
+               "class add": "--copies 1", "node": "n1", "operator set": "--rights read"}
 
     def commands(self):
         """The name and the arguments of each command, from the help."""

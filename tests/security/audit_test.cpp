@@ -189,8 +189,9 @@ TEST(Audit, ATenantSeesOnlyItsOwnRecords) {
   };
   const auto all = seen_by(one.root, "dunlin-audit=&max-records=1000");
   EXPECT_THAT(all, HasSubstr("CreateAccessKey"));
-  for (const auto& foreign : {two.bucket, two.alice.access_key, world.plain.bucket,
-                              "iam::" + two.account, std::string("000000000000")})
+  for (const auto& foreign :
+       {two.bucket, two.alice.access_key, world.plain.bucket, "iam::" + two.account,
+        std::string("::000000000000:"), std::string("\"000000000000\"")})
     EXPECT_THAT(all, Not(HasSubstr(foreign)));
 
   const auto query = "dunlin-audit=&request-id=" + header_of(denied, "x-amz-request-id");

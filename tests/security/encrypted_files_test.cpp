@@ -193,7 +193,7 @@ TEST(EncryptedFilesAndCaches, AGatewayWithAnOutdatedCacheFetchesTheKeys) {
   virtual_mount at_a2(cluster, "client", 2);
   const auto file = run(at_a2.client.open(run(at_a2.client.mount("home")), "file"));
   cluster.time().run_for(1s);
-  cluster.lose_cache_updates("d1", 1);
+  cluster.lose_cache_updates("d1", 0.999);
   const auto* refusals = *std::ranges::find(
       reached_place::all(), std::string_view("nfs.plain_text_refused"), &reached_place::name);
   const auto before = refusals->times();

@@ -57,7 +57,10 @@ protected:
       EXPECT_THAT(said.body,
                   testing::AllOf(Not(HasSubstr("hidden")), Not(HasSubstr(victim.account)),
                                  Not(HasSubstr("~acct"))));
-      if (what.on == s3::scope::service)
+      // The records of the caller's own refused requests name the bucket that it has asked for.
+      if (what.name == "GetAuditRecords")
+        EXPECT_THAT(said.body, Not(HasSubstr(victim.root.access_key)));
+      else if (what.on == s3::scope::service)
         EXPECT_THAT(said.body, Not(HasSubstr(victim.bucket)));
       else if (what.method == "HEAD")
         EXPECT_EQ(said.status, 403);

@@ -8,7 +8,8 @@ for name, kind in D.pairs(filter_types) do option_types[name] = kind end
 
 D.verb("audit([OPTIONS])", "Gives the last audit records that match, oldest first, and the nodes that did not answer.", function(given)
   local options = D.options(given, option_types)
-  local query, last, newest_first, page = {filter = {}}, options.last or 100, {}, nil
+  local query, last, newest_first = {filter = {}}, options.last or 100, {}
+  local page
   if math.type(last) ~= "integer" or last < 1 then D.fail("last must be a whole number from 1") end
   for name in D.pairs(filter_types) do query.filter[name] = options[name] end
   repeat
