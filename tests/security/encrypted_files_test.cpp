@@ -181,8 +181,15 @@ TEST_F(EncryptedFiles, ADisabledKmsKeyClosesTheContentsThatItProtects) {
 }
 
 TEST(EncryptedFilesAndCaches, AGatewayWithAnOutdatedCacheFetchesTheKeys) {
-  auto topology = files_topology() + "[cache.bucket]\nstaleness_max = \"20s\"\n";
-  topology.insert(topology.find("\"database\""), "\"queue\", ");
+  const auto topology = files_topology() + R"([[node]]
+name = "q1"
+roles = ["queue"]
+control = "127.0.0.1:7101"
+bulk = "127.0.0.1:7102"
+admin = "127.0.0.1:7103"
+[cache.bucket]
+staleness_max = "20s"
+)";
   virtual_cluster cluster{seeds(1).front(), topology};
   std::cout << "DUNLIN_SEED=" << cluster.seed() << "\n";
   cluster.start_all();
@@ -193,7 +200,7 @@ TEST(EncryptedFilesAndCaches, AGatewayWithAnOutdatedCacheFetchesTheKeys) {
   virtual_mount at_a2(cluster, "client", 2);
   const auto file = run(at_a2.client.open(run(at_a2.client.mount("home")), "file"));
   cluster.time().run_for(1s);
-  cluster.lose_cache_updates("d1", 0.999);
+  cluster.crash("q1");  // without the queue, a2 hears of no change
   const auto* refusals = *std::ranges::find(
       reached_place::all(), std::string_view("nfs.plain_text_refused"), &reached_place::name);
   const auto before = refusals->times();
@@ -202,7 +209,10 @@ TEST(EncryptedFilesAndCaches, AGatewayWithAnOutdatedCacheFetchesTheKeys) {
   run(at_a2.client.write(file, 0, std::string(50'000, 'x')));
   EXPECT_EQ(refusals->times(), before + 1);
   EXPECT_EQ(run(at_a2.client.read(file, 49'998, 9)), "xx");
-  EXPECT_EQ(header_of(cluster.call("a1", "HEAD", "/home/file"), sse_header), "AES256");
+  for (const auto* node : {"a1", "a2"}) {
+    const auto said = cluster.call(node, "GET", "/home/file");
+    EXPECT_EQ(header_of(said, sse_header), "AES256") << node << " " << said.status;
+  }
 }
 
 TEST_F(EncryptedFiles, WritesAfterTheChangeOfASealingKeyGetANewContentKey) {
