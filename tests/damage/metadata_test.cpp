@@ -17,6 +17,7 @@ using namespace std::chrono_literals;
 class DamagedMetadata : public testing::Test {
 protected:
   explicit DamagedMetadata(const std::string& settings = "") : cluster{1, shape_with(settings)} {}
+  explicit DamagedMetadata(knobs shape) : cluster{1, std::move(shape)} {}
 
   static knobs shape_with(const std::string& settings) {
     knobs shape;
@@ -103,6 +104,30 @@ TEST_F(DamagedMetadata, AFollowerFindsItWhileApplying) {
   write(leader, 20);
   cluster.time().run_for(1s);
   EXPECT_EQ(found_at(others[0]), 1);
+  expect_repair();
+}
+
+class DamagedMetadataWithSlowCopies : public DamagedMetadata {
+protected:
+  DamagedMetadataWithSlowCopies() : DamagedMetadata(slow_shape()) {}
+
+  static knobs slow_shape() {
+    auto shape = shape_with("");
+    shape.tuning.laggard_bytes_max = 1U << 20U;
+    shape.tuning.snapshot_piece_bytes = 2048;
+    return shape;
+  }
+};
+
+TEST_F(DamagedMetadataWithSlowCopies, AFollowerIsRepairedWhileTheLeaderTakesCheckpoints) {
+  flip_key(others[0]);
+  ASSERT_EQ(cluster.call(leader, "PUT", "/work/" + keys[7], "", keys[7]).status, 200);
+  for (int round = 0; round < 200 && !is_metadata_sound(cluster, 1); ++round) {
+    ASSERT_EQ(cluster.call(leader, "PUT", "/work/filler", "", std::string(2000, 'x')).status, 200);
+    cluster.time().run_for(20ms);
+  }
+  EXPECT_EQ(found_at(others[0]), 1);
+  EXPECT_TRUE(is_metadata_sound(cluster, 1));
   expect_repair();
 }
 

@@ -124,14 +124,16 @@ void replica_turns::on_checkpointed(const state_checkpointed& done) {
 // Up to what every voter has, else a tail for those who were away for a moment, within the share of
 // a crowded log, else, when the log is full, no more than must be.
 raft::index_t replica_turns::cut_index(bool force) const {
-  const auto settled = std::min(checkpointed_, core_->settled());
+  auto settled = std::min(checkpointed_, core_->settled());
   if (!options_.keeper) return settled;
+  const auto floor = catch_up_floor(force || log_share_.bytes.has_value());
+  // A damaged replica has every entry, but the leader offers only a copy that its log continues.
+  if (floor && copy_floor_ > 0 && *floor <= copy_floor_) settled = std::min(settled, copy_floor_);
   const auto kept = options_.laggard_bytes_max;
   const auto bytes_max = force ? 0 : std::min(kept, log_share_.bytes.value_or(kept));
   if (core_->log_bytes() <= bytes_max) return settled;
   auto through = std::max(settled, std::min(checkpointed_, core_->index_keeping(bytes_max / 2)));
-  if (const auto floor = catch_up_floor(force || log_share_.bytes.has_value()))
-    through = std::min(through, std::max(settled, *floor));
+  if (floor) through = std::min(through, std::max(settled, *floor));
   return through;
 }
 
