@@ -9,6 +9,7 @@
 #include "messages/cluster_map.hpp"
 #include "messages/files/protocol.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/kms/sealing.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/observe/reached.hpp"
 #include "runtime/simulation/sim_disk.hpp"
@@ -76,6 +77,15 @@ std::vector<v1::SavedVersion> versions_of(const backup::archive& in,
     std::ranges::copy_if(in.rows(named.name()).versions(), std::back_inserter(all),
                          &v1::SavedVersion::has_row);
   return all;
+}
+
+/// Replaces each wrapped key by the data key itself, which rewrapping must not change.
+void unseal_keys(const std::vector<std::string>& sealing_keys, std::vector<v1::SavedVersion>& all) {
+  for (auto& one : all)
+    if (const auto data_key = kms::unseal(sealing_keys, one.record().encryption())) {
+      one.mutable_record()->mutable_encryption()->set_wrapped_key(*data_key);
+      one.mutable_record()->mutable_encryption()->set_sealed_by("unsealed");
+    }
 }
 
 partition_rows module_rows_of(const std::vector<v1::SavedVersion>& versions,
@@ -345,6 +355,8 @@ void backup_workload::compare_with_copy(const v1::SavedBucket& bucket) {
   allow(600s);
   const auto copy = backup::take_backup(*this, archive_, {name});
   auto was = versions_of(archive_, bucket), is = versions_of(archive_, copy.saved.buckets(0));
+  unseal_keys(cluster().sealing_keys(), was);
+  unseal_keys(cluster().sealing_keys(), is);
   if (const auto& id = bucket.record().id(); files::is_file_bucket(bucket.record())) {
     const auto wrong = first_difference(describe_files(module_rows_of(is, id), id),
                                         describe_files(module_rows_of(was, id), id));
