@@ -68,7 +68,8 @@ void note_for_audit(compound& c, const file_ref& about, const Command& command) 
 }
 
 void audit_operation(compound& c, const char* name, std::optional<Error> outcome) {
-  const auto is_denied = outcome == ERR_ACCESS || outcome == ERR_PERM || outcome == ERR_ROFS;
+  const auto code = outcome.value_or(OK);
+  const auto is_denied = code == ERR_ACCESS || code == ERR_PERM || code == ERR_ROFS;
   const auto& sink = c.node.options.audit_sink;
   if (!sink || (!c.audited && !is_denied)) return;
   const auto noted = std::move(c.audited);
