@@ -99,6 +99,41 @@ class Forms(Served):
         self.assertEqual(page.act("Edit document", body=everybody, opens="yes"), "")
         self.assertEqual(self.anonymous("/shop/imgs/a"), 200)
 
+    def test_making_a_folder_public_does_not_wake_a_blocked_statement(self):
+        self.open_settings("dormant")
+        self.s3.put_object(Bucket="dormant", Key="closed/a")
+        self.s3.delete_public_access_block(Bucket="dormant")
+
+        def block(condition):
+            self.s3.put_bucket_policy(Bucket="dormant", Policy=json.dumps({"Statement": [
+                {"Effect": "Allow", "Principal": "*", "Action": "s3:*", "Resource": "arn:aws:s3:::dormant/*", "Condition": condition}]}))
+            self.s3.put_public_access_block(Bucket="dormant", PublicAccessBlockConfiguration={"RestrictPublicBuckets": True})
+        page.see("Make public")
+        # The page has not seen this policy.
+        block({"Bool": {"aws:SecureTransport": "false"}})
+        page.act("Make public", folder="open")
+        self.assertEqual(self.anonymous("/dormant/closed/a"), 403)
+        page.see("requests without a key are still refused")
+
+        # A statement for one network is not public, so the block does not hold it back.
+        block({"IpAddress": {"aws:SourceIp": "10.0.0.0/8"}})
+        page.driver.refresh()
+        self.assertEqual(page.act("Make public", folder="open"), "")
+        self.s3.put_object(Bucket="dormant", Key="open/a")
+        self.assertEqual([self.anonymous("/dormant/open/a"), self.anonymous("/dormant/closed/a")], [200, 403])
+
+    def test_a_bucket_with_a_public_acl_becomes_private(self):
+        self.s3.create_bucket(Bucket="listed", ObjectOwnership="ObjectWriter")
+        self.s3.delete_public_access_block(Bucket="listed")
+        self.s3.put_bucket_acl(Bucket="listed", ACL="public-read")
+        self.s3.put_object(Bucket="listed", Key="a", ACL="public-read")
+        self.sign_in()
+        page.go(place(bucket="listed", show="Settings"))
+        page.see("ACL lets everybody in")
+        self.assertEqual([self.anonymous("/listed"), self.anonymous("/listed/a")], [200, 200])
+        self.assertEqual(page.act("Make private"), "")
+        self.assertEqual([self.anonymous("/listed"), self.anonymous("/listed/a")], [403, 403])
+
     def test_a_grant_for_a_folder_shows_only_that_folder(self):
         self.open_settings("library")
         for key in "open/book", "closed/diary":
@@ -129,6 +164,7 @@ class Forms(Served):
             statement = {"Effect": "Allow", "Action": "s3:CreateBucket", "Resource": f"arn:aws:s3:::made-{number}"}
             self.assertEqual(page.act("Edit", body=json.dumps({"Version": "2012-10-17", "Statement": [statement]})), "")
         page.go("users?name=temp")
+        page.see("May ListBucket, ListBucketVersions on anything")
         self.assertEqual(page.act("Attach", PolicyArn="arn:aws:iam::000000000000:policy/changing"), "")
         self.assertEqual([client.request("PUT", f"/made-{number}").status for number in (4, 5)], [403, 200])
         page.go("users?show=Policies")

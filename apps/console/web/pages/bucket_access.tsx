@@ -1,7 +1,7 @@
 // Who may use a bucket: its policy, and whether it is public.
 import type {VNode} from "preact";
 import {account, may, type BucketRights} from "../account";
-import {configure, iam, iamList, pathOf, settingOf, text} from "../aws";
+import {call, configure, iam, iamList, pathOf, settingOf, text} from "../aws";
 import {visible} from "../format";
 import {useLoaded} from "../hooks";
 import {Action, type Field} from "../parts/action";
@@ -31,7 +31,15 @@ async function changeBlock(bucket: string, flags: Fields): Promise<void> {
     await configure(pathOf(bucket), "publicAccessBlock", xmlOf("PublicAccessBlockConfiguration", {...stored && treeOf(stored.documentElement), ...flags}));
 }
 
+/** Only the node knows whether a condition, such as one on the source address, narrows "everybody" to certain callers. */
+async function isPublicPolicy(bucket: string, policy: Policy): Promise<boolean> {
+  const open = listOf(policy.Statement).filter(allowsEverybody);
+  return open.some(one => !one.Condition) || (open.length > 0 && text((await call("GET", pathOf(bucket), {query: {policyStatus: ""}})).xml, "IsPublic") === "true");
+}
+
 async function makePublic(bucket: string, {folder, lists}: Fields): Promise<void> {
+  if (await isPublicPolicy(bucket, await policyOf(bucket)))
+    throw new Error("The policy already allows something to everybody, and lifting the block would put that into force too. Remove it first.");
   const everybody = {Effect: "Allow", Principal: "*"};
   const added: Statement[] = [{...everybody, Action: "s3:GetObject", Resource: `${bucketArn(bucket)}/${keysIn(folder)}`}];
   if (lists) added.push({...everybody, Action: "s3:ListBucket", Resource: bucketArn(bucket), ...folder && {Condition: {StringLike: {"s3:prefix": keysIn(folder)}}}});
@@ -59,15 +67,24 @@ const inWords = (names: Statement["Action"], others: Statement["Action"]): strin
 const conditionsOf = ({Condition = {}}: Statement): string =>
   Object.entries(Condition).flatMap(([test, keys]) => Object.entries(keys).map(([key, values]) => `${key} ${test} ${values}`)).join(" and ");
 
+export const Sentences = ({of}: {of: Statement[]}): VNode => <div>{of.map(one => <p class="sentence">
+  {one.Effect === "Allow" ? "May" : <b>May not</b>} {visible(`${inWords(one.Action, one.NotAction)} on ${inWords(one.Resource, one.NotResource)}`)}
+  {one.Condition && <span class="muted"> if {visible(conditionsOf(one))}</span>}
+</p>)}</div>;
+
 export function BucketAccess({bucket, rights}: {bucket: string, rights: BucketRights}): VNode {
-  const policy = useLoaded(() => policyOf(bucket)), statements = listOf(policy.data?.Statement), mayChange = may("s3:PutBucketPolicy", rights) && policy.data;
+  const policy = useLoaded(async () => {
+    const stored = await policyOf(bucket);
+    return {stored, isOpen: await isPublicPolicy(bucket, stored).catch(() => false)};
+  });
+  const statements = listOf(policy.data?.stored.Statement), mayChange = may("s3:PutBucketPolicy", rights) && policy.data;
   const isPublic = rights.bucket?.public ?? statements.some(allowsEverybody);
   // Storing the policy again, or lifting the block, could put such a statement into force.
-  const isHeldBack = !isPublic && statements.some(one => allowsEverybody(one) && !one.Condition);
+  const isHeldBack = !isPublic && policy.data?.isOpen;
   const user = {label: "User", help: "Give a user of this account, or the ARN of a user or role.",
     suggestions: async () => (await iamList("ListUsers")).map(one => text(one, "UserName"))};
   const body = {label: "JSON, as S3 defines it. An empty text removes the policy.", lines: 14, optional: true,
-    value: statements.length > 0 ? JSON.stringify(policy.data, null, 2) : ""};
+    value: statements.length > 0 ? JSON.stringify(policy.data?.stored, null, 2) : ""};
   const opens = {label: "I know that this lets everybody in, even without a key.", check: true, when: (values: Fields) => !isPublic && opensUp(values.body)};
   const store = async (values: Fields): Promise<void> => {
     if (opens.when(values) && !values.opens) throw new Error("This policy allows something to everybody. Confirm that first.");
@@ -80,17 +97,16 @@ export function BucketAccess({bucket, rights}: {bucket: string, rights: BucketRi
     </Action> : <Action key="public" label="Make public" danger title={`Make ${bucket} public?`} run={values => makePublic(bucket, values)}
       fields={{folder: {label: "Only this folder", optional: true, hint: "the whole bucket"}, lists: {label: "Everybody may also list the objects", check: true}}}>
       <Notice tone="warn">Anybody who can reach this cluster can then download the objects, without a key. This also lifts the bucket's block on public policies.</Notice>
+      <p class="muted">Objects that are encrypted with a KMS key still need a signed request.</p>
     </Action>}
     <Action label="Edit document" title="Bucket policy" fields={{body, opens}} run={store}/>
   </>}>
     {isHeldBack && <Notice tone="warn">The policy allows something to everybody, but requests without a key are still refused. Make private removes that.</Notice>}
+    {isPublic && policy.data && !statements.some(allowsEverybody) && <Notice tone="warn">The bucket's ACL lets everybody in. Make private ends that.</Notice>}
     <Show of={policy}>{() => <Table rows={[...new Set(statements.map(whoIn))]} id={String}
       empty="The bucket has no policy. Users reach it through their own policies." columns={{
         "Who": who => <Text of={who}/>,
-        "Rights": who => statements.filter(one => whoIn(one) === who).map(one => <p class="sentence">
-          {one.Effect === "Allow" ? "May" : <b>May not</b>} {visible(`${inWords(one.Action, one.NotAction)} on ${inWords(one.Resource, one.NotResource)}`)}
-          {one.Condition && <span class="muted"> if {visible(conditionsOf(one))}</span>}
-        </p>),
+        "Rights": who => <Sentences of={statements.filter(one => whoIn(one) === who)}/>,
         "": who => mayChange && <Action label="Remove" danger title={`Remove these statements about ${who}?`}
           run={() => changePolicy(bucket, all => all.filter(one => whoIn(one) !== who))}/>,
       }}/>}</Show>

@@ -7,9 +7,10 @@ import {useLoaded, type Loaded} from "../hooks";
 import {createKey, grantBucket, replacePolicy} from "../identities";
 import {Action, Dialog, Form} from "../parts/action";
 import {Card, Lines, Show, State, Table, Text} from "../parts/widgets";
+import {listOf, type Policy} from "../policies";
 import {bucketNames} from "../rules";
 import type {Fields} from "../signing";
-import {grantFields} from "./bucket_access";
+import {grantFields, Sentences} from "./bucket_access";
 
 const useMembers = (action: string, values: Fields): Loaded<Element[]> => useLoaded(() => iamList(action, values));
 
@@ -45,8 +46,11 @@ const PolicyForm = ({load, store, close}: PolicyProps & {close: () => void}): VN
 export const EditPolicy = (props: PolicyProps): VNode | false =>
   props.store && <Dialog label="Edit" title={props.title}>{close => <PolicyForm {...props} close={close}/>}</Dialog>;
 
-const PolicyText = (props: PolicyProps): VNode => <Card title={<Text of={props.title}/>} actions={<><EditPolicy {...props}/>{props.remove}</>}>
-  <Show of={usePolicy(props.load)}>{shown => <Lines of={shown}/>}</Show>
+const PolicyText = ({inWords, ...props}: PolicyProps & {inWords?: boolean}): VNode => <Card title={<Text of={props.title}/>} actions={<><EditPolicy {...props}/>{props.remove}</>}>
+  <Show of={usePolicy(props.load)}>{shown => !inWords ? <Lines of={shown}/> : <>
+    <Sentences of={listOf((JSON.parse(shown) as Policy).Statement)}/>
+    <details><summary>Document</summary><Lines of={shown}/></details>
+  </>}</Show>
 </Card>;
 
 /** Without the right to list policies, the user can still type an ARN. */
@@ -61,18 +65,19 @@ function Attach({kind, who, close}: {kind: string, who: Fields, close: () => voi
 function Policies({kind, who}: {kind: string, who: Fields}): VNode {
   const mayPut = may(`iam:Put${kind}Policy`);
   return <>
-    <Card title="Attached policies" actions={<>
+    <Card title="Policies" actions={<>
       {mayPut && <Action label="Grant a bucket" fields={{bucket: {label: "Bucket", suggestions: bucketNames}, ...grantFields}} run={values => grantBucket(kind, who, values)}/>}
       {may(`iam:Attach${kind}Policy`) && <Dialog label="Attach">{close => <Attach kind={kind} who={who} close={close}/>}</Dialog>}
     </>}>
-      <Show of={useMembers(`ListAttached${kind}Policies`, who)}>{members => <Table rows={members.map(one => text(one, "PolicyArn"))} id={String} columns={{
+      <Show of={useMembers(`ListAttached${kind}Policies`, who)}>{members => <Table rows={members.map(one => text(one, "PolicyArn"))} id={String}
+        empty="No managed policy is attached." columns={{
         "Policy": name => <a href={link("users", {show: "Policies", name})}><Text of={name}/></a>,
         "": PolicyArn => may(`iam:Detach${kind}Policy`) &&
           <Action label="Detach" danger title={`Detach ${PolicyArn}?`} run={() => iam(`Detach${kind}Policy`, {...who, PolicyArn})}/>,
       }}/>}</Show>
     </Card>
     <Show of={useMembers(`List${kind}Policies`, who)}>{members => members.map(({textContent: PolicyName}) =>
-      <PolicyText key={PolicyName} title={`Inline policy ${PolicyName}`} load={() => iam(`Get${kind}Policy`, {...who, PolicyName})}
+      <PolicyText key={PolicyName} inWords title={`Inline policy ${PolicyName}`} load={() => iam(`Get${kind}Policy`, {...who, PolicyName})}
         store={mayPut && (PolicyDocument => iam(`Put${kind}Policy`, {...who, PolicyName, PolicyDocument}))}
         remove={may(`iam:Delete${kind}Policy`) &&
           <Action label="Remove" danger title={`Remove the policy ${PolicyName}?`} run={() => iam(`Delete${kind}Policy`, {...who, PolicyName})}/>}/>)}</Show>
