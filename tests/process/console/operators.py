@@ -172,7 +172,7 @@ class Customers(Served):
         self.check_looks("tenants")
         self.assertEqual(client.request("GET", "/billed/a").status, 403)
         page.go("usage")
-        page.act("Choose", tenant="acme")
+        page.act("Filter", tenant="acme")
         page.see("billed")
         self.assertRegex(page.text(), r"billed\s+space\s+1\s+3(.0)? KiB")
         self.check_looks("usage")

@@ -2,7 +2,7 @@
 import type {VNode} from "preact";
 import {get, post} from "../api";
 import {callJson} from "../aws";
-import {bytes, command, count, link, when} from "../format";
+import {bytes, command, count, link, visible, when} from "../format";
 import {reloadAll, useLoaded, type Place} from "../hooks";
 import {Action} from "../parts/action";
 import {Badge, Card, Lines, Notice, Page, Show, Table, Text} from "../parts/widgets";
@@ -48,24 +48,25 @@ const callerOf = ({details, caller, access_key, account}: Entry): string =>
   details?.on_behalf_of ?? caller?.replace(/^arn:aws:\w+::0{12}:/, "") ?? access_key ?? account ?? "not signed in";
 
 function Filter({place}: {place: Place}): VNode {
-  return <form class="row" onSubmit={event => {
+  return <form class="row filters" onSubmit={event => {
     event.preventDefault();
     location.hash = link("audit", Object.fromEntries([...new FormData(event.currentTarget)].map(([name, value]) => [name, String(value)]).filter(one => one[1])));
     reloadAll();
   }}>
     {Object.entries(filters).map(([name, label]) => <input type="search" name={name} aria-label={label} placeholder={label} defaultValue={place[name]}/>)}
-    <label><input type="checkbox" name="denied" defaultChecked={Boolean(place.denied)}/> Only denials</label>
+    <label class="check"><input type="checkbox" name="denied" defaultChecked={Boolean(place.denied)}/>Only denials</label>
     <button>Search</button>
   </form>;
 }
 
 function Spools(): VNode {
-  return <Show of={useLoaded(() => get<{nodes: NodeAudit[]}>("/v1/audit"), 5000)}>{({nodes}) =>
+  return <Show of={useLoaded(() => get<{nodes: NodeAudit[], missing_nodes?: string[]}>("/v1/audit"), 5000)}>{({nodes, missing_nodes = []}) =>
     <Card title="Nodes" actions={nodes.some(one => one.lost + one.unclean_stops > 0) &&
       <Action label="Acknowledge" command={() => command("audit", "acknowledge", "FILE")} run={() => post("/v1/audit", {acknowledge: true})}/>}>
+      {missing_nodes.length > 0 && <Notice tone="warn">This table lacks {missing_nodes.join(", ")}, which gave no answer.</Notice>}
       <Table rows={nodes} columns={{
         "Node": one => one.node,
-        "Records": one => one.requests,
+        "What it records": one => one.requests,
         "Spool": one => bytes(one.spool_bytes),
         "Target": one => one.target ? `${one.target}, ${bytes(one.waiting_bytes)} waiting` : "–",
         "Lost": one => one.lost > 0 ? <Badge tone="bad">{count(one.lost)}</Badge> : "0",
@@ -85,9 +86,9 @@ export function Audit(place: Place): VNode {
         <Table rows={records} id={one => one.id} empty={more ? "No recent record matches." : "No record matches."} columns={{
           Time: one => when(one.time),
           Caller: one => <><Text of={callerOf(one)}/><br/><small><Text of={one.source ?? ""}/></small></>,
-          Operation: one => <details><summary><Text of={`${one.service}: ${one.operation}`}/></summary><Lines of={JSON.stringify(one, null, 2)}/></details>,
+          Operation: one => <details><summary>{visible(`${one.service}: ${one.operation}`)}</summary><Lines of={JSON.stringify(one, null, 2)}/></details>,
           Subject: one => <Text of={subject(one)}/>,
-          Result: one => <Badge tone={one.category === "denial" ? "bad" : one.error ? "warn" : "quiet"}><Text of={one.error ?? (one.category === "denial" ? "partly denied" : "ok")}/></Badge>,
+          Result: one => <Badge tone={one.category === "denial" ? "bad" : one.error ? "warn" : "quiet"}>{visible(one.error ?? (one.category === "denial" ? "partly denied" : "ok"))}</Badge>,
         }}/>
       </Card>
     </>}</Show>

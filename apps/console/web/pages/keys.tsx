@@ -36,7 +36,7 @@ function Store({of}: {of: Report}): VNode {
 
 export function EncryptionKeys({after = ""}: Place): VNode {
   return <Page title="Encryption keys" actions={
-    <Action label="Create key" fields={{name: {label: "Name"}, tenant: {label: "Tenant", optional: true, hint: "the default account"}}}
+    <Action label="Create key" primary fields={{name: {label: "Name"}, tenant: {label: "Tenant", optional: true, hint: "the default account"}}}
       command={({name, tenant}) => commandFor("create", name, tenant)} run={({name, tenant}) => post("/v1/kms", {action: "CREATE", key_name: name, tenant})}/>}>
     <Show of={useLoaded(() => get<Report>(`/kms-keys/-/${encodeURIComponent(after)}`), 10_000)}>{report => <>
       <Store of={report}/>

@@ -53,7 +53,7 @@ function Changes({of: {name, may_change, source, revoked}}: {of: Operator}): VNo
 function Tokens({of}: {of: Operator[]}): VNode {
   const rows = of.flatMap(holder => holder.tokens.map(token => ({holder, token})));
   return <Table rows={rows} id={({token}) => token.id} empty="There are no personal tokens." columns={{
-    "Token": ({token}) => <><code>{token.id}</code><br/><small><Text of={token.label}/></small></>,
+    "Token": ({token}) => <><code>{token.id}</code>{token.label && <><br/><small><Text of={token.label}/></small></>}</>,
     "Operator": ({holder}) => <Text of={holder.name}/>,
     "Rights": ({holder, token}) => rightsOf(holder.may_change && token.may_change),
     "Issued": ({token}) => <>{time(token.issued_ms)}<br/><small>by <Text of={token.issued_by || "the admin token"}/></small></>,
@@ -65,7 +65,7 @@ function Tokens({of}: {of: Operator[]}): VNode {
 
 export function Operators(): VNode {
   return <Page title="Operators" actions={
-    <Action label="Add operator" fields={{name: {label: "Name"}, ...tokenFields(["read", "change"])}}
+    <Action label="Add operator" primary fields={{name: {label: "Name"}, ...tokenFields(["read", "change"])}}
       command={values => issueCommand("add", values.name, values)} run={values => issue("ADD", values.name, values)}/>}>
     <Show of={useLoaded(() => get<Report>(path), 10_000)}>{({operators, is_unconfirmed}) => <>
       {is_unconfirmed && <Notice tone="warn">The root partition does not answer, so this list may be out of date.</Notice>}

@@ -15,13 +15,14 @@ export function Sealing(): VNode {
     <Show of={useLoaded(() => get<Report>("/v1/sealing"), 10000)}>{report => report.refusal ? <Notice tone="warn"><Text of={report.refusal}/></Notice> : <>
       {report.obstacle && <Notice tone="warn">Nothing is rewrapped, because <Text of={report.obstacle}/>.</Notice>}
       <Card>
+        <p class="muted">These keys encrypt the secrets that the cluster stores. Each node loads them from the file <code>sealing-keys</code>.</p>
         <Table rows={report.keys} empty="The cluster has no sealing key." columns={{
           "Key": one => <code>{one.name}</code>,
           "State": one => <Badge tone={one.seals ? "ok" : "quiet"}>{one.seals ? "seals new data" : "only opens data"}</Badge>,
           "Not loaded by": one => one.lacking_nodes.join(", ") || "–",
         }}/>
-        <p>{count(report.sealed_secrets)} secret keys are sealed, and {count(report.plain_secrets)} are in plain
-          text. <code>dunlin sealing status</code> counts what still needs an older key.</p>
+        <p>Of the users' secret keys, {count(report.sealed_secrets)} {report.sealed_secrets === 1 ? "is" : "are"} sealed,
+          and {count(report.plain_secrets)} {report.plain_secrets === 1 ? "is" : "are"} in plain text. <code>dunlin sealing status</code> counts what still needs an older key.</p>
       </Card>
       {report.lost_secrets > 0 && <>
         <Notice tone="bad">{count(report.lost_secrets)} access keys do not work, because no node has their sealing key.</Notice>

@@ -15,7 +15,7 @@ type Limits = Record<"used_bytes" | "space_bytes" | "requests_per_second" | "byt
 interface Report extends Partial<Limits> {lines: Line[], csv: string, missing: string[], crashes?: string[], next: string}
 
 const linesMax = 100_000;
-const money = (micros: number): string => (micros / 1e6).toFixed(6);
+const money = (micros: number): string => micros === 0 ? "0" : (micros / 1e6).toFixed(6);
 
 async function load(tenant: string, from: string, to: string): Promise<Report> {
   const pageAt = (after: string): Promise<Report> => !session.ticket ? callJson("/", {"dunlin-usage": "", from, to, after})
@@ -57,12 +57,13 @@ export function Usage({tenant = "", from = "", to = ""}: Place): VNode {
   const day = {optional: true, hint: "YYYY-MM-DD"};
   const fields = {tenant: {label: "Tenant", value: tenant, optional: true, when: () => session.ticket},
     from: {label: "First day", value: from, ...day}, to: {label: "Last day", value: to, ...day}};
-  return <Page title="Usage" actions={<Action label="Choose" fields={fields} run={values => Promise.resolve(location.assign(link("usage", values)))}/>}>
+  return <Page title="Usage" actions={<Action label="Filter" fields={fields} run={values => Promise.resolve(location.assign(link("usage", values)))}/>}>
     <Show of={useLoaded(() => load(tenant, from, to))}>{({lines, csv, missing, crashes = [], ...limits}) => <>
       {!session.ticket && <OwnLimits {...limits}/>}
       {missing.map(one => <Notice tone="bad">The report is incomplete: {one}.</Notice>)}
       {crashes.map(one => <Notice tone="warn">Up to a minute of requests may be unrecorded, because {one}.</Notice>)}
-      <Card title={`From ${from || "the first of the month"} to ${to || "today"}: ${money(sum(lines.map(one => one.cost_micros)))}`} actions={<>
+      <Card title={`From ${from || "the first of the month"} to ${to || "today"}`} actions={<>
+        <span>Total cost: <b>{money(sum(lines.map(one => one.cost_micros)))}</b></span>
         <button onClick={() => save("usage.csv", csv)}>Save CSV</button>
         <button onClick={() => save("usage.json", JSON.stringify({lines, missing, crashes}))}>Save JSON</button>
       </>}>

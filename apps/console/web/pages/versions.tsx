@@ -23,11 +23,11 @@ export function Versions({bucket, prefix, after, version, rights}: {bucket: stri
         "Modified": one => <>{when(one.time)} {one.isLatest && <Badge tone="accent">current</Badge>}</>,
         "Size": one => one.size ? bytes(Number(one.size)) : <Badge tone="warn">delete marker</Badge>,
         "": ({key, versionId, size, isLatest}) => <div class="row">
+          {size && !isLatest && mayRead && may("s3:PutObject", rights) && <Action label="Restore" title={`Copy this version over the current ${key}?`}
+            run={() => call("PUT", pathOf(bucket, key), {headers: {"x-amz-copy-source": `${pathOf(bucket, key)}?versionId=${escape(versionId)}`}})}/>}
           {size && mayRead && <Download bucket={bucket} name={key} query={{versionId}}/>}
           {may("s3:DeleteObjectVersion", rights) &&
             <Action label="Delete" danger title={`Delete this version of ${key} for good?`} run={() => call("DELETE", pathOf(bucket, key), {query: {versionId}})}/>}
-          {size && !isLatest && mayRead && may("s3:PutObject", rights) && <Action label="Restore" title={`Copy this version over the current ${key}?`}
-            run={() => call("PUT", pathOf(bucket, key), {headers: {"x-amz-copy-source": `${pathOf(bucket, key)}?versionId=${escape(versionId)}`}})}/>}
         </div>,
       }}/>
       {text(xml, "IsTruncated") === "true" && <a href={link("buckets", next)}>Next page</a>}
