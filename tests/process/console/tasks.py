@@ -32,7 +32,8 @@ class Tasks(Served):
         self.s3.put_object(Bucket="site", Key="index.html", Body=b"welcome")
         self.s3.create_bucket(Bucket="secret")
 
-        with self.task(12):
+        # MinIO needs 12 steps for a user, but only 5 for a restricted key of the operator.
+        with self.task(5):
             page.click("Access")
             client = self.client_of(page.act("Create user", UserName="builder", bucket="site"))
         self.assertEqual([client.request(*one).status for one in (("PUT", "/site/a"), ("GET", "/secret"), ("DELETE", "/site"))], [200, 403, 403])
