@@ -103,7 +103,7 @@ class Users(Served):
     def test_Q16_a_new_user_signs_in_by_keyboard_and_has_only_its_rights(self):
         self.s3.create_bucket(Bucket="shared")
         self.sign_in()
-        for plural, kind, words in ("Roles", "Role", "sts:AssumeRole"), ("Policies", "Policy", "s3:GetObject"), ("Groups", "Group", "Attached"):
+        for plural, kind, words in ("Roles", "Role", "sts:AssumeRole"), ("Policies", "Policy", "s3:GetObject"), ("Groups", "Group", "managed policy"):
             page.go(f"users?show={plural}")
             self.assertEqual(page.act(f"Create {kind.lower()}", **{f"{kind}Name": "readers"}), "")
             page.click("readers")
