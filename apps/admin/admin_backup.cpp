@@ -54,12 +54,13 @@ void serve_backup(caf::actor_system& system, const porter_actor& porter,
                   const http::exchange_ptr& exchange) {
   if (!porter) return refuse(exchange, 503, "backups go through nodes with the role access");
   const auto take = [&system, porter, exchange](const std::string& body) {
-    v1::PorterCall call;
-    if (!call.ParseFromString(body))
+    // CAF copies the function that it spawns, and with it all that the function has captured.
+    const auto call = std::make_shared<v1::PorterCall>();
+    if (!call->ParseFromString(body))
       return refuse(exchange, 400, "send a PorterCall of backup.proto");
-    log_beginning(call, exchange);
-    system.spawn([porter, exchange, call = std::move(call)](caf::event_based_actor* self) mutable {
-      self->request(porter, porter_time, std::move(call))
+    log_beginning(*call, exchange);
+    system.spawn([porter, exchange, call](caf::event_based_actor* self) {
+      self->request(porter, porter_time, std::move(*call))
           .then(
               [exchange](const v1::PorterAnswer& answer) {
                 respond(exchange, 200, "application/x-protobuf", answer.SerializeAsString());

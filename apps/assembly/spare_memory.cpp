@@ -6,6 +6,7 @@
 
 // Only the program has tcmalloc, and not where a sanitizer takes its place.
 #pragma weak MallocExtension_ReleaseFreeMemory
+#pragma weak MallocExtension_SetNumericProperty
 
 namespace dunlin::assembly {
 
@@ -15,6 +16,11 @@ void spare_memory::look() {
   if (used - used_ < idle && MallocExtension_ReleaseFreeMemory != nullptr)
     MallocExtension_ReleaseFreeMemory();
   used_ = used;
+}
+
+void limit_thread_caches(std::size_t bytes) {
+  if (MallocExtension_SetNumericProperty != nullptr)
+    MallocExtension_SetNumericProperty("tcmalloc.max_total_thread_cache_bytes", bytes);
 }
 
 }  // namespace dunlin::assembly

@@ -16,4 +16,7 @@ private:
   std::chrono::seconds used_{0};
 };
 
+/// Limits the freed memory that all threads together keep for their own reuse.
+void limit_thread_caches(std::size_t bytes);
+
 }  // namespace dunlin::assembly

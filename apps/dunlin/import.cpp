@@ -2,6 +2,7 @@
 #include "apps/importing/import.hpp"
 #include "apps/dunlin/load.hpp"
 
+#include "apps/assembly/spare_memory.hpp"
 #include "apps/dunlin/account_client.hpp"
 #include "apps/dunlin/archive_access.hpp"
 #include "apps/importing/bucket_settings.hpp"
@@ -118,6 +119,7 @@ importing::import_wish wish_in(const import_words& words) {
 }
 
 int import_store(const import_words& words, const order_client& client) {
+  assembly::limit_thread_caches(4U << 20U);  // its many threads mostly wait
   s3_client::blocking_channel channel(import_variable("AWS_CA_BUNDLE"));
   const importing::source_store source{
       channel,

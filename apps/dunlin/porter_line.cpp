@@ -33,33 +33,29 @@ void interrupt(int signal) {
 
 class porter_line final : public backup::surroundings {
 public:
-  porter_line(std::vector<assembly::admin_target> targets, std::string token, std::size_t jobs)
-      : targets_{std::move(targets)}, token_{std::move(token)}, jobs_{jobs} {
+  porter_line(std::vector<assembly::admin_target> targets,
+              std::vector<assembly::admin_target> writers, std::string token, std::size_t jobs)
+      : targets_{std::move(targets)},
+        writers_{std::move(writers)},
+        token_{std::move(token)},
+        jobs_{jobs},
+        spreads_{writers_.size() > 1} {
     for (const auto signal : {SIGINT, SIGTERM})
       (void)std::signal(signal, interrupt);
   }
 
-  // One node for as long as it answers, because the first is the nearest.
+  // One node for as long as it answers, because the first is the nearest. Equally near nodes take
+  // turns at writing pages, until one of them fails.
   result<v1::PorterAnswer> call(const v1::PorterCall& what) override {
     const auto body = what.SerializeAsString();
+    if (what.has_write() && spreads_) {
+      if (auto answer = send(writers_[writes_++ % writers_.size()], body))
+        return std::move(*answer);
+      spreads_ = false;
+    }
     for (std::size_t tried = 0; tried < targets_.size(); ++tried) {
       auto at = current_.load();
-      const auto& to = targets_[at];
-      const auto said = web_.send({.method = "POST",
-                                   .url = to.origin + "/backup",
-                                   .body = body,
-                                   .headers = {"Authorization: Bearer " + token_,
-                                               "Content-Type: application/x-protobuf", "Expect:"},
-                                   .ca_pem = to.authority,
-                                   .connect_to = to.connect_to,
-                                   .accepts_any_name = to.has_numeric_name});
-      if (v1::PorterAnswer answer; said.status == 200 && answer.ParseFromString(said.body))
-        return answer;
-      if (said.status == 401 || said.status == 403)
-        throw std::runtime_error{
-            "the cluster refuses the token: backups need the token in the file admin-token, or a "
-            "personal "
-            "token that may change"};
+      if (auto answer = send(targets_[at], body)) return std::move(*answer);
       current_.compare_exchange_strong(at, (at + 1) % targets_.size());
     }
     return ec::unavailable;
@@ -80,14 +76,33 @@ public:
   }
 
 private:
-  std::vector<assembly::admin_target> targets_;
+  std::optional<v1::PorterAnswer> send(const assembly::admin_target& to, const std::string& body) {
+    const auto said = web_.send({.method = "POST",
+                                 .url = to.origin + "/backup",
+                                 .body = body,
+                                 .headers = {"Authorization: Bearer " + token_,
+                                             "Content-Type: application/x-protobuf", "Expect:"},
+                                 .ca_pem = to.authority,
+                                 .connect_to = to.connect_to,
+                                 .accepts_any_name = to.has_numeric_name});
+    if (v1::PorterAnswer answer; said.status == 200 && answer.ParseFromString(said.body))
+      return answer;
+    if (said.status == 401 || said.status == 403)
+      throw std::runtime_error{
+          "the cluster refuses the token: backups need the token in the file admin-token, or a "
+          "personal token that may change"};
+    return std::nullopt;
+  }
+
+  std::vector<assembly::admin_target> targets_, writers_;
   std::string token_;
   bool shows_progress_ = ::isatty(STDERR_FILENO) != 0 || std::getenv("DUNLIN_PROGRESS") != nullptr;
   backup::progress progress_{monotonic_now,
                              [](const std::string& line) { std::cerr << line + "\n"; },
                              std::chrono::seconds{2}};
   std::size_t jobs_;
-  std::atomic<std::size_t> current_ = 0;
+  std::atomic<std::size_t> current_ = 0, writes_ = 0;
+  std::atomic<bool> spreads_;
   s3_client::web web_{{.direct = true}};
 };
 
@@ -115,7 +130,7 @@ reached_cluster reach(const topology::cluster& of, const std::string& token, std
   const auto needed = with_history ? release_of_history : release_of_backups;
   const auto answers = ask_nodes(of, token, std::chrono::seconds(3));
   const assembly::admin_client client(of);
-  std::vector<assembly::admin_target> targets;
+  std::vector<assembly::admin_target> targets, local, remote;
   std::string silence = "the cluster has none";
   std::uint32_t oldest = UINT32_MAX;
   for (std::size_t i = 0; i < answers.size(); ++i) {
@@ -131,16 +146,21 @@ reached_cluster reach(const topology::cluster& of, const std::string& token, std
     targets.insert(
         is_of_this_machine(node.admin) && answers[i].status ? targets.begin() : targets.end(),
         own.begin(), own.end());
-    if (answers[i].status) silence.clear();
+    if (answers[i].status) {
+      (is_of_this_machine(node.admin) ? local : remote).push_back(own.front());
+      silence.clear();
+    }
     if (!silence.empty()) silence = fmt::format("{}: {}", node.name, answers[i].error);
   }
   if (!silence.empty()) throw std::runtime_error{"no access node answers; " + silence};
-  return {std::make_unique<porter_line>(std::move(targets), token, jobs),
+  return {std::make_unique<porter_line>(std::move(targets), local.empty() ? remote : local, token,
+                                        jobs),
           shared_sealing_keys(answers), oldest};
 }
 
 std::unique_ptr<backup::surroundings> without_cluster(std::size_t jobs) {
-  return std::make_unique<porter_line>(std::vector<assembly::admin_target>{}, "", jobs);
+  const std::vector<assembly::admin_target> none;
+  return std::make_unique<porter_line>(none, none, "", jobs);
 }
 
 }  // namespace dunlin::commands
