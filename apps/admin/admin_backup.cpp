@@ -5,6 +5,7 @@
 #include "messages/importing/imported.hpp"
 #include "messages/piece.hpp"
 #include "runtime/audit/recorded_exchange.hpp"
+#include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -48,27 +49,50 @@ void log_beginning(const v1::PorterCall& call, const http::exchange_ptr& exchang
   }
 }
 
+/// The call is shared, because CAF copies a function that it spawns with all of its captures.
+void pass_to_porter(caf::actor_system& system, const porter_actor& porter,
+                    const http::exchange_ptr& exchange,
+                    const std::shared_ptr<v1::PorterCall>& call) {
+  system.spawn([porter, exchange, call](caf::event_based_actor* self) {
+    self->request(porter, porter_time, std::move(*call))
+        .then(
+            [exchange](const v1::PorterAnswer& answer) {
+              respond(exchange, 200, "application/x-protobuf", answer.SerializeAsString());
+            },
+            [exchange](const caf::error& why) { refuse(exchange, 503, dunlin::render(why)); });
+  });
+}
+
+constexpr auto no_porter = "backups go through nodes with the role access";
+
 }  // namespace
 
 void serve_backup(caf::actor_system& system, const porter_actor& porter,
                   const http::exchange_ptr& exchange) {
-  if (!porter) return refuse(exchange, 503, "backups go through nodes with the role access");
+  if (!porter) return refuse(exchange, 503, no_porter);
   const auto take = [&system, porter, exchange](const std::string& body) {
-    // CAF copies the function that it spawns, and with it all that the function has captured.
     const auto call = std::make_shared<v1::PorterCall>();
     if (!call->ParseFromString(body))
       return refuse(exchange, 400, "send a PorterCall of backup.proto");
     log_beginning(*call, exchange);
-    system.spawn([porter, exchange, call](caf::event_based_actor* self) {
-      self->request(porter, porter_time, std::move(*call))
-          .then(
-              [exchange](const v1::PorterAnswer& answer) {
-                respond(exchange, 200, "application/x-protobuf", answer.SerializeAsString());
-              },
-              [exchange](const caf::error& why) { refuse(exchange, 503, dunlin::render(why)); });
-    });
+    pass_to_porter(system, porter, exchange, call);
   };
   read_body(exchange, take, piece_bytes_max + admin_body_bytes_max);
+}
+
+void serve_backup_pages(caf::actor_system& system, const porter_actor& porter,
+                        const http::exchange_ptr& exchange) {
+  if (!porter) return refuse(exchange, 503, no_porter);
+  const auto call = std::make_shared<v1::PorterCall>();
+  const auto* header = exchange->request().find(porter_write_header);
+  const auto described = crypto::from_base64(header ? *header : "");
+  if (!described || described->empty() || !call->mutable_write()->ParseFromString(*described))
+    return refuse(exchange, 400, "describe the bytes by a PorterCall.Write of backup.proto");
+  const auto take = [&system, porter, exchange, call](std::string body) {
+    call->mutable_write()->set_bytes(std::move(body));
+    pass_to_porter(system, porter, exchange, call);
+  };
+  read_body(exchange, take, piece_bytes_max);
 }
 
 }  // namespace dunlin::assembly

@@ -10,14 +10,14 @@ namespace {
 
 struct body_so_far {
   std::string bytes;
-  std::function<void(const std::string&)> done;
+  std::function<void(std::string)> done;
   std::size_t bytes_max;
 };
 
 void read_on(const http::exchange_ptr& from, const std::shared_ptr<body_so_far>& body) {
   from->read(admin_body_bytes_max, [from, body](result<std::string> piece) {
     if (!piece) return refuse(from, 400, "the body did not come");
-    if (piece->empty()) return body->done(body->bytes);
+    if (piece->empty()) return body->done(std::move(body->bytes));
     body->bytes += *piece;
     if (body->bytes.size() > body->bytes_max) return refuse(from, 413, "the body is too large");
     read_on(from, body);
@@ -45,7 +45,7 @@ void refuse(const http::exchange_ptr& to, int status, const std::string& message
           boost::json::serialize(boost::json::object{{"error", message}}) + "\n");
 }
 
-void read_body(const http::exchange_ptr& from, std::function<void(const std::string&)> done,
+void read_body(const http::exchange_ptr& from, std::function<void(std::string)> done,
                std::size_t bytes_max) {
   const auto body = std::make_shared<body_so_far>(body_so_far{{}, std::move(done), bytes_max});
   // Growing would copy each piece of a restore or an import several times.

@@ -23,7 +23,7 @@ void refuse(const http::exchange_ptr& to, int status, const std::string& message
 
 /// All of the request's body, once it is there; one that is too large or broken is refused here.
 /// On a thread of the entry.
-void read_body(const http::exchange_ptr& from, std::function<void(const std::string&)> done,
+void read_body(const http::exchange_ptr& from, std::function<void(std::string)> done,
                std::size_t bytes_max = admin_body_bytes_max);
 
 }  // namespace dunlin::assembly

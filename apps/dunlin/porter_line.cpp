@@ -1,4 +1,5 @@
 // How the process that takes or restores a backup reaches porters: over the admin plane.
+#include "apps/admin/admin_backup.hpp"
 #include "apps/assembly/admin_client.hpp"
 #include "apps/dunlin/archive_access.hpp"
 #include "apps/dunlin/poll.hpp"
@@ -39,23 +40,23 @@ public:
         writers_{std::move(writers)},
         token_{std::move(token)},
         jobs_{jobs},
-        spreads_{writers_.size() > 1} {
+        spreads_{!writers_.empty()} {
     for (const auto signal : {SIGINT, SIGTERM})
       (void)std::signal(signal, interrupt);
   }
 
   // One node for as long as it answers, because the first is the nearest. Equally near nodes take
-  // turns at writing pages, until one of them fails.
+  // turns at writing pages, until one of them fails or is older than release 20.
   result<v1::PorterAnswer> call(const v1::PorterCall& what) override {
-    const auto body = what.SerializeAsString();
     if (what.has_write() && spreads_) {
-      if (auto answer = send(writers_[writes_++ % writers_.size()], body))
-        return std::move(*answer);
+      if (auto answer = write_pages(what.write())) return std::move(*answer);
       spreads_ = false;
     }
+    const auto body = what.SerializeAsString();
     for (std::size_t tried = 0; tried < targets_.size(); ++tried) {
       auto at = current_.load();
-      if (auto answer = send(targets_[at], body)) return std::move(*answer);
+      if (auto answer = send(targets_[at], "/backup", "Content-Type: application/x-protobuf", body))
+        return std::move(*answer);
       current_.compare_exchange_strong(at, (at + 1) % targets_.size());
     }
     return ec::unavailable;
@@ -76,12 +77,21 @@ public:
   }
 
 private:
-  std::optional<v1::PorterAnswer> send(const assembly::admin_target& to, const std::string& body) {
+  std::optional<v1::PorterAnswer> write_pages(const v1::PorterCall::Write& wish) {
+    v1::PorterCall::Write described;
+    *described.mutable_item() = wish.item();
+    *described.mutable_placement() = wish.placement();
+    const auto header = fmt::format("{}: {}", assembly::porter_write_header,
+                                    crypto::base64(described.SerializeAsString()));
+    return send(writers_[writes_++ % writers_.size()], "/backup/pages", header, wish.bytes());
+  }
+
+  std::optional<v1::PorterAnswer> send(const assembly::admin_target& to, const char* path,
+                                       const std::string& header, std::string_view body) {
     const auto said = web_.send({.method = "POST",
-                                 .url = to.origin + "/backup",
+                                 .url = to.origin + path,
                                  .body = body,
-                                 .headers = {"Authorization: Bearer " + token_,
-                                             "Content-Type: application/x-protobuf", "Expect:"},
+                                 .headers = {"Authorization: Bearer " + token_, header, "Expect:"},
                                  .ca_pem = to.authority,
                                  .connect_to = to.connect_to,
                                  .accepts_any_name = to.has_numeric_name});

@@ -53,7 +53,7 @@ private:
   const transfer_options options_;
   pacer pacer_;
   /// Bounds the memory: each large piece under way holds one.
-  static constexpr std::ptrdiff_t large_pieces_max = 8;
+  static constexpr std::ptrdiff_t large_pieces_max = 12;
   std::counting_semaphore<large_pieces_max> large_pieces_{large_pieces_max};
   std::atomic<std::uint64_t> bytes_read_ = 0;
 };

@@ -252,7 +252,7 @@ class Backups(Commands, ClusterTest):
         read, write, command = b"\x1a", b"\x22", b"\x12"  # fields of a PorterCall
         shaped = [read + b"\x02\x18\x05", read + b"\x06\x0a\x02\x20\x09\x18\x05", write + b"\x03\x12\x01x", command + b"\x00",
                   command + b"\x05\x12\x03\x92\x01\x00", command + b"\x07\x12\x05\x92\x01\x02\x12\x00", b"\x0a\x05\x12\x03\x82\x02\x00"]
-        for path in ("/backup", "/layout"):
+        for path in ("/backup", "/backup/pages", "/layout"):
             for body in [b"", b"{}", b'{"action": 7}', *shaped, *(content(seed, 1 + seed) for seed in range(40))]:
                 with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.cluster.ports["n1"]["admin"], timeout=30)) as line:
                     line.request("POST", path, body, {"Authorization": f"Bearer {self.cluster.admin_token}"})
