@@ -117,19 +117,20 @@ task<void> body_reader::read_to_end() {
   if (chunks_) digests.take_trailer(chunks_->finish());
 }
 
-task<std::string> body_reader::next() {
+task<buffer> body_reader::next() {
   auto wanted = std::min<std::uint64_t>(left_, c_.world.options().piece_bytes);
   while (ahead_.size() < wanted) {
     const bool more = co_await pull(wanted - ahead_.size());
     if (!more && length_) throw error("IncompleteBody");
     if (!more) wanted = ahead_.size();
   }
-  auto piece = std::exchange(ahead_, ahead_.substr(wanted));
-  piece.resize(wanted);
-  left_ -= piece.size();
-  digests.update(piece);
-  if (!payload_hash_.empty()) sha256_.update(piece);
-  if (piece.empty() && !ended_) {
+  auto bytes = std::exchange(ahead_, ahead_.substr(wanted));
+  bytes.resize(wanted);
+  left_ -= bytes.size();
+  buffer piece = std::make_shared<const std::string>(std::move(bytes));
+  if (!payload_hash_.empty()) co_await sha256_.add(c_.world, piece);
+  co_await digests.add(c_.world, piece);
+  if (piece->empty() && !ended_) {
     co_await read_to_end();
     prove();
   }
@@ -156,8 +157,8 @@ task<std::string> read_all(context& c, std::uint64_t bytes_max) {
   std::string all;
   for (;;) {
     auto piece = co_await body.next();
-    if (piece.empty()) break;
-    all += piece;
+    if (piece->empty()) break;
+    all += *piece;
   }
   co_return all;
 }

@@ -26,7 +26,7 @@ public:
 
   /// options::piece_bytes of the body, fewer only at its end; empty: it ended and everything
   /// matched. Throws IncompleteBody, RequestTimeout, XAmzContentSHA256Mismatch, BadDigest.
-  task<std::string> next() override;
+  task<buffer> next() override;
   std::uint64_t least_bytes() const override { return length_.value_or(0); }
 
 private:
@@ -43,7 +43,7 @@ private:
   std::size_t read_ = 0;  ///< with frames
   std::optional<chunk_decoder> chunks_;
   std::string ahead_;  ///< read and decoded, not yet given
-  crypto::sha256 sha256_;
+  body_digest sha256_{crypto::lane_algorithm::sha256};
   std::string payload_hash_;  ///< empty: the body has none
   bool ended_ = false;
 };

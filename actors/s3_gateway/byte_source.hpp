@@ -4,7 +4,7 @@
 #include "actors/s3_gateway/digests.hpp"
 #include "actors/s3_gateway/task.hpp"
 
-#include <string>
+#include <cstdint>
 
 namespace dunlin::s3 {
 
@@ -13,7 +13,8 @@ public:
   virtual ~byte_source() = default;
 
   /// options::piece_bytes, fewer only at the end; empty: it has ended, and is proven whole.
-  virtual task<std::string> next() = 0;
+  /// The piece is never null. Hashers may still be reading it.
+  virtual task<buffer> next() = 0;
   /// How long it is at least, before any of it is read.
   virtual std::uint64_t least_bytes() const = 0;
 

@@ -53,6 +53,16 @@ chunk_decoder::chunk_decoder(const claim& proof, std::string_view secret, std::u
 }
 
 void chunk_decoder::feed(std::string_view bytes, std::string& out) {
+  try {
+    decode(bytes, out);
+  } catch (const failure&) {
+    prove_ended_chunks();  // the client hears of the first fault in its body
+    throw;
+  }
+  prove_ended_chunks();
+}
+
+void chunk_decoder::decode(std::string_view bytes, std::string& out) {
   while (!bytes.empty() && at_ != place::trailer) {
     if (at_ == place::data)
       take_data(bytes, out);
@@ -67,11 +77,13 @@ void chunk_decoder::take_data(std::string_view& bytes, std::string& out) {
   const auto data = bytes.substr(0, chunk_left_);
   bytes.remove_prefix(data.size());
   out += data;
-  if (signer_) hash_.update(data);
   chunk_left_ -= data.size();
-  if (chunk_left_ > 0) return;
-  prove_chunk();
-  at_ = place::after_data;
+  if (chunk_left_ == 0) {
+    end_chunk(data);
+    at_ = place::after_data;
+  } else if (signer_) {
+    hash_.update(data);
+  }
 }
 
 void chunk_decoder::take_line(std::string_view& bytes) {
@@ -97,7 +109,7 @@ void chunk_decoder::begin_chunk(std::string_view line) {
   if (chunk_left_ > body_left_ || (chunk_left_ == 0 && body_left_ > 0))
     throw broken_chunks("its chunks do not add up to x-amz-decoded-content-length");
   if (chunk_left_ == 0) {
-    prove_chunk();
+    end_chunk({});
     at_ = place::trailer;
     return;
   }
@@ -107,8 +119,22 @@ void chunk_decoder::begin_chunk(std::string_view line) {
   at_ = place::data;
 }
 
-void chunk_decoder::prove_chunk() {
-  if (signer_) expect_signature(signer_->of_chunk(hash_.finish()), signature_);
+void chunk_decoder::end_chunk(std::string_view unhashed) {
+  if (!signer_) return;
+  ended_.push_back({hash_, unhashed, std::exchange(signature_, {})});
+  hash_ = crypto::lane_digest(crypto::lane_algorithm::sha256);
+}
+
+/// Each signature depends on the one before it, but the hashes of the chunks are independent.
+void chunk_decoder::prove_ended_chunks() {
+  auto chunks = std::exchange(ended_, {});
+  std::vector<crypto::digest_input> inputs;
+  inputs.reserve(chunks.size());
+  for (auto& chunk : chunks)
+    inputs.push_back({&chunk.hash, chunk.unhashed});
+  crypto::update_together(inputs, crypto::preferred_kernels(crypto::lane_algorithm::sha256));
+  for (auto& chunk : chunks)
+    expect_signature(signer_->of_chunk(chunk.hash.finish()), chunk.signature);
 }
 
 std::optional<http::header> chunk_decoder::finish() {

@@ -3,12 +3,13 @@
 #pragma once
 
 #include "actors/s3_gateway/sigv4.hpp"
-#include "runtime/crypto/hash.hpp"
+#include "runtime/crypto/lane_digest.hpp"
 
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace dunlin::s3 {
 
@@ -32,10 +33,19 @@ public:
 private:
   enum class place : std::uint8_t { size_line, data, after_data, trailer };
 
+  /// A chunk that ends within the bytes of the present call of feed().
+  struct ended_chunk {
+    crypto::lane_digest hash;
+    std::string_view unhashed;
+    std::string signature;
+  };
+
+  void decode(std::string_view bytes, std::string& out);
   void take_data(std::string_view& bytes, std::string& out);
   void take_line(std::string_view& bytes);
   void begin_chunk(std::string_view line);
-  void prove_chunk();
+  void end_chunk(std::string_view unhashed);
+  void prove_ended_chunks();
 
   std::optional<chunk_signer> signer_;
   bool signed_trailer_;
@@ -45,7 +55,8 @@ private:
   place at_ = place::size_line;
   std::string text_;       ///< of the line or trailer so far
   std::string signature_;  ///< that the chunk at hand claims
-  crypto::sha256 hash_;
+  crypto::lane_digest hash_{crypto::lane_algorithm::sha256};
+  std::vector<ended_chunk> ended_;
 };
 
 }  // namespace dunlin::s3

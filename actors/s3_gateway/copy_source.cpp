@@ -173,10 +173,11 @@ task<std::string> copy_source::read(std::size_t wanted) {
   co_return piece;
 }
 
-task<std::string> copy_source::next() {
-  auto piece = co_await read(from_.world.options().piece_bytes);
-  digests.update(piece);
-  if (piece.empty() && !std::exchange(ended_, true)) digests.prove();
+task<buffer> copy_source::next() {
+  auto bytes = co_await read(from_.world.options().piece_bytes);
+  buffer piece = std::make_shared<const std::string>(std::move(bytes));
+  co_await digests.add(from_.world, piece);
+  if (piece->empty() && !std::exchange(ended_, true)) digests.prove();
   co_return piece;
 }
 

@@ -34,7 +34,7 @@ public:
 
   /// Before next(). Throws for a range or size that cannot be copied.
   void begin(std::uint64_t skipped = 0);
-  task<std::string> next() override;
+  task<buffer> next() override;
   std::uint64_t least_bytes() const override { return length_; }
 
   /// Does all of the above for the region of the destination.

@@ -41,12 +41,16 @@ void content_digests::compute(checksum_kind kind) {
     throw error("InvalidRequest", "The upload was begun with another checksum: send " +
                                       checksum_header(kind) + ", or none.");
   kind_ = kind;
-  running_.emplace(kind);
+  if (kind == v1::Checksum::SHA256)
+    sha256_.emplace(crypto::lane_algorithm::sha256);
+  else
+    running_.emplace(kind);
 }
 
-void content_digests::update(std::string_view bytes) {
-  md5_.update(bytes);
-  if (running_) running_->update(bytes);
+task<void> content_digests::add(services& world, buffer piece) {
+  co_await md5_.add(world, piece);
+  if (sha256_) co_await sha256_->add(world, piece);
+  if (running_) running_->update(*piece);
 }
 
 void content_digests::take_trailer(const std::optional<http::header>& trailer) {
@@ -65,6 +69,10 @@ void content_digests::prove() {
   }
   etag_ = crypto::hex(md5);
   if (running_) checksum_ = running_->finish();
+  if (sha256_) {
+    checksum_.emplace().set_algorithm(v1::Checksum::SHA256);
+    checksum_->set_value(sha256_->finish());
+  }
   if (wanted_ && (wanted_->composite() || wanted_->value() != checksum_->value()))
     throw error("BadDigest", "The checksum you specified did not match the calculated checksum.");
 }

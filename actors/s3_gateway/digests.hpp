@@ -1,8 +1,9 @@
 /// DIGESTS of bytes on their way in: MD5 for the ETag and at most one checksum, held against what
-/// the client has promised. Pure.
+/// the client has promised.
 #pragma once
 
 #include "actors/s3_gateway/checksum.hpp"
+#include "actors/s3_gateway/hashing/body_digest.hpp"
 
 #include <optional>
 #include <string>
@@ -22,10 +23,11 @@ public:
   bool computes_a_checksum() const { return kind_.has_value(); }
   bool promises_any() const { return wanted_md5_ || kind_; }
 
-  void update(std::string_view bytes);
+  /// Takes the next piece, and at last an empty one. Throws if a hasher does not answer.
+  task<void> add(services& world, buffer piece);
   /// What followed the body. Throws MalformedTrailerError unless that was announced.
   void take_trailer(const std::optional<http::header>& trailer);
-  /// At the end. Throws BadDigest.
+  /// After the empty piece. Throws BadDigest.
   void prove();
 
   /// After prove(): hex MD5, and the checksum if there is one.
@@ -37,8 +39,9 @@ private:
   std::optional<checksum_kind> kind_;
   std::optional<v1::Checksum> wanted_;
   bool trails_ = false;
-  crypto::md5 md5_;
-  std::optional<running_checksum> running_;
+  body_digest md5_{crypto::lane_algorithm::md5};
+  std::optional<body_digest> sha256_;        ///< if that is the checksum
+  std::optional<running_checksum> running_;  ///< if it is another
   std::string etag_;
   std::optional<v1::Checksum> checksum_;
 };

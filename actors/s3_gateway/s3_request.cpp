@@ -2,6 +2,7 @@
 
 #include "actors/s3_gateway/audit/port.hpp"
 #include "actors/s3_gateway/audit/recording.hpp"
+#include "actors/s3_gateway/hashing/hasher.hpp"
 #include "actors/s3_gateway/trusted_proxies.hpp"
 #include "messages/error.hpp"
 #include "runtime/client/call.hpp"
@@ -26,6 +27,7 @@ constexpr std::size_t hop_path_bytes_max = 200;
 using client_setup = std::shared_ptr<const cluster_io::setup>;
 
 constexpr std::chrono::seconds envoy_timeout{15}, target_timeout{15}, auditor_timeout{30};
+constexpr std::chrono::seconds hasher_timeout{30};
 /// Clients that ignore Retry-After would otherwise keep the node busy with refusals.
 constexpr std::chrono::milliseconds refusal_pause{500};
 /// The same for a full node. It refuses at once, and then leaves the connection alone for so long.
@@ -63,8 +65,9 @@ public:
   request_services(s3_request_actor::pointer self, std::function<void()> turned,
                    http::exchange_ptr exchange, gateway_options options, gateway_parts parts,
                    client_setup with)
-      : actor_client(self, std::move(with), exchange->request().id, std::move(turned)),
+      : actor_client(self, std::move(with), exchange->request().id, turned),
         self_(self),
+        after_turn_(std::move(turned)),
         exchange_(std::move(exchange)),
         options_(std::move(options)),
         parts_(std::move(parts)) {}
@@ -115,6 +118,19 @@ public:
       on_left_ = std::move(done);
       after(pace_sent(bytes), [this, bytes] { exchange_->write(bytes, left()); });
     }};
+  }
+
+  void hash(crypto::lane_digest digest, buffer bytes, digest_receiver done) override {
+    if (!parts_->hashers) return services::hash(digest, std::move(bytes), std::move(done));
+    const auto answer = [done = std::move(done), turned = after_turn_](auto outcome) {
+      done(outcome);
+      turned();
+    };
+    dunlin::ask(
+        self_, parts_->hashers->reserve(digest.algorithm()), hasher_timeout,
+        s3::hash_piece{digest, std::move(bytes)},
+        [answer](const s3::piece_hashed& hashed) { answer(hashed.digest); },
+        [answer](const caf::error& why) { answer(code_of(why)); });
   }
 
   s3::async<bool> take_turn(const tenants::tenant_ptr& of, tenants::traffic kind) override {
@@ -233,7 +249,7 @@ public:
   void on_body(body_arrived arrived) {
     const auto done = std::exchange(on_body_, nullptr);
     if (!done) return;
-    // Hashing takes milliseconds a megabyte.
+    // Checksums, chunk signatures and encryption take up to milliseconds a megabyte.
     if (arrived.bytes.size() >= long_piece_bytes) scheduling::others_may_go_on();
     if (arrived.code) return done(*arrived.code);
     bytes_in_ += arrived.bytes.size();
@@ -309,6 +325,7 @@ private:
   }
 
   s3_request_actor::pointer self_;
+  std::function<void()> after_turn_;
   http::exchange_ptr exchange_;
   gateway_options options_;
   gateway_parts parts_;

@@ -32,6 +32,10 @@
 
 namespace dunlin {
 
+namespace s3 {
+class hasher_pool;
+}
+
 /// INTERNAL: the entry's answer to read(); without `code` the bytes are good.
 struct body_arrived {
   std::string bytes;
@@ -86,6 +90,7 @@ struct s3_gateway_parts {
   std::shared_ptr<cluster_io::suspect_board> suspects{};  ///< may be null
   std::shared_ptr<audit::recorder> recorder{};            ///< null: nothing is recorded
   audit::desk_actor auditor{};
+  std::shared_ptr<const s3::hasher_pool> hashers{};  ///< null: each request hashes its own body
 };
 
 /// How access_node starts and refuses requests, without knowing this folder. The first turn follows

@@ -12,6 +12,7 @@
 #include "messages/vocabulary.hpp"
 #include "messages/world.hpp"
 #include "runtime/client/cluster.hpp"
+#include "runtime/crypto/lane_digest.hpp"
 #include "runtime/crypto/secret_sealer.hpp"
 #include "runtime/http/relay.hpp"
 #include "runtime/policy/document_shelf.hpp"
@@ -79,6 +80,13 @@ public:
   virtual async<result<void>> respond(http::response head, buffer body) = 0;
   virtual async<result<void>> write_body(buffer bytes) = 0;
   virtual void cut() = 0;
+
+  /// Starts to hash the bytes, and gives `done` the digest after them, at once or in a later turn.
+  using digest_receiver = std::function<void(result<crypto::lane_digest>)>;
+  virtual void hash(crypto::lane_digest digest, buffer bytes, digest_receiver done) {
+    digest.update(*bytes);
+    done(digest);
+  }
 
   /// Waits until the request may run within the tenant's share and limits. False: it is refused.
   virtual async<bool> take_turn(const tenants::tenant_ptr&, tenants::traffic) {

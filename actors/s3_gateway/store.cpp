@@ -57,12 +57,16 @@ public:
       : body_(body), key_(key), nonce_(std::move(nonce)) {}
 
   /// Empty from its end on.
-  task<std::string> next() {
-    std::string piece;
-    if (!ended_) piece = co_await body_.next();
-    ended_ = piece.empty();
-    if (key_ && !ended_) crypto::apply_keystream(key_.secret, nonce_, size_, piece);
-    size_ += piece.size();
+  task<buffer> next() {
+    if (end_) co_return end_;
+    auto piece = co_await body_.next();
+    if (piece->empty()) end_ = piece;
+    if (key_ && !end_) {
+      auto encrypted = *piece;  // a hasher may still be reading the plain text
+      crypto::apply_keystream(key_.secret, nonce_, size_, encrypted);
+      piece = std::make_shared<const std::string>(std::move(encrypted));
+    }
+    size_ += piece->size();
     co_return piece;
   }
 
@@ -82,24 +86,23 @@ private:
   const data_key& key_;
   std::string nonce_;
   std::uint64_t size_ = 0;
-  bool ended_ = false;
+  buffer end_;  ///< the empty piece, once it has come
 };
 
 /// `piece` and all the rest, durable at the write quorum and proven; nothing refers to it yet.
-task<v1::Layout> store_pages(context& c, std::string upload_id, std::uint32_t part,
-                             std::string piece, stored_pieces& rest) {
-  if (piece.empty()) co_return v1::Layout();
+task<v1::Layout> store_pages(context& c, std::string upload_id, std::uint32_t part, buffer piece,
+                             stored_pieces& rest) {
+  if (piece->empty()) co_return v1::Layout();
   auto item = item_named(c, upload_id);
   auto opened = co_await c.world.open_write(std::move(item));
   if (!opened) throw error_of(opened.error());
-  for (auto checked = rest.announced_size(); !piece.empty();) {
+  for (auto checked = rest.announced_size(); !piece->empty();) {
     // A body without a length is checked again each time that it has doubled.
     if (rest.size() > 2 * checked) {
       checked = rest.size();
       co_await expect_quota(c, upload_id, part, checked);
     }
-    auto bytes = std::make_shared<const std::string>(std::move(piece));
-    auto written = co_await c.world.write(std::move(bytes));
+    auto written = co_await c.world.write(std::move(piece));
     if (!written) throw error_of(written.error());
     piece = co_await rest.next();
   }
@@ -168,10 +171,10 @@ task<v1::ObjectRecord> store_object(context& c, v1::ObjectRecord record, data_ke
   co_await expect_quota(c, no_upload, 0, body.least_bytes());
   stored_pieces pieces(body, key, key.stored.nonce());
   auto first = co_await pieces.next();
-  if (is_small(c, first)) {
+  if (is_small(c, *first)) {
     co_await pieces.next();  // its end, which proves it
     pieces.describe(record);
-    auto stored = co_await store_beside_row(c, record, first, wanted);
+    auto stored = co_await store_beside_row(c, record, *first, wanted);
     if (stored) co_return std::move(*stored);
   }
   auto layout = co_await store_pages(c, no_upload, 0, std::move(first), pieces);

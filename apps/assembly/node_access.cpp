@@ -150,6 +150,7 @@ access_part start_access(const node_context& of, const partition_router_actor& r
   parts.targets = offered.find<events::desk_actor>("event desk");
   parts.recorder = offered.find<std::shared_ptr<audit::recorder>>("audit recorder");
   parts.auditor = offered.find<audit::desk_actor>("auditor");
+  parts.hashers = offered.find<std::shared_ptr<const s3::hasher_pool>>("hashers");
   const auto refuse = recording_refusal(parts.recorder);
   if (storage.at_hand) parts.at_hand = std::bind_front(range_at_hand, storage.at_hand);
   auto managing = parts;

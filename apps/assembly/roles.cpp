@@ -1,6 +1,7 @@
 #include "apps/assembly/roles.hpp"
 
 #include "actors/partition_router/secret_gate.hpp"
+#include "actors/s3_gateway/hashing/hasher.hpp"
 #include "apps/assembly/node_audit.hpp"
 #include "apps/assembly/node_classes.hpp"
 #include "apps/assembly/node_damage.hpp"
@@ -26,6 +27,7 @@
 #include "runtime/identity/service.hpp"
 #include "runtime/observe/goal_watch.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/observe/resource_limits.hpp"
 
 #include <fmt/format.h>
 
@@ -268,7 +270,20 @@ result<void> keep_page_server(node_state& node) {
   return {};
 }
 
+void keep_hashers(node_state& node) {
+  // A simulation must not depend on the machine that runs it.
+  constexpr unsigned simulated_processors = 4;
+  const auto own_threads = node.of.options.own_threads;
+  const s3::hasher_options options{own_threads ? usable_threads() : simulated_processors,
+                                   own_threads, node.of.ports.counts};
+  const auto hashers = std::make_shared<const s3::hasher_pool>(node.of.system, options);
+  for (const auto& one : hashers->members())
+    node.keep(one.name, one.actor);
+  node.offer("hashers", hashers);
+}
+
 result<void> keep_access(node_state& node) {
+  keep_hashers(node);
   const auto now = [&clock = node.of.system.clock()] {
     return std::chrono::duration_cast<goal_watch::time>(clock.now().time_since_epoch());
   };

@@ -75,6 +75,10 @@ task<void> segment_writer::write(std::string bytes) {
       cluster_.write(std::make_shared<const std::string>(key_.encrypt(std::move(bytes)))));
 }
 
+task<void> segment_writer::write_shared(buffer bytes) {
+  return encrypts() ? write(*bytes) : answered(cluster_.write(std::move(bytes)));
+}
+
 task<NewSegment> segment_writer::finish() {
   auto finishing = answered(cluster_.finish_write());
   auto pages = co_await finishing;

@@ -16,6 +16,8 @@ public:
 
   task<void> begin(const std::string& bucket_id, std::uint32_t shard, std::uint64_t random);
   task<void> write(std::string bytes);
+  /// Copies the bytes only to encrypt them.
+  task<void> write_shared(buffer bytes);
   task<NewSegment> finish();
   bool encrypts() const { return static_cast<bool>(key_); }
 

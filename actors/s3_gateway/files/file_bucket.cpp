@@ -107,21 +107,22 @@ task<files::Reply> name_file(context& c, files::Command& command, const byte_sou
 }
 
 /// Each stripe goes to a replica set of its own (F6).
-task<void> write_stripes(context& c, files::Command& command, std::string piece, byte_source& body,
+task<void> write_stripes(context& c, files::Command& command, buffer piece, byte_source& body,
                          bool has_ended) {
   const auto settings = files::settings_of(c.bucket);
   auto keys = keys_of_files(c);
-  if (!piece.empty()) co_await files::choose_shard(c.world, c.bucket.id(), command);
-  for (std::uint64_t size = 0; !piece.empty();) {
+  const auto is_left = [&piece] { return piece && !piece->empty(); };
+  if (is_left()) co_await files::choose_shard(c.world, c.bucket.id(), command);
+  for (std::uint64_t size = 0; is_left();) {
     const auto end = size + files::stripe_bytes(settings, command.data_size());
     const auto random = files::random_number(c.world);
     auto key = co_await keys.new_segment_key();
     files::segment_writer stripe(c.world, std::move(key));
     co_await stripe.begin(c.bucket.id(), command.tuning().shard(), random);
-    while (!piece.empty() && size < end) {
-      size += piece.size();
+    while (is_left() && size < end) {
+      size += piece->size();
       if (size > files::put_bytes_max) throw error("EntityTooLarge");
-      auto writing = stripe.write(std::exchange(piece, {}));
+      auto writing = stripe.write_shared(std::exchange(piece, nullptr));
       co_await writing;
       if (!has_ended) piece = co_await body.next();
     }
@@ -133,14 +134,14 @@ task<void> write_stripes(context& c, files::Command& command, std::string piece,
 task<files::Reply> put_file(context& c, files::Command& command, byte_source& body) {
   const auto& set = c.world.options();
   auto first = co_await body.next();
-  expect_storable(c, command.put_object().record(), first.size());
-  const auto fits_a_row = !first.empty() && first.size() < set.piece_bytes && set.small_bytes &&
-                          first.size() <= std::min(set.small_bytes(), files::body_bytes_max);
+  expect_storable(c, command.put_object().record(), first->size());
+  const auto fits_a_row = !first->empty() && first->size() < set.piece_bytes && set.small_bytes &&
+                          first->size() <= std::min(set.small_bytes(), files::body_bytes_max);
   if (fits_a_row) {
     co_await body.next();  // the end proves the body
     auto keys = keys_of_files(c);
     auto key = co_await keys.new_segment_key();
-    *command.add_data() = files::small_segment(first, std::move(key));
+    *command.add_data() = files::small_segment(*first, std::move(key));
     try {
       auto reply = co_await name_file(c, command, body);
       co_return reply;

@@ -24,7 +24,7 @@ constexpr std::uint64_t around_file_bytes_max = 1u << 20;
 class form_file final : public byte_source {
 public:
   explicit form_file(context& c)
-      : piece_bytes_(c.world.options().piece_bytes),
+      : world_(c.world),
         form_(header_text(c.request(), "content-type")),
         body_(c, c.world.options().object_bytes_max + around_file_bytes_max) {}
 
@@ -35,15 +35,17 @@ public:
     co_return std::move(*fields);
   }
 
-  task<std::string> next() override {
-    auto piece = form_.take_file(piece_bytes_);
-    for (; !piece; piece = form_.take_file(piece_bytes_))
+  task<buffer> next() override {
+    const auto piece_bytes = world_.options().piece_bytes;
+    auto bytes = form_.take_file(piece_bytes);
+    for (; !bytes; bytes = form_.take_file(piece_bytes))
       co_await feed();
-    digests.update(*piece);
+    buffer piece = std::make_shared<const std::string>(std::move(*bytes));
+    co_await digests.add(world_, piece);
     size_ += piece->size();
     if (size_ > allowed.most) throw wrong_size("EntityTooLarge", "MaxSizeAllowed", allowed.most);
     if (piece->empty()) co_await end();
-    co_return std::move(*piece);
+    co_return piece;
   }
 
   /// A form does not say it, and has little else than its file.
@@ -57,13 +59,13 @@ public:
 private:
   task<void> feed() {
     const auto more = co_await body_.next();
-    if (more.empty()) throw error("MalformedPOSTRequest");
-    form_.feed(more);
+    if (more->empty()) throw error("MalformedPOSTRequest");
+    form_.feed(*more);
   }
 
   /// Only a body that has come whole makes an object.
   task<void> end() {
-    for (std::string rest = "-"; !rest.empty();)
+    for (buffer rest; !rest || !rest->empty();)
       rest = co_await body_.next();
     if (size_ < allowed.least) throw wrong_size("EntityTooSmall", "MinSizeAllowed", allowed.least);
     digests.prove();
@@ -75,7 +77,7 @@ private:
     return wrong;
   }
 
-  std::size_t piece_bytes_;
+  services& world_;
   form_decoder form_;
   body_reader body_;
   std::uint64_t size_ = 0;

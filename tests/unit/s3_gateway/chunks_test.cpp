@@ -1,5 +1,6 @@
 #include "actors/s3_gateway/chunks.hpp"
 #include "actors/s3_gateway/error.hpp"
+#include "runtime/crypto/hash.hpp"
 #include "tests/unit/s3_gateway/fake_world.hpp"
 
 #include <fmt/format.h>
@@ -150,6 +151,31 @@ TEST_F(Chunks, EverySignatureCounts) {
   world.now_ms += 1000;
   EXPECT_EQ(root.send_raw(head(signed_chunks_and_trailer, 5), right).code(),
             "SignatureDoesNotMatch");
+}
+
+TEST_F(Chunks, ThatArriveTogetherAreEachProvenBeforeALaterFaultCounts) {
+  constexpr std::size_t chunks = 19;
+  std::string data;
+  for (std::size_t i = 0; i < chunks; ++i)
+    data.append(chunk_bytes_min, static_cast<char>('G' + i));
+  const auto request = head(signed_chunks, data.size());
+  const auto outcome = [&](const std::string& sent) -> std::string {
+    std::string out;
+    try {
+      chunk_decoder(claim_of(request), "rootsecret", data.size()).feed(sent, out);
+    } catch (const failure& why) {
+      return why.code;
+    }
+    return out == data ? "stored" : "changed";
+  };
+  const auto right = body(request, data);
+  EXPECT_EQ(outcome(right), "stored");
+  for (std::size_t i = 0; i < chunks; ++i) {
+    auto wrong = right;
+    wrong[wrong.find(static_cast<char>('G' + i)) + 400 * i] ^= 1;
+    EXPECT_EQ(outcome(wrong), "SignatureDoesNotMatch") << i;
+    EXPECT_EQ(outcome(wrong + std::string(2000, '-')), "SignatureDoesNotMatch") << i;
+  }
 }
 
 TEST_F(Chunks, DamageNeverStoresOtherBytes) {

@@ -1,8 +1,10 @@
 // The actors around the verbs: messages, time, death, the bound on requests in flight.
 #include "actors/access_node/access_node.hpp"
 #include "actors/near_cache/near_cache.hpp"
+#include "actors/s3_gateway/hashing/hasher.hpp"
 #include "actors/s3_gateway/s3_request.hpp"
 #include "messages/cache_types.hpp"
+#include "runtime/crypto/hash.hpp"
 #include "tests/support/virtual_system.hpp"
 #include "tests/unit/s3_gateway/fake_roles.hpp"
 
@@ -93,6 +95,7 @@ protected:
                            std::make_shared<counting_random>(),
                            numbers};
     parts.beside.emplace(cached::bucket, beside);
+    parts.hashers = hashers;
     access_node_options options;
     options.gate = gate;
     options.start = s3_request_starter(s3_gateway_options(), parts);
@@ -107,7 +110,19 @@ protected:
       caf::anon_send_exit(cache, caf::exit_reason::kill);
     caf::anon_send_exit(coordinator, caf::exit_reason::kill);
     caf::anon_send_exit(beside, caf::exit_reason::kill);
+    end_hashers();
     run();
+  }
+
+  void end_hashers() {
+    for (const auto& one : hashers->members())
+      caf::anon_send_exit(one.actor, caf::exit_reason::kill);
+  }
+  double hashed_bytes(const char* algorithm, const char* streams) {
+    return numbers
+        ->counter("dunlin_s3_hashed_bytes_total", "",
+                  {{"algorithm", algorithm}, {"streams", streams}})
+        .value();
   }
 
   near_cache_actor start_cache(std::string_view type, cache_mode mode = cache_mode::validated) {
@@ -153,6 +168,8 @@ protected:
   client root{world};
   roles_log roles{world};
   std::shared_ptr<metrics> numbers = std::make_shared<metrics>();
+  std::shared_ptr<hasher_pool> hashers =
+      std::make_shared<hasher_pool>(system, hasher_options{4, false, numbers});
   partition_router_actor router;
   coordinator_actor coordinator;
   std::map<std::string, near_cache_actor, std::less<>> caches;
@@ -179,6 +196,59 @@ TEST_F(Requests, APutAndAGetGoThroughAllRoles) {
   EXPECT_EQ(roles.readers_alive, 0);
   EXPECT_EQ(counts().in_flight, 0u);
   EXPECT_NE(numbers->text().find("dunlin_s3_requests_total{status=\"2xx\"} 3"), std::string::npos);
+}
+
+TEST_F(Requests, OnlyLargePiecesGoToTheHashers) {
+  const auto put = [&](std::size_t size) {
+    const auto body = std::string(size - 3, 'x') + "end";
+    const auto checksum = crypto::base64(crypto::sha256::of(body));
+    const auto got = send({"PUT", "/bucket/k", body, {{"x-amz-checksum-sha256", checksum}}})->got;
+    EXPECT_EQ(got.header("ETag"), '"' + crypto::hex(crypto::md5::of(body)) + '"') << size;
+    EXPECT_EQ(got.header("x-amz-checksum-sha256"), checksum) << size;
+  };
+  put(4096);
+  put((256 << 10) - 1);
+  EXPECT_EQ(hashed_bytes("md5", "alone") + hashed_bytes("sha256", "alone"), 0);
+  put((2 << 20) + 1000);
+  EXPECT_EQ(hashed_bytes("md5", "alone"), 2 << 20);
+  put((256 << 10) + 1);
+  EXPECT_EQ(hashed_bytes("md5", "alone"), (2 << 20) + (256 << 10) + 1);
+  EXPECT_EQ(hashed_bytes("md5", "together"), 0);
+  // The payload hash and the checksum each have a hasher.
+  EXPECT_EQ(hashed_bytes("sha256", "alone"), 2 * hashed_bytes("md5", "alone"));
+}
+
+TEST_F(Requests, TheCommitWaitsForTheDigestsOfALargeBody) {
+  const std::string body(2 << 20, 'x');
+  const auto other = body.substr(1) + "y";
+  const auto md5 = crypto::base64(crypto::md5::of(other));
+  EXPECT_EQ(send({"PUT", "/bucket/k", body, {{"Content-MD5", md5}}})->got.code(), "BadDigest");
+  submit(std::make_shared<fake_exchange>(root.sign({"PUT", "/bucket/k", body, {}}), other, log));
+  EXPECT_EQ(log->got.code(), "XAmzContentSHA256Mismatch");
+  EXPECT_EQ(send({"GET", "/bucket/k", "", {}})->got.status, 404);
+}
+
+TEST_F(Requests, AnUploadFailsAtOnceIfItsHasherEnds) {
+  acceptor_of(bridge, gate)(make({"PUT", "/bucket/k", std::string(2 << 20, 'x'), {}}));
+  while (hashed_bytes("md5", "alone") == 0)
+    ASSERT_TRUE(scheduler().try_run_once());
+  end_hashers();
+  run();
+  EXPECT_EQ(log->got.status, 503);
+  EXPECT_EQ(counts().in_flight, 0u);
+  EXPECT_EQ(send({"GET", "/bucket/k", "", {}})->got.status, 404);
+}
+
+TEST_F(Requests, PiecesThatWaitAtOneHasherShareItsLanes) {
+  const auto bytes = std::make_shared<const std::string>(1 << 20, 'x');
+  for (int i = 0; i < 4; ++i)
+    caf::anon_send(hashers->reserve(crypto::lane_algorithm::md5),
+                   hash_piece{crypto::lane_digest(), bytes});
+  run();
+  EXPECT_EQ(hashed_bytes("md5", "together"), 4 << 20);
+  EXPECT_EQ(bytes.use_count(), 1);
+  for (const auto& one : hashers->members())
+    EXPECT_EQ(one.open_pieces->load(), 0u);
 }
 
 TEST_F(Requests, Q16WhatIsWrittenHereTheOtherServicesOfTheNodeForgetAtOnce) {
