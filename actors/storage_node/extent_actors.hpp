@@ -1,11 +1,14 @@
-/// EXTENT WRITER and EXTENT READERS: the actors of a storage node that touch the disk; detached in
-/// production. The writer is one a node, so that one sync serves everyone who waits. It opens the
-/// store, if nobody has; until then both answer ec::unavailable, which says nothing about a page.
+/// EXTENT WRITER, EXTENT READERS and PAGE SURVEYOR: the actors of a storage node that touch disks;
+/// detached in production. Each disk has one writer, so that one sync serves everyone who waits,
+/// and its own readers. The writer opens the store, if nobody has. Until then, and while the disk
+/// is away, both answer ec::unavailable, which says nothing about a page. A node with several disks
+/// also has a surveyor, for the questions that need the indexes of all of them.
 #pragma once
 
 #include "actors/storage_node/late_store.hpp"
 #include "messages/storage.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/extents/disk_pool.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -24,6 +27,7 @@ class client_activity;
 
 struct store_page {
   extents::new_page page;
+  bool is_moved = false;  ///< it comes from another disk of this node
 };
 struct read_page {
   std::string page;
@@ -49,10 +53,32 @@ struct checked_page {
   std::string sha256{};  ///< empty: it could not be read
 };
 
+struct open_own_disk {};
+/// As disk_pool::pages_to_move.
+struct pick_moves {
+  std::vector<extents::disk_facts> disks;
+};
+struct picked_moves {
+  std::optional<std::vector<extents::page_move>> moves;
+};
+/// Frees pages that another disk of this node holds.
+struct free_copies {
+  std::vector<std::string> pages;
+};
+struct find_doubles {
+  std::string after;
+};
+
+/// The writer of a node's only disk, or the page router.
 using extent_writer_actor = caf::typed_actor<
     // Answered when durable.
     caf::replies_to<store_page>::with<accepted>,
-    caf::replies_to<v1::FreePages>::with<v1::FreePagesReply>,
+    caf::replies_to<v1::FreePages>::with<v1::FreePagesReply>>;
+
+using disk_writer_actor = extent_writer_actor::extend<
+    // These three are for a disk of a pool. The first is answered when it is open or away.
+    caf::replies_to<open_own_disk>::with<accepted>, caf::replies_to<pick_moves>::with<picked_moves>,
+    caf::replies_to<free_copies>::with<accepted>,
     // INTERNAL: free the next pages.
     caf::reacts_to<caf::delete_atom>,
     // INTERNAL: open the store.
@@ -70,6 +96,10 @@ using extent_reader_actor =
                      caf::replies_to<find_missing>::with<missing_pages>,
                      caf::replies_to<check_next>::with<checked_page>>;
 
+/// It refuses check_next, because each disk is scrubbed by its own reader.
+using page_surveyor_actor =
+    extent_reader_actor::extend<caf::replies_to<find_doubles>::with<extents::found_doubles>>;
+
 struct extent_writer_options {
   std::size_t batch_pages_max = 32;
   std::chrono::milliseconds index_lag{500};  ///< a written row is committed after it
@@ -77,6 +107,8 @@ struct extent_writer_options {
   std::size_t free_pages_max = 8;            ///< in one step, for which new pages wait
   std::chrono::milliseconds free_rest{10};   ///< between two steps, while pages are being written
   std::shared_ptr<const client_activity> clients{};  ///< moves yield to them; null: they do not
+  std::shared_ptr<extents::disk_pool> pool{};        ///< null: the node has one disk
+  std::size_t place = 0;                             ///< of the disk in the pool
 };
 
 struct extent_writer_state {
@@ -95,23 +127,43 @@ struct extent_writer_state {
   bool tick_sent = false;
 };
 
-extent_writer_actor::behavior_type extent_writer(
-    extent_writer_actor::stateful_pointer<extent_writer_state> self, late_store store,
+disk_writer_actor::behavior_type extent_writer(
+    disk_writer_actor::stateful_pointer<extent_writer_state> self, late_store store,
     extent_writer_options options = {});
 
 struct extent_reader_state {
   static inline const char* name = "extent_reader";
   late_store store;
-  const wall_clock* clock = nullptr;
+  std::size_t place = 0;
 };
 
 extent_reader_actor::behavior_type extent_reader(
     extent_reader_actor::stateful_pointer<extent_reader_state> self, late_store store,
-    const wall_clock* clock);
+    const wall_clock* clock, std::size_t place);
+
+struct page_surveyor_state {
+  static inline const char* name = "page_surveyor";
+  std::shared_ptr<extents::disk_pool> pool;
+};
+
+page_surveyor_actor::behavior_type page_surveyor(
+    page_surveyor_actor::stateful_pointer<page_surveyor_state> self,
+    std::shared_ptr<extents::disk_pool> pool, const wall_clock* clock);
+
+/// Ends the actor, and with it the node, if this is the index in the node's folder and has failed.
+/// Such an index refuses for good; a new start finds the pages by their headers.
+void end_if_index_failed(caf::scheduled_actor* self, const extents::extent_store& store,
+                         std::size_t place);
 
 }  // namespace dunlin
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::store_page)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::open_own_disk)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::pick_moves)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::picked_moves)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::free_copies)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::find_doubles)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::extents::found_doubles)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::read_page)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::find_missing)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::missing_pages)

@@ -2,7 +2,7 @@
 /// Copies share one store; any thread.
 #pragma once
 
-#include "runtime/extents/page_store.hpp"
+#include "runtime/extents/extent_store.hpp"
 
 #include <atomic>
 #include <functional>
@@ -11,21 +11,41 @@
 
 namespace dunlin {
 
-using shared_store = std::shared_ptr<extents::page_store>;
-using store_opener = std::function<result<shared_store>()>;
-
-class late_store {
+template <class Store>
+class opened_late {
 public:
-  late_store() : late_store(shared_store()) {}
-  late_store(shared_store store)  // NOLINT(google-explicit-constructor): an open one is one, too
-      : store_(std::make_shared<std::atomic<shared_store>>(std::move(store))) {}
+  using shared = std::shared_ptr<Store>;
+
+  opened_late() : opened_late(shared()) {}
+  opened_late(shared store)  // NOLINT(google-explicit-constructor): an open one is one, too
+      : store_(std::make_shared<std::atomic<shared>>(std::move(store))) {}
 
   /// Null: not open yet.
-  shared_store get() const { return store_->load(); }
-  void set(shared_store store) const { store_->store(std::move(store)); }
+  shared get() const { return store_->load(); }
+  void set(shared store) const { store_->store(std::move(store)); }
 
 private:
-  std::shared_ptr<std::atomic<shared_store>> store_;
+  std::shared_ptr<std::atomic<shared>> store_;
+};
+
+/// These name the pages of one disk.
+using late_store = opened_late<extents::extent_store>;
+using shared_store = late_store::shared;
+using store_opener = std::function<result<shared_store>()>;
+
+/// The pages of the whole node, on one disk or on several.
+class late_pages {
+public:
+  late_pages() : late_pages(late_store()) {}
+  template <class Store>
+  late_pages(opened_late<Store> store)  // NOLINT(google-explicit-constructor)
+      : get_([store = std::move(store)] { return store.get(); }) {}
+
+  /// Null: not open yet.
+  std::shared_ptr<extents::page_store> get() const { return get_(); }
+
+private:
+  std::function<std::shared_ptr<extents::page_store>()> get_;
 };
 
 }  // namespace dunlin

@@ -23,32 +23,75 @@ static page_answer answer_with(const extents::page_range& range) {
 }
 
 queued_page_reads::queued_page_reads(self_pointer self)
-    : self_(self),
-      turns_(self->state.parts.readers.size(), self->state.options.congestion,
-             self->state.options.disk_timeout, self->state.parts.clients) {}
+    : self_(self), waiting_(self->state.parts.disks.size()) {
+  const auto& state = self->state;
+  for (const auto& disk : state.parts.disks)
+    turns_.emplace_back(disk.readers.size(), state.options.congestion, state.options.disk_timeout,
+                        state.parts.clients);
+}
 
 caf::result<page_answer> queued_page_reads::begin(const v1::PageTransfer& head,
                                                   std::uint32_t replica_set) {
-  if (turns_.are_all_silent(now())) return make_error(ec::timed_out, "the disk does not answer");
+  const auto& parts = self_->state.parts;
   const auto& hint = head.hint();
   const auto id = ++last_id_;
-  if (hint.background()) {
-    turns_.add_background(id);
-  } else if (!turns_.add({id, head.length(), now(), hint.stream(), hint.position(), hint.size(),
-                          hint.threshold(), hint.insists()})) {
-    count_congestion("refused");
-    return make_error(ec::overloaded, "reads of this object");
-  } else if (const auto store = self_->state.parts.store.get()) {
-    store->note_use(head.page());
+  read made{{head.ticket(), head.page(), head.offset(), head.length()},
+            replica_set,
+            std::chrono::milliseconds(head.pending_after_ms()),
+            {parts.pool.get(), head.page()}};
+  if (!hint.background())
+    made.order = read_queue::read{
+        id,          head.length(),    now(),         hint.stream(), hint.position(),
+        hint.size(), hint.threshold(), hint.insists()};
+  if (!line_up(id, made)) {
+    const auto why = made.search.failure();
+    if (why == ec::overloaded) return make_error(why, "reads of this object or disk");
+    return make_error(why, why == ec::timed_out ? "the disk does not answer" : "");
   }
-  auto& one = by_id_[id] = {{head.ticket(), head.page(), head.offset(), head.length()},
-                            replica_set,
-                            std::chrono::milliseconds(head.pending_after_ms())};
+  if (const auto store = parts.store.get(); store && made.order) store->note_use(head.page());
+  auto& one = by_id_.emplace(id, std::move(made)).first->second;
   ids_[one.asked] = id;
   const auto answer = attach(one);
-  start_reads();
+  start_reads(*one.disk);
   review_later();
   return answer;
+}
+
+/// Puts the read into the queue of the next disk that takes it. False: none is left.
+bool queued_page_reads::line_up(std::uint64_t id, read& one) {
+  while (const auto disk = one.search.disk()) {
+    auto& turns = turns_[*disk];
+    if (turns.are_all_silent(now())) {
+      one.search.on_failure(ec::timed_out);
+    } else if (waiting_[*disk] >= self_->state.options.transfers_max) {
+      one.search.on_failure(ec::overloaded);
+    } else if (one.order && !turns.add(*one.order)) {
+      count_congestion("refused");
+      one.search.on_failure(ec::overloaded);
+    } else {
+      if (!one.order) turns.add_background(id);
+      one.disk = disk;
+      ++waiting_[*disk];
+      return true;
+    }
+  }
+  return false;
+}
+
+void queued_page_reads::leave_disk(read& one) {
+  if (one.disk) --waiting_[*one.disk];
+  one.disk.reset();
+  one.reader.reset();
+}
+
+void queued_page_reads::try_next_disk(std::uint64_t id, ec why) {
+  auto& one = by_id_.at(id);
+  leave_disk(one);
+  one.search.on_failure(why);
+  if (line_up(id, one))
+    start_reads(*one.disk);
+  else
+    finish(id, one.search.failure());
 }
 
 std::optional<caf::result<page_answer>> queued_page_reads::resume(const v1::PageTransfer& head) {
@@ -76,42 +119,51 @@ void queued_page_reads::send_away(read& one) {
   one.since = now();
 }
 
-void queued_page_reads::start_reads() {
-  const auto is_wanted = [this](std::uint64_t id) {
+void queued_page_reads::start_reads(std::size_t disk) {
+  const auto is_wanted = [this, disk](std::uint64_t id) {
     const auto found = by_id_.find(id);
-    return found != by_id_.end() && !found->second.outcome;
+    return found != by_id_.end() && found->second.disk == disk && !found->second.reader;
   };
-  while (const auto turn = turns_.take(now(), is_wanted)) {
+  while (const auto turn = turns_[disk].take(now(), is_wanted)) {
     if (turn->overtakes) count_congestion("preferred");
     auto& one = by_id_.at(turn->id);
     one.reader = turn->reader;
     const auto& [ticket, page, offset, length] = one.asked;
     // A reader that hangs keeps its turn, so that its mailbox does not grow.
     ask(
-        self_, self_->state.parts.readers[turn->reader], caf::infinite,
+        self_, self_->state.parts.disks[disk].readers[turn->reader], caf::infinite,
         read_page{page, offset, length},
-        [this, turn](const extents::page_range& range) { on_read(*turn, answer_with(range)); },
-        [this, turn, bad = damaged_page{page, one.replica_set}](const caf::error& error) {
+        [this, disk, turn](const extents::page_range& range) {
+          on_read(disk, *turn, answer_with(range));
+        },
+        [this, disk, turn, bad = damaged_page{page, one.replica_set}](const caf::error& error) {
           if (code_of(error) == ec::damaged || code_of(error) == ec::io_error) {
             log::warn("storage_node.page_damaged", {{"page", page_text(bad.page)}});
             self_->send(self_->state.parts.repair, bad);
           }
-          on_read(*turn, code_of(error));
+          on_read(disk, *turn, code_of(error));
         });
   }
 }
 
-void queued_page_reads::on_read(const read_turns::turn& turn, result<page_answer> outcome) {
-  if (const auto rest = turns_.on_done(turn.reader, now()); rest.count() > 0)
-    call_later(self_, rest, [this] { start_reads(); });
-  finish(turn.id, std::move(outcome));
-  start_reads();
+void queued_page_reads::on_read(std::size_t disk, const read_turns::turn& turn,
+                                result<page_answer> outcome) {
+  if (const auto rest = turns_[disk].on_done(turn.reader, now()); rest.count() > 0)
+    call_later(self_, rest, [this, disk] { start_reads(disk); });
+  // The read may have given up on this disk.
+  if (const auto found = by_id_.find(turn.id);
+      found != by_id_.end() && found->second.disk == disk && found->second.reader == turn.reader) {
+    if (outcome)
+      finish(turn.id, std::move(outcome));
+    else
+      try_next_disk(turn.id, outcome.error());
+  }
+  start_reads(disk);
 }
 
 void queued_page_reads::finish(std::uint64_t id, result<page_answer> outcome) {
-  const auto found = by_id_.find(id);
-  if (found == by_id_.end()) return;
-  auto& one = found->second;
+  auto& one = by_id_.at(id);
+  leave_disk(one);
   if (!one.asker) {
     one.outcome = std::move(outcome);
     return;
@@ -123,7 +175,10 @@ void queued_page_reads::finish(std::uint64_t id, result<page_answer> outcome) {
   forget(id);
 }
 
-void queued_page_reads::forget(std::uint64_t id) { ids_.erase(by_id_.extract(id).mapped().asked); }
+void queued_page_reads::forget(std::uint64_t id) {
+  leave_disk(by_id_.at(id));
+  ids_.erase(by_id_.extract(id).mapped().asked);
+}
 
 void queued_page_reads::review(std::uint64_t id) {
   auto& one = by_id_.at(id);
@@ -133,10 +188,13 @@ void queued_page_reads::review(std::uint64_t id) {
     if (waited >= read_wait_max({})) forget(id);
     return;
   }
+  const auto& turns = turns_[*one.disk];
   const auto is_silent =
-      one.reader ? turns_.is_silent(*one.reader, now()) : turns_.are_all_silent(now());
+      one.reader ? turns.is_silent(*one.reader, now()) : turns.are_all_silent(now());
   const auto knows_pending = one.pending_after.count() > 0;
-  if (is_silent || (!knows_pending && waited >= self_->state.options.disk_timeout))
+  if (is_silent)
+    try_next_disk(id, ec::timed_out);
+  else if (!knows_pending && waited >= self_->state.options.disk_timeout)
     finish(id, ec::timed_out);
   else if (knows_pending && waited >= one.pending_after)
     send_away(one);
@@ -148,7 +206,8 @@ void queued_page_reads::review_later() {
     is_review_due_ = false;
     for (auto one = by_id_.begin(); one != by_id_.end();)
       review(one++->first);
-    start_reads();  // the clients may have gone
+    for (std::size_t disk = 0; disk < turns_.size(); ++disk)
+      start_reads(disk);  // the clients may have gone
     review_later();
   });
 }

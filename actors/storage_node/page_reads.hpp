@@ -1,10 +1,11 @@
-/// PAGE READS: the reads that a storage node has accepted and not yet answered. A read waits as
-/// long as the disk makes progress. Meanwhile its asker hears `pending`, and asks again. Internal
-/// to the folder.
+/// PAGE READS: the reads that a storage node has accepted and not yet answered. Each disk has its
+/// own queue. A read waits as long as its disk makes progress. Meanwhile its asker hears `pending`,
+/// and asks again. Internal to the folder.
 #pragma once
 
 #include "actors/storage_node/read_turns.hpp"
 #include "actors/storage_node/storage_node.hpp"
+#include "runtime/extents/disk_search.hpp"
 
 #include <map>
 #include <tuple>
@@ -34,6 +35,9 @@ private:
     name asked;
     std::uint32_t replica_set = 0;
     std::chrono::milliseconds pending_after{};
+    extents::disk_search search;
+    std::optional<read_queue::read> order{};  ///< none: it is a background read
+    std::optional<std::size_t> disk{};        ///< for which it waits
     std::optional<promise> asker{};
     time since{};  ///< when the asker came, or was sent away
     std::optional<std::size_t> reader{};
@@ -43,8 +47,11 @@ private:
   time now() const { return self_->clock().now().time_since_epoch(); }
   promise attach(read& one);
   void send_away(read& one);
-  void start_reads();
-  void on_read(const read_turns::turn& turn, result<page_answer> outcome);
+  bool line_up(std::uint64_t id, read& one);
+  void leave_disk(read& one);
+  void try_next_disk(std::uint64_t id, ec why);
+  void start_reads(std::size_t disk);
+  void on_read(std::size_t disk, const read_turns::turn& turn, result<page_answer> outcome);
   void finish(std::uint64_t id, result<page_answer> outcome);
   void forget(std::uint64_t id);
   void review(std::uint64_t id);
@@ -52,7 +59,8 @@ private:
   void count_congestion(const char* action) const;
 
   self_pointer self_;
-  read_turns turns_;
+  std::vector<read_turns> turns_;     ///< by disk
+  std::vector<std::size_t> waiting_;  ///< reads, by disk
   std::map<std::uint64_t, read> by_id_;
   std::map<name, std::uint64_t> ids_;
   std::uint64_t last_id_ = 0;

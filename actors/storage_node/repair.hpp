@@ -79,7 +79,7 @@ struct repair_options {
 struct repair_state {
   static inline const char* name = "repair";
   repair_options options;
-  late_store store;
+  late_pages store;
   extent_writer_actor writer;
   extent_reader_actor reader;
   page_link_actor link;
@@ -99,7 +99,7 @@ struct repair_state {
 
 /// What the repair of one node stands on.
 struct repair_parts {
-  late_store store;
+  late_pages store;
   extent_writer_actor writer;
   extent_reader_actor reader;
   page_link_actor link;

@@ -1,4 +1,4 @@
-/// SCRUBBER: reads every page of a node again, one after the other, before a second copy goes bad
+/// SCRUBBER: reads every page of one disk again, one after the other, before a second copy goes bad
 /// unseen. What is not whole is repair's. Where it is survives restarts.
 #pragma once
 

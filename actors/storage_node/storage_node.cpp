@@ -98,7 +98,8 @@ static caf::result<page_answer> transfer_page(self_pointer self, const page_tran
   const auto writes = transfer.head.operation() == v1::OpenTransfer::WRITE;
   if (!writes)
     if (auto resumed = state.reads->resume(transfer.head)) return std::move(*resumed);
-  if (state.transfers + state.reads->size() >= state.options.transfers_max)
+  if (state.transfers + state.reads->size() >=
+      state.options.transfers_max * state.parts.disks.size())
     return make_error(ec::overloaded, "page transfers");
   const auto grant = state.tickets.spend(transfer.head.ticket(),
                                          writes ? transfer_kind::write : transfer_kind::read,
@@ -123,7 +124,7 @@ static v1::DiskStatus to_message(const extents::disk_status& disk) {
   message.set_slow(disk.slow);
   message.set_state("serving");
   if (disk.drains) message.set_state(disk.pages > 0 ? "draining" : "drained");
-  if (disk.away) message.set_state("away");
+  if (disk.away) message.set_state(disk.trouble.empty() ? "opening" : "away");
   message.set_trouble(disk.trouble);
   message.set_pages(disk.pages);
   message.set_bytes(disk.bytes);

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/storage_node/extent_actors.hpp"
+#include "actors/storage_node/page_router.hpp"
 #include "actors/storage_node/read_queue.hpp"
 #include "actors/storage_node/repair.hpp"
 #include "actors/storage_node/scrubber.hpp"
@@ -29,7 +30,7 @@ struct storage_node_options {
   std::chrono::milliseconds lifetime_default{60'000};
   std::chrono::milliseconds lifetime_max{600'000};
   std::chrono::milliseconds disk_timeout{8000};
-  std::uint32_t transfers_max = 128;
+  std::uint32_t transfers_max = 128;  ///< for each disk
   ticket_table::limits tickets;
   /// Whether the set is no longer this node's: it takes no pages of it then. Null: none ever is.
   std::function<bool(std::uint32_t replica_set)> has_left;
@@ -38,14 +39,15 @@ struct storage_node_options {
 };
 
 struct storage_node_parts {
-  late_store store;
+  late_pages store;
   extent_writer_actor writer;
-  std::vector<extent_reader_actor> readers;
+  std::vector<disk_actors> disks;
   repair_actor repair;
   std::shared_ptr<std::atomic<std::uint64_t>> repaired;
   random_source* random = nullptr;
   std::shared_ptr<client_activity> clients{};
-  extent_reader_actor yielding{};  ///< for what no client waits for
+  extent_reader_actor yielding{};                    ///< for what no client waits for
+  std::shared_ptr<const extents::disk_pool> pool{};  ///< null: the node has one disk
 };
 
 struct storage_node_state {
@@ -64,8 +66,10 @@ storage_node_service::behavior_type storage_node(
 struct storage_service {
   storage_node_service node;
   repair_actor repair;
-  extent_writer_actor writer;
-  std::vector<extent_reader_actor> readers;
+  extent_writer_actor writer;  ///< the page router, if there are several disks
+  std::vector<disk_actors> disks;
+  page_surveyor_actor surveyor;  ///< null: there is one disk
+  late_pages pages;
 
   /// Ends all of them. Their handles form a cycle through the page link, so nothing else would.
   void stop();
@@ -76,7 +80,8 @@ struct storage_service_options {
   extent_writer_options writer;
   repair_options repair;
   scrubber_options scrubbing;
-  std::size_t readers = 2;
+  page_router_options routing;
+  std::size_t readers = 2;  ///< for each disk
   bool detached =
       true;  ///< threads of their own for those that touch the disk; false in simulation
 };
@@ -85,8 +90,9 @@ struct storage_service_parts {
   late_store store;
   page_link_actor link;
   map_source map;
-  random_source* random = nullptr;    ///< outlives the actors
-  const wall_clock* clock = nullptr;  ///< outlives the actors
+  random_source* random = nullptr;             ///< outlives the actors
+  const wall_clock* clock = nullptr;           ///< outlives the actors
+  std::shared_ptr<extents::disk_pool> pool{};  ///< takes the place of `store`, for several disks
 };
 
 storage_service spawn_storage_service(caf::actor_system& system, storage_service_options options,

@@ -1,7 +1,6 @@
 #include "apps/assembly/node_disks.hpp"
 
 #include "apps/assembly/whole_file.hpp"
-#include "runtime/extents/disk_pool.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/storage/sqlite_store.hpp"
 
@@ -104,28 +103,34 @@ extents::opened_disk open_disk(const node_ports& ports, const std::string& path,
 
 }  // namespace
 
-result<std::shared_ptr<extents::page_store>> open_pages(const node_ports& ports,
-                                                        const topology::settings& cluster,
-                                                        const topology::node& self,
-                                                        const extents::extent_options& options,
-                                                        std::uint64_t founding) {
+result<std::shared_ptr<extents::extent_store>> open_own_pages(
+    const node_ports& ports, const extents::extent_options& options) {
+  std::string_view failure;
+  auto opened = open_extents(ports.storage, ports, options, failure);
+  if (opened) return std::shared_ptr<extents::extent_store>(std::move(*opened));
+  log::error(failure, {{"file", page_index_file}, {"reason", to_string(opened.error())}});
+  return opened.error();
+}
+
+std::shared_ptr<extents::disk_pool> make_disk_pool(const node_ports& ports,
+                                                   const topology::settings& cluster,
+                                                   const topology::node& self,
+                                                   const extents::extent_options& options,
+                                                   std::uint64_t founding) {
   const auto options_for = [&](const topology::page_folder& one) {
     auto made = options;
     made.bytes_max = one.bytes_max;
+    made.has_filter = true;
     return made;
   };
   const auto named = std::ranges::find(self.disks, self.folder, &topology::page_folder::path);
   const auto own = named != self.disks.end() ? *named : topology::page_folder{self.folder};
-  std::string_view failure;
-  auto opened = open_extents(ports.storage, ports, options_for(own), failure);
-  if (!opened) {
-    log::error(failure, {{"file", page_index_file}, {"reason", to_string(opened.error())}});
-    return opened.error();
-  }
-  const std::shared_ptr<extents::extent_store> home = std::move(*opened);
-  if (self.disks.empty()) return home;
-  std::vector<extents::pool_disk> all{
-      {own.path, own.slow, own.drain, [home] { return extents::opened_disk{home}; }}};
+  const auto open_own = [ports, how = options_for(own)]() -> extents::opened_disk {
+    const auto opened = open_own_pages(ports, how);
+    if (!opened) return {.store = nullptr, .failure = opened.error()};
+    return {*opened};
+  };
+  std::vector<extents::pool_disk> all{{own.path, own.slow, own.drain, open_own}};
   const auto owner = cluster.name + " " + self.name + "\n";
   for (const auto& one : self.disks)
     if (one.path != own.path)
@@ -133,7 +138,7 @@ result<std::shared_ptr<extents::page_store>> open_pages(const node_ports& ports,
                      [ports, owner, founding, path = one.path, how = options_for(one)] {
                        return open_disk(ports, path, owner, founding, how);
                      }});
-  return std::make_shared<extents::disk_pool>(std::move(all), cluster.repair_per_second);
+  return std::make_shared<extents::disk_pool>(std::move(all));
 }
 
 }  // namespace dunlin::assembly

@@ -2,17 +2,21 @@
 #pragma once
 
 #include "apps/assembly/node.hpp"
-#include "runtime/extents/extent_store.hpp"
+#include "runtime/extents/disk_pool.hpp"
 
 #include <memory>
 
 namespace dunlin::assembly {
 
-/// Only the node's own folder can fail it; why is logged. `founding`: 0 while it is not known.
-result<std::shared_ptr<extents::page_store>> open_pages(const node_ports& ports,
-                                                        const topology::settings& cluster,
-                                                        const topology::node& self,
-                                                        const extents::extent_options& options,
-                                                        std::uint64_t founding = 0);
+/// Opens the pages in the node's own folder. A failure is logged.
+result<std::shared_ptr<extents::extent_store>> open_own_pages(
+    const node_ports& ports, const extents::extent_options& options);
+
+/// Returns the node's folder and its disks, all unopened. `founding`: 0 while it is not known.
+std::shared_ptr<extents::disk_pool> make_disk_pool(const node_ports& ports,
+                                                   const topology::settings& cluster,
+                                                   const topology::node& self,
+                                                   const extents::extent_options& options,
+                                                   std::uint64_t founding);
 
 }  // namespace dunlin::assembly

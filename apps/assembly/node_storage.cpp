@@ -19,26 +19,34 @@ bool may_have_lost_a_disk(const extents::store_status& found) {
          });
 }
 
-/// Run by the extent writer, which may outlive the node by a turn. To look through many pages takes
-/// its time, in which the node votes, leads and serves already.
-store_opener opener(const node_context& of) {
-  extents::extent_options options;
+/// The disks' writers open the pages, and may outlive the node by a turn. To look through many
+/// pages takes its time, in which the node votes, leads and serves already.
+void plan_opening(const node_context& of, storage_service_options& options,
+                  storage_service_parts& parts) {
+  extents::extent_options how;
   if (of.options.tuning.extent_bytes_max > 0)
-    options.extent_bytes_max = of.options.tuning.extent_bytes_max;
+    how.extent_bytes_max = of.options.tuning.extent_bytes_max;
   of.board->post("pages", notices::weight::trouble, "its pages are still being opened");
-  return [ports = of.ports, cluster = of.cluster.options, self = of.self, options, board = of.board,
-          suspects = of.suspects, is_new = of.options.may_found, founding = of.folder->founding(),
-          tell = of.options.opened_pages]() -> result<shared_store> {
-    auto store = open_pages(ports, cluster, self, options, founding);
-    if (!store) return store.error();
-    if (tell) tell(*store);
-    if (!is_new && may_have_lost_a_disk((*store)->status())) suspects->report_lost_disk();
-    board->withdraw("pages");
+  const auto on_opened =
+      [board = of.board, suspects = of.suspects, is_new = of.options.may_found,
+       tell = of.options.opened_pages](const std::shared_ptr<extents::page_store>& pages) {
+        if (tell) tell(pages);
+        if (!is_new && may_have_lost_a_disk(pages->status())) suspects->report_lost_disk();
+        board->withdraw("pages");
+      };
+  if (!of.self.disks.empty()) {
+    parts.pool = make_disk_pool(of.ports, of.cluster.options, of.self, how, of.folder->founding());
+    options.routing.on_opened = on_opened;
+    return;
+  }
+  options.writer.open = [ports = of.ports, how, on_opened] {
+    auto store = open_own_pages(ports, how);
+    if (store) on_opened(*store);
     return store;
   };
 }
 
-page_at_hand at_hand_in(const late_store& store) {
+page_at_hand at_hand_in(const late_pages& store) {
   return [store](const std::string& page, std::uint64_t offset, std::uint64_t length) {
     if (length > extents::block_bytes) scheduling::others_may_go_on();
     const auto open = store.get();
@@ -52,7 +60,7 @@ storage_service_options options_of(const node_context& of) {
   const auto& objects = of.cluster.options;
   storage_service_options options;
   options.detached = of.options.own_threads;
-  options.writer.open = opener(of);
+  options.routing.moved_bytes_per_second = objects.repair_per_second;
   options.node.has_left = [map = of.map, self = of.self.name](std::uint32_t set) {
     return map->has_left(set, self);
   };
@@ -77,12 +85,13 @@ storage_service_options options_of(const node_context& of) {
   return options;
 }
 
-carrier_actor start_carrier(const node_context& of, const late_store& store,
+carrier_actor start_carrier(const node_context& of, const late_pages& store,
                             const links::page_link_service& link, const map_source& map) {
   const auto held = [store]() -> std::optional<held_sets> {
     const auto open = store.get();
     if (!open) return std::nullopt;
     const auto now = open->status();
+    if (now.is_opening) return std::nullopt;
     held_sets all{open->bytes_by_set(), now.full, now.room, now.capacity};
     for (const auto& disk : now.disks)
       if (disk.away) all.away = disk.folder;
@@ -117,10 +126,12 @@ std::chrono::milliseconds garbage_grace(const node_context& of) {
 
 result<void> start_storage(const node_context& of, const links::page_link_service& link,
                            const map_source& map, storage_part& made) {
-  const late_store store;
+  auto options = options_of(of);
+  storage_service_parts parts{{}, link, map, of.ports.random.get(), of.ports.clock.get()};
+  plan_opening(of, options, parts);
+  made.service = spawn_storage_service(of.system, std::move(options), std::move(parts));
+  const auto& store = made.service.pages;
   made.at_hand = at_hand_in(store);
-  made.service = spawn_storage_service(
-      of.system, options_of(of), {store, link, map, of.ports.random.get(), of.ports.clock.get()});
   caf::anon_send(link, links::serve_locally{made.service.node});
   of.links->serve("storage_node", 0, storage_node_actor(made.service.node));
 

@@ -251,9 +251,15 @@ result<void> keep_storage(node_state& node) {
   const auto& service = node.storage.service;
   node.keep("storage node", service.node);
   node.keep("repair", service.repair);
-  node.keep("extent writer", service.writer);
-  for (const auto& reader : service.readers)
-    node.keep("extent reader", reader);
+  if (service.surveyor) {
+    node.keep("page router", service.writer);
+    node.keep("page surveyor", service.surveyor);
+  }
+  for (const auto& disk : service.disks) {
+    node.keep("extent writer", disk.writer);
+    for (const auto& reader : disk.readers)
+      node.keep("extent reader", reader);
+  }
   node.keep("carrier", node.storage.carrier);
   for (const auto& collector : node.storage.collectors)
     node.keep("collector", collector);

@@ -365,7 +365,7 @@ void add_to_storage_nodes(std::string& topology, LineOf line_of) {
 
 /// Two small ones, which fill up, and a large one. The first is the node's folder.
 void draw_disks(drawer& from, knobs& to) {
-  if (!to.reshaped || from.one_of<int>("several disks", {1, 0}) == 0) return;
+  if (from.one_of<int>("several disks", {1, 0}) == 0) return;
   const std::string large = from.one_of<const char*>("class of the large disk", {"hdd", "ssd"});
   add_to_storage_nodes(to.topology, [&](const std::string& name) {
     return fmt::format(

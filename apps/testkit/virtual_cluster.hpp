@@ -147,7 +147,9 @@ public:
 
   /// Every turn that waits for the disk (a flush of the log or of the extents, a read of a page,
   /// a checkpoint, a step of a snapshot, a note) takes so long, until it is zero again.
-  void slow_disk(const node_id& name, std::chrono::microseconds a_turn);
+  /// With `only`, just the pages on that one of the node's several disks are slow; 0 is its folder.
+  void slow_disk(const node_id& name, std::chrono::microseconds a_turn,
+                 std::optional<std::size_t> only = std::nullopt);
   /// So many calls of a million fail with an I/O error, until mend_disk(). The node may end itself,
   /// may not start meanwhile, and its error lines about it are none.
   void break_disk(const node_id& name, std::uint32_t fails_per_million);
@@ -357,6 +359,7 @@ private:
     std::uint32_t timers_permille = 1000;
     std::shared_ptr<node_clock> clock;
     std::chrono::microseconds disk_turn{0};
+    std::optional<std::size_t> only_slow_disk;
     std::mt19937_64 disk_luck;
     std::uint32_t disk_fails_per_million = 0;
     bool disk_excuses = false;  // error lines and failing starts

@@ -1,5 +1,6 @@
 // The verbs of a virtual cluster that concern one machine: pauses, clocks, disks; and the trace.
 #include "actors/partition/replica/state_keeper.hpp"
+#include "actors/storage_node/extent_actors.hpp"
 #include "apps/testkit/node_clock.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
 #include "messages/collector.hpp"
@@ -66,32 +67,48 @@ bool is_one_of(const caf::mailbox_element& mail) {
 /// they do; what else they do in a turn takes no time (log_writer.hpp, extent_actors.hpp).
 bool waits_for_disk(caf::scheduled_actor& next) {
   const auto is = [&](const char* name) { return std::strcmp(next.name(), name) == 0; };
-  if (is("extent_reader")) return true;
+  if (is("extent_reader") || is("page_surveyor")) return true;
   const auto* mail = next.mailbox().peek();
   if (!mail) return false;
-  if (is("extent_writer") && is_one_of<caf::update_atom>(*mail)) return true;
+  if (is("extent_writer") && is_one_of<caf::update_atom, pick_moves, free_copies>(*mail))
+    return true;
   if (is("log_writer") || is("extent_writer")) return is_one_of<caf::flush_atom>(*mail);
   return is_one_of<checkpoint_state, copy_state, fetch_state, install_state, forget_mark,
                    keep_note>(*mail);
 }
 
+/// Whether the actor touches the pages on that one of a node's disks. The surveyor touches all.
+bool works_on(caf::scheduled_actor& actor, std::size_t disk) {
+  if (const auto* one =
+          dynamic_cast<disk_writer_actor::stateful_pointer<extent_writer_state>>(&actor))
+    return one->state.options.place == disk;
+  if (const auto* one =
+          dynamic_cast<extent_reader_actor::stateful_pointer<extent_reader_state>>(&actor))
+    return one->state.place == disk;
+  return std::strcmp(actor.name(), page_surveyor_state::name) == 0;
+}
+
 }  // namespace
 
-void virtual_cluster::slow_disk(const node_id& name, std::chrono::microseconds a_turn) {
+void virtual_cluster::slow_disk(const node_id& name, std::chrono::microseconds a_turn,
+                                std::optional<std::size_t> only) {
+  machines_.at(name).only_slow_disk = only;
   machines_.at(name).disk_turn = a_turn;
   set_services();
 }
 
 /// Asked for only while some disk is slow: it costs a little at every turn.
 void virtual_cluster::set_services() {
-  std::map<simulation::virtual_time::group, std::chrono::microseconds> slow;
+  std::map<simulation::virtual_time::group, const machine*> slow;
   for (const auto& [name, one] : machines_)
-    if (one.disk_turn.count() > 0) slow[one.group] = one.disk_turn;
+    if (one.disk_turn.count() > 0) slow[one.group] = &one;
   if (slow.empty() || crashing_) return time_.driver().set_service(nullptr);
   time_.driver().set_service([slow = std::move(slow)](auto whose, caf::scheduled_actor& next) {
     const auto found = slow.find(whose);
     if (found == slow.end() || !waits_for_disk(next)) return simulation::event_loop::time{0};
-    return simulation::event_loop::time{found->second};
+    const auto& only = found->second->only_slow_disk;
+    if (only && !works_on(next, *only)) return simulation::event_loop::time{0};
+    return simulation::event_loop::time{found->second->disk_turn};
   });
 }
 

@@ -2,7 +2,9 @@
 #include "messages/set_id.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
+#include <numeric>
 
 namespace dunlin::extents {
 
@@ -22,20 +24,33 @@ double free_part(const disk_facts& one, std::uint64_t less = 0, std::uint64_t mo
 
 using disk_test = std::function<bool(const disk_facts&)>;
 
+/// Rendezvous hashing: a number above 0 and below 1. The highest one wins.
+double disk_score(std::uint64_t lot, std::size_t place) {
+  auto x = lot + (place + 1) * 0x9e3779b97f4a7c15ULL;  // SplitMix64
+  x = (x ^ x >> 30U) * 0xbf58476d1ce4e5b9ULL;
+  x = (x ^ x >> 27U) * 0x94d049bb133111ebULL;
+  return (static_cast<double>((x ^ x >> 31U) >> 12U) + 0.5) * 0x1p-52;
+}
+
 std::optional<std::size_t> draw(disk_row disks, std::uint64_t lot, const disk_test& fits) {
-  const auto share = [&](const disk_facts& one) { return !one.drains && fits(one) ? one.room : 0; };
-  std::uint64_t all = 0;
-  for (const auto& one : disks)
-    all += share(one);
-  if (all == 0) return std::nullopt;
-  lot %= all;
-  std::size_t place = 0;
-  for (; lot >= share(disks[place]); ++place)
-    lot -= share(disks[place]);
-  return place;
+  std::vector<std::pair<double, std::size_t>> ranks;
+  for (std::size_t place = 0; place < disks.size(); ++place)
+    if (const auto& one = disks[place]; !one.drains && one.room > 0 && fits(one))
+      ranks.emplace_back(-std::log(disk_score(lot, place)) / static_cast<double>(one.room), place);
+  if (ranks.empty()) return std::nullopt;
+  std::ranges::sort(ranks);
+  const auto first = ranks[0].second, second = ranks.size() > 1 ? ranks[1].second : first;
+  return disks[second].queued < disks[first].queued ? second : first;
 }
 
 }  // namespace
+
+std::vector<std::size_t> disk_order(std::size_t disks, std::uint64_t lot) {
+  std::vector<std::size_t> order(disks);
+  std::iota(order.begin(), order.end(), std::size_t{0});
+  std::ranges::sort(order, std::greater{}, [lot](auto place) { return disk_score(lot, place); });
+  return order;
+}
 
 std::optional<std::size_t> disk_for_new(disk_row disks, std::uint64_t length, std::uint64_t lot) {
   const auto is_roomy = [](const disk_facts& one) { return free_part(one) >= free_for_new; };

@@ -17,10 +17,15 @@ struct disk_facts {
   bool drains = false;
   std::uint64_t room = 0;  ///< none if it is away
   std::uint64_t capacity = 0;
+  std::size_t queued = 0;  ///< pages that wait to be written
 };
 using disk_row = std::span<const disk_facts>;
 
-/// `lot`: any number; disks are drawn by their room. None: all are full.
+/// Returns the disks in the order in which a lot prefers them, if they have equal room.
+std::vector<std::size_t> disk_order(std::size_t disks, std::uint64_t lot);
+
+/// `lot` is the hash of the page's id. It ranks the suitable disks, weighted by their room. The
+/// second one is taken if its queue is shorter than that of the first. None: all are full.
 std::optional<std::size_t> disk_for_new(disk_row disks, std::uint64_t length, std::uint64_t lot);
 
 /// Hides the disks of the other kind from a page that prefers one, as long as that has room.

@@ -1,4 +1,4 @@
-// Which disks a pool has, and how it writes to them.
+// Which disks a pool has, and which of them may hold a page.
 #include "runtime/extents/disk_pool.hpp"
 
 #include "messages/page_id.hpp"
@@ -6,7 +6,6 @@
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
-#include <set>
 
 namespace dunlin::extents {
 
@@ -15,18 +14,17 @@ namespace {
 constexpr int faults_max = 3;
 /// A disk that has failed is left alone for a while: each return and each loss is work for peers.
 constexpr std::chrono::milliseconds rest_after_loss{20'000}, rest_after_absence{3000};
+constexpr std::chrono::milliseconds between_coolings{600'000};
+/// So many pages lie on every disk, or at least pass for it.
+constexpr std::uint64_t probed_pages_max = 256;
 
 }  // namespace
 
-disk_pool::disk_pool(std::vector<pool_disk> disks, std::uint64_t bytes_per_second)
-    : bytes_per_second_{bytes_per_second} {
-  for (auto& one : disks)
+disk_pool::disk_pool(std::vector<pool_disk> disks) : unopened_{disks.size()} {
+  for (auto& one : disks) {
     slots_.push_back({std::move(one)});
-  for (std::size_t place = 0; place < slots_.size(); ++place) {
-    has_classes_ = has_classes_ || slots_[place].is.slow != slots_.front().is.slow;
-    attach(place);
+    has_classes_ = has_classes_ || slots_.back().is.slow != slots_.front().is.slow;
   }
-  DUNLIN_ASSERT(home());
 }
 
 // ---- disks ----
@@ -49,124 +47,114 @@ std::vector<disk_facts> disk_pool::facts() const {
   std::vector<disk_facts> all;
   for (const auto& store : stores()) {
     const auto& is = slots_[all.size()].is;
-    const auto now = store ? store->status() : store_status{};
+    const auto now = store ? store->last_status() : store_status{};
     all.push_back({is.slow, is.drains, now.room, now.capacity});
   }
   return all;
 }
 
-std::optional<std::size_t> disk_pool::holder(const std::string& page) const {
-  const auto all = stores();
-  const auto found = std::ranges::find_if(all, [&](auto& one) { return one && one->holds(page); });
-  if (found == all.end()) return std::nullopt;
-  return found - all.begin();
-}
-
-void disk_pool::attach(std::size_t place) {
+result<void> disk_pool::open(std::size_t place, time now) {
   auto& one = slots_[place];
   auto opened = one.is.open();
-  one.not_before = now_ + (opened.store ? time{} : rest_after_absence);
+  // The node ends, and until then its pages must not pass for missing.
+  if (place == 0 && !opened.store) return opened.failure;
+  const auto is_first = !std::exchange(one.was_tried, true);
+  one.not_before = now + (opened.store ? time{} : rest_after_absence);
   one.is_there = std::move(opened.is_there);
   one.faults = 0;
-  if (opened.store) doubles_after_.emplace();
   const std::scoped_lock held{guard_};
-  if (opened.store && !one.trouble.empty())
-    log::info("storage.disk_back", {{"folder", one.is.folder}});
+  if (opened.store && !is_first) log::info("storage.disk_back", {{"folder", one.is.folder}});
   if (!opened.store && opened.trouble != one.trouble)
     log::warn("storage.disk_away", {{"folder", one.is.folder}, {"reason", opened.trouble}});
   one.store = std::move(opened.store);
   one.trouble = std::move(opened.trouble);
+  if (one.store) ++arrivals_;
+  if (is_first) --unopened_;
+  return {};
 }
 
-void disk_pool::detach(std::size_t place, std::string why) {
+void disk_pool::detach(std::size_t place, std::string why, time now) {
   DUNLIN_REACHED("extents.disk_detached");
   auto& one = slots_[place];
   log::warn("storage.disk_away", {{"folder", one.is.folder}, {"reason", why}});
-  one.not_before = now_ + rest_after_loss;
+  one.not_before = now + rest_after_loss;
   one.is_there = nullptr;
-  const auto last = store_of(place);  // closes its files outside the lock
   const std::scoped_lock held{guard_};
-  one.store = nullptr;
+  one.retired = std::exchange(one.store, nullptr);
   one.trouble = std::move(why);
   ++losses_;
 }
 
-void disk_pool::set_trouble(std::size_t place, std::string text) {
-  const std::scoped_lock held{guard_};
-  slots_[place].trouble = std::move(text);
-}
-
-result<void> disk_pool::judged(std::size_t place, result<void> outcome) {
+void disk_pool::judge(std::size_t place, result<void> outcome, time now) {
   const auto store = store_of(place);
-  if (place == 0 || !store) return outcome;
-  if (!outcome && outcome.error() == ec::io_error) ++slots_[place].faults;
-  if (store->index_failure() || slots_[place].faults >= faults_max) detach(place, "it fails");
-  return outcome;
+  if (place == 0 || !store) return;
+  auto& faults = slots_[place].faults;
+  if (outcome) faults = 0;
+  if (!outcome && outcome.error() == ec::io_error) ++faults;
+  if (store->index_failure() || faults >= faults_max) detach(place, "it fails", now);
 }
 
-// ---- writing ----
-
-result<void> disk_pool::append(const new_page& page) {
-  if (page.page.size() != page_id_bytes || !page.bytes) return ec::invalid_argument;
-  const auto waiting = unsynced_.find(page.page);
-  auto place = waiting != unsynced_.end() ? waiting->second : holder(page.page);
-  if (!place)
-    place =
-        disk_for_new(disks_for_page(facts(), page.page), page.bytes->size(), page_hash(page.page));
-  if (!place) return ec::disk_full;
-  const auto store = store_of(*place);
-  if (!store) return ec::io_error;
-  const auto done = judged(*place, store->append(page));
-  if (done) unsynced_[page.page] = *place;
-  return done;
-}
-
-result<void> disk_pool::sync() {
-  std::set<std::size_t> written;
-  for (const auto& [page, place] : std::exchange(unsynced_, {}))
-    written.insert(place);
-  const auto all = stores();
-  for (const auto place : written)
-    if (all[place] && written.size() > 1) all[place]->start_writing();
-  result<void> outcome;
-  for (const auto place : written) {
-    const auto done = all[place] ? judged(place, all[place]->sync()) : ec::io_error;
-    if (done)
-      slots_[place].faults = 0;
-    else
-      outcome = done;
+void disk_pool::watch(std::size_t place, time now) {
+  if (auto last = cooled_.load();
+      now - last >= between_coolings && cooled_.compare_exchange_strong(last, now))
+    heat_.cool();
+  auto& one = slots_[place];
+  const auto store = store_of(place);
+  if (!store) {
+    if (one.retired.use_count() == 1 || now >= one.not_before) one.retired = nullptr;
+    if (now >= one.not_before) static_cast<void>(open(place, now));
+    return;
   }
-  return outcome;
+  if (const auto why = store->index_failure()) return judge(place, *why, now);
+  static_cast<void>(store->status());  // notes the free space
+  const auto is_there = one.is_there ? one.is_there() : true;
+  if (!is_there)
+    judge(place, is_there.error(), now);
+  else if (!*is_there)
+    detach(place, "its folder has been emptied or removed", now);
 }
 
-// What a disk that is away has of them stays, for a sweeper to find.
+// ---- pages ----
+
+std::vector<std::size_t> disk_pool::candidates(const std::string& page) const {
+  const auto all = stores();
+  auto order = disk_order(all.size(), page_hash(page));
+  std::erase_if(order, [&](auto place) { return !all[place] || !all[place]->may_hold(page); });
+  return order;
+}
+
+std::vector<std::size_t> disk_pool::candidates(const std::vector<page_span>& spans) const {
+  std::vector<std::string> pages;
+  for (const auto& span : spans)
+    for (std::uint64_t at = 0; at < span.count && pages.size() < probed_pages_max; ++at)
+      pages.push_back(page_at(span.first, at));
+  std::vector<std::size_t> found;
+  const auto all = stores();
+  for (std::size_t place = 0; place < all.size(); ++place) {
+    const auto may_hold = [&](const std::string& page) { return all[place]->may_hold(page); };
+    if (all[place] && (pages.size() == probed_pages_max || std::ranges::any_of(pages, may_hold)))
+      found.push_back(place);
+  }
+  return found;
+}
+
+void disk_pool::note_move(const std::string& page) {
+  ++moves_by_hash_[page_hash(page) % moves_by_hash_.size()];
+  ++moves_;
+}
+
+std::uint64_t disk_pool::moves_of(const std::string& page) const {
+  return moves_by_hash_[page_hash(page) % moves_by_hash_.size()];
+}
+
 result<std::uint64_t> disk_pool::free(const std::string& first, std::uint64_t count) {
   std::uint64_t freed = 0;
-  for (std::size_t place = 0; place < slots_.size(); ++place) {
-    const auto store = store_of(place);
+  for (const auto& store : stores()) {
     const auto done = store ? store->free(first, count) : std::uint64_t{0};
-    if (!done) return judged(place, done.error()).error();
+    if (!done) return done;
     freed += *done;
   }
   return freed;
-}
-
-result<std::size_t> disk_pool::free_some(const std::vector<page_span>& spans,
-                                         std::size_t pages_max) {
-  auto through = spans.size();
-  for (std::size_t place = 0; place < slots_.size(); ++place) {
-    const auto store = store_of(place);
-    const auto done = store ? store->free_some(spans, pages_max) : spans.size();
-    if (!done) return judged(place, done.error()).error();
-    through = std::min(through, *done);
-  }
-  return through;
-}
-
-result<void> disk_pool::flush() {
-  for (std::size_t place = 1; place < slots_.size(); ++place)
-    if (const auto store = store_of(place)) static_cast<void>(judged(place, store->flush()));
-  return home()->flush();
 }
 
 }  // namespace dunlin::extents

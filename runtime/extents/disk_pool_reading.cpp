@@ -1,6 +1,8 @@
 // What is asked of a pool: the answers of its disks as one.
 #include "runtime/extents/disk_pool.hpp"
 
+#include "runtime/extents/disk_search.hpp"
+
 #include <algorithm>
 
 namespace dunlin::extents {
@@ -9,17 +11,16 @@ namespace {
 
 using extent_stores = std::vector<std::shared_ptr<extent_store>>;
 
-/// A page may be on two, and whole on one of them only.
 template <class Answer, class Ask>
-result<Answer> first_answer(const extent_stores& all, Ask ask) {
-  result<Answer> answer = ec::not_found;
-  for (const auto& one : all) {
-    if (!one) continue;
-    auto said = ask(*one);
+result<Answer> first_answer(const disk_pool& pool, const std::string& page, Ask ask) {
+  disk_search search{&pool, page};
+  while (const auto place = search.disk()) {
+    const auto store = pool.store_of(*place);
+    auto said = store ? ask(*store) : result<Answer>{ec::not_found};
     if (said) return said;
-    if (said.error() != ec::not_found) answer = said.error();
+    search.on_failure(said.error());
   }
-  return answer;
+  return search.failure();
 }
 
 template <class Page, class List>
@@ -42,18 +43,15 @@ result<std::vector<Page>> merged(const extent_stores& all, std::size_t items_max
 
 result<page_range> disk_pool::read(const std::string& page, std::uint64_t offset,
                                    std::uint64_t length) {
-  for (;;) {
-    const auto before = moves_.load();
-    auto answer = first_answer<page_range>(
-        stores(), [&](extent_store& one) { return one.read(page, offset, length); });
-    if (answer || before == moves_.load()) return answer;
-  }
+  return first_answer<page_range>(
+      *this, page, [&](extent_store& one) { return one.read(page, offset, length); });
 }
 
 buffer disk_pool::read_at_hand(const std::string& page, std::uint64_t offset,
                                std::uint64_t length) {
   for (const auto& one : stores())
-    if (auto bytes = one ? one->read_at_hand(page, offset, length) : nullptr) return bytes;
+    if (one && one->may_hold(page))
+      if (auto bytes = one->read_at_hand(page, offset, length)) return bytes;
   return nullptr;
 }
 
@@ -62,13 +60,14 @@ void disk_pool::note_use(const std::string& page) {
 }
 
 bool disk_pool::holds(const std::string& page) {
-  return steadily([&](const extent_stores&) { return holder(page).has_value(); });
+  const auto look = [&](extent_store& one) {
+    return one.holds(page) ? result<void>{} : ec::not_found;
+  };
+  return first_answer<void>(*this, page, look).has_value();
 }
 
 result<page_item> disk_pool::item_of(const std::string& page) {
-  return steadily([&](const extent_stores& all) {
-    return first_answer<page_item>(all, [&](extent_store& one) { return one.item_of(page); });
-  });
+  return first_answer<page_item>(*this, page, [&](extent_store& one) { return one.item_of(page); });
 }
 
 result<std::vector<held_page>> disk_pool::list(std::uint32_t replica_set, const std::string& after,
@@ -123,10 +122,11 @@ std::uint64_t disk_pool::held() {
 
 store_status disk_pool::status() {
   store_status all;
-  all.full = true;
+  all.is_opening = is_opening();
+  all.full = !all.is_opening;
   for (const auto& store : stores()) {
     const auto& one = slots_[all.disks.size()];
-    const auto now = store ? store->status() : store_status{};
+    const auto now = store ? store->last_status() : store_status{};
     all.pages += now.pages;
     all.bytes += now.bytes;
     all.damaged_total += now.damaged_total;

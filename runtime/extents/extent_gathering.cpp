@@ -10,7 +10,7 @@ namespace dunlin::extents {
 // Writes wait behind a step. A pass reads the whole index, so the next one is far away.
 static constexpr std::size_t gathered_rows_max = 1000, gathered_bytes_max = 1U << 20U;
 static constexpr std::chrono::milliseconds gathering_pause{100}, gathering_look{30'000},
-    gathering_rest{3'600'000};
+    gathering_rest{3'600'000}, filtering_pause{5};
 
 std::set<std::uint32_t> extent_store::sparse_extents() {
   std::set<std::uint32_t> found;
@@ -58,7 +58,8 @@ result<void> extent_store::gather_some() {
   return written ? flush() : written;
 }
 
-std::optional<std::chrono::milliseconds> extent_store::tend(std::chrono::milliseconds now) {
+std::chrono::milliseconds extent_store::tend(std::chrono::milliseconds now) {
+  if (renew_filter()) return filtering_pause;
   if (gather_at_.count() == 0) gather_at_ = now + gathering_look;
   if (now < gather_at_) return gather_at_ - now;
   if (gather_from_.empty()) sparse_ = sparse_extents();

@@ -101,10 +101,7 @@ void extent_store::count_rows(const lock& held) {
     if (!page) return false;
     const auto where = decode_place(value);
     if (!where) return true;
-    digest_at(held, where->replica_set, *page).add(*page);
-    ++pages_;
-    bytes_ += where->length;
-    set_bytes_[where->replica_set] += where->length;
+    count(*page, *where);
     if (auto at = extents_.find(where->extent); at != extents_.end())
       at->second.add(*where);
     else

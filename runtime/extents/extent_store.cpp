@@ -28,6 +28,8 @@ result<std::unique_ptr<extent_store>> extent_store::open(disk& where,
   std::unique_ptr<extent_store> store(
       new extent_store(where, std::move(index), clock, random, std::move(options)));
   if (auto done = store->recover(); !done) return done.error();
+  store->renew_filter();
+  static_cast<void>(store->space());
   return store;
 }
 
@@ -39,14 +41,12 @@ std::optional<page_place> extent_store::find(const lock&, const std::string& pag
 }
 
 void extent_store::put_row(const lock& held, const std::string& page, const place& where) {
+  add_to_filters(page);
   if (const auto old = find(held, page)) erase_row(held, page, *old);
   index_->put(table::pages, page_key(page), encode(where));
   index_->put(table::pages, set_key(where.replica_set, page), {});
-  digest_at(held, where.replica_set, page).add(page);
   extents_[where.extent].add(where);
-  ++pages_;
-  bytes_ += where.length;
-  set_bytes_[where.replica_set] += where.length;
+  count(page, where);
   row_written(held);
 }
 
@@ -58,15 +58,12 @@ void extent_store::erase_row(const lock& held, const std::string& page, const pl
     --at->second.pages;
     at->second.bytes -= where.end() - where.offset;
   }
-  digest_at(held, where.replica_set, page).remove(page);
-  --pages_;
-  bytes_ -= where.length;
-  set_bytes_[where.replica_set] -= where.length;
+  uncount(page, where);
   row_written(held);
 }
 
 std::map<std::uint32_t, std::uint64_t> extent_store::bytes_by_set() {
-  const lock held{mutex_};
+  const lock held{counts_mutex_};
   std::erase_if(set_bytes_, [](const auto& one) { return one.second == 0; });
   return set_bytes_;
 }
@@ -176,7 +173,7 @@ result<page_range> extent_store::read(const std::string& page, std::uint64_t off
   if (!again) return again.error();
   if (again->where != found->where) return read_at(*again, page, offset, length);
   if (answer.error() == ec::damaged) {
-    const lock held(mutex_);
+    const lock held(counts_mutex_);
     DUNLIN_REACHED("extents.damaged_page_read");
     ++damaged_;
   }
@@ -209,7 +206,12 @@ result<page_item> extent_store::item_of(const std::string& page) {
   return done ? ec::not_found : done.error();
 }
 
-result<disk_space> extent_store::space() { return disk_.space(); }
+result<disk_space> extent_store::space() {
+  auto now = disk_.space();
+  const lock held(counts_mutex_);
+  last_space_ = now ? std::optional(*now) : std::nullopt;
+  return now;
+}
 
 std::uint64_t extent_store::reserve(const disk_space& space) const {
   return std::min(options_.reserve_bytes_max, space.total_bytes / 20);
@@ -218,23 +220,30 @@ std::uint64_t extent_store::reserve(const disk_space& space) const {
 std::uint64_t extent_store::room_in(const disk_space& space) {
   const auto room = space.free_bytes - std::min(space.free_bytes, reserve(space));
   if (options_.bytes_max == 0) return room;
-  const lock held(mutex_);
+  const lock held(counts_mutex_);
   return std::min(room, options_.bytes_max - std::min(options_.bytes_max, bytes_));
 }
 
 store_status extent_store::status() {
+  static_cast<void>(space());
+  return last_status();
+}
+
+store_status extent_store::last_status() {
   store_status answer;
-  if (const auto now = space()) {
+  lock held(counts_mutex_);
+  answer.pages = pages_;
+  answer.bytes = bytes_;
+  answer.damaged_total = damaged_;
+  const auto now = last_space_;
+  held.unlock();
+  if (now) {
     const auto bound = options_.bytes_max;
     answer.room = room_in(*now);
     answer.free_bytes = bound > 0 ? answer.room : now->free_bytes;
     answer.full = now->free_bytes < reserve(*now) || (bound > 0 && answer.room == 0);
     answer.capacity = bound > 0 ? std::min(bound, now->total_bytes) : now->total_bytes;
   }
-  const lock held(mutex_);
-  answer.pages = pages_;
-  answer.bytes = bytes_;
-  answer.damaged_total = damaged_;
   return answer;
 }
 

@@ -5,13 +5,15 @@
 /// place) is rows of a kv_store in the tables `pages` and `extents`; it is written lazily, because
 /// what is younger than an extent's "indexed through" is found again from the headers.
 ///
-/// Threads as in page_store.hpp: a mutex guards the index, and is never held over a read, a write
-/// or a sync of an extent file.
+/// Threads: append, sync, the frees, flush and tend belong to one thread at a time (the extent
+/// writer). A mutex guards the index, and is never held over a read, a write or a sync of an extent
+/// file. The index may wait for the disk, so the counts have a mutex of their own.
 #pragma once
 
 #include "runtime/clock.hpp"
 #include "runtime/disk/disk.hpp"
 #include "runtime/extents/index_rows.hpp"
+#include "runtime/extents/page_filter.hpp"
 #include "runtime/extents/page_store.hpp"
 #include "runtime/extents/pages_at_hand.hpp"
 #include "runtime/storage/kv_store.hpp"
@@ -40,6 +42,7 @@ struct extent_options {
   std::size_t rows_per_commit = 256;        ///< index rows in one lazy transaction
   std::size_t commits_per_checkpoint = 64;
   std::uint64_t bytes_max = 0;  ///< of pages; 0: what the disk takes
+  bool has_filter = false;      ///< for may_hold()
 };
 
 class extent_store final : public page_store {
@@ -51,20 +54,37 @@ public:
                                                     extent_options options = {});
   ~extent_store() override;
 
-  result<void> append(const new_page& page) override;
-  /// A hint before sync(), for who has several to sync: their disks write side by side.
-  void start_writing();
-  /// One sync of the file, which after an error is never written again.
-  result<void> sync() override;
+  /// Puts a page after the others; durable and readable when sync() has succeeded. The same page
+  /// with the same bytes again is no error (and replaces a damaged one); with other bytes:
+  /// already_exists. disk_full while less than the reserve is free.
+  result<void> append(const new_page& page);
+  /// Makes every page appended since the last call durable, with one sync of the file. After an
+  /// error none of them must be taken for held, and the file is never written again.
+  result<void> sync();
   result<std::uint64_t> free(const std::string& first, std::uint64_t count) override;
-  result<std::size_t> free_some(const std::vector<page_span>& spans,
-                                std::size_t pages_max) override;
+  /// Frees the first `pages_max` pages of these spans, with one sync for each file. Returns how
+  /// many of the first spans have no page left.
+  result<std::size_t> free_some(const std::vector<page_span>& spans, std::size_t pages_max);
   /// Frees pages that lie anywhere.
   result<void> free_each(const std::vector<std::string>& pages);
-  result<void> flush() override;
-  /// Gathers the pages of extents that are less than a quarter alive, which frees those files (F5).
-  std::optional<std::chrono::milliseconds> tend(std::chrono::milliseconds now) override;
-  std::optional<ec> index_failure() const override;
+  /// Commits the index rows that wait; call when idle. Once the index has failed, whoever met it,
+  /// this answers why: the store must be opened anew.
+  result<void> flush();
+  /// Does one step of renewing the filter, or of gathering the pages of extents that are less than
+  /// a quarter alive (F5). No page may wait for a sync. Returns the time until the next step.
+  std::chrono::milliseconds tend(std::chrono::milliseconds now);
+  /// Why the index refuses, if it has failed. Touches no disk.
+  std::optional<ec> index_failure() const;
+
+  /// False only if the page is not held. Touches no disk.
+  bool may_hold(const std::string& page) const;
+  /// As status(), but with the free space that the disk reported last. Touches no disk.
+  store_status last_status();
+
+  /// How far whoever reads all pages one after the other has come; survives restarts. Empty: to no
+  /// page yet.
+  std::string read_through();
+  result<void> set_read_through(const std::string& page);
 
   result<page_range> read(const std::string& page, std::uint64_t offset,
                           std::uint64_t length) override;
@@ -80,8 +100,6 @@ public:
   range_digests digests_of(std::uint32_t replica_set) override;
   result<std::vector<placed_page>> pages_after(const std::string& after,
                                                std::size_t items_max) override;
-  std::string read_through() override;
-  result<void> set_read_through(const std::string& page) override;
   std::map<std::uint32_t, std::uint64_t> bytes_by_set() override;
   std::uint64_t held() override;
   store_status status() override;
@@ -120,7 +138,8 @@ private:
   void put_row(const lock&, const std::string& page, const place& where);
   void erase_row(const lock&, const std::string& page, const place& where);
   void put_indexed_through(const lock&, std::uint32_t number, std::uint64_t through);
-  page_digest& digest_at(const lock&, std::uint32_t replica_set, const std::string& page);
+  void count(const std::string& page, const place& where);
+  void uncount(const std::string& page, const place& where);
   void row_written(const lock&);
   void commit_if_many(const lock&);
   void commit(const lock&);
@@ -161,6 +180,10 @@ private:
   result<void> free_batch_of(const std::map<std::string, place>& batch);
   void drop_if_empty(std::uint32_t number);
 
+  // in extent_filtering.cpp
+  void add_to_filters(const std::string& page);
+  bool renew_filter();
+
   // in extent_gathering.cpp
   std::set<std::uint32_t> sparse_extents();
   result<std::map<std::string, place>> next_scattered();
@@ -177,14 +200,19 @@ private:
   std::unique_ptr<store_background> beside_;    // of the writer's thread; null: index_ has none
   std::atomic<std::uint8_t> index_failed_ = 0;  // an ec; 0: it works
   std::map<std::uint32_t, extent> extents_;
-  std::map<std::uint32_t, range_digests> digests_;                         // by replica set
   std::list<std::pair<std::uint32_t, std::shared_ptr<file>>> open_files_;  // newest use first
+  std::size_t rows_waiting_ = 0;
+  std::size_t commits_waiting_ = 0;
+
+  std::mutex counts_mutex_;  // is taken after mutex_, and never held over a call to the disk
+  std::map<std::uint32_t, range_digests> digests_;  // by replica set
   std::uint64_t pages_ = 0;
   std::uint64_t bytes_ = 0;
   std::map<std::uint32_t, std::uint64_t> set_bytes_;
   std::uint64_t damaged_ = 0;
-  std::size_t rows_waiting_ = 0;
-  std::size_t commits_waiting_ = 0;
+  std::optional<disk_space> last_space_;
+
+  std::atomic<std::shared_ptr<page_filter>> filter_;  // null: any page may be held
 
   // of the writer's thread
   std::uint32_t active_ = 0;  // extent that grows, made in this life; 0: none
@@ -195,6 +223,8 @@ private:
   std::set<std::uint32_t> sparse_;  // what the present pass empties
   std::string gather_from_;
   std::chrono::milliseconds gather_at_{};
+  std::shared_ptr<page_filter> next_filter_;  // has the pages up to filtered_through_
+  std::string filtered_through_;
   std::optional<ec> lost_;  // why pages of this batch are gone, until sync() has told
 };
 

@@ -28,21 +28,34 @@ result<std::vector<held_page>> extent_store::list(std::uint32_t replica_set,
   });
 }
 
-page_digest& extent_store::digest_at(const lock&, std::uint32_t replica_set,
-                                     const std::string& page) {
-  auto& ranges = digests_[replica_set];
+void extent_store::count(const std::string& page, const place& where) {
+  const lock held(counts_mutex_);
+  auto& ranges = digests_[where.replica_set];
   ranges.resize(digest_ranges);
-  return ranges[digest_range(page)];
+  ranges[digest_range(page)].add(page);
+  ++pages_;
+  bytes_ += where.length;
+  set_bytes_[where.replica_set] += where.length;
+}
+
+void extent_store::uncount(const std::string& page, const place& where) {
+  const lock held(counts_mutex_);
+  auto& ranges = digests_[where.replica_set];
+  ranges.resize(digest_ranges);
+  ranges[digest_range(page)].remove(page);
+  --pages_;
+  bytes_ -= where.length;
+  set_bytes_[where.replica_set] -= where.length;
 }
 
 range_digests extent_store::digests_of(std::uint32_t replica_set) {
-  const lock held(mutex_);
+  const lock held(counts_mutex_);
   const auto at = digests_.find(replica_set);
   return at == digests_.end() ? range_digests() : at->second;
 }
 
 std::uint64_t extent_store::held() {
-  const lock guard(mutex_);
+  const lock guard(counts_mutex_);
   return pages_;
 }
 

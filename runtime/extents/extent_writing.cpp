@@ -124,11 +124,6 @@ result<void> extent_store::write_page(const new_page& page, std::int64_t written
   return {};
 }
 
-void extent_store::start_writing() {
-  for (const auto& [page, pending] : pending_)
-    active_file_->start_writing(pending.where.offset, pending.where.end() - pending.where.offset);
-}
-
 result<void> extent_store::sync() {
   auto done = sync_pending();
   // A batch that spans two extents may have lost its first half in append().

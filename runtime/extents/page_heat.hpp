@@ -1,6 +1,7 @@
 /// PAGE HEAT: which pages were read lately, and which of them often. Bounded; any thread.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -26,6 +27,7 @@ public:
   void cool() {
     const std::scoped_lock held{guard_};
     halve();
+    std::erase_if(hot_, [&](const auto& page) { return !reads_.contains(page); });
   }
 
   bool is_warm(const std::string& page) const {
@@ -33,10 +35,18 @@ public:
     return reads_.contains(page);
   }
 
-  /// One that has become hot; empty: there is none.
-  std::string take_hot() {
+  bool has_hot() const {
     const std::scoped_lock held{guard_};
-    if (hot_.empty()) return {};
+    return !hot_.empty();
+  }
+
+  /// Takes a page that has become hot and passes the test. Empty: there is none.
+  template <class Test>
+  std::string take_hot(Test passes) {
+    const std::scoped_lock held{guard_};
+    const auto found = std::ranges::find_if(hot_, passes);
+    if (found == hot_.end()) return {};
+    std::swap(*found, hot_.back());
     auto page = std::move(hot_.back());
     hot_.pop_back();
     return page;

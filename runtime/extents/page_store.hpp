@@ -1,8 +1,8 @@
 /// PAGE STORE: the pages of one storage node, on one disk (extent_store) or on several (disk_pool).
 /// Abstract.
 ///
-/// Threads: append, sync, free, flush and tend belong to one thread at a time (the extent writer).
-/// Everything else may be called from any thread beside them.
+/// Threads: free belongs to the thread that writes. Everything else may be called from any thread.
+/// losses, read_at_hand, note_use, digests_of, bytes_by_set, held and status wait for no index.
 #pragma once
 
 #include "messages/page_digest.hpp"
@@ -74,6 +74,7 @@ struct store_status {
   std::uint64_t room = 0;           ///< of the free bytes, what pages may take
   std::uint64_t capacity = 0;
   std::vector<disk_status> disks{};  ///< none: it has one
+  bool is_opening = false;           ///< some disk is not open yet, so the counts are incomplete
 };
 
 class page_store {
@@ -85,36 +86,9 @@ public:
   page_store& operator=(page_store&&) = delete;
   virtual ~page_store() = default;
 
-  /// Puts a page after the others; durable and readable when sync() has succeeded. The same page
-  /// with the same bytes again is no error (and replaces a damaged one); with other bytes:
-  /// already_exists. disk_full while less than the reserve is free.
-  virtual result<void> append(const new_page& page) = 0;
-
-  /// Makes every page appended since the last call durable. After an error none of them must be
-  /// taken for held.
-  virtual result<void> sync() = 0;
-
   /// Gives the pages first … first + count - 1 back to the file system; durable when it returns.
   /// Unknown ones count as freed. Answers how many were held.
   virtual result<std::uint64_t> free(const std::string& first, std::uint64_t count) = 0;
-
-  /// Frees the first `pages_max` pages that each disk holds of these spans, with one sync for each
-  /// file. Returns how many of the first spans have no page left.
-  virtual result<std::size_t> free_some(const std::vector<page_span>& spans,
-                                        std::size_t pages_max) = 0;
-
-  /// Commits the index rows that wait; call when idle. Once the index has failed, whoever met it,
-  /// this answers why: the store must be opened anew.
-  virtual result<void> flush() = 0;
-
-  /// One step of what it does by itself; no page waits for a sync. Answers when the next one is
-  /// due; none: never.
-  virtual std::optional<std::chrono::milliseconds> tend(std::chrono::milliseconds /*now*/) {
-    return std::nullopt;
-  }
-
-  /// Why the index refuses, if it has failed. Touches no disk.
-  virtual std::optional<ec> index_failure() const = 0;
 
   /// How often a disk has gone away, and its pages with it.
   virtual std::uint64_t losses() const { return 0; }
@@ -147,11 +121,6 @@ public:
   /// Held pages of all sets with page > after, ascending, at most items_max.
   virtual result<std::vector<placed_page>> pages_after(const std::string& after,
                                                        std::size_t items_max) = 0;
-
-  /// How far whoever reads all pages one after the other has come; survives restarts. Empty: to no
-  /// page yet.
-  virtual std::string read_through() = 0;
-  virtual result<void> set_read_through(const std::string& page) = 0;
 
   /// Of each set of which any page is held.
   virtual std::map<std::uint32_t, std::uint64_t> bytes_by_set() = 0;

@@ -1,6 +1,6 @@
 // Copies of a page that differ, and the replica sets of direct writes.
 #include "apps/testkit/virtual_cluster.hpp"
-#include "runtime/extents/page_store.hpp"
+#include "runtime/extents/extent_store.hpp"
 #include "runtime/tickets/tickets.hpp"
 #include "tests/cluster/topologies.hpp"
 
@@ -42,7 +42,7 @@ TEST_F(PageGuards, TheScrubReportsCopiesThatDifferUntilTheObjectIsWrittenAgain) 
   const std::string body(30'000, 'a');
   ASSERT_EQ(cluster.call("n1", "PUT", "/work/ledger", "", body).status, 200);
   cluster.time().run_for(1s);
-  const auto store = cluster.pages("n2");
+  const auto store = std::dynamic_pointer_cast<extents::extent_store>(cluster.pages("n2"));
   const auto held = store->pages_after("", 1)->at(0);
   const auto item = *store->item_of(held.page);
   ASSERT_TRUE(store->free(held.page, 1));

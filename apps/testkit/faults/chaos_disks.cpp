@@ -125,8 +125,13 @@ void chaos::hang_disk(const node_id& victim) {
   const auto leader = draw_leader();
   const auto name = leader.empty() || random_() % 2 == 0 ? victim : leader;
   const auto still = random_() % 3 == 0 ? between(5s, 15s) : length();
-  tell(fmt::format("the disk of {} hangs for {} ms", name, still.count()));
-  cluster_.slow_disk(name, 1h);
+  const auto* node = cluster_.topology().find(name);
+  std::optional<std::size_t> only;
+  if (node != nullptr && node->disks.size() > 1 && random_() % 2 == 0)
+    only = random_() % node->disks.size();
+  tell(fmt::format("{} of {} hangs for {} ms",
+                   only ? fmt::format("page disk {}", *only) : "the disk", name, still.count()));
+  cluster_.slow_disk(name, 1h, only);
   later(still, [this, name] { cluster_.slow_disk(name, {}); });
 }
 

@@ -15,7 +15,7 @@ protected:
     const shared_store store =
         *extents::extent_store::open(disk_, std::move(index), cluster_.clock, cluster_.random);
     writer_ = cluster_.world.system.spawn(extent_writer, store, extent_writer_options{});
-    reader_ = cluster_.world.system.spawn(extent_reader, store, &cluster_.clock);
+    reader_ = cluster_.world.system.spawn(extent_reader, store, &cluster_.clock, std::size_t{0});
   }
   ~FailedIndex() override {
     writer_ = nullptr;
