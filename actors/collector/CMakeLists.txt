@@ -1,5 +1,5 @@
 # What the collectors decide, free of CAF.
-dunlin_library(collector_plan COLD GROUP collector SOURCES carrier_plan.cpp collector_plan.cpp garbage_cursor.cpp named_parts.cpp sweep_ledger.cpp expiry_walk.cpp
+dunlin_library(collector_plan COLD GROUP collector SOURCES carrier_plan.cpp collector_plan.cpp garbage_cursor.cpp named_parts.cpp sweep_batch.cpp sweep_ledger.cpp expiry_walk.cpp
   LINK dunlin::classes dunlin::lifecycle dunlin::vocabulary dunlin::planted dunlin::protocol)
 dunlin_library(collector COLD GROUP collector
   SOURCES brake_notice.cpp collector.cpp deletion_resumer.cpp garbage_collector.cpp orphan_sweeper.cpp second_opinion.cpp sweep_notes.cpp expirer.cpp

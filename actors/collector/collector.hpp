@@ -47,8 +47,7 @@ struct collector_options {
   std::size_t garbage_ranges = 1024;  ///< freed at once
 
   std::chrono::milliseconds sweep_interval{3600'000};
-  std::chrono::milliseconds sweep_pause{1000};  ///< between batches of a sweep, at most
-  std::uint32_t sweep_pages = 256;              ///< of one batch
+  std::uint32_t sweep_pages = 256;  ///< of one list, and items of one query
   /// Older than any upload may take: a page in flight that is fenced costs its client the upload.
   std::chrono::seconds orphan_age{24 * 3600};
   /// Objects and uploads that a partition may not know though this node has pages of them, however

@@ -14,6 +14,7 @@ using self_pointer = collector_actor::stateful_pointer<orphan_sweeper_state>;
 
 static void look_up(self_pointer self);
 static void next_item(self_pointer self);
+static void list_pages(self_pointer self);
 
 static std::uint32_t router_timeout_ms(self_pointer self) {
   return static_cast<std::uint32_t>(self->state.options.timeout.count() / 2);
@@ -143,12 +144,13 @@ static void decide(self_pointer self, const v1::QueryReply& reply) {
     return end_item(self);
   }
   const auto gone = reply.status() == v1::CommandReply::SEALED;
-  act(self, state.ledger.judge(now(self), held, state.old, gone));
+  act(self, state.ledger.judge(now(self), held, state.old_in_batch, gone));
 }
 
 /// A read first: nearly all pages are in use, and a fence costs a log entry.
 static void look_up(self_pointer self) {
   auto& state = self->state;
+  DUNLIN_REACHED("collector.item_asked");
   auto wish = collector::ask_about(state.items.back(), state.parts_after);
   wish.set_timeout_ms(router_timeout_ms(self));
   ask(
@@ -160,22 +162,27 @@ static void look_up(self_pointer self) {
 static void begin_set(orphan_sweeper_state& state) {
   state.after.clear();
   state.last_item.clear();
-  state.parts.clear();
   state.old.clear();
   state.old_after.clear();
   state.old_more = true;
 }
 
-/// Sweeps that follow soon must not take longer than what lies between them.
-static std::chrono::milliseconds pause(const collector_options& options) {
-  return std::min(options.sweep_pause, options.sweep_interval / 16);
+/// A sweep takes a quarter of the time of a reader and a leader, so its rate follows theirs. Sweeps
+/// that follow soon must not take longer than what lies between them.
+static std::chrono::milliseconds pause(self_pointer self) {
+  constexpr int rest_to_work = 3;
+  const auto& state = self->state;
+  return std::min(rest_to_work * (now(self) - state.batch_begun),
+                  state.options.sweep_interval / 16);
 }
 
 /// Of these uploads the sweep has asked before, and all their pages here are named.
 static void pass_known(orphan_sweeper_state& state) {
   for (; !state.items.empty(); state.items.pop_back()) {
-    state.parts_after = state.parts.keep_known(state.items.back());
-    if (!state.items.back().pages.empty()) return;
+    auto& held = state.items.back();
+    if (std::exchange(state.parts_set, held.replica_set) != held.replica_set) state.parts.clear();
+    state.parts_after = state.parts.keep_known(held);
+    if (!held.pages.empty()) return;
   }
 }
 
@@ -183,16 +190,67 @@ static void next_item(self_pointer self) {
   auto& state = self->state;
   pass_known(state);
   if (!state.items.empty()) return look_up(self);
+  if (state.sets.empty()) return complete_sweep(self);
+  self->delayed_send(self, pause(self), caf::tick_atom_v);
+}
+
+/// The brake counts such an item as it would after a query of its own.
+static bool accept_named(self_pointer self, const collector::held_item& held,
+                         const v1::QueryReply& reply) {
+  if (!believes(self, held.item, reply.partition(), reply.tick())) return false;
+  DUNLIN_REACHED("collector.named_in_batch");
+  self->state.ledger.judge(now(self), {held.item, held.replica_set, {}, held.goes_on}, {}, false);
+  return true;
+}
+
+static void ask_about_batch(self_pointer self) {
+  auto& state = self->state;
+  auto wish = state.batch.next_question();
+  if (!wish) {
+    state.items = state.batch.take_rest();
+    return next_item(self);
+  }
+  DUNLIN_REACHED("collector.batch_asked");
+  wish->set_timeout_ms(router_timeout_ms(self));
+  ask(
+      self, state.options.map.router, state.options.timeout, *wish,
+      [self](const v1::QueryReply& reply) {
+        self->state.batch.on_answer(
+            reply, [&](const auto& held) { return accept_named(self, held, reply); });
+        ask_about_batch(self);
+      },
+      [self](const caf::error&) {
+        self->state.batch.on_failure();
+        ask_about_batch(self);
+      });
+}
+
+static void add_to_batch(orphan_sweeper_state& state, collector::held_item held) {
+  if (state.parts_set == held.replica_set) state.parts.keep_known(held);
+  if (held.pages.empty()) return;
+  for (const auto& page : held.pages)
+    if (state.old.contains(page)) state.old_in_batch.insert(page);
+  const auto owner = state.ledger.owner(held.item);
+  state.batch.add(std::move(held), owner);
+}
+
+static void end_list(self_pointer self) {
+  // A page that is freed between its list and its query looks like an orphan to the brake.
+  constexpr std::chrono::seconds gathering_max{5};
+  auto& state = self->state;
+  for (auto& held : std::exchange(state.listed, {}))
+    add_to_batch(state, std::move(held));
   if (!state.more) {
     state.sets.pop_back();
     begin_set(state);
   }
-  if (state.sets.empty()) return complete_sweep(self);
-  self->delayed_send(self, pause(state.options), caf::tick_atom_v);
+  if (state.sets.empty() || state.batch.is_full() || now(self) - state.batch_begun >= gathering_max)
+    return ask_about_batch(self);
+  list_pages(self);
 }
 
-static v1::ListPages batch_after(self_pointer self, const std::string& after,
-                                 std::chrono::seconds age) {
+static v1::ListPages list_after(self_pointer self, const std::string& after,
+                                std::chrono::seconds age) {
   v1::ListPages wish;
   wish.set_replica_set(self->state.sets.back());
   wish.set_after(after);
@@ -210,13 +268,13 @@ static std::chrono::seconds old_age(self_pointer self) {
   return age + std::chrono::ceil<std::chrono::seconds>(state.begun - *state.last_begun);
 }
 
-/// Until it is known of every page of the batch, up to `last`, whether it is old.
+/// Until it is known of every page of the list, up to `last`, whether it is old.
 static void list_old(self_pointer self, const std::string& last) {
   auto& state = self->state;
-  if (!state.old_more || state.old_after >= last) return next_item(self);
+  if (!state.old_more || state.old_after >= last) return end_list(self);
   ask(
       self, state.options.storage, state.options.timeout,
-      batch_after(self, state.old_after, old_age(self)),
+      list_after(self, state.old_after, old_age(self)),
       [self, last](const v1::ListPagesReply& listed) {
         auto& state = self->state;
         for (const auto& page : listed.pages())
@@ -230,7 +288,7 @@ static void list_old(self_pointer self, const std::string& last) {
 
 static void list_pages(self_pointer self) {
   auto& state = self->state;
-  auto wish = batch_after(self, state.after, state.options.orphan_age);
+  auto wish = list_after(self, state.after, state.options.orphan_age);
   wish.set_with_items(true);
   ask(
       self, state.options.storage, state.options.timeout, wish,
@@ -238,14 +296,22 @@ static void list_pages(self_pointer self) {
         auto& state = self->state;
         state.old.erase(state.old.begin(), state.old.upper_bound(state.after));
         state.more = listed.truncated() && listed.pages_size() > 0;
-        state.items = collector::group(listed, state.sets.back(), state.last_item);
-        if (listed.pages_size() == 0) return next_item(self);
+        state.listed = collector::group(listed, state.sets.back(), state.last_item);
+        if (listed.pages_size() == 0) return end_list(self);
         state.last_item = listed.pages().rbegin()->item().SerializeAsString();
         const auto last = listed.pages().rbegin()->page();
         if (state.more) state.after = last;
         list_old(self, last);
       },
       [self](const caf::error&) { break_off(self); });
+}
+
+static void begin_batch(self_pointer self) {
+  auto& state = self->state;
+  state.batch = collector::sweep_batch(state.options.sweep_pages);
+  state.batch_begun = now(self);
+  state.old_in_batch.clear();
+  list_pages(self);
 }
 
 static void not_begun(self_pointer self) {
@@ -262,9 +328,10 @@ static void read_map(self_pointer self) {
         state.ledger.begin(*map);
         state.sets = collector::sets_of(*map, state.options.self);
         begin_set(state);
+        state.parts_set.reset();
         state.sweeping = !state.sets.empty();
         if (!state.sweeping) return end_sweep(self);
-        list_pages(self);
+        begin_batch(self);
       },
       [self](const caf::error&) { not_begun(self); });
 }
@@ -287,7 +354,7 @@ collector_actor::behavior_type orphan_sweeper(self_pointer self, collector_optio
   end_sweep(self);
   return {[self](caf::tick_atom) {
     if (self->state.sweeping)
-      list_pages(self);
+      begin_batch(self);
     else
       begin_sweep(self);
   }};

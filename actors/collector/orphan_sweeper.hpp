@@ -5,6 +5,7 @@
 #include "actors/collector/collector_plan.hpp"
 #include "actors/collector/named_parts.hpp"
 #include "actors/collector/rounds.hpp"
+#include "actors/collector/sweep_batch.hpp"
 #include "actors/collector/sweep_ledger.hpp"
 
 #include <optional>
@@ -22,18 +23,25 @@ struct orphan_sweeper_state {
   std::optional<std::chrono::milliseconds> last_begun;  ///< of the last one that was whole
 
   bool sweeping = false;
-  std::vector<std::uint32_t> sets;          ///< the last one is at work
-  std::string after;                        ///< in its pages
-  std::string last_item;                    ///< of the batch before, serialized
-  bool more = false;                        ///< pages follow this batch
-  std::vector<collector::held_item> items;  ///< of this batch; the last one is at work
-  std::uint32_t parts_after = 0;            ///< in the parts of its upload
-  collector::named_parts parts;             ///< of the set's uploads
+  std::vector<std::uint32_t> sets;           ///< the last one is being listed
+  std::string after;                         ///< in its pages
+  std::string last_item;                     ///< of the list before, serialized
+  bool more = false;                         ///< pages follow this list
+  std::vector<collector::held_item> listed;  ///< of this list
 
   // The same pages once more, without those that were too young for the last sweep.
-  std::set<std::string> old;  ///< from this batch on
+  std::set<std::string> old;  ///< from this list on
   std::string old_after;
   bool old_more = false;
+
+  // A batch takes several lists, also of several sets.
+  collector::sweep_batch batch;
+  std::chrono::milliseconds batch_begun{};
+  std::set<std::string> old_in_batch;
+  std::vector<collector::held_item> items;  ///< that need their own query; the last one is at work
+  std::uint32_t parts_after = 0;            ///< in the parts of its upload
+  collector::named_parts parts;             ///< of the uploads in `parts_set`
+  std::optional<std::uint32_t> parts_set;
 };
 
 }  // namespace dunlin

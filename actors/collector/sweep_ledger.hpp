@@ -45,6 +45,9 @@ public:
   /// since the last one.
   void begin(const v1::ClusterMap& map);
 
+  /// Returns the item's partition by the map of this sweep.
+  std::optional<partition_id> owner(const v1::Item& item) const { return places_.owner(item); }
+
   /// Whether the answer is that of the partition which the map names for the item, and of one that
   /// has not gone back behind what it answered before.
   bool believes(const v1::Item& about, partition_id who, std::uint64_t tick);
@@ -118,7 +121,6 @@ private:
     std::uint64_t order(std::uint32_t set) const;
   };
 
-  std::optional<partition_id> owner(const v1::Item& item) const { return places_.owner(item); }
   bool may_act(partition_id id) const;
   std::optional<note> find(time now, const held_item& of, const std::string& page) const;
   void add(std::uint32_t set, const std::string& page, const note& what);

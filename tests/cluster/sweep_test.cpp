@@ -3,6 +3,7 @@
 
 #include "apps/assembly/whole_file.hpp"
 #include "apps/testkit/virtual_cluster.hpp"
+#include "runtime/observe/reached.hpp"
 #include "tests/cluster/topologies.hpp"
 #include "tests/trials/page_ledger.hpp"
 
@@ -90,6 +91,29 @@ struct Sweep : testing::Test {
 };
 
 }  // namespace
+
+TEST(SweepQueries, AThousandPagesInAllSetsAndPartitionsTakeAtMostTen) {
+  testkit::knobs shape;
+  shape.topology = three_nodes + "\n[objects]\nsmall_bytes = 0\n";
+  shape.tuning.sweep_interval = 200s;
+  shape.tuning.orphan_age = 1s;
+  virtual_cluster cluster{1, shape};
+  cluster.start_all();
+  ASSERT_TRUE(cluster.wait_until_ready(20s));
+  for (int bucket = 0; bucket < 10; ++bucket) {
+    const auto path = "/work" + std::to_string(bucket);
+    ASSERT_EQ(cluster.call("n1", "PUT", path).status, 200);
+    for (int key = 0; key < 100; ++key)
+      ASSERT_EQ(cluster.call("n1", "PUT", path + "/" + std::to_string(key), "", "x").status, 200);
+  }
+  const auto before = reached_places();
+  const auto passed = [&](const char* place) {
+    return reached_places().at(place) - before.at(place);
+  };
+  cluster.time().run_for(260s);  // Each of the three nodes sweeps once.
+  EXPECT_EQ(passed("collector.named_in_batch"), 3 * 1000U);
+  EXPECT_LE(passed("collector.batch_asked") + passed("collector.item_asked"), 3 * 10U);
+}
 
 TEST_F(Sweep, OrphansStampedAheadOfTimeGoThatMuchLaterAndAreThenNoLeak) {
   cluster.set_clock("n2", 2min);

@@ -1,5 +1,6 @@
 #include "actors/partition/classes/module.hpp"
 
+#include "actors/partition/classes/naming.hpp"
 #include "actors/partition/classes/walk.hpp"
 #include "actors/partition/machine/commands.hpp"
 #include "actors/partition/machine/key_codec.hpp"
@@ -126,6 +127,8 @@ status::Status answer_about_pages(const module_reader& rows, const PageQuery& qu
   const auto& at = rows.partition();
   if (query.has_reservations_from())
     list_reservations(at, query.reservations_from(), reply);
+  else if (query.has_are_named())
+    confirm_names(at, query.are_named(), reply);
   else if (query.has_walk() && !rows.bucket_id().empty() && query.walk().key() == rows.key())
     list_holdings(at, rows.bucket_id(), query.walk(), reply);
   else if (const auto& pages = query.is_named(); is_here(at, pages))

@@ -34,6 +34,7 @@ struct paper_partitions {
   std::map<std::string, int> commands;   ///< how many of each, by field name
   std::uint64_t garbage_listed = 0;      ///< rows, of all answers
   std::uint64_t lists_of_parts = 0;      ///< answers
+  std::uint64_t queries = 0;             ///< of any kind
   std::optional<partition_id> poses_as;  ///< says so in its answers
 
   std::unique_ptr<partition_machine> made() {
@@ -69,6 +70,7 @@ struct paper_partitions {
   }
   /// Each partition has one replica. Its leader keeps the time of the log fresh.
   v1::QueryReply answer(const v1::RoutedQuery& wish) {
+    ++queries;
     auto& machine = at(wish.route());
     if (now_ms > machine.leader_time_ms() + clock_step_max_ms) {
       v1::CommandBatch batch;

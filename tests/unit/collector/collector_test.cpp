@@ -124,7 +124,7 @@ TEST_F(OrphanSweeper, ReadsTheListOfAnUploadsPartsOnceASweep) {
   }
   options.sweep_pages = 20;
   spawn(orphan_sweeper);
-  pass(300s);  // the second sweep begins later
+  pass(150s);  // the second sweep begins later
   EXPECT_EQ(partitions.lists_of_parts, 3u);
   nodes["n1"].write(layout(5000, 10), upload);
   pass(30min);
