@@ -4,6 +4,7 @@
 #include "runtime/observe/planted.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 namespace dunlin {
 
@@ -78,8 +79,18 @@ void compare_core::doubt(std::uint32_t replica_set, time now) {
 
 std::optional<compare_core::question> compare_core::next(time now) {
   if (asked_ != 0) return {};
-  const auto ready = std::find_if(rounds_.begin(), rounds_.end(),
-                                  [&](const round& one) { return one.not_before <= now; });
+  const auto place = [&](const question& one) {
+    return std::tuple{one.what != question::kind::sets, rank_of(ranks_, one.replica_set),
+                      one.replica_set};
+  };
+  auto ready = rounds_.end();
+  for (auto one = rounds_.begin(); one != rounds_.end(); ++one) {
+    if (one->not_before > now) continue;
+    const auto first = std::ranges::min_element(one->questions, {}, place);
+    std::rotate(one->questions.begin(), first, std::next(first));
+    if (ready == rounds_.end() || place(one->questions.front()) < place(ready->questions.front()))
+      ready = one;
+  }
   if (ready == rounds_.end()) return {};
   std::rotate(rounds_.begin(), ready, std::next(ready));
   asked_ = rounds_.front().number;

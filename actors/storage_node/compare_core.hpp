@@ -3,6 +3,7 @@
 /// ranges the pages; one question at a time, until all is answered. Knows no clock, no actor.
 #pragma once
 
+#include "actors/storage_node/repair_order.hpp"
 #include "messages/page_digest.hpp"
 #include "messages/vocabulary.hpp"
 
@@ -63,10 +64,13 @@ public:
   /// Something that is missing of the set could not be remembered.
   void doubt(std::uint32_t replica_set, time now);
 
-  /// At most one at a time.
+  void set_order(set_ranks ranks) { ranks_ = std::move(ranks); }
+
+  /// At most one at a time. All peers are asked about their sets first, because the answers decide
+  /// the order. Then one set after the other is compared with all its peers.
   std::optional<question> next(time now);
 
-  /// It is answered; what is to be asked `then` comes before all else, suspects after a while.
+  /// It is answered; what is to be asked `then` comes first for its set, suspects after a while.
   void on_answered(const question& what, std::vector<question> then, time now);
   void on_failed(const question& what, time now);
 
@@ -96,6 +100,7 @@ private:
   limits limits_;
   std::map<node_id, std::uint64_t> connected_;
   shared_sets shared_;
+  set_ranks ranks_;
   std::map<node_id, time> compared_at_;
   std::set<node_id> open_;
   std::deque<round> rounds_;  // the first is at work

@@ -87,6 +87,7 @@ struct repair_state {
   std::shared_ptr<std::atomic<std::uint64_t>> repaired;
   repair_core fetches;
   compare_core comparing;
+  repair_order order;
   std::map<std::uint32_t, std::vector<node_id>> sets;
   std::map<node_id, std::uint64_t> connected;  // at the last look
   std::chrono::nanoseconds next_tick{};        // of the earliest tick that is on its way; 0: none

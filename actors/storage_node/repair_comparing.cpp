@@ -51,6 +51,41 @@ range_digests here(const repair_state& state, std::uint32_t replica_set) {
   return store ? store->digests_of(replica_set) : range_digests();
 }
 
+// ---- in which order? ----
+
+/// Returns the nodes that have the pages of a set: for a column, those of all columns.
+std::vector<node_id> holders_of(const repair_state& state, const v1::ReplicaSetRecord& set) {
+  if (classes::is_coded(set.id())) return classes::nodes_of(*state.newest, set.id());
+  return {set.nodes().begin(), set.nodes().end()};
+}
+
+void reorder(repair_state& state) {
+  std::vector<repair_order::own_set> own;
+  for (const auto& set : state.newest->replica_sets()) {
+    const auto replaces = set.coming() == state.options.self && !is_spare(state, set.id());
+    if (!replaces && !maps::has(set.nodes(), state.options.self)) continue;
+    auto sources = holders_of(state, set);
+    std::erase_if(sources, [&](const node_id& node) { return !state.connected.contains(node); });
+    own.push_back(
+        {set.id(), std::move(sources), classes::shape_of(*state.newest, set.id()).needed});
+  }
+  const auto ranks = state.order.rank(own);
+  state.fetches.set_order(ranks);
+  state.comparing.set_order(ranks);
+}
+
+/// The peer names only the sets that it holds otherwise.
+void note_counts(repair_state& state, const question& of, const v1::ListPagesReply& reply) {
+  for (const auto id : of.sets) {
+    const auto there = std::ranges::find_if(reply.sets(), [&](const v1::SetDigest& set) {
+      return classes::first_column(set.replica_set()) == classes::first_column(id);
+    });
+    state.order.on_count(
+        id, of.peer, there == reply.sets().end() ? whole(here(state, id)).pages : there->pages());
+  }
+  reorder(state);
+}
+
 // ---- which sets? ----
 
 question about(const question& of, std::uint32_t replica_set, kind what) {
@@ -101,6 +136,7 @@ void ask_sets(self_pointer self, const question& what) {
     set.set_sum(mine.sum);
   }
   ask_peer(self, what, std::move(wish), [self, what](const v1::ListPagesReply& reply) {
+    if (reply.compared()) note_counts(self->state, what, reply);
     answered(self, what, after_sets(self->state, what, reply));
   });
 }
@@ -221,6 +257,7 @@ void look_for_peers(self_pointer self) {
         state.sets.clear();
         for (const auto& set : map->replica_sets())
           state.sets[set.id()] = {set.nodes().begin(), set.nodes().end()};
+        reorder(state);
         if (state.comparing.on_peers(state.connected, shared_sets(state), now(self)))
           state.fetches.hurry();
         work(self);

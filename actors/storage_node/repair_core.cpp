@@ -7,6 +7,12 @@
 
 namespace dunlin {
 
+/// A page that keeps failing must not take the window from those that can be had.
+std::uint32_t repair_core::rank(const range& what) const {
+  constexpr std::uint32_t urgent_retries = 3;
+  return what.attempt > urgent_retries ? last_rank : rank_of(ranks_, what.replica_set);
+}
+
 void repair_core::put(const std::string& first_page, range what) {
   if (what.pages == 0) return;
   if (const auto same = ranges_.find(first_page); same != ranges_.end()) {
@@ -15,7 +21,7 @@ void repair_core::put(const std::string& first_page, range what) {
   }
   pages_ += what.pages;
   if (what.attempt > 0) tried_ += what.pages;
-  due_.emplace(what.not_before, first_page);
+  due_[rank(what)].emplace(what.not_before, first_page);
   ranges_.emplace(first_page, std::move(what));
 }
 
@@ -23,7 +29,9 @@ repair_core::range repair_core::take(ranges::iterator at) {
   auto what = std::move(at->second);
   pages_ -= what.pages;
   if (what.attempt > 0) tried_ -= what.pages;
-  due_.erase({what.not_before, at->first});
+  const auto line = due_.find(rank(what));
+  line->second.erase({what.not_before, at->first});
+  if (line->second.empty()) due_.erase(line);
   ranges_.erase(at);
   return what;
 }
@@ -93,23 +101,31 @@ void repair_core::stop_waiting(const std::string& first_page, std::uint64_t page
   }
 }
 
-repair_core::time repair_core::cost_of(std::uint64_t bytes) const {
-  return time(static_cast<std::int64_t>(1e9 * static_cast<double>(bytes) /
-                                        static_cast<double>(limits_.bytes_per_second)));
+static repair_core::time cost_of(std::uint64_t bytes, std::uint64_t per_second) {
+  return repair_core::time(static_cast<std::int64_t>(1e9 * static_cast<double>(bytes) /
+                                                     static_cast<double>(per_second)));
 }
 
 /// A rebuild loads many nodes. It pays in advance, so that rebuilds start evenly and not in bursts.
 repair_core::time repair_core::prepay(std::uint32_t replica_set, time now) {
-  if (!classes::is_coded(replica_set)) return {};
-  free_at_ = std::max(free_at_, now - stripe_cost_ / 2) + stripe_cost_;
-  return stripe_cost_;
+  constexpr time timer_slack = std::chrono::milliseconds(4);
+  if (!classes::is_coded(replica_set) && !is_rebuilding_) return {};
+  free_at_ = std::max(free_at_, now - std::max(page_cost_ / 2, timer_slack)) + page_cost_;
+  return page_cost_;
+}
+
+std::optional<std::string> repair_core::first_due(time now) const {
+  for (const auto& [rank, line] : due_)
+    if (line.begin()->first <= now) return line.begin()->second;
+  return std::nullopt;
 }
 
 std::vector<repair_core::fetch> repair_core::next(time now) {
   std::vector<fetch> effects;
-  while (in_flight_.size() < window_ && free_at_ <= now && !due_.empty() &&
-         due_.begin()->first <= now) {
-    const auto page = due_.begin()->second;
+  while (in_flight_.size() < window_ && free_at_ <= now) {
+    const auto due = first_due(now);
+    if (!due) break;
+    const auto& page = *due;
     auto what = take(ranges_.find(page));
     if (in_flight_.insert(page).second)
       effects.push_back(
@@ -145,26 +161,35 @@ void repair_core::join_neighbours(std::string& first_page, range& what, time now
   what.pages += take(before).pages;
 }
 
-void repair_core::pace(const fetch& what, std::uint64_t bytes, time now, bool spare) {
+void repair_core::pace(const fetch& what, std::uint64_t bytes, time now, bool spare,
+                       std::uint32_t sources) {
   constexpr std::uint64_t windows_a_second = 64, pages_remembered = 64;
+  // At 256 MiB/s, so many fragments of 256 KiB cover the 47 ms that reading and syncing may take.
+  constexpr std::uint64_t rebuilds_max = 48, rebuild_bytes_max = 48U << 20U;
   constexpr int rest_to_work = 3;
   constexpr time rest_max = std::chrono::milliseconds(250);
   if (what.prepaid == time{}) free_at_ = std::max(free_at_, now);
-  free_at_ += cost_of(bytes);
-  if (classes::is_coded(what.replica_set)) stripe_cost_ = cost_of(bytes);
+  is_rebuilding_ = !spare && limits_.rebuilt_per_second > 0;
+  const auto cost = is_rebuilding_ ? cost_of(bytes / sources, limits_.rebuilt_per_second)
+                                   : cost_of(bytes, limits_.bytes_per_second);
+  free_at_ += cost;
+  if (classes::is_coded(what.replica_set) || is_rebuilding_) page_cost_ = cost;
   window_ = limits_.in_flight_max;
   // Sizes are known only afterwards: one small page among large ones must not open the window.
   large_page_ = std::max(bytes, large_page_ - (large_page_ / pages_remembered));
+  if (is_rebuilding_)
+    window_ =
+        std::max<std::size_t>(window_, std::min(rebuild_bytes_max / large_page_, rebuilds_max));
   if (!spare) return;
   window_ = std::clamp<std::size_t>(limits_.bytes_per_second / windows_a_second / large_page_, 1,
                                     window_);
   free_at_ = std::max(free_at_, now + std::min(rest_to_work * (now - what.began), rest_max));
 }
 
-bool repair_core::on_done(const fetch& what, outcome how, std::uint64_t bytes, time now,
-                          bool spare) {
+bool repair_core::on_done(const fetch& what, outcome how, std::uint64_t bytes, time now, bool spare,
+                          std::uint32_t sources) {
   free_at_ -= what.prepaid;
-  if (bytes > 0) pace(what, bytes, now, spare);
+  if (bytes > 0) pace(what, bytes, now, spare, sources);
   if (in_flight_.erase(what.page) == 0 || how != outcome::failed) return true;
   auto page = what.page;
   range again{what.replica_set, 1, what.source, what.attempt + 1, now + back_off(what.attempt)};
@@ -174,17 +199,30 @@ bool repair_core::on_done(const fetch& what, outcome how, std::uint64_t bytes, t
   return true;
 }
 
-void repair_core::hurry() {
+void repair_core::schedule_all() {
   due_.clear();
-  for (auto& [page, what] : ranges_) {
+  for (const auto& [page, what] : ranges_)
+    due_[rank(what)].emplace(what.not_before, page);
+}
+
+void repair_core::set_order(set_ranks ranks) {
+  if (ranks == ranks_) return;
+  ranks_ = std::move(ranks);
+  schedule_all();
+}
+
+void repair_core::hurry() {
+  for (auto& [page, what] : ranges_)
     what.not_before = {};
-    due_.emplace(what.not_before, page);
-  }
+  schedule_all();
 }
 
 std::optional<repair_core::time> repair_core::wake_at() const {
   if (in_flight_.size() >= window_ || due_.empty()) return {};
-  return std::max(due_.begin()->first, free_at_);
+  auto first = time::max();
+  for (const auto& [rank, line] : due_)
+    first = std::min(first, line.begin()->first);
+  return std::max(first, free_at_);
 }
 
 }  // namespace dunlin

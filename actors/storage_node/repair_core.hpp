@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/storage_node/freed_pages.hpp"
+#include "actors/storage_node/repair_order.hpp"
 #include "messages/vocabulary.hpp"
 
 #include <chrono>
@@ -25,7 +26,10 @@ public:
     std::size_t ranges_max = 4096;
     time back_off_first = std::chrono::seconds(1);
     time back_off_max = std::chrono::seconds(60);
-    std::uint64_t bytes_per_second = 64u << 20;
+    std::uint64_t bytes_per_second = 64u << 20;  ///< that are fetched
+    /// The bytes of missing pages that are stored, however many are fetched for them. With zero,
+    /// they count against `bytes_per_second`, and have the smaller window.
+    std::uint64_t rebuilt_per_second = 0;
   };
 
   /// Effect: verify the page here, else fetch it from whoever has it, `source` first.
@@ -66,6 +70,9 @@ public:
   /// These pages are freed: no comparison may bring them back.
   void forget(const std::string& first_page, std::uint64_t pages);
 
+  /// Pages that wait are begun in this order from now on.
+  void set_order(set_ranks ranks);
+
   /// What to begin now.
   std::vector<fetch> next(time now);
 
@@ -75,8 +82,10 @@ public:
   bool is_known(const std::string& first_page, std::uint64_t pages) const;
   /// What has become of a page that was begun, and how many bytes came for it. False: as add().
   /// `spare`: no copy is missing, it is only moving. Such pages come few at a time, with pauses
-  /// that grow as the disks get slower, since clients wait behind them.
-  bool on_done(const fetch& what, outcome how, std::uint64_t bytes, time now, bool spare = false);
+  /// that grow as the disks get slower, since clients wait behind them. `sources`: the page was
+  /// computed from so many of its own size.
+  bool on_done(const fetch& what, outcome how, std::uint64_t bytes, time now, bool spare = false,
+               std::uint32_t sources = 1);
 
   /// A peer has come: who waited for it need not wait any longer.
   void hurry();
@@ -103,19 +112,23 @@ private:
   };
   using ranges = std::map<std::string, range>;  // by first page
   void put(const std::string& first_page, range what);
+  std::uint32_t rank(const range& what) const;
+  void schedule_all();
+  std::optional<std::string> first_due(time now) const;
   range take(ranges::iterator at);
   void stop_waiting(const std::string& first_page, std::uint64_t pages);
   void join_neighbours(std::string& first_page, range& what, time now);
-  void pace(const fetch& what, std::uint64_t bytes, time now, bool spare);
-  time cost_of(std::uint64_t bytes) const;
+  void pace(const fetch& what, std::uint64_t bytes, time now, bool spare, std::uint32_t sources);
   time prepay(std::uint32_t replica_set, time now);
   time back_off(std::uint32_t attempt) const;
 
   limits limits_;
   ranges ranges_;
-  std::set<std::pair<time, std::string>> due_;  // every range
+  set_ranks ranks_;
+  std::map<std::uint32_t, std::set<std::pair<time, std::string>>> due_;  // every range, by rank
   std::set<std::string> in_flight_;
-  time stripe_cost_{};  // of the last rebuild
+  time page_cost_{};            // of the last page of a kind that pays in advance
+  bool is_rebuilding_ = false;  // the last page counted against `rebuilt_per_second`
   freed_pages freed_;
   std::uint64_t pages_ = 0;  // of all ranges
   std::uint64_t tried_ = 0;  // of those that have failed before

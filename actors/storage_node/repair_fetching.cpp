@@ -28,14 +28,6 @@ using search_ptr = std::shared_ptr<search>;
 
 void ask_next(self_pointer self, const search_ptr& of);
 
-/// This node is not one of its set yet, and all who are can be reached.
-bool is_spare(const repair_state& state, const repair_core::fetch& what) {
-  const auto set = state.sets.find(what.replica_set);
-  return set != state.sets.end() && std::ranges::all_of(set->second, [&](const node_id& node) {
-           return node != state.options.self && state.connected.contains(node);
-         });
-}
-
 void no_more_sources(self_pointer self, const search& of) {
   if (classes::is_coded(of.what.replica_set)) return rebuild(self, of.what);
   if (!of.held && !of.unsure) {
@@ -66,7 +58,7 @@ void write(self_pointer self, const search_ptr& of, const page_answer& answer) {
   // The other fragments of a stripe have the same id.
   if (classes::is_coded(of->what.replica_set) && answer.head.replica_set() != of->what.replica_set)
     return ask_next(self, of);
-  store(self, of->what, answer, answer.body ? answer.body->size() : 0);
+  store(self, of->what, answer, 1);
 }
 
 void exchange(self_pointer self, const search_ptr& of, const v1::Ticket& ticket) {
@@ -121,11 +113,32 @@ search_ptr begin(const repair_state& state, const repair_core::fetch& what) {
   return of;
 }
 
+/// What is held and whole needs no network: reports may be late or wrong.
+void verify(self_pointer self, const repair_core::fetch& what) {
+  ask(
+      self, self->state.reader, self->state.options.page_timeout, read_page{what.page, 0, 0},
+      [self, what](const extents::page_range&) { end(self, what, outcome::here); },
+      [self, what](const caf::error& error) {
+        const auto of = begin(self->state, what);
+        of->held = code_of(error) != ec::not_found;
+        ask_next(self, of);
+      });
+}
+
 }  // namespace
 
-void end(self_pointer self, const repair_core::fetch& what, outcome how, std::uint64_t bytes) {
+bool is_spare(const repair_state& state, std::uint32_t replica_set) {
+  const auto set = state.sets.find(replica_set);
+  return set != state.sets.end() && std::ranges::all_of(set->second, [&](const node_id& node) {
+           return node != state.options.self && state.connected.contains(node);
+         });
+}
+
+void end(self_pointer self, const repair_core::fetch& what, outcome how, std::uint64_t bytes,
+         std::uint32_t sources) {
   auto& state = self->state;
-  if (!state.fetches.on_done(what, how, bytes, now(self), is_spare(state, what)))
+  if (!state.fetches.on_done(what, how, bytes, now(self), is_spare(state, what.replica_set),
+                             sources))
     state.comparing.doubt(what.replica_set, now(self));
   work(self);
 }
@@ -139,19 +152,20 @@ void note_unrepairable(self_pointer self, const std::string& page, bool is_damag
 }
 
 void store(self_pointer self, const repair_core::fetch& what, const page_answer& answer,
-           std::uint64_t cost) {
+           std::uint32_t sources) {
   if (!self->state.fetches.wants(what.page)) return end(self, what, outcome::gone);
   const auto& head = answer.head;
   extents::new_page page{what.page, head.replica_set(), {}, answer.body};
   page.item = {head.item().bucket_id(), head.item().key(), head.item().upload_id()};
   if (!page.bytes) page.bytes = std::make_shared<const std::string>();
+  const auto fetched = page.bytes->size() * sources;
   ask(
       self, self->state.writer, self->state.options.page_timeout, store_page{std::move(page)},
-      [self, what, cost](accepted) {
+      [self, what, fetched, sources](accepted) {
         DUNLIN_REACHED("storage.page_repaired");
         ++*self->state.repaired;
         log::debug("storage_node.page_repaired", {{"page", page_text(what.page)}});
-        end(self, what, outcome::here, cost);
+        end(self, what, outcome::here, fetched, sources);
       },
       [self, what](const caf::error& error) {
         log::debug("storage_node.repair_delayed",
@@ -160,16 +174,15 @@ void store(self_pointer self, const repair_core::fetch& what, const page_answer&
       });
 }
 
-/// What is held and whole needs no network: reports may be late or wrong.
+/// Reads wait for their turn behind other background work, so the index is asked first.
 void mend(self_pointer self, const repair_core::fetch& what) {
   ask(
-      self, self->state.reader, self->state.options.page_timeout, read_page{what.page, 0, 0},
-      [self, what](const extents::page_range&) { end(self, what, outcome::here); },
-      [self, what](const caf::error& error) {
-        const auto of = begin(self->state, what);
-        of->held = code_of(error) != ec::not_found;
-        ask_next(self, of);
-      });
+      self, self->state.reader, self->state.options.page_timeout, find_missing{{what.page}},
+      [self, what](const missing_pages& missing) {
+        if (missing.pages.empty()) return verify(self, what);
+        ask_next(self, begin(self->state, what));
+      },
+      [self, what](const caf::error&) { verify(self, what); });
 }
 
 }  // namespace dunlin::repairing

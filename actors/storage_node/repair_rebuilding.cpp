@@ -38,7 +38,7 @@ void take_rebuilt(self_pointer self, const repair_core::fetch& what,
   page_answer made{{}, *bytes};
   made.head.set_replica_set(what.replica_set);
   *made.head.mutable_item() = *job.item;
-  store(self, what, made, made.body->size() * coding::code_of_set(*job.map, what.replica_set).data);
+  store(self, what, made, coding::code_of_set(*job.map, what.replica_set).data);
 }
 
 }  // namespace

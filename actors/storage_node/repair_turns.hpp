@@ -18,10 +18,12 @@ void work(self_pointer self);
 /// One page: whole here, else from whoever has it. repair_fetching.cpp
 void mend(self_pointer self, const repair_core::fetch& what);
 void end(self_pointer self, const repair_core::fetch& what, repair_core::outcome how,
-         std::uint64_t bytes = 0);
-/// Stores the page and ends its repair. `cost` is what was fetched for it.
+         std::uint64_t bytes = 0, std::uint32_t sources = 1);
+/// Stores the page and ends its repair. For it, `sources` pages of its size were fetched.
 void store(self_pointer self, const repair_core::fetch& what, const page_answer& answer,
-           std::uint64_t cost);
+           std::uint32_t sources);
+/// Returns whether this node is not one of the set yet, and all that are can be reached.
+bool is_spare(const repair_state& state, std::uint32_t replica_set);
 /// All nodes have answered, and they cannot give the page. Repair keeps trying.
 void note_unrepairable(self_pointer self, const std::string& page, bool is_damaged);
 

@@ -7,6 +7,7 @@
 #include "runtime/observe/log.hpp"
 #include "runtime/scheduling/long_turn.hpp"
 #include "runtime/topology/congestion_keys.hpp"
+#include "runtime/topology/storage_keys.hpp"
 
 namespace dunlin::assembly {
 
@@ -78,6 +79,8 @@ storage_service_options options_of(const node_context& of) {
   options.repair.storage_at = of.storage_at();
   options.repair.peers = of.connected_peers();
   options.repair.fetches.bytes_per_second = objects.repair_per_second;
+  options.repair.fetches.rebuilt_per_second =
+      objects.sections.get<topology::rebuild_settings>().budget();
   options.scrubbing.interval = objects.scrub_interval;
   for (const auto& node : of.cluster.nodes)
     if (node.roles.contains(topology::role::storage) && node.name != of.self.name)

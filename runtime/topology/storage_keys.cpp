@@ -45,7 +45,11 @@ void read_objects_section(file_reader& file) {
   if (from.size("page_bytes", page, 64u << 10, 4u << 20))
     to.page_bytes = static_cast<std::uint32_t>(page);
   from.size("small_bytes", to.small_bytes, 0, 128u << 10);
-  from.size("repair_per_second", to.repair_per_second, 1u << 20, std::uint64_t(1) << 40);
+  if (from.size("repair_per_second", to.repair_per_second, 1u << 20, std::uint64_t(1) << 40))
+    to.sections.edit<rebuild_settings>().is_repair_limited = true;
+  if (auto rate = rebuild_settings::usual;
+      from.size("rebuild_per_second", rate, 1U << 20U, std::uint64_t(1) << 40U))
+    to.sections.edit<rebuild_settings>().per_second = rate;
   if (auto share = recommended_healing.free_min; from.real("free_min", share, 0, 0.4))
     to.sections.edit<healing_keys>().free_min = share;
   from.size("recode_per_second", to.recode_per_second, 1U << 20U, std::uint64_t(1) << 40U);
@@ -54,6 +58,11 @@ void read_objects_section(file_reader& file) {
   from.duration("scrub_interval", to.scrub_interval, std::chrono::milliseconds{0},
                 std::chrono::hours(24 * 365));
   from.finish();
+}
+
+void describe_rebuilding(const settings& what, std::map<std::string, std::string>& into) {
+  if (const auto rate = what.sections.get<rebuild_settings>().per_second)
+    into["objects.rebuild_per_second"] = show_size(*rate);
 }
 
 }  // namespace dunlin::topology

@@ -5,8 +5,21 @@
 
 namespace dunlin::topology {
 
+/// How fast a node restores missing copies and fragments.
+struct rebuild_settings {
+  static constexpr std::uint64_t usual = 256U << 20U;
+
+  std::optional<std::uint64_t> per_second;
+  bool is_repair_limited = false;  ///< the file has `objects.repair_per_second`
+
+  /// Zero means that `objects.repair_per_second` applies. A limit that a file had before
+  /// `objects.rebuild_per_second` existed thus keeps its meaning.
+  std::uint64_t budget() const { return per_second.value_or(is_repair_limited ? 0 : usual); }
+};
+
 void read_metadata_section(file_reader& file);
 void read_wal_section(file_reader& file);
 void read_objects_section(file_reader& file);
+void describe_rebuilding(const settings& what, std::map<std::string, std::string>& into);
 
 }  // namespace dunlin::topology

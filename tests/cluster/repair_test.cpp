@@ -121,6 +121,22 @@ TEST(Repair, ANodeThatWasAwaySaysWhatItLacksUntilItIsBack) {
   }
 }
 
+TEST(Repair, TheRebuildBudgetAppliesUnlessTheFileLimitsOnlyRepair) {
+  const auto seconds_for_twelve_mebibytes = [](const std::string& keys) {
+    virtual_cluster cluster{1, three_nodes + "\n[objects]\npage_bytes = '64KiB'\n" + keys};
+    found(cluster);
+    cluster.crash("n3");
+    for (int i = 0; i < 12; ++i)
+      cluster.call("n1", "PUT", "/work/" + std::to_string(i), "", std::string(1U << 20U, 'x'));
+    EXPECT_TRUE(cluster.start("n3"));
+    return until_whole(cluster, 60s);
+  };
+  EXPECT_GE(seconds_for_twelve_mebibytes("repair_per_second = '1MiB'"), 11s);
+  EXPECT_GE(seconds_for_twelve_mebibytes("rebuild_per_second = '1MiB'"), 11s);
+  EXPECT_LE(seconds_for_twelve_mebibytes("repair_per_second = '1MiB'\nrebuild_per_second = '1GiB'"),
+            6s);
+}
+
 TEST(Repair, ANodeThatStallsGetsItsCopiesAfterTheRequestHasEnded) {
   virtual_cluster cluster{5, three_nodes};
   found(cluster);

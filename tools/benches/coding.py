@@ -25,8 +25,8 @@ def order(cluster: Cluster, command: str, *words: str, **variables: str) -> None
 
 
 @contextlib.contextmanager
-def coded(nodes: int = 6, plain: bool = False) -> Iterator[Cluster]:
-    with Cluster(21800, nodes=nodes, plain=plain) as cluster:
+def coded(nodes: int = 6, plain: bool = False, extra: str = "") -> Iterator[Cluster]:
+    with Cluster(21800, nodes=nodes, plain=plain, extra=extra) as cluster:
         order(cluster, "class add", "coded", "--code", "4+2")
         order(cluster, "bucket create", "coded", "--class", "coded")
         yield cluster
@@ -83,7 +83,7 @@ def in_namespace(seconds: int) -> list[dict]:
 def rebuild(seconds: int) -> list[dict]:
     """The budget counts what a node fetches. For one column that is as much as the data."""
     count = 6 * seconds * BUDGET // SIZE
-    with coded(nodes=7) as cluster, ThreadPoolExecutor() as beside:
+    with coded(nodes=7, extra=f"[objects]\nrepair_per_second = {BUDGET}") as cluster, ThreadPoolExecutor() as beside:
         order(cluster, "node drain", "n7", "--watch")
         put_each(cluster.endpoint, cluster.env, paths("coded", count), SIZE)
         read = partial(drive, cluster.endpoint, cluster.env, [("GET", one) for one in paths("coded")], 0, 1)

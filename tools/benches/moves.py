@@ -63,7 +63,7 @@ def requests(seconds, quick):
 def repair(_seconds, quick):
     """The fourth node is drained first, so that it alone takes what the third had."""
     mebibytes = 2048 if quick else 10_240
-    with Cluster(21500, nodes=4) as cluster:
+    with Cluster(21500, nodes=4, extra=f"[objects]\nrepair_per_second = {BUDGET}") as cluster:
         order(cluster, "node drain", "n4", "--watch")
         store(cluster, mebibytes)
         order(cluster, "node stop", "n3")
