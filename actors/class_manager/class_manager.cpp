@@ -22,6 +22,7 @@ public:
     if (runs_jobs()) add_jobs();
     return {
         [this](const ClassOrder& order) { return at_->work.respond(answer(order)); },
+        [this](const RecodeRange& range) { return at_->work.respond(recoder_.help(range)); },
         [this](caf::update_atom) {
           if (runs_jobs() && recoder_.has_new_orders()) at_->work.wake("recode");
           // The reclaimer probes the stores, so the status follows a new URL at once.
@@ -80,8 +81,9 @@ private:
 
 }  // namespace
 
-manager_actor spawn_manager(caf::actor_system& system, manager_options options) {
-  return system.spawn<class_manager>(std::move(options));
+manager_handles spawn_manager(caf::actor_system& system, manager_options options) {
+  const auto made = system.spawn<class_manager>(std::move(options));
+  return {made, made};
 }
 
 }  // namespace dunlin::classes

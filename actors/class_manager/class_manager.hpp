@@ -2,6 +2,7 @@
 /// data between classes, and frees pages in external stores (docs/decisions/0048).
 #pragma once
 
+#include "messages/classes/helper.hpp"
 #include "messages/classes/manager.hpp"
 #include "messages/classes/store_link.hpp"
 #include "runtime/client/actor_client.hpp"
@@ -17,6 +18,7 @@ struct manager_options {
   store_link_actor stores;
   /// Returns the access nodes that are connected, including this one. They share the work.
   std::function<std::vector<node_id>()> workers;
+  std::function<helper_actor(const node_id&)> helper_at;  ///< may return null
   std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<metrics> counts;
   std::shared_ptr<notices> board;
@@ -31,6 +33,12 @@ struct manager_options {
   std::chrono::milliseconds orphan_age = std::chrono::days(1);
 };
 
-manager_actor spawn_manager(caf::actor_system& system, manager_options options);
+/// Both belong to one actor.
+struct manager_handles {
+  manager_actor orders;
+  helper_actor helper;
+};
+
+manager_handles spawn_manager(caf::actor_system& system, manager_options options);
 
 }  // namespace dunlin::classes

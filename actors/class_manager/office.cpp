@@ -1,6 +1,7 @@
 #include "actors/class_manager/office.hpp"
 
 #include "messages/clock_jump.hpp"
+#include "messages/sizes/protocol.hpp"
 #include "runtime/jobs/ownership.hpp"
 #include "runtime/jobs/stored_buckets.hpp"
 
@@ -72,6 +73,22 @@ task<v1::Layout> office::runs_of_uploads(const std::string& bucket_id) {
     more = reply.truncated();
   }
   co_return all;
+}
+
+task<bool> office::is_wholly_in(const std::string& bucket_id, std::uint32_t class_id) {
+  const auto is_other = [&](const sizes::ClassSums& one) { return one.class_id() != class_id; };
+  for (std::string key;;) {
+    auto asking =
+        work.ask(cluster_io::to_bucket(bucket_id), sizes::protocol.query(bucket_id, key, {}));
+    const auto reply = co_await asking;
+    sizes::SumsReply piece;
+    // A partition that has not agreed to release 20 refuses the query.
+    if (reply.status() != v1::CommandReply::OK || !piece.ParseFromString(reply.payload()) ||
+        piece.counting() || piece.moving() || std::ranges::any_of(piece.sums().classes(), is_other))
+      co_return false;
+    key = piece.next_key();
+    if (key.empty()) co_return true;
+  }
 }
 
 task<v1::LayoutReport> office::tell_steward(const v1::LayoutOrder& order) {

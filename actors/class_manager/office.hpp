@@ -12,7 +12,7 @@ namespace dunlin::classes {
 
 using coro::task;
 using jobs::to_partition;
-using manager_shell = manager_actor::extend<caf::reacts_to<errand_turn>>;
+using manager_shell = manager_actor::extend_with<helper_actor>::extend<caf::reacts_to<errand_turn>>;
 
 class office {
 public:
@@ -27,6 +27,9 @@ public:
   task<std::vector<v1::BucketRecord>> list_buckets();
   /// Returns the external pages of the open uploads, which a walk passes over.
   task<v1::Layout> runs_of_uploads(const std::string& bucket_id);
+  /// Returns whether the sums of its partitions prove that the bucket has no pages in other
+  /// classes.
+  task<bool> is_wholly_in(const std::string& bucket_id, std::uint32_t class_id);
   task<v1::LayoutReport> tell_steward(const v1::LayoutOrder& order);
   task<buffer> call_store(const store_call& call);
 

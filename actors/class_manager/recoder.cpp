@@ -3,14 +3,14 @@
 #include "actors/class_manager/orders.hpp"
 #include "messages/bucket_settings.hpp"
 #include "runtime/files/calls.hpp"
+#include "runtime/observe/reached.hpp"
 #include "runtime/rpc/xdr.hpp"
 #include "runtime/side_by_side.hpp"
 
 namespace dunlin::classes {
 namespace {
 
-constexpr std::chrono::milliseconds turn_length{10'000}, page_pause{10};
-constexpr std::size_t copies_at_once = 4;
+constexpr std::chrono::milliseconds page_pause{10};
 
 std::string wish_of(const v1::ClusterMap& map, const v1::ProtectionPolicy& policy,
                     std::uint64_t tick) {
@@ -22,6 +22,22 @@ std::string wish_of(const v1::ClusterMap& map, const v1::ProtectionPolicy& polic
     text += fmt::format(" {}{}", id.value_or(UINT32_MAX), of ? of->store().url() : "");
   }
   return text;
+}
+
+/// Returns a class whose pages all meet the policy, and which is the only one that does. The sums
+/// of a bucket do not tell its tiers, its kinds of disk, or the copies of a coded class.
+std::optional<std::uint32_t> only_class(const v1::ClusterMap& map,
+                                        const v1::ProtectionPolicy& policy,
+                                        std::uint32_t page_bytes) {
+  std::optional<std::uint32_t> only;
+  for (const auto tier : tier_names) {
+    const auto plan = plan_of(map, placement_in(policy, tier), page_bytes);
+    if (plan.kind == set_kind::coded || !plan.device_mark.empty() ||
+        only.value_or(plan.class_id) != plan.class_id)
+      return std::nullopt;
+    only = plan.class_id;
+  }
+  return only;
 }
 
 task<bool> commit_segment(office& at, const Holding& from, const v1::Layout& to) {
@@ -42,9 +58,13 @@ task<bool> commit_segment(office& at, const Holding& from, const v1::Layout& to)
 // The burst makes up for the time that commits take.
 recoder::recoder(office& at) : at_(at), budget_(at.options.bytes_per_second, page_pause) {}
 
-bool recoder::has_new_orders() const {
+std::uint64_t recoder::newest_revision() const {
   const auto newest = at_.options.cluster->map->get();
-  return newest && newest->classes().revision() > (map_ ? map_->classes().revision() : 0);
+  return newest ? newest->classes().revision() : 0;
+}
+
+bool recoder::has_new_orders() const {
+  return newest_revision() > (map_ ? map_->classes().revision() : 0);
 }
 
 void recoder::follow(const std::vector<v1::BucketRecord>& buckets) {
@@ -117,16 +137,18 @@ task<void> recoder::take_turn(const v1::BucketRecord& bucket, bucket_walk& walk,
     if (!active_id(*map_, tier.class_name()))
       throw jobs::refusal(fmt::format("the cluster has no class {}, so the default class stands in",
                                       tier.class_name()));
-  if (!walk.cursor) walk.cursor.emplace();
+  if (!walk.cursor) {
+    const auto is_in_order = co_await is_proven_in_order(bucket.id(), walk.policy);
+    if (!is_in_order) walk.cursor.emplace();
+  }
   for (const auto end = at_.work.now() + turn_length; walk.cursor;) {
     if (at_.work.now() >= end || has_new_orders()) co_return;
     auto next = walk.cursor;
     const auto page = co_await at_.walk(bucket.id(), next);
-    std::deque<Holding> todo(page.holdings().begin(), page.holdings().end());
-    auto rewriting = coro::side_by_side(copies_at_once,
-                                        [&](std::size_t) { return rewrite_some(walk, todo, run); });
-    co_await rewriting;
-    if (todo.empty()) {
+    DUNLIN_REACHED("classes.page_walked");
+    auto rewriting = rewrite_page(bucket.id(), page, {walk, run});
+    const auto is_done = co_await rewriting;
+    if (is_done) {
       walk.cursor = next;
       walk.failed.clear();
     }
@@ -145,17 +167,55 @@ task<void> recoder::take_turn(const v1::BucketRecord& bucket, bucket_walk& walk,
   walk.is_marked = true;
 }
 
-task<void> recoder::rewrite_some(bucket_walk& walk, std::deque<Holding>& todo,
-                                 const jobs::progress& run) {
-  for (const auto end = at_.work.now() + turn_length; !todo.empty() && !has_new_orders();) {
-    const auto one = std::move(todo.front());
-    todo.pop_front();
-    const auto placement = placement_in(walk.policy, one.storage_class());
+task<bool> recoder::is_proven_in_order(const std::string& bucket_id,
+                                       const v1::ProtectionPolicy& policy) {
+  const auto only = only_class(*map_, policy, at_.options.page_bytes);
+  if (!only) co_return false;
+  co_return co_await at_.is_wholly_in(bucket_id, *only);
+}
+
+/// Returns false if the turn has ended first.
+task<bool> recoder::rewrite_page(const std::string& bucket_id, const PageReply& listed,
+                                 page_work page) {
+  for (const auto& one : listed.holdings()) {
+    const auto placement = placement_in(page.walk.policy, one.storage_class());
     if (plan_of(*map_, placement, at_.options.page_bytes).is_met_by(one.layout())) continue;
-    if (walk.failed.contains(one.layout().SerializeAsString())) continue;
+    if (page.walk.failed.contains(one.layout().SerializeAsString())) continue;
+    auto& step = page.todo.emplace_back();
+    *step.mutable_from() = one;
+    *step.mutable_to() = placement;
+  }
+  if (page.todo.empty()) co_return true;
+  const auto helpers = helpers_for(bucket_id);
+  page.lanes = copies_at_once * (helpers.size() + 1);
+  const auto lane_of = [&](std::size_t node) {
+    return node == 0 ? rewrite_some(page.todo, page) : hand_out(helpers[node - 1], page);
+  };
+  // Each node gets its first object before any gets a second.
+  auto sharing = coro::side_by_side(
+      copies_at_once, [&](std::size_t) { return coro::side_by_side(helpers.size() + 1, lane_of); });
+  co_await sharing;
+  auto finishing = coro::side_by_side(
+      copies_at_once, [&](std::size_t) { return rewrite_some(page.returned, page); });
+  co_await finishing;
+  co_return page.todo.empty() && page.returned.empty();
+}
+
+void recoder::count_rewritten(page_work& page, std::uint64_t items, std::uint64_t bytes) const {
+  if (items == 0) return;
+  if (std::exchange(page.walk.rewritten, page.walk.rewritten + bytes) == 0) show_moving();
+  page.run.add(items, bytes);
+}
+
+task<void> recoder::rewrite_some(std::deque<RecodeStep>& todo, page_work& page) {
+  auto& walk = page.walk;
+  for (const auto end = at_.work.now() + turn_length; !todo.empty() && !has_new_orders();) {
+    const auto step = std::move(todo.front());
+    todo.pop_front();
+    const auto& one = step.from();
     v1::Layout made;
     try {
-      made = co_await copy(one, placement);
+      made = co_await copy(one, step.to());
     } catch (const jobs::failure& no) {
       // One bad object must not hold up the others, but neither may an outage hold up other
       // buckets.
@@ -167,12 +227,7 @@ task<void> recoder::rewrite_some(bucket_walk& walk, std::deque<Holding>& todo,
     }
     const auto is_taken = co_await commit(one, made);
     if (!is_taken) continue;
-    if (std::exchange(walk.rewritten, walk.rewritten + bytes_in(made)) == 0) show_moving();
-    run.add(1, bytes_in(made));
-    at_.options.counts
-        ->counter("dunlin_class_recoded_bytes_total",
-                  "Bytes that were moved to another storage class.")
-        .add(static_cast<double>(bytes_in(made)));
+    count_rewritten(page, 1, bytes_in(made));
     if (at_.work.now() >= end) break;
   }
 }
@@ -215,7 +270,13 @@ task<bool> recoder::commit(const Holding& from, const v1::Layout& to) {
     const auto reply = co_await send();
     is_taken = reply.status() == v1::CommandReply::OK;
   }
-  if (is_taken) co_return true;
+  if (is_taken) {
+    at_.options.counts
+        ->counter("dunlin_class_recoded_bytes_total",
+                  "Bytes that were moved to another storage class.")
+        .add(static_cast<double>(bytes_in(to)));
+    co_return true;
+  }
   // A client was quicker. The partition checks again that nothing names the new pages.
   command.Clear();
   *command.add_settle()->mutable_item() = item;

@@ -65,6 +65,10 @@ result<void> keep_class_manager(node_state& node) {
       .steward = node.steward,
       .stores = node.offered.find<classes::store_link_actor>("store link"),
       .workers = connected_access_nodes(of),
+      .helper_at =
+          [links = of.links](const node_id& name) {
+            return links->at<classes::helper_actor>(name, "recoder");
+          },
       .clock = of.ports.clock,
       .counts = of.ports.counts,
       .board = of.board,
@@ -79,7 +83,8 @@ result<void> keep_class_manager(node_state& node) {
   if (tuning.orphan_age.count() > 0) options.orphan_age = tuning.orphan_age;
   options.interval = std::min(options.interval, file.lifecycle_day / 4);
   options.walk_interval = std::min(options.walk_interval, file.lifecycle_day / 4);
-  const auto manager = classes::spawn_manager(of.system, std::move(options));
+  const auto [manager, helper] = classes::spawn_manager(of.system, std::move(options));
+  if (cluster->coordinator && !of.plays_earlier_release()) of.links->serve("recoder", 0, helper);
   node.keep_and_offer("class manager", manager);
   caf::anon_send(node.offered.find<files::manager_actor>("file manager"), manager);
   return {};

@@ -1,0 +1,126 @@
+// The access nodes share the recoding of a bucket, and leave alone one whose sums show no work.
+#include "runtime/observe/reached.hpp"
+#include "tests/classes/fixture.hpp"
+
+namespace dunlin::testkit {
+namespace {
+
+class_layout with_access_nodes(int count) {
+  class_layout layout{.racks = "123", .object_keys = "recode_per_second = '1MiB'"};
+  for (int number = 2; number <= count; ++number)
+    layout.more += class_world::node_table(fmt::format("a{}", number), "'access'", 20 + number) +
+                   fmt::format("s3 = '127.0.0.1:7{}0'\n", 20 + number);
+  return layout;
+}
+
+double recoded_by(test_world& world, const node_id& node) {
+  return world.cluster.counted(node, "dunlin_class_recoded_bytes_total");
+}
+
+/// Returns the virtual seconds that recoding has taken.
+double recode_objects(
+    test_world& world, int objects, std::size_t size,
+    const std::function<void()>& meanwhile = [] {}) {
+  for (int i = 0; i < objects; ++i)
+    world.put(std::to_string(i), size);
+  world.order(adding_class("twice", "copies: 2"));
+  const auto began = world.cluster.time().now();
+  world.order(moving_to("data", "twice"));
+  meanwhile();
+  world.await_recoded();
+  const std::chrono::duration<double> took = world.cluster.time().now() - began;
+  EXPECT_THAT(world.unreadable(), IsEmpty());
+  return took.count();
+}
+
+TEST(SharedRecoding, ThreeNodesAreAtLeast2Point4TimesAsFastAsOne) {
+  constexpr int objects = 600;
+  constexpr std::size_t size = 64U << 10U;
+  test_world one(with_access_nodes(1));
+  const auto alone = recode_objects(one, objects, size);
+  test_world three(with_access_nodes(3));
+  const auto shared = recode_objects(three, objects, size);
+  std::cout << "one node: " << alone << " s, three nodes: " << shared << " s\n";
+  EXPECT_GE(alone / shared, 2.4);
+  double sum = 0;
+  for (const auto* node : {"a1", "a2", "a3"}) {
+    EXPECT_LE(recoded_by(three, node), shared * (1U << 20U)) << node << " exceeds its budget";
+    sum += recoded_by(three, node);
+  }
+  EXPECT_EQ(sum, objects * size);
+}
+
+TEST(SharedRecoding, AnObjectThatOutlastsACallIsCopiedOnce) {
+  test_world world(with_access_nodes(2));
+  // A second copy would take as long again.
+  EXPECT_LT(recode_objects(world, 2, 12U << 20U), 15);
+  EXPECT_EQ(recoded_by(world, "a1"), 12U << 20U);
+  EXPECT_EQ(recoded_by(world, "a2"), 12U << 20U);
+}
+
+// One of the two may be the node that walks the bucket.
+TEST(SharedRecoding, NodesThatDieLeaveNoWorkAndNoPagesBehind) {
+  test_world world(with_access_nodes(3));
+  recode_objects(world, 150, 64U << 10U, [&] {
+    for (const auto* node : {"a2", "a3"}) {
+      world.cluster.time().run_for(1s);
+      EXPECT_GT(recoded_by(world, node), 0);
+      world.cluster.crash(node);
+    }
+  });
+  world.cluster.start_all();
+  ASSERT_TRUE(world.cluster.wait_until_ready(30s));
+  EXPECT_THAT(check_collected(world.cluster, 90s), IsEmpty());
+}
+
+TEST(SharedRecoding, NodesOfAnEarlierReleaseTakeNoRanges) {
+  test_world world(with_access_nodes(3));
+  for (const auto* node : {"a2", "a3"}) {
+    world.cluster.set_release(node, 19);
+    world.cluster.crash(node);
+    ASSERT_TRUE(world.cluster.start(node));
+  }
+  ASSERT_TRUE(world.cluster.wait_until_ready(30s));
+  recode_objects(world, 50, 64U << 10U);
+  EXPECT_TRUE(recoded_by(world, "a2") == 0 || recoded_by(world, "a3") == 0);
+}
+
+/// Returns the pages of rows that recoders read in five intervals between walks.
+std::uint64_t pages_walked(test_world& world) {
+  world.cluster.time().run_for(5s);
+  const auto before = reached_places().at("classes.page_walked");
+  world.cluster.time().run_for(20s);
+  return reached_places().at("classes.page_walked") - before;
+}
+
+TEST(RecodingWalk, StartsOnlyIfTheSumsCannotShowThatAllIsInOrder) {
+  test_world world;
+  world.put("key", 90'000);
+  world.use(adding_class("twice", "copies: 2"));
+  EXPECT_EQ(pages_walked(world), 0U);
+  // The sums do not tell a coded class's fragments from its copies.
+  world.use(four_and_two());
+  EXPECT_GT(pages_walked(world), 0U);
+  // Nor do they say which tier an object belongs to.
+  world.order(moving_to("data", "twice", "tiers {storage_class: 'GLACIER' class_name: 'base'}"));
+  world.await_recoded();
+  EXPECT_GT(pages_walked(world), 0U);
+}
+
+TEST(RecodingWalk, FindsWorkThatOnlyTheLastPartitionOfABucketHas) {
+  test_world world;
+  world.put("z", 90'000);
+  v1::LayoutOrder split;
+  split.set_action(v1::LayoutOrder::SPLIT);
+  split.set_bucket("data");
+  split.set_key("m");
+  ASSERT_EQ(world.cluster.order("a1", split).refusal(), "");
+  world.cluster.time().run_for(10s);
+  ASSERT_EQ(world.cluster.layout().partitions_size(), 2);
+  world.use(adding_class("twice", "copies: 2"));
+  EXPECT_EQ(world.stored(), (shares{{"2 copies", 90'000}}));
+  EXPECT_EQ(pages_walked(world), 0U);
+}
+
+}  // namespace
+}  // namespace dunlin::testkit
