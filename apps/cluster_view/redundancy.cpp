@@ -1,5 +1,7 @@
 #include "apps/cluster_view/redundancy.hpp"
 
+#include "runtime/topology/machine.hpp"
+
 #include <fmt/format.h>
 #include <boost/json.hpp>
 
@@ -115,6 +117,15 @@ std::vector<std::string> general_obstacles(const cluster_view& view) {
   return all;
 }
 
+std::set<node_id> stopping_with(const cluster_view& view, const node_id& name) {
+  std::set<node_id> all{name};
+  const auto own = std::ranges::find(view.nodes, name, &node_view::name);
+  if (own == view.nodes.end() || own->has_role("storage")) return all;
+  for (const auto& one : view.nodes)
+    if (topology::machine_in_name(one.name) == name) all.insert(one.name);
+  return all;
+}
+
 }  // namespace
 
 std::vector<node_group> groups_of(const topology::cluster& of, const cluster_view& view) {
@@ -163,14 +174,22 @@ std::string why_incomplete(const node_view& node) {
 stop_answer can_stop(const cluster_view& view, const std::vector<node_group>& groups,
                      const node_id& name) {
   stop_answer answer{general_obstacles(view), {}};
-  std::set<node_id> named{name};
+  const auto stopping = stopping_with(view, name);
+  const auto machine_outage =
+      fmt::format("the cluster needs the machine {}: requests fail while it is stopped", name);
+  auto named = stopping;
   for (const auto& one : groups) {
-    if (std::ranges::count(one.nodes, name) == 0) continue;
-    const auto others = one.nodes.size() - 1;
-    if (others < one.needed && std::ranges::count(answer.outages, one.outage) == 0)
-      answer.outages.push_back(one.outage);
+    std::size_t others = 0, remaining = 0;
+    for (const auto& node : one.nodes) {
+      if (stopping.contains(node)) continue;
+      ++others;
+      remaining += one.missing.contains(node) ? 0 : 1;
+    }
+    if (others == one.nodes.size()) continue;
+    const auto& outage = stopping.size() > 1 ? machine_outage : one.outage;
+    if (others < one.needed && std::ranges::count(answer.outages, outage) == 0)
+      answer.outages.push_back(outage);
     // A group that can never do without a node must at least have all the others.
-    const auto remaining = others - (one.missing.size() - one.missing.count(name));
     if (remaining >= std::min(one.wanted, others)) continue;
     for (const auto& [other, why] : one.missing)
       if (named.insert(other).second)

@@ -33,6 +33,7 @@ struct stop_answer {
   std::vector<std::string> outages;
 };
 
+/// The access node of a machine stops together with the nodes of its disks.
 stop_answer can_stop(const cluster_view& view, const std::vector<node_group>& groups,
                      const node_id& name);
 

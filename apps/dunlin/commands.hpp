@@ -91,6 +91,7 @@ void add_what_if(CLI::App& balance, action& chosen);
 void add_quota(CLI::App& admin, action& chosen);
 void add_reading_token(CLI::App& admin, action& chosen);
 void add_node_orders(CLI::App& node, action& chosen);
+void add_disk_orders(CLI::App& disks, action& chosen);
 void add_foreground_run(CLI::App& node, action& chosen, node_runner run);
 void add_renew_keys(CLI::App& renew, action& chosen);
 

@@ -2,6 +2,7 @@
 #include "apps/cluster_view/room_view.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/served_disks.hpp"
 #include "runtime/disk/disk_timings.hpp"
 
 #include <fmt/format.h>
@@ -59,6 +60,14 @@ void add_disks_of(const topology::node& node, const assembly::node_status& said,
   }
 }
 
+/// Names the disk of a node of `dunlin serve --disks`, if it is on this machine.
+std::string place_of(const topology::cluster& of, const topology::node& node) {
+  if (const auto as = read_membership(of.options.folder); as && !as->machine.empty())
+    for (const auto& disk : served_disks_of(of, *as))
+      if (disk.node == node.name) return "; its disk is " + disk.path;
+  return {};
+}
+
 disk_survey survey_disks(const topology::cluster& of, const std::string& token) {
   disk_survey made;
   made.table = fmt::format(disk_line, "node", "class", "state", "pages", "holds", "room", "folder");
@@ -69,7 +78,7 @@ disk_survey survey_disks(const topology::cluster& of, const std::string& token) 
     if (said.status)
       add_disks_of(node, *said.status, made);
     else
-      made.troubles.push_back(node.name + " does not answer: " + said.error);
+      made.troubles.push_back(node.name + " does not answer: " + said.error + place_of(of, node));
   }
   return made;
 }
@@ -103,8 +112,11 @@ void add_disks(CLI::App& app, action& chosen) {
   auto file = file_argument(*command);
   auto* watch = command->add_flag("--watch")->description(
       "wait until no disk is draining and no copy is missing");
-  command->callback(
-      [=, &chosen] { chosen = [=] { return show_disks(*file, watch->count() > 0); }; });
+  add_disk_orders(*command, chosen);
+  command->callback([=, &chosen] {
+    if (!command->get_subcommands().empty()) return;
+    chosen = [=] { return show_disks(*file, watch->count() > 0); };
+  });
 }
 
 }  // namespace dunlin::commands

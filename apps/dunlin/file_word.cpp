@@ -125,7 +125,7 @@ bool is_file_word(const CLI::App& command, const std::string& first, std::size_t
   if (first.find('/') == first.npos)
     return std::filesystem::is_regular_file(path, error) && is_topology(path);
   const auto next = positionals_of(command)[1]->get_name(true);
-  return is_topology(path) || (next != "ARCHIVE" && next != "SCENARIO" &&
+  return is_topology(path) || (next != "ARCHIVE" && next != "SCENARIO" && next != "DISK" &&
                                std::string_view("/.~").find(first.front()) != first.npos);
 }
 

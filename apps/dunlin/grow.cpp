@@ -1,10 +1,12 @@
 // dunlin grow: takes in new nodes, and raises the number of copies (docs/growing.md).
 #include "apps/cluster_view/redundancy.hpp"
+#include "apps/dunlin/disk_protection.hpp"
 #include "apps/dunlin/invitation.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/moves_view.hpp"
 #include "apps/dunlin/steward_line.hpp"
 #include "messages/classes/classes.hpp"
+#include "runtime/topology/machine.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
@@ -112,7 +114,19 @@ private:
     return found == report_.members().end() ? nullptr : &*found;
   }
 
+  bool has_machines() const { return is_served_ && topology::consists_of_machines(line_.of); }
+
+  /// A machine counts when its disks have joined too.
+  std::uint32_t machines_lacking(const std::function<bool(const node_id&)>& counts) const {
+    std::uint32_t present = 0;
+    for (const auto& one : line_.of.nodes)
+      if (counts(one.name) && topology::nodes_of_machine(line_.of, one.name).size() > 1) ++present;
+    const auto wanted = said_.nodes > 0 ? said_.nodes : said_.copies;
+    return wanted - std::min(wanted, present);
+  }
+
   std::uint32_t nodes_lacking(const std::function<bool(const node_id&)>& counts) const {
+    if (has_machines()) return machines_lacking(counts);
     std::uint32_t lacking = 0;
     const auto want = [&](std::uint32_t wanted, const std::vector<node_id>& names) {
       const auto present = static_cast<std::uint32_t>(std::ranges::count_if(names, counts));
@@ -143,15 +157,16 @@ private:
     const auto path = said_.invitation.empty() ? own_invitation() : said_.invitation;
     write_invitation(path);
     if (!std::exchange(has_invited_, true)) explain_invitation(path);
-    return grow_wait{
-        fmt::format("waiting for {} more {}", lacking, lacking == 1 ? "node" : "nodes")};
+    return grow_wait{fmt::format("waiting for {} more {}{}", lacking,
+                                 has_machines() ? "machine" : "node", lacking == 1 ? "" : "s")};
   }
 
   void explain_invitation(const std::string& path) const {
     std::cout << fmt::format(
         "{} holds all secrets of the cluster. Copy it safely to each new machine, and run there:\n"
-        "  dunlin serve FOLDER --listen 0.0.0.0 --join {}\n",
-        path, std::filesystem::path(path).filename().string());
+        "  dunlin serve FOLDER --listen 0.0.0.0{} --join {}\n",
+        path, has_machines() ? " --disks DISK…" : "",
+        std::filesystem::path(path).filename().string());
     if (line_.of.nodes.front().control.loopback())
       std::cout
           << "warning: this node listens only on loopback. For other machines, restart it with "
@@ -197,6 +212,12 @@ private:
     v1::LayoutOrder order;
     order.set_action(v1::LayoutOrder::GROW);
     order.set_copies(said_.copies);
+    if (!has_machines()) return ask(order);
+    if (const auto code = order_for_code(line_.of, report_))
+      if (auto refused = ask(*code)) return refused;
+    if (const auto voters = voters_for_disks(line_.of.nodes_with(topology::role::database).size());
+        report_.fewest_voters() < voters)
+      order.set_copies(std::max(voters, said_.copies));
     return ask(order);
   }
 
@@ -214,12 +235,22 @@ private:
     for (const auto& node : view.nodes)
       if (auto why = why_incomplete(node); node.is_member() && !why.empty())
         return grow_wait{std::move(why), true};
+    if (!has_machines() || !can_spare_a_machine(line_.of)) return {};
+    const auto groups = groups_of(line_.of, view);
+    for (const auto& node : view.nodes)
+      if (const auto outages = can_stop(view, groups, node.name).outages; !outages.empty())
+        return grow_wait{outages.front(), true};
     return {};
   }
 
   int sum_up() const {
     std::cout << fmt::format("the metadata have {} copies, and the data of class {} have {}\n",
                              report_.fewest_voters(), classes::base_name, report_.fewest_copies());
+    if (has_machines())
+      std::cout << (can_spare_a_machine(line_.of)
+                        ? "the cluster survives the loss of any one machine\n"
+                        : "the cluster needs three machines, each in its own rack, to survive the "
+                          "loss of one\n");
     auto outcome = done;
     for (const auto& one : report_.classes())
       if (said_.copies > 1 && !one.external() && one.tolerates() == 0 &&
@@ -251,7 +282,9 @@ void add_grow(CLI::App& app, action& chosen) {
       ->add_option("--copies", said->copies, "of the metadata and of class base; never lowers them")
       ->check(CLI::Range(1, 9))
       ->capture_default_str();
-  command->add_option("--nodes", said->nodes, "wait until this many nodes run (default: --copies)");
+  command->add_option(
+      "--nodes", said->nodes,
+      "wait until this many nodes, or machines with disks, run (default: --copies)");
   command->add_option("--invitation", said->invitation,
                       "write the invitation for `dunlin serve --join` to this file, and keep it");
   command->add_option_function<std::string>(

@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -101,6 +102,7 @@ std::optional<process_record> spawn(const spawn_options& options) {
   for (const auto& word : options.command)
     arguments.push_back(const_cast<char*>(word.c_str()));
   arguments.push_back(nullptr);
+  const auto caller = ::getpid();
   const auto pid = ::fork();
   if (pid < 0) return {};
   if (pid == 0) {
@@ -108,7 +110,11 @@ std::optional<process_record> spawn(const spawn_options& options) {
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, nullptr);
-    if (redirect_output(options.log)) ::execv(arguments[0], arguments.data());
+    if (options.ends_with_caller &&
+        (::prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || ::getppid() != caller))
+      ::_exit(127);
+    if (options.log.empty() || redirect_output(options.log))
+      ::execv(arguments[0], arguments.data());
     ::_exit(127);
   }
   return identify(pid).value_or(process_record{pid, 0});

@@ -36,7 +36,8 @@ bool signal_process(const process_record& record, const std::vector<std::string>
 
 struct spawn_options {
   std::vector<std::string> command;  ///< absolute path and arguments
-  std::string log;                   ///< stdout and stderr are appended here
+  std::string log;                   ///< stdout and stderr are appended here; empty: the caller's
+  bool ends_with_caller = false;     ///< it is killed when the caller ends
 };
 
 /// Starts a process in a session of its own, with no signal blocked and nothing on stdin. The

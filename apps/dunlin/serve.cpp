@@ -1,18 +1,23 @@
-// dunlin serve: one node in the foreground, without a topology file (docs/serve.md).
+// dunlin serve: one node or machine in the foreground, without a topology file (docs/serve.md).
 #include "apps/dunlin/card.hpp"
+#include "apps/dunlin/disk_protection.hpp"
+#include "apps/dunlin/disk_watch.hpp"
 #include "apps/dunlin/invitation.hpp"
+#include "apps/dunlin/kept_layout.hpp"
 #include "apps/dunlin/launch.hpp"
 #include "apps/dunlin/load.hpp"
+#include "apps/dunlin/member_watch.hpp"
 #include "apps/dunlin/own_cluster.hpp"
 #include "apps/dunlin/process.hpp"
 #include "apps/dunlin/serve_settings.hpp"
-#include "apps/dunlin/steward_line.hpp"
 #include "apps/process/run_node.hpp"
+#include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
+#include <unistd.h>
 #include <CLI/CLI.hpp>
 
 #include <csignal>
@@ -42,10 +47,18 @@ bool are_same_keys(const assembly::credentials& given, const result<assembly::cr
   return kept && assembly::render(*kept) == assembly::render(given);
 }
 
-void expect_free_ports(const topology::node& self) {
-  for (const auto& one : address_troubles(self, true))
-    if (one.may_pass)
-      throw std::runtime_error(one.sentence + "; choose other ports with --address");
+/// The own node comes first in the topology, and those of its disks follow.
+void expect_free_ports(const topology::cluster& of, const serve_words& said) {
+  for (std::size_t place = 0; place <= said.disks.size(); ++place)
+    for (const auto& one : address_troubles(of.nodes[place], true))
+      if (one.may_pass)
+        throw std::runtime_error(one.sentence + "; choose other ports with --address");
+}
+
+void write_first_membership(const serve_words& said, membership& as) {
+  as.awaits_labels = !said.disks.empty();
+  if (as.awaits_labels) as.machine = crypto::hex(crypto::system_random().bytes(16));
+  write_membership(said.folder, as);
 }
 
 invitation await_invitation(const std::string& path) {
@@ -65,25 +78,33 @@ membership join_cluster(const serve_words& said, const serve_settings& settings)
         "same keys, or none to a node that joins");
   auto unnamed = given.cluster;
   unnamed.name = "unnamed";
-  auto self = settings.topology_of(unnamed).read->nodes.front();
-  expect_free_ports(self);
+  const auto draft = settings.topology_of(unnamed);
+  expect_free_ports(*draft.read, said);
+  auto self = draft.read->nodes.front();
+  // The rack of a machine is its name, which is announced when the node has one.
+  if (!said.disks.empty() && self.rack == unnamed.name) self.rack = topology::node().rack;
   if (self.name == unnamed.name) self.name.clear();
   auto joined = ask_to_join(given, std::move(self));
-  write_membership(said.folder, joined);
+  write_first_membership(said, joined);
   log::info("serve.joined", {{"name", joined.name}});
   keep_secrets(given, said.folder, joined.name);
   return joined;
 }
 
 membership begin_membership(const serve_words& said, const serve_settings& settings) {
-  expect_unused(said.folder);
+  for (const auto& disk : said.disks)
+    expect_new_disk(disk, said.disks, said.folder, said.may_share_disks);
   if (!said.invitation.empty() && (!said.may_found || read_invitation(said.invitation)))
     return join_cluster(said, settings);
-  const auto self = settings.topology_of({"n1"}).read->nodes.front();
-  expect_free_ports(self);
+  const auto draft = settings.topology_of({"n1"});
+  expect_free_ports(*draft.read, said);
   // Clusters that an earlier release has founded keep accepting plain HTTP at the admin port.
-  membership founder{self.name, {{"admin.insecure", "false"}}};
-  write_membership(said.folder, founder);
+  membership founder{draft.read->nodes.front().name, {{"admin.insecure", "false"}}};
+  if (const auto disks = said.disks.size(); disks > 0) {
+    founder.settings["metadata.replicas"] = std::to_string(voters_for_disks(disks));
+    founder.settings["objects.replicas"] = std::to_string(copies_for_disks(disks));
+  }
+  write_first_membership(said, founder);
   return founder;
 }
 
@@ -97,8 +118,15 @@ void complete_secrets(const serve_words& said, const membership& as) {
 }
 
 membership find_membership(const serve_words& said, const serve_settings& settings) {
-  const auto known = read_membership(said.folder);
+  auto known = read_membership(said.folder);
+  if (!known) expect_unused(said.folder);
+  if (!known && restore_folder(said.folder, said.disks)) known = read_membership(said.folder);
   if (!known) return begin_membership(said, settings);
+  if (known->machine.empty() != said.disks.empty())
+    throw wrong_setting(said.folder + (said.disks.empty()
+                                           ? " keeps its data on disks: name them with --disks"
+                                           : " holds the data of a node that was started without "
+                                             "--disks: leave that out, or serve an empty folder"));
   if (known->peers.empty() && !said.invitation.empty() && !said.may_found)
     throw wrong_setting(said.folder +
                         " has founded a cluster of its own, so it cannot join another: serve an "
@@ -108,117 +136,140 @@ membership find_membership(const serve_words& said, const serve_settings& settin
 }
 
 /// The cluster map knows the peers better than the membership does, as soon as there is one.
-topology::composition newest_topology(const serve_settings& settings, membership as) {
+topology::composition newest_topology(const serve_settings& settings, membership as,
+                                      const node_id& running) {
   auto made = settings.topology_of(as);
   if (const auto& name = made.read->nodes.front().name; name != as.name)
     throw wrong_setting(
         fmt::format("node.name is {}, but the folder belongs to node {}", name, as.name));
-  as.peers = stored_members(made.read->nodes.front());
+  const auto &first = made.read->nodes.front(), &own = *made.read->find(running);
+  const auto epoch_of = [](const topology::node& one) {
+    return kept_layout(one).value_or(assembly::layout()).epoch();
+  };
+  as.peers = stored_members(epoch_of(own) > epoch_of(first) ? own : first);
   return as.peers.empty() ? made : settings.topology_of(as);
 }
 
-/// Returns the root keys that the cluster must still be given.
-std::optional<assembly::credentials> make_secrets(
-    topology::cluster of, const std::optional<assembly::credentials>& keys) {
-  of.nodes.resize(1);  // the other nodes have their certificates on their own machines
+/// A cluster that is still to be founded begins with the given root keys.
+void make_secrets(topology::cluster of, const serve_words& said,
+                  const std::optional<assembly::credentials>& keys) {
+  // The other nodes have their certificates on their own machines.
+  of.nodes.resize(1 + said.disks.size());
   const auto is_new = !std::filesystem::exists(of.nodes.front().folder);
   crypto::system_random random;
   if (const auto outcome = assembly::init_cluster(of, random); !outcome.error.empty())
     throw std::runtime_error(outcome.error);
-  if (!keys || are_same_keys(*keys, assembly::read_credentials(of))) return {};
-  if (!is_new || !std::filesystem::exists(assembly::founding_mark(of, of.nodes.front().name)))
-    return keys;
-  keep_file(assembly::credentials_file(of), assembly::render(*keys));
-  return {};
+  if (keys && is_new && std::filesystem::exists(assembly::founding_mark(of, of.nodes.back().name)))
+    keep_file(assembly::credentials_file(of), assembly::render(*keys));
 }
 
-/// Keeps the topology file and the cluster map in step with each other while the node runs.
-class member_watch {
-public:
-  member_watch(serve_settings settings, membership as, topology::cluster of)
-      : settings_(std::move(settings)), as_(std::move(as)), of_(std::move(of)) {}
-
-  [[noreturn]] void run() {
-    const auto path = of_.nodes.front().folder + "/" + assembly::layout_file();
-    std::optional<std::filesystem::file_time_type> seen;
-    // A node that has joined gets no map unless the cluster knows its present addresses.
-    auto must_announce = !as_.peers.empty();
-    for (std::string shown;; std::this_thread::sleep_for(serve_look_interval))
-      try {
-        std::error_code missing;
-        const auto written = std::filesystem::last_write_time(path, missing);
-        if (missing && must_announce) announce(of_.nodes.front());
-        must_announce = false;
-        if (missing || written == seen) continue;
-        follow();
-        // Two writes within one tick of the clock have the same time.
-        if (std::filesystem::file_time_type::clock::now() - written > serve_look_interval)
-          seen = written;
-      } catch (const std::exception& error) {
-        if (std::exchange(shown, error.what()) != error.what())
-          log::warn("serve.members_not_followed", {{"reason", shown}});
-      }
-  }
-
-private:
-  void follow() {
-    const auto self = of_.nodes.front();
-    as_.peers = stored_members(self);
-    if (as_.peers.empty()) return;
-    auto made = settings_.topology_of(as_);
-    keep_file(of_.file, made.text);
-    of_ = std::move(*made.read);
-    const auto stored = std::ranges::find(as_.peers, self.name, &topology::node::name);
-    if (stored != as_.peers.end() && assembly::to_json(*stored) != assembly::to_json(self))
-      announce(self);
-  }
-
-  /// The others cannot reach a node whose address has changed, so they are asked first.
-  void announce(const topology::node& self) const {
-    const auto token = assembly::read_token(of_);
-    steward_line line{{of_, token ? *token : ""}};
-    std::rotate(line.of.nodes.begin(), std::next(line.of.nodes.begin()), line.of.nodes.end());
-    v1::LayoutOrder order;
-    order.set_action(v1::LayoutOrder::ADMIT);
-    order.set_force(true);
-    *order.add_members() = assembly::to_member(self);
-    if (const auto report = line.ask(order); !report.refusal().empty())
-      throw std::runtime_error("the cluster has not taken this node's new addresses: " +
-                               report.refusal());
-  }
-
-  serve_settings settings_;
-  membership as_;
-  topology::cluster of_;
-};
-
 /// The node takes its signals with sigwait, so no other thread may accept them.
-void start_without_signals(member_watch watch) {
+template <class Watch>
+void start_without_signals(Watch watch) {
   sigset_t all{}, before{};
   sigfillset(&all);
   pthread_sigmask(SIG_BLOCK, &all, &before);
-  std::thread(&member_watch::run, std::move(watch)).detach();
+  std::thread(&Watch::run, std::move(watch)).detach();
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
+}
+
+/// Checks the topology against what the named node has stored, and reads no other node's disk.
+bool fits_own_data(topology::cluster of, const node_id& name) {
+  for (auto& one : of.nodes)
+    if (one.name != name) one.folder = of.options.folder + "/" + one.name;
+  return fits_data(of, name);
+}
+
+int run_served_node(const serve_settings& settings, const membership& as,
+                    const topology::cluster& cluster) {
+  assembly::preparation steps{{}, settings.buckets, [&] {
+                                if (!as.machine.empty() && as.peers.empty())
+                                  protect_first_machine(cluster);
+                                std::cout << serve_card(cluster) << std::flush;
+                              }};
+  if (settings.root_keys &&
+      !are_same_keys(*settings.root_keys, assembly::read_credentials(cluster)))
+    steps.root_keys = settings.root_keys;
+  start_without_signals(member_watch{settings, as, cluster});
+  return assembly::run_prepared_node(cluster, as.name, std::move(steps));
+}
+
+int run_child_node(const serve_words& said, const serve_settings& settings) {
+  log::set_node(said.only);
+  const auto as = read_membership(said.folder);
+  if (!as) throw std::runtime_error(said.folder + " is lost: restart `dunlin serve` to restore it");
+  if (said.only == as->name)
+    return run_served_node(settings, *as, *newest_topology(settings, *as, as->name).read);
+  const auto disks = served_disks_of(*settings.topology_of(*as).read, *as);
+  const auto own = std::ranges::find(disks, said.only, &served_disk::node);
+  if (own == disks.end()) throw wrong_setting(said.only + " is not a node of this machine");
+  disk_watch watch(said.folder, *own);
+  const auto made = newest_topology(settings, *as, said.only);
+  if (!fits_own_data(*made.read, said.only)) return called_wrongly;
+  start_without_signals(std::move(watch));
+  return assembly::run_node(*made.read, said.only);
+}
+
+/// No node runs before this is done, so a disk without a label cannot have held data.
+void label_first_disks(const serve_words& said, const topology::cluster& cluster, membership as) {
+  for (const auto& disk : served_disks_of(cluster, as)) {
+    if (read_label(disk)) continue;
+    expect_new_disk(disk.path, said.disks, said.folder, said.may_share_disks);
+    write_label(disk);
+  }
+  as.awaits_labels = false;
+  write_membership(said.folder, as);
+}
+
+/// Each child gets this process's own words, and the name of its node.
+int supervise_machine(const serve_words& said, const topology::cluster& cluster,
+                      const membership& as) {
+  if (as.awaits_labels) label_first_disks(said, cluster, as);
+  gather_keys(said.folder, cluster.nodes.front());
+  std::vector<node_id> names{as.name};
+  for (const auto& disk : served_disks_of(cluster, as))
+    names.push_back(disk.node);
+  auto options = supervision_of_machine(names, [](const node_id& name) {
+    auto words = command_line(::getpid());
+    words.front() = own_binary();
+    words.insert(std::ranges::find(words, "--"), "--only=" + name);
+    return words;
+  });
+  options.log_interval = std::chrono::seconds(1);
+  options.tend = [&, shown = std::string()]() mutable {
+    try {
+      gather_keys(said.folder, cluster.nodes.front());
+      shown.clear();
+    } catch (const std::exception& error) {
+      if (std::exchange(shown, error.what()) != error.what())
+        log::error("serve.keys_not_copied", {{"reason", shown}});
+    }
+  };
+  return supervise(options);
 }
 
 int serve_folder(serve_words said) try {
   end_at_once_on_signal();
-  said.folder = topology::absolute_path(std::filesystem::current_path().string(), said.folder);
+  const auto here = std::filesystem::current_path().string();
+  said.folder = topology::absolute_path(here, said.folder);
+  for (auto& disk : said.disks)
+    disk = topology::absolute_path(here, disk);
   const serve_settings settings(said);
+  if (!said.only.empty()) return run_child_node(said, settings);
   take_folder(said.folder);
   const auto as = find_membership(said, settings);
-  const auto made = newest_topology(settings, as);
+  const auto made = newest_topology(settings, as, as.name);
   const auto& cluster = *made.read;
-  if (!fits_data(cluster, as.name)) return called_wrongly;
-  expect_free_ports(cluster.nodes.front());
-  assembly::preparation steps{make_secrets(cluster, settings.root_keys), settings.buckets,
-                              [&cluster] { std::cout << serve_card(cluster) << std::flush; }};
+  if (!(as.machine.empty() ? fits_data(cluster, as.name) : fits_own_data(cluster, as.name)))
+    return called_wrongly;
+  expect_free_ports(cluster, said);
+  make_secrets(cluster, said, settings.root_keys);
   keep_file(cluster.file, made.text);
   announce_served(cluster.file);
   raise_open_files();
   log::set_node(as.name);
-  start_without_signals({settings, as, cluster});
-  return assembly::run_prepared_node(cluster, as.name, std::move(steps));
+  return as.machine.empty() ? run_served_node(settings, as, cluster)
+                            : supervise_machine(said, cluster, as);
 } catch (const wrong_setting& error) {
   complain(error.what());
   return called_wrongly;
@@ -229,8 +280,9 @@ int serve_folder(serve_words said) try {
 void add_serve(CLI::App& app, action& chosen) {
   auto* command = app.add_subcommand(
       "serve",
-      "Run one node in the foreground, without a topology file. The environment gives root keys, "
-      "first buckets and any other setting (docs/serve.md).");
+      "Run one node, or one machine with several disks, in the foreground and without a topology "
+      "file. The environment gives root keys, first buckets and any other setting "
+      "(docs/serve.md).");
   const auto said = std::make_shared<serve_words>();
   command
       ->add_option("FOLDER", said->folder, "holds the data and the keys; created if it is missing")
@@ -265,10 +317,24 @@ void add_serve(CLI::App& app, action& chosen) {
       ->add_flag("--or-found", said->may_found,
                  "found a new cluster if the invitation does not exist")
       ->needs(join);
+  auto* disks =
+      command
+          ->add_option(
+              "--disks", said->disks,
+              "mounted disks that hold the data, protected against the loss of some of them")
+          ->envname("DUNLIN_DISKS")
+          ->delimiter(',');
+  command
+      ->add_flag("--shared-disks", said->may_share_disks,
+                 "accept new folders that are not disks of their own, for a trial")
+      ->envname("DUNLIN_SHARED_DISKS");
+  command->add_option("--only", said->only, "run only this node; the command itself uses this")
+      ->needs(disks);
   command->add_option("--roles", said->roles, "roles of a node that joins, separated by commas")
       ->envname("DUNLIN_ROLES")
       ->delimiter(',')
       ->allow_extra_args(false)
+      ->excludes(disks)
       ->check(CLI::IsMember({"database", "storage", "access", "queue"}));
   command->callback([&chosen, said] { chosen = [said] { return serve_folder(*said); }; });
 }

@@ -1,7 +1,9 @@
 #include "apps/dunlin/serve_settings.hpp"
 
 #include "actors/s3_gateway/target.hpp"
+#include "apps/dunlin/served_disks.hpp"
 #include "runtime/text.hpp"
+#include "runtime/topology/machine.hpp"
 #include "runtime/topology/values.hpp"
 
 #include <arpa/inet.h>
@@ -130,6 +132,8 @@ void add_addresses(const serve_words& said, topology::layers& to) {
                                        : address_given("--address", said.address);
   if (s3.port > UINT16_MAX - admin_offset)
     throw wrong_setting("--address: choose a lower port, because the node needs the next four too");
+  if (s3.port + admin_offset + (3 * said.disks.size()) > UINT16_MAX)
+    throw wrong_setting("--address: choose a lower port, because each disk needs three more");
   const auto after_s3 = [&](const std::string& host, port_offset offset) {
     return topology::endpoint{host, static_cast<std::uint16_t>(s3.port + offset)}.text();
   };
@@ -144,6 +148,18 @@ void add_addresses(const serve_words& said, topology::layers& to) {
   if (const auto* flag = "--console-address"; !said.console_address.empty())
     to.overrides.push_back(
         {"node.console", address_given(flag, said.console_address).text(), flag});
+}
+
+void add_disk_nodes(const serve_words& said, topology::layers& to) {
+  if (said.disks.empty()) return;
+  if (said.disks.size() < 2 || said.disks.size() > topology::machine_disks_max)
+    throw wrong_setting(fmt::format("--disks: name 2 to {} disks", topology::machine_disks_max));
+  for (const auto& disk : said.disks) {
+    if (disk == said.folder || std::ranges::count(said.disks, disk) > 1)
+      throw wrong_setting(fmt::format("--disks: {} is named twice", disk));
+    to.disk_folders.push_back(data_folder_on(disk));
+  }
+  to.defaults.push_back({"node.roles", R"(["access", "queue"])"});
 }
 
 std::vector<topology::assignment> keys_of_environment() {
@@ -179,6 +195,7 @@ serve_settings::serve_settings(const serve_words& said)
     layers_.settings = text_of_file(said.settings_file, "--settings");
   layers_.overrides = keys_of_environment();
   add_addresses(said, layers_);
+  add_disk_nodes(said, layers_);
 }
 
 topology::composition serve_settings::topology_of(const membership& as) const {

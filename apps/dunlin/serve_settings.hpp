@@ -19,13 +19,15 @@ struct serve_words {
   std::string listen = "127.0.0.1", advertise, address, console_address;
   std::string settings_file, invitation;
   std::vector<std::string> roles{"database", "storage", "access", "queue"};
-  bool may_found = false;
+  std::vector<std::string> disks;
+  node_id only;  ///< the node that this child of `dunlin serve --disks` runs
+  bool may_found = false, may_share_disks = false;
 };
 
 /// Reads the flags, the settings file and the environment once. It throws wrong_setting.
 class serve_settings {
 public:
-  /// The folder in `said` must be absolute.
+  /// The folder and the disks in `said` must be absolute.
   explicit serve_settings(const serve_words& said);
 
   /// Returns a valid topology whose first node is this one. A setting may override the name.

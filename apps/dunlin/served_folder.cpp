@@ -19,7 +19,7 @@ namespace dunlin::commands {
 
 static std::string membership_file(const std::string& folder) { return folder + "/membership"; }
 
-static std::optional<std::string> all_bytes_of(const std::string& path) {
+std::optional<std::string> all_bytes_of(const std::string& path) {
   std::ifstream in(path, std::ios::binary);
   std::ostringstream bytes;
   return in && bytes << in.rdbuf() ? std::optional(bytes.str()) : std::nullopt;
@@ -29,7 +29,11 @@ boost::json::object to_object(const membership& of) {
   boost::json::array peers;
   for (const auto& one : of.peers)
     peers.push_back(boost::json::parse(assembly::to_json(one)));
-  return {{"name", of.name}, {"settings", boost::json::value_from(of.settings)}, {"peers", peers}};
+  boost::json::object made{
+      {"name", of.name}, {"settings", boost::json::value_from(of.settings)}, {"peers", peers}};
+  if (!of.machine.empty()) made["machine"] = of.machine;
+  if (of.awaits_labels) made["awaits_labels"] = true;
+  return made;
 }
 
 std::optional<membership> membership_in(const boost::json::value& from) try {
@@ -41,6 +45,9 @@ std::optional<membership> membership_in(const boost::json::value& from) try {
     if (!peer) return {};
     made.peers.push_back(std::move(*peer));
   }
+  if (const auto* machine = from.as_object().if_contains("machine"))
+    made.machine = boost::json::value_to<std::string>(*machine);
+  made.awaits_labels = from.as_object().contains("awaits_labels");
   return made;
 } catch (const std::exception&) {
   return {};

@@ -15,6 +15,8 @@ struct membership {
   node_id name;
   assembly::described_keys settings{};  ///< those in which all nodes must agree
   std::vector<topology::node> peers{};  ///< when it joined; none: it has founded the cluster
+  std::string machine{};                ///< a random id if it serves with --disks, and else empty
+  bool awaits_labels = false;           ///< its first start has not labelled all disks yet
 };
 
 boost::json::object to_object(const membership& of);
@@ -32,6 +34,9 @@ void take_folder(const std::string& folder);
 
 /// Refuses a folder without a membership that holds somebody else's data.
 void expect_unused(const std::string& folder);
+
+/// Returns nothing if the file is empty or cannot be read.
+std::optional<std::string> all_bytes_of(const std::string& path);
 
 /// Writes a file that only its owner can read, unless it has these bytes already.
 void keep_file(const std::string& path, const std::string& bytes);

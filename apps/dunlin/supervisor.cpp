@@ -28,6 +28,7 @@ struct child {
   std::optional<milliseconds> due;  ///< of the next start
   restart_policy policy;
   std::optional<milliseconds> held_until{};
+  bool is_told_to_stop = false;
 };
 
 std::string ending(int status) {
@@ -59,7 +60,7 @@ public:
       if (signal == SIGTERM || signal == SIGINT || signal == SIGHUP) begin_stop();
       if (signal == SIGUSR1 && !stop_deadline_) start_missing();
       if (stop_deadline_)
-        kill_late_ones();
+        continue_stop();
       else
         start_due();
       measure_logs();
@@ -126,15 +127,15 @@ private:
 
   void start(child& c, milliseconds now) {
     c.due.reset();
-    rotate_log(c.what.log, options_.logs);
-    c.process = spawn({c.what.command, c.what.log});
+    if (!c.what.log.empty()) rotate_log(c.what.log, options_.logs);
+    c.process = spawn({c.what.command, c.what.log, c.what.log.empty()});
     if (!c.process) {
       log::error("supervisor.start_failed", {{"node", c.what.name}});
       c.due = now + restart_policy::longest;
       return;
     }
     c.policy.on_started(now);
-    if (!write_pid_file(c.what.pid_file, *c.process))
+    if (!c.what.pid_file.empty() && !write_pid_file(c.what.pid_file, *c.process))
       log::error("supervisor.pid_file_not_written", {{"file", c.what.pid_file}});
     log::info("supervisor.node_started", {{"node", c.what.name}, {"pid", c.process->pid}});
   }
@@ -175,13 +176,19 @@ private:
   }
 
   void begin_stop() {
-    if (stop_deadline_) return;
-    stop_deadline_ = monotonic_now() + options_.stop_timeout;
-    signal_all(SIGTERM);
-    signal_all(SIGCONT);  // one that a shell has paused
+    if (!stop_deadline_) stop_deadline_ = monotonic_now() + options_.stop_timeout;
   }
 
-  void kill_late_ones() {
+  void continue_stop() {
+    const auto must_wait = std::ranges::any_of(
+        children_, [](const child& c) { return c.process && c.what.stops_first; });
+    for (auto& c : children_) {
+      if (!c.process || (must_wait && !c.what.stops_first) ||
+          std::exchange(c.is_told_to_stop, true))
+        continue;
+      ::kill(c.process->pid, SIGTERM);
+      ::kill(c.process->pid, SIGCONT);  // one that a shell has paused
+    }
     if (monotonic_now() < *stop_deadline_) return;
     signal_all(SIGKILL);
     stop_deadline_ = monotonic_now() + options_.stop_timeout;
@@ -198,7 +205,8 @@ private:
     if (now < logs_measured_ + options_.log_interval) return;
     logs_measured_ = now;
     for (const auto& c : children_)
-      rotate_log(c.what.log, options_.logs);
+      if (!c.what.log.empty()) rotate_log(c.what.log, options_.logs);
+    if (options_.tend) options_.tend();
   }
 
   supervisor_options options_;
@@ -209,6 +217,17 @@ private:
 };
 
 }  // namespace
+
+supervisor_options supervision_of_machine(
+    const std::vector<node_id>& nodes,
+    const std::function<std::vector<std::string>(const node_id&)>& command_of) {
+  supervisor_options options;
+  for (const auto& name : nodes)
+    options.children.push_back({name, command_of(name), {}, {}, {}, {}, name == nodes.front()});
+  // First the access node and then the others may drain for 10 s.
+  options.stop_timeout = std::chrono::seconds(22);
+  return options;
+}
 
 int supervise(const supervisor_options& options) { return supervisor{options}.run(); }
 

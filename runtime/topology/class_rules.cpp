@@ -44,8 +44,10 @@ std::string flaw_of(const class_settings& one) {
     return "a code has 2 to 16 data fragments and 1 to 8 parity fragments";
   if (one.domain != "host" && one.domain != "rack" && one.domain != "zone")
     return "the domain is host, rack or zone";
+  // A limit of all fragments says that the code protects only against the loss of nodes.
+  const auto is_unlimited = is_coded && one.per_domain == one.data + one.parity;
   if (const auto most = is_coded ? one.parity : std::max(one.copies - 1, 1U);
-      one.per_domain < 1 || one.per_domain > most)
+      !is_unlimited && (one.per_domain < 1 || one.per_domain > most))
     return fmt::format("put 1 to {0} in each {1}, or the loss of one {1} loses data", most,
                        one.domain);
   if (one.sets < 1 || one.sets > classes::sets_max)

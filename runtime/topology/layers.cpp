@@ -2,6 +2,8 @@
 
 #include "runtime/topology/describe.hpp"
 #include "runtime/topology/known_keys.hpp"
+#include "runtime/topology/machine.hpp"
+#include "runtime/topology/values.hpp"
 
 #include <fmt/format.h>
 #include <toml++/toml.h>
@@ -81,12 +83,37 @@ toml::table table_of_peer(const node& peer) {
   return made;
 }
 
-void list_nodes(toml::table& root, const std::vector<node>& peers) {
-  const auto own = container_at<toml::table>(root, "node");
+/// Returns the own node and those of its disks. A wrong address is reported for the own node.
+std::vector<toml::table> own_tables(toml::table own, const std::vector<std::string>& disk_folders) {
+  const auto name = own["name"].value_or(std::string());
+  const auto admin = parse_endpoint(own["admin"].value_or(std::string()));
+  if (disk_folders.empty() || !admin) return {own};
+  own.insert("rack", name);
+  std::vector<toml::table> all{own};
+  auto port = admin->port;
+  for (const auto& folder : disk_folders) {
+    toml::table made{{"name", disk_node_name(name, all.size())}, {"folder", folder}};
+    made.insert("roles", toml::array{"database", "storage"});
+    for (const auto* key : {"rack", "zone", "labels", "bind"})
+      if (const auto* value = own.get(key)) made.insert(key, *value);
+    for (const auto* plane : {"control", "bulk", "admin"}) {
+      const auto host = parse_endpoint(own[plane].value_or(std::string())).value_or(*admin).host;
+      made.insert(plane, endpoint{host, ++port}.text());
+    }
+    all.push_back(std::move(made));
+  }
+  return all;
+}
+
+void list_nodes(toml::table& root, const layers& from) {
+  const auto own = own_tables(container_at<toml::table>(root, "node"), from.disk_folders);
   toml::array all;
-  all.push_back(own);
-  for (const auto& one : peers)
-    if (own["name"] != one.name && own["control"] != one.control.text())
+  for (const auto& one : own)
+    all.push_back(one);
+  for (const auto& one : from.peers)
+    if (std::ranges::none_of(own, [&](const toml::table& table) {
+          return table["name"] == one.name || table["control"] == one.control.text();
+        }))
       all.push_back(table_of_peer(one));
   root.insert_or_assign("node", std::move(all));
 }
@@ -138,7 +165,7 @@ composition compose(const layers& from, const std::string& path) {
   if (auto wrong = lay_settings(root, from); !wrong.empty()) return {.mistakes = {wrong}};
   for (const auto& one : from.overrides)
     assign_key(root, one);
-  list_nodes(root, from.peers);
+  list_nodes(root, from);
   std::ostringstream text;
   text << "# `dunlin serve` writes this file, and undoes any change. Other commands read it.\n\n"
        << toml::toml_formatter(root, toml::format_flags::allow_unicode_strings) << '\n';

@@ -19,7 +19,10 @@ struct layers {
   std::vector<assignment> defaults;
   std::string settings, settings_file;  ///< a topology file with one table [node], and its name
   std::vector<assignment> overrides;
-  std::vector<node> peers;  ///< one with the own node's name or control address is left out
+  std::vector<node> peers;  ///< one with the name or control address of an own node is left out
+  /// Each folder gets a database and storage node, on the three ports after the previous node's
+  /// admin port (machine.hpp).
+  std::vector<std::string> disk_folders;
 };
 
 struct composition {

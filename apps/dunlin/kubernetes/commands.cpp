@@ -4,9 +4,12 @@
 #include "apps/dunlin/kubernetes/keys.hpp"
 #include "apps/dunlin/load.hpp"
 #include "apps/dunlin/poll.hpp"
+#include "apps/dunlin/process.hpp"
+#include "apps/dunlin/supervisor.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/http/server.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/topology/machine.hpp"
 
 #include <fmt/format.h>
 #include <CLI/CLI.hpp>
@@ -74,17 +77,34 @@ bool claim_with_retries(const release& of, const topology::cluster& in,
 int prepare(const release& of, const node_id& name) {
   const auto cluster = commands::load(of.topology_file());
   if (!cluster) return commands::called_wrongly;
-  const auto* self = cluster->find(name);
-  if (self == nullptr)
+  if (cluster->find(name) == nullptr)
     return commands::complain(
         name + " is not a node of the cluster: change the chart's value `nodes` to add one");
-  issue_bundle(of, *cluster, name);
-  // The image has no shell in which an operator could remove this file to end its warning.
-  std::filesystem::remove(self->folder + "/node/began-empty");
-  std::cout << name
-            << (claim_with_retries(of, *cluster, *self) ? " helps to found a new cluster\n"
-                                                        : " may only join the existing cluster\n");
+  for (const auto& node : topology::nodes_of_machine(*cluster, name)) {
+    issue_bundle(of, *cluster, node.name);
+    // The image has no shell in which an operator could remove this file to end its warning.
+    std::error_code broken_disk;
+    std::filesystem::remove(node.folder + "/node/began-empty", broken_disk);
+    if (!node.roles.contains(topology::role::database)) continue;
+    std::cout << node.name
+              << (claim_with_retries(of, *cluster, node) ? " helps to found a new cluster\n"
+                                                         : " may only join the existing cluster\n");
+  }
   return commands::done;
+}
+
+/// With a container for each disk, one broken disk would take the whole pod out of the Service.
+int run_pod(const release& of, const node_id& name) {
+  const auto cluster = commands::load(of.topology_file());
+  if (!cluster) return commands::called_wrongly;
+  std::vector<node_id> names;
+  for (const auto& node : topology::nodes_of_machine(*cluster, name))
+    names.push_back(node.name);
+  if (names.empty()) return commands::complain(name + " is not a node of the cluster");
+  log::set_node(name);
+  return commands::supervise(commands::supervision_of_machine(names, [&](const node_id& node) {
+    return std::vector<std::string>{commands::own_binary(), "node", cluster->file, node};
+  }));
 }
 
 int found_again(const release& of) {
@@ -137,6 +157,10 @@ void add_kubernetes(CLI::App& app, action& chosen) {
   const auto pod = std::make_shared<std::string>();
   add("prepare", "Issue a node's certificate, and claim its founding permit if it has one.",
       [of, pod] { return kubernetes::prepare(*of, *pod); })
+      ->add_option("POD", *pod, "name of the pod")
+      ->required();
+  add("run", "Run the nodes of a pod that has several disks, until SIGTERM.",
+      [of, pod] { return kubernetes::run_pod(*of, *pod); })
       ->add_option("POD", *pod, "name of the pod")
       ->required();
   add("found",

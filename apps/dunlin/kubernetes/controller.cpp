@@ -1,6 +1,7 @@
 #include "apps/dunlin/kubernetes/controller.hpp"
 
 #include "apps/assembly/cluster_files.hpp"
+#include "apps/dunlin/disk_protection.hpp"
 #include "apps/dunlin/kubernetes/founding.hpp"
 #include "apps/dunlin/kubernetes/keys.hpp"
 #include "apps/dunlin/steward_line.hpp"
@@ -24,6 +25,8 @@ std::string topology_text(const release& of, const text_map& goal, std::size_t p
                           std::size_t founded_copies, const std::string& admin_insecure) {
   auto text = boost::replace_all_copy(goal.at("dunlin/settings"), "\"{copies}\"",
                                       std::to_string(founded_copies));
+  boost::replace_all(text, "\"{copies-on-disks}\"",
+                     std::to_string(commands::copies_for_disks(founded_copies)));
   boost::replace_all(text, "\"{admin-insecure}\"", admin_insecure);
   for (std::size_t i = 0; i < pods; ++i) {
     const auto node = boost::replace_all_copy(goal.at("dunlin/node"), "{name}", of.pod(i));
@@ -110,6 +113,7 @@ controller::shape controller::provision(const json::value& set, const text_map& 
   const auto encoded = install_keys(of_, std::move(keys));
 
   shape wanted{now.wanted, now.wanted >= now.copies ? now.copies : 1};
+  if (now.disks > 0) wanted.founded_copies = commands::voters_for_disks(now.wanted * now.disks);
   if (auto kept = data_of(server_.get("configmaps/" + of_.topology())); !is_new && !kept.empty()) {
     wanted.pods = std::max<std::size_t>(wanted.pods, std::stoul(kept.at("pods")));
     wanted.founded_copies = std::stoul(kept.at("founded-copies"));
@@ -156,6 +160,7 @@ std::string controller::reconcile() {
   situation now;
   now.wanted = std::stoul(goal.at("dunlin/nodes"));
   now.copies = static_cast<std::uint32_t>(std::stoul(goal.at("dunlin/copies")));
+  now.disks = goal.contains("dunlin/disks") ? std::stoul(goal.at("dunlin/disks")) : 0;
   now.version = version();
   now.has_applied = has_applied_;
   now.pods = list_pods(server_, of_, *set);

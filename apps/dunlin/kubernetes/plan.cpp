@@ -2,6 +2,7 @@
 
 #include "apps/assembly/nodes_status.hpp"
 #include "apps/cluster_view/redundancy.hpp"
+#include "apps/dunlin/disk_protection.hpp"
 #include "apps/dunlin/moves_view.hpp"
 #include "apps/dunlin/rollout.hpp"
 
@@ -17,7 +18,7 @@ namespace {
 class step_planner {
 public:
   explicit step_planner(const situation& now)
-      : now_{now}, staying_{std::span(now.file.nodes).first(now.wanted)} {}
+      : now_{now}, staying_{std::span(now.file.nodes).first(now.wanted * (1 + now.disks))} {}
 
   step plan() {
     if (is_blank(now_.view))
@@ -93,9 +94,11 @@ private:
                            fmt::join(leaving, ", "), progress,
                            now_.layout.troubles().empty() ? "" : "; ",
                            fmt::join(now_.layout.troubles(), "; ")));
-    } else if (now_.wanted < now_.file.nodes.size()) {
+    } else if (staying_.size() < now_.file.nodes.size()) {
       next_.drops_pods = true;
       wait_for("the pods of the removed nodes are being deleted");
+    } else if (now_.disks > 0) {
+      protect_disks();
     } else {
       protect();
     }
@@ -112,10 +115,24 @@ private:
     give(v1::LayoutOrder::GROW, std::move(reason)).set_copies(now_.copies);
   }
 
+  void protect_disks() {
+    if (auto order = commands::order_for_code(now_.file, now_.layout)) {
+      wait_for(fmt::format("class {} is being added", order->classes().make_default()));
+      next_.order = std::move(order);
+      return;
+    }
+    const auto voters = commands::voters_for_disks(now_.wanted * now_.disks);
+    if (now_.layout.fewest_voters() >= voters) return;
+    auto reason = fmt::format("the metadata are getting {} copies", voters);
+    if (commands::is_moving(now_.layout)) return wait_for(std::move(reason));
+    give(v1::LayoutOrder::GROW, std::move(reason)).set_copies(voters);
+  }
+
   std::string why_no_pod_can_stop() const {
-    for (const auto& node : now_.file.nodes)
-      if (std::ranges::count(now_.pods, node.name, &pod::name) == 0)
-        return fmt::format("pod {} does not exist yet", node.name);
+    for (std::size_t place = 0; place < now_.file.nodes.size(); place += 1 + now_.disks)
+      if (const auto& name = now_.file.nodes[place].name;
+          std::ranges::count(now_.pods, name, &pod::name) == 0)
+        return fmt::format("pod {} does not exist yet", name);
     for (const auto& one : now_.pods)
       if (!one.is_ready || one.is_terminating)
         return fmt::format("pod {} is {}", one.name,

@@ -14,14 +14,15 @@ struct pod {
 };
 
 struct situation {
-  topology::cluster file;  ///< has a node for each pod that should exist now
-  std::size_t wanted = 0;  ///< the first so many of those nodes are to stay
+  topology::cluster file;  ///< has the nodes of each pod that should exist now
+  std::size_t wanted = 0;  ///< the first so many of those pods are to stay
   std::uint32_t copies = 1;
   std::string version;  ///< of the program that new pods run
   std::vector<pod> pods;
   commands::cluster_view view;
   v1::LayoutReport layout;
   bool has_applied = false;  ///< the cluster has accepted this controller's list of nodes
+  std::size_t disks = 0;     ///< in the file, so many disk nodes follow the node of each pod
 };
 
 struct step {

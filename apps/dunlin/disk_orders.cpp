@@ -1,0 +1,171 @@
+// dunlin disks eject and replace: exchange a disk of `dunlin serve --disks` (docs/disks.md).
+#include "apps/cluster_view/redundancy.hpp"
+#include "apps/dunlin/load.hpp"
+#include "apps/dunlin/served_disks.hpp"
+#include "apps/dunlin/steward_line.hpp"
+#include "runtime/topology/values.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <CLI/CLI.hpp>
+
+#include <filesystem>
+#include <iostream>
+
+namespace dunlin::commands {
+
+namespace {
+
+class disk_exchange {
+public:
+  disk_exchange(steward_line line, const std::vector<std::string>& named)
+      : line_(std::move(line)), folder_(line_.of.options.folder) {
+    const auto as = read_membership(folder_);
+    if (!as || as->machine.empty())
+      throw std::runtime_error(
+          "this command is for `dunlin serve --disks`; docs/recovery.md covers other disks");
+    const auto all = served_disks_of(line_.of, *as);
+    for (const auto& one : all)
+      paths_.push_back(one.path);
+    for (const auto& word : named) {
+      const auto path = topology::absolute_path(std::filesystem::current_path().string(), word);
+      const auto found = std::ranges::find(all, path, &served_disk::path);
+      if (found == all.end())
+        throw std::runtime_error(fmt::format("{} is not a disk of this machine, which has {}", path,
+                                             fmt::join(paths_, ", ")));
+      chosen_.push_back(*found);
+    }
+  }
+
+  int eject() const {
+    for (const auto& disk : chosen_) {
+      const auto view = look();
+      auto answer = can_stop(view, groups_of(line_.of, view), disk.node);
+      answer.obstacles.insert(answer.obstacles.end(), answer.outages.begin(), answer.outages.end());
+      if (node_in(view, disk).state == "ready" && !answer.obstacles.empty())
+        return complain(
+            fmt::format("{} cannot be ejected now: {}", disk.path, answer.obstacles.front()));
+      keep_file(ejection_file(folder_, disk.node), disk.path + "\n");
+      await_end(disk);
+      std::cout << disk.path << " is ejected, and you can unmount it\n";
+    }
+    return done;
+  }
+
+  int replace(bool may_share) const {
+    std::vector<served_disk> blank;
+    for (const auto& disk : chosen_)
+      if (!read_label(disk)) {
+        expect_new_disk(disk.path, paths_, folder_, may_share);
+        blank.push_back(disk);
+      }
+    for (const auto& disk : blank) {
+      // A node that still runs on the former disk would report that it lacks nothing.
+      await_end(disk);
+      write_label(disk);
+    }
+    for (const auto& disk : chosen_)
+      std::filesystem::remove(ejection_file(folder_, disk.node));
+    for (const auto& disk : chosen_)
+      await([&](const cluster_view& now) { return take_into_use(node_in(now, disk)); });
+    for (const auto& disk : chosen_) {
+      await([&](const cluster_view& now) {
+        const auto& node = node_in(now, disk);
+        return wait_for{why_incomplete(node), node.state == "down"};
+      });
+      // The node warns of a missing mount, but this command has ruled that out.
+      std::filesystem::remove(data_folder_on(disk.path) + "/node/began-empty");
+      std::cout << disk.path << " is rebuilt\n";
+    }
+    return done;
+  }
+
+private:
+  static constexpr std::chrono::seconds obstacle_patience{60};
+
+  struct wait_for {
+    std::string text;          ///< empty: the step is done
+    bool is_obstacle = false;  ///< it may never end by itself
+  };
+
+  cluster_view look() const {
+    return view_of(line_.of, ask_nodes(line_.of, line_.token, std::chrono::seconds(3)));
+  }
+
+  static const node_view& node_in(const cluster_view& view, const served_disk& disk) {
+    return *std::ranges::find(view.nodes, disk.node, &node_view::name);
+  }
+
+  void await(const std::function<wait_for(const cluster_view&)>& step) const {
+    std::string shown;
+    for (auto since = monotonic_now();; std::this_thread::sleep_for(std::chrono::seconds(1))) {
+      const auto open = step(look());
+      if (open.text.empty()) return;
+      if (std::exchange(shown, open.text) != open.text) std::cout << shown << std::endl;
+      if (!open.is_obstacle) since = monotonic_now();
+      if (monotonic_now() - since > obstacle_patience)
+        throw std::runtime_error(
+            shown + "; read the log of `dunlin serve`, and run this command again to continue");
+    }
+  }
+
+  void await_end(const served_disk& disk) const {
+    await([&](const cluster_view& now) {
+      return wait_for{node_in(now, disk).state == "down" ? "" : disk.node + " still runs", true};
+    });
+  }
+
+  /// A disk that is new, or was away for `cluster.lost_after`, needs an order to get its share.
+  wait_for take_into_use(const node_view& node) const {
+    if (node.state == "down") return {node.name + " does not answer yet", true};
+    const auto before = line_.ask({}, {});
+    if (!before.refusal().empty()) return {before.refusal(), true};
+    const auto known = std::ranges::find(before.members(), node.name, &v1::MemberReport::name);
+    if (known == before.members().end() || known->lost() || !known->answers())
+      return {"the cluster has not heard " + node.name + " yet", true};
+    v1::LayoutOrder order;
+    order.set_action(v1::LayoutOrder::RESUME);
+    order.set_node(node.name);
+    const auto report = line_.ask(order, {});
+    if (report.sets_to_move() + report.partitions_to_move() > 0)
+      std::cout << fmt::format("data also move between the disks: dunlin moves {} --watch\n",
+                               folder_);
+    return {report.refusal(), true};
+  }
+
+  steward_line line_;
+  std::string folder_;
+  std::vector<std::string> paths_;
+  std::vector<served_disk> chosen_;
+};
+
+}  // namespace
+
+void add_disk_orders(CLI::App& disks, action& chosen) {
+  const auto add = [&](const char* name, const char* help,
+                       const std::function<int(const disk_exchange&)>& run) {
+    auto* command = disks.add_subcommand(name, help);
+    const auto file = file_argument(*command);
+    const auto named = std::make_shared<std::vector<std::string>>();
+    command->add_option("DISK", *named, "as it is named in --disks")->required();
+    command->callback([=, &chosen] {
+      chosen = [=] {
+        return with_client(*file, [&](const order_client& client) {
+          return run(disk_exchange({client}, *named));
+        });
+      };
+    });
+    return command;
+  };
+  add("eject", "Stop using a disk of `dunlin serve --disks`, so that you can unmount it.",
+      &disk_exchange::eject);
+  const auto may_share = std::make_shared<bool>(false);
+  add("replace",
+      "Take an empty or ejected disk of `dunlin serve --disks` into use, and wait until it is "
+      "rebuilt. You can interrupt the command, and run it again.",
+      [may_share](const disk_exchange& exchange) { return exchange.replace(*may_share); })
+      ->add_flag("--shared-disks", *may_share, "accept a folder that is not a disk of its own")
+      ->envname("DUNLIN_SHARED_DISKS");
+}
+
+}  // namespace dunlin::commands

@@ -1,0 +1,28 @@
+/// DISK WATCH: ties the process of a disk's node to its disk. Only that process touches the disk,
+/// so a disk that hangs holds up no other.
+#pragma once
+
+#include "apps/dunlin/served_disks.hpp"
+
+namespace dunlin::commands {
+
+class disk_watch {
+public:
+  /// Waits until the disk is there with its label, and logs why it waits.
+  disk_watch(std::string folder, served_disk disk);
+
+  /// Keeps the disk's copy of the keys current. It ends the process if the disk is ejected, or if
+  /// its label disappears or changes.
+  [[noreturn]] void run();
+
+private:
+  bool is_ejected() const;
+  void accept_disk();
+  void renew_keys();
+
+  std::string folder_;
+  served_disk disk_;
+  std::string label_, shown_;
+};
+
+}  // namespace dunlin::commands

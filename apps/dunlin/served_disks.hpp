@@ -1,0 +1,50 @@
+/// SERVED DISKS: what `dunlin serve --disks` keeps on each disk (docs/decisions/0077).
+///   DISK/label   says whose disk this is; a node never starts on a disk without it
+///   DISK/keys    a copy of FOLDER/keys, from which a lost FOLDER is restored
+///   DISK/data    the folder of the disk's node
+///   FOLDER/keys  the membership, the peers, the secrets and the certificates, in one file
+/// The functions throw std::runtime_error with a sentence for the user.
+#pragma once
+
+#include "apps/dunlin/served_folder.hpp"
+
+namespace dunlin::commands {
+
+struct served_disk {
+  std::string path;     ///< absolute
+  std::string machine;  ///< the id in the membership
+  node_id node;
+
+  std::string label_file() const { return path + "/label"; }
+};
+
+inline std::string data_folder_on(const std::string& disk) { return disk + "/data"; }
+
+/// Returns the disks of the machine whose access node comes first in the topology.
+std::vector<served_disk> served_disks_of(const topology::cluster& of, const membership& as);
+
+/// While this file exists, the disk's node does not run.
+std::string ejection_file(const std::string& folder, const node_id& node);
+
+/// Refuses a folder that is missing or not empty. Unless `may_share` is true, it also refuses one
+/// on the same file system as /, FOLDER or another disk, which is how a missing mount looks.
+void expect_new_disk(const std::string& disk, const std::vector<std::string>& all_disks,
+                     const std::string& folder, bool may_share);
+
+/// Returns the label, or nothing if the disk has none. It refuses the label of another disk.
+std::optional<std::string> read_label(const served_disk& disk);
+/// Each call writes another label, so a node notices that its disk was exchanged.
+void write_label(const served_disk& disk);
+
+/// Renews FOLDER/keys if anything in it has changed. `access` is the machine's access node.
+void gather_keys(const std::string& folder, const topology::node& access);
+
+/// Refuses a disk whose copy is newer than FOLDER/keys, because it may hold keys that FOLDER lacks.
+void expect_no_newer_keys(const std::string& folder, const served_disk& disk);
+/// Checks the same, and brings the disk's copy up to date.
+void copy_keys(const std::string& folder, const served_disk& disk);
+
+/// Fills an unused FOLDER from the newest copy. Returns false if no disk has a label.
+bool restore_folder(const std::string& folder, const std::vector<std::string>& disks);
+
+}  // namespace dunlin::commands
