@@ -66,15 +66,13 @@ public:
     }
     for (const auto& disk : chosen_)
       std::filesystem::remove(ejection_file(folder_, disk.node));
-    for (const auto& disk : chosen_)
-      await([&](const cluster_view& now) { return take_into_use(node_in(now, disk)); });
     for (const auto& disk : chosen_) {
-      await([&](const cluster_view& now) {
-        const auto& node = node_in(now, disk);
-        return wait_for{why_incomplete(node), node.state == "down"};
-      });
+      await([&](const cluster_view& now) { return take_into_use(node_in(now, disk)); });
       // The node warns of a missing mount, but this command has ruled that out.
       std::filesystem::remove(data_folder_on(disk.path) + "/node/began-empty");
+    }
+    for (const auto& disk : chosen_) {
+      await([&](const cluster_view& now) { return see_rebuilt(now, disk); });
       std::cout << disk.path << " is rebuilt\n";
     }
     return done;
@@ -131,6 +129,20 @@ private:
       std::cout << fmt::format("data also move between the disks: dunlin moves {} --watch\n",
                                folder_);
     return {report.refusal(), true};
+  }
+
+  /// A node knows that it lacks nothing only when it has compared its pages with all its peers.
+  static wait_for see_rebuilt(const cluster_view& now, const served_disk& disk) {
+    const auto& node = node_in(now, disk);
+    const auto why = why_incomplete(node);
+    for (const auto& other : now.nodes)
+      if (node.state == "ready" && other.state == "down" && other.has_role("storage") &&
+          !why.empty())
+        throw std::runtime_error(
+            fmt::format("{} is in use, but its rebuild cannot be confirmed while {} is down: "
+                        "replace or start that too, and watch `dunlin status`",
+                        disk.path, other.name));
+    return {why, node.state != "ready"};
   }
 
   steward_line line_;

@@ -117,6 +117,7 @@ bool is_file_word(const CLI::App& command, const std::string& first, std::size_t
   if (needs_file(command, count) || ends_like_toml(first) || first.empty()) return true;
   const auto path = topology::with_home(".", first);
   std::error_code error;
+  if (positionals_of(command)[1]->get_name(true) == "DISK") return is_topology(path);
   // The reading with FILE is the older one, so only a plain word changes it.
   if (has_room_for_file(command, count))
     return std::filesystem::is_regular_file(path, error) || !is_plain_word(first) ||
@@ -125,7 +126,7 @@ bool is_file_word(const CLI::App& command, const std::string& first, std::size_t
   if (first.find('/') == first.npos)
     return std::filesystem::is_regular_file(path, error) && is_topology(path);
   const auto next = positionals_of(command)[1]->get_name(true);
-  return is_topology(path) || (next != "ARCHIVE" && next != "SCENARIO" && next != "DISK" &&
+  return is_topology(path) || (next != "ARCHIVE" && next != "SCENARIO" &&
                                std::string_view("/.~").find(first.front()) != first.npos);
 }
 

@@ -45,8 +45,13 @@ void announce_own_nodes(const topology::cluster& of) {
 void order_first_code(const topology::cluster& of) {
   const auto line = line_to_others(of);
   auto report = line.ask({});
-  if (const auto order = order_for_code(of, report); order && report.classes_size() == 1)
+  if (const auto order = order_for_code(of, report); order && report.classes_size() == 1) {
+    // A disk that was only added to the list must not get a fragment of every stripe.
+    for (const auto& one : report.members())
+      if (one.state() == "serving" && !one.answers())
+        throw std::runtime_error(one.name() + " does not answer yet");
     report = line.ask(*order);
+  }
   if (!report.refusal().empty()) throw std::runtime_error(report.refusal());
   for (const auto& change : report.changes())
     log::info("serve.class_chosen", {{"change", change}});
