@@ -11,7 +11,7 @@ import unittest
 import boto3
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
-from tests.support.cluster import dunlin, wait_for  # noqa: E402
+from tests.support.cluster import dunlin, free_ports, wait_for  # noqa: E402
 from tests.support.fake_kubernetes import FakeKubernetes, answers  # noqa: E402
 
 SETTINGS = """[cluster]
@@ -40,13 +40,21 @@ class Chart(unittest.TestCase):
             self.controller.terminate()
             self.assertEqual(self.controller.wait(), 0)
 
-    def install(self, nodes=3, settings=SETTINGS, found="true"):
-        """Does what `helm upgrade --install` does."""
+    def install(self, nodes=3, settings=SETTINGS, found="true", disks=()):
+        """Does what `helm upgrade --install` does. Each disk is given by its three ports."""
         self.stop_controller()
         kubernetes, revision = self.kubernetes, os.urandom(4).hex()
         node = f'[[node]]\nname = "{{name}}"\nroles = ["database", "storage", "access", "queue"]\nfolder = "{self.folder}/volumes/{{name}}"\n'
         node += "".join(f'{plane} = "127.0.0.1{{ordinal}}:{kubernetes.ports[plane]}"\n' for plane in ("control", "bulk", "admin", "s3"))
-        goal = {"revision": revision, "nodes": str(nodes), "copies": "3", "found": found, "settings": settings, "node": node}
+        goal = {"revision": revision, "nodes": str(nodes), "copies": "3", "found": found, "settings": settings}
+        if disks:
+            kubernetes.has_disks, goal["disks"] = True, str(len(disks))
+            node = node.replace('"database", "storage", ', "") + 'rack = "{name}"\n'
+        for number, ports in enumerate(disks, 1):
+            node += f'[[node]]\nname = "{{name}}-d{number}"\nroles = ["database", "storage"]\nrack = "{{name}}"\n'
+            node += f'folder = "{self.folder}/volumes/{{name}}-d{number}"\n'
+            node += "".join(f'{plane} = "127.0.0.1{{ordinal}}:{port}"\n' for plane, port in zip(("control", "bulk", "admin"), ports))
+        goal["node"] = node
         spec = kubernetes.objects.get("statefulsets/store", {"spec": {"replicas": 1, "template": {}}})["spec"]
         kubernetes.store("statefulsets/store", {"metadata": {"annotations": {f"dunlin/{key}": goal[key] for key in goal}}, "spec": spec})
         kubernetes.store("poddisruptionbudgets/store", {"spec": {}})
@@ -172,6 +180,26 @@ class Chart(unittest.TestCase):
         self.lose_volumes("store-0", "store-3")
         self.wait("the cluster is ok", lambda: self.status()["health"]["verdict"] == "ok")
         self.expect_object()
+
+    def test_pods_with_disks_get_a_code_and_can_lose_a_pod(self):
+        settings = SETTINGS.replace('8\nreplicas = "{copies}"', '8\nreplicas = "{copies-on-disks}"')
+        disks, file = [free_ports(3) for _ in range(2)], f"{self.folder}/controller/topology/cluster.toml"
+        self.install(nodes=1, settings=settings, disks=disks)
+        self.settle()
+        self.fill()
+        self.install(nodes=3, settings=settings, disks=disks)
+        self.settle()
+        self.wait("two disks may fail", lambda: self.status()["health"]["survives"] == 2 and self.budget() == 1)
+        self.assertIn("4+2, 2 per rack", dunlin("class", "list", file).stdout)
+        self.s3().put_object(Bucket="kept", Key="coded", Body=BODY * 10)
+
+        self.kubernetes.unschedulable.add("store-1")
+        self.lose_volumes("store-1", "store-1-d1", "store-1-d2")
+        self.wait("no other pod may stop", lambda: self.budget() == 0)
+        self.expect_object()
+        self.assertEqual(self.s3().get_object(Bucket="kept", Key="coded")["Body"].read(), BODY * 10)
+        self.kubernetes.unschedulable.clear()
+        self.wait("the pod is rebuilt", lambda: self.status()["health"]["verdict"] == "ok" and self.budget() == 1)
 
     def test_only_an_older_cluster_keeps_plain_http_at_the_admin_port(self):
         settings = SETTINGS + '[admin]\ninsecure = "{admin-insecure}"\n'

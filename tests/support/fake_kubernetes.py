@@ -32,7 +32,7 @@ class Pod:
 
 class FakeKubernetes:
     def __init__(self, folder):
-        self.folder = pathlib.Path(folder)
+        self.folder, self.has_disks = pathlib.Path(folder), False
         self.ports = dict(zip(("api", "probe", "control", "bulk", "admin", "s3"), free_ports(6)))
         self.objects, self.pods, self.evicted, self.unschedulable = {}, {}, [], set()
         self.lock, self.has_ended = threading.RLock(), threading.Event()
@@ -161,7 +161,8 @@ class FakeKubernetes:
         self.mount(f"{name}/authority", {"ca/certificate.pem": keys["tls.crt"], "ca/key.pem": keys["tls.key"]})
         if is_running:
             return None
-        is_prepared = pod.process and (pod.process.args[1] == "node" or pod.process.returncode == 0)
-        words = [BINARY, "node", self.folder / name / "topology/cluster.toml", name] if is_prepared else self.command("prepare", name, name)
+        is_prepared = pod.process and ("prepare" not in pod.process.args or pod.process.returncode == 0)
+        run = self.command("run", name, name) if self.has_disks else [BINARY, "node", self.folder / name / "topology/cluster.toml", name]
+        words = run if is_prepared else self.command("prepare", name, name)
         pod.process = subprocess.Popen(words, env=self.environment, stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log)
         return None

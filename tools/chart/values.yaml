@@ -22,6 +22,9 @@ volume:
   size: 20Gi
   # Empty: the default StorageClass.
   storageClass: ""
+# 2 to 32 further volumes for each pod, such as [{size: 4Ti}, {size: 4Ti, storageClass: local}]. They hold all data, with a code across
+# them, and `copies` does not apply. Choose them at the installation.
+disks: []
 
 # Secrets that have any of the keys access-key, secret-key, admin-token, sealing-keys, tls.crt and tls.key.
 # The last two are the CA of the nodes. The controller generates the keys that are not given.

@@ -28,6 +28,17 @@ labels:
   app.kubernetes.io/managed-by: {{ $root.Release.Service }}
 {{- end }}
 
+{{/* Takes the index of a disk. Its node has this control port, and the next two for bulk and admin. */}}
+{{- define "dunlin.diskPort" -}}
+{{ add 7114 (mul 3 .) }}
+{{- end }}
+
+{{- define "dunlin.diskMounts" -}}
+{{- range $index, $_ := .Values.disks }}
+            - {name: disk{{ add1 $index }}, mountPath: /disks/{{ add1 $index }}}
+{{- end }}
+{{- end }}
+
 {{- define "dunlin.revision" -}}
 {{ list .Values .Chart.Version | toJson | sha256sum | trunc 16 }}
 {{- end }}

@@ -1,7 +1,7 @@
 {{/*
 The two parts of the topology file. The controller replaces "{copies}" by the number with which the cluster was founded, and adds the
 node section once for each pod, with its {name} and {ordinal}. "{admin-insecure}" is true only in a cluster that was founded without TLS
-for the admin API.
+for the admin API. With disks, "{copies}" may be 5, and "{copies-on-disks}" is the same but at most 3.
 */}}
 
 {{/* JSON's strings, numbers and lists are also TOML. Helm's toToml would write 3 as 3.0. */}}
@@ -22,6 +22,7 @@ for the admin API.
 {{- $console = omit $console "insecure" -}}
 {{- end -}}
 {{- $tables := dict "s3" $s3 "admin" (dict "insecure" "{admin-insecure}") "metadata" (dict "replicas" "{copies}") "objects" (dict "replicas" "{copies}") -}}
+{{- if .Values.disks }}{{ $_ := set $tables.objects "replicas" "{copies-on-disks}" }}{{ end -}}
 {{- $_ := set $tables "cluster" (dict "name" $name "folder" "/etc/dunlin/secrets" "allow_wildcard" true) -}}
 {{- if .Values.console.enabled }}{{ $_ := set $tables "console" $console }}{{ end -}}
 {{- if .Values.nfs.enabled }}{{ $_ := set $tables "nfs" (dict "insecure" true) }}{{ end -}}
@@ -39,5 +40,13 @@ for the admin API.
 {{- range $plane, $port := dict "control" 7111 "bulk" 7112 "admin" 7113 }}{{ $_ := set $keys $plane (printf "%s:%d" $host $port) }}{{ end -}}
 {{- if .Values.console.enabled }}{{ $_ := set $keys "console" "0.0.0.0:9001" }}{{ end -}}
 {{- if .Values.nfs.enabled }}{{ $_ := set $keys "nfs" "0.0.0.0:2049" }}{{ end -}}
-[[node]]{{ include "dunlin.keys" (mergeOverwrite $keys (deepCopy .Values.nodeSettings)) }}
+{{- if .Values.disks }}{{ $_ := mergeOverwrite $keys (dict "roles" (list "access" "queue") "rack" "{name}") }}{{ end -}}
+{{- $keys = mergeOverwrite $keys (deepCopy .Values.nodeSettings) -}}
+[[node]]{{ include "dunlin.keys" (ternary $keys (omit $keys "weight") (empty .Values.disks)) }}
+{{ range $index, $_ := .Values.disks -}}
+{{- $disk := pick $keys "bind" "rack" "zone" "labels" "weight" -}}
+{{- $_ := mergeOverwrite $disk (dict "name" (printf "{name}-d%d" (add1 $index)) "roles" (list "database" "storage") "folder" (printf "/disks/%d" (add1 $index))) -}}
+{{- range $offset, $plane := list "control" "bulk" "admin" }}{{ $_ := set $disk $plane (printf "%s:%d" $host (add (include "dunlin.diskPort" $index) $offset)) }}{{ end -}}
+[[node]]{{ include "dunlin.keys" $disk }}
+{{ end -}}
 {{ end }}

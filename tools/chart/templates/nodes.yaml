@@ -8,6 +8,9 @@ metadata:
     dunlin/revision: {{ include "dunlin.revision" . | quote }}
     dunlin/nodes: {{ quote .Values.nodes }}
     dunlin/copies: {{ quote .Values.copies }}
+    {{- with .Values.disks }}
+    dunlin/disks: {{ len . | quote }}
+    {{- end }}
     dunlin/found: {{ quote .Values.found }}
     dunlin/settings: {{ include "dunlin.settings" . | toJson }}
     dunlin/node: {{ include "dunlin.node" . | toJson }}
@@ -51,6 +54,7 @@ spec:
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /data}
+            {{- include "dunlin.diskMounts" . }}
             - {name: topology, mountPath: /etc/dunlin/topology}
             - {name: bundle, mountPath: /etc/dunlin/secrets/tls}
             - {name: authority, mountPath: /etc/dunlin/authority}
@@ -58,7 +62,11 @@ spec:
       containers:
         - name: dunlin
           {{- include "dunlin.container" . | nindent 10 }}
+          {{- if .Values.disks }}
+          args: [kubernetes, run, {{ quote $name }}, $(POD_NAME)]
+          {{- else }}
           args: [node, $(DUNLIN_CLUSTER), $(POD_NAME)]
+          {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           ports:
             - {name: s3, containerPort: 9000}
@@ -71,6 +79,9 @@ spec:
             - {name: control, containerPort: 7111}
             - {name: bulk, containerPort: 7112}
             - {name: admin, containerPort: 7113}
+            {{- range $index, $_ := .Values.disks }}
+            - {name: admin-d{{ add1 $index }}, containerPort: {{ add (include "dunlin.diskPort" $index) 2 }}}
+            {{- end }}
           # A node replays its log before it listens.
           startupProbe:
             httpGet: {path: /health/live, port: admin}
@@ -89,6 +100,7 @@ spec:
               sleep: {seconds: {{ .Values.stopDelaySeconds }}}
           volumeMounts:
             - {name: data, mountPath: /data}
+            {{- include "dunlin.diskMounts" . }}
             - {name: topology, mountPath: /etc/dunlin/topology}
             - {name: secrets, mountPath: /etc/dunlin/secrets}
             - {name: bundle, mountPath: /etc/dunlin/secrets/tls}
@@ -137,6 +149,18 @@ spec:
         {{- end }}
         resources:
           requests: {storage: {{ quote .Values.volume.size }}}
+    {{- range $index, $disk := .Values.disks }}
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {name: disk{{ add1 $index }}}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with $disk.storageClass | default $.Values.volume.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ quote $disk.size }}}
+    {{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

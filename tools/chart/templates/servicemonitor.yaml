@@ -10,20 +10,24 @@ spec:
   endpoints:
     {{- /* A certificate has only its node's name, and an endpoint can check only one name. */}}
     {{- $name := include "dunlin.name" . }}
-    {{- range until (int .Values.nodes) }}
-    - port: admin
+    {{- $suffixes := list "" }}
+    {{- range $index, $_ := .Values.disks }}{{ $suffixes = append $suffixes (printf "-d%d" (add1 $index)) }}{{ end }}
+    {{- range $pod := until (int .Values.nodes) }}
+    {{- range $suffixes }}
+    - port: admin{{ . }}
       path: /metrics
       scheme: https
       tlsConfig:
-        serverName: {{ $name }}-{{ . }}
+        serverName: {{ $name }}-{{ $pod }}{{ . }}
         ca:
           secret: {name: {{ $name }}-keys, key: tls.crt}
       interval: {{ quote $.Values.serviceMonitor.interval }}
       authorization:
         credentials: {name: {{ $name }}-keys, key: reading-token}
       relabelings:
-        - {action: keep, sourceLabels: [__meta_kubernetes_pod_name], regex: "{{ $name }}-{{ . }}"}
+        - {action: keep, sourceLabels: [__meta_kubernetes_pod_name], regex: "{{ $name }}-{{ $pod }}"}
         # The alert rules in tools/install select this job.
         - {action: replace, targetLabel: job, replacement: dunlin}
+    {{- end }}
     {{- end }}
 {{- end }}

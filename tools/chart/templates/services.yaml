@@ -27,3 +27,6 @@ spec:
   selector: {{- include "dunlin.selector" (list . "node") | nindent 4 }}
   ports:
     - {name: admin, port: 7113, targetPort: admin}
+    {{- range $index, $_ := .Values.disks }}
+    - {name: admin-d{{ add1 $index }}, port: {{ add (include "dunlin.diskPort" $index) 2 }}, targetPort: admin-d{{ add1 $index }}}
+    {{- end }}
