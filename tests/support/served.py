@@ -1,4 +1,4 @@
-"""Nodes of `dunlin serve` for tests. Each listens on a loopback address, with five ports in a row."""
+"""Nodes of `dunlin serve` for tests. Each listens on a loopback address, with its ports in a row."""
 import atexit
 import http.client
 import os
@@ -15,12 +15,12 @@ from tests.support.s3_client import S3Client
 KEYS = {"DUNLIN_ROOT_ACCESS_KEY": "admin", "DUNLIN_ROOT_SECRET_KEY": "first-secret"}
 
 
-def five_free_ports():
+def free_port_row(count):
     """Returns the first. They are claimed as `free_ports` claims its own."""
     while True:
         first, claims = random.randrange(15000, 30000), []
         try:
-            for port in range(first, first + 5):
+            for port in range(first, first + count):
                 claims.append(socket.socket(socket.AF_UNIX))
                 claims[-1].bind(f"\0dunlin-test-port-{port}")
                 with socket.socket() as probe:
@@ -37,9 +37,9 @@ def five_free_ports():
 class ServedNode:
     """It gets no environment but what the test gives it, as in a container."""
 
-    def __init__(self, test, host="127.0.0.1"):
+    def __init__(self, test, host="127.0.0.1", ports=5):
         self.home = pathlib.Path(tempfile.mkdtemp(prefix="dunlin-served-"))
-        self.folder, self.host, self.port, self.process = self.home / "data", host, five_free_ports(), None
+        self.folder, self.host, self.port, self.process = self.home / "data", host, free_port_row(ports), None
         test.addCleanup(shutil.rmtree, self.home)
         test.addCleanup(self.kill)
 
