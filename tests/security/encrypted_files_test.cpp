@@ -6,6 +6,8 @@
 #include "runtime/observe/reached.hpp"
 #include "tests/security/encrypted_files_fixture.hpp"
 
+#include <caf/event_based_actor.hpp>
+
 namespace dunlin::testkit {
 namespace {
 
