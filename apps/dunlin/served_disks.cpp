@@ -51,8 +51,10 @@ key_copy read_key_copy(const std::string& folder) {
   const auto text = bytes.substr(bytes.find('\n') + 1);
   if (bytes != checksum_line(text) + text) return {};
   const auto whole = boost::json::parse(text);
-  return {boost::json::value_to<std::uint64_t>(whole.at("revision")),
-          boost::json::value_to<std::map<std::string, std::string>>(whole.at("files"))};
+  std::map<std::string, std::string> files;
+  for (const auto& file : whole.at("files").as_object())
+    files.emplace(file.key(), boost::json::value_to<std::string>(file.value()));
+  return {boost::json::value_to<std::uint64_t>(whole.at("revision")), std::move(files)};
 }
 
 /// A bundle's records of its node's runs stay behind, because a stale one would be false evidence.

@@ -53,6 +53,7 @@ TEST(Coding, AThirdLossIsNamedUntilTheObjectIsDeleted) {
   world.cluster.time().run_for(15s);
   EXPECT_THAT(world.s3("GET", "precious").body, HasSubstr("Too few intact copies or fragments"));
   const auto lost = [&] { return world.cluster.status("a1").replicas(0).facts().lost_objects(); };
+  world.cluster.time().run_until([&] { return lost() > 0; }, 10s);
   EXPECT_EQ(lost(), 1U);
   world.s3("DELETE", "precious");
   world.await("calm", [&] { return lost() == 0 && world.troubles().empty(); });
