@@ -52,8 +52,13 @@ TEST(Coding, AThirdLossIsNamedUntilTheObjectIsDeleted) {
   world.cluster.start_all();
   world.cluster.time().run_for(15s);
   EXPECT_THAT(world.s3("GET", "precious").body, HasSubstr("Too few intact copies or fragments"));
-  const auto lost = [&] { return world.cluster.status("a1").replicas(0).facts().lost_objects(); };
-  world.cluster.time().run_until([&] { return lost() > 0; }, 10s);
+  const auto lost = [&] {
+    const auto status = world.cluster.status("a1");  // it lists the replicas as they have answered
+    std::uint64_t count = 0;
+    for (const auto& one : status.replicas())
+      count += one.facts().lost_objects();
+    return count;
+  };
   EXPECT_EQ(lost(), 1U);
   world.s3("DELETE", "precious");
   world.await("calm", [&] { return lost() == 0 && world.troubles().empty(); });
