@@ -12,6 +12,7 @@ KEYS, SIZE, CONNECTIONS, ROUNDS = 5000, 4096, 16, 7
 PATHS = [f"/bench/{number * 7919 % KEYS}" for number in range(KEYS)]
 # Replaced pages stay on the disk, so large PUTs get fewer rounds.
 LARGE_SIZE, LARGE_ROUNDS = 8 << 20, 3
+LARGE_SECONDS_MIN = 6  # concurrent uploads end together, so a shorter step may see none
 Entry = tuple[str, dict, list[int]]
 
 
@@ -56,5 +57,5 @@ def run(seconds: int, before: str | None = None, only: str | None = None) -> lis
                 list(pool.map(lambda entry: put_each(entry[0], entry[1], PATHS, SIZE), both))
             figures += [compare(both, method, SIZE, seconds) for method in ("PUT", "GET")]
         if "large" in parts:
-            figures += [compare(both, "PUT", LARGE_SIZE, seconds), share_in_lanes(clusters[0])]
+            figures += [compare(both, "PUT", LARGE_SIZE, max(seconds, LARGE_SECONDS_MIN)), share_in_lanes(clusters[0])]
     return figures
