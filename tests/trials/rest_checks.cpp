@@ -158,11 +158,14 @@ void rest_checks::check_collection(std::chrono::milliseconds clock_lead) {
   found_.add_all("leaks", check_collected(cluster_, clock_lead + 20 * tuning.sweep_interval + 60s));
   found_.add_all("pages after collection",
                  check_pages(cluster_, whole_copies(), harm_.bits_flipped));
+  if (tries_brake(cluster_)) found_.add_all("brake", check_brake(cluster_, "mix"));
+}
+
+bool tries_brake(virtual_cluster& cluster) {
   // Brakes are by partition: one that splits by itself would leave too few objects in each.
-  const auto splits =
-      cluster_.topology().options.sections.get<topology::healing_keys>().in_force(0);
-  if (cluster_.seed() % brakes_every == 0 && splits.split_bytes + splits.split_rate == 0)
-    found_.add_all("brake", check_brake(cluster_, "mix"));
+  const auto splits = cluster.topology().options.sections.get<topology::healing_keys>().in_force(0);
+  return collects_soon(cluster) && cluster.seed() % brakes_every == 0 &&
+         splits.split_bytes + splits.split_rate == 0;
 }
 
 }  // namespace dunlin::testkit

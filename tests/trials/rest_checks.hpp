@@ -17,6 +17,8 @@ namespace dunlin::testkit {
 
 /// Soon enough for a trial to wait for it.
 bool collects_soon(const virtual_cluster& cluster);
+/// The check of the sweeper's brake makes the partitions forget all objects.
+bool tries_brake(virtual_cluster& cluster);
 
 class rest_checks {
 public:

@@ -7,6 +7,7 @@
 #include "tests/trials/hang_check.hpp"
 #include "tests/trials/recovery_check.hpp"
 #include "tests/trials/regions/region_trial.hpp"
+#include "tests/trials/rest_checks.hpp"
 #include "tests/trials/scenes.hpp"
 #include "tests/trials/tenants/tenant_trial.hpp"
 #include "tests/trials/trial_checks.hpp"
@@ -144,7 +145,7 @@ public:
     check_coherence(mix_);
     await_moves(mix_);
     check_rest(mix_);
-    mix_.found.add_all("sealing", mix_.sealing.finish());
+    if (!tries_brake(*mix_.cluster)) mix_.found.add_all("sealing", mix_.sealing.finish());
     if (mix_.what.seed % recovers_every == 0) lose_majority();
     check_end();
   }

@@ -100,9 +100,13 @@ void file_workload::fill_object_bucket() {
                                   "encryption=", encryption_configuration())
                             .status == 200,
                     "the bucket to convert cannot be encrypted");
+  // A balancer may choose a node whose cache does not have the bucket's default yet.
+  std::vector<http::header> headers;
+  if (encryption_ == encryption::from_the_start)
+    headers.push_back({"x-amz-server-side-encryption", "AES256"});
   for (std::size_t index = 0; index < converted_keys.size(); ++index)
     expect_of_files(cluster_.call(cluster_.access_nodes().front(), "PUT", converted_keys.at(index),
-                                  "", converted_body(index))
+                                  "", converted_body(index), headers)
                             .status == 200,
                     "no object to convert");
 }
