@@ -118,7 +118,7 @@ private:
     shared_extents store{};  ///< null: it is away
     std::string trouble{};
     std::uint64_t moved_bytes = 0;
-    // Of the disk's writer.
+    // Only the disk's writer uses the following.
     bool was_tried = false;
     shared_extents retired{};  ///< is kept, so that the writer is the one to close its files
     std::function<result<bool>()> is_there{};

@@ -107,7 +107,7 @@ struct grounds {
   std::optional<std::vector<document_ptr>> limits{};
   std::vector<document_ptr> denials{};  ///< policies of which only the Deny statements count
   std::vector<document_ptr> foreign{};  ///< of a bucket of another account
-  /// Of the access key. What it does not allow is forbidden, whatever else grants it.
+  /// This is the access key's policy. What it does not allow is forbidden, whatever else grants it.
   document_ptr key_policy{};
 };
 
