@@ -86,8 +86,8 @@ std::string unquoted(std::string_view etag) {
   return std::string(etag);
 }
 
-verdict judge_read(const http::request& request, const std::string& etag,
-                   std::int64_t modified_ms) {
+verdict judge_read(const http::request& request, const std::string& etag, std::int64_t modified_ms,
+                   std::int64_t changed_ms) {
   if (const auto match = find_list(request, "if-match")) {
     if (!any_matches(*match, etag)) return verdict::failed;
   } else if (const auto date = date_of(request, "if-unmodified-since")) {
@@ -96,7 +96,7 @@ verdict judge_read(const http::request& request, const std::string& etag,
   if (const auto none_match = find_list(request, "if-none-match")) {
     if (any_matches(*none_match, etag)) return verdict::not_modified;
   } else if (const auto date = date_of(request, "if-modified-since")) {
-    if (whole_second(modified_ms) <= *date) return verdict::not_modified;
+    if (whole_second(std::max(modified_ms, changed_ms)) <= *date) return verdict::not_modified;
   }
   return verdict::go_on;
 }

@@ -21,7 +21,10 @@ std::string unquoted(std::string_view etag);
 enum class verdict { go_on, not_modified, failed };
 
 /// RFC 9110 13.2.2: If-Match beats If-Unmodified-Since, If-None-Match beats If-Modified-Since.
-verdict judge_read(const http::request& request, const std::string& etag, std::int64_t modified_ms);
+/// If-Modified-Since also holds if `changed_ms` is later, because a file's new bytes can come with
+/// an older time.
+verdict judge_read(const http::request& request, const std::string& etag, std::int64_t modified_ms,
+                   std::int64_t changed_ms = 0);
 
 /// Returns the name of the header because of which judge_read() gave that verdict.
 std::string failed_condition(const http::request& request, verdict said);

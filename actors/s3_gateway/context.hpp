@@ -49,6 +49,7 @@ struct context {
   std::optional<bool> home_heard{};   ///< since the request came; none: it was not asked
   /// Where the bytes are of the file that was resolved last.
   std::shared_ptr<const files::Map> file_map{};
+  std::int64_t file_changed_ms = 0;  ///< that file's ctime, which no client can set back
   /// The audit record gets these. They must not hold secrets.
   std::vector<std::pair<std::string, std::string>> audit_details{};
   std::vector<audit::object_result> audit_objects{};

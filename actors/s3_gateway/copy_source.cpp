@@ -118,7 +118,8 @@ task<void> copy_source::open_here() {
     throw shown;
   }
   key_ = co_await open_data_key(from_, record().encryption());
-  const auto said = judge_read(from_.request(), record().etag(), record().modified_ms());
+  const auto said =
+      judge_read(from_.request(), record().etag(), record().modified_ms(), from_.file_changed_ms);
   if (said == verdict::go_on) co_return;
   auto failed = error("PreconditionFailed");
   failed.details.emplace_back("Condition",

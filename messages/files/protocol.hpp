@@ -23,7 +23,7 @@ inline constexpr std::uint32_t release_of_quiet_conversions = 18;
 /// From this release on, handles are signed, hard links are protected, clients have principals and
 /// extended attributes count as space.
 inline constexpr std::uint32_t release_of_guards = 19;
-inline constexpr std::uint32_t release_of_encrypted_files = 20;
+inline constexpr std::uint32_t release_of_encrypted_files = 20, release_of_allocation = 20;
 
 inline std::uint32_t release_of(const Command& command) {
   const auto is_new = command.has_tuning() || command.has_chain() || command.caller().proven() ||
@@ -32,6 +32,7 @@ inline std::uint32_t release_of(const Command& command) {
   for (const auto& one : command.data())
     if (!one.storage_class().empty()) release = release_of_quiet_conversions;
   if (command.has_count_xattrs()) release = release_of_guards;
+  if (command.has_allocate()) release = release_of_allocation;
   if (std::ranges::any_of(command.data(), &NewSegment::has_cipher))
     release = release_of_encrypted_files;
   for (const auto& one : command.batch().all())

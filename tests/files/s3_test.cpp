@@ -51,6 +51,38 @@ TEST_F(Files, EachWriteGivesANewETagAndKeepsTheContentType) {
   EXPECT_EQ(s3("PUT", "file", "x", {{"If-Match", etag()}}).status, 200);
 }
 
+TEST_F(Files, F16_TheTypeOfAFileFollowsItsNameUnlessOneIsStored) {
+  const auto type = [&](const std::string& key) {
+    return header_in(s3("HEAD", key), "Content-Type");
+  };
+  run(client.write(run(client.open(root, "index.HTML", {.mode = 0644})), 0, "<p>"));
+  EXPECT_EQ(type("index.HTML"), "text/html");
+  run(client.rename(root, "index.HTML", root, "index.unknown"));
+  EXPECT_EQ(type("index.unknown"), "binary/octet-stream");
+  s3("PUT", "folder.html/file", "x");
+  EXPECT_EQ(type("folder.html/file"), "binary/octet-stream");
+  s3("PUT", "source.html", "<p>", {{"Content-Type", "text/plain"}});
+  EXPECT_EQ(type("source.html"), "text/plain");
+}
+
+TEST_F(Files, F16_NewBytesWithAnOlderTimeCountAsModified) {
+  s3("PUT", "file", "old");
+  const std::vector<http::header> since{
+      {"If-Modified-Since", header_in(s3("HEAD", "file"), "Last-Modified")}};
+  cluster.time().run_for(2s);
+  EXPECT_EQ(s3("GET", "file", "", since).status, 304);
+  const auto file = run(client.open(root, "file"));
+  run(client.write(file, 0, "new"));
+  auto setting = nfs::on(file);
+  auto& arguments = setting.add(nfs::op::setattr).fixed(file.state);
+  nfs::write_bitmap(arguments, nfs::bitmap_of({nfs::attr::time_modify_set}));
+  arguments.opaque(rpc::writer().u32(1).u64(86'400).u32(0).bytes);
+  run(client.call(setting));
+  const auto answer = s3("GET", "file", "", since);
+  EXPECT_EQ(answer.body, "new");
+  EXPECT_EQ(header_in(answer, "Last-Modified"), "Fri, 02 Jan 1970 00:00:00 GMT");
+}
+
 TEST_F(Files, F6_AnUploadIsCutIntoGrowingStripesAndItsDownloadIsNotTorn) {
   const auto bytes = crypto::seeded_random(1).bytes(7 * files::cell_bytes);
   ASSERT_EQ(s3("PUT", "large", bytes).status, 200);

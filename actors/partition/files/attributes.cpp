@@ -77,6 +77,17 @@ void write_file(transaction& tx, const Command& command, Reply& reply) {
   store_contents(tx, command, file);
 }
 
+/// A quota counts a file's whole length, so growing is all that a reservation takes.
+void allocate(transaction& tx, const Command& command, Reply& reply) {
+  auto& file = *reply.mutable_inode() = tx.inode(command.inode());
+  if (command.allocate() <= file.size())
+    return require_io(tx, command.caller(), command.state(), file, share_write);
+  begin_contents(tx, command, file);
+  resize(tx, file, command.allocate());
+  if (command.caller().uid() != 0) drop_privileges(file);
+  store_contents(tx, command, file);
+}
+
 void deallocate(transaction& tx, const Command& command, Reply& reply) {
   auto& file = *reply.mutable_inode() = tx.inode(command.inode());
   begin_contents(tx, command, file);

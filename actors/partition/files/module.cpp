@@ -96,6 +96,7 @@ void run_command(transaction& tx, const Command& command, Reply& reply) {
     case Command::kRemoveObjects: return remove_objects(tx, command, reply);
     case Command::kReshape: return reshape(tx, command.reshape());
     case Command::kSetXattr: return set_xattr(tx, command, reply);
+    case Command::kAllocate: return allocate(tx, command, reply);
     case Command::kDeallocate: return deallocate(tx, command, reply);
     case Command::kExtendDraft:
     case Command::kDropDraft: return change_draft(tx, command, reply);

@@ -18,6 +18,7 @@ void run_query(const view& in, const Query& query, Reply& reply);
 void change_attributes(transaction& tx, const Caller& who, Inode& file, const Attributes& wish);
 void set_attributes(transaction& tx, const Command& command, Reply& reply);
 void write_file(transaction& tx, const Command& command, Reply& reply);
+void allocate(transaction& tx, const Command& command, Reply& reply);
 void deallocate(transaction& tx, const Command& command, Reply& reply);
 
 // xattrs.cpp

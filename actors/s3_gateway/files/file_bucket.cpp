@@ -2,6 +2,7 @@
 
 #include "actors/s3_gateway/acl/rights.hpp"
 #include "actors/s3_gateway/events/verbs.hpp"
+#include "actors/s3_gateway/files/content_type.hpp"
 #include "actors/s3_gateway/files/file_encryption.hpp"
 #include "actors/s3_gateway/object_read.hpp"
 #include "actors/s3_gateway/version_id.hpp"
@@ -83,6 +84,15 @@ files::Query::Span likely_span(const context& c) try {
   return span;
 } catch (const failure&) {
   return {};
+}
+
+void add_missing_type(v1::ObjectRecord& record, std::string_view key) {
+  const auto type = content_type_by_name(key);
+  const auto is_type = [](const v1::Header& one) { return one.name() == "Content-Type"; };
+  if (type.empty() || std::ranges::any_of(record.content_headers(), is_type)) return;
+  auto& header = *record.add_content_headers();
+  header.set_name("Content-Type");
+  header.set_value(std::string(type));
 }
 
 template <class Record>
@@ -236,6 +246,8 @@ task<cache_answer> find_file(context& c) {
   said.confirmed = true;
   said.tick = reply.object().tick();
   if (!reply.has_object()) co_return said;
+  c.file_changed_ms = reply.inode().ctime().seconds() * 1000;
+  add_missing_type(*reply.mutable_object(), c.where.key);
   // An empty file counts as encrypted if its first write would be.
   if (auto keys = keys_of_files(c);
       reply.inode().content_key() != 0 || (reply.inode().used() == 0 && keys.encrypts())) {

@@ -93,7 +93,7 @@ task<void> send_object(context& c, const v1::ObjectRecord& record, int whole_sta
   }
   auto key = co_await open_data_key(c, record.encryption());
   auto headers = object_headers(record, c.where);
-  switch (judge_read(c.request(), record.etag(), record.modified_ms())) {
+  switch (judge_read(c.request(), record.etag(), record.modified_ms(), c.file_changed_ms)) {
     case verdict::failed: throw error("PreconditionFailed");
     case verdict::not_modified:
       headers = unchanged_headers(std::move(headers));
