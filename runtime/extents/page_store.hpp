@@ -23,6 +23,7 @@ struct new_page {
   std::uint32_t replica_set = 0;
   page_item item;
   buffer bytes;
+  std::vector<std::uint32_t> block_sums{};  ///< as its writer computed them; empty: not known
 };
 
 /// Pages with consecutive ids.
@@ -43,6 +44,8 @@ struct held_page {
   std::string page;
   std::uint32_t length = 0;
   std::int64_t written_ms = 0;
+  /// A hint from the index; only the header is binding. None: an earlier release wrote the row.
+  std::optional<page_item> item{};
 };
 
 /// A page as whoever reads all of them one after the other finds it.
