@@ -277,11 +277,8 @@ result<void> keep_page_server(node_state& node) {
 }
 
 void keep_hashers(node_state& node) {
-  // A simulation must not depend on the machine that runs it.
-  constexpr unsigned simulated_processors = 4;
-  const auto own_threads = node.of.options.own_threads;
-  const s3::hasher_options options{own_threads ? usable_threads() : simulated_processors,
-                                   own_threads, node.of.ports.counts};
+  const s3::hasher_options options{node.processors(), node.of.options.own_threads,
+                                   node.of.ports.counts};
   const auto hashers = std::make_shared<const s3::hasher_pool>(node.of.system, options);
   for (const auto& one : hashers->members())
     node.keep(one.name, one.actor);
@@ -445,6 +442,12 @@ std::vector<role_description>& all_roles() {
 std::span<const role_description> role_descriptions() { return all_roles(); }
 
 void add_role(const role_description& one) { all_roles().insert(all_roles().end() - 1, one); }
+
+unsigned node_state::processors() const {
+  // A simulation must not depend on the machine that runs it.
+  constexpr unsigned simulated_processors = 4;
+  return of.options.own_threads ? usable_threads() : simulated_processors;
+}
 
 std::shared_ptr<const cluster_io::setup> node_state::client_setup() const {
   return std::make_shared<const cluster_io::setup>(

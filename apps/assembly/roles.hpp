@@ -49,6 +49,9 @@ struct node_state {
   }
   bool has(topology::role which) const { return of.self.roles.contains(which) && !asks_others(); }
 
+  /// Returns the number from which the sizes of pools follow. It is fixed in a simulation.
+  unsigned processors() const;
+
   /// The node stops if this actor dies, and ends the actor when it stops. The shell lists it.
   template <class Handle>
   void keep(std::string name, const Handle& actor) {

@@ -51,7 +51,7 @@ result<std::unique_ptr<server>> make_server(server_options options, random_sourc
     if (!made) return made.error();
     tls = std::move(*made);
   }
-  auto threads = std::make_shared<io_threads>(options.threads);
+  auto threads = std::make_shared<io_threads>(options.threads, options.thread_name);
   entry_ports ports;
   if (options.direct)
     ports.clients =

@@ -49,6 +49,7 @@ struct server_options {
   sockets::endpoint listen;
   bool wildcard = false;  ///< may `listen` be 0.0.0.0 or ::?
   int threads = 1;
+  const char* thread_name = "http";
   std::string name = "Dunlin";  ///< Server header
   struct tls_files {
     std::string certificate;  ///< PEM, chain included

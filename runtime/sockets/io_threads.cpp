@@ -1,5 +1,7 @@
 #include "runtime/sockets/io_threads.hpp"
 
+#include "runtime/thread_name.hpp"
+
 #include <netinet/tcp.h>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/co_spawn.hpp>
@@ -13,10 +15,13 @@
 
 namespace dunlin::sockets {
 
-io_threads::io_threads(int threads)
+io_threads::io_threads(int threads, const char* name)
     : count_(threads), context_(threads), work_(asio::make_work_guard(context_)) {
   for (int i = 0; i < threads; ++i)
-    threads_.emplace_back([this] { context_.run(); });
+    threads_.emplace_back([this, own = name + (' ' + std::to_string(i + 1))] {
+      name_this_thread(own);
+      context_.run();
+    });
 }
 
 io_threads::~io_threads() { stop(); }

@@ -25,7 +25,7 @@ using asio::ip::tcp;
 
 class io_threads {
 public:
-  explicit io_threads(int threads);
+  explicit io_threads(int threads, const char* name = "sockets");
   ~io_threads();
 
   asio::io_context& context() { return context_; }
