@@ -129,6 +129,7 @@ struct node_tuning {
   std::chrono::milliseconds link_idle_after{0};   ///< without traffic: such a link is closed
   /// The newest release whose commands the node's replicas know: those of others refuse them.
   std::optional<std::uint32_t> release;
+  unsigned processors = 0;  ///< from which the sizes of pools follow
 };
 
 struct node_options {

@@ -444,6 +444,7 @@ std::span<const role_description> role_descriptions() { return all_roles(); }
 void add_role(const role_description& one) { all_roles().insert(all_roles().end() - 1, one); }
 
 unsigned node_state::processors() const {
+  if (of.options.tuning.processors > 0) return of.options.tuning.processors;
   // A simulation must not depend on the machine that runs it.
   constexpr unsigned simulated_processors = 4;
   return of.options.own_threads ? usable_threads() : simulated_processors;
