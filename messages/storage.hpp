@@ -13,7 +13,7 @@
 namespace dunlin {
 
 /// STORAGE NODE: replicas of pages on one node. Role name "storage_node", instance 0. The bytes
-/// themselves travel on the bulk link, under a ticket from here (decision 4).
+/// themselves travel on the bulk link, with a grant or a ticket from here (decision 4).
 using storage_node_actor =
     caf::typed_actor<caf::replies_to<v1::OpenTransfer>::with<v1::Ticket>,
                      caf::replies_to<v1::FreePages>::with<v1::FreePagesReply>,
@@ -53,6 +53,10 @@ struct exchange_page {
   node_id node;  ///< whose storage node is meant
   page_transfer transfer;
   std::chrono::milliseconds timeout{0};
+  /// A page that is written to another node may begin with bytes that lie inside `lender`. The
+  /// transfer's body then follows them.
+  buffer lender{};
+  std::string_view front{};
 };
 
 /// PAGE LINK: one a node; takes a page transfer to a storage node: straight to the local one,

@@ -41,6 +41,9 @@ public:
   void read(std::size_t size, std::function<void(result<std::string>)> done) override {
     inner_->read(size, std::move(done));
   }
+  void fill(std::size_t size, std::function<void(result<std::string>)> done) override {
+    inner_->fill(size, std::move(done));
+  }
   void respond(http::response head, buffer body, sent done) override {
     constexpr int not_modified = 304;
     unsent_ = request().method == "HEAD" || head.status == not_modified ? 0 : head.content_length;

@@ -82,11 +82,10 @@ static void open_reader(self_pointer self, const shared_context& context, const 
 }
 
 write_core::limits share_of(const coordinator_options& options, std::size_t objects) {
+  constexpr std::size_t sharers_min = 4;
   auto share = options.writing;
-  share.lag_bytes_max = std::max(
-      share.page_bytes, std::min(share.lag_bytes_max, options.lag_bytes_total / (objects + 1)));
-  share.window_pages = std::max<std::size_t>(
-      1, std::min(share.window_pages, options.window_pages_total / (objects + 1)));
+  share.window_bytes = share.lag_bytes_max =
+      std::max(share.page_bytes, options.write_memory / 2 / std::max(objects + 1, sharers_min));
   return share;
 }
 

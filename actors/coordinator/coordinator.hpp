@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/coordinator/at_hand.hpp"
+#include "actors/coordinator/free_counts.hpp"
 #include "actors/coordinator/node_pace.hpp"
 #include "actors/coordinator/object_map.hpp"
 #include "actors/coordinator/placement.hpp"
@@ -39,10 +40,8 @@ struct coordinator_options {
   node_id self;
   write_core::limits writing;  ///< page_bytes among them
   read_core::limits reading;
-  /// What all writers together may keep for replicas that lag, and on the way to the quorum; each
-  /// new one gets its share: at most what `writing` says, at least a page.
-  std::size_t lag_bytes_total = 32u << 20;
-  std::size_t window_pages_total = 12;
+  /// Half of it is for pages on their way to the quorum, and half for replicas that lag.
+  std::size_t write_memory = 64U << 20U;
   std::chrono::milliseconds map_timeout{5000};
   std::chrono::milliseconds control_timeout{2000};
   std::chrono::milliseconds write_timeout{10'000};  ///< one page at one replica
@@ -70,6 +69,7 @@ struct coordinator_parts {
   classes::store_link_actor stores{};
   std::shared_ptr<metrics> counts{};  ///< null: nobody counts
   std::shared_ptr<transfer_paces> paces = std::make_shared<transfer_paces>();
+  std::shared_ptr<free_counts> frees = std::make_shared<free_counts>();
 };
 
 struct object_context {
@@ -111,11 +111,18 @@ using object_writer_service = object_writer_actor::extend<
 
 using object_reader_service = object_reader_actor::extend<caf::reacts_to<caf::tick_atom>>;
 
+/// What allows the writer to send pages to one replica.
+struct write_permit {
+  std::optional<v1::FreeCount> free_count{};  ///< with it, each page carries its grant
+  std::string ticket{};
+};
+
 /// A set that was tried for an object, and its run there.
 struct write_attempt {
   replica_set set;
   std::string first_page;
-  std::vector<std::string> tickets;    // one per replica
+  std::vector<write_permit> permits;   // one per replica
+  std::set<node_id> up{};              // when the set was chosen
   write_core::open_ticket reserved{};  // the newest reservation of external pages
   std::chrono::nanoseconds reserved_at{};
 };

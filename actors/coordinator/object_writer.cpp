@@ -32,8 +32,9 @@ static std::uint32_t set_at(const write_attempt& attempt, std::size_t replica) {
 static void perform(self_pointer self, const core::place& wish) {
   auto& state = self->state;
   const auto& context = *state.context;
-  auto chosen = context.map->place(state.placement, state.plan, state.core->received(),
-                                   context.up(), wish.excluded, context.parts.random->next(),
+  auto up = context.up();
+  auto chosen = context.map->place(state.placement, state.plan, state.core->received(), up,
+                                   wish.excluded, context.parts.random->next(),
                                    context.parts.paces->writes.slow_nodes(now(self)));
   if (!chosen) return perform_all(self, state.core->on_no_set());
   const auto replicas = chosen->nodes.size();
@@ -42,7 +43,7 @@ static void perform(self_pointer self, const core::place& wish) {
   first_page.replace(classes::device_mark_offset, state.plan.device_mark.size(),
                      state.plan.device_mark);
   state.attempts[state.core->attempt()] = {std::move(*chosen), std::move(first_page),
-                                           std::vector<std::string>(replicas)};
+                                           std::vector<write_permit>(replicas), std::move(up)};
   const auto& map = *context.map->whole;
   const auto code = classes::is_coded(id) ? coding::code_of_set(map, id) : coding::code();
   auto quorum = state.placement.complete() ? replicas : classes::shape_of(map, id).quorum;
@@ -80,7 +81,7 @@ static void send_to_store(self_pointer self, const core::send_page& wish,
       .what = classes::store_call::verb::put,
       .in = *classes::find_class(*context.newest_map(), self->state.plan.class_id),
       .page = wish.index,
-      .bytes = wish.bytes};
+      .bytes = wish.page.joined()};
   call.runs.emplace_back().set_first_page(attempt.first_page);
   ask(
       self, context.parts.stores, classes::store_timeout, std::move(call),
@@ -103,14 +104,20 @@ static void send_under_reservation(self_pointer self, const core::send_page& wis
 
 static void perform(self_pointer self, const core::open_ticket& wish) {
   auto& state = self->state;
-  const auto& attempt = state.attempts.at(wish.attempt);
+  auto& attempt = state.attempts.at(wish.attempt);
   const auto answer = [self, wish, to = attempt.set.nodes[wish.replica],
                        began = now(self)](result<void> outcome) {
     if (!outcome) add_page_hop(self, "write", to, wish.first, began, outcome.error());
     perform_all(self, self->state.core->on_ticket(wish.attempt, wish.replica, outcome));
   };
   if (classes::is_external(attempt.set.id)) return reserve_pages(self, wish, answer);
-  const auto node = state.context->parts.storage_at(attempt.set.nodes[wish.replica]);
+  const auto& name = attempt.set.nodes[wish.replica];
+  auto& permit = attempt.permits[wish.replica] = {};
+  // A node that is away is asked for a ticket, because that fails at once.
+  if (!wish.was_refused && attempt.up.contains(name))
+    permit.free_count = state.context->parts.frees->of(name);
+  if (permit.free_count) return answer({});
+  const auto node = state.context->parts.storage_at(name);
   if (!node) return answer(ec::unavailable);
   v1::OpenTransfer message;
   message.set_operation(v1::OpenTransfer::WRITE);
@@ -122,8 +129,10 @@ static void perform(self_pointer self, const core::open_ticket& wish) {
   message.set_lifetime_ms(std::chrono::milliseconds(ticket_lifetime).count());
   ask(
       self, node, options_of(self).control_timeout, std::move(message),
-      [self, wish, answer](const v1::Ticket& ticket) {
-        self->state.attempts.at(wish.attempt).tickets[wish.replica] = ticket.secret();
+      [self, wish, answer, name](const v1::Ticket& ticket) {
+        self->state.attempts.at(wish.attempt).permits[wish.replica].ticket = ticket.secret();
+        if (ticket.has_free_count())
+          self->state.context->parts.frees->note(name, ticket.free_count());
         answer(result<void>());
       },
       [answer](const caf::error& error) { answer(code_of(error)); });
@@ -135,32 +144,60 @@ static void note_pace(self_pointer self, const node_id& node, std::chrono::nanos
   pace.note_duration(now(self) - began);
 }
 
+static exchange_page transfer_of(self_pointer self, const core::send_page& wish) {
+  const auto& attempt = self->state.attempts.at(wish.attempt);
+  const auto& permit = attempt.permits[wish.replica];
+  exchange_page message{attempt.set.nodes[wish.replica], {}, options_of(self).write_timeout};
+  auto& head = message.transfer.head;
+  head.set_operation(v1::OpenTransfer::WRITE);
+  head.set_page(page_at(attempt.first_page, wish.index));
+  head.set_crc32c(wish.page.crc32c());
+  head.mutable_block_sums()->Add(wish.page.block_sums.begin(), wish.page.block_sums.end());
+  head.set_ticket(permit.ticket);
+  if (permit.free_count) {
+    auto& grant = *head.mutable_grant();
+    grant.set_replica_set(set_at(attempt, wish.replica));
+    grant.set_first_page(attempt.first_page);
+    *grant.mutable_item() = self->state.item;
+    *grant.mutable_free_count() = *permit.free_count;
+  }
+  message.transfer.body = wish.page.joined();
+  return message;
+}
+
+static void note_free_count(self_pointer self, const core::send_page& wish,
+                            const v1::FreeCount& count) {
+  auto& attempt = self->state.attempts.at(wish.attempt);
+  self->state.context->parts.frees->note(attempt.set.nodes[wish.replica], count);
+  if (auto& own = attempt.permits[wish.replica].free_count) own = count;
+}
+
 static void perform(self_pointer self, const core::send_page& wish) {
   auto& state = self->state;
   const auto& attempt = state.attempts.at(wish.attempt);
-  const auto timeout = options_of(self).write_timeout;
-  exchange_page message{attempt.set.nodes[wish.replica], {}, timeout};
-  message.transfer.head.set_ticket(attempt.tickets[wish.replica]);
-  message.transfer.head.set_operation(v1::OpenTransfer::WRITE);
-  message.transfer.head.set_page(page_at(attempt.first_page, wish.index));
-  message.transfer.head.set_crc32c(wish.crc32c);
-  message.transfer.body = wish.bytes;
-  const auto answer = [self, attempt = wish.attempt, replica = wish.replica, index = wish.index,
-                       to = message.node, began = now(self)](result<void> outcome) {
-    add_page_hop(self, "write", to, index, began, outcome ? ec{} : outcome.error());
-    perform_all(self, self->state.core->on_page(attempt, replica, index, outcome));
+  const auto& node = attempt.set.nodes[wish.replica];
+  const core::send_page sent{wish.attempt, wish.replica, wish.index, {}};
+  const auto answer = [self, sent, node, began = now(self)](result<void> outcome) {
+    add_page_hop(self, "write", node, sent.index, began, outcome ? ec{} : outcome.error());
+    perform_all(self, self->state.core->on_page(sent.attempt, sent.replica, sent.index, outcome));
   };
   if (classes::is_external(attempt.set.id)) return send_under_reservation(self, wish, answer);
-  const auto timed = [self, answer, node = message.node, began = now(self)](result<void> outcome) {
+  const auto timed = [self, answer, node, began = now(self)](result<void> outcome) {
     if (outcome || outcome.error() == ec::timed_out) note_pace(self, node, began);
     answer(outcome);
   };
   // The link answers by itself within the timeout; a second more tells of a dead link.
   ask(
-      self, state.context->parts.link, timeout + std::chrono::seconds(1), std::move(message),
-      [timed](const page_answer&) { timed(result<void>()); },
-      [timed, node = attempt.set.nodes[wish.replica]](const caf::error& error) {
+      self, state.context->parts.link, options_of(self).write_timeout + std::chrono::seconds(1),
+      transfer_of(self, wish),
+      [self, sent, timed](const page_answer& reply) {
+        if (reply.head.has_free_count()) note_free_count(self, sent, reply.head.free_count());
+        timed(result<void>());
+      },
+      [self, timed, node](const caf::error& error) {
         log::debug("coordinator.replica_failed", {{"node", node}, {"error", render(error)}});
+        // The next writers ask for a ticket, so a full or dead node is sent no pages in vain.
+        self->state.context->parts.frees->forget(node);
         timed(code_of(error));
       });
 }
@@ -295,19 +332,14 @@ static ec refusal(const object_writer_state& state) {
   return state.closed ? ec::closed : ec::invalid_argument;
 }
 
-/// The window keeps its size in bytes.
 static core::limits limits_for(const classes::write_plan& plan, core::limits limits) {
   constexpr std::uint64_t reserved_pages = 16;
-  limits.window_pages = std::max(std::min<std::size_t>(limits.window_pages, 2),
-                                 limits.window_pages * limits.page_bytes / plan.page_bytes);
+  // Without a second large page, nothing would be received while the first is on its way.
+  if (limits.window_bytes >= 2 * limits.page_bytes)
+    limits.window_bytes = std::max<std::size_t>(limits.window_bytes, 2UL * plan.page_bytes);
   limits.page_bytes = plan.page_bytes;
   limits.lag_bytes_max = std::max(limits.lag_bytes_max, limits.page_bytes);
   limits.place_from = std::max(plan.coded_from, 1U);
-  // Fragments are short, so it takes more of them to share a sync.
-  if (plan.kind == classes::set_kind::coded) {
-    limits.in_flight_max *= 2;
-    if (limits.window_pages > 1) limits.window_pages *= 2;
-  }
   if (plan.kind == classes::set_kind::external) limits.ticket_pages = reserved_pages;
   return limits;
 }

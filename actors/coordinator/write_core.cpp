@@ -1,5 +1,4 @@
 #include "actors/coordinator/write_core.hpp"
-#include "runtime/disk/crc32c.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
@@ -12,13 +11,15 @@ bool write_core::current(std::uint32_t attempt, std::size_t replica) const {
          replicas_[replica].alive;
 }
 
-std::size_t write_core::open_pages() const {
-  return static_cast<std::size_t>(std::count_if(
-      pages_.begin(), pages_.end(), [&](const auto& entry) { return !at_quorum(entry.second); }));
+std::size_t write_core::open_bytes() const {
+  std::size_t sum = 0;
+  for (const auto& [index, which] : pages_)
+    if (!at_quorum(which)) sum += which.bytes->size();
+  return sum;
 }
 
 std::uint64_t write_core::retained_bytes() const {
-  std::uint64_t sum = gathered_.size();
+  std::uint64_t sum = uncut_bytes();
   for (const auto& [index, which] : pages_)
     sum += which.bytes->size();
   return sum;
@@ -34,29 +35,35 @@ void write_core::cut_page(buffer bytes) {
     if (replica.alive) replica.queue.insert(index);
 }
 
+void write_core::gather(std::string_view bytes) {
+  while (!bytes.empty()) {
+    if (gathered_.empty() && bytes.size() > limits_.page_bytes / 16)
+      gathered_.reserve(limits_.page_bytes);
+    const auto part = bytes.substr(0, limits_.page_bytes - gathered_.size());
+    gathered_ += part;
+    bytes.remove_prefix(part.size());
+    if (gathered_.size() == limits_.page_bytes)
+      cut_page(std::make_shared<const std::string>(std::exchange(gathered_, {})));
+  }
+}
+
 write_core::effects write_core::on_bytes(const buffer& bytes) {
   effects out;
   if (phase_ == phase::over) return {failed{ec::closed}};
   DUNLIN_ASSERT(!finishing_ && !waiting_);
   waiting_ = true;
-  auto rest = bytes ? std::string_view(*bytes) : std::string_view();
+  const auto rest = bytes ? std::string_view(*bytes) : std::string_view();
   if (!begun_ && received() + rest.size() >= limits_.place_from) {
     begun_ = true;
     out.push_back(place{});
   }
-  // A page that comes whole is shared, not copied.
-  if (gathered_.empty() && rest.size() == limits_.page_bytes) {
+  if (uncut_bytes() == 0 && rest.size() == limits_.page_bytes) {
     cut_page(bytes);
-    rest = {};
-  }
-  while (!rest.empty()) {
-    if (gathered_.empty() && rest.size() > limits_.page_bytes / 16)
-      gathered_.reserve(limits_.page_bytes);
-    const auto part = rest.substr(0, limits_.page_bytes - gathered_.size());
-    gathered_ += part;
-    rest.remove_prefix(part.size());
-    if (gathered_.size() == limits_.page_bytes)
-      cut_page(std::make_shared<const std::string>(std::exchange(gathered_, {})));
+  } else if (uncut_bytes() == 0 && rest.size() < limits_.page_bytes) {
+    short_ = bytes;
+  } else if (!rest.empty()) {
+    if (const auto begun = std::exchange(short_, nullptr)) gather(*begun);
+    gather(rest);
   }
   go_on(out);
   return out;
@@ -67,6 +74,7 @@ write_core::effects write_core::on_finish() {
   effects out;
   DUNLIN_ASSERT(!finishing_);
   finishing_ = true;
+  if (auto last = std::exchange(short_, nullptr); last && !last->empty()) cut_page(std::move(last));
   if (!gathered_.empty())
     cut_page(std::make_shared<const std::string>(std::exchange(gathered_, {})));
   if (pages_cut_ == 0) {
@@ -153,29 +161,29 @@ bool write_core::quorum_possible() const {
 
 write_core::send_page write_core::page_for(std::size_t replica, std::uint64_t index) {
   auto& which = pages_.at(index);
-  if (code_.data == 0) {
-    if (!which.crc32c) which.crc32c = crc32c(*which.bytes);
-    return {attempt_, replica, index, which.bytes, *which.crc32c};
-  }
-  if (which.fragments.empty()) which.fragments = code_.encode(*which.bytes);
-  const auto& fragment = which.fragments[replica];
-  return {attempt_, replica, index, fragment, crc32c(*fragment)};
+  const auto is_coded = code_.data > 0;
+  if (which.summed.empty())
+    which.summed = is_coded ? code_.encode_shared(which.bytes)
+                            : std::vector{coding::summed_page::of(which.bytes)};
+  return {attempt_, replica, index, which.summed[is_coded ? replica : 0]};
 }
 
 void write_core::feed(effects& out, std::size_t which) {
   auto& replica = replicas_[which];
   while (replica.alive && !replica.asking && !replica.queue.empty() &&
-         replica.in_flight.size() < limits_.in_flight_max) {
+         replica.in_flight_bytes < limits_.window_bytes) {
     const auto index = *replica.queue.begin();
     if (index < replica.ticket_first || index >= replica.ticket_end) {
       replica.asking = true;
       replica.asked_first = index;
       replica.asked_pages = limits_.ticket_pages;
-      out.push_back(open_ticket{attempt_, which, index, limits_.ticket_pages});
+      out.push_back(
+          open_ticket{attempt_, which, index, limits_.ticket_pages, replica.refusals > 0});
       return;
     }
     replica.queue.erase(replica.queue.begin());
     replica.in_flight.emplace(index, replica.ticket_number);
+    replica.in_flight_bytes += pages_.at(index).bytes->size();
     out.emplace_back(page_for(which, index));
   }
 }
@@ -206,6 +214,7 @@ write_core::effects write_core::on_page(std::uint32_t attempt, std::size_t which
   auto& replica = replicas_[which];
   const auto sent = replica.in_flight.extract(index);
   if (sent.empty()) return {};
+  replica.in_flight_bytes -= pages_.at(index).bytes->size();
   if (outcome) {
     replica.refusals = 0;
     replica.durable.insert(index);
@@ -216,7 +225,7 @@ write_core::effects write_core::on_page(std::uint32_t attempt, std::size_t which
     ever_durable_ = ever_durable_ || at_quorum(page);
   } else if (outcome.error() == ec::refused && replica.refusals < limits_.refusals_max) {
     DUNLIN_REACHED("coordinator.ticket_renewed");
-    // The ticket ran out while a slow client took its time: another one, and the page again.
+    // The ticket has run out, or the node cannot judge the grant. The page goes with a new ticket.
     replica.queue.insert(index);
     if (sent.mapped() == replica.ticket_number) {
       ++replica.refusals;
@@ -242,7 +251,7 @@ void write_core::go_on(effects& out) {
 
 void write_core::settle(effects& out) {
   if (phase_ == phase::over) return;
-  if (waiting_ && open_pages() < limits_.window_pages) {
+  if (waiting_ && open_bytes() < limits_.window_bytes) {
     waiting_ = false;
     out.push_back(take_more{});
   }
@@ -276,7 +285,7 @@ void write_core::give_up(effects& out) {
   }
   DUNLIN_REACHED("coordinator.other_set_taken");
   for (auto& [index, which] : pages_)
-    which.durable_at.clear();
+    which = {which.bytes, {}, {}};  // the next set may have another code
   phase_ = phase::placing;
   out.push_back(place{sets_tried_});
 }

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <variant>
@@ -20,9 +21,10 @@ class write_core {
 public:
   struct limits {
     std::size_t page_bytes = 1u << 20;
-    std::size_t window_pages = 4;          ///< cut, not yet at the write quorum
+    /// For the pages that are not yet at the write quorum, and for those on their way to one
+    /// replica. The last page may exceed it.
+    std::size_t window_bytes = 8U << 20U;
     std::size_t lag_bytes_max = 8u << 20;  ///< at the quorum, not yet at a replica: drops it
-    std::size_t in_flight_max = 2;         ///< pages on their way to one replica
     std::uint64_t ticket_pages = 256;
     std::uint32_t sets_max = 3;      ///< tried before the first page fails
     std::uint32_t refusals_max = 2;  ///< tickets in a row that a replica refuses
@@ -34,18 +36,19 @@ public:
   struct place {
     std::set<std::uint32_t> excluded;
   };
+  /// Get permission for these pages, then call on_ticket().
   struct open_ticket {
     std::uint32_t attempt = 0;
     std::size_t replica = 0;
     std::uint64_t first = 0;  ///< page index
     std::uint64_t pages = 0;
+    bool was_refused = false;  ///< the replica has not accepted the last permission
   };
   struct send_page {
     std::uint32_t attempt = 0;
     std::size_t replica = 0;
     std::uint64_t index = 0;
-    buffer bytes;
-    std::uint32_t crc32c = 0;
+    coding::summed_page page;
   };
   struct take_more {};   ///< answer the bytes that wait
   struct arm_grace {};   ///< call on_grace() a moment later
@@ -93,15 +96,14 @@ public:
 
   std::uint32_t attempt() const { return attempt_; }
   std::uint64_t length() const { return length_; }
-  std::uint64_t received() const { return length_ + gathered_.size(); }
+  std::uint64_t received() const { return length_ + uncut_bytes(); }
   std::uint64_t retained_bytes() const;
 
 private:
   struct page {
     buffer bytes;
     std::set<std::size_t> durable_at;
-    std::vector<buffer> fragments;
-    std::optional<std::uint32_t> crc32c;  // is computed once for all copies
+    std::vector<coding::summed_page> summed;  // one for all copies, or one for each fragment
   };
   struct replica_state {
     bool alive = true;
@@ -114,11 +116,14 @@ private:
     std::uint32_t refusals = 0;
     std::set<std::uint64_t> queue;
     std::map<std::uint64_t, std::uint32_t> in_flight;  // index -> ticket number
+    std::size_t in_flight_bytes = 0;
     std::uint64_t durable_below = 0;
     std::set<std::uint64_t> durable;  // beyond that
   };
 
   void cut_page(buffer bytes);
+  void gather(std::string_view bytes);
+  std::size_t uncut_bytes() const { return gathered_.size() + (short_ ? short_->size() : 0); }
   send_page page_for(std::size_t replica, std::uint64_t index);
   void feed(effects& out, std::size_t replica);
   void drop(std::size_t replica, ec why);
@@ -128,9 +133,9 @@ private:
     return which.durable_at.size() >= (planted(bug::write_quorum_of_one) ? 1 : quorum_);
   }
   bool quorum_possible() const;
-  std::size_t open_pages() const;
+  std::size_t open_bytes() const;
   std::size_t lag_of(std::size_t replica) const;
-  bool all_at_quorum() const { return open_pages() == 0; }
+  bool all_at_quorum() const { return open_bytes() == 0; }
   bool spread() const;
   void give_up(effects& out);
   void go_on(effects& out);
@@ -156,6 +161,7 @@ private:
   std::uint64_t pages_cut_ = 0;
   std::uint64_t length_ = 0;
   std::string gathered_;
+  buffer short_;  // becomes the last page without a copy, unless more bytes follow
 };
 
 }  // namespace dunlin

@@ -62,6 +62,7 @@ static constexpr std::string_view shown_fields =
     "SavedBucket.sealed_by SavedVersion.key SealBucket.bucket_id Session.managed_policies "
     "Session.policy SetBucketRules.bucket_id SetQuota.bucket_id StateRow.key "
     "UploadRecord.upload_id UserRecord.attached UserRecord.groups UserRecord.inline_policies "
+    "TransferGrant.first_page "
     "Weigh.from WorldCommand.Settle.name WorldQuery.unsettled_after WorldReply.next_after "
     "PorterCall.Files.bucket_id SavedBucket.unreadable_names NodeStatus.sealing_keys "
     "KeyLimits.policy ListedObject.foreign_version ObjectRecord.foreign_version "

@@ -37,6 +37,9 @@ public:
   void read(std::size_t size, std::function<void(result<std::string>)> done) override {
     inner_->read(size, std::move(done));
   }
+  void fill(std::size_t size, std::function<void(result<std::string>)> done) override {
+    inner_->fill(size, std::move(done));
+  }
   void respond(http::response head, buffer body, sent done) override {
     inner_->respond(std::move(head), std::move(body), std::move(done));
   }

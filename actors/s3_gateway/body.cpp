@@ -96,7 +96,10 @@ task<bool> body_reader::pull(std::size_t size) {
   auto bytes = co_await read(size);
   drained_ = bytes.empty();
   if (drained_) co_return false;
-  if (!ahead_.empty()) ahead_.reserve(ahead_.size() + size);  // the rest of the piece: one copy
+  // The last read of a piece with frames may bring more than the piece lacks.
+  const auto needed = ahead_.size() + size;
+  if ((chunks_ || !ahead_.empty()) && ahead_.capacity() < needed)
+    ahead_.reserve(needed + (chunks_ ? framed_read_min : 0));
   if (chunks_)
     chunks_->feed(bytes, ahead_);
   else if (ahead_.empty())

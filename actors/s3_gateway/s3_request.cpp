@@ -86,7 +86,7 @@ public:
     return answer{[this, size](answer::resume done) {
       on_body_ = std::move(done);
       s3_request_actor me(self_);
-      exchange_->read(size, [me](result<std::string> read) {
+      exchange_->fill(size, [me](result<std::string> read) {
         if (read)
           caf::anon_send(me, body_arrived{std::move(*read), std::nullopt});
         else

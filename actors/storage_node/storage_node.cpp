@@ -14,6 +14,9 @@ using self_pointer = storage_node_service::stateful_pointer<storage_node_state>;
 using answer_promise = caf::typed_response_promise<page_answer>;
 
 static constexpr std::size_t secret_bytes = 16;
+/// Writes are admitted by their bytes. So many of them count as one transfer.
+static constexpr std::size_t transfer_bytes = 1U << 20U;
+static constexpr std::size_t write_weight_min = 64U << 10U;
 
 static std::chrono::nanoseconds now(self_pointer self) {
   return self->clock().now().time_since_epoch();
@@ -30,6 +33,23 @@ static bool refuses_writes(const storage_node_state& state, std::uint32_t replic
          (state.options.is_closed && state.options.is_closed(replica_set));
 }
 
+/// A ticket and a page that carries its grant are refused for the same reasons.
+static caf::error refusal_of(const storage_node_state& state, bool writes,
+                             std::uint32_t replica_set) {
+  const auto store = state.parts.store.get();
+  if (!store) return not_open();
+  if (writes && store->status().full) return make_error(ec::disk_full);
+  if (writes && refuses_writes(state, replica_set)) return make_error(ec::stale, "replica set");
+  return {};
+}
+
+template <class Reply>
+static void tell_free_count(const storage_node_state& state, Reply& reply) {
+  if (!state.options.takes_grants) return;
+  reply.mutable_free_count()->set_life(state.life);
+  reply.mutable_free_count()->set_ranges(state.tickets.revocations());
+}
+
 // ---- tickets ----
 
 static caf::result<v1::Ticket> open_transfer(self_pointer self, const v1::OpenTransfer& wish) {
@@ -38,13 +58,8 @@ static caf::result<v1::Ticket> open_transfer(self_pointer self, const v1::OpenTr
       wish.operation() == v1::OpenTransfer::WRITE || wish.operation() == v1::OpenTransfer::READ;
   if (!pages_wanted || wish.pages() == 0 || wish.first_page().size() != page_id_bytes)
     return make_error(ec::invalid_argument, "transfer");
-  const auto store = state.parts.store.get();
-  if (!store) return not_open();
   const auto writes = wish.operation() == v1::OpenTransfer::WRITE;
-  // Told now, before a megabyte is on its way.
-  if (writes && store->status().full) return make_error(ec::disk_full);
-  if (writes && refuses_writes(state, wish.replica_set()))
-    return make_error(ec::stale, "replica set");
+  if (auto why = refusal_of(state, writes, wish.replica_set())) return why;
   transfer_grant grant{writes ? transfer_kind::write : transfer_kind::read,
                        wish.first_page(),
                        wish.pages(),
@@ -60,37 +75,53 @@ static caf::result<v1::Ticket> open_transfer(self_pointer self, const v1::OpenTr
   if (const auto done = state.tickets.add(ticket.secret(), std::move(grant), now(self), lifetime);
       !done)
     return make_error(done.error(), "tickets");
+  tell_free_count(state, ticket);
   return ticket;
 }
 
 // ---- transfers ----
 
-static auto fail_transfer(self_pointer self, answer_promise promise) {
-  return [self, promise](const caf::error& error) mutable {
-    --self->state.transfers;
-    promise.deliver(error);
-  };
-}
-
 static caf::result<page_answer> write_page(self_pointer self, const page_transfer& transfer,
-                                           const transfer_grant& grant) {
-  if (refuses_writes(self->state, grant.replica_set)) return make_error(ec::stale, "replica set");
+                                           std::uint32_t replica_set, extents::page_item item) {
+  auto& state = self->state;
   auto body = transfer.body ? transfer.body : std::make_shared<const std::string>();
   if (crc32c(*body) != transfer.head.crc32c()) return make_error(ec::damaged, "on the way here");
-  store_page wish{{transfer.head.page(),
-                   grant.replica_set,
-                   {grant.bucket_id, grant.key, grant.upload_id},
-                   std::move(body)}};
+  const auto weight = std::max(body->size(), write_weight_min);
+  store_page wish{{transfer.head.page(), replica_set, std::move(item), std::move(body)}};
   auto promise = self->make_response_promise<page_answer>();
-  ++self->state.transfers;
+  state.write_bytes += weight;
+  // The sender has a timeout. A page that waits for a hanging disk must count until it is gone.
   ask(
-      self, self->state.parts.writer, self->state.options.disk_timeout, std::move(wish),
-      [self, promise](accepted) mutable {
-        --self->state.transfers;
-        promise.deliver(page_answer{});
+      self, state.parts.writer, caf::infinite, std::move(wish),
+      [self, promise, weight](accepted) mutable {
+        self->state.write_bytes -= weight;
+        page_answer answer;
+        tell_free_count(self->state, answer.head);
+        promise.deliver(std::move(answer));
       },
-      fail_transfer(self, promise));
+      [self, promise, weight](const caf::error& error) mutable {
+        self->state.write_bytes -= weight;
+        promise.deliver(error);
+      });
   return promise;
+}
+
+static caf::result<page_answer> transfer_by_grant(self_pointer self, const page_transfer& transfer,
+                                                  bool writes) {
+  auto& state = self->state;
+  const auto& page = transfer.head.page();
+  const auto& grant = transfer.head.grant();
+  const auto& first = writes ? grant.first_page() : page;
+  if (page.size() != page_id_bytes || first.size() != page_id_bytes || !page_distance(first, page))
+    return make_error(ec::invalid_argument, "transfer");
+  if (auto why = refusal_of(state, writes, grant.replica_set())) return why;
+  if (!writes) return state.reads->begin(transfer.head, grant.replica_set());
+  if (grant.free_count().life() != state.life ||
+      !state.tickets.is_unrevoked(grant.first_page(), grant.free_count().ranges()))
+    return make_error(ec::refused, "the run may have been freed");
+  const auto& item = grant.item();
+  return write_page(self, transfer, grant.replica_set(),
+                    {item.bucket_id(), item.key(), item.upload_id()});
 }
 
 static caf::result<page_answer> transfer_page(self_pointer self, const page_transfer& transfer) {
@@ -98,15 +129,19 @@ static caf::result<page_answer> transfer_page(self_pointer self, const page_tran
   const auto writes = transfer.head.operation() == v1::OpenTransfer::WRITE;
   if (!writes)
     if (auto resumed = state.reads->resume(transfer.head)) return std::move(*resumed);
-  if (state.transfers + state.reads->size() >=
+  if ((writes ? state.write_bytes / transfer_bytes : state.reads->size()) >=
       state.options.transfers_max * state.parts.disks.size())
     return make_error(ec::overloaded, "page transfers");
+  if (transfer.head.has_grant() && state.options.takes_grants)
+    return transfer_by_grant(self, transfer, writes);
   const auto grant = state.tickets.spend(transfer.head.ticket(),
                                          writes ? transfer_kind::write : transfer_kind::read,
                                          transfer.head.page(), now(self));
   if (!grant) return make_error(grant.error(), "ticket");
-  if (writes) return write_page(self, transfer, *grant);
-  return state.reads->begin(transfer.head, grant->replica_set);
+  if (!writes) return state.reads->begin(transfer.head, grant->replica_set);
+  if (refuses_writes(state, grant->replica_set)) return make_error(ec::stale, "replica set");
+  return write_page(self, transfer, grant->replica_set,
+                    {grant->bucket_id, grant->key, grant->upload_id});
 }
 
 // ---- questions ----
@@ -173,6 +208,7 @@ storage_node_service::behavior_type storage_node(self_pointer self, storage_node
   self->state.tickets = ticket_table(options.tickets);
   self->state.options = options;
   self->state.parts = std::move(parts);
+  self->state.life = self->state.parts.random->next();
   self->state.reads = std::make_shared<queued_page_reads>(self);
   return {
       [self](const v1::OpenTransfer& wish) { return open_transfer(self, wish); },

@@ -30,7 +30,8 @@ struct storage_node_options {
   std::chrono::milliseconds lifetime_default{60'000};
   std::chrono::milliseconds lifetime_max{600'000};
   std::chrono::milliseconds disk_timeout{8000};
-  std::uint32_t transfers_max = 128;  ///< for each disk
+  std::uint32_t transfers_max = 128;  ///< reads for each disk, and as many MiB of writes
+  bool takes_grants = true;           ///< false imitates a release before 20
   ticket_table::limits tickets;
   /// Whether the set is no longer this node's: it takes no pages of it then. Null: none ever is.
   std::function<bool(std::uint32_t replica_set)> has_left;
@@ -54,7 +55,8 @@ struct storage_node_state {
   storage_node_options options;
   storage_node_parts parts;
   ticket_table tickets;
-  std::uint32_t transfers = 0;  ///< of writes
+  std::uint64_t life = 0;
+  std::uint64_t write_bytes = 0;  ///< of the pages that wait for their disks
   std::shared_ptr<struct queued_page_reads> reads;
 };
 

@@ -19,6 +19,16 @@ void ticket_table::revoke(const std::string& first_page) {
   for (auto one = writes_.lower_bound({first_page, ""});
        one != writes_.end() && one->first == first_page;)
     drop(one++->second);
+  ++revocations_;
+  revoked_.insert(latest_revoked_.emplace_back(first_page));
+  if (latest_revoked_.size() <= limits_.revoked_max) return;
+  revoked_.erase(revoked_.find(latest_revoked_.front()));
+  latest_revoked_.pop_front();
+}
+
+bool ticket_table::is_unrevoked(const std::string& first_page, std::uint64_t seen) const {
+  return seen <= revocations_ && revocations_ - seen <= latest_revoked_.size() &&
+         !revoked_.contains(first_page);
 }
 
 bool ticket_table::make_room(time now) {

@@ -1,10 +1,12 @@
-/// TICKETS of a storage node: who may transfer which pages, each page once (decision 4). Pure.
+/// TICKETS of a storage node: who may transfer which pages, each page once (decision 4). The
+/// table also remembers the latest frees, for pages that come without a ticket. Pure.
 #pragma once
 
 #include "messages/vocabulary.hpp"
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <set>
 #include <string>
@@ -34,6 +36,7 @@ public:
     /// A full table drops the ticket that is late next if it is this old: writers that went away
     /// leave theirs behind, and one that is only slow asks for another.
     time droppable_after = std::chrono::seconds(30);
+    std::size_t revoked_max = 16'384;
   };
   ticket_table() : ticket_table(limits{}) {}
   explicit ticket_table(limits bounds) : limits_(bounds) {}
@@ -46,8 +49,13 @@ public:
   result<transfer_grant> spend(const std::string& secret, transfer_kind kind,
                                const std::string& page, time now);
 
-  /// Drops the tickets for writing that begin with this page.
+  /// Drops the tickets for writing that begin with this page, and remembers that it was freed.
   void revoke(const std::string& first_page);
+  std::uint64_t revocations() const { return revocations_; }
+
+  /// Returns whether the run that begins with this page is sure not to have been freed since
+  /// revocations() was `seen`. The answer is no if the table has forgotten a later free.
+  bool is_unrevoked(const std::string& first_page, std::uint64_t seen) const;
 
   std::size_t size() const { return tickets_.size(); }
 
@@ -68,6 +76,9 @@ private:
   std::map<std::string, ticket> tickets_;
   std::set<std::pair<time, std::string>> deadlines_;
   std::set<std::pair<std::string, std::string>> writes_;  // first page and secret
+  std::uint64_t revocations_ = 0;
+  std::deque<std::string> latest_revoked_;  // oldest first
+  std::multiset<std::string> revoked_;      // the same pages
 };
 
 }  // namespace dunlin

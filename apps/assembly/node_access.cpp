@@ -14,6 +14,7 @@
 #include "messages/services.hpp"
 #include "runtime/identity/service.hpp"
 #include "runtime/policy/wildcard.hpp"
+#include "runtime/topology/storage_keys.hpp"
 #include "runtime/topology/values.hpp"
 
 namespace dunlin::assembly {
@@ -115,6 +116,7 @@ access_part start_access(const node_context& of, const partition_router_actor& r
   coordinator_options options;
   options.self = of.self.name;
   options.writing.page_bytes = of.cluster.options.page_bytes;
+  options.write_memory = of.cluster.options.sections.get<topology::write_settings>().memory;
   made.coordinator =
       of.system.spawn(coordinator, options,
                       coordinator_parts{of.storage_at(),

@@ -70,6 +70,7 @@ storage_service_options options_of(const node_context& of) {
   const auto& congestion = objects.sections.get<topology::congestion_settings>();
   options.node.congestion = {read_queue::method_named(congestion.method), congestion.threshold,
                              congestion.wait_max};
+  options.node.takes_grants = !of.plays_earlier_release();
   options.node.counts = of.ports.counts;
   options.repair.self = of.self.name;
   options.repair.board = of.board;

@@ -21,6 +21,9 @@ public:
   void read(std::size_t size, std::function<void(result<std::string>)> done) override {
     inner_->read(size, std::move(done));
   }
+  void fill(std::size_t size, std::function<void(result<std::string>)> done) override {
+    inner_->fill(size, std::move(done));
+  }
   void respond(http::response head, buffer body, std::function<void(result<void>)> done) override {
     finish(head.status, head.content_length);
     if (!request().id.empty()) head.headers.push_back({"X-Request-Id", request().id});

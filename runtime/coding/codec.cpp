@@ -2,9 +2,11 @@
 
 #include <isa-l/erasure_code.h>
 
+#include <algorithm>
 #include <bit>
 #include <boost/endian/conversion.hpp>
 
+#include "messages/unfilled.hpp"
 #include "runtime/disk/crc32c.hpp"
 
 namespace dunlin::coding {
@@ -35,25 +37,46 @@ void multiply(unsigned char* rows, regions& from, regions& to, std::size_t lengt
 
 }  // namespace
 
-std::vector<buffer> code::encode(std::string_view stripe) const {
-  const auto length = payload_bytes(stripe.size());
-  std::vector<std::string> parts(width());
+std::vector<summed_page> code::encode_shared(const buffer& stripe) const {
+  const auto length = payload_bytes(stripe->size());
+  std::vector<summed_page> all(width());
+  std::vector<std::string> rests(width());
+  std::vector<std::string_view> payloads;
   regions from, to;
-  for (auto& part : parts) {
-    part.reserve(length + trailer_bytes());
-    part += stripe.substr(0, length);
-    stripe.remove_prefix(part.size());
-    part.resize(length);
-    (from.size() < data ? from : to).push_back(region_at(part));
+  std::string_view left = *stripe;
+  for (std::size_t column = 0; column < width(); ++column) {
+    const auto part = left.substr(0, length);
+    left.remove_prefix(part.size());
+    if (part.size() == length) {
+      all[column] = {.lender = stripe, .front = part};
+      payloads.push_back(part);
+    } else {
+      auto& own = rests[column] = unfilled(length + trailer_bytes());
+      own.resize(length);
+      if (column < data) std::fill(std::ranges::copy(part, own.begin()).out, own.end(), '\0');
+      payloads.emplace_back(own);
+    }
+    (column < data ? from : to).push_back(region_at(payloads.back()));
   }
   multiply(&generator_of(*this)[data * data], from, to, length);
   std::string trailer(trailer_bytes(), '\0');
-  for (std::size_t column = 0; column < width(); ++column)
-    boost::endian::store_little_u32(region_at(trailer, 4 * column), crc32c(parts[column]));
+  for (std::size_t column = 0; column < width(); ++column) {
+    auto& sums = all[column].block_sums;
+    extend_block_sums(sums, 0, payloads[column]);
+    boost::endian::store_little_u32(region_at(trailer, 4 * column), join_block_sums(sums, length));
+  }
+  for (std::size_t column = 0; column < width(); ++column) {
+    extend_block_sums(all[column].block_sums, length, trailer);
+    all[column].rest = std::make_shared<const std::string>(std::move(rests[column] += trailer));
+  }
+  return all;
+}
+
+std::vector<buffer> code::encode(std::string_view stripe) const {
   std::vector<buffer> all;
   all.reserve(width());
-  for (auto& part : parts)
-    all.push_back(std::make_shared<const std::string>(std::move(part += trailer)));
+  for (const auto& fragment : encode_shared(std::make_shared<const std::string>(stripe)))
+    all.push_back(fragment.joined());
   return all;
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "messages/vocabulary.hpp"
+#include "runtime/coding/summed_page.hpp"
 
 namespace dunlin::coding {
 
@@ -22,6 +23,8 @@ struct code {
     return (stripe_bytes + data - 1) / data;
   }
 
+  /// Data fragments refer to the stripe, unless they need padding.
+  std::vector<summed_page> encode_shared(const buffer& stripe) const;
   std::vector<buffer> encode(std::string_view stripe) const;
   /// Returns whether the fragment matches the writer's checksum for that column.
   bool is_fragment(std::size_t column, std::string_view fragment) const;

@@ -71,7 +71,8 @@ public:
   std::optional<std::uint64_t> resting_since() const { return account_.resting_since(); }
 
   // ---- for exchanges; any thread; `serial` says of which request ----
-  void read(std::uint64_t serial, std::size_t size, read_done done);
+  /// Waits for `least` bytes unless the body ends earlier, and takes at most `size`.
+  void read(std::uint64_t serial, std::size_t least, std::size_t size, read_done done);
   void respond(std::uint64_t serial, response head, buffer body, write_done done);
   void write(std::uint64_t serial, buffer body, write_done done);
   void cut(std::uint64_t serial);
@@ -133,7 +134,7 @@ private:
   task go_on();
   task refuse(refusal why, bool without_body);
   task answer_overload();
-  task read_body(std::uint64_t serial, std::size_t size, read_done done);
+  task read_body(std::uint64_t serial, std::size_t least, std::size_t size, read_done done);
   task send(std::uint64_t serial, std::string head, buffer body, write_done done);
   boost::asio::awaitable<bool> send_slices(const std::string& head, std::string_view body);
   task end_request();

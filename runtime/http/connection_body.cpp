@@ -19,17 +19,18 @@ constexpr std::size_t drain_slice_bytes = 16u << 10;
 
 }  // namespace
 
-void connection::read(std::uint64_t serial, std::size_t size, read_done done) {
+void connection::read(std::uint64_t serial, std::size_t least, std::size_t size, read_done done) {
   if (host_->stopping()) return done(ec::closed);
   asio::co_spawn(
       stream_->executor(),
-      [self = shared_from_this(), serial, size, done = std::move(done)] {
-        return self->read_body(serial, size, done);
+      [self = shared_from_this(), serial, least, size, done = std::move(done)] {
+        return self->read_body(serial, least, size, done);
       },
       asio::detached);
 }
 
-connection::task connection::read_body(std::uint64_t serial, std::size_t size, read_done done) {
+connection::task connection::read_body(std::uint64_t serial, std::size_t least, std::size_t size,
+                                       read_done done) {
   const auto self = shared_from_this();
   if (!current(serial) || reading_ || size == 0) co_return done(ec::closed);
   if (body_->done()) co_return done(std::string{});
@@ -51,7 +52,7 @@ connection::task connection::read_body(std::uint64_t serial, std::size_t size, r
     if (failed) break;
     filled += *taken;
     if (*taken > 0 || body_->done()) continue;
-    if (filled > 0 && put_back_.empty() && !stream_->readable_now()) break;
+    if (filled >= least && put_back_.empty() && !stream_->readable_now()) break;
     if (!put_back_.empty()) {
       received_.filled(take_put_back(received_.free()));
       continue;

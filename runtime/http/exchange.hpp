@@ -67,6 +67,11 @@ public:
   /// ec::bad_message: broken chunk framing. After an error only an answer is possible.
   virtual void read(std::size_t size, std::function<void(result<std::string>)> done) = 0;
 
+  /// As read(), but may wait for all `size` bytes, so that the caller need not join pieces.
+  virtual void fill(std::size_t size, std::function<void(result<std::string>)> done) {
+    read(size, std::move(done));
+  }
+
   /// Sends the head and, if `body` is all of it, the whole answer.
   virtual void respond(response head, buffer body, std::function<void(result<void>)> done) = 0;
 

@@ -16,7 +16,10 @@ public:
 
   const http::request& request() const override { return request_; }
   void read(std::size_t size, std::function<void(result<std::string>)> done) override {
-    connection_->read(serial_, size, std::move(done));
+    connection_->read(serial_, 1, size, std::move(done));
+  }
+  void fill(std::size_t size, std::function<void(result<std::string>)> done) override {
+    connection_->read(serial_, size, size, std::move(done));
   }
   void respond(response head, buffer body, std::function<void(result<void>)> done) override {
     connection_->respond(serial_, std::move(head), std::move(body), std::move(done));

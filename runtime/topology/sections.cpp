@@ -22,7 +22,7 @@ std::span<const file_section> file_sections() {
       {read_cluster_section},
       {read_metadata_section},
       {read_wal_section},
-      {read_objects_section, describe_rebuilding},
+      {read_objects_section, describe_objects},
       {read_s3_section},
       {read_nfs_section},
       {read_congestion_section},

@@ -45,6 +45,9 @@ void read_objects_section(file_reader& file) {
   if (from.size("page_bytes", page, 64u << 10, 4u << 20))
     to.page_bytes = static_cast<std::uint32_t>(page);
   from.size("small_bytes", to.small_bytes, 0, 128u << 10);
+  if (auto bytes = write_settings{}.memory;
+      from.size("write_memory", bytes, 1U << 20U, std::uint64_t(1) << 30U))
+    to.sections.edit<write_settings>().memory = bytes;
   if (from.size("repair_per_second", to.repair_per_second, 1u << 20, std::uint64_t(1) << 40))
     to.sections.edit<rebuild_settings>().is_repair_limited = true;
   if (auto rate = rebuild_settings::usual;
@@ -60,9 +63,12 @@ void read_objects_section(file_reader& file) {
   from.finish();
 }
 
-void describe_rebuilding(const settings& what, std::map<std::string, std::string>& into) {
+void describe_objects(const settings& what, std::map<std::string, std::string>& into) {
   if (const auto rate = what.sections.get<rebuild_settings>().per_second)
     into["objects.rebuild_per_second"] = show_size(*rate);
+  if (const auto bytes = what.sections.get<write_settings>().memory;
+      bytes != write_settings{}.memory)
+    into["objects.write_memory"] = show_size(bytes);
 }
 
 }  // namespace dunlin::topology

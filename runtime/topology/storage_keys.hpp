@@ -17,9 +17,14 @@ struct rebuild_settings {
   std::uint64_t budget() const { return per_second.value_or(is_repair_limited ? 0 : usual); }
 };
 
+struct write_settings {
+  /// What all uploads of an access node may keep in memory for their storage nodes.
+  std::uint64_t memory = 64U << 20U;
+};
+
 void read_metadata_section(file_reader& file);
 void read_wal_section(file_reader& file);
 void read_objects_section(file_reader& file);
-void describe_rebuilding(const settings& what, std::map<std::string, std::string>& into);
+void describe_objects(const settings& what, std::map<std::string, std::string>& into);
 
 }  // namespace dunlin::topology

@@ -142,6 +142,8 @@ void begin_read(page_link_pointer self, std::uint64_t call, exchange_page wish) 
   const auto silence_max = wish.timeout;
   const auto deadline = self->clock().now() + read_wait_max(head.hint());
   head.set_pending_after_ms(static_cast<std::uint32_t>(silence_max.count() / 2));
+  // A read that carries its grant has no ticket by which the node could recognize it again.
+  if (head.ticket().empty()) head.set_ticket(self->state.self_node + ' ' + std::to_string(call));
   lanes.add(call, head.hint().background());
   reads.by_call.emplace(call, linked_reads::read{std::move(wish), silence_max, deadline});
   send_reads(self, lanes);

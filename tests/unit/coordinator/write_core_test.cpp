@@ -14,6 +14,7 @@ struct WriteCore : ::testing::Test {
   static write_core::limits limits() {
     write_core::limits bounds;
     bounds.page_bytes = 10;
+    bounds.window_bytes = 40;
     bounds.lag_bytes_max = 40;
     bounds.ticket_pages = 8;
     return bounds;
@@ -172,12 +173,31 @@ TEST_F(WriteCore, HoldsBackBytesBeyondTheWindow) {
   EXPECT_EQ(count<write_core::take_more>(), 1u);
 }
 
-TEST_F(WriteCore, SendsAtMostTwoPagesAtOnceToAReplica) {
-  begin(40);
-  EXPECT_EQ(count<write_core::send_page>(), 2u);  // of the last ticket granted
+TEST_F(WriteCore, SendsAReplicaAsManyPagesAsFitTheWindow) {
+  begin(60);
+  EXPECT_EQ(count<write_core::send_page>(), 4u);  // of the last ticket granted
   stored(2, 1);
   ASSERT_EQ(count<write_core::send_page>(), 1u);
-  EXPECT_EQ(all<write_core::send_page>()[0].index, 2u);
+  EXPECT_EQ(all<write_core::send_page>()[0].index, 4u);
+}
+
+TEST_F(WriteCore, SharesAShortLastPage) {
+  const auto last = std::make_shared<const std::string>(7, 'x');
+  now(core.on_bytes(last));
+  now(core.on_placed(7, 3));
+  now(core.on_ticket(0, 0, {}));
+  now(core.on_finish());
+  EXPECT_EQ(all<write_core::send_page>().at(0).page.rest, last);
+}
+
+TEST_F(WriteCore, JoinsShortPiecesInTheirOrder) {
+  for (const auto* piece : {"abc", "", "defg", "hijkl"})
+    now(core.on_bytes(std::make_shared<const std::string>(piece)));
+  now(core.on_placed(7, 3));
+  now(core.on_ticket(0, 0, {}));
+  EXPECT_EQ(*all<write_core::send_page>().at(0).page.rest, "abcdefghij");
+  now(core.on_finish());
+  EXPECT_EQ(*all<write_core::send_page>().at(0).page.rest, "kl");
 }
 
 TEST_F(WriteCore, SharesAPageThatComesWhole) {
@@ -185,7 +205,7 @@ TEST_F(WriteCore, SharesAPageThatComesWhole) {
   now(core.on_bytes(whole));
   now(core.on_placed(7, 3));
   now(core.on_ticket(0, 0, {}));
-  EXPECT_EQ(all<write_core::send_page>().at(0).bytes, whole);
+  EXPECT_EQ(all<write_core::send_page>().at(0).page.rest, whole);
 }
 
 TEST_F(WriteCore, DropsAReplicaThatIsTooFarBehindAndForgetsItsPages) {  // decision 19
@@ -319,6 +339,7 @@ TEST_F(WriteCore, SendsAPageAgainWhenItsTicketRanOut) {
   failed(1, 1, ec::refused);
   ASSERT_EQ(count<write_core::open_ticket>(), 1u);
   EXPECT_EQ(all<write_core::open_ticket>()[0].first, 1u);
+  EXPECT_TRUE(all<write_core::open_ticket>()[0].was_refused);
   failed(1, 0, ec::refused);  // of the same ticket, while the new one is on its way
   now(core.on_ticket(0, 1, {}));
   ASSERT_EQ(count<write_core::open_ticket>(), 1u);  // it does not reach back to page 0
