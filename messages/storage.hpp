@@ -1,6 +1,7 @@
 /// The handles around object bytes (K2, K4, U8).
 #pragma once
 
+#include "messages/byte_chain.hpp"
 #include "messages/v1.hpp"
 #include "messages/vocabulary.hpp"
 
@@ -8,6 +9,8 @@
 #include <caf/typed_actor.hpp>
 
 #include <chrono>
+#include <functional>
+#include <optional>
 #include <string>
 
 namespace dunlin {
@@ -37,6 +40,10 @@ struct page_answer {
 /// PAGE TRANSFERS: the bulk side of a storage node; spends the ticket, then writes or reads.
 /// Errors: refused (ticket), not_found, damaged, disk_full, already_exists (other bytes), io_error.
 using page_transfers_actor = caf::typed_actor<caf::replies_to<page_transfer>::with<page_answer>>;
+
+/// Answers a read on the caller's thread if the node has the bytes in memory (decision 0025).
+/// Nothing: the read must go to the storage node. Thread safe.
+using answer_at_hand = std::function<std::optional<page_answer>(const v1::PageTransfer&)>;
 
 /// Returns how long the read of one page may wait in queues that make progress.
 inline std::chrono::milliseconds read_wait_max(const v1::ReadHint& hint) {
@@ -75,12 +82,14 @@ struct accepted {};
 /// Part of an object to write, in order. Any size up to coordinator_options::page_bytes.
 struct object_bytes {
   buffer bytes;
+  byte_chain chain{};  ///< replaces `bytes` in the answer to a reader's client that takes chains
 };
 /// No more bytes follow.
 struct finish_object {};
 /// The next `size` bytes at most of the range that was opened.
 struct next_bytes {
   std::size_t size = 0;
+  bool takes_chain = false;
 };
 
 /// OBJECT WRITER: sends one object to its replicas. After `finish_object` it waits a limited time

@@ -47,21 +47,21 @@ public:
   void respond(http::response head, buffer body, sent done) override {
     constexpr int not_modified = 304;
     unsent_ = request().method == "HEAD" || head.status == not_modified ? 0 : head.content_length;
-    done = leaving_after_last(body, std::move(done));
+    done = leaving_after_last(body ? body->size() : 0, std::move(done));
     inner_->respond(std::move(head), std::move(body), std::move(done));
   }
-  void write(buffer body, sent done) override {
-    done = leaving_after_last(body, std::move(done));
-    inner_->write(std::move(body), std::move(done));
+  void write(buffer body, sent done) override { write_chain(byte_chain(body), std::move(done)); }
+  void write_chain(const byte_chain& body, sent done) override {
+    inner_->write_chain(body, leaving_after_last(body.size(), std::move(done)));
   }
   void cut() override { inner_->cut(); }
   void step_aside() override { place_->leave(); }
 
 private:
-  sent leaving_after_last(const buffer& piece, sent done) {
-    if (piece) unsent_ -= std::min<std::uint64_t>(unsent_, piece->size());
+  sent leaving_after_last(std::size_t piece_bytes, sent done) {
+    unsent_ -= std::min<std::uint64_t>(unsent_, piece_bytes);
     if (unsent_ > 0) return done;
-    if (!piece || piece->size() <= uncounted_bytes_max) {
+    if (piece_bytes <= uncounted_bytes_max) {
       place_->leave();
       return done;
     }

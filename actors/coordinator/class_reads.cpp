@@ -44,11 +44,11 @@ void read_stripe(caf::scheduled_actor* self, object_reader_state& reader, const 
   const auto stripe_bytes = std::min(run.page_bytes, run.length - (what.page * run.page_bytes));
   const auto done = [self, &reader, answer,
                      began = hop_time(self)](const coding::stripe_fetch& job) {
-    if (*job.core.outcome()) reader.pace().note_duration(hop_time(self) - began);
+    if (*job.core.outcome() && job.has_used_link)
+      reader.pace().note_duration(hop_time(self) - began);
     if (job.core.has_rebuilt()) note_rebuild(self, reader, job);
     answer(*job.core.outcome());
   };
-  if (!reader.tickets) reader.tickets = std::make_shared<coding::ticket_book>();
   coding::stripe_fetch job{
       .core = {coding::code_of_set(*map, run.replica_set), stripe_bytes, what.offset, what.length},
       .map = map,
@@ -65,8 +65,8 @@ void read_stripe(caf::scheduled_actor* self, object_reader_state& reader, const 
           },
       .hint = reader.hint,
       .trace_id = reader.trace_id,
-      .tickets = reader.tickets,
-      .stripes_left = what.pages_left};
+      .own_node = reader.context->options.self,
+      .at_hand = parts.fragments_at_hand};
   job.hint.set_position(job.hint.position() + what.planned);
   const auto up = reader.context->up();
   const auto slow = reader.pace().slow_nodes(hop_time(self));
@@ -87,7 +87,10 @@ void read_from_store(caf::scheduled_actor* self, const object_reader_state& read
   call.runs.emplace_back().set_first_page(run.first_page);
   ask(
       self, reader.context->parts.stores, classes::store_timeout, std::move(call),
-      [answer](const classes::store_answer& said) { answer(said.bytes); },
+      [answer](const classes::store_answer& said) {
+        if (!said.bytes) return answer(said.bytes.error());
+        answer(byte_chain(*said.bytes));
+      },
       [answer](const caf::error&) { answer(ec::unavailable); });
 }
 

@@ -5,7 +5,7 @@
 
 namespace dunlin {
 
-using read_outcome = std::function<void(result<buffer>)>;
+using read_outcome = std::function<void(result<byte_chain>)>;
 
 void read_stripe(caf::scheduled_actor* self, object_reader_state& reader, const segment& what,
                  const read_outcome& answer);

@@ -67,7 +67,8 @@ struct coordinator_parts {
   page_at_hand at_hand{};                     ///< null: this node stores no pages
   std::shared_ptr<const map_board> newest{};  ///< null: nothing ever moves
   classes::store_link_actor stores{};
-  std::shared_ptr<metrics> counts{};  ///< null: nobody counts
+  std::shared_ptr<metrics> counts{};   ///< null: nobody counts
+  answer_at_hand fragments_at_hand{};  ///< null: this node stores no pages
   std::shared_ptr<transfer_paces> paces = std::make_shared<transfer_paces>();
   std::shared_ptr<free_counts> frees = std::make_shared<free_counts>();
 };
@@ -153,10 +154,10 @@ struct object_reader_state {
   std::optional<read_core> core;
   performer<read_core::effect> effects;
   v1::ReadHint hint;
-  std::shared_ptr<coding::ticket_book> tickets;
   std::set<node_id> suspects;  ///< have failed to deliver a fragment
   std::string trace_id;
   std::optional<caf::typed_response_promise<object_bytes>> waiting;
+  bool takes_chain = false;  ///< of the wish that waits
   std::chrono::nanoseconds heard{};
   bool monitoring = false;
 

@@ -6,6 +6,7 @@
 #include "messages/error.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/ask.hpp"
+#include "runtime/ask_for_page.hpp"
 #include "runtime/observe/log.hpp"
 
 namespace dunlin {
@@ -24,7 +25,7 @@ static std::string page_of(self_pointer self, const segment& what) {
 /// Hands the outcome of one try to the core.
 static auto answer_of(self_pointer self, const core::fetch& wish, std::chrono::nanoseconds began) {
   return [self, sequence = wish.sequence, attempt = wish.attempt, node = wish.node,
-          began](result<buffer> outcome) {
+          began](result<byte_chain> outcome) {
     add_page_hop(self, "read", node, sequence - 1, began, outcome ? ec{} : outcome.error());
     if (!outcome)
       log::debug("coordinator.read_failed_over",
@@ -33,25 +34,17 @@ static auto answer_of(self_pointer self, const core::fetch& wish, std::chrono::n
   };
 }
 
-static void exchange(self_pointer self, const core::fetch& wish, const v1::Ticket& ticket,
-                     std::chrono::nanoseconds began) {
+static exchange_page exchange_for(self_pointer self, const core::fetch& wish) {
   exchange_page message{wish.node, {}, options_of(self).read_timeout};
-  message.transfer.head.set_ticket(ticket.secret());
-  message.transfer.head.set_operation(v1::OpenTransfer::READ);
-  message.transfer.head.set_page(page_of(self, wish.what));
-  message.transfer.head.set_offset(wish.what.offset);
-  message.transfer.head.set_length(wish.what.length);
-  auto& hint = *message.transfer.head.mutable_hint() = self->state.hint;
+  auto& head = message.transfer.head;
+  head.set_page(page_of(self, wish.what));
+  head.set_offset(wish.what.offset);
+  head.set_length(wish.what.length);
+  auto& hint = *head.mutable_hint() = self->state.hint;
   hint.set_position(hint.position() + wish.what.planned);
   hint.set_insists(wish.insists);
-  const auto answer = answer_of(self, wish, began);
-  ask(
-      self, self->state.context->parts.link, read_wait_max(self->state.hint), std::move(message),
-      [self, answer, began](const page_answer& page) {
-        self->state.pace().note_duration(hop_time(self) - began);
-        answer(page.body);
-      },
-      [answer](const caf::error& error) { answer(code_of(error)); });
+  head.set_reader_verifies(!hint.background());
+  return message;
 }
 
 static void ask_another_later(self_pointer self, const core::fetch& wish,
@@ -73,21 +66,18 @@ static void perform(self_pointer self, const core::fetch& wish) {
   if (classes::is_external(set)) return read_from_store(self, self->state, wish.what, answer);
   const auto& parts = self->state.context->parts;
   if (parts.at_hand && !self->state.hint.background() && wish.node == options_of(self).self)
-    if (auto bytes = parts.at_hand(page_of(self, wish.what), wish.what.offset, wish.what.length))
-      return answer(std::move(bytes));
+    if (const auto bytes =
+            parts.at_hand(page_of(self, wish.what), wish.what.offset, wish.what.length))
+      return answer(byte_chain(bytes));
   const auto node = parts.storage_at(wish.node);
   if (!node) return answer(ec::unavailable);
-  v1::OpenTransfer message;
-  message.set_operation(v1::OpenTransfer::READ);
-  message.set_first_page(page_of(self, wish.what));
-  message.set_pages(1);
-  message.set_replica_set(self->state.core->run(wish.what.run).replica_set);
-  message.set_trace_id(self->state.trace_id);
-  message.set_lifetime_ms(static_cast<std::uint32_t>(read_wait_max(self->state.hint).count()));
   if (wish.has_spare) ask_another_later(self, wish, began, self->state.pace().patience());
-  ask(
-      self, node, options_of(self).control_timeout, std::move(message),
-      [self, wish, began](const v1::Ticket& ticket) { exchange(self, wish, ticket, began); },
+  ask_for_page(
+      self, parts.link, node, set, exchange_for(self, wish),
+      [self, answer, began](const page_answer& page) {
+        self->state.pace().note_duration(hop_time(self) - began);
+        answer(byte_chain(page.body));
+      },
       [answer](const caf::error& error) { answer(code_of(error)); });
 }
 
@@ -102,8 +92,10 @@ static void perform(self_pointer self, const core::overtaken& slow) {
 
 static void perform(self_pointer self, const core::deliver& what) {
   auto promise = std::exchange(self->state.waiting, std::nullopt);
-  if (promise) promise->deliver(object_bytes{what.bytes});
-  if (what.bytes->empty()) self->quit();
+  if (promise)
+    promise->deliver(self->state.takes_chain ? object_bytes{nullptr, what.bytes}
+                                             : object_bytes{what.bytes.joined()});
+  if (what.bytes.empty()) self->quit();
 }
 
 static void perform(self_pointer self, const core::failed& what) {
@@ -179,6 +171,7 @@ object_reader_service::behavior_type object_reader(self_pointer self, shared_con
         }
         auto promise = self->make_response_promise<object_bytes>();
         state.waiting = promise;
+        state.takes_chain = wish.takes_chain;
         perform_all(self, state.core->on_want(wish.size));
         return promise;
       },

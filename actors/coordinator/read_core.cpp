@@ -22,7 +22,6 @@ std::optional<segment> read_plan::next() {
   part.offset = at_ % run.page_bytes;
   part.length = std::min({run.page_bytes - part.offset, run.length - at_, left_});
   part.planned = planned_;
-  part.pages_left = ((part.offset + std::min(run.length - at_, left_) - 1) / run.page_bytes) + 1;
   planned_ += part.length;
   at_ += part.length;
   left_ -= part.length;
@@ -61,20 +60,13 @@ void read_core::answer(effects& out) {
       out.push_back(failed{verdict(segments_.front())});
     } else if (segments_.empty() && planned_) {
       wanted_.reset();
-      out.push_back(deliver{std::make_shared<const std::string>()});
+      out.push_back(deliver{});
     }
     return;
   }
-  const auto& bytes = segments_.front().bytes;
-  const auto size = std::min<std::uint64_t>(*wanted_, bytes->size() - taken_);
-  wanted_.reset();
-  if (size == bytes->size())
-    out.push_back(deliver{bytes});
-  else
-    out.push_back(deliver{std::make_shared<const std::string>(bytes->substr(taken_, size))});
-  taken_ += size;
-  if (taken_ < bytes->size()) return;
-  taken_ = 0;
+  auto& bytes = *segments_.front().bytes;
+  out.push_back(deliver{bytes.take(*std::exchange(wanted_, std::nullopt))});
+  if (!bytes.empty()) return;
   segments_.pop_front();
   read_ahead(out);
 }
@@ -123,12 +115,12 @@ read_core::fetching* read_core::awaiting(std::uint64_t sequence, std::size_t att
 }
 
 read_core::effects read_core::on_fetched(std::uint64_t sequence, std::size_t attempt,
-                                         result<buffer> outcome) {
+                                         result<byte_chain> outcome) {
   effects out;
   auto* at = awaiting(sequence, attempt);
   if (at == nullptr) return out;
-  if (outcome && *outcome && (*outcome)->size() == at->what.length) {
-    at->bytes = *outcome;
+  if (outcome && outcome->size() == at->what.length) {
+    at->bytes = std::move(*outcome);
     for (const auto& one : std::exchange(at->awaited, {}))
       if (one.first < attempt) out.push_back(overtaken{at->candidates[one.first]});
     if (!at->lacking.empty()) DUNLIN_REACHED("coordinator.replica_reported_for_repair");

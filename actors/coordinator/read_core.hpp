@@ -3,6 +3,7 @@
 /// lack a page. Knows no clock, no actor.
 #pragma once
 
+#include "messages/byte_chain.hpp"
 #include "messages/vocabulary.hpp"
 
 #include <cstdint>
@@ -32,8 +33,7 @@ struct segment {
   std::uint64_t page = 0;    ///< index in the run
   std::uint64_t offset = 0;  ///< inside the page
   std::uint64_t length = 0;
-  std::uint64_t planned = 0;     ///< the bytes of the range that precede it
-  std::uint64_t pages_left = 1;  ///< of the range in this run, with this one
+  std::uint64_t planned = 0;  ///< the bytes of the range that precede it
 };
 
 /// Walks the pages of [offset, offset + length) of an object.
@@ -71,7 +71,7 @@ public:
     node_id node;
   };
   struct deliver {
-    buffer bytes;  ///< empty: the end
+    byte_chain bytes;  ///< empty: the end
   };
   struct failed {
     ec why = ec::unavailable;
@@ -94,7 +94,7 @@ public:
   /// The client wants up to `size` bytes; one wish at a time.
   effects on_want(std::size_t size);
   /// A segment fails with not_found or damaged only if every replica has answered so.
-  effects on_fetched(std::uint64_t sequence, std::size_t attempt, result<buffer> outcome);
+  effects on_fetched(std::uint64_t sequence, std::size_t attempt, result<byte_chain> outcome);
   bool waits_for(std::uint64_t sequence, std::size_t attempt) {
     return awaiting(sequence, attempt) != nullptr;
   }
@@ -114,7 +114,7 @@ private:
     std::vector<node_id> lacking;
     bool unreachable = false;
     bool damaged = false;
-    buffer bytes;
+    std::optional<byte_chain> bytes;  // what the client has not taken yet
 
     bool has_failed() const { return !bytes && awaited.empty(); }
   };
@@ -131,7 +131,6 @@ private:
   std::deque<fetching> segments_;
   std::map<node_id, std::uint32_t> failures_;
   std::uint64_t sequences_ = 0;
-  std::uint64_t taken_ = 0;  // of the first segment
   std::optional<std::size_t> wanted_;
   bool broken_ = false;  // a segment has failed
   bool planned_ = false;

@@ -44,6 +44,9 @@ public:
     inner_->respond(std::move(head), std::move(body), std::move(done));
   }
   void write(buffer body, sent done) override { inner_->write(std::move(body), std::move(done)); }
+  void write_chain(const byte_chain& body, sent done) override {
+    inner_->write_chain(body, std::move(done));
+  }
   void cut() override { inner_->cut(); }
 
 private:

@@ -189,8 +189,11 @@ task<void> range_reader::open() {
   open_bytes_ = within.length;
 }
 
-buffer range_reader::decrypted(const std::string& piece) const {
-  auto plain = std::make_shared<std::string>(piece);
+buffer range_reader::decrypted(const byte_chain& piece) const {
+  auto plain = std::make_shared<std::string>();
+  plain->reserve(piece.size());
+  for (const auto& slice : piece.slices())
+    plain->append(slice.bytes);
   if (record_.parts().empty())
     crypto::apply_keystream(key_.secret, key_.stored.nonce(), left_.offset, *plain);
   else
@@ -220,8 +223,13 @@ task<bool> range_reader::find_again() {
   co_return true;
 }
 
-// A long download may outlast the pages that a change of class has replaced.
 task<buffer> range_reader::next(std::size_t size) {
+  const auto piece = co_await next_chain(size);
+  co_return piece.joined();
+}
+
+// A long download may outlast the pages that a change of class has replaced.
+task<byte_chain> range_reader::next_chain(std::size_t size) {
   unreadable first{};
   try {
     auto piece = co_await read(size);
@@ -239,24 +247,25 @@ task<buffer> range_reader::next(std::size_t size) {
   co_return co_await read(size);
 }
 
-task<buffer> range_reader::read(std::size_t size) {
+task<byte_chain> range_reader::read(std::size_t size) {
   if (holds_files(c_)) {
     auto bytes = co_await read_file(c_, record_, left_, size);
     left_ = {left_.offset + bytes->size(), left_.length - bytes->size()};
-    co_return bytes;
+    co_return byte_chain(bytes);
   }
   if (open_bytes_ == 0) co_await open();
   const auto wanted = std::min<std::uint64_t>(size, open_bytes_);
-  result<buffer> piece = buffer();
+  result<byte_chain> piece = byte_chain();
   if (record_.has_body())
-    piece = std::make_shared<const std::string>(record_.body().bytes(), left_.offset, wanted);
+    piece = byte_chain(
+        std::make_shared<const std::string>(record_.body().bytes(), left_.offset, wanted));
   else
-    piece = co_await c_.world.next(wanted);
+    piece = co_await c_.world.next_chain(wanted);
   if (!piece) throw unreadable{piece.error()};
-  const auto got = *piece ? (*piece)->size() : 0;
+  const auto got = piece->size();
   // A layout that is shorter than its record would end the bytes early.
   if (got == 0 || got > open_bytes_) throw unreadable{ec::damaged};
-  if (key_) *piece = decrypted(**piece);
+  if (key_) *piece = byte_chain(decrypted(*piece));
   open_bytes_ -= got;
   left_.offset += got;
   left_.length -= got;

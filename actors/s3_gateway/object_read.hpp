@@ -64,14 +64,15 @@ public:
 
   bool done() const { return left_.length == 0; }
   /// 1 to `size` bytes, unless done(). Throws unreadable.
+  task<byte_chain> next_chain(std::size_t size);
   task<buffer> next(std::size_t size);
 
 private:
   task<void> open();
-  task<buffer> read(std::size_t size);
+  task<byte_chain> read(std::size_t size);
   /// Looks up where the same version lies now. Returns false if it is gone.
   task<bool> find_again();
-  buffer decrypted(const std::string& piece) const;
+  buffer decrypted(const byte_chain& piece) const;
 
   context& c_;
   const v1::ObjectRecord& record_;

@@ -101,7 +101,7 @@ public:
       status_ = head.status;
       note_head(head);
       answered_after_ = self_->clock().now() - began_;
-      const auto pause = pace_sent(body);
+      const auto pause = pace_sent(body ? body->size() : 0);
       // Nothing is left to do, and to hear that it has left would wake a worker once more.
       if (body && body->size() == head.content_length && body->size() <= long_piece_bytes) {
         exchange_->respond(head, body, [kept = exchange_](const result<void>&) {});
@@ -113,10 +113,14 @@ public:
   }
 
   s3::async<result<void>> write_body(buffer bytes) override {
+    return write_chain(byte_chain(bytes));
+  }
+
+  s3::async<result<void>> write_chain(const byte_chain& bytes) override {
     using answer = s3::async<result<void>>;
-    return answer{[this, bytes = std::move(bytes)](answer::resume done) {
+    return answer{[this, bytes](answer::resume done) {
       on_left_ = std::move(done);
-      after(pace_sent(bytes), [this, bytes] { exchange_->write(bytes, left()); });
+      after(pace_sent(bytes.size()), [this, bytes] { exchange_->write_chain(bytes, left()); });
     }};
   }
 
@@ -308,8 +312,8 @@ private:
     return turn_ ? turn_->pace(bytes) : std::chrono::milliseconds();
   }
 
-  std::chrono::milliseconds pace_sent(const buffer& piece) {
-    last_piece_bytes_ = piece ? piece->size() : 0;
+  std::chrono::milliseconds pace_sent(std::size_t bytes) {
+    last_piece_bytes_ = bytes;
     bytes_out_ += last_piece_bytes_;
     return pace(last_piece_bytes_);
   }

@@ -79,6 +79,9 @@ public:
   virtual async<result<std::string>> read_body(std::size_t size) = 0;
   virtual async<result<void>> respond(http::response head, buffer body) = 0;
   virtual async<result<void>> write_body(buffer bytes) = 0;
+  virtual async<result<void>> write_chain(const byte_chain& bytes) {
+    return write_body(bytes.joined());
+  }
   virtual void cut() = 0;
 
   /// Starts to hash the bytes, and gives `done` the digest after them, at once or in a later turn.

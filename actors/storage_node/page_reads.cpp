@@ -3,7 +3,6 @@
 #include "messages/error.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/ask.hpp"
-#include "runtime/disk/crc32c.hpp"
 #include "runtime/observe/log.hpp"
 
 namespace dunlin {
@@ -12,7 +11,8 @@ static constexpr std::chrono::milliseconds read_review_interval{200};
 
 static page_answer answer_with(const extents::page_range& range) {
   page_answer answer;
-  answer.head.set_crc32c(crc32c(*range.bytes));
+  answer.head.set_crc32c(range.crc32c);
+  answer.head.set_unverified(!range.is_verified);
   answer.head.set_page_length(range.page_length);
   answer.head.set_replica_set(range.replica_set);
   answer.head.mutable_item()->set_bucket_id(range.item.bucket_id);
@@ -20,6 +20,17 @@ static page_answer answer_with(const extents::page_range& range) {
   answer.head.mutable_item()->set_upload_id(range.item.upload_id);
   answer.body = range.bytes;
   return answer;
+}
+
+std::optional<page_answer> answer_from_memory(const late_pages& pages,
+                                              const v1::PageTransfer& head) {
+  const auto store = pages.get();
+  if (!store) return std::nullopt;
+  const auto by = head.reader_verifies() ? extents::verifier::receiver : extents::verifier::store;
+  const auto range = store->range_at_hand(head.page(), head.offset(), head.length(), by);
+  if (!range) return std::nullopt;
+  store->note_use(head.page());
+  return answer_with(*range);
 }
 
 queued_page_reads::queued_page_reads(self_pointer self)
@@ -59,11 +70,14 @@ caf::result<page_answer> queued_page_reads::begin(const v1::PageTransfer& head,
 
 /// Puts the read into the queue of the next disk that takes it. False: none is left.
 bool queued_page_reads::line_up(std::uint64_t id, read& one) {
+  const std::size_t reads_max = self_->state.options.transfers_max;
   while (const auto disk = one.search.disk()) {
     auto& turns = turns_[*disk];
+    auto& waiting = waiting_[*disk];
     if (turns.are_all_silent(now())) {
       one.search.on_failure(ec::timed_out);
-    } else if (waiting_[*disk] >= self_->state.options.transfers_max) {
+    } else if (waiting.all >= reads_max || (!one.order && 2 * waiting.background >= reads_max)) {
+      // Background reads leave half of the queue to clients.
       one.search.on_failure(ec::overloaded);
     } else if (one.order && !turns.add(*one.order)) {
       count_congestion("refused");
@@ -71,7 +85,8 @@ bool queued_page_reads::line_up(std::uint64_t id, read& one) {
     } else {
       if (!one.order) turns.add_background(id);
       one.disk = disk;
-      ++waiting_[*disk];
+      ++waiting.all;
+      waiting.background += one.order ? 0 : 1;
       return true;
     }
   }
@@ -79,7 +94,10 @@ bool queued_page_reads::line_up(std::uint64_t id, read& one) {
 }
 
 void queued_page_reads::leave_disk(read& one) {
-  if (one.disk) --waiting_[*one.disk];
+  if (one.disk) {
+    --waiting_[*one.disk].all;
+    waiting_[*one.disk].background -= one.order ? 0 : 1;
+  }
   one.disk.reset();
   one.reader.reset();
 }

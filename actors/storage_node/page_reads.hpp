@@ -1,6 +1,6 @@
 /// PAGE READS: the reads that a storage node has accepted and not yet answered. Each disk has its
 /// own queue. A read waits as long as its disk makes progress. Meanwhile its asker hears `pending`,
-/// and asks again. Internal to the folder.
+/// and asks again.
 #pragma once
 
 #include "actors/storage_node/read_turns.hpp"
@@ -11,6 +11,10 @@
 #include <tuple>
 
 namespace dunlin {
+
+/// Serves as the node's answer_at_hand. Such a read needs no disk, so it waits in no queue.
+std::optional<page_answer> answer_from_memory(const late_pages& pages,
+                                              const v1::PageTransfer& head);
 
 struct queued_page_reads {
 public:
@@ -44,6 +48,10 @@ private:
     std::optional<result<page_answer>> outcome{};
   };
 
+  struct queue_length {
+    std::size_t all = 0, background = 0;
+  };
+
   time now() const { return self_->clock().now().time_since_epoch(); }
   promise attach(read& one);
   void send_away(read& one);
@@ -59,8 +67,8 @@ private:
   void count_congestion(const char* action) const;
 
   self_pointer self_;
-  std::vector<read_turns> turns_;     ///< by disk
-  std::vector<std::size_t> waiting_;  ///< reads, by disk
+  std::vector<read_turns> turns_;      ///< by disk
+  std::vector<queue_length> waiting_;  ///< by disk
   std::map<std::uint64_t, read> by_id_;
   std::map<name, std::uint64_t> ids_;
   std::uint64_t last_id_ = 0;

@@ -35,7 +35,7 @@ void take_rebuilt(self_pointer self, const repair_core::fetch& what,
         bytes.error() == ec::not_found ? repair_core::outcome::gone : repair_core::outcome::failed);
   if (!bytes) return judge_incomplete(self, what, *job.item, bytes.error());
   DUNLIN_REACHED("storage.fragment_rebuilt");
-  page_answer made{{}, *bytes};
+  page_answer made{{}, bytes->joined()};
   made.head.set_replica_set(what.replica_set);
   *made.head.mutable_item() = *job.item;
   store(self, what, made, coding::code_of_set(*job.map, what.replica_set).data);

@@ -128,7 +128,8 @@ access_part start_access(const node_context& of, const partition_router_actor& r
                                         storage.at_hand,
                                         of.map,
                                         offered.find<classes::store_link_actor>("store link"),
-                                        of.ports.counts});
+                                        of.ports.counts,
+                                        storage.answers_at_hand});
   made.porter = spawn_porter(of.system, {router, made.coordinator, of.cluster.options.page_bytes,
                                          of.ports.random, of.map, secret_sealer_of(of.options),
                                          offered.find<std::shared_ptr<kms::keyring>>("keyring"),

@@ -174,6 +174,7 @@ struct storage_part {
   storage_service service;
   std::vector<collector_actor> collectors;
   page_at_hand at_hand;
+  answer_at_hand answers_at_hand;
   carrier_actor carrier;
 };
 result<void> start_storage(const node_context& of, const links::page_link_service& link,

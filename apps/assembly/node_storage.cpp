@@ -1,4 +1,5 @@
 #include "actors/collector/carrier.hpp"
+#include "actors/storage_node/page_reads.hpp"
 #include "apps/assembly/folder_guard.hpp"
 #include "apps/assembly/node_disks.hpp"
 #include "apps/assembly/node_parts.hpp"
@@ -54,6 +55,13 @@ page_at_hand at_hand_in(const late_pages& store) {
     auto bytes = open ? open->read_at_hand(page, offset, length) : nullptr;
     if (bytes) open->note_use(page);
     return bytes;
+  };
+}
+
+answer_at_hand answers_at_hand_in(const late_pages& store) {
+  return [store](const v1::PageTransfer& head) {
+    scheduling::others_may_go_on();
+    return answer_from_memory(store, head);
   };
 }
 
@@ -136,6 +144,7 @@ result<void> start_storage(const node_context& of, const links::page_link_servic
   made.service = spawn_storage_service(of.system, std::move(options), std::move(parts));
   const auto& store = made.service.pages;
   made.at_hand = at_hand_in(store);
+  made.answers_at_hand = answers_at_hand_in(store);
   caf::anon_send(link, links::serve_locally{made.service.node});
   of.links->serve("storage_node", 0, storage_node_actor(made.service.node));
 

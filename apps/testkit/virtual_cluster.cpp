@@ -326,6 +326,7 @@ void virtual_cluster::replace_disk(const node_id& name) {
   auto& machine = machines_.at(name);
   const auto seed = (seed_ + machine.group) * 7919 + ++machine.disks;
   machine.disk = std::make_unique<simulation::sim_disk>(seed, shape_.disk_bytes);
+  machine.disk->set_cold(machine.disk_turn.count() > 0);
   set_disk_fault(machine);
   watch_->renewed(name);
 }

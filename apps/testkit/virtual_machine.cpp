@@ -94,6 +94,7 @@ void virtual_cluster::slow_disk(const node_id& name, std::chrono::microseconds a
                                 std::optional<std::size_t> only) {
   machines_.at(name).only_slow_disk = only;
   machines_.at(name).disk_turn = a_turn;
+  disk(name).set_cold(a_turn.count() > 0);
   set_services();
 }
 

@@ -32,6 +32,9 @@ public:
   void write(buffer body, std::function<void(result<void>)> done) override {
     inner_->write(std::move(body), std::move(done));
   }
+  void write_chain(const byte_chain& body, std::function<void(result<void>)> done) override {
+    inner_->write_chain(body, std::move(done));
+  }
   void cut() override {
     finish(0, 0);
     inner_->cut();

@@ -123,6 +123,16 @@ answer<buffer> actor_client::next(std::size_t size) {
                                     [](const object_bytes& piece) { return piece.bytes; }, {});
 }
 
+coro::task<result<byte_chain>> actor_client::next_chain(std::size_t size) {
+  if (at_hand_) co_return byte_chain(next_at_hand(size));
+  patience_.moved(size);
+  auto reading = call<byte_chain, object_bytes>(
+      reader_, with_->object_timeout, next_bytes{size, true},
+      [](const object_bytes& piece) { return piece.bytes ? byte_chain(piece.bytes) : piece.chain; },
+      {});
+  co_return co_await reading;
+}
+
 coro::async<bool> actor_client::pause(std::chrono::milliseconds span) {
   return coro::async<bool>{[this, span](auto done) {
     call_later(actor_, span, [done, turned = turned_] {

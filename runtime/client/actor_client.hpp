@@ -65,6 +65,7 @@ public:
   answer<v1::Layout> finish_write() override;
   answer<void> open_read(v1::Layout layout, std::uint64_t offset, std::uint64_t length) override;
   answer<buffer> next(std::size_t size) override;
+  coro::task<result<byte_chain>> next_chain(std::size_t size) override;
   void report_unreadable(const suspect& read) override {
     if (with_->suspects) with_->suspects->report(read);
   }

@@ -2,6 +2,7 @@
 /// knows neither HTTP nor CAF. actor_client implements it by messages, and tests answer at once.
 #pragma once
 
+#include "messages/byte_chain.hpp"
 #include "messages/cached_record.hpp"
 #include "messages/dunlin/v1/partition.pb.h"
 #include "messages/kms/calls.hpp"
@@ -42,6 +43,13 @@ public:
   /// These read one range, which an empty buffer ends. A second open_read() abandons the first.
   virtual answer<void> open_read(v1::Layout layout, std::uint64_t offset, std::uint64_t length) = 0;
   virtual answer<buffer> next(std::size_t size) = 0;
+  /// As next(), but fragments are not copied into one buffer.
+  virtual coro::task<result<byte_chain>> next_chain(std::size_t size) {
+    auto reading = next(size);
+    const auto bytes = co_await reading;
+    if (!bytes) co_return bytes.error();
+    co_return byte_chain(*bytes);
+  }
   /// Has the object checked, and put on the list of lost objects if it is lost.
   virtual void report_unreadable(const suspect& /*read*/) {}
 

@@ -87,6 +87,13 @@ bool code::is_fragment(std::size_t column, std::string_view fragment) const {
          boost::endian::load_little_u32(region_at(fragment, length + (4 * column)));
 }
 
+bool code::is_fragment(std::size_t column, std::string_view fragment, std::uint32_t crc) const {
+  if (fragment.size() <= trailer_bytes()) return false;
+  const auto trailer = fragment.substr(fragment.size() - trailer_bytes());
+  // Continued over the same trailer, two checksums are equal only if they were equal before it.
+  return crc32c(trailer, boost::endian::load_little_u32(region_at(trailer, 4 * column))) == crc;
+}
+
 buffer code::rebuild(std::size_t column, const fragment_map& others) const {
   if (others.size() < data || others.begin()->second->size() <= trailer_bytes()) return nullptr;
   const auto rebuilt = std::make_shared<std::string>(*others.begin()->second);

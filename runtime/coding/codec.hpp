@@ -28,6 +28,8 @@ struct code {
   std::vector<buffer> encode(std::string_view stripe) const;
   /// Returns whether the fragment matches the writer's checksum for that column.
   bool is_fragment(std::size_t column, std::string_view fragment) const;
+  /// The same without a pass over the bytes, for a fragment whose own CRC32C has been verified.
+  bool is_fragment(std::size_t column, std::string_view fragment, std::uint32_t crc) const;
   /// Needs `data` other fragments. Returns null unless the result matches the writer's checksum.
   buffer rebuild(std::size_t column, const fragment_map& others) const;
 };

@@ -21,17 +21,17 @@ void stripe_core::on_slow() {
     suspect(one.column);
 }
 
-void stripe_core::on_fetched(const fragment_range& what, result<buffer> bytes) {
+void stripe_core::on_fetched(const fragment_range& what, result<verified_bytes> got) {
   awaited_.erase(what);
-  const auto is_sound = [&](const std::string& got) {
-    if (what.length > 0) return got.size() == what.length;
-    return (payload_bytes_ == 0 || got.size() == payload_bytes_ + code_.trailer_bytes()) &&
-           code_.is_fragment(what.column, got);
+  const auto is_sound = [&](const std::string& bytes) {
+    if (what.length > 0) return bytes.size() == what.length;
+    return (payload_bytes_ == 0 || bytes.size() == payload_bytes_ + code_.trailer_bytes()) &&
+           code_.is_fragment(what.column, bytes, got->crc32c);
   };
-  if (bytes && *bytes && is_sound(**bytes))
-    (what.length > 0 ? parts_ : wholes_)[what.column] = std::move(*bytes);
+  if (got && got->bytes && is_sound(*got->bytes))
+    (what.length > 0 ? parts_ : wholes_)[what.column] = std::move(got->bytes);
   else
-    failures_[what.column] = bytes ? ec::damaged : bytes.error();
+    failures_[what.column] = got ? ec::damaged : got.error();
 }
 
 std::vector<fragment_range> stripe_core::choose_for_rebuild() const {
@@ -66,21 +66,20 @@ std::vector<fragment_range> stripe_core::next() {
   return missing;
 }
 
-result<buffer> stripe_core::assemble() {
-  const auto all = std::make_shared<std::string>();
-  if (wanted_.size() > 1) all->reserve(wanted_.size() * payload_bytes_);
+result<byte_chain> stripe_core::assemble() {
+  byte_chain all;
   for (const auto& [column, offset, length] : wanted_) {
     if (parts_.contains(column)) {
-      *all += *parts_[column];
+      all.append({parts_[column], *parts_[column]});
       continue;
     }
     has_rebuilt_ = has_rebuilt_ || !has(column);
     const auto whole = has(column) ? wholes_[column] : code_.rebuild(column, wholes_);
     if (!whole) return ec::damaged;
-    if (length == 0) return whole;
-    all->append(*whole, offset, length);
+    if (length == 0) return byte_chain(whole);
+    all.append({whole, std::string_view(*whole).substr(offset, length)});
   }
-  return buffer(all);
+  return all;
 }
 
 ec stripe_core::verdict() const {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 
+#include "messages/byte_chain.hpp"
 #include "runtime/coding/codec.hpp"
 
 namespace dunlin::coding {
@@ -15,6 +16,12 @@ struct fragment_range {
   std::size_t length = 0;  ///< 0: the whole fragment, with its trailer
 
   friend auto operator<=>(const fragment_range&, const fragment_range&) = default;
+};
+
+/// Bytes of a fragment, and their CRC32C, with which the caller has compared them.
+struct verified_bytes {
+  buffer bytes;
+  std::uint32_t crc32c = 0;
 };
 
 class stripe_core {
@@ -28,12 +35,12 @@ public:
   void suspect(std::size_t column) { suspects_.insert(column); }
   /// Stops waiting for what has been asked. Late answers still count.
   void on_slow();
-  void on_fetched(const fragment_range& what, result<buffer> bytes);
+  void on_fetched(const fragment_range& what, result<verified_bytes> got);
   /// Returns what to fetch now, and sets the outcome when that is known.
   std::vector<fragment_range> next();
 
   /// Fails with not_found or damaged only if more columns than the parity have said so.
-  const std::optional<result<buffer>>& outcome() const { return outcome_; }
+  const std::optional<result<byte_chain>>& outcome() const { return outcome_; }
   const std::map<std::size_t, ec>& failures() const { return failures_; }
   const std::set<fragment_range>& awaited() const { return awaited_; }
   bool has_rebuilt() const { return has_rebuilt_; }
@@ -41,7 +48,7 @@ public:
 private:
   bool has(std::size_t column) const { return wholes_.contains(column) || parts_.contains(column); }
   std::vector<fragment_range> choose_for_rebuild() const;
-  result<buffer> assemble();
+  result<byte_chain> assemble();
   ec verdict() const;
 
   code code_;
@@ -51,7 +58,7 @@ private:
   std::set<std::size_t> suspects_;
   std::map<std::size_t, ec> failures_;
   fragment_map wholes_, parts_;
-  std::optional<result<buffer>> outcome_;
+  std::optional<result<byte_chain>> outcome_;
   bool has_rebuilt_ = false;
 };
 

@@ -1,19 +1,10 @@
 #include "runtime/coding/stripe_fetch.hpp"
 
 #include "messages/error.hpp"
-#include "messages/page_id.hpp"
 #include "runtime/ask.hpp"
+#include "runtime/ask_for_page.hpp"
 
 namespace dunlin::coding {
-
-struct column_ticket {
-  using takers = std::vector<std::function<void(const v1::Ticket&)>>;
-
-  std::string first_page;
-  std::uint64_t pages = 0;
-  v1::Ticket granted{};             ///< empty until it has come
-  std::weak_ptr<takers> waiting{};  ///< the request owns them
-};
 
 namespace {
 
@@ -26,11 +17,10 @@ struct fragment_fetch {
   fragment_range what;
   std::vector<node_id> sources{};
   ec worst = ec::not_found;
-  bool is_renewal = false;
 
   std::uint32_t set() const { return job->first_column + what.column; }
 
-  void end(result<buffer> bytes) const {
+  void end(result<verified_bytes> bytes) const {
     if (job->core.outcome()) return;
     job->core.on_fetched(what, std::move(bytes));
     go_on(self, job);
@@ -43,74 +33,31 @@ struct fragment_fetch {
     next.start();
   }
 
+  void take(const page_answer& got) const {
+    // All fragments of a stripe have the same id, and the node may have another column by now.
+    if (got.head.replica_set() != set()) return fail(ec::not_found);
+    if (!job->item) job->item = got.head.item();
+    end(verified_bytes{got.body, got.head.crc32c()});
+  }
+
   void start() const {
-    constexpr std::uint64_t ticket_pages_max = 64;
-    if (sources.empty()) return end(worst);
-    auto& ticket = (*job->tickets)[{set(), sources.front()}];
-    const auto covers =
-        ticket && !is_renewal &&
-        page_distance(ticket->first_page, job->page).value_or(UINT64_MAX) < ticket->pages;
-    if (covers && !ticket->granted.secret().empty()) return read(ticket->granted);
-    auto waiting = covers ? ticket->waiting.lock() : nullptr;
-    if (!waiting) {
-      ticket = std::make_shared<column_ticket>(
-          column_ticket{job->page, is_renewal ? 1 : std::min(job->stripes_left, ticket_pages_max)});
-      waiting = request(ticket);
-    }
-    waiting->emplace_back([*this](const v1::Ticket& granted) { read(granted); });
-  }
-
-  std::shared_ptr<column_ticket::takers> request(
-      const std::shared_ptr<column_ticket>& ticket) const {
-    v1::OpenTransfer wish;
-    wish.set_operation(v1::OpenTransfer::READ);
-    wish.set_first_page(ticket->first_page);
-    wish.set_pages(ticket->pages);
-    wish.set_replica_set(set());
-    wish.set_trace_id(job->trace_id);
-    // Pages that the read turns out not to need leave their ticket behind, so it is short-lived.
-    wish.set_lifetime_ms((is_renewal ? read_wait_max(job->hint) : 2 * job->timeout).count());
-    auto waiting = std::make_shared<column_ticket::takers>();
-    ticket->waiting = waiting;
-    const auto tell = [ticket, waiting](const v1::Ticket& granted) {
-      ticket->granted = granted;
-      ticket->waiting.reset();
-      for (const auto& take : *waiting)
-        take(granted);
-    };
-    ask(self, job->storage_at(sources.front()), job->timeout, std::move(wish), tell,
-        [tell](const caf::error&) { tell({}); });
-    return waiting;
-  }
-
-  void read(const v1::Ticket& ticket) const {
     if (job->core.outcome()) return;
-    if (ticket.secret().empty()) return fail(ec::unavailable);
+    if (sources.empty()) return end(worst);
     exchange_page wish{sources.front(), {}, job->timeout};
     auto& head = wish.transfer.head;
-    head.set_ticket(ticket.secret());
-    head.set_operation(v1::OpenTransfer::READ);
     head.set_page(job->page);
     head.set_offset(what.offset);
     head.set_length(what.length);
+    if (job->at_hand && wish.node == job->own_node && !job->hint.background())
+      if (const auto got = job->at_hand(head)) return take(*got);
     // A refusal would cost a rebuild, which adds to the congestion.
     (*head.mutable_hint() = job->hint).set_insists(true);
-    ask(
-        self, job->link, read_wait_max(job->hint), std::move(wish),
-        [*this](const page_answer& got) {
-          // All fragments of a stripe have the same id, and the node may have another column by
-          // now.
-          if (got.head.replica_set() != set()) return fail(ec::not_found);
-          if (!job->item) job->item = got.head.item();
-          end(got.body);
-        },
-        [*this](const caf::error& why) {
-          if (code_of(why) != ec::refused || is_renewal) return fail(code_of(why));
-          // The ticket has expired, or a part of this fragment has used it.
-          auto again = *this;
-          again.is_renewal = true;
-          again.start();
-        });
+    head.set_reader_verifies(!job->hint.background());
+    job->has_used_link = true;
+    ask_for_page(
+        self, job->link, job->storage_at(sources.front()), set(), std::move(wish),
+        [*this](const page_answer& got) { take(got); },
+        [*this](const caf::error& why) { fail(code_of(why)); });
   }
 };
 

@@ -12,10 +12,6 @@ inline code code_of_set(const v1::ClusterMap& map, std::uint32_t set) {
   return {shape.needed, shape.tolerates()};
 }
 
-struct column_ticket;
-/// The stripes of one read share a ticket for each column, by its set and node.
-using ticket_book = std::map<std::pair<std::uint32_t, node_id>, std::shared_ptr<column_ticket>>;
-
 struct stripe_fetch {
   stripe_core core;
   std::shared_ptr<const v1::ClusterMap> map;
@@ -31,8 +27,9 @@ struct stripe_fetch {
   std::function<std::chrono::milliseconds()> further_wait{};
   v1::ReadHint hint{};
   std::string trace_id{};
-  std::shared_ptr<ticket_book> tickets = std::make_shared<ticket_book>();
-  std::uint64_t stripes_left = 1;  ///< that the caller will read, with this one
+  node_id own_node{};
+  answer_at_hand at_hand{};  ///< reads the fragments of `own_node`; it may be null
+  bool has_used_link = false;
   std::optional<v1::Item> item{};  ///< as the fragments name it
 };
 

@@ -77,6 +77,8 @@ public:
 
   std::uint64_t losses() const override { return losses_; }
   buffer read_at_hand(const std::string& page, std::uint64_t offset, std::uint64_t length) override;
+  std::optional<page_range> range_at_hand(const std::string& page, std::uint64_t offset,
+                                          std::uint64_t length, verifier by) override;
   void note_use(const std::string& page) override;
   range_digests digests_of(std::uint32_t replica_set) override;
   std::map<std::uint32_t, std::uint64_t> bytes_by_set() override;

@@ -55,6 +55,14 @@ buffer disk_pool::read_at_hand(const std::string& page, std::uint64_t offset,
   return nullptr;
 }
 
+std::optional<page_range> disk_pool::range_at_hand(const std::string& page, std::uint64_t offset,
+                                                   std::uint64_t length, verifier by) {
+  for (const auto& one : stores())
+    if (one && one->may_hold(page))
+      if (auto range = one->range_at_hand(page, offset, length, by)) return range;
+  return std::nullopt;
+}
+
 void disk_pool::note_use(const std::string& page) {
   if (has_classes_) heat_.note(page);
 }

@@ -151,15 +151,7 @@ result<extent_store::located> extent_store::locate(const std::string& page) {
 
 result<page_range> extent_store::read_at(const located& found, const std::string& page,
                                          std::uint64_t offset, std::uint64_t length) {
-  auto header = read_header(*found.handle, found.where, found.salt, page);
-  if (!header) return header.error();
-  const std::uint64_t page_length = found.where.length;
-  offset = std::min(offset, page_length);
-  if (length == 0 || length > page_length - offset) length = page_length - offset;
-  auto bytes = read_blocks(*found.handle, found.where, *header, offset, length);
-  if (!bytes) return bytes.error();
-  return page_range{std::move(*bytes), found.where.length, found.where.replica_set,
-                    std::move(header->item)};
+  return read_range(*found.handle, found.where, found.salt, page, offset, length);
 }
 
 result<page_range> extent_store::read(const std::string& page, std::uint64_t offset,

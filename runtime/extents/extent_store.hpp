@@ -92,6 +92,10 @@ public:
                       std::uint64_t length) override {
     return at_hand_.read(page, offset, length);
   }
+  std::optional<page_range> range_at_hand(const std::string& page, std::uint64_t offset,
+                                          std::uint64_t length, verifier by) override {
+    return at_hand_.range(page, offset, length, by);
+  }
   bool holds(const std::string& page) override;
   result<page_item> item_of(const std::string& page) override;
 

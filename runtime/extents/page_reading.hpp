@@ -5,6 +5,7 @@
 #include "runtime/disk/disk.hpp"
 #include "runtime/extents/index_rows.hpp"
 #include "runtime/extents/page_header.hpp"
+#include "runtime/extents/page_store.hpp"
 
 #include <cstdint>
 #include <string>
@@ -24,5 +25,10 @@ result<page_header> read_header(file& data, const page_place& where, std::uint64
 result<buffer> read_blocks(file& data, const page_place& where, const page_header& header,
                            std::uint64_t offset, std::uint64_t length,
                            patience how = patience::waits);
+
+/// Reads the header and the range, as page_store::read() describes it.
+result<page_range> read_range(file& data, const page_place& where, std::uint64_t salt,
+                              const std::string& page, std::uint64_t offset, std::uint64_t length,
+                              patience how = patience::waits, verifier by = verifier::store);
 
 }  // namespace dunlin::extents

@@ -2,7 +2,8 @@
 /// Abstract.
 ///
 /// Threads: free belongs to the thread that writes. Everything else may be called from any thread.
-/// losses, read_at_hand, note_use, digests_of, bytes_by_set, held and status wait for no index.
+/// losses, read_at_hand, range_at_hand, note_use, digests_of, bytes_by_set, held and status wait
+/// for no index.
 #pragma once
 
 #include "messages/page_digest.hpp"
@@ -32,12 +33,20 @@ struct page_span {
   std::uint64_t count = 0;
 };
 
-/// A verified range of a page.
+/// Who compares the bytes of a read with their stored checksums.
+enum class verifier : std::uint8_t {
+  store,
+  receiver,  ///< but the store still verifies a range that begins or ends inside a block
+};
+
+/// A range of a page.
 struct page_range {
   buffer bytes;
   std::uint32_t page_length = 0;
   std::uint32_t replica_set = 0;
   page_item item;
+  std::uint32_t crc32c = 0;  ///< of the range as it was written
+  bool is_verified = true;
 };
 
 struct held_page {
@@ -104,6 +113,10 @@ public:
   /// Just that range, if no disk has to be waited for and nothing is wrong with it; else null.
   virtual buffer read_at_hand(const std::string& page, std::uint64_t offset,
                               std::uint64_t length) = 0;
+
+  /// As read(), if no disk has to be waited for and nothing is found wrong.
+  virtual std::optional<page_range> range_at_hand(const std::string& page, std::uint64_t offset,
+                                                  std::uint64_t length, verifier by) = 0;
 
   /// Somebody has read it for its bytes, not to check it.
   virtual void note_use(const std::string& /*page*/) {}

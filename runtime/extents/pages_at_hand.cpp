@@ -86,4 +86,16 @@ buffer pages_at_hand::read(const std::string& page, std::uint64_t offset, std::u
   return read_verified(*data, *at, page, offset, length);
 }
 
+std::optional<page_range> pages_at_hand::range(const std::string& page, std::uint64_t offset,
+                                               std::uint64_t length, verifier by) {
+  const auto at = find(page);
+  const auto data = at ? at->extent.lock() : nullptr;
+  if (!data) return std::nullopt;
+  if (by == verifier::receiver && reads_for_receiver_.exchange(true)) return std::nullopt;
+  auto read = read_range(*data, at->where, at->salt, page, offset, length, patience::at_hand, by);
+  if (by == verifier::receiver) reads_for_receiver_ = false;
+  if (!read) return std::nullopt;
+  return std::move(*read);
+}
+
 }  // namespace dunlin::extents

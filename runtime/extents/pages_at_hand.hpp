@@ -6,11 +6,13 @@
 #include "messages/page_id.hpp"
 #include "runtime/disk/disk.hpp"
 #include "runtime/extents/index_rows.hpp"
+#include "runtime/extents/page_store.hpp"
 #include "runtime/extents/sector_sums.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -36,6 +38,11 @@ public:
   /// Just these bytes, verified. Null for whatever reason: the store's read() tells it.
   buffer read(const std::string& page, std::uint64_t offset, std::uint64_t length);
 
+  /// As page_store::range_at_hand(). Ranges for a receiver are read on the threads of sockets, and
+  /// only one at a time, so that a disk that hangs holds at most one of those threads.
+  std::optional<page_range> range(const std::string& page, std::uint64_t offset,
+                                  std::uint64_t length, verifier by);
+
 private:
   using key = std::array<char, page_id_bytes>;
   using generation = boost::unordered_flat_map<key, place>;
@@ -50,6 +57,7 @@ private:
   std::mutex guard_;
   generation young_, old_;  // a full young one replaces the old; what is used moves to the young
   sector_sums sums_;
+  std::atomic<bool> reads_for_receiver_ = false;
 };
 
 }  // namespace dunlin::extents

@@ -74,7 +74,7 @@ public:
   /// Waits for `least` bytes unless the body ends earlier, and takes at most `size`.
   void read(std::uint64_t serial, std::size_t least, std::size_t size, read_done done);
   void respond(std::uint64_t serial, response head, buffer body, write_done done);
-  void write(std::uint64_t serial, buffer body, write_done done);
+  void write(std::uint64_t serial, byte_chain body, write_done done);
   void cut(std::uint64_t serial);
 
 protected:
@@ -135,8 +135,8 @@ private:
   task refuse(refusal why, bool without_body);
   task answer_overload();
   task read_body(std::uint64_t serial, std::size_t least, std::size_t size, read_done done);
-  task send(std::uint64_t serial, std::string head, buffer body, write_done done);
-  boost::asio::awaitable<bool> send_slices(const std::string& head, std::string_view body);
+  task send(std::uint64_t serial, std::string head, byte_chain body, write_done done);
+  boost::asio::awaitable<bool> send_slices(std::string_view head, const byte_chain& body);
   task end_request();
   bool pause();
   boost::asio::awaitable<bool> drain_body();

@@ -56,12 +56,12 @@ void connection::respond_now(std::uint64_t serial, response head, buffer body, w
   if (without_body_) body.reset();
   asio::co_spawn(
       stream_->executor(),
-      [self = shared_from_this(), serial, text = std::move(text), body = std::move(body),
+      [self = shared_from_this(), serial, text = std::move(text), body = byte_chain(body),
        done = std::move(done)] { return self->send(serial, text, body, done); },
       asio::detached);
 }
 
-void connection::write(std::uint64_t serial, buffer body, write_done done) {
+void connection::write(std::uint64_t serial, byte_chain body, write_done done) {
   if (host_->stopping()) return done(ec::closed);
   asio::co_spawn(
       stream_->executor(),
@@ -71,25 +71,25 @@ void connection::write(std::uint64_t serial, buffer body, write_done done) {
       asio::detached);
 }
 
-connection::task connection::send(std::uint64_t serial, std::string head, buffer body,
+connection::task connection::send(std::uint64_t serial, std::string head, byte_chain body,
                                   write_done done) {
   const auto self = shared_from_this();
   if (!current(serial) || !responded_ || writing_) co_return done(ec::closed);
-  const auto bytes = body ? std::string_view(*body) : std::string_view{};
-  if (bytes.size() > unsent_) {  // it would be read as the next answer
+  const auto size = body.size();
+  if (size > unsent_) {  // it would be read as the next answer
     close();
     co_return done(ec::invalid_argument);
   }
   writing_ = true;
-  const auto sent = co_await send_slices(head, bytes);
+  const auto sent = co_await send_slices(head, body);
   writing_ = false;
   if (!sent) {
     close();
     co_return done(ec::closed);
   }
-  account_.count_out(head.size() + bytes.size());
+  account_.count_out(head.size() + size);
   if (!reading_) stream_->expires_never();
-  unsent_ -= bytes.size();
+  unsent_ -= size;
   if (unsent_ == 0 && current(serial)) {
     account_.be_busy(false);
     spawn(&connection::end_request);
@@ -97,16 +97,22 @@ connection::task connection::send(std::uint64_t serial, std::string head, buffer
   done({});
 }
 
-asio::awaitable<bool> connection::send_slices(const std::string& head, std::string_view body) {
-  auto slice = body.substr(0, slice_bytes);
-  stream_->expires_after(options_.answer_timeout);
-  auto sent = co_await stream_->write(asio::buffer(head), asio::buffer(slice));
-  for (auto at = slice.size(); sent && at < body.size(); at += slice.size()) {
-    slice = body.substr(at, slice_bytes);
+/// A short part, such as the head, shares its call to the socket with the next one.
+asio::awaitable<bool> connection::send_slices(std::string_view head, const byte_chain& body) {
+  std::vector<std::string_view> parts;
+  if (!head.empty()) parts.push_back(head);
+  for (const auto& slice : body.slices())
+    for (std::size_t at = 0; at < slice.bytes.size(); at += slice_bytes)
+      parts.push_back(slice.bytes.substr(at, slice_bytes));
+  for (std::size_t at = 0; at < parts.size();) {
+    const auto first = parts[at++];
+    const auto has_room = at < parts.size() && first.size() < slice_bytes;
+    const auto second = has_room ? parts[at++] : std::string_view{};
     stream_->expires_after(options_.answer_timeout);
-    sent = co_await stream_->write(asio::buffer(slice));
+    const auto sent = co_await stream_->write(asio::buffer(first), asio::buffer(second));
+    if (!sent) co_return false;
   }
-  co_return static_cast<bool>(sent);
+  co_return true;
 }
 
 connection::task connection::end_request() {

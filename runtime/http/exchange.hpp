@@ -3,6 +3,7 @@
 /// runtime/simulation/sim_http.
 #pragma once
 
+#include "messages/byte_chain.hpp"
 #include "messages/vocabulary.hpp"
 
 #include <chrono>
@@ -78,6 +79,10 @@ public:
   /// More of the body, after respond() with less than content_length. Done: the bytes left for the
   /// socket; write one at a time (back-pressure).
   virtual void write(buffer body, std::function<void(result<void>)> done) = 0;
+  /// As write(). An exchange that leads to a socket sends the slices without joining them.
+  virtual void write_chain(const byte_chain& body, std::function<void(result<void>)> done) {
+    write(body.joined(), std::move(done));
+  }
 
   /// Ends the connection: after a failure in mid-body, wrong bytes must not look like right ones.
   virtual void cut() = 0;

@@ -25,7 +25,10 @@ public:
     connection_->respond(serial_, std::move(head), std::move(body), std::move(done));
   }
   void write(buffer body, std::function<void(result<void>)> done) override {
-    connection_->write(serial_, std::move(body), std::move(done));
+    write_chain(byte_chain(body), std::move(done));
+  }
+  void write_chain(const byte_chain& body, std::function<void(result<void>)> done) override {
+    connection_->write(serial_, body, std::move(done));
   }
   void cut() override { connection_->cut(serial_); }
 

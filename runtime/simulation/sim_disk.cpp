@@ -40,6 +40,7 @@ public:
 
   // It is no call to the disk. Memory lacks some of what is asked, so that both ways are taken.
   std::optional<std::string> pread_at_hand(std::uint64_t offset, std::size_t size) override {
+    if (disk_.is_cold_) return std::nullopt;
     if (life_ != disk_.life_ || disk_.down_ || ++asked_at_hand_ % at_hand_cycle == 0)
       return std::nullopt;
     if (disk_.fault_ && disk_.fault_(disk_call::pread, path_)) return std::nullopt;

@@ -81,6 +81,9 @@ public:
   using fault = std::function<std::optional<ec>(disk_call what, const std::string& path)>;
   void set_fault(fault decide) { fault_ = std::move(decide); }
 
+  /// No bytes are at hand on a cold disk, so every read has to wait for it.
+  void set_cold(bool is_cold) { is_cold_ = is_cold; }
+
   void set_capacity(std::uint64_t bytes) { capacity_ = bytes; }
 
   /// Others fill the disk until so much is free, or give everything back.
@@ -161,6 +164,7 @@ private:
   ec fail_code_ = ec::io_error;
   std::function<void()> down_callback_;
   fault fault_;
+  bool is_cold_ = false;
   counts counts_;
   tree files_, durable_files_;
   std::vector<folder_change> folder_changes_;

@@ -6,6 +6,7 @@
 #include "actors/store_link/page_format.hpp"
 #include "runtime/coding/stripe_core.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/disk/crc32c.hpp"
 
 namespace dunlin::coding {
 namespace {
@@ -26,11 +27,13 @@ result<buffer> serve(stripe_core read, const std::vector<buffer>& fragments, uns
     for (const auto& one : read.next()) {
       const auto bytes = fragments[one.column]->substr(
           one.offset, one.length > 0 ? one.length : std::string::npos);
-      read.on_fetched(one, ((failing >> one.column) & 1U) != 0
-                               ? result<buffer>(why)
-                               : std::make_shared<const std::string>(bytes));
+      read.on_fetched(
+          one, ((failing >> one.column) & 1U) != 0
+                   ? result<verified_bytes>(why)
+                   : verified_bytes{std::make_shared<const std::string>(bytes), crc32c(bytes)});
     }
-  return *read.outcome();
+  if (!*read.outcome()) return read.outcome()->error();
+  return read.outcome()->value().joined();
 }
 
 TEST(Codec, TheMatrixIsAStoredFormat) {

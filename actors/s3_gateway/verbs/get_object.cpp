@@ -20,6 +20,9 @@ namespace dunlin::s3 {
 
 namespace {
 
+/// Copying so many bytes into one buffer costs less than sending them apart from the head.
+constexpr std::size_t joined_bytes_max = 128U << 10U;
+
 /// What is asked for of an object.
 struct extract {
   std::optional<byte_range> range;  ///< none: all of it
@@ -131,11 +134,14 @@ task<void> send_object(context& c, const v1::ObjectRecord& record, int whole_sta
   // The first piece is fetched before the head goes out, so that a reader which fails at once still
   // becomes an error or a second look.
   range_reader bytes(c, record, std::move(key), range);
-  auto first = co_await bytes.next(c.world.options().piece_bytes);
+  auto piece = co_await bytes.next_chain(c.world.options().piece_bytes);
+  const auto leaves_with_head = piece.is_one_buffer() || piece.size() <= joined_bytes_max;
+  auto first = piece.take(leaves_with_head ? piece.size() : 0).joined();
   co_await answer_head(c, status, std::move(headers), range.length, std::move(first));
-  while (!bytes.done()) {
-    auto piece = co_await bytes.next(c.world.options().piece_bytes);
-    auto written = co_await c.world.write_body(std::move(piece));
+  while (!piece.empty() || !bytes.done()) {
+    if (piece.empty()) piece = co_await bytes.next_chain(c.world.options().piece_bytes);
+    auto writing = c.world.write_chain(std::exchange(piece, {}));
+    const auto written = co_await writing;
     if (!written) throw error_of(written.error());
   }
 }

@@ -59,7 +59,7 @@ struct ReadCore : ::testing::Test {
   void want(std::size_t size) { take(core.on_want(size)); }
   void good(std::uint64_t sequence, std::size_t size, char letter = 'x') {
     take(core.on_fetched(sequence, latest[sequence],
-                         std::make_shared<const std::string>(size, letter)));
+                         byte_chain(std::make_shared<const std::string>(size, letter))));
   }
   void bad(std::uint64_t sequence, ec why) {
     take(core.on_fetched(sequence, latest[sequence], why));
@@ -74,34 +74,34 @@ TEST_F(ReadCore, ReadsOnePageAhead) {
   good(2, 10, 'b');
   EXPECT_TRUE(seen.empty());  // bytes leave in order
   good(1, 10, 'a');
-  EXPECT_EQ(*all<read_core::deliver>().at(0).bytes, std::string(10, 'a'));
+  EXPECT_EQ(*all<read_core::deliver>().at(0).bytes.joined(), std::string(10, 'a'));
   EXPECT_EQ(all<read_core::fetch>().size(), 1u);
   want(10);
-  EXPECT_EQ(*all<read_core::deliver>().at(0).bytes, std::string(10, 'b'));
+  EXPECT_EQ(*all<read_core::deliver>().at(0).bytes.joined(), std::string(10, 'b'));
   good(3, 5);
   want(10);
-  EXPECT_EQ(all<read_core::deliver>().at(0).bytes->size(), 5u);
+  EXPECT_EQ(all<read_core::deliver>().at(0).bytes.size(), 5u);
   want(10);
-  EXPECT_TRUE(all<read_core::deliver>().at(0).bytes->empty());
+  EXPECT_TRUE(all<read_core::deliver>().at(0).bytes.empty());
 }
 
 TEST_F(ReadCore, AnswersInPartsOfTheSizeAskedFor) {
   core = over(10);
   want(4);
   good(1, 10);
-  EXPECT_EQ(all<read_core::deliver>().at(0).bytes->size(), 4u);
+  EXPECT_EQ(all<read_core::deliver>().at(0).bytes.size(), 4u);
   want(4);
-  EXPECT_EQ(all<read_core::deliver>().at(0).bytes->size(), 4u);
+  EXPECT_EQ(all<read_core::deliver>().at(0).bytes.size(), 4u);
   want(4);
-  EXPECT_EQ(all<read_core::deliver>().at(0).bytes->size(), 2u);
+  EXPECT_EQ(all<read_core::deliver>().at(0).bytes.size(), 2u);
   want(4);
-  EXPECT_TRUE(all<read_core::deliver>().at(0).bytes->empty());
+  EXPECT_TRUE(all<read_core::deliver>().at(0).bytes.empty());
 }
 
 TEST_F(ReadCore, EndsAnEmptyRangeAtOnce) {
   core = over(0);
   want(4);
-  EXPECT_TRUE(all<read_core::deliver>().at(0).bytes->empty());
+  EXPECT_TRUE(all<read_core::deliver>().at(0).bytes.empty());
 }
 
 TEST_F(ReadCore, FailsOverAndReportsTheReplicaThatLacksThePage) {
