@@ -34,7 +34,7 @@ void sim_network::exchange(const node_id& from, const node_id& to, links::bulk_m
     loop_.after(when, [this, open, why] { finish(open, why); });
   };
   if (!fits(open->request)) return fail_soon(ec::invalid_argument, {});
-  if (static_cast<std::size_t>(others) >= options_.exchanges_max)
+  if (static_cast<std::size_t>(others) >= options_.bulk.open.messages)
     return fail_soon(ec::overloaded, {});
   fail_soon(ec::timed_out, timeout);
   if (happens(faults_.broken_per_million))

@@ -13,7 +13,7 @@
 /// whoever breaks it is refused as a stranger (link_core.hpp), which the other faults show as well.
 #pragma once
 
-#include "runtime/links/bulk/bulk.hpp"
+#include "runtime/links/bulk/bulk_limits.hpp"
 #include "runtime/links/wire.hpp"
 #include "runtime/simulation/event_loop.hpp"
 
@@ -48,8 +48,8 @@ struct network_faults {
 struct network_options {
   std::chrono::milliseconds connect_timeout{3000};
   std::size_t unsent_bytes_max = 64u << 20;  ///< per wire and direction
-  std::size_t exchanges_max = 256;           ///< open bulk exchanges from one node to another
-  std::uint64_t bytes_per_second = 0;        ///< of one connection; 0: no limit
+  links::bulk_limits bulk{};
+  std::uint64_t bytes_per_second = 0;  ///< of one connection; 0: no limit
 };
 
 /// What happened so far.
@@ -161,6 +161,7 @@ private:
   void exchange(const node_id& from, const node_id& to, links::bulk_message request,
                 std::chrono::milliseconds timeout,
                 std::function<void(result<links::bulk_message>)> done);
+  void send_waiting(const exchange_state& in_lane_of);
   void send(const std::shared_ptr<exchange_state>& open);
   void arrive(const std::shared_ptr<exchange_state>& open, links::bulk_message request);
   void answer(const std::shared_ptr<exchange_state>& open, links::bulk_message reply);

@@ -16,6 +16,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <limits>
 
 namespace dunlin::sockets {
 
@@ -26,7 +27,13 @@ constexpr auto outcome_of = asio::as_tuple(asio::use_awaitable);
 // A TLS record with its frame: what every stream has room for.
 constexpr std::size_t record_bytes = 17u << 10;
 // Of a long message so much is encrypted before it is sent, or received before it is decrypted.
-constexpr std::size_t long_step_bytes = 128u << 10;
+constexpr std::size_t long_step_bytes = 256u << 10;
+constexpr std::size_t record_plain_bytes = 16u << 10;
+
+// By default Asio moves at most 64 KiB with one system call.
+constexpr auto without_pieces = [](const boost::system::error_code& error, std::size_t) {
+  return error ? 0 : std::numeric_limits<std::size_t>::max();
+};
 
 }  // namespace
 
@@ -185,7 +192,7 @@ asio::awaitable<byte_stream::passing> byte_stream::read_passing() {
 
 asio::awaitable<byte_stream::outcome> byte_stream::read(asio::mutable_buffer into) {
   if (!session_) {
-    auto [error, bytes] = co_await asio::async_read(socket_, into, outcome_of);
+    auto [error, bytes] = co_await asio::async_read(socket_, into, without_pieces, outcome_of);
     co_return done(error, bytes);
   }
   std::size_t bytes = 0;
@@ -211,14 +218,22 @@ bool byte_stream::encrypt(const void* from, std::size_t size, bool at_once) {
 
 asio::awaitable<byte_stream::outcome> byte_stream::write(asio::const_buffer first,
                                                          asio::const_buffer second) {
+  const std::array<asio::const_buffer, 2> both{first, second};
+  co_return co_await write_all(both);
+}
+
+asio::awaitable<byte_stream::outcome> byte_stream::write_all(
+    std::span<const asio::const_buffer> parts) {
   if (!session_) {
-    const std::array<asio::const_buffer, 2> both{first, second};
-    auto [error, bytes] = co_await asio::async_write(socket_, both, outcome_of);
+    auto [error, bytes] = co_await asio::async_write(socket_, parts, without_pieces, outcome_of);
     co_return done(error, bytes);
   }
-  const auto size = first.size() + second.size();
-  if (const auto written = co_await write_encrypted(first); !written) co_return written;
-  if (const auto written = co_await write_encrypted(second); !written) co_return written;
+  const auto size = asio::buffer_size(parts);
+  // A string that grows by itself would copy a step several times.
+  const auto step = std::min(size, long_step_bytes + record_bytes);
+  output_.reserve(step + step / 256 + 64 * parts.size());
+  for (const auto& part : parts)
+    if (const auto written = co_await write_encrypted(part); !written) co_return written;
   const auto flushed = co_await flush();
   if (output_.capacity() > 2 * record_bytes) output_.shrink_to_fit();  // it may be idle for long
   co_return outcome{flushed.error, flushed ? size : 0};
@@ -227,7 +242,8 @@ asio::awaitable<byte_stream::outcome> byte_stream::write(asio::const_buffer firs
 /// Leaves what is not worth a packet of its own to flush().
 asio::awaitable<byte_stream::outcome> byte_stream::write_encrypted(asio::const_buffer from) {
   while (from.size() > 0) {
-    const auto size = std::min(from.size(), long_step_bytes);
+    const auto room = long_step_bytes - std::min(output_.size(), long_step_bytes);
+    const auto size = std::min(from.size(), (room / record_plain_bytes + 1) * record_plain_bytes);
     if (!encrypt(from.data(), size)) co_return outcome{ec::closed, 0};
     from += size;
     if (output_.size() < long_step_bytes) continue;
@@ -239,7 +255,8 @@ asio::awaitable<byte_stream::outcome> byte_stream::write_encrypted(asio::const_b
 asio::awaitable<byte_stream::outcome> byte_stream::flush() {
   if (broken_) co_return outcome{ec::closed, 0};
   if (output_.empty()) co_return outcome{};
-  auto [error, bytes] = co_await asio::async_write(socket_, asio::buffer(output_), outcome_of);
+  auto [error, bytes] =
+      co_await asio::async_write(socket_, asio::buffer(output_), without_pieces, outcome_of);
   output_.clear();
   co_return done(error, bytes);
 }

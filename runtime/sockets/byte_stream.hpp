@@ -14,6 +14,7 @@
 #include <chrono>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -31,6 +32,8 @@ public:
   /// Only for a prelude. Waits until the buffer is full, and leaves the bytes unread.
   asio::awaitable<outcome> peek(asio::mutable_buffer into);
   asio::awaitable<outcome> write(asio::const_buffer first, asio::const_buffer second = {}) override;
+  /// Writes the buffers in order, with as few system calls as their size allows.
+  asio::awaitable<outcome> write_all(std::span<const asio::const_buffer> parts);
 
   asio::awaitable<passing> read_passing() override;
   asio::awaitable<outcome> write_passing(std::string_view bytes) override;

@@ -40,7 +40,7 @@ asio::awaitable<void> peer_pool::run(call_ptr waiting) {
   const auto self = shared_from_this();
   if (closed_) co_return waiting->done(ec::stopping);
   if (busy_ >= options_.connections_max) {
-    if (line_.size() >= options_.waiting_max) co_return waiting->done(ec::overloaded);
+    if (line_.size() >= options_.limits.waiting.messages) co_return waiting->done(ec::overloaded);
     const auto timeout = waiting->deadline - clock::now();
     const auto mine = co_await wait_for_turn(waiting);
     if (!mine) co_return waiting->done(closed_ ? ec::stopping : ec::timed_out);

@@ -1,10 +1,9 @@
-/// TLS BULK: the real bulk_port (decision 4): a pool of connections per peer, one exchange at a
-/// time on each, TLS as on the control link. A message is two lengths of 4 bytes, big endian, head,
-/// body; lengths over the caps of bulk.hpp end the connection before room is made for them.
+/// TLS BULK: the real bulk_port (decisions 4 and 0080). It keeps a few connections for each peer
+/// and lane, with TLS as on the control link. bulk_frames.hpp describes what they carry.
 #pragma once
 
 #include "runtime/crypto/cluster_ca.hpp"
-#include "runtime/links/bulk/bulk.hpp"
+#include "runtime/links/bulk/bulk_limits.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/sockets/endpoint.hpp"
 
@@ -22,16 +21,20 @@ struct tls_bulk_options {
   std::optional<crypto::bundle> identity;  ///< absent: plain TCP, for benchmarks on loopback
   bool wildcard = false;
   int threads = 1;
-  std::size_t connections_max = 4;  ///< dialled, per peer; 16 at most
-  std::size_t waiting_max = 256;    ///< exchanges waiting for a connection, per peer
-  std::size_t accepted_max = 512;   ///< incoming connections
+  bulk_limits limits{};
+  /// For each peer and lane, and half as many for background reads. Connections that carry many
+  /// exchanges are also limited to the number of threads.
+  std::size_t connections_max = 4;
+  std::size_t accepted_max = 1280;  ///< incoming connections
   std::size_t handshakes_max = 64;
   std::chrono::milliseconds handshake_timeout{5000};
   std::chrono::milliseconds connect_timeout{3000};
   std::chrono::milliseconds idle_timeout{60000};  ///< of a pooled connection
   std::chrono::milliseconds accepted_idle_timeout{
       120000};                                        ///< longer, so that the dialler ends first
-  std::chrono::milliseconds transfer_timeout{30000};  ///< server side: one message, in or out
+  std::chrono::milliseconds transfer_timeout{30000};  ///< of one frame, in or out
+  /// After an exchange has timed out, a connection that stays silent for so long is closed.
+  std::chrono::milliseconds probe_timeout{3000};
 };
 
 class tls_bulk_port : public bulk_port {

@@ -42,15 +42,14 @@ std::string_view view(const buffer& body) {
   return body ? std::string_view(*body) : std::string_view();
 }
 
-/// What came back over the bulk link, checked.
-link_outcome checked(const bulk_answered& answered) {
-  if (answered.failure) return {make_error(*answered.failure)};
+/// Runs on the thread of the connection, because all pages of a node pass the one actor.
+link_outcome checked(const bulk_message& message) {
   page_answer answer;
-  if (!answer.head.ParseFromString(answered.message.head)) return {make_error(ec::bad_message)};
+  if (!answer.head.ParseFromString(message.head)) return {make_error(ec::bad_message)};
   if (answer.head.has_failure())
     return {
         make_error(static_cast<ec>(answer.head.failure().code()), answer.head.failure().detail())};
-  answer.body = answered.message.body;
+  answer.body = message.body;
   if (crc32c(view(answer.body)) != answer.head.crc32c())
     return {make_error(ec::damaged, "on the bulk link")};
   return {{}, std::move(answer)};
@@ -74,16 +73,16 @@ void end_exchange(page_link_pointer self, std::uint64_t call, link_outcome outco
 void send_over_bulk(page_link_pointer self, std::uint64_t call, const exchange_page& wish) {
   const auto me = caf::actor_cast<page_link_service>(self);
   self->state.reads->on_bulk_link[call] = &self->state.reads->peers[wish.node];
-  self->state.bulk->exchange(wish.node,
-                             {wish.transfer.head.SerializeAsString(), wish.transfer.body},
-                             wish.timeout, [me, call](result<bulk_message> outcome) {
-                               bulk_answered answered{call, {}, {}};
-                               if (outcome)
-                                 answered.message = std::move(*outcome);
-                               else
-                                 answered.failure = outcome.error();
-                               caf::anon_send(me, std::move(answered));
-                             });
+  const auto& head = wish.transfer.head;
+  const auto is_background = head.operation() == v1::OpenTransfer::READ && head.hint().background();
+  self->state.bulk->exchange(
+      wish.node, {head.SerializeAsString(), wish.transfer.body, is_background}, wish.timeout,
+      [me, call](const result<bulk_message>& got) {
+        if (!got) return caf::anon_send(me, bulk_answered{call, got.error(), {}, {}});
+        auto outcome = checked(*got);
+        caf::anon_send(
+            me, bulk_answered{call, {}, std::move(outcome.failure), std::move(outcome.answer)});
+      });
 }
 
 void begin_exchange(page_link_pointer self, std::uint64_t call, const exchange_page& wish) {
@@ -178,7 +177,9 @@ page_link_service::behavior_type page_link(page_link_pointer self, node_id self_
         const auto from = self->state.reads->on_bulk_link.extract(answered.call);
         if (!from) return;
         if (!answered.failure) from.mapped()->heard = self->clock().now();
-        end_exchange(self, answered.call, checked(answered), answered.failure == ec::timed_out);
+        const auto error = answered.failure ? make_error(*answered.failure) : answered.error;
+        end_exchange(self, answered.call, {error, answered.answer},
+                     answered.failure == ec::timed_out);
       },
   };
 }

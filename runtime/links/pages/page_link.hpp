@@ -18,11 +18,12 @@ struct serve_locally {
   page_transfers_actor transfers;
 };
 
-/// INTERNAL: the bulk port has answered.
+/// INTERNAL: the bulk port has answered, and its thread has verified the answer.
 struct bulk_answered {
   std::uint64_t call = 0;
-  std::optional<ec> failure;
-  bulk_message message;
+  std::optional<ec> failure;  ///< of the link
+  caf::error error;           ///< from the peer, or about its answer
+  page_answer answer;
 };
 
 using page_link_service =

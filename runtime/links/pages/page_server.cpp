@@ -21,22 +21,17 @@ static void serve(self_pointer self, const bulk_call& call) {
   page_transfer transfer;
   if (!transfer.head.ParseFromString(call.request.head))
     return call.reply(refusal(ec::bad_message, "no PageTransfer"));
-  if (self->state.open >= self->state.options.calls_max)
-    return call.reply(refusal(ec::overloaded, "too many page transfers"));
   const auto& state = self->state;
   const auto snapshot = transfer.head.operation() == read_snapshot;
   const auto& to = snapshot ? state.snapshots : state.transfers;
   if (!to) return call.reply(refusal(ec::unavailable, "no such role here"));
   transfer.body = call.request.body;
-  ++self->state.open;
   self->request(to, self->state.options.answer_timeout, std::move(transfer))
       .then(
-          [self, reply = call.reply](const page_answer& answer) {
-            --self->state.open;
+          [reply = call.reply](const page_answer& answer) {
             reply({answer.head.SerializeAsString(), answer.body});
           },
-          [self, reply = call.reply, peer = call.peer](const caf::error& error) {
-            --self->state.open;
+          [reply = call.reply, peer = call.peer](const caf::error& error) {
             log::debug("page_server.transfer_failed", {{"peer", peer}, {"error", render(error)}});
             reply(refusal(code_of(error), detail_of(error)));
           });
@@ -52,7 +47,8 @@ page_server_actor::behavior_type page_server(self_pointer self, page_transfers_a
   };
 }
 
-result<void> serve_pages(bulk_port& bulk, page_server_actor server) {
+result<void> serve_pages(bulk_port& bulk, page_server_actor server,
+                         std::function<std::optional<page_answer>(const v1::PageTransfer&)>) {
   return bulk.serve([server](const node_id& peer, bulk_message request, bulk_port::answer reply) {
     caf::anon_send(server, bulk_call{peer, std::move(request), std::move(reply)});
   });

@@ -1,6 +1,6 @@
 /// PAGE SERVER: the serving side of bulk transfers: exchanges of peers become messages to the local
 /// storage node, or to who serves snapshots of partitions; answers and errors become replies.
-/// Bounded.
+/// The bulk port bounds their number.
 #pragma once
 
 #include "messages/storage.hpp"
@@ -10,7 +10,8 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include <chrono>
-#include <cstdint>
+#include <functional>
+#include <optional>
 
 namespace dunlin::links {
 
@@ -30,7 +31,6 @@ using page_server_actor =
     caf::typed_actor<caf::reacts_to<bulk_call>, caf::reacts_to<serve_snapshots>>;
 
 struct page_server_options {
-  std::uint32_t calls_max = 64;  ///< beyond it the answer is overloaded, before anything is read
   std::chrono::milliseconds answer_timeout{10'000};
 };
 
@@ -38,7 +38,6 @@ struct page_server_state {
   page_server_options options;
   page_transfers_actor transfers;  // null: no storage role here
   page_transfers_actor snapshots;
-  std::uint32_t open = 0;
 };
 
 /// `transfers` may be null: pages are refused as unavailable.
@@ -46,8 +45,11 @@ page_server_actor::behavior_type page_server(
     page_server_actor::stateful_pointer<page_server_state> self, page_transfers_actor transfers,
     page_server_options options = {});
 
-/// Lets `server` answer what peers ask over `bulk`.
-result<void> serve_pages(bulk_port& bulk, page_server_actor server);
+/// Lets `server` answer what peers ask over `bulk`. A read that its reader verifies is first
+/// offered to `at_hand`, on the thread of the connection.
+result<void> serve_pages(
+    bulk_port& bulk, page_server_actor server,
+    std::function<std::optional<page_answer>(const v1::PageTransfer&)> at_hand = {});
 
 }  // namespace dunlin::links
 

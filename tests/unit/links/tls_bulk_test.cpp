@@ -128,7 +128,7 @@ struct HeldBulk : TlsBulk {
 TEST_F(HeldBulk, BoundsItsConnectionsAndItsWaitingLine) {
   client_options = options("n2");
   client_options->connections_max = 2;
-  client_options->waiting_max = 3;
+  client_options->limits.waiting.messages = 3;
   serve_held();
   for (int i = 0; i < 6; ++i)
     ask({"", nullptr});
