@@ -66,12 +66,12 @@ TEST_F(Files, F16_TheTypeOfAFileFollowsItsNameUnlessOneIsStored) {
 }
 
 TEST_F(Files, F16_NewBytesWithAnOlderTimeCountAsModified) {
-  s3("PUT", "file", "old");
+  const auto file = run(client.open(root, "file", {.mode = 0644}));
+  run(client.write(file, 0, "old"));
   const std::vector<http::header> since{
       {"If-Modified-Since", header_in(s3("HEAD", "file"), "Last-Modified")}};
   cluster.time().run_for(2s);
   EXPECT_EQ(s3("GET", "file", "", since).status, 304);
-  const auto file = run(client.open(root, "file"));
   run(client.write(file, 0, "new"));
   auto setting = nfs::on(file);
   auto& arguments = setting.add(nfs::op::setattr).fixed(file.state);
