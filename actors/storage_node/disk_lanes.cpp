@@ -3,19 +3,24 @@
 #include "messages/error.hpp"
 #include "runtime/ask.hpp"
 
+#include <algorithm>
+
 namespace dunlin {
 
-static constexpr std::size_t lane_pages_max = 128;
+static constexpr std::size_t lane_bytes_max = 128U << 20U, queued_page_bytes_min = 64U << 10U;
 static constexpr std::chrono::milliseconds lane_stalled_after{1000}, look_up_patience{2000};
 
 void disk_lanes::write(std::size_t disk, page_turns::turn& turn, store_page wish,
                        std::function<void(const caf::error&)> done) {
   auto& one = lanes_[disk];
-  if (one.queued >= lane_pages_max) return done(make_error(ec::overloaded, "pages for one disk"));
+  if (one.bytes >= lane_bytes_max) return done(make_error(ec::overloaded, "pages for one disk"));
   if (one.queued++ == 0) one.moved_at = self_->clock().now();
+  const auto bytes = std::max(wish.page.bytes->size(), queued_page_bytes_min);
+  one.bytes += bytes;
   turn.disk = disk;
-  const auto end = [this, disk, done = std::move(done)](const caf::error& error) {
+  const auto end = [this, disk, bytes, done = std::move(done)](const caf::error& error) {
     --lanes_[disk].queued;
+    lanes_[disk].bytes -= bytes;
     lanes_[disk].moved_at = self_->clock().now();
     done(error);
   };
@@ -47,7 +52,7 @@ void disk_lanes::await_reader(std::size_t disk) {
 
 bool disk_lanes::is_stalled(std::size_t disk) const {
   const auto& one = lanes_[disk];
-  return one.is_deaf || one.queued >= lane_pages_max ||
+  return one.is_deaf || one.bytes >= lane_bytes_max ||
          (one.queued > 0 && self_->clock().now() - one.moved_at >= lane_stalled_after);
 }
 

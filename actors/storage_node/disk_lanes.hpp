@@ -30,6 +30,7 @@ public:
 private:
   struct lane {
     std::size_t queued = 0;
+    std::size_t bytes = 0;  ///< of those pages, of which a short one counts as 64 KiB
     caf::actor_clock::time_point moved_at{};
     bool is_deaf = false;  ///< a look-up has timed out, and the reader has not answered since
   };

@@ -4,6 +4,7 @@
 #include "messages/error.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/thread_name.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -112,6 +113,13 @@ static v1::ListPagesReply digest_ranges_of(extents::page_store& store, std::uint
   return reply;
 }
 
+std::optional<v1::ListPagesReply> answer_from_digests(extents::page_store& store,
+                                                      const v1::ListPages& wish) {
+  if (!wish.sets().empty()) return compare_sets(store, wish);
+  if (wish.ranges()) return digest_ranges_of(store, wish.replica_set());
+  return std::nullopt;
+}
+
 static v1::ListPagesReply hash_of(extents::page_store& store, const std::string& page) {
   v1::ListPagesReply reply;
   if (const auto read = store.read(page, 0, 0)) reply.set_sha256(crypto::sha256::of(*read->bytes));
@@ -122,8 +130,7 @@ static caf::result<v1::ListPagesReply> survey(caf::scheduled_actor* self, const 
                                               extents::page_store& store,
                                               const v1::ListPages& wish) {
   if (!wish.hash_of().empty()) return hash_of(store, wish.hash_of());
-  if (!wish.sets().empty()) return compare_sets(store, wish);
-  if (wish.ranges()) return digest_ranges_of(store, wish.replica_set());
+  if (auto digests = answer_from_digests(store, wish)) return std::move(*digests);
   return list_pages(self, clock, store, wish);
 }
 
@@ -161,6 +168,7 @@ static caf::result<checked_page> check(extents::extent_store& store, const check
 
 extent_reader_actor::behavior_type extent_reader(reader_pointer self, late_store store,
                                                  const wall_clock* clock, std::size_t place) {
+  name_own_thread(self, "disk reader");
   self->state.store = std::move(store);
   self->state.place = place;
   return {
@@ -184,22 +192,11 @@ extent_reader_actor::behavior_type extent_reader(reader_pointer self, late_store
 
 page_surveyor_actor::behavior_type page_surveyor(
     page_surveyor_actor::stateful_pointer<page_surveyor_state> self,
-    std::shared_ptr<extents::disk_pool> pool, const wall_clock* clock) {
+    std::shared_ptr<extents::disk_pool> pool) {
+  name_own_thread(self, "page surveyor");
   auto* pages = pool.get();
   self->state.pool = std::move(pool);
-  // Without all disks, a page that is held would pass for missing.
-  const auto not_open = [] { return make_error(ec::unavailable, "a disk is being opened"); };
   return {
-      [pages](const read_page& wish) { return range_of(*pages, wish); },
-      [self, pages, clock, not_open](const v1::ListPages& wish) -> caf::result<v1::ListPagesReply> {
-        if (pages->is_opening()) return not_open();
-        return survey(self, *clock, *pages, wish);
-      },
-      [pages, not_open](const find_missing& wish) -> caf::result<missing_pages> {
-        if (pages->is_opening()) return not_open();
-        return missing_of(*pages, wish);
-      },
-      [](const check_next&) -> caf::result<checked_page> { return make_error(ec::unsupported); },
       [pages](const find_doubles& wish) -> caf::result<extents::found_doubles> {
         auto found = pages->doubles_after(wish.after);
         if (!found) return make_error(found.error());

@@ -2,7 +2,7 @@
 /// detached in production. Each disk has one writer, so that one sync serves everyone who waits,
 /// and its own readers. The writer opens the store, if nobody has. Until then, and while the disk
 /// is away, both answer ec::unavailable, which says nothing about a page. A node with several disks
-/// also has a surveyor, for the questions that need the indexes of all of them.
+/// also has a surveyor, which searches their indexes for pages that two of them hold.
 #pragma once
 
 #include "actors/storage_node/late_store.hpp"
@@ -96,9 +96,8 @@ using extent_reader_actor =
                      caf::replies_to<find_missing>::with<missing_pages>,
                      caf::replies_to<check_next>::with<checked_page>>;
 
-/// It refuses check_next, because each disk is scrubbed by its own reader.
 using page_surveyor_actor =
-    extent_reader_actor::extend<caf::replies_to<find_doubles>::with<extents::found_doubles>>;
+    caf::typed_actor<caf::replies_to<find_doubles>::with<extents::found_doubles>>;
 
 struct extent_writer_options {
   std::size_t batch_pages_max = 32;
@@ -148,7 +147,11 @@ struct page_surveyor_state {
 
 page_surveyor_actor::behavior_type page_surveyor(
     page_surveyor_actor::stateful_pointer<page_surveyor_state> self,
-    std::shared_ptr<extents::disk_pool> pool, const wall_clock* clock);
+    std::shared_ptr<extents::disk_pool> pool);
+
+/// Answers `sets` and `ranges`, which need no disk. None: the question is another one.
+std::optional<v1::ListPagesReply> answer_from_digests(extents::page_store& store,
+                                                      const v1::ListPages& wish);
 
 /// Ends the actor, and with it the node, if this is the index in the node's folder and has failed.
 /// Such an index refuses for good; a new start finds the pages by their headers.

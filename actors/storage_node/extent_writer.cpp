@@ -5,6 +5,7 @@
 #include "messages/page_id.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/planted.hpp"
+#include "runtime/thread_name.hpp"
 
 #include <algorithm>
 
@@ -203,6 +204,7 @@ static caf::result<accepted> free_moved(writer_pointer self, extents::extent_sto
 
 disk_writer_actor::behavior_type extent_writer(writer_pointer self, late_store store,
                                                extent_writer_options options) {
+  name_own_thread(self, "disk writer");
   self->state.options = std::move(options);
   self->state.store = std::move(store);
   if (self->state.options.open) self->send(self, caf::open_atom::value);

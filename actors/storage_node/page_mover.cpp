@@ -80,8 +80,9 @@ void page_mover::ship(std::size_t from, const std::vector<extents::page_move>& m
     one->turns.push_back(turn);
     ++one->unanswered;
     lanes_.write(move.to, *turn, {move.page, true},
-                 [this, one, turn, length = move.page.bytes->size()](const caf::error& error) {
-                   if (!error) one->durable.push_back(turn->page);
+                 [this, one, turn, set = move.page.replica_set,
+                  length = move.page.bytes->size()](const caf::error& error) {
+                   if (!error) one->durable.push_back({turn->page, set});
                    if (!error) one->durable_bytes += length;
                    on_copied(one);
                  });
@@ -97,18 +98,21 @@ void page_mover::on_copied(const shared_shipment& one) {
   if (--one->unanswered > 0) return;
   auto& pool = *parts_.pool;
   if (one->durable.empty() || !pool.store_of(one->to)) return end_shipment(*one);
-  for (const auto& page : one->durable)
-    pool.note_move(page);
+  free_copies left;
+  for (const auto& moved : one->durable) {
+    pool.note_move(moved);
+    left.pages.push_back(moved.page);
+  }
   ask(
-      self_, parts_.disks[one->from].writer, caf::infinite, free_copies{one->durable},
+      self_, parts_.disks[one->from].writer, caf::infinite, std::move(left),
       [this, one](accepted) {
         DUNLIN_REACHED("extents.page_moved_to_another_disk");
         parts_.pool->count_moved(one->from, one->durable_bytes);
         end_shipment(*one);
       },
       [this, one](const caf::error&) {
-        for (const auto& page : one->durable)
-          suspect_double(page);
+        for (const auto& moved : one->durable)
+          suspect_double(moved.page);
         end_shipment(*one);
       });
 }
@@ -162,10 +166,10 @@ void page_mover::keep_one(const page_turns::shared_turn& turn,
   if (disks.size() < 2 || kept == disks.size()) return drop_from(turn, {});
   ask(
       self_, parts_.disks[disks[kept]].yielding, caf::infinite, read_page{turn->page},
-      [this, turn, disks, kept](const extents::page_range&) {
+      [this, turn, disks, kept](const extents::page_range& copy) {
         if (!parts_.pool->store_of(disks[kept])) return keep_one(turn, disks, kept + 1);
         DUNLIN_REACHED("extents.double_page_dropped");
-        parts_.pool->note_move(turn->page);
+        parts_.pool->note_move({turn->page, copy.replica_set});
         auto others = disks;
         std::erase(others, disks[kept]);
         drop_from(turn, std::move(others));

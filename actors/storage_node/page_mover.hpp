@@ -27,7 +27,7 @@ private:
     std::function<void()> on_end{};
     std::vector<page_turns::shared_turn> turns{};
     std::size_t unanswered = 1;
-    std::vector<std::string> durable{};
+    std::vector<extents::placed_page> durable{};
     std::uint64_t durable_bytes = 0;
   };
   using shared_shipment = std::shared_ptr<shipment>;

@@ -1,5 +1,6 @@
 #include "actors/storage_node/pool_reader.hpp"
 
+#include "actors/storage_node/pool_survey.hpp"
 #include "messages/error.hpp"
 #include "runtime/ask.hpp"
 #include "runtime/extents/disk_search.hpp"
@@ -7,15 +8,11 @@
 namespace dunlin {
 namespace {
 
-/// The surveyor waits for a disk that hangs, and its mailbox must not grow meanwhile.
-constexpr std::size_t open_surveys_max = 256;
-
 struct pool_reader_state {
   static inline const char* name = "pool_reader";
-  std::shared_ptr<const extents::disk_pool> pool;
+  std::shared_ptr<extents::disk_pool> pool;
   std::vector<disk_actors> disks;
-  extent_reader_actor surveyor;
-  std::size_t surveys = 0;
+  std::optional<pool_survey> survey;
 };
 using pool_reader_pointer = extent_reader_actor::stateful_pointer<pool_reader_state>;
 
@@ -60,47 +57,33 @@ caf::result<Reply> ask_disks(pool_reader_pointer self, const std::string& page, 
   return promise;
 }
 
-template <class Reply, class Wish>
-caf::result<Reply> ask_surveyor(pool_reader_pointer self, const Wish& wish) {
-  if (self->state.surveys >= open_surveys_max) return make_error(ec::overloaded, "lists of pages");
-  ++self->state.surveys;
-  auto promise = self->make_response_promise<Reply>();
-  ask(
-      self, self->state.surveyor, caf::infinite, wish,
-      [self, promise](const Reply& reply) mutable {
-        --self->state.surveys;
-        promise.deliver(reply);
-      },
-      [self, promise](const caf::error& error) mutable {
-        --self->state.surveys;
-        promise.deliver(error);
-      });
-  return promise;
-}
-
-extent_reader_actor::behavior_type pool_reader(pool_reader_pointer self, pool_reader_state parts) {
-  self->state = std::move(parts);
+extent_reader_actor::behavior_type pool_reader(pool_reader_pointer self,
+                                               std::shared_ptr<extents::disk_pool> pool,
+                                               std::vector<disk_actors> disks) {
+  auto& state = self->state;
+  state.pool = std::move(pool);
+  state.disks = std::move(disks);
+  auto* survey = &state.survey.emplace(self, *state.pool, state.disks);
   return {
       [self](const read_page& wish) {
         return ask_disks<extents::page_range>(self, wish.page, wish);
       },
-      [self](const v1::ListPages& wish) {
-        if (wish.hash_of().empty()) return ask_surveyor<v1::ListPagesReply>(self, wish);
+      [self, survey](const v1::ListPages& wish) {
+        if (wish.hash_of().empty()) return survey->answer(wish);
         return ask_disks<v1::ListPagesReply>(self, wish.hash_of(), wish);
       },
-      [self](const find_missing& wish) { return ask_surveyor<missing_pages>(self, wish); },
-      [self](const check_next& wish) { return ask_surveyor<checked_page>(self, wish); },
+      [survey](const find_missing& wish) { return survey->answer(wish); },
+      // Each disk is scrubbed by its own reader.
+      [](const check_next&) -> caf::result<checked_page> { return make_error(ec::unsupported); },
   };
 }
 
 }  // namespace
 
 extent_reader_actor spawn_pool_reader(caf::actor_system& system,
-                                      std::shared_ptr<const extents::disk_pool> pool,
-                                      std::vector<disk_actors> disks,
-                                      extent_reader_actor surveyor) {
-  return system.spawn(pool_reader,
-                      pool_reader_state{std::move(pool), std::move(disks), std::move(surveyor)});
+                                      std::shared_ptr<extents::disk_pool> pool,
+                                      std::vector<disk_actors> disks) {
+  return system.spawn(pool_reader, std::move(pool), std::move(disks));
 }
 
 }  // namespace dunlin

@@ -83,7 +83,8 @@ struct storage_service_options {
   repair_options repair;
   scrubber_options scrubbing;
   page_router_options routing;
-  std::size_t readers = 2;  ///< for each disk
+  std::size_t readers = 2;       ///< for each disk that is marked slow
+  std::size_t fast_readers = 2;  ///< for each other disk
   bool detached =
       true;  ///< threads of their own for those that touch the disk; false in simulation
 };

@@ -23,7 +23,8 @@ static disk_actors spawn_disk_actors(caf::actor_system& system, storage_service_
   options.writer.pool = parts.pool;
   options.writer.place = place;
   made.writer = spawn_for_disk(system, options, extent_writer, made.store, options.writer);
-  for (std::size_t i = 0; i < options.readers; ++i)
+  const auto is_slow = parts.pool && parts.pool->facts()[place].slow;
+  for (std::size_t i = 0; i < (is_slow ? options.readers : options.fast_readers); ++i)
     made.readers.push_back(
         spawn_for_disk(system, options, extent_reader, made.store, parts.clock, place));
   made.yielding = spawn_yielding_reader(system, made.readers.back(), clients);
@@ -40,11 +41,10 @@ storage_service spawn_storage_service(caf::actor_system& system, storage_service
   if (parts.pool) {
     const opened_late<extents::disk_pool> served;
     made.pages = served;
-    made.surveyor = spawn_for_disk(system, options, page_surveyor, parts.pool, parts.clock);
+    made.surveyor = spawn_for_disk(system, options, page_surveyor, parts.pool);
     made.writer = spawn_page_router(system, std::move(options.routing),
                                     {parts.pool, served, made.disks, made.surveyor, clients});
-    yielding = spawn_pool_reader(system, parts.pool, made.disks,
-                                 spawn_yielding_reader(system, made.surveyor, clients));
+    yielding = spawn_pool_reader(system, parts.pool, made.disks);
   } else {
     made.pages = parts.store;
     made.writer = made.disks.front().writer;

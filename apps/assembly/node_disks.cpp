@@ -14,6 +14,8 @@ namespace dunlin::assembly {
 namespace {
 
 constexpr auto page_index_file = "pages/index.sqlite";
+/// Exists from the finding of damage in the index until the next opening has verified all of it.
+constexpr auto suspect_index_file = "pages/index-suspect";
 /// Names the cluster and the node: another's sweeper would take all its pages for orphans.
 constexpr auto disk_owner_file = "pages/owner";
 /// A cluster that is founded anew has the same names.
@@ -22,15 +24,20 @@ constexpr std::size_t owner_bytes_max = 256;
 
 using owned_extents = std::unique_ptr<extents::extent_store>;
 
-/// Fails with ec::damaged if any page of the index has a wrong checksum.
+/// The store verifies its index in the background. If it has found damage, this verifies all of it
+/// at once, and fails with ec::damaged.
 result<std::unique_ptr<sqlite_store>> open_index(disk& where, std::uint64_t reserve_bytes) try {
   constexpr std::uint64_t step_bytes = 1U << 20U;
   auto index = sqlite_store::open(where, page_index_file,
                                   {.adds_checksums = true, .reserve_bytes = reserve_bytes});
   if (!index) return index;
+  const auto is_suspect = where.exists(suspect_index_file);
+  if (!is_suspect) return is_suspect.error();
+  if (!*is_suspect) return index;
   const auto files = (*index)->background();
   for (std::optional<std::uint64_t> at = 0; at;)
     at = files->verify(*at, step_bytes);
+  static_cast<void>(where.remove(suspect_index_file));
   return index;
 } catch (const store_error& error) {
   return error.code();
@@ -38,21 +45,26 @@ result<std::unique_ptr<sqlite_store>> open_index(disk& where, std::uint64_t rese
 
 /// `failure`: the event by which that is logged.
 result<owned_extents> open_extents(disk& where, const node_ports& ports,
-                                   const extents::extent_options& options,
-                                   std::string_view& failure) {
-  failure = "storage.index_not_opened";
-  if (auto done = where.make_folder("pages"); !done) return done.error();
-  auto index = open_index(where, options.reserve_bytes_max);
-  if (!index && index.error() == ec::damaged) {
-    // The headers of the pages hold all that the index does, so the extents fill an empty one.
-    log::warn("storage.index_damaged", {{"file", page_index_file}});
-    remove_database(where, page_index_file);
-    index = open_index(where, options.reserve_bytes_max);
-  }
-  if (!index) return index.error();
-  failure = "storage.extents_not_opened";
-  return extents::extent_store::open(where, std::move(*index), *ports.clock, *ports.random,
-                                     options);
+                                   extents::extent_options options, std::string_view& failure) {
+  options.on_damaged_index = [&where] {
+    if (where.open(suspect_index_file, disk::mode::create))
+      static_cast<void>(where.sync_folder("pages"));
+  };
+  const auto open = [&]() -> result<owned_extents> {
+    failure = "storage.index_not_opened";
+    if (auto done = where.make_folder("pages"); !done) return done.error();
+    auto index = open_index(where, options.reserve_bytes_max);
+    if (!index) return index.error();
+    failure = "storage.extents_not_opened";
+    return extents::extent_store::open(where, std::move(*index), *ports.clock, *ports.random,
+                                       options);
+  };
+  auto opened = open();
+  if (opened || opened.error() != ec::damaged) return opened;
+  // The headers of the pages hold all that the index does, so the extents fill an empty one.
+  log::warn("storage.index_damaged", {{"file", page_index_file}});
+  remove_database(where, page_index_file);
+  return open();
 }
 
 /// Empty: the disk is this node's, from now on if it was nobody's.

@@ -69,6 +69,9 @@ storage_service_options options_of(const node_context& of) {
   const auto& objects = of.cluster.options;
   storage_service_options options;
   options.detached = of.options.own_threads;
+  // A simulated disk stands for a hard disk, whatever its class.
+  constexpr std::size_t readers_of_an_ssd = 8;
+  if (options.detached) options.fast_readers = readers_of_an_ssd;
   options.routing.moved_bytes_per_second = objects.repair_per_second;
   options.node.has_left = [map = of.map, self = of.self.name](std::uint32_t set) {
     return map->has_left(set, self);

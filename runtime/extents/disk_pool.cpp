@@ -17,6 +17,7 @@ constexpr std::chrono::milliseconds rest_after_loss{20'000}, rest_after_absence{
 constexpr std::chrono::milliseconds between_coolings{600'000};
 /// So many pages lie on every disk, or at least pass for it.
 constexpr std::uint64_t probed_pages_max = 256;
+constexpr std::size_t remembered_moves_max = 16'384;
 
 }  // namespace
 
@@ -82,7 +83,15 @@ void disk_pool::detach(std::size_t place, std::string why, time now) {
   const std::scoped_lock held{guard_};
   one.retired = std::exchange(one.store, nullptr);
   one.trouble = std::move(why);
-  ++losses_;
+  losses_ += 1 + one.retired->losses();
+}
+
+std::uint64_t disk_pool::losses() const {
+  const std::scoped_lock held{guard_};
+  auto sum = losses_.load();
+  for (const auto& one : slots_)
+    sum += one.store ? one.store->losses() : 0;
+  return sum;
 }
 
 void disk_pool::judge(std::size_t place, result<void> outcome, time now) {
@@ -138,9 +147,19 @@ std::vector<std::size_t> disk_pool::candidates(const std::vector<page_span>& spa
   return found;
 }
 
-void disk_pool::note_move(const std::string& page) {
-  ++moves_by_hash_[page_hash(page) % moves_by_hash_.size()];
+void disk_pool::note_move(const placed_page& moved) {
+  const std::scoped_lock held{guard_};
+  last_moves_.push_back(moved);
+  if (last_moves_.size() > remembered_moves_max) last_moves_.pop_front();
+  ++moves_by_hash_[page_hash(moved.page) % moves_by_hash_.size()];
   ++moves_;
+}
+
+std::optional<std::vector<placed_page>> disk_pool::moved_since(std::uint64_t moves) const {
+  const std::scoped_lock held{guard_};
+  const auto count = moves_ - moves;
+  if (count > last_moves_.size()) return std::nullopt;
+  return std::vector(last_moves_.end() - static_cast<std::ptrdiff_t>(count), last_moves_.end());
 }
 
 std::uint64_t disk_pool::moves_of(const std::string& page) const {

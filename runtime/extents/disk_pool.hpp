@@ -12,6 +12,7 @@
 
 #include <array>
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -68,14 +69,18 @@ public:
   /// Returns the open disks that may hold some page of the spans.
   std::vector<std::size_t> candidates(const std::vector<page_span>& spans) const;
   /// Must be called when the page is durable on one disk, before another disk frees it.
-  void note_move(const std::string& page);
+  void note_move(const placed_page& moved);
+  /// How many moves have been noted.
+  std::uint64_t moves() const { return moves_; }
+  /// Returns the pages that have moved since moves() had that value. None: they are too many.
+  std::optional<std::vector<placed_page>> moved_since(std::uint64_t moves) const;
   /// Changes whenever the page moves, and with a few other pages.
   std::uint64_t moves_of(const std::string& page) const;
   void count_moved(std::size_t from, std::uint64_t bytes);
   /// Returns whether pages_to_move() may find any.
   bool may_move_from(std::size_t from, disk_row disks) const;
 
-  std::uint64_t losses() const override { return losses_; }
+  std::uint64_t losses() const override;
   buffer read_at_hand(const std::string& page, std::uint64_t offset, std::uint64_t length) override;
   std::optional<page_range> range_at_hand(const std::string& page, std::uint64_t offset,
                                           std::uint64_t length, verifier by) override;
@@ -156,6 +161,7 @@ private:
   bool has_classes_ = false;
   mutable std::mutex guard_;
   std::vector<slot> slots_;
+  std::deque<placed_page> last_moves_;  // under guard_
   std::atomic<std::size_t> unopened_;
   std::atomic<std::uint64_t> moves_ = 0, losses_ = 0, arrivals_ = 0;
   std::array<std::atomic<std::uint64_t>, 4096> moves_by_hash_{};

@@ -1,7 +1,6 @@
 // Gathering: the few pages that are left in an extent move to the growing one. A page is durable
 // there before its old place is given back, and after a crash the later extent counts.
 #include "runtime/extents/extent_store.hpp"
-#include "runtime/extents/guarded.hpp"
 #include "runtime/extents/index_rows.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -10,7 +9,7 @@ namespace dunlin::extents {
 // Writes wait behind a step. A pass reads the whole index, so the next one is far away.
 static constexpr std::size_t gathered_rows_max = 1000, gathered_bytes_max = 1U << 20U;
 static constexpr std::chrono::milliseconds gathering_pause{100}, gathering_look{30'000},
-    gathering_rest{3'600'000}, filtering_pause{5};
+    gathering_rest{3'600'000}, checking_pause{5};
 
 std::set<std::uint32_t> extent_store::sparse_extents() {
   std::set<std::uint32_t> found;
@@ -21,7 +20,7 @@ std::set<std::uint32_t> extent_store::sparse_extents() {
 }
 
 result<std::map<std::string, page_place>> extent_store::next_scattered() {
-  return guarded(index_failed_, [&]() -> result<std::map<std::string, place>> {
+  return guarded(health_, [&]() -> result<std::map<std::string, place>> {
     const lock held(mutex_);
     std::map<std::string, place> found;
     std::size_t rows = 0, bytes = 0;
@@ -50,7 +49,8 @@ result<void> extent_store::gather_some() {
     // A damaged page stays until repair replaces it.
     const auto whole = read(page, 0, 0);
     if (whole)
-      written = write_page({page, whole->replica_set, whole->item, whole->bytes}, where.written_ms);
+      written = write_page({page, whole->replica_set, whole->item, whole->bytes},
+                           block_sums(*whole->bytes), where.written_ms);
     if (!written) break;
     DUNLIN_REACHED("extents.page_gathered");
   }
@@ -59,7 +59,10 @@ result<void> extent_store::gather_some() {
 }
 
 std::chrono::milliseconds extent_store::tend(std::chrono::milliseconds now) {
-  if (renew_filter()) return filtering_pause;
+  const auto is_filtering = renew_filter();
+  const auto is_checking = check_some();
+  if (is_checking) static_cast<void>(checkpoint_if_due());
+  if (is_filtering || is_checking) return checking_pause;
   if (gather_at_.count() == 0) gather_at_ = now + gathering_look;
   if (now < gather_at_) return gather_at_ - now;
   if (gather_from_.empty()) sparse_ = sparse_extents();

@@ -1,11 +1,13 @@
 // What the extent store does when it opens: index and extents are brought together again.
+// If the index has its counts, only the newest extents are looked at.
 #include "messages/page_id.hpp"
 #include "runtime/disk/crc32c.hpp"
 #include "runtime/disk/renew.hpp"
 #include "runtime/extents/extent_store.hpp"
-#include "runtime/extents/guarded.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
+
+#include <limits>
 
 namespace dunlin::extents {
 
@@ -49,67 +51,170 @@ bool is_whole(std::string_view bytes, const page_header& header, std::uint64_t s
 
 result<void> extent_store::recover() {
   if (auto done = disk_.make_folder(options_.folder); !done) return done;
-  auto names = disk_.list(options_.folder);
-  if (!names) return names.error();
-  const lock held(mutex_);
-  return guarded(index_failed_, [&]() -> result<void> {
-    for (const auto& name : *names)
-      if (const auto number = extent_number(name)) {
-        extents_[*number];
-        numbers_used_ = std::max(numbers_used_, *number);
-      }
-    for (auto at = extents_.begin(); at != extents_.end();) {
-      const auto usable = read_salt(held, at->first);
-      if (!usable) return usable.error();
-      // A crash while an extent was made leaves a file without a start: it holds no page.
-      at = *usable ? std::next(at) : extents_.erase(at);
-    }
-    count_rows(held);
-    for (const auto& [number, state] : extents_)
-      if (auto done = recover_extent(held, number); !done) return done;
-    commit(held);
+  return guarded(health_, [&]() -> result<void> {
     beside_ = index_->background();
+    verify_index();
+    const auto is_counted = load_counts(lock(mutex_));
+    if (!is_counted) return is_counted.error();
+    if (auto done = *is_counted ? recover_newest() : count_anew(lock(mutex_)); !done) return done;
+    const lock held(mutex_);
+    commit(held);
+    is_ordered_ = !index_->get(table::extents, unordered_from_key);
     return {};
   });
 }
 
-result<bool> extent_store::read_salt(const lock& held, std::uint32_t number) {
-  auto data = open_extent(held, number);
-  if (!data) return data.error();
-  const auto start = (*data)->pread(0, step_bytes + 1);
-  if (!start) return start.error();
-  const auto salt = decode_extent_start(*start);
-  if (salt) extents_[number].salt = *salt;
-  if (salt) return true;
-  // Pages come only after the start is durable.
-  if (start->size() <= step_bytes) return false;
-  const auto left = traces_of(number, **data, *index_);
-  log::warn("extents.start_damaged",
-            {{"file", extent_name(number)}, {"restored", left.salt.has_value()}});
-  // With its rows kept, reads say `damaged`, and the pages come again from others.
-  if (!left.salt) return left.has_rows;
-  extents_[number].salt = *left.salt;
-  if (auto done = (*data)->pwrite(0, encode_extent_start(*left.salt)); !done) return done.error();
-  if (auto done = (*data)->sync(); !done) return done.error();
+/// Also loads the newest extent. Returns false, and loads nothing, if the counts cannot be used.
+result<bool> extent_store::load_counts(const lock& held) {
+  if (index_->get(table::pages, counted_key()) != counted_value()) return false;
+  std::optional<std::uint32_t> newest;
+  index_->scan_back(table::extents, extent_row_key(std::numeric_limits<std::uint32_t>::max()),
+                    [&](std::string_view key, std::string_view) {
+                      newest = extent_of_row_key(key);
+                      return false;
+                    });
+  if (!newest) return true;
+  // Without the newest extent, the search for newer ones would have no beginning.
+  if (const auto is_there = disk_.exists(path_of(*newest)); !is_there || !*is_there)
+    return is_there;
+  if (find_extent(held, *newest) == nullptr) return false;
+  numbers_used_ = *newest;
+  index_->scan(table::extents, counts_key({}), [&](std::string_view key, std::string_view value) {
+    const auto group = group_of_key(key);
+    if (const auto counts = decode_counts(value); group && counts) counts_.load(*group, *counts);
+    return group.has_value();
+  });
   return true;
 }
 
-void extent_store::count_rows(const lock& held) {
+/// An extent gets its row only when all acknowledged pages of the earlier ones have theirs.
+result<void> extent_store::recover_newest() {
+  if (numbers_used_ == 0) return list_extents();
+  if (auto done = check_extent(numbers_used_); !done) return done;
+  const lock held(mutex_);
+  if (find_extent(held, numbers_used_) != nullptr)
+    if (auto done = recover_extent(held, numbers_used_); !done) return done;
+  for (;;) {
+    const auto is_there = disk_.exists(path_of(numbers_used_ + 1));
+    if (!is_there) return is_there.error();
+    if (!*is_there) return {};
+    if (auto done = adopt_extent(held, ++numbers_used_); !done) return done;
+  }
+}
+
+/// Reads every row and opens every extent, because the index is new or an earlier release has used
+/// it. If this is cut short, the next opening begins again.
+result<void> extent_store::count_anew(const lock& held) {
+  const auto files = extent_files();
+  if (!files) return files.error();
+  erase_counts(held, *files);
+  std::vector<std::uint32_t> usable;
+  for (const auto number : *files) {
+    const auto is_usable = read_salt(held, number);
+    if (!is_usable) return is_usable.error();
+    if (*is_usable) usable.push_back(number);
+  }
+  const auto lost = count_rows(held);
+  for (const auto number : usable)
+    if (auto done = recover_extent(held, number); !done) return done;
+  if (!index_->get(table::pages, counted_key()))
+    index_->put(table::pages, counted_key(), counted_value());
+  row_written(held);
+  if (lost == 0) return {};
+  log::warn("extents.file_missing", {{"pages", lost}});
+  // The numbers of the missing extents may be given again, so their rows must not come back.
+  commit(held);
+  index_->checkpoint();
+  return {};
+}
+
+void extent_store::erase_counts(const lock& held, const std::set<std::uint32_t>& files) {
+  const auto erase = [&](table where, std::string_view key) {
+    index_->erase(where, key);
+    row_written(held);
+  };
+  if (index_->get(table::pages, counted_key()) == counted_value())
+    erase(table::pages, counted_key());
+  for (const auto& [number, state] : stored_extents(held)) {
+    erase(table::extents, extent_row_key(number));
+    if (!files.contains(number)) erase(table::extents, extent_key(number));
+  }
+  std::vector<std::string> keys;
+  index_->scan(table::extents, counts_key({}), [&](std::string_view key, std::string_view) {
+    if (group_of_key(key)) keys.emplace_back(key);
+    return group_of_key(key).has_value();
+  });
+  for (const auto& key : keys)
+    erase(table::extents, key);
+}
+
+/// Returns how many pages it has forgotten because their extents are gone.
+std::size_t extent_store::count_rows(const lock& held) {
   std::map<std::string, place> lost;
+  std::set<std::uint32_t> missing;
   index_->scan(table::pages, page_key({}), [&](std::string_view key, std::string_view value) {
     const auto page = page_of_key(key);
     if (!page) return false;
     const auto where = decode_place(value);
     if (!where) return true;
-    count(*page, *where);
-    if (auto at = extents_.find(where->extent); at != extents_.end())
-      at->second.add(*where);
-    else
-      lost.emplace(*page, *where);
+    if (!extents_.contains(where->extent)) missing.insert(where->extent);
+    if (missing.contains(where->extent)) lost.emplace(*page, *where);
+    count(held, *page, *where);
     return true;
   });
   for (const auto& [page, where] : lost)
     erase_row(held, page, where);
+  for (const auto number : missing)
+    erase_extent(held, number);
+  if (counts_.pages() > 0) index_->put(table::extents, unordered_from_key, {});
+  return lost.size();
+}
+
+/// Also notes the highest number as used.
+result<std::set<std::uint32_t>> extent_store::extent_files() {
+  const auto names = disk_.list(options_.folder);
+  if (!names) return names.error();
+  std::set<std::uint32_t> numbers;
+  for (const auto& name : *names)
+    if (const auto number = extent_number(name)) numbers.insert(*number);
+  if (!numbers.empty()) numbers_used_ = std::max(numbers_used_, *numbers.rbegin());
+  return numbers;
+}
+
+/// Indexes a file that has no row.
+result<void> extent_store::adopt_extent(const lock& held, std::uint32_t number) {
+  const auto is_usable = read_salt(held, number);
+  if (!is_usable) return is_usable.error();
+  return *is_usable ? recover_extent(held, number) : result<void>();
+}
+
+/// Gives the extent its row, and returns true, unless the file holds no page.
+result<bool> extent_store::read_salt(const lock& held, std::uint32_t number) {
+  auto data = open_extent(held, number);
+  if (!data) return data.error();
+  const auto start = (*data)->pread(0, step_bytes + 1);
+  if (!start) return start.error();
+  auto salt = decode_extent_start(*start);
+  if (!salt) {
+    // A crash while an extent is made leaves it without a start. Pages come only after that.
+    if (start->size() <= step_bytes) return false;
+    const auto left = traces_of(number, **data, *index_);
+    if (auto done = restore_start(**data, number, left.salt); !done) return done.error();
+    // With its rows kept, reads say `damaged`, and the pages come again from others.
+    if (!left.salt && !left.has_rows) return false;
+    salt = left.salt;
+  }
+  change_extent(held, number).salt = salt.value_or(0);
+  return true;
+}
+
+result<void> extent_store::restore_start(file& data, std::uint32_t number,
+                                         std::optional<std::uint64_t> salt) {
+  log::warn("extents.start_damaged",
+            {{"file", extent_name(number)}, {"restored", salt.has_value()}});
+  if (!salt) return {};
+  if (auto done = data.pwrite(0, encode_extent_start(*salt)); !done) return done;
+  return data.sync();
 }
 
 result<void> extent_store::recover_extent(const lock& held, std::uint32_t number) {
@@ -170,7 +275,7 @@ result<bool> extent_store::index_found_page(const lock& held, file& data, const 
   // It may be the memory of the machine that has it, after a sync that failed in a former life.
   if (auto renewed = renew_as_read(data, where.offset, *bytes); !renewed) return renewed.error();
   // An older copy of the same page was damaged and replaced; its place is only lost space.
-  put_row(held, header.page, where);
+  put_row(held, header.page, where, encode_listing(header));
   if (rows_waiting_ < options_.rows_per_commit) return true;
   // The row must not outlive the page.
   if (auto done = data.sync(); !done) return done.error();

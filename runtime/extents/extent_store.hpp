@@ -3,7 +3,9 @@
 /// A page is on disk as header and bytes, at a multiple of 4 KiB of some extent file; each 64 KiB
 /// of it has a checksum, so that a range is verified without reading the rest. The index (page ->
 /// place) is rows of a kv_store in the tables `pages` and `extents`; it is written lazily, because
-/// what is younger than an extent's "indexed through" is found again from the headers.
+/// what is younger than an extent's "indexed through" is found again from the headers. The
+/// index also keeps the counts, so that opening takes the same steps for any number of pages
+/// (docs/decisions/0082).
 ///
 /// Threads: append, sync, the frees, flush and tend belong to one thread at a time (the extent
 /// writer). A mutex guards the index, and is never held over a read, a write or a sync of an extent
@@ -12,7 +14,9 @@
 
 #include "runtime/clock.hpp"
 #include "runtime/disk/disk.hpp"
+#include "runtime/extents/guarded.hpp"
 #include "runtime/extents/index_rows.hpp"
+#include "runtime/extents/page_counts.hpp"
 #include "runtime/extents/page_filter.hpp"
 #include "runtime/extents/page_store.hpp"
 #include "runtime/extents/pages_at_hand.hpp"
@@ -20,6 +24,8 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -43,12 +49,27 @@ struct extent_options {
   std::size_t commits_per_checkpoint = 64;
   std::uint64_t bytes_max = 0;  ///< of pages; 0: what the disk takes
   bool has_filter = false;      ///< for may_hold()
+  /// So much of the index's files is verified by the opening, and by each later step.
+  std::uint64_t verified_bytes_max = 1U << 20U;
+  /// Is called, on any thread, when the index turns out to be damaged. It may be null.
+  std::function<void()> on_damaged_index{};
+};
+
+struct walked_page {
+  std::string position;  ///< after which a walk goes on
+  std::string page;
+  std::uint32_t replica_set = 0;
+};
+
+struct verified_page {
+  buffer bytes;
+  std::uint64_t sums = 0;  ///< the sums_digest() of its header
 };
 
 class extent_store final : public page_store {
 public:
-  /// Opens what is there: finds the pages that the index has missed, forgets rows whose extent is
-  /// gone, cuts the torn page at the end. `index` belongs to this store from now on.
+  /// Opens what is there, and finds the pages that the index has missed. tend() checks the older
+  /// extents. `index` belongs to this store from now on.
   static result<std::unique_ptr<extent_store>> open(disk& where, std::unique_ptr<kv_store> index,
                                                     const wall_clock& clock, random_source& random,
                                                     extent_options options = {});
@@ -56,7 +77,8 @@ public:
 
   /// Puts a page after the others; durable and readable when sync() has succeeded. The same page
   /// with the same bytes again is no error (and replaces a damaged one); with other bytes:
-  /// already_exists. disk_full while less than the reserve is free.
+  /// already_exists. disk_full while less than the reserve is free. damaged if the bytes do not
+  /// have the given block sums.
   result<void> append(const new_page& page);
   /// Makes every page appended since the last call durable, with one sync of the file. After an
   /// error none of them must be taken for held, and the file is never written again.
@@ -70,21 +92,31 @@ public:
   /// Commits the index rows that wait; call when idle. Once the index has failed, whoever met it,
   /// this answers why: the store must be opened anew.
   result<void> flush();
-  /// Does one step of renewing the filter, or of gathering the pages of extents that are less than
-  /// a quarter alive (F5). No page may wait for a sync. Returns the time until the next step.
+  /// Does one step of the checks after a start and of renewing the filter, or of gathering the
+  /// pages of extents that are less than a quarter alive (F5). No page may wait for a sync. Returns
+  /// the time until the next step.
   std::chrono::milliseconds tend(std::chrono::milliseconds now);
   /// Why the index refuses, if it has failed. Touches no disk.
-  std::optional<ec> index_failure() const;
+  std::optional<ec> index_failure() const { return health_.failure(); }
+  /// How often an extent has turned out to be missing or cut.
+  std::uint64_t losses() const override { return losses_; }
 
   /// False only if the page is not held. Touches no disk.
   bool may_hold(const std::string& page) const;
   /// As status(), but with the free space that the disk reported last. Touches no disk.
   store_status last_status();
 
-  /// How far whoever reads all pages one after the other has come; survives restarts. Empty: to no
-  /// page yet.
+  /// Returns the pages behind a position in the order in which they lie on the disk, from the index
+  /// alone. The empty position is the beginning, and an empty answer is the end. A walk that begins
+  /// before the rows of an earlier release are converted goes by the ids.
+  result<std::vector<walked_page>> walk(const std::string& after, std::size_t items_max);
+  /// The position that whoever reads all pages has reached; survives restarts.
   std::string read_through();
-  result<void> set_read_through(const std::string& page);
+  result<void> set_read_through(const std::string& position);
+  /// Reads the whole page. As item_of() does, it completes the row of an earlier release.
+  result<verified_page> verify(const std::string& page);
+  /// Returns the page's sums_digest() from the index, or 0 if an earlier release wrote the row.
+  result<std::uint64_t> sums_of(const std::string& page);
 
   result<page_range> read(const std::string& page, std::uint64_t offset,
                           std::uint64_t length) override;
@@ -110,22 +142,11 @@ public:
 
 private:
   using place = page_place;
-  struct extent {
-    std::uint64_t salt = 0;
-    std::uint64_t pages = 0;
-    std::uint64_t bytes = 0;  ///< that they take in the file
-    std::uint64_t end = 0;    ///< of the last page that it has held in this life
-
-    void add(const place& where) {
-      ++pages;
-      bytes += where.end() - where.offset;
-      end = std::max(end, where.end());
-    }
-  };
   /// Appended, not yet synced.
   struct pending_page {
     place where;
     buffer bytes;
+    std::string listing;
   };
   struct located {
     place where;
@@ -139,42 +160,67 @@ private:
   // index; a lock parameter says that the caller holds mutex_
   using lock = std::unique_lock<std::mutex>;
   std::optional<place> find(const lock&, const std::string& page);
-  void put_row(const lock&, const std::string& page, const place& where);
+  void put_row(const lock&, const std::string& page, const place& where, std::string_view listing);
   void erase_row(const lock&, const std::string& page, const place& where);
   void put_indexed_through(const lock&, std::uint32_t number, std::uint64_t through);
-  void count(const std::string& page, const place& where);
-  void uncount(const std::string& page, const place& where);
+  void count(const lock&, const std::string& page, const place& where);
+  extent_row* find_extent(const lock&, std::uint32_t number);
+  extent_row& change_extent(const lock&, std::uint32_t number);
+  void erase_extent(const lock&, std::uint32_t number);
+  std::map<std::uint32_t, extent_row> stored_extents(const lock&);
+  void put_counts(const lock&);
   void row_written(const lock&);
   void commit_if_many(const lock&);
   void commit(const lock&);
   result<std::shared_ptr<file>> open_extent(const lock&, std::uint32_t number);
+  std::string path_of(std::uint32_t number) const;
+  result<page_header> header_of(const std::string& page);
   result<located> locate(const std::string& page);
   result<page_range> read_at(const located& found, const std::string& page, std::uint64_t offset,
                              std::uint64_t length);
   result<disk_space> space();
   std::uint64_t reserve(const disk_space& space) const;
+  bool is_short_of_room();
   std::uint64_t room_in(const disk_space& space);
 
   // opening, in extent_recovery.cpp
   result<void> recover();
+  result<bool> load_counts(const lock&);
+  result<void> recover_newest();
+  result<void> count_anew(const lock&);
+  void erase_counts(const lock&, const std::set<std::uint32_t>& files);
+  std::size_t count_rows(const lock&);
+  result<std::set<std::uint32_t>> extent_files();
+  result<void> adopt_extent(const lock&, std::uint32_t number);
   result<bool> read_salt(const lock&, std::uint32_t number);
-  void count_rows(const lock&);
+  static result<void> restore_start(file& data, std::uint32_t number,
+                                    std::optional<std::uint64_t> salt);
   result<void> recover_extent(const lock&, std::uint32_t number);
   result<void> scan_extent(const lock&, file& data, std::uint32_t number, std::uint64_t from,
                            std::uint64_t size);
   result<bool> index_found_page(const lock&, file& data, const page_header& header,
                                 const place& where);
 
+  // after the opening, in extent_checking.cpp
+  bool check_some();
+  void verify_index();
+  result<void> list_extents();
+  result<void> check_extent(std::uint32_t number);
+  void forget_behind(const lock&, std::uint32_t number, std::uint64_t size);
+  bool order_some_rows();
+
   // the writer's thread, in extent_writing.cpp
   static constexpr std::size_t free_batch = 1024;
   result<void> refuse_if_odd(const new_page& page) const;
   result<void> refuse_if_full(std::uint64_t more);
   result<bool> already_held(const new_page& page);
-  result<void> write_page(const new_page& page, std::int64_t written_ms);
+  result<void> write_page(const new_page& page, std::vector<std::uint32_t> sums,
+                          std::int64_t written_ms);
   result<void> make_room(std::uint64_t bytes);
   result<void> start_extent();
   result<void> sync_pending();
-  result<void> checkpoint_if_due();
+  result<void> checkpoint_after(std::size_t commits);
+  result<void> checkpoint_if_due() { return checkpoint_after(options_.commits_per_checkpoint); }
   void drop_long_pages(const std::map<std::string, pending_page>& durable);
   result<void> index_batch(const std::map<std::string, pending_page>& durable);
   result<void> give_back(const place& where);
@@ -201,22 +247,22 @@ private:
 
   std::mutex mutex_;
   std::unique_ptr<kv_store> index_;
-  std::unique_ptr<store_background> beside_;    // of the writer's thread; null: index_ has none
-  std::atomic<std::uint8_t> index_failed_ = 0;  // an ec; 0: it works
-  std::map<std::uint32_t, extent> extents_;
+  std::unique_ptr<store_background> beside_;  // of the writer's thread; null: index_ has none
+  index_health health_;
+  std::map<std::uint32_t, extent_row> extents_;  // until has_listed_, only those that were needed
+  std::set<std::uint32_t> changed_extents_;      // since the last commit
   std::list<std::pair<std::uint32_t, std::shared_ptr<file>>> open_files_;  // newest use first
   std::size_t rows_waiting_ = 0;
-  std::size_t commits_waiting_ = 0;
+  std::size_t commits_waiting_ = 1;  // those of the last life may not be durable
 
   std::mutex counts_mutex_;  // is taken after mutex_, and never held over a call to the disk
-  std::map<std::uint32_t, range_digests> digests_;  // by replica set
-  std::uint64_t pages_ = 0;
-  std::uint64_t bytes_ = 0;
-  std::map<std::uint32_t, std::uint64_t> set_bytes_;
+  page_counts counts_;
   std::uint64_t damaged_ = 0;
   std::optional<disk_space> last_space_;
 
   std::atomic<std::shared_ptr<page_filter>> filter_;  // null: any page may be held
+  std::atomic<std::uint64_t> losses_ = 0;
+  std::atomic<bool> is_ordered_ = true;  // every page has its row by position
 
   // of the writer's thread
   std::uint32_t active_ = 0;  // extent that grows, made in this life; 0: none
@@ -224,7 +270,10 @@ private:
   std::shared_ptr<file> active_file_;
   std::uint64_t active_end_ = 0;
   std::map<std::string, pending_page> pending_;
-  std::set<std::uint32_t> sparse_;  // what the present pass empties
+  bool has_listed_ = false;
+  std::deque<std::uint32_t> unchecked_;               // extents, the missing ones first
+  std::optional<std::uint64_t> unverified_from_ = 0;  // in the index's files
+  std::set<std::uint32_t> sparse_;                    // what the present pass empties
   std::string gather_from_;
   std::chrono::milliseconds gather_at_{};
   std::shared_ptr<page_filter> next_filter_;  // has the pages up to filtered_through_

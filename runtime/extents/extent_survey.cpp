@@ -1,68 +1,61 @@
 // What is asked about many pages at once: lists, digests, and how far a reader of all has come.
 #include "messages/page_id.hpp"
 #include "runtime/extents/extent_store.hpp"
-#include "runtime/extents/guarded.hpp"
+
+#include <algorithm>
 
 namespace dunlin::extents {
-
-// Beside the extents' rows, whose keys have four bytes: an older release never looks at it.
-static constexpr std::string_view read_through_key = "read through";
 
 result<std::vector<held_page>> extent_store::list(std::uint32_t replica_set,
                                                   const std::string& after, std::size_t items_max) {
   const lock held(mutex_);
-  return guarded(index_failed_, [&]() -> result<std::vector<held_page>> {
-    std::vector<std::string> names;
-    index_->scan(table::pages, set_key(replica_set, after),
-                 [&](std::string_view key, std::string_view) {
-                   auto page = page_of_set_key(replica_set, key);
-                   if (!page) return key == std::string_view(set_key(replica_set, after));
-                   if (*page != after) names.push_back(std::move(*page));
-                   return names.size() < items_max;
-                 });
+  return guarded(health_, [&]() -> result<std::vector<held_page>> {
     std::vector<held_page> pages;
-    for (auto& name : names)
-      if (const auto where = find(held, name))
-        pages.push_back({std::move(name), where->length, where->written_ms});
+    const auto from = set_key(replica_set, after);
+    index_->scan(table::pages, from, [&](std::string_view key, std::string_view value) {
+      if (key == from) return true;
+      auto page = page_of_set_key(replica_set, key);
+      if (!page) return false;
+      if (auto row = decode_listing(value))
+        pages.push_back({std::move(*page), row->length, row->written_ms, std::move(row->item)});
+      else if (const auto where = find(held, *page))
+        pages.push_back({std::move(*page), where->length, where->written_ms});
+      return pages.size() < items_max;
+    });
     return pages;
   });
 }
 
-void extent_store::count(const std::string& page, const place& where) {
-  const lock held(counts_mutex_);
-  auto& ranges = digests_[where.replica_set];
-  ranges.resize(digest_ranges);
-  ranges[digest_range(page)].add(page);
-  ++pages_;
-  bytes_ += where.length;
-  set_bytes_[where.replica_set] += where.length;
-}
-
-void extent_store::uncount(const std::string& page, const place& where) {
-  const lock held(counts_mutex_);
-  auto& ranges = digests_[where.replica_set];
-  ranges.resize(digest_ranges);
-  ranges[digest_range(page)].remove(page);
-  --pages_;
-  bytes_ -= where.length;
-  set_bytes_[where.replica_set] -= where.length;
+result<std::uint64_t> extent_store::sums_of(const std::string& page) {
+  const lock held(mutex_);
+  return guarded(health_, [&]() -> result<std::uint64_t> {
+    const auto where = find(held, page);
+    if (!where) return ec::not_found;
+    const auto row = index_->get(table::pages, set_key(where->replica_set, page));
+    const auto listing = row ? decode_listing(*row) : std::nullopt;
+    return listing ? listing->sums : 0;
+  });
 }
 
 range_digests extent_store::digests_of(std::uint32_t replica_set) {
   const lock held(counts_mutex_);
-  const auto at = digests_.find(replica_set);
-  return at == digests_.end() ? range_digests() : at->second;
+  return counts_.digests_of(replica_set);
+}
+
+std::map<std::uint32_t, std::uint64_t> extent_store::bytes_by_set() {
+  const lock held(counts_mutex_);
+  return counts_.bytes_by_set();
 }
 
 std::uint64_t extent_store::held() {
   const lock guard(counts_mutex_);
-  return pages_;
+  return counts_.pages();
 }
 
 result<std::vector<placed_page>> extent_store::pages_after(const std::string& after,
                                                            std::size_t items_max) {
   const lock held(mutex_);
-  return guarded(index_failed_, [&]() -> result<std::vector<placed_page>> {
+  return guarded(health_, [&]() -> result<std::vector<placed_page>> {
     std::vector<placed_page> pages;
     index_->scan(table::pages, page_key(after), [&](std::string_view key, std::string_view value) {
       if (key == page_key(after)) return true;
@@ -76,18 +69,53 @@ result<std::vector<placed_page>> extent_store::pages_after(const std::string& af
   });
 }
 
-std::string extent_store::read_through() {
-  const lock held(mutex_);
-  const auto row = guarded(index_failed_, [&]() -> result<std::string> {
-    return index_->get(table::extents, read_through_key).value_or("");
+result<std::vector<walked_page>> extent_store::walk(const std::string& after,
+                                                    std::size_t items_max) {
+  std::vector<walked_page> pages;
+  if (after.empty() ? !is_ordered_ : after.size() == page_id_bytes) {
+    const auto listed = pages_after(after, items_max);
+    if (!listed) return listed.error();
+    for (const auto& one : *listed)
+      pages.push_back({one.page, one.page, one.replica_set});
+    return pages;
+  }
+  return guarded(health_, [&]() -> result<std::vector<walked_page>> {
+    for (auto from = after.empty() ? position_prefix(0) : after; pages.empty();) {
+      const lock held(mutex_);
+      std::map<std::string, std::string> rows;
+      index_->scan(table::pages, from, [&](std::string_view key, std::string_view page) {
+        if (!is_position_key(key)) return false;
+        if (key != from) rows.emplace(key, page);
+        return rows.size() < std::max<std::size_t>(items_max, 1);
+      });
+      if (rows.empty()) break;
+      for (const auto& [key, page] : rows) {
+        if (const auto where = find(held, page); where && position_key(*where) == key) {
+          pages.push_back({key, page, where->replica_set});
+        } else if (!is_short_of_room()) {  // An earlier release has freed or moved the page.
+          index_->erase(table::pages, key);
+          row_written(held);
+        }
+      }
+      commit_if_many(held);
+      from = rows.rbegin()->first;
+    }
+    return std::move(pages);
   });
-  return row && row->size() == page_id_bytes ? *row : std::string();
 }
 
-result<void> extent_store::set_read_through(const std::string& page) {
+std::string extent_store::read_through() {
   const lock held(mutex_);
-  return guarded(index_failed_, [&]() -> result<void> {
-    index_->put(table::extents, read_through_key, page);
+  const auto row = guarded(health_, [&]() -> result<std::string> {
+    return index_->get(table::extents, read_through_key).value_or("");
+  });
+  return row && (row->size() == page_id_bytes || is_position_key(*row)) ? *row : std::string();
+}
+
+result<void> extent_store::set_read_through(const std::string& position) {
+  const lock held(mutex_);
+  return guarded(health_, [&]() -> result<void> {
+    index_->put(table::extents, read_through_key, position);
     row_written(held);
     commit(held);
     return {};

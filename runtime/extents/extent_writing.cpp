@@ -1,7 +1,6 @@
 // The writer's half of the extent store: append, sync, free.
 #include "messages/page_id.hpp"
 #include "runtime/extents/extent_store.hpp"
-#include "runtime/extents/guarded.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -54,10 +53,10 @@ result<bool> extent_store::already_held(const new_page& page) {
 }
 
 result<void> extent_store::start_extent() {
+  if (auto done = guarded(health_, [&] { return list_extents(); }); !done) return done;
   const auto number = numbers_used_ + 1;
-  const auto path = options_.folder + "/" + extent_name(number);
   const auto salt = random_.next();
-  auto made = disk_.open(path, disk::mode::create);
+  auto made = disk_.open(path_of(number), disk::mode::create);
   if (!made) return made.error();
   std::shared_ptr<file> data = std::move(*made);
   // A failed attempt may have left the file behind; its bytes must not be found later.
@@ -70,7 +69,8 @@ result<void> extent_store::start_extent() {
     const lock held(mutex_);
     for (const auto& [other, state] : extents_)
       if (state.pages == 0) empty.push_back(other);
-    extents_[number].salt = salt;
+    extents_[number] = {.salt = salt};
+    changed_extents_.insert(number);
     open_files_.emplace_front(number, data);
     if (open_files_.size() > options_.open_files_max) open_files_.pop_back();
   }
@@ -92,14 +92,16 @@ result<void> extent_store::make_room(std::uint64_t bytes) {
 
 result<void> extent_store::append(const new_page& page) {
   if (auto fine = refuse_if_odd(page); !fine) return fine;
+  auto sums = block_sums(*page.bytes);
+  if (!page.block_sums.empty() && page.block_sums != sums) return ec::damaged;
   const auto held = already_held(page);
   if (!held) return held.error();
-  return *held ? result<void>() : write_page(page, clock_.now_ms());
+  return *held ? result<void>() : write_page(page, std::move(sums), clock_.now_ms());
 }
 
-result<void> extent_store::write_page(const new_page& page, std::int64_t written_ms) {
-  page_header header{page.page, page.replica_set,       page.item, written_ms,
-                     0,         block_sums(*page.bytes)};
+result<void> extent_store::write_page(const new_page& page, std::vector<std::uint32_t> sums,
+                                      std::int64_t written_ms) {
+  page_header header{page.page, page.replica_set, page.item, written_ms, 0, std::move(sums)};
   header.length = static_cast<std::uint32_t>(page.bytes->size());
   place where;
   where.header_bytes = static_cast<std::uint32_t>(encoded_bytes(header));
@@ -120,7 +122,7 @@ result<void> extent_store::write_page(const new_page& page, std::int64_t written
   if (auto done = active_file_->pwrite(where.offset + where.header_bytes, *page.bytes); !done)
     return done;
   active_end_ = where.end();
-  pending_[page.page] = {where, page.bytes};
+  pending_[page.page] = {where, page.bytes, encode_listing(header)};
   return {};
 }
 
@@ -160,10 +162,10 @@ result<void> extent_store::index_batch(const std::map<std::string, pending_page>
   std::vector<place> replaced;
   {
     const lock held(mutex_);
-    auto done = guarded(index_failed_, [&]() -> result<void> {
+    auto done = guarded(health_, [&]() -> result<void> {
       for (const auto& [page, pending] : durable) {
         if (const auto old = find(held, page)) replaced.push_back(*old);
-        put_row(held, page, pending.where);
+        put_row(held, page, pending.where, pending.listing);
         at_hand_.note(page, {pending.where, active_file_, extents_[active_].salt});
       }
       put_indexed_through(held, active_, active_end_);
@@ -197,6 +199,7 @@ result<void> extent_store::sync_extents(const std::set<std::uint32_t>& numbers) 
     {
       const lock held(mutex_);
       auto opened = open_extent(held, number);
+      if (!opened && opened.error() == ec::not_found) continue;
       if (!opened) return opened.error();
       data = std::move(*opened);
     }
@@ -224,7 +227,7 @@ result<std::uint64_t> extent_store::free(const std::string& first, std::uint64_t
   if (auto done = sync_pending(); !done) return done.error();
   std::uint64_t freed = 0;
   for (;;) {
-    auto batch = guarded(index_failed_, [&]() -> result<std::map<std::string, place>> {
+    auto batch = guarded(health_, [&]() -> result<std::map<std::string, place>> {
       const lock held(mutex_);
       return held_in(held, first, count);
     });
@@ -239,7 +242,7 @@ result<std::size_t> extent_store::free_some(const std::vector<page_span>& spans,
                                             std::size_t pages_max) {
   if (auto done = sync_pending(); !done) return done.error();
   std::size_t through = 0;
-  const auto batch = guarded(index_failed_, [&]() -> result<std::map<std::string, place>> {
+  const auto batch = guarded(health_, [&]() -> result<std::map<std::string, place>> {
     const lock held(mutex_);
     std::map<std::string, place> found;
     for (auto left = pages_max; through < spans.size(); ++through) {
@@ -256,7 +259,7 @@ result<std::size_t> extent_store::free_some(const std::vector<page_span>& spans,
 
 result<void> extent_store::free_each(const std::vector<std::string>& pages) {
   if (auto done = sync_pending(); !done) return done;
-  const auto batch = guarded(index_failed_, [&]() -> result<std::map<std::string, place>> {
+  const auto batch = guarded(health_, [&]() -> result<std::map<std::string, place>> {
     const lock held(mutex_);
     std::map<std::string, place> found;
     for (const auto& page : pages)
@@ -273,7 +276,7 @@ result<void> extent_store::free_batch_of(const std::map<std::string, place>& bat
     touched.insert(where.extent);
   }
   if (auto done = sync_extents(touched); !done) return done;
-  auto done = guarded(index_failed_, [&]() -> result<void> {
+  auto done = guarded(health_, [&]() -> result<void> {
     const lock held(mutex_);
     for (const auto& [page, where] : batch)
       if (find(held, page) == std::optional(where)) erase_row(held, page, where);
@@ -287,21 +290,24 @@ result<void> extent_store::free_batch_of(const std::map<std::string, place>& bat
 }
 
 void extent_store::drop_if_empty(std::uint32_t number) {
-  // The newest extent stays, empty or not: its number must not be given twice.
-  if (number == active_ || number == numbers_used_) return;
-  const lock held(mutex_);
-  const auto at = extents_.find(number);
-  if (at == extents_.end() || at->second.pages > 0) return;
-  if (!disk_.remove(options_.folder + "/" + extent_name(number))) return;
-  extents_.erase(at);
-  open_files_.remove_if([&](const auto& entry) { return entry.first == number; });
-  // The row may outlive a failure here: it names no file then, and the next opening forgets it.
-  static_cast<void>(guarded(index_failed_, [&]() -> result<void> {
-    index_->erase(table::extents, extent_key(number));
-    row_written(held);
-    return {};
+  const auto is_droppable = [&](const lock& held) {
+    const auto* state = find_extent(held, number);
+    // The newest extent stays, empty or not: its number must not be given twice.
+    return state != nullptr && state->pages == 0 && number != extents_.rbegin()->first;
+  };
+  // A row may outlive a failure here: it names no file then, and the next life forgets it.
+  static_cast<void>(guarded(health_, [&]() -> result<void> {
+    if (!is_droppable(lock(mutex_))) return {};
+    // After a crash, the index must neither miss the file nor stop at its number when it looks for
+    // newer ones. A full disk gets its space first, and list_extents() makes up for that.
+    if (!is_short_of_room()) {
+      commit(lock(mutex_));
+      if (auto done = checkpoint_after(1); !done) return done;
+    }
+    if (auto done = disk_.remove(path_of(number)); !done) return done;
+    erase_extent(lock(mutex_), number);
+    return disk_.sync_folder(options_.folder);
   }));
-  static_cast<void>(disk_.sync_folder(options_.folder));
 }
 
 }  // namespace dunlin::extents

@@ -73,10 +73,9 @@ def build_library(load: Load, folder: pathlib.Path) -> pathlib.Path:
 def rate(load: Load, disks: int, seconds: int) -> float:
     cluster = Cluster(23300, extra="[metadata]\nreplicas = 1\n[objects]\nreplicas = 1", nodes=1)
     home = pathlib.Path(cluster.folder)
-    further = [tempfile.mkdtemp(dir=home) for _ in range(disks - 1)]  # the node's folder is the first disk
-    if further:
-        with open(cluster.file, "a", encoding="utf-8") as file:
-            print(f"disks = {further!r}", file=file)
+    folders = [f"{home}/data/n1"] + [tempfile.mkdtemp(dir=home) for _ in range(disks - 1)]  # the node's folder is the first disk
+    with open(cluster.file, "a", encoding="utf-8") as file:
+        print("disks = [" + ", ".join(f'{{ folder = "{one}", class = "hdd" }}' for one in folders) + "]", file=file)
     with mock.patch.dict(os.environ, LD_PRELOAD=str(build_library(load, home))), cluster:
         paths = [f"/bench/{number}" for number in range(load.keys)]
         put_each(cluster.endpoint, cluster.env, ["/bench"], 0)

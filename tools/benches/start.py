@@ -1,5 +1,10 @@
-"""How soon `dunlin serve` and MinIO store their first object, on an empty folder and after a restart."""
+"""How soon `dunlin serve` and MinIO store their first object, on an empty folder and after a restart. Also how the start of a node
+grows with its pages."""
+import concurrent.futures
+import contextlib
+import http.client
 import os
+import pathlib
 import secrets
 import socket
 import statistics
@@ -7,11 +12,12 @@ import subprocess
 import tempfile
 import time
 
-from .common import DUNLIN, conditions, figure, stop
+from .common import DUNLIN, Cluster, conditions, figure, stop
 from .minio import PROGRAM, install_minio
-from .wrk import Failed, put_each
+from .wrk import Failed, headers_of, put_each
 
 ROUNDS = 7
+FEW_PAGES, PAGE_BYTES, WRITERS = 5000, 17 << 10, 16  # a shorter object would have no page
 KEYS = {"AWS_ACCESS_KEY_ID": secrets.token_hex(10), "AWS_SECRET_ACCESS_KEY": secrets.token_hex(20), "AWS_DEFAULT_REGION": "us-east-1"}
 
 
@@ -45,6 +51,41 @@ def milliseconds_to_store(command: list[str], folder: str, paths: list[str]) -> 
         stop(daemon)
 
 
+def milliseconds_to_read(cluster: Cluster, path: str) -> float:
+    """Starts the stopped node, and stops it again when it has served an object from its pages."""
+    began = time.monotonic()
+    node = subprocess.Popen([DUNLIN, "node", cluster.file, "n1"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    try:
+        while node.poll() is None and time.monotonic() < began + 60:
+            with contextlib.suppress(OSError, http.client.HTTPException), \
+                    contextlib.closing(http.client.HTTPConnection(cluster.endpoint.removeprefix("http://"), timeout=60)) as connection:
+                connection.request("GET", path, None, headers_of(cluster.endpoint, cluster.env, "GET", path, b""))
+                if len(connection.getresponse().read()) == PAGE_BYTES:
+                    return (time.monotonic() - began) * 1000
+            time.sleep(0.005)
+        raise Failed(f"the node has not served {path}")
+    finally:
+        stop(node)
+
+
+def start_with(pages: int) -> float:
+    with Cluster(23300, extra="[metadata]\nreplicas = 1\n[objects]\nreplicas = 1", nodes=1) as cluster:
+        paths = [f"/bench/{number}" for number in range(pages)]
+        put_each(cluster.endpoint, cluster.env, ["/bench"], 0)
+        with concurrent.futures.ThreadPoolExecutor(WRITERS) as pool:
+            list(pool.map(lambda first: put_each(cluster.endpoint, cluster.env, paths[first::WRITERS], PAGE_BYTES), range(WRITERS)))
+        subprocess.run([DUNLIN, "down", cluster.file], stdout=subprocess.DEVNULL, check=True)
+        if sum(one.stat().st_size for one in pathlib.Path(cluster.folder).glob("data/n1/extents/*")) < pages * PAGE_BYTES:
+            raise Failed("the objects were not stored as pages")
+        return statistics.median(milliseconds_to_read(cluster, paths[0]) for _ in range(ROUNDS))
+
+
+def growth() -> dict:
+    few, many = start_with(FEW_PAGES), start_with(10 * FEW_PAGES)
+    return figure("a node's start with ten times the pages", many / few, "ratio", 1.5, many <= 1.5 * few,
+                  f"{many:.0f} and {few:.0f} ms to the first GET, with {10 * FEW_PAGES} and {FEW_PAGES} pages; median of {ROUNDS}; {conditions()}")
+
+
 def run(_seconds: int) -> list[dict]:
     install_minio()
     commands = {"Dunlin": [DUNLIN, "serve"], "MinIO": [str(PROGRAM), "server"]}
@@ -61,4 +102,4 @@ def run(_seconds: int) -> list[dict]:
         figures += [figure(f"{start}: Dunlin's first object", ours, "ms", conditions=f"median of {ROUNDS}; {conditions()}"),
                     figure(f"{start}: MinIO's first object", theirs, "ms"),
                     figure(f"{start}: Dunlin / MinIO", ours / theirs, "ratio", 2, ours <= 2 * theirs)]
-    return figures
+    return [*figures, growth()]
