@@ -185,7 +185,10 @@ result<std::set<std::uint32_t>> extent_store::extent_files() {
 result<void> extent_store::adopt_extent(const lock& held, std::uint32_t number) {
   const auto is_usable = read_salt(held, number);
   if (!is_usable) return is_usable.error();
-  return *is_usable ? recover_extent(held, number) : result<void>();
+  auto done = *is_usable ? recover_extent(held, number) : result<void>();
+  // The extent has its row now, and must not pass for indexed or empty. The next opening goes on.
+  if (!done) health_.fail(done.error());
+  return done;
 }
 
 /// Gives the extent its row, and returns true, unless the file holds no page.

@@ -297,7 +297,7 @@ void extent_store::drop_if_empty(std::uint32_t number) {
   };
   // A row may outlive a failure here: it names no file then, and the next life forgets it.
   static_cast<void>(guarded(health_, [&]() -> result<void> {
-    if (!is_droppable(lock(mutex_))) return {};
+    if (index_failure() || !is_droppable(lock(mutex_))) return {};
     // After a crash, the index must neither miss the file nor stop at its number when it looks for
     // newer ones. A full disk gets its space first, and list_extents() makes up for that.
     if (!is_short_of_room()) {

@@ -11,6 +11,7 @@ namespace dunlin::extents::start_test {
 
 struct steps {
   std::uint64_t rows = 0, files = 0, bytes = 0, names = 0;
+  bool pages_fail = false;  ///< only the first block of a file can be read
 };
 
 struct counted_file : testing::memory_file {
@@ -19,6 +20,7 @@ struct counted_file : testing::memory_file {
       : memory_file(on, std::move(content)), taken(to) {}
   using memory_file::pread;
   result<std::string> pread(std::uint64_t offset, std::size_t size) override {
+    if (taken.pages_fail && offset > 0) return ec::io_error;
     auto bytes = memory_file::pread(offset, size);
     taken.bytes += bytes->size();
     return bytes;
@@ -276,6 +278,10 @@ TEST_F(ExtentIndex, AnExtentBehindAGapIsFoundAndNeverOverwritten) {
   EXPECT_TRUE(store->read(pages[25], 0, 0)) << "the drop has committed the index";
   store.reset();
   *rows = before;
+  start();
+  disk.taken.pages_fail = true;
+  store->tend(std::chrono::seconds(1));
+  EXPECT_EQ(store->index_failure(), ec::io_error) << "the extent must not pass for empty";
   start();
   add(30);
   for (std::size_t n = 20; n < 60; ++n)

@@ -57,10 +57,9 @@ TEST_F(DiskLists, AreCompleteOrRefusedWhilePagesMove) {
   it.uses_sqlite = true;
   it.drives[1].delay = 40ms;
   it.start({{}, {.drains = true}, {}, {}});
-  it.run_for(900ms);
   auto refused = 0, complete = 0;
   std::vector<disk_server::answer<v1::ListPagesReply>> answers;
-  for (auto round = 0; round < 20; ++round, it.run_for(30ms))
+  for (auto round = 0; round < 40; ++round, it.run_for(5ms))
     answers.push_back(ask(in_parts_of(1000)));
   it.run_for(3s);
   ASSERT_EQ(it.pages_on(1), 0U);

@@ -50,6 +50,8 @@ TEST(DiskThreads, APageAsksOnlyTheIndexOfItsOwnDisk) {
   const auto look_ups_with = [](std::size_t disks) {
     disk_server it;
     it.start(file(disks));
+    for (auto& one : it.drives)
+      one.look_ups = 0;
     it.fill(240);
     for (std::size_t number = 0; number < 480; ++number)
       EXPECT_EQ(it.is_done(it.read(number)), number < 240);
