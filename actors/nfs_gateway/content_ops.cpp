@@ -88,7 +88,8 @@ task<void> commit_write(compound& c, Command& command) {
 }
 
 /// Clients repeat their writes for as long as an outage lasts, and each would leave orphan pages.
-/// A write without bytes shows whether the partition takes commands.
+/// After a pause, a query shows whether the partition has a leader. After a failure, only a write
+/// without bytes shows that it takes commands again.
 task<void> require_commits(compound& c, Command empty_write) {
   if (c.minor == 0) co_await attach_client(c);
   const auto& in = *c.file().in;
@@ -97,7 +98,15 @@ task<void> require_commits(compound& c, Command empty_write) {
   empty_write.clear_stamp();
   empty_write.set_inode(c.file().number);
   *empty_write.mutable_caller() = caller_in(c, &in);
-  co_await call(c.cluster, in.id, empty_write);
+  if (!known.contains(in.id)) {
+    co_await call(c.cluster, in.id, empty_write);
+    co_return;
+  }
+  Query query;
+  query.set_inode(empty_write.inode());
+  *query.mutable_caller() = empty_write.caller();
+  query.mutable_stat();
+  co_await call(c.cluster, in.id, query);
 }
 
 task<void> store_bytes(compound& c, Command& command, std::string_view bytes) {

@@ -95,6 +95,20 @@ TEST_F(Nfs, AWriteThatIsRepeatedThroughAnOutageStoresItsPagesOnce) {
   EXPECT_EQ(at_once(one.read(file, 0, 9000)), bytes);
 }
 
+TEST_F(Nfs, AWriteAfterAPauseCommitsOnceAndStoresNoPagesInAnOutage) {
+  const std::string bytes(5000, 'x');
+  at_once(one.write(file, 0, bytes));
+  store.pass(std::chrono::seconds(2));
+  const auto commands = store.commands;
+  at_once(one.write(file, 0, bytes));
+  EXPECT_EQ(store.commands, commands + 1);
+
+  store.pass(std::chrono::seconds(2));
+  store.has_leaders = false;
+  EXPECT_THROW(at_once(one.write(file, 0, bytes)), rpc::bad_xdr);
+  EXPECT_EQ(store.written_segments(), 2u);
+}
+
 TEST_F(Nfs, ExportsDecideWhoReadsAndWrites) {
   one.uid = 0;
   EXPECT_EQ(at_once(one.stat(at_once(one.mkdir(root, "squashed")))).uid(), 65'534u);
