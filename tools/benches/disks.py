@@ -1,5 +1,6 @@
 """One node with twelve slow disks, over the same node with one. Each disk is a folder. A preloaded library delays the calls on extent
-files, and hides the page cache from the reads that would not wait for a disk."""
+files, and hides the page cache from the reads that would not wait for a disk. With --before, three nodes with slow syncs are also
+compared with that earlier program."""
 import os
 import pathlib
 import subprocess
@@ -61,6 +62,7 @@ class Load(NamedTuple):
 LOADS = (Load("64 KiB GETs, 50 ms for each read", "GET", 64 * KIB, 600, 64, 8, read_ms=50),
          Load("64 KiB PUTs, 100 ms for each sync", "PUT", 64 * KIB, 600, 16, 1, sync_ms=100),
          Load("8 MiB PUTs, 10 MiB/s for each disk", "PUT", 8 * MIB, 8, 8, 6, ms_a_mib=100))
+COPIED = Load("64 KiB PUTs, three copies, 10 ms for each sync", "PUT", 64 * KIB, 600, 32, 3, sync_ms=10)
 
 
 def build_library(load: Load, folder: pathlib.Path) -> pathlib.Path:
@@ -86,11 +88,27 @@ def rate(load: Load, disks: int, seconds: int) -> float:
         return float(drive(cluster.endpoint, cluster.env, [(load.method, path) for path in paths], load.size, load.connections, length).per_second)
 
 
-def run(seconds: int) -> list[dict]:
+def rate_with_three_copies(seconds: int, binary: str | None) -> float:
+    cluster = Cluster(23300, binary=binary)
+    with mock.patch.dict(os.environ, LD_PRELOAD=str(build_library(COPIED, pathlib.Path(cluster.folder)))), cluster:
+        put_each(cluster.endpoint, cluster.env, ["/bench"], 0)
+        puts = [("PUT", f"/bench/{number}") for number in range(COPIED.keys)]
+        return float(drive(cluster.endpoint, cluster.env, puts, COPIED.size, COPIED.connections, seconds).per_second)
+
+
+def over_earlier_program(seconds: int, before: str) -> dict:
+    now, then = rate_with_three_copies(seconds, None), rate_with_three_copies(seconds, before)
+    return figure(f"{COPIED.name}: over the earlier program", now / then, "x", f">={COPIED.target}", now / then >= COPIED.target,
+                  f"{now:.1f} and {then:.1f} a second, {COPIED.connections} connections; {conditions()}")
+
+
+def run(seconds: int, before: str | None = None) -> list[dict]:
     install("wrk", "gcc")
     figures = []
     for load in LOADS:
         one, many = rate(load, 1, seconds), rate(load, DISKS, seconds)
         figures.append(figure(f"{load.name}: twelve disks over one", many / one, "x", f">={load.target}", many / one >= load.target,
                               f"{many:.1f} and {one:.1f} a second, {load.connections} connections; {conditions()}"))
+    if before:
+        figures.append(over_earlier_program(seconds, before))
     return figures
