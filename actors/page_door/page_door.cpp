@@ -87,6 +87,7 @@ private:
     order.transfer.head.set_ticket(ticket->secret());
     order.transfer.head.set_operation(wish.operation());
     order.transfer.head.set_page(what.page);
+    if (const auto& bytes = order.transfer.body) order.transfer.head.set_crc32c(crc32c(*bytes));
     auto passing = work.request<page_answer>(options_.pages, 2 * page_time, std::move(order));
     auto answer = co_await passing;
     if (!answer) throw storage_says(answer.error());
