@@ -84,8 +84,9 @@ static void open_reader(self_pointer self, const shared_context& context, const 
 write_core::limits share_of(const coordinator_options& options, std::size_t objects) {
   constexpr std::size_t sharers_min = 4;
   auto share = options.writing;
-  share.window_bytes = share.lag_bytes_max =
-      std::max(share.page_bytes, options.write_memory / 2 / std::max(objects + 1, sharers_min));
+  const auto third = options.write_memory / 3 / std::max(objects + 1, sharers_min);
+  share.window_bytes = std::max<std::size_t>(third / share.page_bytes, 1) * share.page_bytes;
+  share.lag_bytes_max = std::max(share.window_bytes, 2 * third);
   return share;
 }
 

@@ -40,8 +40,8 @@ struct coordinator_options {
   node_id self;
   write_core::limits writing;  ///< page_bytes among them
   read_core::limits reading;
-  /// Half of it is for pages on their way to the quorum, and half for replicas that lag.
-  std::size_t write_memory = 64U << 20U;
+  /// A third of it is for pages on their way to the quorum, and the rest for replicas that lag.
+  std::size_t write_memory = 96U << 20U;
   std::chrono::milliseconds map_timeout{5000};
   std::chrono::milliseconds control_timeout{2000};
   std::chrono::milliseconds write_timeout{10'000};  ///< one page at one replica
@@ -93,7 +93,7 @@ struct coordinator_state {
 };
 
 /// The limits of a writer that begins when `objects` others are under way: memory stays bounded
-/// however many upload at once.
+/// however many upload at once. The window has whole pages, and a replica may lag by all of them.
 write_core::limits share_of(const coordinator_options& options, std::size_t objects);
 
 coordinator_actor::behavior_type coordinator(

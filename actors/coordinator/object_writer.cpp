@@ -15,6 +15,7 @@ using core = write_core;
 
 static constexpr auto ticket_lifetime = std::chrono::minutes(10);
 static constexpr auto reservation_renewal = std::chrono::seconds(2);
+static constexpr auto overload_pause_min = std::chrono::milliseconds(50);
 
 static std::chrono::nanoseconds now(self_pointer self) {
   return self->clock().now().time_since_epoch();
@@ -161,7 +162,13 @@ static exchange_page transfer_of(self_pointer self, const core::send_page& wish)
     *grant.mutable_item() = self->state.item;
     *grant.mutable_free_count() = *permit.free_count;
   }
-  message.transfer.body = wish.page.joined();
+  if (message.node == options_of(self).self) {
+    message.transfer.body = wish.page.joined();  // a disk takes one buffer
+    return message;
+  }
+  message.lender = wish.page.lender;
+  message.front = wish.page.front;
+  message.transfer.body = wish.page.rest;
   return message;
 }
 
@@ -172,34 +179,46 @@ static void note_free_count(self_pointer self, const core::send_page& wish,
   if (auto& own = attempt.permits[wish.replica].free_count) own = count;
 }
 
+/// A node whose queue is full is sent the page again, after pauses that double.
+static void send_to_node(self_pointer self, const core::send_page& wish,
+                         std::chrono::milliseconds pause, const write_outcome& answer) {
+  const auto timeout = options_of(self).write_timeout;
+  // The link answers by itself within the timeout; a second more tells of a dead link.
+  ask(
+      self, self->state.context->parts.link, timeout + std::chrono::seconds(1),
+      transfer_of(self, wish),
+      [self, wish, answer](const page_answer& reply) {
+        if (reply.head.has_free_count()) note_free_count(self, wish, reply.head.free_count());
+        answer({});
+      },
+      [self, wish, pause, timeout, answer](const caf::error& error) {
+        if (code_of(error) == ec::overloaded && 2 * pause < timeout)
+          return call_later(self, pause, [self, wish, pause, answer] {
+            if (self->state.core->current(wish.attempt, wish.replica))
+              send_to_node(self, wish, 2 * pause, answer);
+          });
+        const auto& node = self->state.attempts.at(wish.attempt).set.nodes[wish.replica];
+        log::debug("coordinator.replica_failed", {{"node", node}, {"error", render(error)}});
+        // The next writers ask for a ticket, so a full or dead node is sent no pages in vain.
+        self->state.context->parts.frees->forget(node);
+        answer(code_of(error));
+      });
+}
+
 static void perform(self_pointer self, const core::send_page& wish) {
-  auto& state = self->state;
-  const auto& attempt = state.attempts.at(wish.attempt);
+  const auto& attempt = self->state.attempts.at(wish.attempt);
   const auto& node = attempt.set.nodes[wish.replica];
-  const core::send_page sent{wish.attempt, wish.replica, wish.index, {}};
-  const auto answer = [self, sent, node, began = now(self)](result<void> outcome) {
-    add_page_hop(self, "write", node, sent.index, began, outcome ? ec{} : outcome.error());
-    perform_all(self, self->state.core->on_page(sent.attempt, sent.replica, sent.index, outcome));
+  const auto answer = [self, number = wish.attempt, replica = wish.replica, index = wish.index,
+                       node, began = now(self)](result<void> outcome) {
+    add_page_hop(self, "write", node, index, began, outcome ? ec{} : outcome.error());
+    perform_all(self, self->state.core->on_page(number, replica, index, outcome));
   };
   if (classes::is_external(attempt.set.id)) return send_under_reservation(self, wish, answer);
   const auto timed = [self, answer, node, began = now(self)](result<void> outcome) {
     if (outcome || outcome.error() == ec::timed_out) note_pace(self, node, began);
     answer(outcome);
   };
-  // The link answers by itself within the timeout; a second more tells of a dead link.
-  ask(
-      self, state.context->parts.link, options_of(self).write_timeout + std::chrono::seconds(1),
-      transfer_of(self, wish),
-      [self, sent, timed](const page_answer& reply) {
-        if (reply.head.has_free_count()) note_free_count(self, sent, reply.head.free_count());
-        timed(result<void>());
-      },
-      [self, timed, node](const caf::error& error) {
-        log::debug("coordinator.replica_failed", {{"node", node}, {"error", render(error)}});
-        // The next writers ask for a ticket, so a full or dead node is sent no pages in vain.
-        self->state.context->parts.frees->forget(node);
-        timed(code_of(error));
-      });
+  send_to_node(self, wish, overload_pause_min, timed);
 }
 
 static void perform(self_pointer self, core::take_more) {
@@ -335,10 +354,11 @@ static ec refusal(const object_writer_state& state) {
 static core::limits limits_for(const classes::write_plan& plan, core::limits limits) {
   constexpr std::uint64_t reserved_pages = 16;
   // Without a second large page, nothing would be received while the first is on its way.
-  if (limits.window_bytes >= 2 * limits.page_bytes)
-    limits.window_bytes = std::max<std::size_t>(limits.window_bytes, 2UL * plan.page_bytes);
+  const auto pages = std::max(std::min<std::size_t>(limits.window_bytes / limits.page_bytes, 2),
+                              limits.window_bytes / plan.page_bytes);
   limits.page_bytes = plan.page_bytes;
-  limits.lag_bytes_max = std::max(limits.lag_bytes_max, limits.page_bytes);
+  limits.window_bytes = pages * limits.page_bytes;
+  limits.lag_bytes_max = std::max(limits.lag_bytes_max, limits.window_bytes);
   limits.place_from = std::max(plan.coded_from, 1U);
   if (plan.kind == classes::set_kind::external) limits.ticket_pages = reserved_pages;
   return limits;

@@ -215,6 +215,8 @@ write_core::effects write_core::on_page(std::uint32_t attempt, std::size_t which
   const auto sent = replica.in_flight.extract(index);
   if (sent.empty()) return {};
   replica.in_flight_bytes -= pages_.at(index).bytes->size();
+  // All pages that went under one permission are refused together, and count as one refusal.
+  const auto is_news = sent.mapped() == replica.ticket_number && replica.ticket_end != 0;
   if (outcome) {
     replica.refusals = 0;
     replica.durable.insert(index);
@@ -223,11 +225,12 @@ write_core::effects write_core::on_page(std::uint32_t attempt, std::size_t which
     auto& page = pages_.at(index);
     page.durable_at.insert(which);
     ever_durable_ = ever_durable_ || at_quorum(page);
-  } else if (outcome.error() == ec::refused && replica.refusals < limits_.refusals_max) {
+  } else if (outcome.error() == ec::refused &&
+             (!is_news || replica.refusals < limits_.refusals_max)) {
     DUNLIN_REACHED("coordinator.ticket_renewed");
     // The ticket has run out, or the node cannot judge the grant. The page goes with a new ticket.
     replica.queue.insert(index);
-    if (sent.mapped() == replica.ticket_number) {
+    if (is_news) {
       ++replica.refusals;
       replica.ticket_end = 0;
     }

@@ -94,6 +94,8 @@ public:
   /// The client is gone: gives up.
   effects on_abandoned();
 
+  /// Returns whether the replica's answers still matter.
+  bool current(std::uint32_t attempt, std::size_t replica) const;
   std::uint32_t attempt() const { return attempt_; }
   std::uint64_t length() const { return length_; }
   std::uint64_t received() const { return length_ + uncut_bytes(); }
@@ -141,7 +143,6 @@ private:
   void go_on(effects& out);
   void end(effects& out);
   void settle(effects& out);
-  bool current(std::uint32_t attempt, std::size_t replica) const;
 
   enum class phase { placing, writing, graced, answered, over };
 

@@ -85,9 +85,16 @@ static caf::result<page_answer> write_page(self_pointer self, const page_transfe
                                            std::uint32_t replica_set, extents::page_item item) {
   auto& state = self->state;
   auto body = transfer.body ? transfer.body : std::make_shared<const std::string>();
-  if (crc32c(*body) != transfer.head.crc32c()) return make_error(ec::damaged, "on the way here");
+  // The thread of the disk verifies the checksums of the blocks, if the sender has given them.
+  const auto& sums = transfer.head.block_sums();
+  if (sums.empty() && crc32c(*body) != transfer.head.crc32c())
+    return make_error(ec::damaged, "on the way here");
   const auto weight = std::max(body->size(), write_weight_min);
-  store_page wish{{transfer.head.page(), replica_set, std::move(item), std::move(body)}};
+  store_page wish{{transfer.head.page(),
+                   replica_set,
+                   std::move(item),
+                   std::move(body),
+                   {sums.begin(), sums.end()}}};
   auto promise = self->make_response_promise<page_answer>();
   state.write_bytes += weight;
   // The sender has a timeout. A page that waits for a hanging disk must count until it is gone.

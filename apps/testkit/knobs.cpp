@@ -107,13 +107,16 @@ std::string draw_topology(drawer& from) {
   from.told["write quorum"] = std::to_string(quorum);
   const auto sets = from.one_of<int>("replica sets", {16, 4, 64});
   const auto page = from.one_of<int>("page bytes", {256 << 10, 64 << 10, 1 << 20});
+  // The objects of a trial are too small to fill the default windows.
+  const auto memory = sets == 16 ? 6 << 20 : 96 << 20;
+  from.told["write memory"] = std::to_string(memory);
   return fmt::format(
       "[cluster]\nname = \"virtual\"\nfolder = \"/virtual\"\n\n[metadata]\npartitions = "
       "{}\nreplicas = {}\n"
       "heartbeat = \"{}ms\"\nelection = \"{}ms\"\n\n[objects]\nreplica_sets = {}\nreplicas = {}\n"
-      "write_quorum = {}\npage_bytes = {}\n{}",
+      "write_quorum = {}\npage_bytes = {}\nwrite_memory = {}\n{}",
       partitions, five ? 5 : 3, heartbeat.count(), heartbeat.count() * beats, sets, replicas,
-      quorum, page, nodes.text);
+      quorum, page, memory, nodes.text);
 }
 
 void draw_sizes(drawer& from, knobs& to) {

@@ -19,7 +19,7 @@ struct rebuild_settings {
 
 struct write_settings {
   /// What all uploads of an access node may keep in memory for their storage nodes.
-  std::uint64_t memory = 64U << 20U;
+  std::uint64_t memory = 96U << 20U;
 };
 
 void read_metadata_section(file_reader& file);

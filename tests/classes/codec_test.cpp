@@ -7,6 +7,7 @@
 #include "runtime/coding/stripe_core.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/disk/crc32c.hpp"
+#include "runtime/extents/page_header.hpp"
 
 namespace dunlin::coding {
 namespace {
@@ -34,6 +35,22 @@ result<buffer> serve(stripe_core read, const std::vector<buffer>& fragments, uns
     }
   if (!*read.outcome()) return read.outcome()->error();
   return read.outcome()->value().joined();
+}
+
+TEST(Codec, SharesTheStripeAndSumsEachBlockOfEachFragment) {
+  const code of{4, 2};
+  // The trailer begins a block, crosses into the next one, or follows padding.
+  for (const std::size_t size : {4 * 65'536UL, 4 * 65'530UL, 600'001UL, 3UL}) {
+    const auto stripe = std::make_shared<const std::string>(noise(size));
+    const auto fragments = of.encode_shared(stripe);
+    EXPECT_EQ(fragments[1].front.data(), &(*stripe)[of.payload_bytes(size)]);
+    for (std::size_t column = 0; column < of.width(); ++column) {
+      const auto whole = fragments[column].joined();
+      EXPECT_TRUE(of.is_fragment(column, *whole));
+      EXPECT_EQ(fragments[column].block_sums, extents::block_sums(*whole));
+      EXPECT_EQ(fragments[column].crc32c(), crc32c(*whole));
+    }
+  }
 }
 
 TEST(Codec, TheMatrixIsAStoredFormat) {

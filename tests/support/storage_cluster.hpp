@@ -37,6 +37,7 @@ public:
   node_id self;
   int exchanges = 0;
   std::uint64_t bytes_out = 0;
+  int overloads = 0;     ///< so many exchanges are refused as overloaded
   bool garbles = false;  ///< flips a bit of every body that is read
 
   result<void> serve(handler requests) override {
@@ -49,6 +50,7 @@ public:
     if (request.body) bytes_out += request.body->size();
     if (reach_.hung.contains(peer)) return;
     if (reach_.down.contains(peer) || !handlers_.contains(peer)) return done(ec::peer_lost);
+    if (overloads > 0 && overloads-- > 0) return done(ec::overloaded);
     handlers_.at(peer)(self, std::move(request), [this, peer, done](links::bulk_message reply) {
       if (reach_.hung.contains(peer)) return;
       if (reach_.down.contains(peer)) return done(ec::peer_lost);
@@ -89,7 +91,12 @@ public:
   v1::ClusterMap map;
   partition_router_actor router;
 
-  explicit storage_cluster(const std::vector<node_id>& names, std::uint32_t sets = 1) {
+  std::set<std::uint32_t> left_sets;  ///< no node takes pages of these
+  std::map<node_id, int> tickets;     ///< that each node was asked for
+
+  /// The `older` nodes take no grants, like those before release 20.
+  explicit storage_cluster(const std::vector<node_id>& names, std::uint32_t sets = 1,
+                           const std::set<node_id>& older = {}) {
     map.set_epoch(1);
     map.set_object_replicas(3);
     map.set_write_quorum(2);
@@ -101,7 +108,7 @@ public:
     }
     router = spawn_router();
     for (const auto& name : names)
-      add(name);
+      add(name, !older.contains(name));
     world.run();
   }
 
@@ -172,7 +179,7 @@ private:
         });
   }
 
-  void add(const node_id& name) {
+  void add(const node_id& name, bool takes_grants) {
     auto& one = *members.emplace(name, std::make_unique<member>()).first->second;
     auto opened = extents::extent_store::open(
         one.disk, std::make_unique<testing::map_store>(one.rows), clock, random);
@@ -183,6 +190,8 @@ private:
     one.link = world.system.spawn(links::page_link, name, one.bulk.get());
     storage_service_options options;
     options.detached = false;
+    options.node.takes_grants = takes_grants;
+    options.node.has_left = [this](std::uint32_t set) { return left_sets.contains(set); };
     options.repair.self = name;
     options.repair.storage_at = lookup();
     options.repair.peers = peers_of(name);
@@ -201,6 +210,7 @@ private:
         [this, name, node](storage_node_actor::pointer self) -> storage_node_actor::behavior_type {
           return {
               [=, this](const v1::OpenTransfer& x) {
+                ++tickets[name];
                 return pass<v1::Ticket>(self, name, node, x);
               },
               [=, this](const v1::FreePages& x) {

@@ -1,5 +1,6 @@
 #include "actors/coordinator/coordinator.hpp"
 
+#include "runtime/ask_for_page.hpp"
 #include "runtime/observe/log.hpp"
 #include "tests/support/storage_cluster.hpp"
 
@@ -22,7 +23,9 @@ using namespace std::chrono_literals;
 using support::ask;
 
 struct Coordinator : ::testing::Test {
-  support::storage_cluster cluster{{"a", "b", "c"}, 4};
+  explicit Coordinator(const std::set<node_id>& older = {}) : cluster{{"a", "b", "c"}, 4, older} {}
+
+  support::storage_cluster cluster;
   coordinator_actor coordinating = spawn("a", page_link_actor(cluster.at("a").link));
 
   coordinator_actor spawn(const node_id& self, page_link_actor link) {
@@ -118,6 +121,72 @@ TEST_F(Coordinator, ReadsBackWhatWasWritten) {
   for (const auto node : {"a", "b", "c"})
     EXPECT_EQ(pages_at(node), 5u);
   EXPECT_EQ(cluster.at("b").store->item_of(layout.runs(0).first_page())->key, "key");
+}
+
+TEST_F(Coordinator, AsksEachNodeForOneTicketInAll) {
+  for (int object = 0; object < 5; ++object)
+    ASSERT_TRUE(write(std::string(1'500'000, 'x')));
+  EXPECT_EQ(cluster.tickets, (std::map<node_id, int>{{"a", 1}, {"b", 1}, {"c", 1}}));
+  EXPECT_EQ(pages_at("c"), 10u);
+}
+
+TEST_F(Coordinator, SendsAPageAgainWithATicketIfTheNodeHasForgottenLaterFrees) {
+  ASSERT_TRUE(write("first"));
+  v1::FreePages many;
+  for (std::size_t run = 0; run <= ticket_table::limits{}.revoked_max; ++run)
+    many.add_ranges()->set_first_page(page_at(std::string(page_id_bytes, 'p'), run));
+  ASSERT_TRUE(ask<v1::FreePagesReply>(cluster.world, cluster.at("b").gate, many));
+  ASSERT_TRUE(write("second"));
+  ASSERT_TRUE(write("third"));
+  EXPECT_EQ(cluster.tickets, (std::map<node_id, int>{{"a", 1}, {"b", 2}, {"c", 1}}));
+  EXPECT_EQ(pages_at("b"), 3u);
+}
+
+TEST_F(Coordinator, SendsAFullNodeOnlyOnePageInVain) {
+  ASSERT_TRUE(write("first"));
+  cluster.at("b").disk.room = {10ull << 30, 1u << 20};
+  const auto before = cluster.at("a").bulk->bytes_out;
+  for (int object = 0; object < 5; ++object)
+    ASSERT_TRUE(write("x"));
+  EXPECT_EQ(cluster.at("a").bulk->bytes_out - before, 5u + 1u);
+}
+
+TEST_F(Coordinator, WaitsForNodesWhoseQueuesAreFullButNotForEver) {
+  cluster.at("a").bulk->overloads = 6;
+  ASSERT_TRUE(write("bytes"));
+  cluster.world.advance(1s, 10ms);
+  EXPECT_EQ(pages_at("b") + pages_at("c"), 2u);
+  cluster.at("a").bulk->overloads = 1000;
+  EXPECT_EQ(write("bytes").error(), ec::unavailable);
+}
+
+struct CoordinatorBesideOlderNode : Coordinator {
+  CoordinatorBesideOlderNode() : Coordinator({"b"}) {}
+};
+
+TEST_F(CoordinatorBesideOlderNode, AsksOnlyThatNodeForTickets) {
+  for (int object = 0; object < 3; ++object)
+    ASSERT_TRUE(write("bytes"));
+  EXPECT_EQ(cluster.tickets, (std::map<node_id, int>{{"a", 1}, {"b", 3}, {"c", 1}}));
+  EXPECT_EQ(pages_at("b"), 3u);
+}
+
+TEST_F(CoordinatorBesideOlderNode, ReadsAPageWithATicketOnlyFromThatNode) {
+  const auto page = write("bytes")->runs(0).first_page();
+  cluster.tickets.clear();
+  std::string got;
+  for (const auto* node : {"b", "c"})
+    cluster.world.system.spawn([&, node](caf::event_based_actor* self) {
+      exchange_page wish{node, {}, 1s};
+      wish.transfer.head.set_page(page);
+      ask_for_page(
+          self, page_link_actor(cluster.at("a").link), cluster.at(node).gate, 0, wish,
+          [&](const page_answer& answer) { got += *answer.body; },
+          [&](const caf::error& why) { got += render(why); });
+    });
+  cluster.world.run();
+  EXPECT_EQ(got, "bytesbytes");
+  EXPECT_EQ(cluster.tickets, (std::map<node_id, int>{{"b", 1}}));
 }
 
 TEST_F(Coordinator, AnswersAnEmptyObjectWithAnEmptyLayout) {
@@ -297,14 +366,19 @@ TEST_F(Coordinator, RefusesALayoutThatItDoesNotUnderstand) {
 TEST(ShareOf, ShrinksWithTheObjectsUnderWaySoThatUploadsCannotFillTheMemory) {
   coordinator_options options;
   options.writing.page_bytes = 1u << 20;
-  EXPECT_EQ(share_of(options, 0).lag_bytes_max, 8u << 20);
-  EXPECT_EQ(share_of(options, 3).lag_bytes_max, 8u << 20);
-  EXPECT_EQ(share_of(options, 15).lag_bytes_max, 2u << 20);
+  EXPECT_EQ(share_of(options, 0).lag_bytes_max, 16u << 20);
+  EXPECT_EQ(share_of(options, 3).lag_bytes_max, 16u << 20);
+  EXPECT_EQ(share_of(options, 15).lag_bytes_max, 4u << 20);
   EXPECT_EQ(share_of(options, 1000).lag_bytes_max, 1u << 20) << "or nobody would be waited for";
   EXPECT_EQ(share_of(options, 0).window_bytes, 8u << 20);
   EXPECT_EQ(share_of(options, 15).window_bytes, 2u << 20);
   EXPECT_EQ(share_of(options, 1000).window_bytes, 1u << 20) << "or nothing would move";
-  options.write_memory = 256u << 20;
+  for (std::size_t objects = 0; objects < 100; ++objects) {
+    const auto share = share_of(options, objects);
+    EXPECT_EQ(share.window_bytes % share.page_bytes, 0u);
+    EXPECT_GE(share.lag_bytes_max, share.window_bytes) << "or the last to answer would be dropped";
+  }
+  options.write_memory = 384u << 20;
   EXPECT_EQ(share_of(options, 15).window_bytes, 8u << 20);
 }
 

@@ -348,6 +348,14 @@ TEST_F(WriteCore, SendsAPageAgainWhenItsTicketRanOut) {
   EXPECT_EQ(count<write_core::send_page>(), 2u);
 }
 
+TEST_F(WriteCore, CountsTheRefusalsOfOnePermissionOnce) {
+  begin(40);
+  for (std::uint64_t page = 0; page < 4; ++page)
+    failed(1, page, ec::refused);
+  now(core.on_ticket(0, 1, {}));
+  EXPECT_EQ(count<write_core::send_page>(), 4u);
+}
+
 TEST_F(WriteCore, DropsAReplicaThatRefusesEveryTicket) {
   begin(10);
   for (int i = 0; i < 2; ++i) {

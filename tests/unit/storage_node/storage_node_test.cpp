@@ -32,8 +32,32 @@ struct StorageNode : ::testing::Test {
     wish.transfer.head.set_ticket(ticket.secret());
     wish.transfer.head.set_operation(operation);
     wish.transfer.head.set_page(id(page));
+    wish.transfer.head.set_crc32c(crc32c(bytes));
     wish.transfer.body = std::make_shared<const std::string>(bytes);
     return wish;
+  }
+
+  /// Returns the write of a page that begins a run and carries its grant.
+  exchange_page granted(std::uint64_t page, const v1::FreeCount& seen,
+                        const std::string& bytes = "x") {
+    auto wish = exchange({}, v1::OpenTransfer::WRITE, page, bytes);
+    auto& grant = *wish.transfer.head.mutable_grant();
+    grant.set_first_page(id(page));
+    grant.mutable_item()->set_key("granted");
+    *grant.mutable_free_count() = seen;
+    for (const auto sum : extents::block_sums(bytes))
+      wish.transfer.head.add_block_sums(sum);
+    return wish;
+  }
+  v1::FreeCount free_count() { return ticket(v1::OpenTransfer::WRITE, 999, 1)->free_count(); }
+  void free_runs(std::uint64_t first, std::uint64_t count) {
+    v1::FreePages wish;
+    for (auto run = first; run < first + count; ++run) {
+      auto& range = *wish.add_ranges();
+      range.set_first_page(id(run));
+      range.set_pages(1);
+    }
+    ASSERT_TRUE(ask<v1::FreePagesReply>(cluster.world, cluster.at("a").gate, wish));
   }
 
   result<page_answer> transfer(const node_id& from, const exchange_page& wish) {
@@ -81,6 +105,54 @@ TEST_F(StorageNode, RefusesAPageThatArrivesAfterItsWriterHasGivenUp) {
   ASSERT_TRUE(ask<v1::FreePagesReply>(cluster.world, cluster.at("a").gate, discard));
   EXPECT_FALSE(transfer("b", exchange(given_up, v1::OpenTransfer::WRITE, 1, "x")));
   EXPECT_TRUE(transfer("b", exchange(other, v1::OpenTransfer::WRITE, 2, "x")));
+}
+
+TEST_F(StorageNode, StoresAPageThatCarriesItsGrantUnlessItsRunWasFreed) {
+  const auto seen = free_count();
+  free_runs(1, 1);
+  EXPECT_EQ(transfer("b", granted(1, seen)).error(), ec::refused);
+  EXPECT_FALSE(cluster.at("a").store->holds(id(1)));
+  EXPECT_EQ(transfer("b", granted(2, seen))->head.free_count().ranges(), 1u);
+  EXPECT_EQ(cluster.at("a").store->item_of(id(2))->key, "granted");
+}
+
+TEST_F(StorageNode, RefusesALatePageAfterItHasForgottenTheFree) {
+  const auto seen = free_count();
+  free_runs(1000, ticket_table::limits{}.revoked_max + 1);
+  EXPECT_EQ(transfer("b", granted(1000, seen)).error(), ec::refused);
+  EXPECT_TRUE(transfer("b", granted(1, free_count())));
+}
+
+TEST_F(StorageNode, RefusesAGrantFromBeforeItsStartAndOneForAnotherRun) {
+  auto earlier = free_count();
+  earlier.set_life(earlier.life() + 1);
+  EXPECT_EQ(transfer("b", granted(1, earlier)).error(), ec::refused);
+  auto odd = granted(1, free_count());
+  for (const auto& first : {id(2), std::string("short")}) {
+    odd.transfer.head.mutable_grant()->set_first_page(first);
+    EXPECT_EQ(transfer("b", odd).error(), ec::invalid_argument);
+  }
+}
+
+TEST_F(StorageNode, RefusesAGrantedPageWhenFull) {
+  const auto seen = free_count();
+  cluster.at("a").disk.room = {10ull << 30, 1u << 20};
+  EXPECT_EQ(transfer("b", granted(1, seen)).error(), ec::disk_full);
+}
+
+TEST_F(StorageNode, RefusesAGrantedPageOfASetThatItHasLeft) {
+  cluster.left_sets.insert(0);
+  EXPECT_EQ(ticket(v1::OpenTransfer::WRITE, 1, 1).error(), ec::stale);
+  EXPECT_EQ(transfer("b", granted(1, {})).error(), ec::stale);
+}
+
+TEST_F(StorageNode, StoresNoPageThatDiffersFromItsWritersChecksums) {
+  auto wish = granted(1, free_count(), std::string(200'000, 'x'));
+  wish.transfer.body = std::make_shared<const std::string>(std::string(199'999, 'x') + 'y');
+  EXPECT_EQ(transfer("b", wish).error(), ec::damaged);
+  wish.transfer.head.clear_block_sums();  // as a writer before release 20 sends it
+  EXPECT_EQ(transfer("b", wish).error(), ec::damaged);
+  EXPECT_FALSE(cluster.at("a").store->holds(id(1)));
 }
 
 TEST_F(StorageNode, ForgetsATicketAfterItsLifetime) {
