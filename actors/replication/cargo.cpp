@@ -1,5 +1,6 @@
 #include "actors/replication/cargo.hpp"
 
+#include "actors/replication/crew.hpp"
 #include "actors/replication/replica_keys.hpp"
 #include "actors/replication/shipped_keys.hpp"
 #include "runtime/crypto/cipher.hpp"
@@ -129,35 +130,57 @@ private:
     }
   }
 
-  task<void> transfer(const paged_entry& one, std::uint64_t offset) {
-    const auto buffer = co_await at_.take_buffer();
+  /// Returns the destination's pages.
+  task<v1::Layout> transfer(const paged_entry& one, std::uint64_t offset) {
     const auto length = std::min(transfer_bytes, one.entry->length() - offset);
-    auto reading =
-        to_.read ? to_.read(offset, length) : read_pages(at_, one.source, offset, length);
     Call call;
     auto& write = *call.mutable_write();
-    *write.mutable_bytes() = co_await reading;
-    if (!one.nonce.empty())
-      crypto::apply_keystream(keys[one.parcel], one.nonce, offset, *write.mutable_bytes());
     *write.mutable_item() = owner_of(destination_id_, parcels_[one.parcel].key(), *one.entry);
     write.set_storage_class(one.entry->version().storage_class());
+    jobs::permit_counter::permit buffer;
+    if (to_.read) {
+      buffer = co_await at_.take_buffer();
+      auto reading = to_.read(offset, length);
+      *write.mutable_bytes() = co_await reading;
+      if (!one.nonce.empty())
+        crypto::apply_keystream(keys[one.parcel], one.nonce, offset, *write.mutable_bytes());
+    } else {
+      auto& source = *write.mutable_source();
+      *source.mutable_pages() = one.source;
+      source.set_offset(offset);
+      source.set_length(length);
+      if (!one.nonce.empty()) source.set_key(keys[one.parcel]);
+      source.set_nonce(one.nonce);
+    }
     auto writing = to_.call(std::move(call));
     const auto answer = co_await writing;
-    one.entry->mutable_pages()->MergeFrom(answer.pages());
+    co_return answer.pages();
   }
 
-  task<void> copy(const paged_entry& one) {
-    std::uint64_t offset = 0;
-    for (int failures = 0;
-         one.is_lacking && said_[one.parcel].why.empty() && offset < one.entry->length();) {
+  task<void> transfer_into(v1::Layout& pages, const paged_entry& one, std::uint64_t offset) {
+    for (int failures = 0; said_[one.parcel].why.empty();) {
       try {
-        co_await transfer(one, offset);
-        offset += transfer_bytes;
-        failures = 0;
+        pages = co_await transfer(one, offset);
+        co_return;
       } catch (const jobs::failure& met) {
         if (offset == 0 || ++failures == transfer_attempts)
           said_[one.parcel] = {v1::ObjectRecord::PENDING, met.why};
       }
+    }
+  }
+
+  task<void> copy(const paged_entry& one) {
+    for (std::uint64_t offset = 0;
+         one.is_lacking && said_[one.parcel].why.empty() && offset < one.entry->length();) {
+      const auto left = (one.entry->length() - offset + transfer_bytes - 1) / transfer_bytes;
+      std::vector<v1::Layout> made(std::min<std::uint64_t>(left, at_.senders->width()));
+      auto sending = coro::side_by_side(made.size(), [&](std::size_t index) {
+        return transfer_into(made[index], one, offset + (index * transfer_bytes));
+      });
+      co_await sending;
+      for (const auto& pages : made)
+        one.entry->mutable_pages()->MergeFrom(pages);
+      offset += made.size() * transfer_bytes;
     }
   }
 

@@ -1,9 +1,15 @@
 #include "actors/replication/lane_pump.hpp"
 
+#include "actors/replication/crew.hpp"
+
 namespace dunlin::replication {
 namespace {
 
-constexpr std::size_t batch_keys_max = 96, batches_of_a_kind_max = 4, resting_keys_max = 20'000;
+constexpr std::size_t batch_keys_max = 96, resting_keys_max = 20'000;
+/// A lane has so many batches of each kind for each node that sends its pages.
+constexpr std::size_t batches_of_a_kind_max = 4;
+/// The light batches of one lane must leave room for its heavy ones, and for other lanes.
+constexpr std::size_t senders_counted_max = 6;
 constexpr std::size_t node_batches_max = 64;
 /// A larger key travels alone, in a batch of the heavy kind.
 constexpr std::uint64_t light_bytes_max = 1U << 20U;
@@ -51,11 +57,13 @@ private:
   using keys = std::vector<std::string>;
 
   bool has_room(bool is_heavy) const {
-    return in_flight_[is_heavy ? 1 : 0] < batches_of_a_kind_max && (busy_.empty() || !is_down_) &&
-           at_.batches.held() < node_batches_max;
+    return in_flight_[is_heavy ? 1 : 0] < batches_of_a_kind_max * senders_ &&
+           (busy_.empty() || !is_down_) && at_.batches.held() < node_batches_max;
   }
 
   task<void> dispatch(const PieceReply& page) {
+    if (page.due().empty()) co_return;
+    senders_ = std::min(at_.senders->size(), senders_counted_max);
     std::map<std::string, std::uint64_t> sizes;
     for (const auto& one : page.due())
       sizes[one.key()] += one.bytes();
@@ -144,6 +152,7 @@ private:
   std::set<std::string> busy_;
   std::map<std::string, milliseconds> resting_;
   std::array<std::size_t, 2> in_flight_{};  ///< light and heavy batches
+  std::size_t senders_ = 1;
   milliseconds pause_{}, pass_began_{};
   bool is_down_ = false, has_started_ = false;
 };

@@ -1,5 +1,6 @@
 #include "actors/replication/replicator.hpp"
 
+#include "actors/replication/crew.hpp"
 #include "actors/replication/orders.hpp"
 #include "actors/replication/receiver.hpp"
 #include "actors/replication/stages.hpp"
@@ -35,6 +36,7 @@ public:
     return {
         [this](const ReplicationOrder& order) { return at_->work.respond(answer(order)); },
         [this](const GetNodeState&) { return state(); },
+        [this](const Transfer& order) { return at_->work.respond(at_->senders->help(order)); },
         [this](const shipment_call& call) {
           at_->work.start(answer_gate(*at_, call.exchange));
           at_->work.tidy();
@@ -118,7 +120,7 @@ private:
 
 replicator_handles spawn_replicator(caf::actor_system& system, replicator_options options) {
   const replicator_shell actor = system.spawn<replicator>(std::move(options));
-  return {actor, actor, [actor](http::exchange_ptr exchange) {
+  return {actor, actor, actor, [actor](http::exchange_ptr exchange) {
             caf::anon_send(actor, shipment_call{std::move(exchange)});
           }};
 }

@@ -4,6 +4,7 @@
 
 #include "messages/envoy.hpp"
 #include "messages/replication/desk.hpp"
+#include "messages/replication/helper.hpp"
 #include "messages/replication/holds.hpp"
 #include "runtime/client/actor_client.hpp"
 #include "runtime/http/relay.hpp"
@@ -29,6 +30,8 @@ struct replicator_options {
   std::shared_ptr<tenants::board> tenants;  ///< null on a node that serves no clients
   /// Returns the access nodes that are connected, including this one. They share the buckets.
   std::function<std::vector<node_id>()> workers;
+  /// Returns the replicator that sends pages on that node. Without it, this node sends all itself.
+  std::function<helper_actor(const node_id&)> helper_at;
   /// Returns the replicators of the other nodes that are connected.
   std::function<std::map<node_id, fellow_actor>()> fellows;
   std::function<bool()> is_upgraded;
@@ -45,6 +48,7 @@ struct replicator_options {
 struct replicator_handles {
   desk_actor desk;
   fellow_actor fellow;
+  helper_actor helper;
   http::acceptor gate;
 };
 

@@ -1,5 +1,6 @@
 #include "actors/replication/site.hpp"
 
+#include "actors/replication/crew.hpp"
 #include "actors/replication/receiver.hpp"
 #include "runtime/jobs/metadata.hpp"
 #include "runtime/observe/log.hpp"
@@ -55,6 +56,7 @@ Lag bucket_survey::standby_lag() const {
 
 site::site(replicator_shell::pointer self, replicator_options given)
     : options(std::move(given)),
+      senders(std::make_shared<crew>(*this)),
       budget_(options.bytes_per_second, budget_burst),
       work(self, options.cluster, options.job_states) {}
 
@@ -205,6 +207,10 @@ task<void> site::urge_envoy(envoy_wish::kind what, v1::BucketRecord bucket) {
 }
 
 task<Answer> site::call(std::string region, Call what) {
+  if (what.write().has_source()) {
+    auto sending = senders->send(std::move(region), std::move(what));
+    co_return co_await sending;
+  }
   if (what.has_write() || what.has_land()) co_await spend(what.ByteSizeLong());
   auto calling = region.empty() ? receive(*this, std::move(what)) : call_gate(*this, region, what);
   co_return co_await calling;

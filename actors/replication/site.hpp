@@ -19,8 +19,8 @@ struct shipment_call {
   http::exchange_ptr exchange;
 };
 using replicator_shell =
-    desk_actor::extend_with<fellow_actor>::extend<caf::reacts_to<shipment_call>,
-                                                  caf::reacts_to<errand_turn>>;
+    desk_actor::extend_with<fellow_actor, helper_actor>::extend<caf::reacts_to<shipment_call>,
+                                                                caf::reacts_to<errand_turn>>;
 
 /// What all pieces of a bucket have said. The tick and the time are the highest ones.
 struct bucket_survey {
@@ -34,6 +34,7 @@ struct bucket_survey {
   Lag standby_lag() const;
 };
 
+class crew;
 class open_uploads;
 
 class site {
@@ -69,7 +70,7 @@ public:
   task<shared_world> world();
   /// A failure is passed over, because the envoy repeats these by itself.
   task<void> urge_envoy(envoy_wish::kind what, v1::BucketRecord bucket = {});
-  /// An empty name means this region. A refusal is thrown.
+  /// An empty name means this region. A refusal is thrown. Any node may send a write with a source.
   task<Answer> call(std::string region, Call what);
   task<Answer> call_peer(const Pair& pair, Call::Step step);
   task<std::map<node_id, NodeState>> ask_fellows();
@@ -84,6 +85,7 @@ public:
   std::uint64_t shipped_keys = 0, shipped_bytes = 0;  ///< that the job report lacks so far
   std::function<void()> on_pair_changed;
   std::function<NodeState()> own_state;
+  std::shared_ptr<crew> senders;
   std::shared_ptr<open_uploads> uploads;  ///< to other stores; made at the first one
 
 private:

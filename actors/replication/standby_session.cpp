@@ -82,6 +82,7 @@ task<Answer> standby_session::call(std::uint64_t run, Call what) {
   const auto used = session_;
   *what.mutable_pair() = job_->pair;
   what.set_session(used);
+  const auto changes_no_row = what.has_write();
   try {
     const auto is_report = what.has_progress();
     auto calling = job_->at.call(job_->pair.peer(), std::move(what));
@@ -89,7 +90,7 @@ task<Answer> standby_session::call(std::uint64_t run, Call what) {
     if (is_report) release_ = answer.release();
     co_return answer;
   } catch (const jobs::failure&) {
-    if (session_ == used) session_ = 0;
+    if (session_ == used && !changes_no_row) session_ = 0;
     throw;
   }
 }

@@ -1,6 +1,7 @@
 /// STANDBY SESSION: one node's line to a standby. The standby refuses the shipments of earlier
 /// sessions, so a late one cannot undo a newer one. After each unknown outcome, the shipper opens a
-/// new session before it sends anything else.
+/// new session before it sends anything else. Writes of pages are exempt, because they undo
+/// nothing.
 #pragma once
 
 #include "actors/replication/cargo.hpp"

@@ -16,6 +16,11 @@ result<void> keep_replicator(node_state& node) {
       all[one.first] = links->at<replication::fellow_actor>(one.first, "replicator");
     return all;
   };
+  std::function<replication::helper_actor(const node_id&)> helper_at;
+  if (cluster->coordinator && !of.plays_earlier_release())
+    helper_at = [links = of.links](const node_id& name) {
+      return links->at<replication::helper_actor>(name, "shipper");
+    };
   const auto made = replication::spawn_replicator(
       of.system, {.cluster = cluster,
                   .envoy = node.region.envoy,
@@ -25,6 +30,7 @@ result<void> keep_replicator(node_state& node) {
                   .holds = of.holds,
                   .tenants = node.offered.find<std::shared_ptr<tenants::board>>("tenant board"),
                   .workers = connected_access_nodes(of),
+                  .helper_at = helper_at,
                   .fellows = fellows,
                   .is_upgraded = [older = of.node_older_than(
                                       release_of_replication)] { return older().empty(); },
@@ -39,6 +45,7 @@ result<void> keep_replicator(node_state& node) {
   node.keep_and_offer("replicator", made.desk);
   node.offer("shipments", made.gate);
   of.links->serve("replicator", 0, made.fellow);
+  if (helper_at) of.links->serve("shipper", 0, made.helper);
   if (node.region.envoy) caf::anon_send(node.region.envoy, made.desk);
   return {};
 }

@@ -1,1 +1,1 @@
-dunlin_test(test_regions NODE SOURCES copy_test.cpp promotion_test.cpp failover_test.cpp rules_test.cpp standby_test.cpp LINK dunlin::trials)
+dunlin_test(test_regions NODE SOURCES copy_test.cpp promotion_test.cpp failover_test.cpp rules_test.cpp shared_shipping_test.cpp standby_test.cpp LINK dunlin::trials)

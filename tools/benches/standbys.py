@@ -97,8 +97,8 @@ class Standbys:
         wait_for("the first shipments", 60, lambda: self.lag()["bytes"] < BACKLOG_MIB << 20)
         left, began = self.lag()["bytes"], time.monotonic()
         self.await_no_lag()
-        share = left / (time.monotonic() - began) / (BUDGET_MIB << 20)
-        self.add("rate of a backlog, to its budget", share, "ratio", ">= 0.8", share >= 0.8, f"{BUDGET_MIB} MiB a second")
+        share = left / (time.monotonic() - began) / (len(self.east.ports) * BUDGET_MIB << 20)
+        self.add("rate of a backlog, to the budgets of all nodes", share, "ratio", ">= 0.8", share >= 0.8, f"{BUDGET_MIB} MiB a second on each")
 
     def run(self) -> None:
         alone = self.cost()
