@@ -75,8 +75,8 @@ task<v1::Layout> office::runs_of_uploads(const std::string& bucket_id) {
   co_return all;
 }
 
-task<bool> office::is_wholly_in(const std::string& bucket_id, std::uint32_t class_id) {
-  const auto is_other = [&](const sizes::ClassSums& one) { return one.class_id() != class_id; };
+task<std::optional<sizes::Sums>> office::sums_of(const std::string& bucket_id) {
+  sizes::Sums all;
   for (std::string key;;) {
     auto asking =
         work.ask(cluster_io::to_bucket(bucket_id), sizes::protocol.query(bucket_id, key, {}));
@@ -84,10 +84,11 @@ task<bool> office::is_wholly_in(const std::string& bucket_id, std::uint32_t clas
     sizes::SumsReply piece;
     // A partition that has not agreed to release 20 refuses the query.
     if (reply.status() != v1::CommandReply::OK || !piece.ParseFromString(reply.payload()) ||
-        piece.counting() || piece.moving() || std::ranges::any_of(piece.sums().classes(), is_other))
-      co_return false;
+        piece.counting() || piece.moving())
+      co_return std::nullopt;
+    sizes::add(all, piece.sums());
     key = piece.next_key();
-    if (key.empty()) co_return true;
+    if (key.empty()) co_return all;
   }
 }
 

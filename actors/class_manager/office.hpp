@@ -6,6 +6,7 @@
 #include "actors/class_manager/class_manager.hpp"
 #include "messages/classes/policy.hpp"
 #include "messages/classes/protocol.hpp"
+#include "messages/sizes/sizes.pb.h"
 #include "runtime/jobs/metadata.hpp"
 
 namespace dunlin::classes {
@@ -27,9 +28,8 @@ public:
   task<std::vector<v1::BucketRecord>> list_buckets();
   /// Returns the external pages of the open uploads, which a walk passes over.
   task<v1::Layout> runs_of_uploads(const std::string& bucket_id);
-  /// Returns whether the sums of its partitions prove that the bucket has no pages in other
-  /// classes.
-  task<bool> is_wholly_in(const std::string& bucket_id, std::uint32_t class_id);
+  /// Adds up the sums of the bucket's partitions. Returns nothing unless they are exact.
+  task<std::optional<sizes::Sums>> sums_of(const std::string& bucket_id);
   task<v1::LayoutReport> tell_steward(const v1::LayoutOrder& order);
   task<buffer> call_store(const store_call& call);
 

@@ -2,6 +2,7 @@
 
 #include "actors/class_manager/orders.hpp"
 #include "messages/bucket_settings.hpp"
+#include "messages/sizes/run_forms.hpp"
 #include "runtime/files/calls.hpp"
 #include "runtime/observe/reached.hpp"
 #include "runtime/rpc/xdr.hpp"
@@ -24,20 +25,15 @@ std::string wish_of(const v1::ClusterMap& map, const v1::ProtectionPolicy& polic
   return text;
 }
 
-/// Returns a class whose pages all meet the policy, and which is the only one that does. The sums
-/// of a bucket do not tell its tiers, its kinds of disk, or the copies of a coded class.
-std::optional<std::uint32_t> only_class(const v1::ClusterMap& map,
-                                        const v1::ProtectionPolicy& policy,
-                                        std::uint32_t page_bytes) {
-  std::optional<std::uint32_t> only;
-  for (const auto tier : tier_names) {
+/// The sums do not tell the tier of a run, so each run must suit all tiers.
+bool meets_policy(const sizes::Sums& sums, const v1::ClusterMap& map,
+                  const v1::ProtectionPolicy& policy, std::uint32_t page_bytes) {
+  return std::ranges::all_of(tier_names, [&](std::string_view tier) {
     const auto plan = plan_of(map, placement_in(policy, tier), page_bytes);
-    if (plan.kind == set_kind::coded || !plan.device_mark.empty() ||
-        only.value_or(plan.class_id) != plan.class_id)
-      return std::nullopt;
-    only = plan.class_id;
-  }
-  return only;
+    return std::ranges::all_of(sums.forms(), [&](const sizes::FormSum& one) {
+      return plan.is_met_by(sizes::longest_of_form(one.form()));
+    });
+  });
 }
 
 task<bool> commit_segment(office& at, const Holding& from, const v1::Layout& to) {
@@ -137,10 +133,7 @@ task<void> recoder::take_turn(const v1::BucketRecord& bucket, bucket_walk& walk,
     if (!active_id(*map_, tier.class_name()))
       throw jobs::refusal(fmt::format("the cluster has no class {}, so the default class stands in",
                                       tier.class_name()));
-  if (!walk.cursor) {
-    const auto is_in_order = co_await is_proven_in_order(bucket.id(), walk.policy);
-    if (!is_in_order) walk.cursor.emplace();
-  }
+  if (!walk.cursor) co_await begin_if_needed(bucket.id(), walk);
   for (const auto end = at_.work.now() + turn_length; walk.cursor;) {
     if (at_.work.now() >= end || has_new_orders()) co_return;
     auto next = walk.cursor;
@@ -167,11 +160,13 @@ task<void> recoder::take_turn(const v1::BucketRecord& bucket, bucket_walk& walk,
   walk.is_marked = true;
 }
 
-task<bool> recoder::is_proven_in_order(const std::string& bucket_id,
-                                       const v1::ProtectionPolicy& policy) {
-  const auto only = only_class(*map_, policy, at_.options.page_bytes);
-  if (!only) co_return false;
-  co_return co_await at_.is_wholly_in(bucket_id, *only);
+task<void> recoder::begin_if_needed(const std::string& bucket_id, bucket_walk& walk) {
+  const auto sums = co_await at_.sums_of(bucket_id);
+  std::optional<bucket_state> now;
+  if (sums) now.emplace(map_->classes().revision(), sums->fingerprint());
+  const auto before = std::exchange(walk.in_order_at, now);
+  if (!sums || (now != before && !meets_policy(*sums, *map_, walk.policy, at_.options.page_bytes)))
+    walk.cursor.emplace();
 }
 
 /// Returns false if the turn has ended first.
@@ -180,6 +175,7 @@ task<bool> recoder::rewrite_page(const std::string& bucket_id, const PageReply& 
   for (const auto& one : listed.holdings()) {
     const auto placement = placement_in(page.walk.policy, one.storage_class());
     if (plan_of(*map_, placement, at_.options.page_bytes).is_met_by(one.layout())) continue;
+    page.walk.in_order_at.reset();
     if (page.walk.failed.contains(one.layout().SerializeAsString())) continue;
     auto& step = page.todo.emplace_back();
     *step.mutable_from() = one;

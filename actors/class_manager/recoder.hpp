@@ -1,6 +1,6 @@
 /// RECODER: walks buckets, and rewrites whatever is not stored as their policies say. It copies the
-/// stored bytes, so it needs no encryption key. It keeps nothing durable: after a restart it walks
-/// again. One node walks a bucket, and hands ranges of its keys to the other access nodes.
+/// stored bytes, so it needs no encryption key. It keeps nothing durable: after a restart it may
+/// walk again. One node walks a bucket, and hands ranges of its keys to the other access nodes.
 #pragma once
 
 #include "actors/class_manager/office.hpp"
@@ -28,6 +28,9 @@ private:
   static constexpr time turn_length{10'000};
   static constexpr std::size_t copies_at_once = 4;  ///< of one bucket, on each node
 
+  /// The revision of the class table, and the fingerprint in the bucket's sums.
+  using bucket_state = std::pair<std::uint64_t, std::uint64_t>;
+
   struct bucket_walk {
     std::string name;
     v1::ProtectionPolicy policy;
@@ -40,6 +43,8 @@ private:
     std::uint64_t rewritten = 0;  ///< bytes, in this pass
     std::string obstacle;         ///< the last one in this pass
     std::string last_obstacle;    ///< of the pass before
+    /// As the latest pass began, unless that has found work.
+    std::optional<bucket_state> in_order_at;
   };
 
   /// What must be rewritten of one page of a walk.
@@ -56,7 +61,8 @@ private:
   task<void> visit(const v1::BucketRecord& bucket, jobs::progress& run);
   task<void> take_turn(const v1::BucketRecord& bucket, bucket_walk& walk,
                        const jobs::progress& run);
-  task<bool> is_proven_in_order(const std::string& bucket_id, const v1::ProtectionPolicy& policy);
+  /// Begins a pass, unless the sums show that there is no work, or no change since a pass without.
+  task<void> begin_if_needed(const std::string& bucket_id, bucket_walk& walk);
   task<bool> rewrite_page(const std::string& bucket_id, const PageReply& listed, page_work page);
   task<void> rewrite_some(std::deque<RecodeStep>& todo, page_work& page);
   void count_rewritten(page_work& page, std::uint64_t items, std::uint64_t bytes) const;

@@ -1,4 +1,5 @@
 // The access nodes share the recoding of a bucket, and leave alone one whose sums show no work.
+#include "messages/sizes/run_forms.hpp"
 #include "runtime/observe/reached.hpp"
 #include "tests/classes/fixture.hpp"
 
@@ -85,26 +86,70 @@ TEST(SharedRecoding, NodesOfAnEarlierReleaseTakeNoRanges) {
   EXPECT_TRUE(recoded_by(world, "a2") == 0 || recoded_by(world, "a3") == 0);
 }
 
+std::uint64_t all_pages_walked() { return reached_places().at("classes.page_walked"); }
+
 /// Returns the pages of rows that recoders read in five intervals between walks.
-std::uint64_t pages_walked(test_world& world) {
-  world.cluster.time().run_for(5s);
-  const auto before = reached_places().at("classes.page_walked");
+std::uint64_t pages_walked(
+    test_world& world, const std::function<void()>& meanwhile = [] {}) {
+  world.cluster.time().run_for(10s);
+  const auto before = all_pages_walked();
+  meanwhile();
   world.cluster.time().run_for(20s);
-  return reached_places().at("classes.page_walked") - before;
+  return all_pages_walked() - before;
 }
 
-TEST(RecodingWalk, StartsOnlyIfTheSumsCannotShowThatAllIsInOrder) {
-  test_world world;
+TEST(RecodingWalk, DoesNotStartIfTheSumsShowThatAllIsInOrder) {
+  test_world world({.object_keys = "small_bytes = '1KiB'"});
   world.put("key", 90'000);
+  world.put_in_parts("parts");
   world.use(adding_class("twice", "copies: 2"));
   EXPECT_EQ(pages_walked(world), 0U);
-  // The sums do not tell a coded class's fragments from its copies.
   world.use(four_and_two());
-  EXPECT_GT(pages_walked(world), 0U);
-  // Nor do they say which tier an object belongs to.
-  world.order(moving_to("data", "twice", "tiers {storage_class: 'GLACIER' class_name: 'base'}"));
+  EXPECT_EQ(pages_walked(world), 0U);
+  // Neither writes nor a restart show work.
+  EXPECT_EQ(pages_walked(world,
+                         [&] {
+                           world.put("more", 90'000);
+                           world.put("copied", 5'000);
+                           world.cluster.crash("a1");
+                           world.cluster.start("a1");
+                         }),
+            0U);
+  EXPECT_THAT(world.stored(), testing::SizeIs(2)) << "the class has fragments and copies";
+}
+
+// The sums do not say which tier a run belongs to.
+TEST(RecodingWalk, WithTiersInTwoClassesStartsOnlyAfterAChange) {
+  test_world world;
+  world.put("key", 90'000);
+  world.put_in_parts("parts");
+  world.order(four_and_two());
+  world.order(moving_to("data", "coded", "tiers {storage_class: 'GLACIER' class_name: 'base'}"));
   world.await_recoded();
-  EXPECT_GT(pages_walked(world), 0U);
+  EXPECT_EQ(pages_walked(world), 0U);
+  EXPECT_GT(pages_walked(world, [&] { world.put("key", 90'000); }), 0U);
+  EXPECT_EQ(pages_walked(world), 0U);
+}
+
+TEST(RunForms, TheLongestRunOfAFormMeetsAPlanOnlyIfAllItsRunsDo) {
+  using classes::set_kind;
+  const classes::write_plan plan{.class_id = 3,
+                                 .kind = set_kind::coded,
+                                 .coded_from = 1U << 18U,
+                                 .device_mark = classes::ssd_mark};
+  for (const auto class_id : {0U, 3U})
+    for (const auto kind : {set_kind::copies, set_kind::coded, set_kind::external})
+      for (const auto* page : {"xssd", "xhdd", "xxxx"})
+        for (const auto length : {1U, (1U << 18U) - 1, 1U << 18U, 1U << 30U}) {
+          v1::Layout layout;
+          auto& run = *layout.add_runs();
+          run.set_replica_set(classes::set_id(class_id, kind, 7));
+          run.set_first_page(page);
+          run.set_length(length);
+          EXPECT_EQ(plan.is_met_by(sizes::longest_of_form(sizes::form_of(run))),
+                    plan.is_met_by(layout))
+              << layout.ShortDebugString();
+        }
 }
 
 TEST(RecodingWalk, FindsWorkThatOnlyTheLastPartitionOfABucketHas) {

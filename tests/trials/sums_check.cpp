@@ -2,7 +2,7 @@
 
 #include "actors/partition/machine/bucket_sums.hpp"
 #include "messages/files/protocol.hpp"
-#include "messages/set_id.hpp"
+#include "messages/sizes/run_forms.hpp"
 #include "tests/trials/rows/examination.hpp"
 
 namespace dunlin::testkit {
@@ -22,6 +22,7 @@ void add_page_figures(bucket_figures& to, const std::string& row, const v1::Layo
   for (const auto& run : pages.runs()) {
     const auto id = classes::class_of(run.replica_set());
     add_figure(to, row, fmt::format("bytes in class {}", id), run.length());
+    add_figure(to, row, fmt::format("runs of form {:x}", sizes::form_of(run)), 1);
     if (ids.insert(id).second) add_figure(to, row, fmt::format("items in class {}", id), 1);
   }
 }
@@ -58,6 +59,8 @@ bucket_figures stored_figures(const partition_rows& rows) {
       add_figure(all, row, fmt::format("bytes in class {}", one.class_id()), one.bytes());
       add_figure(all, row, fmt::format("items in class {}", one.class_id()), one.items());
     }
+    for (const auto& one : sums.forms())
+      add_figure(all, row, fmt::format("runs of form {:x}", one.form()), one.runs());
   }
   return all;
 }

@@ -1,7 +1,8 @@
 #include "actors/partition/machine/bucket_sums.hpp"
 
 #include "actors/partition/machine/quotas.hpp"
-#include "messages/set_id.hpp"
+#include "messages/bucket_hash.hpp"
+#include "messages/sizes/run_forms.hpp"
 #include "runtime/observe/planted.hpp"
 
 namespace dunlin::machine {
@@ -20,8 +21,15 @@ sizes::Sums sums_with_pages(usage counted, const v1::Layout& pages) {
     auto& in_class = sizes::class_in(sums, classes::class_of(run.replica_set()));
     in_class.set_bytes(in_class.bytes() + run.length());
     in_class.set_items(1);
+    sizes::add_runs(sums, sizes::form_of(run), 1);
+    sums.set_fingerprint(sums.fingerprint() + bucket_hash(run.first_page()));
   }
   return sums;
+}
+
+/// A row's tier may change while its pages and parts stay.
+void add_tier(sizes::Sums& sums, const std::string& contents, const std::string& tier) {
+  sums.set_fingerprint(sums.fingerprint() + bucket_hash(contents + '/' + tier));
 }
 
 sizes::Sums negated(sizes::Sums sums) {
@@ -31,6 +39,9 @@ sizes::Sums negated(sizes::Sums sums) {
     one.set_bytes(0 - one.bytes());
     one.set_items(0 - one.items());
   }
+  for (auto& one : *sums.mutable_forms())
+    one.set_runs(0 - one.runs());
+  sums.set_fingerprint(0 - sums.fingerprint());
   return sums;
 }
 
@@ -39,7 +50,11 @@ bool has_sums(const table_spec& spec) { return spec.count || spec.pages == pages
 sizes::Sums sums_of_row(const table_spec& spec, std::string_view value) {
   if (spec.id == table::objects) {
     const auto record = context::parse<v1::ObjectRecord>(value);
-    return sums_with_pages(usage_of(record), record.layout());
+    auto sums = sums_with_pages(usage_of(record), record.layout());
+    if (!record.layout().runs().empty())
+      add_tier(sums, record.layout().runs(0).first_page(), record.storage_class());
+    if (!record.parts().empty()) add_tier(sums, record.upload_id(), record.storage_class());
+    return sums;
   }
   if (spec.id == table::parts) {
     const auto record = context::parse<v1::PartRecord>(value);
@@ -47,7 +62,12 @@ sizes::Sums sums_of_row(const table_spec& spec, std::string_view value) {
   }
   const auto counted = spec.count ? spec.count(value) : usage{};
   if (spec.pages != pages_of::row) return sums_with_pages(counted, {});
-  return sums_with_pages(counted, context::parse<v1::ModuleRecord>(value).pages());
+  const auto record = context::parse<v1::ModuleRecord>(value);
+  auto sums = sums_with_pages(counted, record.pages());
+  // Only the module knows where its payload names the tier.
+  if (!record.pages().runs().empty())
+    add_tier(sums, record.pages().runs(0).first_page(), record.payload());
+  return sums;
 }
 
 }  // namespace
