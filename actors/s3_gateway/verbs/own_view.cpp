@@ -12,6 +12,7 @@
 #include "runtime/client/sizes.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/tenancy/billing.hpp"
+#include "runtime/tenancy/usage_reading.hpp"
 
 namespace dunlin::s3 {
 
@@ -186,12 +187,9 @@ std::uint32_t day_parameter(const context& c, std::string_view name, std::uint32
 }
 
 task<tenants::UsageReply> ask_usage(context& c, tenants::UsageQuery query) {
-  auto asking = ask(c, to_root(), tenants::protocol.query("", "", query));
-  const auto said = co_await asking;
-  expect_ok(said.status());
-  tenants::UsageReply reply;
-  if (!reply.ParseFromString(said.payload())) throw error("InternalError");
-  co_return reply;
+  auto reply = co_await tenants::read_usage(c.world, query);
+  if (!reply) throw error_of(reply.error());
+  co_return std::move(*reply);
 }
 
 }  // namespace
