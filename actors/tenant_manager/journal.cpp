@@ -1,10 +1,22 @@
 #include "actors/tenant_manager/journal.hpp"
 
+#include "messages/tenants/ledgers.hpp"
+
 namespace dunlin::tenants {
 
-static constexpr std::size_t batch_rows_max = 100, unsent_bytes_max = 8U << 20U;
+static constexpr int batch_rows_max = 100;
+static constexpr std::size_t unsent_bytes_max = 8U << 20U;
 
-UsageBatch& journal::add_batch() {
+void journal::use_ledgers() {
+  const std::scoped_lock held{guard_};
+  uses_ledgers_ = true;
+}
+
+std::uint32_t journal::ledger_for(const std::string& account) const {
+  return uses_ledgers_ ? ledger_of(account) : in_root;
+}
+
+UsageBatch& journal::add_batch(const std::string& account) {
   own_.set_sealed_ms(with_.clock->now_ms());
   if (own_.sequence() == 0) {
     own_.set_node(with_.node);
@@ -15,14 +27,17 @@ UsageBatch& journal::add_batch() {
   is_file_current_ = false;
   auto& made = *unsent_.add_batches();
   *made.mutable_by() = own_;
+  made.set_ledger(ledger_for(account));
   return made;
 }
 
 void journal::add_metered() {
-  auto rows = with_.requests->usage.take();
-  for (std::size_t i = 0; i < rows.size(); ++i)
-    *(i % batch_rows_max == 0 ? add_batch() : *unsent_.mutable_batches()->rbegin()).add_rows() =
-        std::move(rows[i]);
+  std::map<std::uint32_t, UsageBatch*> open;
+  for (auto& row : with_.requests->usage.take()) {
+    auto*& batch = open[ledger_for(row.account())];
+    if (!batch || batch->rows_size() == batch_rows_max) batch = &add_batch(row.account());
+    *batch->add_rows() = std::move(row);
+  }
 }
 
 bool journal::seal() {

@@ -22,6 +22,8 @@ public:
   journal(parts with, UnsentUsage saved)
       : with_(std::move(with)), unsent_(std::move(saved)), has_file_(!unsent_.batches().empty()) {}
 
+  /// Later batches go to ledgers. Those that are sealed keep their destination.
+  void use_ledgers();
   /// Turns what the meter has into batches. Returns false, and leaves it there, if too many wait.
   bool seal();
   std::optional<UsageBatch> oldest();
@@ -32,7 +34,9 @@ public:
   void close();
 
 private:
-  UsageBatch& add_batch();
+  /// The batch goes to the place that has this account's rows.
+  UsageBatch& add_batch(const std::string& account = {});
+  std::uint32_t ledger_for(const std::string& account) const;
   void add_metered();
   void write_file();
 
@@ -40,7 +44,7 @@ private:
   std::mutex guard_;
   Recorder own_;
   UnsentUsage unsent_;
-  bool has_file_, is_file_current_ = true;
+  bool has_file_, is_file_current_ = true, uses_ledgers_ = false;
 };
 
 }  // namespace dunlin::tenants

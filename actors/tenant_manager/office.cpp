@@ -1,5 +1,7 @@
 #include "actors/tenant_manager/office.hpp"
 
+#include "runtime/tenancy/usage_reading.hpp"
+
 namespace dunlin::tenants {
 
 using status = v1::CommandReply;
@@ -17,20 +19,61 @@ task<status::Status> office::tell_root(v1::Command command) {
   co_return reply->status();
 }
 
-task<UsageReply> office::ask_usage(const UsageQuery& query, const std::string& bucket_id,
-                                   const std::string& key) {
-  return work.call<UsageReply>(
-      bucket_id.empty() ? cluster_io::to_root() : cluster_io::to_bucket(bucket_id),
-      protocol.query(bucket_id, key, query));
+static std::string name_of(std::uint32_t ledger) {
+  return ledger == in_root ? "the root partition" : "the partition of " + bucket_id_of(ledger);
 }
 
-task<void> office::change_usage(const UsageCommand& command) {
-  const auto wrapped = protocol.command("", "", command);
-  auto said = status::TOO_MUCH_AT_ONCE;
-  while (said == status::TOO_MUCH_AT_ONCE)
-    said = co_await tell_root(wrapped);
-  if (said != status::OK)
-    throw jobs::failure{"the root partition answers " + status::Status_Name(said)};
+task<UsageReply> office::ask_usage(const UsageQuery& query) {
+  auto cluster = work.new_client();
+  auto reply = co_await read_usage(cluster, query);
+  if (!reply)
+    throw jobs::failed_call("a partition with usage records does not answer", reply.error());
+  co_return std::move(*reply);
+}
+
+task<UsageReply> office::ask_ledger(std::uint32_t ledger, const UsageQuery& query) {
+  return work.call<UsageReply>(to_ledger(ledger), ledger_query(ledger, query));
+}
+
+task<void> office::change_ledger(std::uint32_t ledger, const UsageCommand& command) {
+  for (;;) {
+    auto asking = work.try_execute(to_ledger(ledger), ledger_command(ledger, command));
+    const auto said = co_await asking;
+    if (!said)
+      throw jobs::failed_call(name_of(ledger) + " has not confirmed the change", said.error());
+    if (said->status() == status::OK) co_return;
+    if (said->status() != status::TOO_MUCH_AT_ONCE)
+      throw jobs::failure{name_of(ledger) + " answers " + status::Status_Name(said->status())};
+  }
+}
+
+/// A node of an earlier release would report only the root partition's rows.
+task<bool> office::are_ledgers_ready() {
+  if (!options.node_without_ledgers().empty()) co_return false;
+  UsageQuery query;
+  query.mutable_samples();
+  for (auto ledger = in_root; ledger <= ledger_count; ++ledger) {
+    auto asking = work.try_ask(to_ledger(ledger), ledger_query(ledger, query));
+    const auto said = co_await asking;
+    if (!said || said->status() != status::OK) co_return false;
+  }
+  co_return true;
+}
+
+task<bool> office::uses_ledgers() {
+  if (uses_ledgers_) co_return true;
+  // Every release answers a query without a body.
+  const UsageQuery query;
+  const auto root = co_await ask_ledger(in_root, query);
+  if (!root.uses_ledgers()) {
+    const auto are_ready = co_await are_ledgers_ready();
+    if (!are_ready) co_return false;
+    UsageCommand command;
+    command.set_use_ledgers(true);
+    co_await change_ledger(in_root, command);
+  }
+  uses_ledgers_ = true;
+  co_return true;
 }
 
 task<std::optional<v1::UserRecord>> office::find_row(std::string tenant) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/tenant_manager/tenant_manager.hpp"
+#include "messages/tenants/ledgers.hpp"
 #include "runtime/jobs/metadata.hpp"
 #include "runtime/tenancy/lookup.hpp"
 
@@ -22,11 +23,14 @@ public:
     return work.ask(cluster_io::to_root(), query);
   }
   task<v1::CommandReply::Status> tell_root(v1::Command command);
-  /// Asks the root partition, or else the bucket's.
-  task<UsageReply> ask_usage(const UsageQuery& query) { return ask_usage(query, "", ""); }
-  task<UsageReply> ask_usage(const UsageQuery& query, const std::string& bucket_id,
-                             const std::string& key);
-  task<void> change_usage(const UsageCommand& command);
+  /// Answers `days` or `space_of` from all places that have rows.
+  task<UsageReply> ask_usage(const UsageQuery& query);
+  /// These two call one ledger, or the root partition.
+  task<UsageReply> ask_ledger(std::uint32_t ledger, const UsageQuery& query);
+  task<void> change_ledger(std::uint32_t ledger, const UsageCommand& command);
+  /// Returns whether new usage goes to the ledgers. The first call that finds all nodes and
+  /// partitions upgraded has the root partition record that, for good.
+  task<bool> uses_ledgers();
 
   /// Takes a name or an account id. The default account has no stored row, so its tick is 0.
   task<std::optional<v1::UserRecord>> find_row(std::string tenant);
@@ -38,6 +42,11 @@ public:
 
   const manager_options options;
   jobs::runner work;
+
+private:
+  task<bool> are_ledgers_ready();
+
+  bool uses_ledgers_ = false;
 };
 
 // orders.cpp

@@ -15,7 +15,9 @@ task<std::uint64_t> weigh(office& at, const std::string& bucket_id) {
   UsageQuery query;
   query.mutable_weigh();
   for (std::string first, end;;) {
-    const auto reply = co_await at.ask_usage(query, bucket_id, first);
+    auto asking = at.work.call<UsageReply>(cluster_io::to_bucket(bucket_id),
+                                           protocol.query(bucket_id, first, query));
+    const auto reply = co_await asking;
     // After a split or a merge, rows would be counted twice or not at all.
     if (std::exchange(end, reply.next()) != reply.next() && !query.weigh().key().empty())
       throw jobs::failure{"a partition was split or merged meanwhile"};
@@ -25,6 +27,42 @@ task<std::uint64_t> weigh(office& at, const std::string& bucket_id) {
     if (end.empty()) co_return bytes;
     first = end;
   }
+}
+
+/// The first samples in a ledger bill the time since the last ones in the root partition.
+task<void> inherit_samples(office& at, UsageCommand::Space& space) {
+  UsageQuery query;
+  query.mutable_samples()->set_account(space.account());
+  const auto own = co_await at.ask_ledger(ledger_of(space.account()), query);
+  if (own.is_measured()) co_return;
+  *query.mutable_samples() = space;
+  const auto former = co_await at.ask_ledger(in_root, query);
+  *space.mutable_inherited() = former.samples();
+}
+
+/// All places keep the same days. The root partition is left alone unless it has older rows.
+task<void> erase_old_days(office& at) {
+  UsageCommand command;
+  command.set_keep_days(at.options.settings.usage_days);
+  const auto uses_ledgers = co_await at.uses_ledgers();
+  if (!uses_ledgers) co_return co_await at.change_ledger(in_root, command);
+  UsageQuery query;
+  query.set_days_with_rows(true);
+  std::vector<UsageReply> places;
+  std::set<std::uint32_t> days;
+  std::uint32_t erased = 0;
+  for (auto ledger = in_root; ledger <= ledger_count; ++ledger) {
+    const auto one = co_await at.ask_ledger(ledger, query);
+    days.insert(one.days().begin(), one.days().end());
+    erased = std::max(erased, one.erased_before());
+    places.push_back(one);
+  }
+  const auto before = std::max(erased, first_day_kept(days, at.options.settings.usage_days));
+  command.set_erase_before(before);
+  for (auto ledger = in_root; ledger <= ledger_count; ++ledger)
+    if (const auto& one = places[ledger]; (!one.days().empty() && one.days(0) < before) ||
+                                          (ledger != in_root && one.erased_before() < before))
+      co_await at.change_ledger(ledger, command);
 }
 
 /// Returns the connected access nodes. Spares count only if there are no others.
@@ -57,9 +95,7 @@ struct space_rounds {
       }
     } while (!after.empty());
     if (!is_of_all) co_return;
-    UsageCommand command;
-    command.set_keep_days(at.options.settings.usage_days);
-    if (owns("")) co_await at.change_usage(command);
+    if (owns("")) co_await erase_old_days(at);
     all_due = began + at.options.settings.space_interval;
   }
 
@@ -71,6 +107,7 @@ struct space_rounds {
 }  // namespace
 
 task<void> measure_space(office& at, const std::string& account) {
+  const auto uses_ledgers = co_await at.uses_ledgers();
   v1::ListBuckets filter;
   filter.set_items_max(100);
   if (account != accounts::default_id) filter.set_owner(accounts::root_of(account));
@@ -91,7 +128,8 @@ task<void> measure_space(office& at, const std::string& account) {
       sample.set_by_calls(find_setting(bucket, v1::BucketSetting::PRICED_BY_CALLS) != nullptr);
       sample.set_bytes(bytes);
     }
-    co_await at.change_usage(command);
+    if (uses_ledgers) co_await inherit_samples(at, space);
+    co_await at.change_ledger(uses_ledgers ? ledger_of(account) : in_root, command);
   }
 }
 

@@ -62,7 +62,7 @@ private:
     if (!std::exchange(is_ticking_, true)) at_->work.start(tick());
   }
 
-  /// Says whether the root partition has all that was recorded before the call.
+  /// Says whether the partitions have all that was recorded before the call.
   task<UsageFlushed> flush() {
     at_->options.requests->take_into_use();
     auto delivering = at_->work.run_once(delivery_job);
@@ -74,11 +74,19 @@ private:
 
   task<void> deliver(jobs::progress& run) {
     auto& unsent = *at_->options.unsent;
+    // If this fails, the records are sealed for the root partition, which takes them at any time.
+    auto choosing = run.attempt("", choose_destination());
+    const auto is_reachable = co_await choosing;
     run.more = !unsent.seal();
     auto sending = run.attempt("", send_batches(run));
-    co_await sending;
+    if (is_reachable) co_await sending;
     unsent.save();
     run.more = run.more || unsent.oldest();
+  }
+
+  task<void> choose_destination() {
+    const auto uses_ledgers = co_await at_->uses_ledgers();
+    if (uses_ledgers) at_->options.unsent->use_ledgers();
   }
 
   task<void> send_batches(const jobs::progress& run) {
@@ -90,12 +98,12 @@ private:
       *command.mutable_add() = *batch;
       if (static std::uint64_t sent = 0; planted(bug::usage_retried_as_new))
         command.mutable_add()->mutable_by()->set_life(++sent);
-      co_await at_->change_usage(command);
+      co_await at_->change_ledger(batch->ledger(), command);
       with.unsent->on_delivered(batch->by());
       run.add(1);
       with.counts
           ->counter("dunlin_usage_batches_total",
-                    "Batches of usage records that the root partition has taken.")
+                    "Batches of usage records that the partitions have taken.")
           .add();
     }
   }

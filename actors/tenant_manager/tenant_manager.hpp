@@ -24,8 +24,8 @@ struct manager_options {
   envoy_actor envoy;  ///< null: the cluster has no gates
   /// Returns all access nodes, including this one.
   std::function<std::map<node_id, access_peer>()> access_nodes;
-  /// Returns a node that has not been heard to know tenants, or an empty name.
-  std::function<node_id()> older_node;
+  /// These return a node that has not been heard to know tenants, or ledgers, or an empty name.
+  std::function<node_id()> older_node, node_without_ledgers;
   std::shared_ptr<const wall_clock> clock;
   std::shared_ptr<metrics> counts;
   std::shared_ptr<jobs::registry> job_states;

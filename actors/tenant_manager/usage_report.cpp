@@ -21,22 +21,34 @@ task<void> collect_from_nodes(office& at, TenantReport& report) {
       report.add_missing(fmt::format("node {} does not deliver its newest records", name));
 }
 
+/// Returns the last delivered batch of each run, ordered by node and start.
+task<std::map<std::string, Recorder>> list_runs(office& at) {
+  std::map<std::string, Recorder> runs;
+  UsageQuery query;
+  for (auto ledger = in_root, last = in_root; ledger <= last; ++ledger) {
+    query.set_recorders_from("");
+    do {
+      const auto page = co_await at.ask_ledger(ledger, query);
+      if (page.uses_ledgers()) last = ledger_count;
+      for (const auto& one : page.recorders())
+        if (auto& known = runs[recorder_row(one)]; known.sequence() < one.sequence()) known = one;
+      query.set_recorders_from(page.next());
+    } while (!query.recorders_from().empty());
+  }
+  co_return runs;
+}
+
 /// A run has crashed if the node has begun another one, and it has not said that it stops.
 task<void> list_crashes(office& at, const UsageQuery::Days& days, TenantReport& report) {
-  UsageQuery query;
-  query.set_recorders_from("");
+  const auto runs = co_await list_runs(at);
   Recorder previous;
-  do {
-    const auto page = co_await at.ask_usage(query);
-    for (const auto& one : page.recorders()) {
-      if (one.node() == previous.node() && !previous.stopped() &&
-          day_of(one.started_ms()) >= days.first() && day_of(previous.sealed_ms()) <= days.last())
-        report.add_crashes(fmt::format("node {} crashed after {:%FT%T}Z", one.node(),
-                                       fmt::gmtime(previous.sealed_ms() / 1000)));
-      previous = one;
-    }
-    query.set_recorders_from(page.next());
-  } while (!query.recorders_from().empty());
+  for (const auto& [name, one] : runs) {
+    if (one.node() == previous.node() && !previous.stopped() &&
+        day_of(one.started_ms()) >= days.first() && day_of(previous.sealed_ms()) <= days.last())
+      report.add_crashes(fmt::format("node {} crashed after {:%FT%T}Z", one.node(),
+                                     fmt::gmtime(previous.sealed_ms() / 1000)));
+    previous = one;
+  }
 }
 
 task<void> add_lines(office& at, const UsageReply& page, TenantReport& report) {

@@ -1,6 +1,7 @@
 // Restores what belongs to the whole cluster: its users, policies and settings.
 #include "apps/backup/restore_run.hpp"
 #include "apps/backup/saved_settings.hpp"
+#include "messages/tenants/ledgers.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/secret_sealer.hpp"
 
@@ -58,6 +59,14 @@ static void report_sealed_secrets(restore_run& run, const std::vector<v1::Direct
   }
 }
 
+/// The cluster begins to meter as soon as it has a tenant, and may write such rows first. Only the
+/// rows of days hold usage.
+static bool is_bookkeeping(const v1::ModuleRow& row) {
+  return (row.table() == tenants::root_table_number ||
+          row.table() == tenants::ledger_table_number) &&
+         !row.suffix().starts_with(tenants::day_rows);
+}
+
 static void restore_identities(restore_run& run) {
   std::vector<v1::SavedVersion> module_rows;
   std::vector<v1::DirectoryItem> all;
@@ -88,8 +97,13 @@ static void restore_identities(restore_run& run) {
   report_sealed_secrets(run, all);
   v1::SavedBucket root;
   root.set_tick(run.source.saved.root_tick());
-  for (const auto& one : module_rows)
-    run.restore_row({run.in, run.source.from, root, ""}, one);
+  for (const auto& one : module_rows) {
+    const reviver by{run.in, run.source.from, root, one.row().bucket_id()};
+    if (is_bookkeeping(one.row()))
+      by.revive_row(one);
+    else
+      run.restore_row(by, one);
+  }
 }
 
 void restore_root(restore_run& run) {

@@ -9,6 +9,7 @@
 #include "apps/backup/saved_tree.hpp"
 #include "messages/account.hpp"
 #include "messages/replication/rules.hpp"
+#include "messages/tenants/ledgers.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/crypto/secret_sealer.hpp"
 #include "runtime/kms/sealing.hpp"
@@ -192,7 +193,22 @@ private:
     for (const auto where : moment_.module_tables(0))
       moment_.each_row(0, where, {},
                        [&](auto& row) { added(*rows.add_versions() = version_in(where, row)); });
+    for (std::uint32_t ledger = 1; ledger <= tenants::ledger_count; ++ledger)
+      each_ledger_row(tenants::bucket_id_of(ledger),
+                      [&](v1::SavedVersion row) { added(*rows.add_versions() = std::move(row)); });
     if (bytes > 0) saved.add_identities(store_rows(rows));
+  }
+
+  /// A ledger of usage belongs to the cluster, although it has a bucket id.
+  void each_ledger_row(const std::string& id, const std::function<void(v1::SavedVersion)>& visit) {
+    const table where{tenants::ledger_table_number};
+    for (const auto partition : moment_.partitions_of(id))
+      if (moment_.module_tables(partition).contains(where))
+        moment_.each_row(partition, where, keys::bucket(id), [&](auto& row) {
+          auto version = version_in(where, row);
+          version.mutable_row()->set_bucket_id(id);
+          visit(std::move(version));
+        });
   }
 
   /// Returns the number of stranded buckets, which no region's backup reads.

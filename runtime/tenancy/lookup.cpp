@@ -1,6 +1,7 @@
 #include "runtime/tenancy/lookup.hpp"
 
 #include "messages/cache_types.hpp"
+#include "runtime/tenancy/usage_reading.hpp"
 
 namespace dunlin::tenants {
 
@@ -47,14 +48,10 @@ coro::task<result<bool>> is_out_of_space(cluster_io::cluster_client& cluster, bo
     co_return *used >= tenant->space_bytes();
   UsageQuery query;
   query.set_space_of(tenant->account());
-  auto asking = cluster.ask(cluster_io::to_root(), protocol.query("", "", query));
-  const auto said = co_await asking;
-  if (!said) co_return said.error();
-  UsageReply reply;
-  if (said->status() != v1::CommandReply::OK || !reply.ParseFromString(said->payload()))
-    co_return ec::unavailable;
-  node->used_bytes.put(asked_at + used_bytes_lifetime, tenant->account(), reply.bytes());
-  co_return reply.bytes() >= tenant->space_bytes();
+  const auto space = co_await read_usage(cluster, query);
+  if (!space) co_return space.error();
+  node->used_bytes.put(asked_at + used_bytes_lifetime, tenant->account(), space->bytes());
+  co_return space->bytes() >= tenant->space_bytes();
 }
 
 }  // namespace dunlin::tenants

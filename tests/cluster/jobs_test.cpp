@@ -16,7 +16,7 @@ using jobs::JobStatus;
 
 /// A new job needs a row here, with a partition that it uses, and work in EveryJob::SetUp().
 const std::map<std::string, partition_id> partition_of_job{
-    {"check_damage", 0},     {"scrub", 0},       {"clean_files", 1},      {"deliver_usage", 0},
+    {"check_damage", 0},     {"scrub", 0},       {"clean_files", 1},      {"deliver_usage", 1},
     {"end_transactions", 1}, {"expire", 1},      {"measure_space", 1},    {"reclaim", 1},
     {"recode", 1},           {"replicate", 1},   {"resume_deletions", 0}, {"export_sizes", 1},
     {"share_quotas", 1},     {"rewrap_keys", 0}, {"seal_secrets", 0},

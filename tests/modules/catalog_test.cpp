@@ -14,7 +14,7 @@
 #include "messages/operators/protocol.hpp"
 #include "messages/replication/rules.hpp"
 #include "messages/set_id.hpp"
-#include "messages/tenants/protocol.hpp"
+#include "messages/tenants/ledgers.hpp"
 #include "tests/modules/fixture.hpp"
 
 namespace dunlin::modules_test {
@@ -186,6 +186,8 @@ v1::Layout fill(guest_cluster& cluster) {
   for (const auto& command : {user, access, policy, note, tenants::protocol.command("", "", usage),
                               damage::protocol.command("", "", {})})
     EXPECT_EQ(cluster.run(0, command)->status(), status::OK);
+  usage.mutable_add()->set_ledger(1);
+  EXPECT_EQ(cluster.run(1, tenants::ledger_command(1, usage))->status(), status::OK);
   operators::OperatorChange sign_in;
   sign_in.mutable_signed_in()->set_name("carol");
   sign_in.mutable_signed_in()->set_source("ldap");

@@ -1,1 +1,1 @@
-dunlin_test(test_tenants NODE SOURCES isolation_test.cpp life_test.cpp nfs_test.cpp pools_test.cpp shares_test.cpp usage_test.cpp LINK dunlin::trials)
+dunlin_test(test_tenants NODE SOURCES isolation_test.cpp ledgers_test.cpp life_test.cpp nfs_test.cpp pools_test.cpp shares_test.cpp usage_test.cpp LINK dunlin::trials)

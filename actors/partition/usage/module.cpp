@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include "actors/partition/machine/bucket_sums.hpp"
 #include "actors/partition/machine/quotas.hpp"
+#include "messages/tenants/ledgers.hpp"
 
 namespace dunlin::tenants {
 namespace {
@@ -10,11 +11,29 @@ namespace {
 using namespace machine;
 
 constexpr std::uint32_t weighed_rows_max = 2000;
-constexpr auto erased_row = "erased";
+constexpr table root_table{root_table_number}, ledger_table{ledger_table_number};
+constexpr auto erased_row = "erased", ledgers_row = "ledgers";
 
-std::string day_row(std::uint32_t day, std::string_view account = {}) {
-  return fmt::format("day/{:010}/{}", day, account);
+table table_of(const module_reader& rows) {
+  return rows.partition().root() ? root_table : ledger_table;
 }
+
+/// Returns nothing if the call names neither the root partition nor a ledger.
+std::optional<std::uint32_t> ledger_in(const module_reader& rows) {
+  if (rows.partition().root()) return in_root;
+  if (rows.key() != ledger_key || rows.bucket_id().empty() ||
+      rows.partition().state.release() < release_of_ledgers)
+    return std::nullopt;
+  return ledger_with_id(rows.bucket_id());
+}
+
+bool has_row(const module_reader& rows, const std::string& suffix) {
+  return rows.get(table_of(rows), suffix).has_value();
+}
+
+/// A ledger has this row once it has sampled all buckets of the account.
+std::string measured_row(const std::string& account) { return "measured/" + account; }
+
 std::string space_row(std::string_view account, std::string_view bucket = {}) {
   return fmt::format("space/{}/{}", account, bucket);
 }
@@ -22,7 +41,7 @@ std::string space_row(std::string_view account, std::string_view bucket = {}) {
 template <class Record>
 Record read_row(const module_reader& rows, const std::string& suffix) {
   return context::parse<Record>(
-      rows.get(usage_table, suffix).value_or(v1::ModuleRecord()).payload());
+      rows.get(table_of(rows), suffix).value_or(v1::ModuleRecord()).payload());
 }
 
 /// The operations are a fixed set, so no row can outgrow its limit.
@@ -30,13 +49,13 @@ void write_row(module_writer& rows, const std::string& suffix,
                const google::protobuf::Message& value) {
   v1::ModuleRecord record;
   record.set_payload(value.SerializeAsString());
-  static_cast<void>(rows.put(usage_table, suffix, record));
+  static_cast<void>(rows.put(table_of(rows), suffix, record));
 }
 
 template <class Record, class Visit>
 void each_row(const module_reader& rows, const std::string& prefix, const std::string& from,
               const Visit& visit) {
-  rows.scan(usage_table, std::max(prefix, from),
+  rows.scan(table_of(rows), std::max(prefix, from),
             [&](std::string_view suffix, const v1::ModuleRecord& record) {
               return suffix.starts_with(prefix) &&
                      visit(std::string(suffix), context::parse<Record>(record.payload()));
@@ -45,27 +64,14 @@ void each_row(const module_reader& rows, const std::string& prefix, const std::s
 
 void add_to_day(module_writer& rows, DayUsage more) {
   if (more.day() < read_row<UsageReply>(rows, erased_row).erased_before()) return;
-  const auto suffix =
-      day_row(more.day(), more.account()) + more.bucket() + (more.by_calls() ? " calls" : "");
-  const auto held = read_row<DayUsage>(rows, suffix);
-  more.set_byte_hours(more.byte_hours() + held.byte_hours());
-  for (auto& all = *more.mutable_calls(); const auto& one : held.calls()) {
-    const auto sum = std::ranges::find(all, one.operation(), &Calls::operation);
-    if (sum == all.end()) {
-      *all.Add() = one;
-      continue;
-    }
-    sum->set_count(sum->count() + one.count());
-    sum->set_bytes_in(sum->bytes_in() + one.bytes_in());
-    sum->set_bytes_out(sum->bytes_out() + one.bytes_out());
-  }
+  const auto suffix = day_row(more);
+  add_usage(more, read_row<DayUsage>(rows, suffix));
   write_row(rows, suffix, more);
 }
 
 void add_batch(module_writer& rows, const UsageBatch& batch) {
   const auto& by = batch.by();
-  const auto suffix =
-      fmt::format("recorder/{}/{:016}/{:016x}", by.node(), by.started_ms(), by.life());
+  const auto suffix = recorder_row(by);
   if (by.sequence() <= read_row<Recorder>(rows, suffix).sequence()) return;
   write_row(rows, suffix, by);
   for (const auto& one : batch.rows())
@@ -97,6 +103,11 @@ void add_samples(module_writer& rows, const UsageCommand::Space& all) {
                           return (all.last().empty() || one.bucket() <= all.last()) &&
                                  former.emplace(one.bucket(), one).second;
                         });
+  const auto is_first = !rows.partition().root() && !has_row(rows, measured_row(all.account()));
+  if (is_first)
+    for (const auto& one : all.inherited())
+      former.try_emplace(one.bucket(), one);
+  if (is_first && all.last().empty()) write_row(rows, measured_row(all.account()), UsageReply());
   for (auto one : all.samples()) {
     const auto was = former[one.bucket()];
     former.erase(one.bucket());
@@ -105,61 +116,75 @@ void add_samples(module_writer& rows, const UsageCommand::Space& all) {
     write_row(rows, space_row(all.account(), one.bucket()), one);
   }
   for (const auto& gone : former)
-    rows.erase(usage_table, space_row(all.account(), gone.first));
+    rows.erase(table_of(rows), space_row(all.account(), gone.first));
 }
 
-/// Ages count from the newest days that have rows, so a clock that jumps ahead erases next to
-/// nothing.
-std::uint32_t first_day_kept(const module_reader& rows, std::uint32_t keep_days) {
-  std::vector<std::uint32_t> days;
+std::set<std::uint32_t> days_with_rows(const module_reader& rows) {
+  std::set<std::uint32_t> days;
   for (auto more = true; std::exchange(more, false);)
-    each_row<DayUsage>(rows, "day/", day_row(days.empty() ? 0 : days.back() + 1),
+    each_row<DayUsage>(rows, day_rows, day_row(days.empty() ? 0 : *days.rbegin() + 1),
                        [&](const std::string&, const DayUsage& one) {
-                         days.push_back(one.day());
-                         more = true;
+                         more = days.insert(one.day()).second;
                          return false;
                        });
-  return days.size() > keep_days ? days[days.size() - keep_days - 1] + 1 : 0;
+  return days;
 }
 
-status::Status erase_old_rows(module_writer& rows, std::uint32_t keep_days) {
+status::Status erase_old_rows(module_writer& rows, std::uint32_t before) {
+  if (before == 0) return status::OK;
   UsageReply mark;
-  mark.set_erased_before(first_day_kept(rows, keep_days));
-  if (mark.erased_before() == 0) return status::OK;
+  mark.set_erased_before(before);
   std::vector<std::string> old;
   each_row<Recorder>(rows, "recorder/", "", [&](const std::string& suffix, const Recorder& one) {
     if (day_of(one.sealed_ms()) < mark.erased_before()) old.push_back(suffix);
     return old.size() < items_max;
   });
-  each_row<DayUsage>(rows, "day/", "", [&](const std::string& suffix, const DayUsage& one) {
+  each_row<DayUsage>(rows, day_rows, "", [&](const std::string& suffix, const DayUsage& one) {
     const auto goes = one.day() < mark.erased_before() && old.size() < items_max;
     if (goes) old.push_back(suffix);
     return goes;
   });
+  // Nothing replaces the root partition's samples any more.
+  if (has_row(rows, ledgers_row))
+    each_row<SpaceSample>(rows, "space/", "", [&](const std::string& suffix, const auto& one) {
+      if (day_of(one.time_ms()) < before) old.push_back(suffix);
+      return old.size() < items_max;
+    });
   write_row(rows, erased_row, mark);
   for (const auto& suffix : old)
-    rows.erase(usage_table, suffix);
+    rows.erase(table_of(rows), suffix);
   return old.size() < items_max ? status::OK : status::TOO_MUCH_AT_ONCE;
 }
 
 status::Status change_usage(module_writer& rows, const UsageCommand& command, UsageReply&) {
-  if (!rows.partition().root()) return status::INVALID;
+  const auto ledger = ledger_in(rows);
+  // Only one place may take a batch, because each knows only the batches that it has added.
+  if (!ledger || (command.has_add() && command.add().ledger() != ledger)) return status::INVALID;
+  // Otherwise two places would bill the same hours.
+  if (command.has_space() && has_row(rows, ledgers_row)) return status::FENCED;
   if (command.has_add()) add_batch(rows, command.add());
   if (command.has_space()) add_samples(rows, command.space());
-  return command.keep_days() > 0 ? erase_old_rows(rows, command.keep_days()) : status::OK;
+  if (command.use_ledgers() && ledger == in_root) write_row(rows, ledgers_row, UsageReply());
+  if (command.keep_days() > 0)
+    return erase_old_rows(rows, first_day_kept(days_with_rows(rows), command.keep_days()));
+  const auto is_due =
+      command.has_erase_before() &&
+      command.erase_before() >= read_row<UsageReply>(rows, erased_row).erased_before();
+  return is_due ? erase_old_rows(rows, command.erase_before()) : status::OK;
 }
 
 void list_days(const module_reader& rows, const UsageQuery::Days& wanted, UsageReply& reply) {
-  reply = read_row<UsageReply>(rows, erased_row);
+  const auto lines_max =
+      wanted.lines_max() > 0 ? std::min<std::size_t>(wanted.lines_max(), items_max) : items_max;
   std::size_t lines = 0;
   for (auto from = std::max(day_row(wanted.first()), wanted.from()); !from.empty();)
     each_row<DayUsage>(
-        rows, "day/", std::exchange(from, ""), [&](const std::string& suffix, DayUsage one) {
+        rows, day_rows, std::exchange(from, ""), [&](const std::string& suffix, DayUsage one) {
           if (one.day() > wanted.last()) return false;
           if (!wanted.account().empty() && one.account() != wanted.account()) {
             from =
                 day_row(one.day() + (one.account() > wanted.account() ? 1 : 0), wanted.account());
-          } else if (lines >= items_max) {
+          } else if (lines >= lines_max) {
             reply.set_next(suffix);
           } else {
             lines += 1 + one.calls().size();
@@ -197,9 +222,23 @@ void weigh_bucket(const module_reader& rows, const v1::RowPlace& from, UsageRepl
 }
 
 status::Status find_usage(const module_reader& rows, const UsageQuery& query, UsageReply& reply) {
-  if (query.has_weigh() == rows.partition().root()) return status::INVALID;
-  if (query.has_weigh()) weigh_bucket(rows, query.weigh(), reply);
+  if (query.has_weigh() ? rows.partition().root() : !ledger_in(rows)) return status::INVALID;
+  if (query.has_weigh()) {
+    weigh_bucket(rows, query.weigh(), reply);
+    return status::OK;
+  }
+  reply.set_erased_before(read_row<UsageReply>(rows, erased_row).erased_before());
+  reply.set_uses_ledgers(has_row(rows, ledgers_row));
   if (query.has_days()) list_days(rows, query.days(), reply);
+  if (query.days_with_rows())
+    for (const auto day : days_with_rows(rows))
+      reply.add_days(day);
+  for (const auto& one : query.samples().samples())
+    if (const auto suffix = space_row(query.samples().account(), one.bucket());
+        has_row(rows, suffix))
+      *reply.add_samples() = read_row<SpaceSample>(rows, suffix);
+  // A query names at most one of the two accounts.
+  reply.set_is_measured(has_row(rows, measured_row(query.space_of() + query.samples().account())));
   if (query.has_space_of())
     each_row<SpaceSample>(rows, space_row(query.space_of()), "",
                           [&](const std::string&, const SpaceSample& one) {
@@ -224,8 +263,11 @@ status::Status find_usage(const module_reader& rows, const UsageQuery& query, Us
 module_spec usage_commands() {
   module_spec made{
       protocol,
-      {{usage_table, "usage", since_release{protocol.release}, placed::in_root, in_backups::yes,
-        compared::yes, keeps_bucket::no, pages_of::nothing, not_weighed, not_in_quota}},
+      {{root_table, "usage", since_release{protocol.release}, placed::in_root, in_backups::yes,
+        compared::yes, keeps_bucket::no, pages_of::nothing, not_weighed, not_in_quota},
+       {ledger_table, "usage_ledgers", since_release{release_of_ledgers}, placed::by_key,
+        in_backups::yes, compared::yes, keeps_bucket::no, pages_of::nothing, not_weighed,
+        not_in_quota}},
       change_usage,
       find_usage};
   made.outlives_buckets = true;  // a bucket is weighed from the empty key on
