@@ -75,6 +75,13 @@ task<std::any> runner::join(long_order request, task<std::any> work) {
                                                (one.first == request.key && !request.is_repeated));
   });
   if (!orders_.contains(request.key)) {
+    if (orders_.size() >= long_orders_max) {
+      // Results whose callers have gone must not keep new orders out.
+      const auto oldest = std::ranges::min_element(orders_, {}, [](const auto& one) {
+        return one.second->outcome.has_value() ? one.second->ended : milliseconds::max();
+      });
+      if (oldest->second->outcome.has_value()) orders_.erase(oldest);
+    }
     if (orders_.size() >= long_orders_max) co_return failure{"this node has too many long orders"};
     start(run_order(orders_[request.key] = std::make_shared<execution>(), std::move(work)));
   }

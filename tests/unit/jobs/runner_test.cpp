@@ -135,12 +135,14 @@ TEST_F(JobRunner, OnlyARepeatedRequestGetsAnEarlierResult) {
   EXPECT_EQ(order("b", 1h, false).epoch(), 3U);
 }
 
-TEST_F(JobRunner, LongOrdersAreBoundedAndAbandonedResultsExpire) {
+TEST_F(JobRunner, LongOrdersAreBoundedAndAbandonedResultsMakeRoom) {
   for (std::size_t number = 0; number < runner::long_orders_max; ++number)
     EXPECT_EQ(order(std::to_string(number), 0s).refusal(), "");
   EXPECT_TRUE(order("another", 0s).for_now());
-  host.advance(runner::result_lifetime + 1min, 1s);
+  host.advance(1min, 1s);
   EXPECT_EQ(order("another", 0s).refusal(), "");
+  host.advance(runner::result_lifetime, 1s);
+  EXPECT_GT(order("63", 1h).epoch(), runner::long_orders_max) << "the first result has expired";
 }
 
 }  // namespace
