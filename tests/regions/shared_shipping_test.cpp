@@ -1,4 +1,6 @@
 // The access nodes share the sending of one bucket's pages (docs/decisions/0084).
+#include "runtime/jobs/ownership.hpp"
+#include "runtime/observe/reached.hpp"
 #include "tests/regions/sites.hpp"
 #include "tests/trials/files/virtual_mount.hpp"
 
@@ -17,7 +19,8 @@ std::string numbered_bytes(std::size_t size, const std::string& name) {
 }
 
 struct shipping_sites : sites {
-  explicit shipping_sites(int nodes) : sites(nodes, "replication_per_second = '1MiB'") {}
+  explicit shipping_sites(int nodes, std::uint32_t release = newest_release)
+      : sites(nodes, "replication_per_second = '1MiB'", release) {}
 
   void add_rule() {
     make_versioned(west, "far");
@@ -132,19 +135,22 @@ TEST(SharedShipping, TheNewestWriteWinsAlthoughEachNodeStallsAndTheBucketSplits)
   world.switch_and_read("data");
 }
 
-TEST(SharedShipping, NodesOfAnEarlierReleaseSendNothingForOthers) {
-  shipping_sites world(3);
-  for (const auto* node : {"n2", "n3"}) {
-    world.set_release(node, 19);
-    world.crash(node);
-    ASSERT_TRUE(world.start(node));
-  }
+TEST(SharedShipping, AnUpgradedShipperSendsWhatOlderNodesDoNotTake) {
+  shipping_sites world(3, 19);
+  const auto all = world.nodes_of(east);
+  const auto shipper = *std::ranges::find_if(
+      all, [&](const auto& node) { return jobs::is_owner(node, all, world.id_of("data")); });
+  world.set_release(shipper, newest_release);
+  world.crash(shipper);
+  ASSERT_TRUE(world.start(shipper));
   ASSERT_TRUE(world.wait_until_ready(30s));
+  world.time().run_for(5s);
   world.add_standby("data");
-  world.ship("data", 12, 1U << 18U);
-  EXPECT_EQ(std::ranges::count_if(world.nodes_of(east),
-                                  [&](const auto& node) { return world.sent_by(node) > 0; }),
-            1);
+  const auto returned = [] { return reached_places()["replication.transfer_returned"]; };
+  const auto before = returned();
+  EXPECT_LT(world.ship("data", 12, 1U << 18U), 8);
+  EXPECT_GT(returned(), before);
+  EXPECT_NEAR(world.sent_by(shipper), 12 << 18U, 50'000);
   world.switch_and_read("data");
 }
 

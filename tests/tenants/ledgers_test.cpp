@@ -5,6 +5,7 @@
 #include "tests/cluster/topologies.hpp"
 #include "tests/tenants/fixture.hpp"
 #include "tests/trials/backup_workload.hpp"
+#include "tests/trials/classes/class_world.hpp"
 #include "tests/trials/role_orders.hpp"
 
 namespace dunlin::testkit {
@@ -82,7 +83,7 @@ TenantOrder all_usage(const std::string& tenant = {}) {
   return order;
 }
 
-TEST(UsageLedgers, SteadyTrafficAddsNoEntryToTheLogOfTheRootPartition) {
+TEST(UsageLedgers, SteadyTrafficAddsNoUsageEntryToTheLogOfTheRootPartition) {
   metered_world world(3, "[tenants]\nspace_interval = '20s'");
   auto limit = tenant_order(TenantOrder::SET, "one");
   limit.set_space_bytes(1U << 30U);
@@ -94,10 +95,18 @@ TEST(UsageLedgers, SteadyTrafficAddsNoEntryToTheLogOfTheRootPartition) {
     }
   };
   run_for_rounds(7);  // the first use of each access key is saved meanwhile
-  const auto before = state_of(*world.state("n1", 0)).applied_index();
+  const auto before = state_of(*world.state("n1", 0));
   run_for_rounds(6);
   world.expect_each_read_once();
-  EXPECT_EQ(state_of(*world.state("n1", 0)).applied_index(), before);
+  const auto after = state_of(*world.state("n1", 0));
+  EXPECT_EQ(after.tick(), before.tick());
+  // The replicas compare their rows through the log, in any cluster.
+  standby_world idle(world.seed(), 3);
+  idle.time().run_for(70s);
+  const auto idle_before = state_of(*idle.state("n1", 0)).applied_index();
+  idle.time().run_for(61s);
+  EXPECT_LE(after.applied_index() - before.applied_index(),
+            state_of(*idle.state("n1", 0)).applied_index() - idle_before);
   EXPECT_EQ(world.usage_in_root().size(), 1U) << "only the note that ledgers are in use";
   EXPECT_EQ(world.must_tenants(tenant_order(TenantOrder::LIST, "two")).tenants(0).used_bytes(),
             std::string("hidden of-two").size());
@@ -221,7 +230,12 @@ TEST(UsageLedgers, UsageOutlivesASplitItsBucketItsTenantAndItsCluster) {
   const auto shelf = backup::shelf_on_disk(std::make_shared<simulation::sim_disk>(1), "archive");
   const auto archive = backup::archive::open_or_make(*shelf, {}, porters);
   const auto taken = backup::take_backup(porters, archive, {});
-  virtual_cluster restored(world.seed(), knobs());
+  virtual_cluster restored(
+      world.seed(),
+      "[cluster]\nname = 'restored'\n[metadata]\npartitions = 3\nreplicas = 1\n[objects]\nreplicas "
+      "= 1\n" +
+          class_world::node_table("n1", "'database', 'storage', 'access', 'queue'", 1) +
+          "s3 = '127.0.0.1:7010'\n");
   restored.start_all();
   ASSERT_TRUE(restored.wait_until_ready(30s));
   virtual_surroundings others(restored);

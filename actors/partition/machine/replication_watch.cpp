@@ -5,6 +5,7 @@
 #include "actors/partition/machine/quotas.hpp"
 #include "messages/files/protocol.hpp"
 #include "messages/subject.hpp"
+#include "messages/tenants/ledgers.hpp"
 #include "runtime/observe/planted.hpp"
 
 namespace dunlin::machine {
@@ -65,7 +66,9 @@ void queue_for_rules(context& at, const std::string& bucket_id, const replicatio
 
 bool is_shipped(table where) {
   const auto& spec = spec_of(where);
-  return spec.place == placed::by_key && spec.backups == in_backups::yes;
+  // Ledgers belong to no bucket, and replicas of earlier releases do not know their table.
+  return spec.place == placed::by_key && spec.backups == in_backups::yes &&
+         spec.number() != tenants::ledger_table_number;
 }
 
 void queue_for_standby(context& at, const std::string& bucket_id, const changed_row& change) {
