@@ -3,6 +3,7 @@
 // So a companion sends that message, and reads the actor's state while the actor replies.
 #include "actors/inspector/mail_words.hpp"
 #include "actors/inspector/named_actor.hpp"
+#include "runtime/scheduling/turn_meter.hpp"
 
 #include <caf/actor_companion.hpp>
 #include <caf/actor_system.hpp>
@@ -37,6 +38,7 @@ v1::ActorStatus status_in_turn(caf::scheduled_actor& actor, caf::actor_clock::ti
   status.set_replies_awaited(awaited_replies::of(actor));
   status.set_waited_us(
       static_cast<std::uint64_t>((actor.clock().now() - asked) / std::chrono::microseconds{1}));
+  status.set_cpu_us(scheduling::cpu_time_of(actor) / std::chrono::microseconds{1});
   return status;
 }
 

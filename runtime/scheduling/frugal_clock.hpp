@@ -1,12 +1,14 @@
 /// FRUGAL CLOCK: CAF's clock of timeouts and delayed messages, in the caller's thread. CAF's own
 /// wakes its thread for every timeout that is set and again for every one that is cancelled, so
-/// twice a request, and then looks for the latter among all of the actor's.
+/// twice a request, and then looks for the latter among all of the actor's. The actors are divided
+/// among several lists of timers, each with its own lock and thread.
 #pragma once
 
 #include <caf/detail/thread_safe_actor_clock.hpp>
 
 #include <condition_variable>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <mutex>
 #include <thread>
@@ -20,7 +22,7 @@ class frugal_clock final : public caf::detail::thread_safe_actor_clock {
 public:
   ~frugal_clock() override { stop(); }
 
-  void start();
+  void start(std::size_t lists);
   /// What is not due stays unsent.
   void stop();
 
@@ -50,21 +52,28 @@ private:
   };
   using entries = std::multimap<time_point, entry>;
 
-  static timeout_key key_of(caf::abstract_actor* self, kind what, std::uint64_t id);
-  void add(unique_delayed_event_ptr what, const timeout_key* key);
-  /// What was cancelled, to be dropped without the lock: it may hold the last reference to an
-  /// actor.
-  [[nodiscard]] unique_delayed_event_ptr cancel(const timeout_key& key);
-  std::vector<unique_delayed_event_ptr> take_due(time_point now);
-  void run();
+  struct timer_list {
+    void add(unique_delayed_event_ptr what, const timeout_key* key);
+    /// What was cancelled, to be dropped without the lock: it may hold the last reference to an
+    /// actor.
+    [[nodiscard]] unique_delayed_event_ptr cancel(const timeout_key& key);
+    std::vector<unique_delayed_event_ptr> take_due(time_point now);
 
-  mutable std::mutex guard_;
-  std::condition_variable changed_;
-  entries entries_;
-  std::map<timeout_key, entries::iterator> timeouts_;
-  time_point waits_until_ = time_point::min();  // min: the thread is awake and looks again
-  bool stopped_ = false;
-  std::thread thread_;
+    mutable std::mutex guard;
+    std::condition_variable changed;
+    entries all;
+    std::map<timeout_key, entries::iterator> timeouts;
+    time_point waits_until = time_point::min();  // min: the thread is awake and looks again
+    bool stopped = false;
+    std::thread thread;
+  };
+
+  static timeout_key key_of(caf::abstract_actor* self, kind what, std::uint64_t id);
+  timer_list& list_of(caf::actor_id actor) { return lists_[actor % lists_.size()]; }
+  void cancel(const timeout_key& key);
+  void run(timer_list& list);
+
+  std::deque<timer_list> lists_;
 };
 
 }  // namespace dunlin::scheduling

@@ -22,7 +22,8 @@ public:
 
 protected:
   void start() override {
-    clock_.start();
+    constexpr std::size_t workers_per_timer_list = 4;
+    clock_.start(std::max<std::size_t>(1, num_workers() / workers_per_timer_list));
     super::start();
   }
   void stop() override {

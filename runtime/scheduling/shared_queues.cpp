@@ -2,9 +2,6 @@
 
 #include "runtime/scheduling/long_turn.hpp"
 
-#include <algorithm>
-#include <utility>
-
 namespace dunlin::scheduling {
 
 present_worker& of_this_thread() {
@@ -17,76 +14,91 @@ void others_may_go_on() {
   if (queues != nullptr) queues->share(number);
 }
 
-job_queues::own_queue& job_queues::of(std::size_t worker) {
-  while (own_.size() <= worker)
-    own_.emplace_back();
-  return own_[worker];
+std::size_t job_queues::queue::push(job one) {
+  const auto lock = std::scoped_lock{guard_};
+  jobs_.push_back(one);
+  return size_ = jobs_.size();
 }
 
-/// Gives up the lock. Whoever is awake looks at all queues before it sleeps, so this is needed only
-/// to have more workers at work.
-void job_queues::wake_one(std::unique_lock<std::mutex>& held) {
+job_queues::job job_queues::queue::take() {
+  if (size_ == 0) return nullptr;
+  const auto lock = std::scoped_lock{guard_};
+  if (jobs_.empty()) return nullptr;
+  auto* one = jobs_.front();
+  jobs_.pop_front();
+  size_ = jobs_.size();
+  return one;
+}
+
+/// Whoever is awake looks at all queues before it sleeps, so this is needed only to have more
+/// workers at work.
+void job_queues::wake_one() {
+  if (sleeping_ == 0) return;
+  auto lock = std::unique_lock{sleep_guard_};
   if (sleeping_ == 0) return;
   --sleeping_;
   ++woken_;
-  held.unlock();
+  lock.unlock();
   work_.notify_one();
 }
 
 void job_queues::push(job one) {
-  auto lock = std::unique_lock{guard_};
-  shared_.push_back(one);
-  wake_one(lock);
+  shared_.push(one);
+  wake_one();
 }
 
 void job_queues::push_own(std::size_t worker, job one) {
-  auto lock = std::unique_lock{guard_};
-  auto& own = of(worker);
-  own.jobs.push_back(one);
-  if (own.jobs.size() > own_max) wake_one(lock);
+  if (own_[worker].jobs.push(one) > own_max) wake_one();
 }
 
 void job_queues::share(std::size_t worker) {
-  auto lock = std::unique_lock{guard_};
-  if (!of(worker).jobs.empty()) wake_one(lock);
+  if (own_[worker].jobs.size() > 0) wake_one();
+}
+
+job_queues::queue* job_queues::next_source() {
+  if (shared_.size() > 0) return &shared_;
+  queue* longest = nullptr;
+  std::size_t most = 0;
+  for (auto& own : own_)
+    if (const auto size = own.jobs.size(); size > most) {
+      most = size;
+      longest = &own.jobs;
+    }
+  return longest;
 }
 
 job_queues::job job_queues::take(std::size_t worker) {
-  const auto first_of = [](std::deque<job>& jobs) {
-    auto* one = jobs.front();
-    jobs.pop_front();
-    return one;
-  };
-  auto& own = of(worker);
+  auto& own = own_[worker];
   // Two actors that keep each other busy must not keep the rest waiting.
-  if (!own.jobs.empty() && (own.streak < own_streak_max || shared_.empty())) {
-    ++own.streak;
-    return first_of(own.jobs);
-  }
+  if (own.streak < own_streak_max || shared_.size() == 0)
+    if (auto* one = own.jobs.take()) {
+      ++own.streak;
+      return one;
+    }
   own.streak = 0;
-  if (!shared_.empty()) return first_of(shared_);
-  const auto longest = std::max_element(
-      own_.begin(), own_.end(),
-      [](const own_queue& a, const own_queue& b) { return a.jobs.size() < b.jobs.size(); });
-  return longest->jobs.empty() ? nullptr : first_of(longest->jobs);
+  auto* source = next_source();
+  return source ? source->take() : nullptr;
 }
 
 job_queues::job job_queues::pop(std::size_t worker) {
-  auto lock = std::unique_lock{guard_};
   for (;;) {
     if (auto* one = take(worker)) return one;
+    auto lock = std::unique_lock{sleep_guard_};
+    // A thread that adds a job either sees this count, or has its job seen by the next line.
     ++sleeping_;
+    if (next_source()) {
+      --sleeping_;
+      continue;
+    }
     work_.wait(lock, [this] { return woken_ > 0; });
     --woken_;
   }
 }
 
 std::deque<job_queues::job> job_queues::drain() {
-  const auto lock = std::scoped_lock{guard_};
-  auto all = std::exchange(shared_, {});
-  for (auto& own : own_)
-    for (auto* one : std::exchange(own.jobs, {}))
-      all.push_back(one);
+  std::deque<job> all;
+  while (auto* source = next_source())
+    if (auto* one = source->take()) all.push_back(one);
   return all;
 }
 

@@ -2,19 +2,25 @@
 /// Internal to the scheduler; the scheduling policy that CAF's workers are parameterized with.
 #pragma once
 
+#include "runtime/scheduling/turn_meter.hpp"
 #include "runtime/scheduling/turn_watch.hpp"
+#include "runtime/thread_name.hpp"
 
+#include <caf/actor_system_config.hpp>
 #include <caf/policy/unprofiled.hpp>
 #include <caf/resumable.hpp>
 #include <caf/scheduler/abstract_coordinator.hpp>
 
+#include <atomic>
 #include <condition_variable>
 #include <deque>
 #include <mutex>
+#include <vector>
 
 namespace dunlin::scheduling {
 
-/// All queues of one scheduler. Thread safe; one lock, held for a few instructions.
+/// All queues of one scheduler. Thread safe. Each queue has its own lock, so busy workers do not
+/// wait for each other.
 class job_queues {
 public:
   using job = caf::resumable*;
@@ -23,6 +29,8 @@ public:
   static constexpr std::size_t own_max = 3;
   /// From its own queue in a row, before a worker looks at what came from elsewhere.
   static constexpr std::size_t own_streak_max = 16;
+
+  explicit job_queues(std::size_t workers) : own_(workers) {}
 
   /// From a thread that is no worker, or from one that does not want it next.
   void push(job one);
@@ -36,20 +44,35 @@ public:
   std::deque<job> drain();
 
 private:
-  job take(std::size_t worker);
-  void wake_one(std::unique_lock<std::mutex>& held);
+  class alignas(64) queue {
+  public:
+    /// Returns the new size.
+    std::size_t push(job one);
+    /// Returns null if the queue is empty.
+    job take();
+    std::size_t size() const { return size_; }
 
-  std::mutex guard_;
-  std::condition_variable work_;
-  std::size_t sleeping_ = 0;  // and not woken yet
-  std::size_t woken_ = 0;     // tokens for those that sleep: a wake-up is never spent on nobody
-  std::deque<job> shared_;
+  private:
+    std::mutex guard_;
+    std::deque<job> jobs_;
+    std::atomic<std::size_t> size_ = 0;
+  };
   struct own_queue {
-    std::deque<job> jobs;
+    queue jobs;
     std::size_t streak = 0;
   };
-  own_queue& of(std::size_t worker);
-  std::deque<own_queue> own_;  // by worker; grows with the first turn of each
+
+  /// Returns where a worker without jobs of its own finds one, or null.
+  queue* next_source();
+  job take(std::size_t worker);
+  void wake_one();
+
+  queue shared_;
+  std::vector<own_queue> own_;             // by worker
+  std::mutex sleep_guard_;                 // of changing the two below
+  std::atomic<std::size_t> sleeping_ = 0;  // and not woken yet
+  std::size_t woken_ = 0;  // tokens for those that sleep: a wake-up is never spent on nobody
+  std::condition_variable work_;
 };
 
 /// The worker's queue that others_may_go_on() is about; null: this thread is no worker.
@@ -63,11 +86,14 @@ present_worker& of_this_thread();
 class shared_queues : public caf::policy::unprofiled {
 public:
   struct coordinator_data {
-    explicit coordinator_data(caf::scheduler::abstract_coordinator*) {}
+    explicit coordinator_data(caf::scheduler::abstract_coordinator* of)
+        : queues(caf::get<std::size_t>(of->config(), "scheduler.max-threads")) {}
     job_queues queues;
   };
   struct worker_data {
     explicit worker_data(caf::scheduler::abstract_coordinator*) {}
+    worker_data(const worker_data&) {}
+    std::optional<metered_turn> turn;
   };
 
   template <class Coordinator>
@@ -89,6 +115,7 @@ public:
   template <class Worker>
   caf::resumable* dequeue(Worker* self) {
     auto& queues = d(self->parent()).queues;
+    if (!of_this_thread().queues) name_this_thread("worker " + std::to_string(self->id() + 1));
     of_this_thread() = {&queues, self->id()};
     for (;;) {
       auto* job = queues.pop(self->id());
@@ -99,6 +126,14 @@ public:
       else
         caf::intrusive_ptr_release(job);
     }
+  }
+  template <class Worker>
+  void before_resume(Worker* self, caf::resumable* job) {
+    d(self).turn.emplace(job);
+  }
+  template <class Worker>
+  void after_resume(Worker* self, caf::resumable*) {
+    d(self).turn.reset();
   }
   template <class Worker, class Visit>
   void foreach_resumable(Worker*, Visit) {}

@@ -1,5 +1,6 @@
 #include "runtime/scheduling/turns_here.hpp"
 
+#include "runtime/scheduling/turn_meter.hpp"
 #include "runtime/scheduling/turn_watch.hpp"
 
 #include <caf/abstract_actor.hpp>
@@ -19,6 +20,7 @@ void turns_here::run() {
   while (next_ < waiting_.size() && next_ < turns_max) {
     auto* one = waiting_[next_++];
     show_turn(one);
+    const metered_turn turn(one);
     // As the scheduler's workers do: who is runnable holds a reference to itself.
     if (one->resume(this, 1) == caf::resumable::resume_later)
       system().scheduler().enqueue(one);

@@ -16,7 +16,7 @@ struct fake_job final : caf::resumable {
 
 class SharedQueues : public ::testing::Test {
 protected:
-  job_queues queues;
+  job_queues queues{4};
   fake_job jobs[64];
 };
 
