@@ -11,27 +11,29 @@ constexpr std::chrono::seconds mode_check_interval{1};
 
 /// A validated cache would only add a step before a small reply. An operator may change the mode,
 /// so some requests go through the cache anyway.
-bool may_answer_alone(const compound& c) { return c.node.now() >= c.node.validates_until; }
+bool may_answer_alone(const compound& c) {
+  return c.node.now() >= c.node.shared->validates_until.load();
+}
 
 /// Returns null if the cache has no successful reply.
 task<shared_reply> ask_cache(compound& c, const volume& in, const Query& item) {
   const auto key = in.id + item.SerializeAsString();
   const auto asked_at = c.node.now();
-  auto& session = *c.session;
   for (auto confirmed = false;; confirmed = true) {
     auto looking = c.cluster.look_up(cached::file, key, confirmed);
     const auto said = co_await looking;
     if (!said || said->age_max.count() == 0)
-      c.node.validates_until = asked_at + mode_check_interval;
+      c.node.shared->validates_until = asked_at + mode_check_interval;
     if (!said || !said->reply) co_return nullptr;
+    const auto session = c.session->lock();
     if (!confirmed && !said->confirmed &&
-        (asked_at - said->age <= session.informed_at || classes::is_too_old(in.policy, said->age)))
+        (asked_at - said->age <= session->informed_at || classes::is_too_old(in.policy, said->age)))
       continue;
     auto reply = std::static_pointer_cast<const Reply>(said->reply);
-    if (auto& seen = session.seen_changes[{in.id, shard_of(reply->inode().number())}];
+    if (auto& seen = session->seen_changes[{in.id, shard_of(reply->inode().number())}];
         reply->inode().change() > seen) {
       seen = reply->inode().change();
-      session.informed_at = c.node.now();
+      session->inform(c.node.now());
     }
     co_return reply;
   }
@@ -49,7 +51,8 @@ task<shared_reply> ask_either(compound& c, const file_ref& about, Query* item, Q
 }
 
 bool is_known_read_open(compound& c, const StateId& state) {
-  const auto& known = c.session->read_opens;
+  const auto session = c.session->lock();
+  const auto& known = session->read_opens;
   if (!c.file().in || known.empty() || c.credential.proven()) return false;
   const auto found = known.find({c.file().in->id, c.file().number});
   return found != known.end() && found->second.number() == state.number() &&
@@ -102,13 +105,14 @@ task<shared_reply> map_for_reading(compound& c, Query& query) {
 // A writer would make its own maps obsolete all the time.
 void note_open(compound& c, const StateId& state, std::uint32_t access) {
   if (access != share_read) return forget_open(c);
-  auto& known = c.session->read_opens;
+  const auto session = c.session->lock();
+  auto& known = session->read_opens;
   if (known.size() == read_opens_max) known.erase(known.begin());
   known[{c.file().in->id, c.file().number}] = state;
 }
 
 void forget_open(compound& c) {
-  if (c.file().in) c.session->read_opens.erase({c.file().in->id, c.file().number});
+  if (c.file().in) c.session->lock()->read_opens.erase({c.file().in->id, c.file().number});
 }
 
 }  // namespace dunlin::nfs

@@ -28,8 +28,9 @@ volume_ptr volume_for(const compound& c, const v1::BucketRecord& bucket) {
 }
 
 volume_ptr reuse_volume(compound& c, const std::string& name, const std::string& id) {
-  const auto found = c.node.volumes.find(name);
-  if (found == c.node.volumes.end()) return nullptr;
+  const auto known = c.node.shared->volumes.lock();
+  const auto found = known->find(name);
+  if (found == known->end()) return nullptr;
   auto& recent = found->second;
   if (c.node.now() >= recent.until || id != recent.is->id || recent.is->account != c.account())
     return nullptr;
@@ -90,7 +91,7 @@ task<Reply> call_about(compound& c, const file_ref& about, Message& message) {
     c.node.options.counts
         ->counter("dunlin_nfs_transactions_total", "NFS operations that needed several partitions.")
         .add();
-  c.session->informed_at = c.node.now();
+  c.session->lock()->inform(c.node.now());
   if (reply.has_conflict()) co_await handle_conflict(c, *about.in, reply);
   if (reply.error() == ERR_FENCED) {
     c.staged.Clear();
@@ -122,9 +123,10 @@ task<volume_ptr> find_volume(compound& c, std::string name, std::string id, Erro
                         (id.empty() || id == said.record->bucket().id());
     auto found = exists ? volume_for(c, said.record->bucket()) : nullptr;
     if (found && suits(*found)) {
-      if (c.node.volumes.size() == recent_volumes_max) c.node.volumes.clear();
-      c.node.volumes[name] = {found, asked_at + std::min(volume_reuse, said.age_max - said.age),
-                              c.request.peer};
+      const auto known = c.node.shared->volumes.lock();
+      if (known->size() == recent_volumes_max) known->clear();
+      (*known)[name] = {found, asked_at + std::min(volume_reuse, said.age_max - said.age),
+                        c.request.peer};
       co_return found;
     }
     require(!confirmed, exists && !found ? ERR_ACCESS : missing);
@@ -167,7 +169,7 @@ task<Reply> change(compound& c, const file_ref& about, Command& command) {
   if (c.saved) c.saved->known.reset();
   for (int attempt = 0; attempt < trims_awaited_max; ++attempt) {
     auto reply = co_await call_about(c, about, command);
-    c.session->committed_at[about.in->id] = c.node.now();
+    c.session->lock()->committed_at[about.in->id] = c.node.now();
     if (reply.error() != ERR_TRIMMING) co_return reply;
     co_await finish_chore(c.cluster, about.in->id, about.number);
   }

@@ -124,7 +124,7 @@ task<void> ops::readdir(compound& c) {
   const auto quota = co_await quota_for(c, wanted);
   require(cookie != 1 && cookie != 2, ERR_BAD_COOKIE);
   require(bytes >= 8 + listing::trailer_bytes, ERR_TOOSMALL);
-  const std::size_t reply_bytes = c.session->record.channel().reply_bytes();
+  const std::size_t reply_bytes = c.session->lock()->record.channel().reply_bytes();
   const auto end = c.out.bytes.size() + room_for(c, std::min(bytes, reply_bytes));
   listing page{c, cookie, std::min(end, reply_bytes), wanted, quota};
   c.out.u64(0);

@@ -112,7 +112,8 @@ Error judge_position(const compound& c, const operation& what) {
 
 Error judge_reply_size(const compound& c) {
   if (!c.session) return OK;
-  const auto& limits = c.session->record.channel();
+  const auto session = c.session->lock();
+  const auto& limits = session->record.channel();
   const auto bytes = c.out.bytes.size() + (c.tail ? c.tail->size() : 0);
   if (bytes > limits.reply_bytes()) return c.minor == 0 ? ERR_RESOURCE : ERR_REP_TOO_BIG;
   return c.wants_cached && bytes > limits.cached_bytes() ? ERR_REP_TOO_BIG_TO_CACHE : OK;
@@ -146,7 +147,7 @@ task<Error> run_patiently(compound& c, const operation& what) {
     } catch (const rpc::bad_xdr&) {
       co_return ERR_BADXDR;
     } catch (const unanswered& silence) {
-      if (c.session) c.session->committed_at.clear();
+      if (c.session) c.session->lock()->committed_at.clear();
       // Any other operation waits for room, because an earlier attempt may have succeeded.
       if (silence.code == ec::disk_full && (what.code == op::write || what.code == op::copy))
         co_return ERR_NOSPC;
@@ -160,7 +161,7 @@ task<Error> run_patiently(compound& c, const operation& what) {
       }
     }
     // A cached map may have named pages that are gone.
-    if (c.session) c.session->informed_at = c.node.now();
+    if (c.session) c.session->lock()->inform(c.node.now());
     c.in = arguments;
     c.out.bytes.resize(written);
     auto pausing = c.node.sleep(pause);
@@ -194,6 +195,14 @@ task<Error> run_operation(compound& c) {
   co_return outcome;
 }
 
+/// The reply begins at that position of `c.out`.
+void keep_reply(compound& c, std::size_t start) {
+  const auto session = c.session->lock();
+  if (c.out.bytes.size() <= session->record.channel().cached_bytes())
+    c.node.shared->sessions.keep_reply(session->slots[c.slot], c.stamp.sequence(),
+                                       std::string_view(c.out.bytes).substr(start));
+}
+
 }  // namespace
 
 std::map<std::uint32_t, std::string> operation_names() {
@@ -217,10 +226,8 @@ task<void> run_compound(compound& c) {
   c.out.set_u32(results - 4, c.position);
   if (!c.replay.empty())
     c.out.bytes.replace(start, std::string::npos, c.replay);
-  else if (c.session && c.minor > 0 && !c.tail &&
-           c.out.bytes.size() <= c.session->record.channel().cached_bytes())
-    c.node.sessions.keep_reply(c.session->slots[c.slot], c.stamp.sequence(),
-                               std::string_view(c.out.bytes).substr(start));
+  else if (c.session && c.minor > 0 && !c.tail)
+    keep_reply(c, start);
   if (const auto pause = record_calls(c); pause > 0ms) {
     auto pausing = c.node.sleep(pause);
     co_await pausing;

@@ -1,5 +1,6 @@
 /// NFS GATEWAY: NFSv4 from a call's record to its reply (docs/decisions/0043). It knows neither
-/// sockets nor CAF. All requests of one gateway must run on one thread at a time.
+/// sockets nor CAF. All requests of one gateway must run on one thread at a time. A node has
+/// several gateways, and any of them can serve any call (docs/decisions/0083).
 #pragma once
 
 #include "actors/nfs_gateway/consolidator.hpp"
@@ -45,38 +46,43 @@ struct recent_volume {
   std::string admitted_peer;
 };
 
+/// What all gateways of a node share. Thread safe.
+struct gateway_commons {
+  session_table sessions;
+  synchronized<consolidator> fragments;
+  /// The near cache has vouched for these a moment ago. They are indexed by name.
+  synchronized<std::map<std::string, recent_volume>> volumes;
+  /// Some bucket has a key, so all access nodes understand the handles of signed mounts.
+  std::atomic<bool> knows_signing = false;
+  /// Until then, the gateways assume that the file cache is in validated mode.
+  std::atomic<milliseconds> validates_until{};
+  /// Bucket ids by account and by the tag that stateids carry.
+  synchronized<std::map<std::string, std::string>> buckets_by_tag;
+  /// The steps that resume the waiting writers of each running fold, by bucket, inode and cell.
+  synchronized<std::map<std::tuple<std::string, std::uint64_t, std::uint64_t>,
+                        std::vector<std::function<void()>>>>
+      folds;
+  /// The Kerberos contexts that this node has loaded, by handle.
+  synchronized<std::map<std::string, std::shared_ptr<gss_context>>> contexts;
+  std::atomic<milliseconds> kerberos_quiet_until{};
+  /// What the optimizer has not been told yet, by bucket id.
+  synchronized<std::map<std::string, files::Usage>> usage;
+};
+
 struct gateway {
   gateway_options options;
   std::function<milliseconds()> now;
   std::function<coro::async<bool>(milliseconds)> sleep;
   /// Lets the requests run that have arrived meanwhile. Without it nothing is batched.
   std::function<coro::async<bool>()> yield{};
-  /// Wraps a step so that any thread can have it run on the gateway's. `options.tenants` needs it.
-  std::function<std::function<void()>(std::function<void()>)> from_outside{};
+  /// Wraps a step so that any thread can have it run on the gateway's.
+  std::function<std::function<void()>(std::function<void()>)> from_outside = std::identity();
+  std::shared_ptr<gateway_commons> shared = std::make_shared<gateway_commons>();
 
-  session_table sessions{};
   std::size_t open_requests = 0;
   files::batcher<files::Command> commands{};
   files::batcher<files::Query> queries{};
-  consolidator fragments{};
-  /// The near cache has vouched for these a moment ago. They are indexed by name.
-  std::map<std::string, recent_volume> volumes{};
-  /// Some bucket has a key, so all access nodes understand the handles of signed mounts.
-  bool knows_signing = false;
-  /// Until then, the gateway assumes that the file cache is in validated mode.
-  milliseconds validates_until{};
-  /// Bucket ids by account and by the tag that stateids carry.
-  std::map<std::string, std::string> buckets_by_tag{};
-  /// The writers that wait for each running fold, by bucket, inode and cell.
-  std::map<std::tuple<std::string, std::uint64_t, std::uint64_t>,
-           std::vector<coro::async<bool>::resume>>
-      folds{};
   std::map<std::pair<std::uint32_t, files::Error>, counter*> operation_counts{};
-  /// The Kerberos contexts that this node has loaded, by handle.
-  std::map<std::string, std::shared_ptr<gss_context>> contexts{};
-  milliseconds kerberos_quiet_until{};
-  /// What the optimizer has not been told yet, by bucket id.
-  std::map<std::string, files::Usage> usage{};
 };
 
 struct served {
@@ -89,10 +95,10 @@ task<served> serve(gateway& node, cluster_client& cluster, const rpc::call& requ
 /// Renews the leases of the sessions that were used since their last renewal, in batches.
 task<void> renew_leases(gateway& node, cluster_client& cluster);
 
-/// Adds `gateway::usage` to the sums in the buckets.
+/// Adds `gateway_commons::usage` to the sums in the buckets.
 task<void> report_usage(gateway& node, cluster_client& cluster);
 
-/// Rewrites a run from `gateway::fragments`, slowly.
+/// Rewrites a run from `gateway_commons::fragments`, slowly.
 task<void> consolidate_run(gateway& node, cluster_client& cluster, consolidator::run run);
 
 /// Returns the operations that the gateway implements, by code.

@@ -5,23 +5,28 @@
 
 namespace dunlin::nfs {
 
-static constexpr std::uint32_t sequence_window = 512;
+/// A client keeps its open calls within the window. The gateways take them in any order, so the
+/// node also accepts older numbers as long as it knows that it has not seen them.
+static constexpr std::uint32_t sequence_window = 512, remembered_sequences = 8192;
 
+/// Thread safe.
 struct gss_context {
   explicit gss_context(const SecurityContext& stored)
       : keys(stored.exported()), principal(stored.principal()) {}
 
   bool take_sequence(std::uint32_t sequence) {
+    const std::scoped_lock held{guard};
     if (sequence > highest) seen <<= sequence - std::exchange(highest, sequence);
-    if (highest - sequence >= sequence_window || seen[highest - sequence]) return false;
+    if (highest - sequence >= remembered_sequences || seen[highest - sequence]) return false;
     seen.set(highest - sequence);
     return true;
   }
 
-  kerberos::context keys;
-  std::string principal;
+  const kerberos::context keys;
+  const std::string principal;
+  std::mutex guard;  // of the two below
   std::uint32_t highest = 0;
-  std::bitset<sequence_window> seen;
+  std::bitset<remembered_sequences> seen;
 };
 
 namespace {
@@ -36,14 +41,16 @@ task<std::shared_ptr<gss_context>> find_context(compound& c, const std::string& 
   if (handle.size() != gss_handle_bytes) throw denied_call{credential_problem};
   if (std::cmp_less_equal(rpc::reader(handle).u64(), c.node.options.clock->now_ms()))
     throw denied_call{context_problem};
-  auto& known = c.node.contexts;
-  if (known.contains(handle)) co_return known.at(handle);
+  if (const auto known = c.node.shared->contexts.lock(); known->contains(handle))
+    co_return known->at(handle);
   SessionQuery query;
   query.set_find_context(handle);
   const auto found = co_await call(c.cluster, query);
   if (!found.has_context()) throw denied_call{credential_problem};
-  if (known.size() >= gss_contexts_max) known.erase(known.begin());  // it ends first
-  co_return known.try_emplace(handle, std::make_shared<gss_context>(found.context())).first->second;
+  const auto loaded = std::make_shared<gss_context>(found.context());
+  const auto known = c.node.shared->contexts.lock();
+  if (known->size() >= gss_contexts_max) known->erase(known->begin());  // it ends first
+  co_return known->try_emplace(handle, loaded).first->second;
 }
 
 void set_caller(compound& c, const std::string& principal) {
@@ -72,8 +79,8 @@ task<std::string> gss_call::create_context(compound& c) {
     made = kerberos::accept(c.node.options.keytab, c.in.opaque(gss_token_bytes_max));
   } catch (const kerberos::failure& why) {
     count_context(c, "refused");
-    if (c.node.now() >= c.node.kerberos_quiet_until) {
-      c.node.kerberos_quiet_until = c.node.now() + std::chrono::seconds(1);
+    if (c.node.now() >= c.node.shared->kerberos_quiet_until.load()) {
+      c.node.shared->kerberos_quiet_until = c.node.now() + std::chrono::seconds(1);
       log::warn("nfs.kerberos_refused", {{"peer", c.request.peer}, {"reason", why.reason}});
     }
     creation_result_ =
@@ -133,7 +140,7 @@ task<std::optional<std::string>> gss_call::authenticate(compound& c, std::uint32
     SessionCommand command;
     command.set_drop_context(handle);
     co_await call(c.cluster, command);
-    c.node.contexts.erase(handle);
+    c.node.shared->contexts.lock()->erase(handle);
   }
   co_return verifier;
 }

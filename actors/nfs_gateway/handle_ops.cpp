@@ -54,12 +54,12 @@ task<file_ref> find_named(compound& c) {
 }  // namespace
 
 task<void> ops::putrootfh(compound& c) {
-  if (!c.node.knows_signing) {
+  if (!c.node.shared->knows_signing) {
     const auto buckets = co_await list_file_buckets(c.cluster);
     for (const auto& one : buckets)
-      if (!settings_of(one).handle_key().empty()) c.node.knows_signing = true;
+      if (!settings_of(one).handle_key().empty()) c.node.shared->knows_signing = true;
   }
-  c.current = file_ref{.in_unsigned_mount = !c.node.knows_signing};
+  c.current = file_ref{.in_unsigned_mount = !c.node.shared->knows_signing};
 }
 
 task<void> ops::putfh(compound& c) {

@@ -20,12 +20,20 @@ Session hidden_session(const compound& c, std::uint64_t client) {
   return made;
 }
 
+std::optional<served_session::locked_file> file_locked_by(compound& c, const std::string& owner) {
+  const auto session = c.session->lock();
+  const auto found = session->locked_files.lower_bound({owner, "", 0});
+  if (found == session->locked_files.end() || std::get<0>(*found) != owner) return std::nullopt;
+  return *found;
+}
+
 }  // namespace
 
 void begin_without_session(compound& c) {
-  c.session = std::make_shared<served_session>();
-  c.session->record = hidden_session(c, 0);
-  c.session->informed_at = c.node.now();
+  c.session = std::make_shared<synchronized<served_session>>();
+  const auto session = c.session->lock();
+  session->record = hidden_session(c, 0);
+  session->inform(c.node.now());
   c.stamp.set_host(bucket_hash(host_of(c.request.peer)) | paged_bit);
   c.stamp.set_session((bucket_hash(rpc::reader(c.in).fixed(c.in.left() & ~std::size_t{3})) +
                        2ULL * c.credential.uid()) |
@@ -41,7 +49,7 @@ void stamp_by_port(const compound& c, Command& command) {
 }
 
 task<void> attach_client(compound& c) {
-  if (c.client == c.session->record.id().client()) co_return;
+  if (c.client == c.session->lock()->record.id().client()) co_return;
   const auto id = hidden_session(c, c.client).id();
   try {
     c.session = co_await renewed_session(c, id);
@@ -49,11 +57,14 @@ task<void> attach_client(compound& c) {
     throw refusal{ERR_EXPIRED};
   }
   // The client's calls without state do not reach this session, so it cannot vouch for a cache.
-  c.session->used_at = c.session->informed_at = c.node.now();
+  const auto session = c.session->lock();
+  session->use(c.node.now());
+  session->inform(c.node.now());
 }
 
 void note_lock_owner(compound& c, const std::string& owner) {
-  auto& known = c.session->locked_files;
+  const auto session = c.session->lock();
+  auto& known = session->locked_files;
   if (known.size() == locked_files_max) known.erase(known.begin());
   known.emplace(owner, c.file().in->id, c.file().number);
 }
@@ -85,7 +96,7 @@ task<void> ops::setclientid_confirm(compound& c) {
   const auto reply = co_await call(c.cluster, command);
   require(reply.error() == OK, reply.error());
   for (const auto& former : reply.replaced())
-    c.node.sessions.erase(former);
+    c.node.shared->sessions.erase(former);
 }
 
 task<void> ops::renew(compound& c) {
@@ -103,14 +114,13 @@ task<void> ops::release_lockowner(compound& c) {
   Command command;
   command.set_release_owner(c.in.text(owner_bytes_max));
   command.mutable_caller()->set_client(c.client);
-  for (auto& known = c.session->locked_files;;) {
-    const auto found = known.lower_bound({command.release_owner(), "", 0});
-    if (found == known.end() || std::get<0>(*found) != command.release_owner()) co_return;
-    const auto file = *found;
-    command.set_inode(std::get<2>(file));
-    const auto reply = co_await call(c.cluster, std::get<1>(file), command);
+  for (;;) {
+    const auto file = file_locked_by(c, command.release_owner());
+    if (!file) co_return;
+    command.set_inode(std::get<2>(*file));
+    const auto reply = co_await call(c.cluster, std::get<1>(*file), command);
     require(reply.error() != ERR_LOCKS_HELD, ERR_LOCKS_HELD);
-    known.erase(file);
+    c.session->lock()->locked_files.erase(*file);
   }
 }
 

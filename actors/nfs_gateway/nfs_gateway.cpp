@@ -1,5 +1,6 @@
 #include "actors/nfs_gateway/nfs_gateway.hpp"
 
+#include "actors/nfs_gateway/call_spreader.hpp"
 #include "runtime/jobs/context.hpp"
 #include "runtime/nfs/wire.hpp"
 
@@ -14,24 +15,42 @@ using gateway_shell = caf::typed_actor<caf::reacts_to<rpc::call>, caf::reacts_to
 constexpr int renewals_per_lease = 9;
 constexpr std::chrono::seconds chore_interval{2};
 
+/// Each chore runs in one gateway of the node at a time.
+struct gateway_pool {
+  gateway_pool(const gateway_options& options, std::shared_ptr<hop_log> hops)
+      : reports(std::move(hops), options.board, options.counts) {}
+
+  std::shared_ptr<gateway_commons> commons = std::make_shared<gateway_commons>();
+  reporter reports;
+  std::atomic<bool> is_renewing = false, is_consolidating = false, is_troubled = false,
+                    is_reporting = false;
+};
+
 class gateway_actor final : public gateway_shell::base {
 public:
   gateway_actor(caf::actor_config& config, gateway_options options,
-                std::shared_ptr<const cluster_io::setup> cluster)
+                std::shared_ptr<const cluster_io::setup> cluster,
+                std::shared_ptr<gateway_pool> pool)
       : gateway_shell::base(config),
         cluster_(std::move(cluster)),
-        node_{std::move(options), [this] { return work_->now(); },
+        pool_(std::move(pool)),
+        node_{std::move(options),
+              [this] { return work_->now(); },
               [this](milliseconds span) { return work_->sleep(span); },
               [this] { return after_waiting_mail(); },
               [this](const std::function<void()>& step) {
                 return [me = gateway_shell(this), step] { caf::anon_send(me, errand_turn{step}); };
-              }} {}
+              },
+              pool_->commons} {}
 
   const char* name() const override { return "nfs_gateway"; }
 
   void on_exit() override {
     work_.reset();
     cluster_.reset();
+    // The writers that wait for a fold refer to their gateways.
+    pool_.reset();
+    node_.shared.reset();
   }
 
   behavior_type make_behavior() override {
@@ -60,17 +79,37 @@ private:
         new_client(request.record.size() < 4 ? "" : request_id(rpc::reader(request.record).u32()));
     auto done = co_await serve(node_, cluster, request);
     request.respond(std::move(done.reply));
-    reporter_.finished(done.summary, request.peer, began, hop_time(this));
-    if (node_.sessions.size() > 0 && !std::exchange(is_renewing_, true)) work_->start(renew());
-    if (!node_.fragments.empty() && !std::exchange(is_consolidating_, true))
-      work_->start(consolidate());
-    if (reporter_.has_trouble() && !std::exchange(is_troubled_, true))
-      work_->start(outlast_trouble());
+    pool_->reports.finished(done.summary, request.peer, began, hop_time(this));
+    start_chores();
   }
 
+  /// A chore calls this when it ends, because another gateway may have just found work for it.
+  void start_chores() {
+    if (!pool_->is_renewing && node_.shared->sessions.size() > 0)
+      start_once(pool_->is_renewing, &gateway_actor::renew);
+    if (!pool_->is_consolidating && has_fragments())
+      start_once(pool_->is_consolidating, &gateway_actor::consolidate);
+    if (pool_->reports.has_trouble())
+      start_once(pool_->is_troubled, &gateway_actor::outlast_trouble);
+  }
+
+  using chore = task<void> (gateway_actor::*)();
+  void start_once(std::atomic<bool>& is_running, chore work) {
+    if (!is_running.exchange(true)) work_->start(run_chore(is_running, work));
+  }
+  task<void> run_chore(std::atomic<bool>& is_running, chore work) {
+    auto running = (this->*work)();
+    co_await running;
+    is_running = false;
+    start_chores();
+  }
+
+  bool has_fragments() const { return !node_.shared->fragments.lock()->empty(); }
+
   task<void> consolidate() {
-    while (!node_.fragments.empty()) {
-      if (auto run = node_.fragments.take(node_.now())) {
+    while (has_fragments()) {
+      auto run = node_.shared->fragments.lock()->take(node_.now());
+      if (run) {
         auto cluster = new_client();
         cluster.read_hint = background_hint();
         auto rewriting = consolidate_run(node_, cluster, std::move(*run));
@@ -80,53 +119,57 @@ private:
         co_await pausing;
       }
     }
-    is_consolidating_ = false;
   }
 
   task<void> outlast_trouble() {
-    while (reporter_.has_trouble()) {
+    while (pool_->reports.has_trouble()) {
       auto pausing = work_->sleep(chore_interval);
       co_await pausing;
-      reporter_.withdraw_old_trouble(hop_time(this));
+      pool_->reports.withdraw_old_trouble(hop_time(this));
     }
-    is_troubled_ = false;
   }
 
   /// A node without sessions sets no timer.
   task<void> renew() {
-    while (node_.sessions.size() > 0) {
+    while (node_.shared->sessions.size() > 0) {
       auto pausing = work_->sleep(node_.options.lease / renewals_per_lease);
       co_await pausing;
       auto cluster = new_client();
       co_await renew_leases(node_, cluster);
-      if (!node_.usage.empty() && !std::exchange(is_reporting_, true)) work_->start(report());
+      const auto has_usage = !node_.shared->usage.lock()->empty();
+      if (has_usage) start_once(pool_->is_reporting, &gateway_actor::report);
     }
-    is_renewing_ = false;
   }
 
   /// It runs by itself, because a bucket that does not answer must not delay the leases.
   task<void> report() {
     auto cluster = new_client();
     co_await report_usage(node_, cluster);
-    is_reporting_ = false;
   }
 
   std::shared_ptr<const cluster_io::setup> cluster_;
+  std::shared_ptr<gateway_pool> pool_;
   gateway node_;
-  reporter reporter_{cluster_->hops, node_.options.board, node_.options.counts};
   std::optional<jobs::context> work_{std::in_place, this};
-  bool is_renewing_ = false, is_consolidating_ = false, is_troubled_ = false, is_reporting_ = false;
 };
 
 }  // namespace
 
-running_gateway spawn_gateway(caf::actor_system& system, gateway_options options,
-                              std::shared_ptr<const cluster_io::setup> cluster) {
-  const gateway_shell actor =
-      system.spawn<gateway_actor, caf::lazy_init>(std::move(options), std::move(cluster));
-  return {
-      caf::actor_cast<caf::actor>(actor),
-      {[actor](rpc::call request) { caf::anon_send(actor, std::move(request)); }, bytes_to_read}};
+running_gateways spawn_gateways(caf::actor_system& system, std::size_t count,
+                                const gateway_options& options,
+                                const std::shared_ptr<const cluster_io::setup>& cluster) {
+  const auto pool = std::make_shared<gateway_pool>(options, cluster->hops);
+  std::vector<caf::actor> actors(count);
+  for (auto& one : actors)
+    one = caf::actor_cast<caf::actor>(
+        system.spawn<gateway_actor, caf::lazy_init>(options, cluster, pool));
+  // The server copies this function for each call.
+  const auto accept = [all = std::make_shared<const std::vector<caf::actor>>(actors),
+                       spreader = std::make_shared<call_spreader>(count)](rpc::call request) {
+    const auto& chosen = (*all)[spreader->choose(request.record.size() + request.reply_room)];
+    caf::anon_send(chosen, std::move(request));
+  };
+  return {std::move(actors), {accept, bytes_to_read}};
 }
 
 }  // namespace dunlin::nfs

@@ -1,4 +1,4 @@
-/// The actor that runs the NFS requests of one access node side by side.
+/// The actors that run the NFS requests of one access node, each of them many side by side.
 #pragma once
 
 #include "actors/nfs_gateway/gateway.hpp"
@@ -8,12 +8,13 @@
 
 namespace dunlin::nfs {
 
-struct running_gateway {
-  caf::actor actor;
+struct running_gateways {
+  std::vector<caf::actor> actors;
   rpc::service calls;
 };
 
-running_gateway spawn_gateway(caf::actor_system& system, gateway_options options,
-                              std::shared_ptr<const cluster_io::setup> cluster);
+running_gateways spawn_gateways(caf::actor_system& system, std::size_t count,
+                                const gateway_options& options,
+                                const std::shared_ptr<const cluster_io::setup>& cluster);
 
 }  // namespace dunlin::nfs

@@ -43,7 +43,7 @@ void reporter::finished(const request_summary& request, const std::string& peer,
                         time now) {
   if (!durations_)
     durations_ = &counts_->timing("dunlin_nfs_request_seconds", "How long NFS requests took.");
-  durations_->observe(now - began);
+  durations_.load()->observe(now - began);
   const auto id = request_id(request.xid);
   const auto has_failed = !request.status || request.status == files::ERR_IO;
   if (hops_)
@@ -55,6 +55,9 @@ void reporter::finished(const request_summary& request, const std::string& peer,
                 .detail = describe(request),
                 .began = began,
                 .ended = now});
+  if (!has_failed && !request.shared_name && now - began < slow_request) return;
+  const std::scoped_lock held{guard_};
+  if (has_failed || request.shared_name) has_trouble_ = true;
   if (request.shared_name) warn_of(*request.shared_name, peer, now);
   if (has_failed) {
     failed_at_ = now;
@@ -73,13 +76,16 @@ void reporter::finished(const request_summary& request, const std::string& peer,
 }
 
 void reporter::withdraw_old_trouble(time now) {
+  const std::scoped_lock held{guard_};
   if (name_shared_at_ && now - *name_shared_at_ >= shared_name_time) {
     name_shared_at_.reset();
     board_->withdraw(shared_name_notice);
   }
-  if (!failed_at_ || now - *failed_at_ < trouble_time) return;
-  failed_at_.reset();
-  board_->withdraw(failure_notice);
+  if (failed_at_ && now - *failed_at_ >= trouble_time) {
+    failed_at_.reset();
+    board_->withdraw(failure_notice);
+  }
+  has_trouble_ = failed_at_ || name_shared_at_;
 }
 
 }  // namespace dunlin::nfs

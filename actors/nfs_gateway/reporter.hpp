@@ -7,7 +7,9 @@
 #include "runtime/observe/metrics.hpp"
 #include "runtime/observe/notices.hpp"
 
+#include <atomic>
 #include <memory>
+#include <mutex>
 #include <optional>
 
 namespace dunlin::nfs {
@@ -27,6 +29,7 @@ struct request_summary {
   std::optional<name_conflict> shared_name;
 };
 
+/// Thread safe.
 class reporter {
 public:
   using time = std::chrono::nanoseconds;
@@ -41,7 +44,7 @@ public:
 
   void finished(const request_summary& request, const std::string& peer, time began, time now);
   void withdraw_old_trouble(time now);
-  bool has_trouble() const { return failed_at_ || name_shared_at_; }
+  bool has_trouble() const { return has_trouble_; }
 
 private:
   void warn_of(const name_conflict& shared, const std::string& peer, time now);
@@ -49,7 +52,9 @@ private:
   std::shared_ptr<hop_log> hops_;
   std::shared_ptr<notices> board_;
   std::shared_ptr<metrics> counts_;
-  timing* durations_ = nullptr;
+  std::atomic<timing*> durations_ = nullptr;
+  std::atomic<bool> has_trouble_ = false;
+  std::mutex guard_;  // of the times below; a request without trouble does not take it
   std::optional<time> failed_at_, logged_at_, name_shared_at_;
 };
 

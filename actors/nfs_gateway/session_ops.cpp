@@ -78,14 +78,44 @@ task<SessionReply> send_exchange(compound& c, SessionCommand& command) {
 }
 
 session_table::entry find_own(compound& c, const SessionId& id) {
-  auto session = c.node.sessions.find(id);
-  return session && session->account == c.account() ? session : nullptr;
+  auto session = c.node.shared->sessions.find(id);
+  return session && session->lock()->account == c.account() ? session : nullptr;
 }
 
 session_table::entry keep_session(compound& c, const Session& record, milliseconds now) {
-  auto session = c.node.sessions.put(record, now, c.request.connection);
-  session->account = c.account();
-  return session;
+  return c.node.shared->sessions.put(record, now, c.request.connection, c.account());
+}
+
+/// The partition keeps a lease a third longer than promised, so a newer renewal is not urgent.
+bool needs_adoption(const compound& c, const served_session& session, milliseconds now) {
+  return session.connection < c.request.connection ||
+         now - session.renewed_at > c.node.options.lease / 3;
+}
+
+/// Checks a SEQUENCE against its slot. Returns whether it leaves a gap that no move explains yet.
+bool has_unexplained_gap(const compound& c, const served_session& session, std::uint32_t number) {
+  require(c.slot < session.slots.size(), ERR_BADSLOT);
+  require(c.request.record.size() <= session.record.channel().request_bytes(), ERR_REQ_TOO_BIG);
+  require(c.operations <= session.record.channel().operations(), ERR_TOO_MANY_OPS);
+  return session.judge(c.slot, number) == served_session::order::ahead &&
+         session.record.adoptions() == 0;
+}
+
+void take_slot(compound& c, served_session& session, std::uint32_t number) {
+  using order = served_session::order;
+  const auto is = session.judge(c.slot, number);
+  require(is != order::behind, ERR_SEQ_MISORDERED);
+  auto& slot = session.slots[c.slot];
+  const std::pair sender(c.credential.uid(), c.security);
+  require(is != order::repeated || slot.user_and_security == sender, ERR_SEQ_FALSE_RETRY);
+  if (is != order::repeated) slot.reply.clear();
+  slot.user_and_security = sender;
+  slot.sequence = number;
+  c.replay = slot.reply;
+  c.is_repeated = is == order::repeated;
+  c.stamp.set_session(session.record.tick());
+  c.stamp.set_slot(session.record.index() * slots_max + c.slot);
+  c.stamp.set_sequence(number);
 }
 
 /// Makes this node the responsible one, and renews the lease (B12).
@@ -98,7 +128,7 @@ task<session_table::entry> adopt(compound& c, const SessionId& id, milliseconds 
   SessionCommand command;
   *command.mutable_adopt() = served_here(c, id);
   const auto reply = co_await call(c.cluster, command);
-  if (reply.error() != OK) c.node.sessions.erase(id);
+  if (reply.error() != OK) c.node.shared->sessions.erase(id);
   require(reply.error() == OK, reply.error());
   co_return keep_session(c, reply.session(), now);
 }
@@ -116,10 +146,8 @@ Session served_here(const compound& c, const SessionId& id) {
 task<session_table::entry> renewed_session(compound& c, const SessionId& id) {
   const auto now = c.node.now();
   auto session = find_own(c, id);
-  // The partition keeps a lease a third longer than promised, so a newer renewal is not urgent.
-  if (!session || session->connection < c.request.connection ||
-      now - session->renewed_at > c.node.options.lease / 3)
-    session = co_await adopt(c, id, now);
+  const bool is_current = session && !needs_adoption(c, *session->lock(), now);
+  if (!is_current) session = co_await adopt(c, id, now);
   co_return session;
 }
 
@@ -188,16 +216,16 @@ task<void> ops::create_session(compound& c) {
   const auto now = c.node.now();
   const auto reply = co_await change_sessions(c, command);
   const auto& made = reply.session();
-  if (made.id().number() == id.number()) keep_session(c, made, now)->was_created_here = true;
+  if (made.id().number() == id.number())
+    keep_session(c, made, now)->lock()->was_created_here = true;
   for (const auto& former : reply.replaced())
-    c.node.sessions.erase(former);
+    c.node.shared->sessions.erase(former);
   write_session_id(c.out, made.id()).u32(wish.sequence()).u32(0);
   write_channel(c.out, made.channel());
   write_channel(c.out, back);
 }
 
 task<void> ops::sequence(compound& c) {
-  using order = served_session::order;
   const auto id = read_session_id(c.in);
   const auto number = c.in.u32();
   c.slot = c.in.u32();
@@ -205,31 +233,18 @@ task<void> ops::sequence(compound& c) {
   c.wants_cached = c.in.flag();
   const auto now = c.node.now();
   auto session = co_await renewed_session(c, id);
-  require(c.slot < session->slots.size(), ERR_BADSLOT);
-  require(c.request.record.size() <= session->record.channel().request_bytes(), ERR_REQ_TOO_BIG);
-  require(c.operations <= session->record.channel().operations(), ERR_TOO_MANY_OPS);
   // A gap is in order if another node may have served the requests in between.
-  if (session->judge(c.slot, number) == order::ahead && session->record.adoptions() == 0) {
+  const auto has_gap = has_unexplained_gap(c, *session->lock(), number);
+  if (has_gap) {
     session = co_await adopt(c, id, now);
-    require(session->record.adoptions() > 0, ERR_SEQ_MISORDERED);
+    require(session->lock()->record.adoptions() > 0, ERR_SEQ_MISORDERED);
   }
-  const auto is = session->judge(c.slot, number);
-  require(is != order::behind, ERR_SEQ_MISORDERED);
-  auto& slot = session->slots[c.slot];
-  const std::pair sender(c.credential.uid(), c.security);
-  require(is != order::repeated || slot.user_and_security == sender, ERR_SEQ_FALSE_RETRY);
-  if (is != order::repeated) slot.reply.clear();
-  slot.user_and_security = sender;
-  slot.sequence = number;
-  session->used_at = now;
-  c.replay = slot.reply;
-  c.is_repeated = is == order::repeated;
+  const auto held = session->lock();
+  take_slot(c, *held, number);
+  held->use(now);
   c.session = session;
   c.client = id.client();
-  c.stamp.set_session(session->record.tick());
-  c.stamp.set_slot(session->record.index() * slots_max + c.slot);
-  c.stamp.set_sequence(number);
-  const auto highest = session->slots.size() - 1;
+  const auto highest = held->slots.size() - 1;
   write_session_id(c.out, id).u32(number).u32(c.slot).u32(highest).u32(highest).u32(0);
 }
 
@@ -255,18 +270,19 @@ task<void> ops::reclaim_complete(compound& c) {
     co_return;
   }
   SessionCommand command;
-  command.set_reclaim_complete(c.session->record.id().client());
+  command.set_reclaim_complete(c.session->lock()->record.id().client());
   co_await change_sessions(c, command);
-  c.session->has_reclaimed = true;
+  c.session->lock()->has_reclaimed = true;
 }
 
 task<void> ops::destroy_session(compound& c) {
   SessionCommand command;
   const auto& id = *command.mutable_destroy_session() = read_session_id(c.in);
-  require(c.position + 1 == c.operations || c.node.sessions.find(id) != c.session, ERR_NOT_ONLY_OP);
+  require(c.position + 1 == c.operations || c.node.shared->sessions.find(id) != c.session,
+          ERR_NOT_ONLY_OP);
   co_await require_own_client(c, id.client(), ERR_BADSESSION, ERR_WRONG_CRED);
   co_await change_sessions(c, command);
-  c.node.sessions.erase(id);
+  c.node.shared->sessions.erase(id);
 }
 
 task<void> ops::destroy_clientid(compound& c) {
@@ -278,21 +294,23 @@ task<void> ops::destroy_clientid(compound& c) {
 
 task<void> renew_leases(gateway& node, cluster_client& cluster) {
   const auto now = node.now();
-  const auto due = node.sessions.sweep(now - 2 * node.options.lease);
+  const auto due = node.shared->sessions.sweep(now - 2 * node.options.lease);
   node.options.counts
       ->gauge("dunlin_nfs_sessions", "NFS sessions that this node has served lately.")
-      .set(static_cast<double>(node.sessions.size()));
+      .set(static_cast<double>(node.shared->sessions.size()));
   try {
     for (std::size_t first = 0; first < due.size(); first += renewals_per_command) {
       const auto end = std::min(first + renewals_per_command, due.size());
       SessionCommand command;
       for (auto i = first; i < end; ++i)
-        *command.mutable_renew()->add_sessions() = due[i]->record.id();
+        *command.mutable_renew()->add_sessions() = due[i]->lock()->record.id();
       const auto reply = co_await call(cluster, command);
-      for (auto i = first; i < end; ++i)
-        due[i]->renewed_at = std::max(due[i]->renewed_at, now);
+      for (auto i = first; i < end; ++i) {
+        const auto session = due[i]->lock();
+        session->renewed_at = std::max(session->renewed_at, now);
+      }
       for (const auto position : reply.gone())
-        node.sessions.erase(due.at(first + position)->record.id());
+        node.shared->sessions.erase(command.renew().sessions().at(static_cast<int>(position)));
     }
   } catch (const unanswered&) {
     // The sessions stay due. A request renews its own if that becomes urgent.

@@ -13,26 +13,31 @@ served_session::order served_session::judge(std::uint32_t slot_number,
   return step == 1 ? order::next : order::ahead;
 }
 
-session_table::entry session_table::find(const files::SessionId& id) const {
-  const auto found = all_.find({id.client(), id.number()});
-  return found == all_.end() ? nullptr : found->second;
+session_table::entry session_table::find(const files::SessionId& id) {
+  const auto all = all_.lock();
+  const auto found = all->find({id.client(), id.number()});
+  return found == all->end() ? nullptr : found->second;
 }
 
 session_table::entry session_table::put(const files::Session& record, milliseconds renewed_at,
-                                        std::uint64_t connection) {
-  auto& session = all_[{record.id().client(), record.id().number()}];
-  if (!session) session = std::make_shared<served_session>();
+                                        std::uint64_t connection, std::string_view account) {
+  const auto all = all_.lock();
+  auto& kept = (*all)[{record.id().client(), record.id().number()}];
+  if (!kept) kept = std::make_shared<synchronized<served_session>>();
+  const auto session = kept->lock();
   if (record.adoptions() >= session->record.adoptions()) session->record = record;
   session->slots.resize(record.channel().slots());
+  session->account = account;
   session->renewed_at = std::max(session->renewed_at, renewed_at);
   session->connection = std::max(session->connection, connection);
-  // The client may have used another node.
-  session->informed_at = std::max(session->informed_at, renewed_at);
+  session->inform(renewed_at);  // the client may have used another node
   session->read_opens.clear();
-  return session;
+  return kept;
 }
 
-void session_table::erase(const files::SessionId& id) { all_.erase({id.client(), id.number()}); }
+void session_table::erase(const files::SessionId& id) {
+  all_.lock()->erase({id.client(), id.number()});
+}
 
 void session_table::keep_reply(served_session::slot& slot, std::uint32_t sequence,
                                std::string_view reply) {
@@ -43,14 +48,20 @@ void session_table::keep_reply(served_session::slot& slot, std::uint32_t sequenc
 }
 
 std::vector<session_table::entry> session_table::sweep(milliseconds renewed_since) {
-  std::erase_if(all_, [&](const auto& one) { return one.second->renewed_at < renewed_since; });
+  const auto all = all_.lock();
+  std::erase_if(*all,
+                [&](const auto& one) { return one.second->lock()->renewed_at < renewed_since; });
   std::vector<entry> due;
-  reply_bytes_ = 0;
-  for (const auto& [id, session] : all_) {
-    if (session->used_at > session->renewed_at) due.push_back(session);
+  // The sum stays in force during the count, and keeps what other gateways add meanwhile.
+  const auto former_bytes = reply_bytes_.load();
+  std::size_t bytes = 0;
+  for (const auto& [id, kept] : *all) {
+    const auto session = kept->lock();
+    if (session->used_at > session->renewed_at) due.push_back(kept);
     for (const auto& slot : session->slots)
-      reply_bytes_ += slot.reply.capacity();
+      bytes += slot.reply.capacity();
   }
+  reply_bytes_ += bytes - former_bytes;
   return due;
 }
 

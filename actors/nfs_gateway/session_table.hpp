@@ -3,7 +3,9 @@
 #pragma once
 
 #include "messages/files/protocol.hpp"
+#include "runtime/synchronized.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <map>
 #include <memory>
@@ -20,9 +22,14 @@ struct served_session {
     std::string reply;  ///< empty: a repeated request runs again
     std::pair<std::uint32_t, std::uint32_t> user_and_security;  ///< only these get the reply
   };
+  /// A lock owner, a bucket id and an inode.
+  using locked_file = std::tuple<std::string, std::string, std::uint64_t>;
   enum class order : std::uint8_t { next, repeated, ahead, behind };
 
   order judge(std::uint32_t slot_number, std::uint32_t sequence) const;
+  /// Another gateway may have noted a later time already.
+  void inform(milliseconds at) { informed_at = std::max(informed_at, at); }
+  void use(milliseconds at) { used_at = std::max(used_at, at); }
 
   files::Session record;
   std::vector<slot> slots;
@@ -41,28 +48,29 @@ struct served_session {
   std::map<std::pair<std::string, std::uint32_t>, std::uint64_t> seen_changes;
   /// Opens for reading that the partition need not check again, by bucket id and inode.
   std::map<std::pair<std::string, std::uint64_t>, files::StateId> read_opens;
-  /// For NFSv4.0: the lock owners, each with a bucket id and an inode.
-  std::set<std::tuple<std::string, std::string, std::uint64_t>> locked_files;
+  std::set<locked_file> locked_files;  ///< for NFSv4.0
 };
 
+/// Thread safe. Only keep_reply() may be called under the lock of a session.
 class session_table {
 public:
-  using entry = std::shared_ptr<served_session>;
+  using entry = std::shared_ptr<synchronized<served_session>>;
 
-  entry find(const files::SessionId& id) const;
+  entry find(const files::SessionId& id);
   /// Notes that the root partition has renewed the session. Known slots stay as they are.
-  entry put(const files::Session& record, milliseconds renewed_at, std::uint64_t connection);
+  entry put(const files::Session& record, milliseconds renewed_at, std::uint64_t connection,
+            std::string_view account);
   void erase(const files::SessionId& id);
   /// Keeps the reply if the slot is still at that sequence, and if the node has room.
   void keep_reply(served_session::slot& slot, std::uint32_t sequence, std::string_view reply);
 
   /// Forgets the sessions that were not renewed since then. Returns those that need a renewal.
   std::vector<entry> sweep(milliseconds renewed_since);
-  std::size_t size() const { return all_.size(); }
+  std::size_t size() { return all_.lock()->size(); }
 
 private:
-  std::map<std::pair<std::uint64_t, std::uint64_t>, entry> all_;
-  std::size_t reply_bytes_ = 0;  // never too low; sweep() makes it exact
+  synchronized<std::map<std::pair<std::uint64_t, std::uint64_t>, entry>> all_;
+  std::atomic<std::size_t> reply_bytes_ = 0;  // never too low; sweep() corrects it
 };
 
 }  // namespace dunlin::nfs

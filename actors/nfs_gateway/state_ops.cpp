@@ -55,12 +55,12 @@ Range read_range(rpc::reader& in, std::uint32_t type) {
 
 /// A new client must send RECLAIM_COMPLETE before it opens a file (RFC 8881, 18.51.3).
 task<void> require_reclaimed(compound& c) {
-  if (c.minor == 0 || c.session->has_reclaimed) co_return;
+  if (c.minor == 0 || c.session->lock()->has_reclaimed) co_return;
   SessionQuery query;
-  query.set_find(c.session->record.id().client());
+  query.set_find(c.session->lock()->record.id().client());
   const auto found = co_await call(c.cluster, query);
   require(!found.clients().empty() && found.clients(0).reclaimed(), ERR_GRACE);
-  c.session->has_reclaimed = true;
+  c.session->lock()->has_reclaimed = true;
 }
 
 task<void> change_state(compound& c, Command& command) {
@@ -86,6 +86,18 @@ task<Error> try_state(compound& c, std::string bucket_id, const StateId& state, 
   }
 }
 
+/// Returns an empty id if the node does not remember the tag.
+std::string bucket_with_tag(compound& c, const std::string& key) {
+  const auto known = c.node.shared->buckets_by_tag.lock();
+  return known->contains(key) ? known->at(key) : "";
+}
+
+void note_tag(compound& c, const std::string& key, const std::string& bucket_id) {
+  const auto known = c.node.shared->buckets_by_tag.lock();
+  if (known->size() >= known_tags_max) known->clear();
+  (*known)[key] = bucket_id;
+}
+
 /// Reads a stateid that comes without a file, and finds its bucket by its tag.
 task<Error> visit_state(compound& c, bool frees) {
   StateId state;
@@ -96,16 +108,15 @@ task<Error> visit_state(compound& c, bool frees) {
     state = *c.current->state;
     tag = c.current->in->tag();
   }
-  auto& known = c.node.buckets_by_tag;
   auto outcome = ERR_BAD_STATEID;
   const auto key = accounts::qualified(c.account(), tag);
-  if (known.contains(key)) outcome = co_await try_state(c, known.at(key), state, frees);
+  const auto likely = bucket_with_tag(c, key);
+  if (!likely.empty()) outcome = co_await try_state(c, likely, state, frees);
   if (outcome != ERR_BAD_STATEID) co_return outcome;
   const auto volumes = co_await list_volumes(c);
   for (const auto& one : volumes) {
     if (one->tag() != tag || outcome != ERR_BAD_STATEID) continue;
-    if (known.size() >= known_tags_max) known.clear();
-    known[key] = one->id;
+    note_tag(c, key, one->id);
     outcome = co_await try_state(c, one->id, state, frees);
   }
   co_return outcome;
@@ -130,7 +141,8 @@ task<void> ops::open(compound& c) {
   wish.set_checks_own(true);
   const auto reply = co_await change(c, c.file(), command);
   if (reply.created()) {
-    auto& used = c.node.usage[c.file().in->id];
+    const auto usage = c.node.shared->usage.lock();
+    auto& used = (*usage)[c.file().in->id];
     used.set_creations(used.creations() + 1);
     used.set_chained_creations(used.chained_creations() + (reply.has_decision() ? 1 : 0));
   }

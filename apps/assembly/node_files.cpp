@@ -51,6 +51,15 @@ result<void> keep_file_manager(node_state& node) {
   return {};
 }
 
+/// Each processor needs a few large calls to stay busy.
+static std::size_t nfs_bytes_max(const node_state& node) {
+  constexpr std::size_t bytes_per_processor = 6U << 20U, share_of_memory = 32;
+  auto bytes = bytes_per_processor * node.processors();
+  if (const auto limit = node.of.options.memory_bytes; limit > 0)
+    bytes = std::min<std::size_t>(bytes, limit / share_of_memory);
+  return std::max(bytes, rpc::server_options().held_bytes_max);
+}
+
 result<void> keep_nfs_gateway(node_state& node) {
   const auto& of = node.of;
   if (!node.has(topology::role::access) || (!of.ports.book && !of.ports.nfs)) return {};
@@ -65,8 +74,8 @@ result<void> keep_nfs_gateway(node_state& node) {
     log::error("node.keytab_not_read", {{"reason", why.reason}});
     return ec::invalid_argument;
   }
-  auto gateway = nfs::spawn_gateway(
-      of.system,
+  auto gateways = nfs::spawn_gateways(
+      of.system, node.processors(),
       {.node = of.self.name,
        .incarnation = of.incarnation,
        .cluster = "dunlin/" + set.region + "/" + set.name,
@@ -82,11 +91,12 @@ result<void> keep_nfs_gateway(node_state& node) {
        .goals = node.offered.find<std::shared_ptr<goal_watch>>("goal watch"),
        .audit_sink = node.offered.find<std::shared_ptr<audit::sink>>(audit::sink_name)},
       cluster);
-  node.keep("nfs gateway", gateway.actor);
-  node.nfs =
-      std::make_shared<rpc::server>(rpc::server_options{set.nfs.connections_max, of.ports.counts,
-                                                        of.ports.book, of.ports.direct, of.board},
-                                    std::move(gateway.calls));
+  for (const auto& one : gateways.actors)
+    node.keep("nfs gateway", one);
+  node.nfs = std::make_shared<rpc::server>(
+      rpc::server_options{set.nfs.connections_max, of.ports.counts, of.ports.book, of.ports.direct,
+                          of.board, nfs_bytes_max(node)},
+      std::move(gateways.calls));
   return {};
 }
 

@@ -1,7 +1,11 @@
 #include "runtime/kerberos/context.hpp"
 
+#include "runtime/synchronized.hpp"
+
 #include <gssapi/gssapi_ext.h>
 #include <gssapi/gssapi_krb5.h>
+
+#include <vector>
 
 namespace dunlin::kerberos {
 
@@ -79,29 +83,56 @@ acceptance accept(const std::string& keytab, std::string_view token) {
   return {name.text(), seconds, reply.text(), exported.text()};
 }
 
-context::context(std::string_view exported) {
-  const auto kept = std::make_shared<owned<gss_ctx_id_t, delete_context>>();
-  auto given = input(exported);
-  checked(gss_import_sec_context, &given, &kept->value);
-  handle_ = {kept, kept->value};
+/// The library's contexts are not thread safe, so each call borrows a copy that no other has.
+struct context::copies {
+  using copy = owned<gss_ctx_id_t, delete_context>;
+
+  std::unique_ptr<copy> take() {
+    if (const auto all = idle.lock(); !all->empty()) {
+      auto last = std::move(all->back());
+      all->pop_back();
+      return last;
+    }
+    auto made = std::make_unique<copy>();
+    auto given = input(exported);
+    checked(gss_import_sec_context, &given, &made->value);
+    return made;
+  }
+
+  /// A copy with which a call has failed is kept too, because a bad token leaves it as it was.
+  template <class Function, class... Arguments>
+  void call(Function function, Arguments... arguments) {
+    const auto give_back = [this](copy* used) { idle.lock()->emplace_back(used); };
+    const std::unique_ptr<copy, decltype(give_back)> own(take().release(), give_back);
+    checked(function, own->value, arguments...);
+  }
+
+  std::string exported;
+  synchronized<std::vector<std::unique_ptr<copy>>> idle;
+};
+
+context::context(std::string_view exported) : copies_(std::make_shared<copies>()) {
+  copies_->exported = exported;
+  auto first = copies_->take();
+  copies_->idle.lock()->push_back(std::move(first));
 }
 
 std::string context::sign(std::string_view bytes) const {
   auto given = input(bytes);
   output signature;
-  checked(gss_get_mic, handle_.get(), GSS_C_QOP_DEFAULT, &given, &signature.value);
+  copies_->call(gss_get_mic, GSS_C_QOP_DEFAULT, &given, &signature.value);
   return signature.text();
 }
 
 void context::verify(std::string_view bytes, std::string_view signature) const {
   auto given = input(bytes), claimed = input(signature);
-  checked(gss_verify_mic, handle_.get(), &given, &claimed, nullptr);
+  copies_->call(gss_verify_mic, &given, &claimed, nullptr);
 }
 
 std::string context::encrypt(std::string_view bytes) const {
   auto given = input(bytes);
   output token;
-  checked(gss_wrap, handle_.get(), 1, GSS_C_QOP_DEFAULT, &given, nullptr, &token.value);
+  copies_->call(gss_wrap, 1, GSS_C_QOP_DEFAULT, &given, nullptr, &token.value);
   return token.text();
 }
 
@@ -110,7 +141,7 @@ std::string context::decrypt(std::string_view token) const {
   auto given = input(rotatable);
   output plain;
   int was_encrypted = 0;
-  checked(gss_unwrap, handle_.get(), &given, &plain.value, &was_encrypted, nullptr);
+  copies_->call(gss_unwrap, &given, &plain.value, &was_encrypted, nullptr);
   if (was_encrypted == 0) throw failure{GSS_S_DEFECTIVE_TOKEN, 0, "the call is not encrypted"};
   return plain.text();
 }

@@ -7,8 +7,6 @@
 #include <string>
 #include <string_view>
 
-struct gss_ctx_id_struct;
-
 namespace dunlin::kerberos {
 
 struct failure {
@@ -26,6 +24,7 @@ struct acceptance {
 void check_keytab(const std::string& keytab);
 acceptance accept(const std::string& keytab, std::string_view token);
 
+/// Several threads may use one context at the same time.
 class context {
 public:
   explicit context(std::string_view exported);
@@ -36,7 +35,8 @@ public:
   std::string decrypt(std::string_view token) const;
 
 private:
-  std::shared_ptr<gss_ctx_id_struct> handle_;
+  struct copies;
+  std::shared_ptr<copies> copies_;
 };
 
 }  // namespace dunlin::kerberos

@@ -13,7 +13,7 @@ namespace asio = boost::asio;
 namespace {
 
 constexpr std::size_t open_calls_max = 64;
-constexpr std::size_t connection_bytes_max = 8U << 20U, node_bytes_max = 24U << 20U;
+constexpr std::size_t connection_bytes_max = 8U << 20U;
 constexpr std::size_t small_bytes = 64U << 10U;
 /// Each call gets this beside the service's estimate.
 constexpr std::size_t usual_reply_bytes = 8U << 10U;
@@ -67,7 +67,7 @@ bool connection::has_room() const {
 }
 
 bool connection::has_memory() const {
-  return held_bytes_ < connection_bytes_max && among_->held_bytes < node_bytes_max;
+  return held_bytes_ < connection_bytes_max && among_->held_bytes < among_->options.held_bytes_max;
 }
 
 void connection::hold(std::size_t more, std::size_t less) {

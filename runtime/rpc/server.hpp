@@ -15,6 +15,7 @@ struct server_options {
   std::shared_ptr<http::leg_book> legs{};           ///< null: no balancer sends connections
   std::shared_ptr<http::client_traffic> traffic{};  ///< counts the direct connections
   std::shared_ptr<notices> board{};
+  std::size_t held_bytes_max = 24U << 20U;  ///< of all open calls and their replies
 };
 
 class connection_set;

@@ -55,7 +55,7 @@ TEST_F(Nfs, TheSweeperIsToldOfPagesThatWaitForTheCollector) {
 TEST_F(Nfs, F6_IdleFilesAreConsolidatedIntoStripesAndKeepTheirHoles) {
   const auto stripes_after = [&](std::chrono::seconds idle) {
     store.now += idle;
-    while (const auto run = store.gateway().fragments.take(store.now))
+    while (const auto run = store.gateway().shared->fragments.lock()->take(store.now))
       at_once(nfs::consolidate_run(store.gateway(), store, *run));
     std::multiset<std::uint64_t> mib;
     const auto stored = rows_of(store.bucket_rows);

@@ -1,5 +1,6 @@
 """Other NFS versions and clients, Kerberos and TLS, and a bucket that spreads while Linux uses it."""
 import json
+import os
 import pathlib
 import re
 import socket
@@ -8,6 +9,7 @@ import struct
 import subprocess
 import sys
 import unittest
+from unittest import mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.process.test_nfs import Mounted  # noqa: E402
@@ -101,6 +103,7 @@ def exchange(line, procedure, flavor, arguments=b""):
 
 class Identity(Mounted):
     def settings(self):
+        self.enterContext(mock.patch.dict(os.environ, DUNLIN_PROCESSORS="16"))  # many gateways share each context
         self.kdc = Kdc(self.share)
         self.addCleanup(self.kdc.close)
         for principal, keytab in ("nfs/server.test", "server"), ("host/client.test", "client"), ("alice", "users"), ("bob", "users"):

@@ -94,7 +94,6 @@ TEST_P(NfsTenants, F14NoOperationReachesAnotherAccount) {
 TEST_P(NfsTenants, F15OperationsAndBytesAreRecordedOnce) {
   const auto board = store.gateway().options.tenants =
       std::make_shared<tenants::board>(16, 256, store.gateway().now);
-  store.gateway().from_outside = std::identity();
   board->take_into_use();
   connect(GetParam().first);
   at_once(owner.write(file, 0, "12345678"));
