@@ -42,12 +42,15 @@ void note_read(Usage& used, const Map& map, std::uint64_t length, milliseconds t
 /// One writer of this node folds the cell, and the others wait for it.
 task<void> make_room(compound& c, std::uint64_t cell) {
   const auto& file = c.file();
-  const auto place = c.node.folds.try_emplace({file.in->id, file.number, cell});
-  if (!place.second) {
-    coro::async<bool> folded([&](auto done) { place.first->second.push_back(done); });
-    co_await folded;
-    co_return;
-  }
+  const std::tuple place(file.in->id, file.number, cell);
+  coro::async<bool> joining([&](auto done) {
+    const auto folds = c.node.shared->folds.lock();
+    const auto entry = folds->try_emplace(place);
+    if (entry.second) return done(true);
+    entry.first->second.push_back(c.node.from_outside([done] { done(false); }));
+  });
+  const auto is_first = co_await joining;
+  if (!is_first) co_return;
   std::optional<unanswered> silence;
   auto outcome = OK;
   try {
@@ -55,7 +58,8 @@ task<void> make_room(compound& c, std::uint64_t cell) {
     auto keys = keys_in(c, file);
     outcome = co_await fold_cell(keys, c.node.options.random->next(), file.number, cell);
     DUNLIN_REACHED("nfs.cell_folded");
-    auto& used = c.node.usage[file.in->id];
+    const auto usage = c.node.shared->usage.lock();
+    auto& used = (*usage)[file.in->id];
     used.set_folds(used.folds() + 1);
     c.node.options.counts
         ->counter("dunlin_nfs_folds_total", "Attempts to merge the patches of a file, by status.",
@@ -65,9 +69,9 @@ task<void> make_room(compound& c, std::uint64_t cell) {
   } catch (const unanswered& why) {
     silence = why;
   }
-  const auto waiting = c.node.folds.extract(place.first);
+  const auto waiting = c.node.shared->folds.lock()->extract(place);
   for (const auto& resume : waiting.mapped())
-    resume(true);
+    resume();
   if (silence) throw *silence;
   if (outcome == ERR_MUST_ENCRYPT) co_await repeat_with_keys(c);
 }
@@ -93,7 +97,7 @@ task<void> commit_write(compound& c, Command& command) {
 task<void> require_commits(compound& c, Command empty_write) {
   if (c.minor == 0) co_await attach_client(c);
   const auto& in = *c.file().in;
-  const auto& known = c.session->committed_at;
+  const auto known = c.session->lock()->committed_at;
   if (known.contains(in.id) && c.node.now() - known.at(in.id) < commit_trusted) co_return;
   empty_write.clear_stamp();
   empty_write.set_inode(c.file().number);
@@ -167,7 +171,7 @@ task<void> ops::read(compound& c) {
       c.cluster.report_unreadable({.bucket_id = c.file().in->id, .inode = c.file().number});
     throw;
   }
-  note_read(c.node.usage[c.file().in->id], map, length, c.node.now() - began);
+  note_read((*c.node.shared->usage.lock())[c.file().in->id], map, length, c.node.now() - began);
 }
 
 task<void> ops::write(compound& c) {
@@ -178,10 +182,11 @@ task<void> ops::write(compound& c) {
   const auto bytes = c.in.opaque().substr(0, io_bytes_max);
   require_writable(c.file());
   co_await store_bytes(c, command, bytes);
-  auto& used = c.node.usage[c.file().in->id];
+  const auto usage = c.node.shared->usage.lock();
+  auto& used = (*usage)[c.file().in->id];
   used.set_writes(used.writes() + 1);
-  c.node.fragments.note_write(c.node.now(), c.file().in, c.file().number, command.write_at(),
-                              bytes.size());
+  c.node.shared->fragments.lock()->note_write(c.node.now(), c.file().in, c.file().number,
+                                              command.write_at(), bytes.size());
   c.out.u32(bytes.size()).u32(file_sync).u64(write_verifier);
 }
 
@@ -256,7 +261,7 @@ task<void> ops::copy(compound& c) {
 }
 
 task<void> report_usage(gateway& node, cluster_client& cluster) {
-  const auto all = std::exchange(node.usage, {});
+  const auto all = std::exchange(*node.shared->usage.lock(), {});
   for (const auto& one : all) {
     Command command;
     *command.mutable_add_usage() = one.second;
