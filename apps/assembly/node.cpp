@@ -98,10 +98,11 @@ public:
 
   inspector_actor inspector() override {
     if (!inspector_)
-      inspector_ =
-          start_inspector(of_, {parts_.manager, parts_.manager, parts_.router, parts_.database,
-                                parts_.queue, parts_.caches, parts_.storage.service.node,
-                                parts_.balance, parts_.kept, leaving_, parts_.discovery});
+      inspector_ = start_inspector(
+          of_, {parts_.manager, parts_.manager,
+                parts_.offered.find<partition_router_shell>("first router"), parts_.database,
+                parts_.queue, parts_.caches, parts_.storage.service.node, parts_.balance,
+                parts_.kept, leaving_, parts_.discovery});
     return inspector_;
   }
   std::uint64_t incarnation() const override { return of_.incarnation; }

@@ -1,5 +1,6 @@
 #include "apps/assembly/roles.hpp"
 
+#include "actors/partition_router/router_pool.hpp"
 #include "actors/partition_router/secret_gate.hpp"
 #include "actors/s3_gateway/hashing/hasher.hpp"
 #include "apps/assembly/node_audit.hpp"
@@ -65,9 +66,16 @@ result<void> start_router(node_state& node) {
   options.find = [links = node.of.links](const node_id& at, partition_id id) {
     return links->at<partition_actor>(at, "partition", id);
   };
-  node.router = node.of.system.spawn(partition_router, std::move(options),
-                                     node.of.ports.random.get(), node.of.ports.counts.get());
-  node.keep("partition router", node.router);
+  constexpr unsigned processors_per_router = 4;
+  std::vector<partition_router_shell> routers(
+      std::max(1U, node.processors() / processors_per_router));
+  for (auto& one : routers) {
+    one = node.of.system.spawn(partition_router, options, node.of.ports.random.get(),
+                               node.of.ports.counts.get());
+    node.keep("partition router", one);
+  }
+  node.offer("first router", routers.front());
+  node.router = pool_routers(node.of.system, std::move(routers));
   if (node.of.options.opened_router) node.of.options.opened_router(node.router);
   return {};
 }

@@ -497,6 +497,7 @@ knobs draw_knobs(std::uint64_t seed) {
     drawn.topology.insert(drawn.topology.find("[objects]"),
                           "[kms]\naddress = \"http://127.0.0.1:8200\"\ncache_time = \"1s\"\n\n");
   draw_audit(from, drawn.topology);
+  drawn.tuning.processors = from.one_of<unsigned>("processors", {4, 1, 8});
   drawn.told = std::move(from.told);
   return drawn;
 }
