@@ -36,7 +36,10 @@ std::map<node_id, sockets::endpoint> addresses(const topology::cluster& of,
 
 /// Each kind of socket gets a thread for every second processor, because its bytes are copied and
 /// encrypted there.
-int socket_threads() { return static_cast<int>(std::clamp(usable_threads() / 2, 1u, 8u)); }
+int socket_threads() { return static_cast<int>(std::max(usable_threads() / 2, 1U)); }
+
+/// Control links carry few bytes, and most of their frames leave from the sender's thread.
+int control_threads() { return std::max(socket_threads() / 2, 1); }
 
 /// What nodes show each other on legs; null: legs are plain.
 result<sockets::tls_context> leg_tls(const topology::cluster& of, const crypto::bundle& own) {
@@ -66,7 +69,8 @@ result<void> open_links(process_ports& made, const topology::cluster& of,
   wire.wildcard = !self.bind.empty();
   wire.peers = addresses(of, &topology::node::control);
   wire.identity = tls;
-  wire.threads = std::move(threads);
+  wire.threads = threads ? std::move(threads)
+                         : std::make_shared<sockets::io_threads>(control_threads(), "control");
   wire.guests = of.options.joins_by_seed;
   auto wires = links::make_tls_wire(wire, *made.counts);
   if (!wires) return failed("node.control_not_made", self.control.text(), wires.error());
@@ -129,6 +133,7 @@ result<void> open_s3(process_ports& made, const topology::cluster& of, const top
   if (!self.balancer) options.endpoints = *further;
   options.host_id = self.name;
   options.threads = socket_threads();
+  options.thread_name = "s3";
   options.traffic = made.direct = std::make_shared<http::client_traffic>();
   if (self.leg) {
     open_legs(made, of, self);
@@ -165,7 +170,7 @@ result<void> open_balancer(process_ports& made, const topology::cluster& of,
   if (!tls) return failed("node.bundle_not_read", self.name, tls.error());
   const auto further = tenant_addresses(of.options, self, false);
   if (!further) return further.error();
-  made.line_threads = std::make_shared<sockets::io_threads>(socket_threads());
+  made.line_threads = std::make_shared<sockets::io_threads>(socket_threads(), "balancer");
   made.clients =
       std::make_unique<sockets::socket_port>(made.line_threads, shown, nullptr, nullptr, *further);
   made.legs = std::make_unique<leg_port>(made.line_threads, std::move(*tls));
@@ -177,7 +182,8 @@ result<void> open_gates(process_ports& made, const topology::cluster& of,
   if (!of.gated()) return {};
   const auto tls = sockets::gate_context(made.bundle);
   if (!tls) return failed("node.bundle_not_read", self.name, tls.error());
-  const auto& threads = made.gate_threads = std::make_shared<sockets::io_threads>(1);
+  const auto& threads = made.gate_threads =
+      std::make_shared<sockets::io_threads>(socket_threads(), "gate");
   const auto authority = [first = made.bundle] {
     return crypto::authority_of(first.watch ? *first.watch->newest() : first);
   };
@@ -192,6 +198,8 @@ result<void> open_pages(process_ports& made, const topology::cluster& of,
   if (!self.pages) return {};
   http::server_options options;
   options.listen = to_socket(*self.pages);
+  options.threads = socket_threads();
+  options.thread_name = "pages";
   if (!of.options.s3_certificate.empty())
     options.tls = http::server_options::tls_files{of.options.s3_certificate, of.options.s3_key};
   options.connections_max = of.options.connections_max;
@@ -210,8 +218,8 @@ result<void> open_nfs(process_ports& made, const topology::settings& all,
   const auto tls =
       set.certificate.empty() ? sockets::tls_context() : rpc::server_tls(set.certificate, set.key);
   if (!tls) return failed("node.nfs_certificate_not_read", set.certificate, tls.error());
-  made.nfs_threads =
-      self.balancer ? made.line_threads : std::make_shared<sockets::io_threads>(socket_threads());
+  made.nfs_threads = self.balancer ? made.line_threads
+                                   : std::make_shared<sockets::io_threads>(socket_threads(), "nfs");
   made.nfs = std::make_unique<sockets::socket_port>(made.nfs_threads, *tls, nullptr,
                                                     rpc::answer_tls_probe, *further);
   return {};

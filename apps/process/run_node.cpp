@@ -73,8 +73,7 @@ private:
 
 caf::actor_system_config system_config() {
   caf::actor_system_config config;
-  const auto threads = std::clamp<std::size_t>(usable_threads(), 2, 16);
-  scheduling::use_frugal_scheduler(config, threads);
+  scheduling::use_frugal_scheduler(config, std::max(usable_threads(), 2U));
   return config;
 }
 

@@ -1,9 +1,13 @@
 #include "runtime/observe/resource_limits.hpp"
 
+#include "runtime/observe/log.hpp"
+
 #include <sched.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cmath>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <thread>
@@ -38,6 +42,19 @@ void read_group(const std::filesystem::path& folder, resource_limits& into) {
     period = number_in_file<double>(folder / "cpu.cfs_period_us");
   }
   if (period > 0) tighten(into.processors, quota / period);
+}
+
+/// Returns zero if the variable gives no usable number.
+unsigned processors_given() {
+  constexpr unsigned processors_max = 1024;
+  const auto* variable = std::getenv("DUNLIN_PROCESSORS");
+  const std::string_view text = variable != nullptr ? variable : "";
+  unsigned count = 0;
+  const auto* end = std::from_chars(text.begin(), text.end(), count).ptr;
+  if (text.empty() || (end == text.end() && count > 0 && count <= processors_max)) return count;
+  log::warn("node.processors_ignored",
+            {{"reason", "DUNLIN_PROCESSORS must be a number from 1 to 1024"}});
+  return 0;
 }
 
 }  // namespace
@@ -77,6 +94,9 @@ double usable_processors() {
   return count;
 }
 
-unsigned usable_threads() { return static_cast<unsigned>(std::ceil(usable_processors())); }
+unsigned usable_threads() {
+  static const auto given = processors_given();
+  return given > 0 ? given : static_cast<unsigned>(std::ceil(usable_processors()));
+}
 
 }  // namespace dunlin

@@ -22,7 +22,7 @@ const resource_limits& own_limits();
 
 /// Returns the processors on which this process may run, or its CPU quota if that is less.
 double usable_processors();
-/// Returns the same, rounded up.
+/// Returns the same, rounded up, unless the variable DUNLIN_PROCESSORS gives another number.
 unsigned usable_threads();
 
 }  // namespace dunlin

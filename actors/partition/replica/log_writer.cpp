@@ -4,6 +4,7 @@
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
+#include "runtime/thread_name.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -127,6 +128,7 @@ static void tidy(self_pointer self) {
 }
 
 log_writer_actor::behavior_type log_writer(self_pointer self, std::shared_ptr<wal::log> log) {
+  name_own_thread(self, "log writer");
   self->state.log = std::move(log);
   self->set_down_handler(
       [self](const caf::down_msg& down) { self->state.sharers.erase(down.source.id()); });

@@ -7,6 +7,7 @@
 #include "runtime/disk/path.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
+#include "runtime/thread_name.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -337,6 +338,7 @@ static void remove_leftovers(const state_keeper_options& options) {
 }
 
 state_keeper_actor::behavior_type state_keeper(self_pointer self, state_keeper_options options) {
+  name_own_thread(self, "state keeper");
   self->state.options = std::move(options);
   remove_leftovers(self->state.options);
   if (self->state.options.verify_pause_max.count() > 0)

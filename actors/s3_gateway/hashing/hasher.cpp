@@ -2,6 +2,7 @@
 
 #include "actors/s3_gateway/hashing/hasher_core.hpp"
 #include "messages/error.hpp"
+#include "runtime/thread_name.hpp"
 
 #include <caf/all.hpp>
 
@@ -41,6 +42,7 @@ counter& hashed_bytes(metrics& numbers, crypto::lane_algorithm algorithm, const 
 hasher_actor::behavior_type hasher(hasher_actor::stateful_pointer<hasher_state> self,
                                    crypto::lane_algorithm algorithm, const piece_count& open_pieces,
                                    const std::shared_ptr<metrics>& numbers) {
+  name_own_thread(self, algorithm_name(algorithm) + " hasher");
   self->state.core = hasher_core(crypto::preferred_kernels(algorithm));
   auto* alone = &hashed_bytes(*numbers, algorithm, "alone");
   auto* together = &hashed_bytes(*numbers, algorithm, "together");
