@@ -335,6 +335,8 @@ using command_promise = caf::typed_response_promise<v1::CommandReply>;
 
 command_promise take_command(self_pointer self, const v1::RoutedCommand& wish,
                              command_promise promise) {
+  // Two routers that numbered commands for one node would get each other's kept replies.
+  DUNLIN_ASSERT(self->state.options.incarnation != 0);
   v1::PartitionCommand body;
   auto command = wish.command();
   if (const auto& secrets = self->state.options.secrets; secrets && !secrets->prepare(command)) {

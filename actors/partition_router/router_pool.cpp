@@ -9,6 +9,12 @@ namespace dunlin {
 
 namespace {
 
+/// A router sends commands if it finds that a bucket's rules have not reached all its pieces. It
+/// fetches no map for a query to all replicas, and only the first router is sure to have one.
+bool suits_any_router(const v1::PartitionQuery& query) {
+  return !query.has_get_bucket_rules() && !query.of_replica();
+}
+
 class router_pool final : public caf::monitorable_actor {
 public:
   router_pool(caf::actor_config& config, std::vector<partition_router_shell> routers)
@@ -16,9 +22,8 @@ public:
 
   void enqueue(caf::mailbox_element_ptr mail, caf::execution_unit* host) override {
     const auto& content = mail->content();
-    // A router fetches no map for a query to all replicas, and the first is sure to have one.
     if (content.match_elements<v1::RoutedQuery>() &&
-        !content.get_as<v1::RoutedQuery>(0).query().of_replica())
+        suits_any_router(content.get_as<v1::RoutedQuery>(0).query()))
       return routers_[queries_++ % routers_.size()]->enqueue(std::move(mail), host);
     if (content.match_elements<leader_news>() || content.match_elements<v1::ClusterMap>()) {
       const auto news = mail->copy_content_to_message();

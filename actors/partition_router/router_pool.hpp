@@ -9,6 +9,7 @@
 
 namespace dunlin {
 
+/// All routers but the first must have the incarnation 0, with which a router sends no commands.
 /// The handle has no mailbox: the sender's thread chooses the router. It neither watches nor ends
 /// the routers.
 partition_router_shell pool_routers(caf::actor_system& system,

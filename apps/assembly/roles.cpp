@@ -73,6 +73,7 @@ result<void> start_router(node_state& node) {
     one = node.of.system.spawn(partition_router, options, node.of.ports.random.get(),
                                node.of.ports.counts.get());
     node.keep("partition router", one);
+    options.incarnation = 0;  // only the first sends commands
   }
   node.offer("first router", routers.front());
   node.router = pool_routers(node.of.system, std::move(routers));

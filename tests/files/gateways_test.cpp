@@ -1,6 +1,7 @@
 // A node's NFS calls are spread over several gateways, and its queries over several routers.
 #include "actors/nfs_gateway/call_spreader.hpp"
 #include "runtime/observe/reached.hpp"
+#include "runtime/scheduling/turn_watch.hpp"
 #include "tests/files/cluster_fixture.hpp"
 
 namespace dunlin::testkit {
@@ -18,6 +19,8 @@ public:
   message_count(virtual_cluster& cluster, node_id node, const std::vector<std::string>& actors,
                 std::string kind)
       : cluster_(cluster), node_(std::move(node)), kind_(std::move(kind)) {
+    cluster.time().driver().set_observer(
+        [](auto, caf::scheduled_actor& next) { scheduling::show_turn(&next); });
     wish_.mutable_watch()->set_watcher(1);
     for (const auto& name : actors)
       wish_.mutable_watch()->add_names(name);
@@ -113,6 +116,11 @@ TEST(Routers, ShareTheQueriesOfALargeNodeAndAllFindANewLeader) {
   message_count queries(cluster, "a1", {"router", "partition_router"}, "RoutedQuery");
   read_own_writes();
   EXPECT_THAT(queries.by_actor(), testing::AllOf(SizeIs(4), Each(Pair(testing::_, Ge(15U)))));
+  // This query may make its router send commands.
+  message_count rules(cluster, "a2", {"router", "partition_router"}, "RoutedQuery GetBucketRules");
+  for (int i = 0; i < 4; ++i)
+    EXPECT_EQ(cluster.call("a2", "GET", "/bucket", "versioning").status, 200);
+  EXPECT_THAT(rules.by_actor(), testing::ElementsAre(Pair("router", Ge(4U))));
   cluster.crash(cluster.leader_of(1));
   read_own_writes();
   EXPECT_THAT(cluster.own_ends(), testing::IsEmpty());
