@@ -119,7 +119,7 @@ TEST(Routers, ShareTheQueriesOfALargeNodeAndAllFindANewLeader) {
   // This query may make its router send commands.
   message_count rules(cluster, "a2", {"router", "partition_router"}, "RoutedQuery GetBucketRules");
   for (int i = 0; i < 4; ++i)
-    EXPECT_EQ(cluster.call("a2", "GET", "/bucket", "versioning").status, 200);
+    EXPECT_EQ(cluster.call("a2", "GET", "/bucket", "versioning=").status, 200);
   EXPECT_THAT(rules.by_actor(), testing::ElementsAre(Pair("router", Ge(4U))));
   cluster.crash(cluster.leader_of(1));
   read_own_writes();

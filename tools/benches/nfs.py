@@ -53,7 +53,7 @@ def command(port: int, *load: object) -> list[str]:
 
 
 def rate(port: int, *load: object) -> float:
-    return float(subprocess.check_output(command(port, *load)))
+    return float(subprocess.check_output(command(port, *load)).split()[-1])
 
 
 def rates(seconds: int) -> list[dict]:

@@ -9,15 +9,16 @@ import re
 import subprocess
 import tempfile
 from pathlib import Path
-from typing import Callable, Iterator
+from typing import Callable, ContextManager, Iterator
 
 from . import nfs
 from .common import Cluster, conditions, figure, guarded, install, show
 from .wrk import drive, put_each
 
 PROCESSORS = 32
+BUCKETS = [f"/bench-{number}" for number in range(8)]
 S3_LOADS = [("PUT", 4 << 10, 64), ("GET", 4 << 10, 64), ("PUT", 8 << 20, 16), ("GET", 8 << 20, 16)]
-NFS_LOADS = [("getattr", 1, 64), ("write", 4 << 10, 32), ("read", 4 << 10, 32), ("write", 1 << 20, 8), ("read", 1 << 20, 8)]
+NFS_LOADS = [("getattr", 1, 64), ("write", 4 << 10, 16), ("read", 4 << 10, 16), ("write", 1 << 20, 8), ("read", 1 << 20, 8)]
 ASK_ACTORS = """
 for _, actor in ipairs(actors "%s") do
   local fine, state = pcall(ask, actor.name, "GetActorStatus")
@@ -26,6 +27,8 @@ end
 expect(true, "")
 """
 Seconds = dict[str, float]
+# Entering a load prepares its data. The function that it gives returns when the load is over.
+Load = Callable[[], ContextManager[Callable[[], object]]]
 
 
 def thread_seconds(pid: int) -> Seconds:
@@ -51,11 +54,12 @@ def shares(before: Seconds, after: Seconds, total: float) -> list[tuple[str, flo
                   key=lambda one: -one[1])
 
 
-def measure(cluster: Cluster, node: str, title: str, load: Callable[[], object]) -> list[dict]:
+def measure(cluster: Cluster, node: str, title: str, load: Load) -> list[dict]:
     pid = next(one["pid"] for one in cluster.status()["nodes"] if one["name"] == node)
-    actors_before, threads_before = actor_seconds(cluster.binary, cluster.file, node), thread_seconds(pid)
-    load()
-    threads, actors = thread_seconds(pid), actor_seconds(cluster.binary, cluster.file, node)
+    with load() as finish:
+        actors_before, threads_before = actor_seconds(cluster.binary, cluster.file, node), thread_seconds(pid)
+        finish()
+    actors, threads = actor_seconds(cluster.binary, cluster.file, node), thread_seconds(pid)
     total = sum(seconds - threads_before.get(name, 0) for name, seconds in threads.items())
     figures = []
     for kind, ranked in ("thread", shares(threads_before, threads, total)), ("actor", shares(actors_before, actors, total)):
@@ -69,23 +73,36 @@ def size_text(size: int) -> str:
     return f" {size >> 20} MiB" if size >> 20 else f" {size >> 10} KiB" if size >> 10 else ""
 
 
-def loads(cluster: Cluster, seconds: int) -> Iterator[tuple[str, Callable[[], object]]]:
-    """All go to n1. The S3 loads use eight buckets, and each NFS load has one session on one connection."""
-    buckets = [f"/bench-{number}" for number in range(8)]
-    put_each(cluster.endpoint, cluster.env, buckets, 0)
+@contextlib.contextmanager
+def s3_load(cluster: Cluster, method: str, size: int, connections: int, seconds: int) -> Iterator[Callable[[], object]]:
+    paths = [f"{BUCKETS[number % len(BUCKETS)]}/{size}-{number}" for number in range(connections)]
+    if method == "GET":
+        put_each(cluster.endpoint, cluster.env, paths, size)
+    yield lambda: drive(cluster.endpoint, cluster.env, [(method, path) for path in paths], size, connections, seconds)
+
+
+@contextlib.contextmanager
+def nfs_load(name: str, size: int, in_flight: int, seconds: int) -> Iterator[Callable[[], object]]:
+    """The driver has one session on one connection."""
+    with subprocess.Popen(nfs.command(nfs.PORTS[0], name, size, in_flight, seconds), stdout=subprocess.PIPE) as driver:
+        assert driver.stdout and driver.stdout.readline()
+        yield driver.wait
+    if driver.returncode != 0:
+        raise RuntimeError("the NFS client has failed")
+
+
+def loads(cluster: Cluster, seconds: int) -> Iterator[tuple[str, Load]]:
+    """All go to n1."""
     for method, size, connections in S3_LOADS:
-        paths = [f"{buckets[number % len(buckets)]}/{size}-{number}" for number in range(connections)]
-        if method == "GET":
-            put_each(cluster.endpoint, cluster.env, paths, size)
-        requests = [(method, path) for path in paths]
-        yield f"S3 {method}{size_text(size)}", functools.partial(drive, cluster.endpoint, cluster.env, requests, size, connections, seconds)
+        yield f"S3 {method}{size_text(size)}", functools.partial(s3_load, cluster, method, size, connections, seconds)
     for name, size, in_flight in NFS_LOADS:
-        yield f"NFS {name}{size_text(size)}", functools.partial(nfs.rate, nfs.PORTS[0], name, size, in_flight, seconds)
+        yield f"NFS {name}{size_text(size)}", functools.partial(nfs_load, name, size, in_flight, seconds)
 
 
 def run(seconds: int) -> list[dict]:
     install("wrk")
     os.environ["DUNLIN_PROCESSORS"] = str(PROCESSORS)
     with nfs.dunlin() as cluster:
+        put_each(cluster.endpoint, cluster.env, BUCKETS, 0)
         return [one for title, load in loads(cluster, seconds)
                 for one in guarded([(title, "%", None)], functools.partial(measure, cluster, "n1", title, load))]

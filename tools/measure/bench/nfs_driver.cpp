@@ -1,5 +1,6 @@
 // dunlin-nfs PORT EXPORT LOAD BYTES IN_FLIGHT SECONDS: puts one kind of load on an NFSv4.1 server
 // at 127.0.0.1, and prints the operations per second. Every write asks for FILE_SYNC.
+// The first five loads print "prepared" before that, when they have made their files.
 //
 //   getattr, read, write   one session; each call in flight has a file of 16 MiB, at random offsets
 //   create                 creates, writes and closes new files
@@ -180,6 +181,8 @@ private:
       if (i == 0 || is_idle || streams) co_await mount();
       if (!is_idle) co_await prepare_file(clients_.back(), filled);
     }
+    if (!is_idle) fmt::print("prepared\n");
+    std::fflush(stdout);
     began_ = monotonic_now();
     auto working = is_idle   ? together(1, std::bind_front(&driver::idle, this))
                    : streams ? together(16 * in_flight_, std::bind_front(&driver::stream, this))
