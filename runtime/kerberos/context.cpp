@@ -85,7 +85,16 @@ acceptance accept(const std::string& keytab, std::string_view token) {
 
 /// The library's contexts are not thread safe, so each call borrows a copy that no other has.
 struct context::copies {
-  using copy = owned<gss_ctx_id_t, delete_context>;
+  struct copy {
+    copy() = default;
+    copy(const copy&) = delete;
+    ~copy() {
+      OM_uint32 ignored = 0;
+      delete_context(&ignored, &value);
+    }
+
+    gss_ctx_id_t value{};
+  };
 
   std::unique_ptr<copy> take() {
     if (const auto all = idle.lock(); !all->empty()) {
