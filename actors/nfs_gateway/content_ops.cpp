@@ -213,6 +213,21 @@ task<void> ops::seek(compound& c) {
   c.out.flag(reply.offset() == reply.inode().size()).u64(reply.offset());
 }
 
+task<void> ops::allocate(compound& c) {
+  Command command;
+  *command.mutable_state() = read_state(c);
+  const auto offset = c.in.u64(), length = c.in.u64();
+  require(length > 0 && length <= UINT64_MAX - offset, ERR_INVAL);
+  require_writable(c.file());
+  command.set_allocate(offset + length);
+  try {
+    co_await commit_write(c, command);
+  } catch (const unanswered& silence) {
+    require(silence.code != ec::unsupported, ERR_NOTSUPP);  // a replica runs an earlier release
+    throw;
+  }
+}
+
 task<void> ops::deallocate(compound& c) {
   Command command;
   *command.mutable_state() = read_state(c);

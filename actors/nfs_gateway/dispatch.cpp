@@ -73,6 +73,7 @@ constexpr operation operation_table[]{
     {op::write, "WRITE", ops::write},
     {op::putpubfh, "PUTPUBFH", ops::putrootfh},
     {op::copy, "COPY", ops::copy},
+    {op::allocate, "ALLOCATE", ops::allocate},
     {op::deallocate, "DEALLOCATE", ops::deallocate},
     {op::seek, "SEEK", ops::seek},
     {op::getxattr, "GETXATTR", ops::getxattr},
@@ -143,7 +144,10 @@ task<Error> run_patiently(compound& c, const operation& what) {
       co_await what.run(c);
       co_return judge_reply_size(c);
     } catch (const refusal& why) {
-      co_return c.minor == 0 && why.code == ERR_WRONG_TYPE ? ERR_INVAL : why.code;
+      if (why.code != ERR_WRONG_TYPE) co_return why.code;
+      // Only this error makes Linux look up a FIFO or a device, and open it by itself.
+      if (what.code == op::open) co_return ERR_SYMLINK;
+      co_return c.minor == 0 ? ERR_INVAL : why.code;
     } catch (const rpc::bad_xdr&) {
       co_return ERR_BADXDR;
     } catch (const unanswered& silence) {

@@ -78,6 +78,7 @@ task<void> readlink(compound& c);
 task<void> read(compound& c);
 task<void> seek(compound& c);
 task<void> copy(compound& c);
+task<void> allocate(compound& c);
 task<void> deallocate(compound& c);
 task<void> write(compound& c);
 task<void> commit(compound& c);

@@ -6,8 +6,8 @@ namespace dunlin::nfs {
 static constexpr std::uint32_t unrecorded_operations[]{op::sequence, op::putfh, op::getfh,
                                                        op::savefh, op::restorefh};
 static constexpr std::uint32_t writing_operations[]{
-    op::write,   op::create, op::link,       op::remove,   op::rename,
-    op::setattr, op::copy,   op::deallocate, op::setxattr, op::removexattr};
+    op::write, op::create,   op::link,       op::remove,   op::rename,     op::setattr,
+    op::copy,  op::allocate, op::deallocate, op::setxattr, op::removexattr};
 
 task<void> enter_tenant(compound& c) {
   auto* board = c.node.options.tenants.get();

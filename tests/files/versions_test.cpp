@@ -122,6 +122,33 @@ TEST_F(Nfs, HolesAndWritesMatchAByteArray) {
   EXPECT_EQ(at_once(one.stat(file)).used(), 1u);
 }
 
+TEST_F(Nfs, AllocationGrowsAFileAndNeverChangesItsBytes) {
+  one.minor = 2;
+  const auto allocate = [&](const nfs::remote_file& in, std::uint64_t offset,
+                            std::uint64_t length) {
+    auto what = nfs::on(in);
+    what.add(op::allocate).fixed(in.state).u64(offset).u64(length);
+    return outcome(one.call(what));
+  };
+  at_once(one.write(file, 0, "bytes"));
+  const auto before = at_once(one.stat(file)).change();
+  EXPECT_EQ(allocate(file, 1, 2), OK);
+  EXPECT_EQ(at_once(one.stat(file)).change(), before);
+  EXPECT_EQ(allocate(file, 3, 4), OK);
+  EXPECT_EQ(at_once(one.read(file, 0, 99)), std::string("bytes\0\0", 7));
+  EXPECT_EQ(allocate(file, 0, 0), ERR_INVAL);
+  EXPECT_EQ(allocate(file, file_bytes_max, 1), ERR_FBIG);
+  const auto read_only = at_once(one.open(root, "other", {.access = share_read, .mode = 0644}));
+  EXPECT_EQ(allocate(read_only, 0, 1), ERR_OPENMODE);
+}
+
+TEST_F(Nfs, OpeningAFifoTellsTheClientToLookItUp) {
+  auto making = nfs::on(root);
+  making.add(op::create).u32(FIFO).opaque("pipe").u32(0).u32(0);
+  at_once(one.call(making));
+  EXPECT_EQ(outcome(one.open(root, "pipe")), ERR_SYMLINK);
+}
+
 TEST_F(Nfs, AHandleDoesNotPassTheSecurityOfItsExport) {
   FileSettings settings;
   settings.add_clients("127.0.0.1");

@@ -35,8 +35,13 @@ assert refusal(os.setxattr, file, "user.new", b"red", os.XATTR_REPLACE) == errno
 assert refusal(os.setxattr, file, "user.second", b"x" * 40_000) == errno.E2BIG
 os.removexattr(file, "user.color")
 os.close(file)
+with open("reserved", "wb") as reserved:
+    assert ctypes.CDLL(None).fallocate(reserved.fileno(), 0, ctypes.c_long(0), ctypes.c_long(MIB)) == 0
+assert os.path.getsize("reserved") == MIB
+os.mkfifo("pipe")
 with open("/proc/sys/vm/drop_caches", "w") as caches:
     caches.write("2")
+os.close(os.open("pipe", os.O_RDWR))  # The kernel has forgotten that it is a FIFO.
 assert {name: os.getxattr("sparse", name) for name in os.listxattr("sparse")} == {"user.empty": b"", "user.large": b"x" * 40_000}
 assert refusal(os.getxattr, "sparse", "user.color") == errno.ENODATA
 
