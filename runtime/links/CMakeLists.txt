@@ -5,5 +5,6 @@ dunlin_library(links GROUP links SOURCES frames.cpp link.cpp link_directory.cpp 
 dunlin_library(tls_wire LEAN GROUP sockets SOURCES doorkeeper.cpp tls_wire.cpp
   LINK dunlin::sockets dunlin::crypto dunlin::observe)
 add_subdirectory(pages)
-dunlin_library(tls_bulk LEAN GROUP sockets SOURCES bulk/bulk_frames.cpp bulk/peer_pool.cpp bulk/tls_bulk.cpp
+dunlin_library(tls_bulk LEAN GROUP sockets SOURCES bulk/accepted_connection.cpp bulk/bulk_connection.cpp bulk/bulk_frames.cpp
+  bulk/dialled_connection.cpp bulk/peer_pool.cpp bulk/tls_bulk.cpp
   LINK dunlin::tls_wire)

@@ -111,8 +111,8 @@ byte_stream::outcome byte_stream::received(const boost::system::error_code& erro
 
 /// The session has used up its input. The buffer is large only while long messages are read.
 asio::awaitable<byte_stream::outcome> byte_stream::take_input(std::size_t wanted) {
-  if (wanted >= long_step_bytes && input_.size() < long_step_bytes)
-    input_ = unfilled(long_step_bytes);
+  const auto room = std::min(wanted + record_bytes, long_step_bytes);
+  if (wanted > input_.size() && room > input_.size()) input_ = unfilled(room);
   if (wanted <= record_bytes && input_.size() > record_bytes) unfilled(record_bytes).swap(input_);
   receiving_ = true;
   auto [error, bytes] = co_await socket_.async_read_some(

@@ -1,13 +1,8 @@
 #include "runtime/links/bulk/peer_pool.hpp"
 
-#include "runtime/links/bulk/bulk_frames.hpp"
-
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/strand.hpp>
-#include <boost/asio/use_awaitable.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -15,114 +10,150 @@
 namespace dunlin::links {
 
 namespace asio = boost::asio;
-using sockets::byte_stream_ptr;
 
-peer_pool::peer_pool(node_id peer, const tls_bulk_options& options,
+// A peer that refuses an additional connection is not asked again with every exchange.
+static constexpr std::chrono::seconds redial_pause{1};
+
+static void fail_all(const std::vector<bulk_exchange_ptr>& exchanges, ec why) {
+  for (const auto& one : exchanges)
+    one->done(why);
+}
+
+peer_pool::peer_pool(node_id peer, bulk_lane lane, const tls_bulk_options& options,
                      std::shared_ptr<sockets::io_threads> threads,
                      std::shared_ptr<doorkeeper> keeper)
     : peer_(std::move(peer)),
+      connections_max_(lane == bulk_lane::background ? (options.connections_max + 1) / 2
+                                                     : options.connections_max),
       options_(options),
       threads_(std::move(threads)),
       keeper_(std::move(keeper)),
-      strand_(asio::make_strand(threads_->context())) {}
+      window_(options.limits),
+      timer_(threads_->context()) {}
 
-void peer_pool::exchange(bulk_message request, std::chrono::milliseconds timeout,
-                         done_handler done) {
-  const auto deadline = clock::now() + timeout;
-  auto made = std::make_shared<call>(
-      call{std::move(request), std::move(done), deadline, asio::steady_timer{strand_}});
-  asio::co_spawn(
-      strand_, [self = shared_from_this(), made] { return self->run(made); }, asio::detached);
-}
-
-// One exchange from its place in the line to its answer.
-asio::awaitable<void> peer_pool::run(call_ptr waiting) {
-  const auto self = shared_from_this();
-  if (closed_) co_return waiting->done(ec::stopping);
-  if (busy_ >= options_.connections_max) {
-    if (line_.size() >= options_.limits.waiting.messages) co_return waiting->done(ec::overloaded);
-    const auto timeout = waiting->deadline - clock::now();
-    const auto mine = co_await wait_for_turn(waiting);
-    if (!mine) co_return waiting->done(closed_ ? ec::stopping : ec::timed_out);
-    // With only the rest of its time, the exchange would break off and take the connection with it.
-    waiting->deadline = clock::now() + timeout;
-  } else {
-    ++busy_;
+void peer_pool::add(const bulk_exchange_ptr& exchange) {
+  auto lock = std::unique_lock{guard_};
+  if (is_closed_ || !window_.add(exchange, exchange->bytes)) {
+    const auto why = is_closed_ ? ec::stopping : ec::overloaded;
+    lock.unlock();
+    return exchange->done(why);
   }
-  auto stream = co_await connection(waiting->deadline);
-  if (!stream) {
-    release();
-    co_return waiting->done(stream.error());
+  send_waiting();
+  if (window_.has_waiting()) review_by(exchange->waits_until);
+}
+
+void peer_pool::send_waiting() {
+  while (window_.has_next()) {
+    const auto idlest = std::ranges::min_element(members_, {}, &member::exchanges);
+    const auto is_busy = idlest == members_.end() || idlest->exchanges > 0;
+    if (is_busy) dial_if_allowed();
+    if (idlest == members_.end() || (is_busy && idlest->framing == bulk_framing::single)) return;
+    ++idlest->exchanges;
+    idlest->connection->begin_soon(window_.take());
   }
-  auto answer = co_await talk(*stream, waiting);
-  if (answer && !closed_) {
-    (*stream)->expires_after(options_.idle_timeout);
-    idle_.push_back(std::move(*stream));
-  } else {
-    (*stream)->close();
+}
+
+void peer_pool::dial_if_allowed() {
+  if (is_dialling_) return;
+  if (!members_.empty()) {
+    // Further numbered connections serve only to occupy further threads.
+    const auto is_numbered = members_.front().framing == bulk_framing::numbered;
+    if (is_numbered && std::cmp_greater_equal(members_.size(), options_.threads)) return;
+    if (members_.size() >= connections_max_) return;
+    if (clock::now() < dial_failed_at_ + redial_pause) return;
   }
-  release();
-  waiting->done(std::move(answer));
-}
-
-// True: a connection may be used, counted in busy_ already. False: too late.
-asio::awaitable<bool> peer_pool::wait_for_turn(call_ptr waiting) {
-  line_.push_back(waiting);
-  waiting->turn.expires_at(waiting->deadline);
-  co_await waiting->turn.async_wait(asio::as_tuple(asio::use_awaitable));
-  if (!waiting->granted) std::erase(line_, waiting);
-  co_return waiting->granted;
-}
-
-void peer_pool::release() {
-  if (line_.empty()) {
-    --busy_;
-    return;
-  }
-  const auto next = line_.front();
-  line_.pop_front();
-  next->granted = true;
-  next->turn.cancel();
-}
-
-asio::awaitable<result<byte_stream_ptr>> peer_pool::connection(clock::time_point deadline) {
-  // The newest is the least likely to be gone; one that is gone was closed by the peer, unused.
-  while (!idle_.empty()) {
-    auto stream = std::move(idle_.back());
-    idle_.pop_back();
-    if (!stream->went_stale()) co_return stream;
-    stream->close();
-  }
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - clock::now());
-  if (left.count() <= 0) co_return ec::timed_out;
-  auto dialled = co_await keeper_->dial(strand_, peer_, left);
-  // Nothing was sent: unlike a timeout later, this outcome is known.
-  if (!dialled && dialled.error() == ec::timed_out) co_return ec::unavailable;
-  co_return dialled;
-}
-
-asio::awaitable<result<bulk_message>> peer_pool::talk(byte_stream_ptr over, call_ptr about) {
-  const auto left = std::chrono::ceil<std::chrono::milliseconds>(about->deadline - clock::now());
-  over->expires_after(std::max(left, std::chrono::milliseconds(1)));
-  const auto unsent = co_await write_message(*over, about->request);
-  about->request = {};
-  const auto lost = [](ec why) { return why == ec::closed ? ec::peer_lost : why; };
-  if (unsent) co_return lost(*unsent);
-  const auto lengths = co_await read_lengths(*over);
-  if (!lengths) co_return lost(lengths.error());
-  auto answer = co_await read_rest(*over, *lengths);
-  if (!answer) co_return lost(answer.error());
-  co_return answer;
-}
-
-void peer_pool::close_soon() {
-  asio::post(strand_, [self = shared_from_this()] {
-    self->closed_ = true;
-    for (auto& stream : std::exchange(self->idle_, {}))
-      stream->close();
-    for (auto& waiting : self->line_)
-      waiting->turn.cancel();
+  is_dialling_ = true;
+  // co_spawn alone could run the coroutine here, under the lock.
+  const auto executor = threads_->executor_for_one();
+  asio::post(executor, [self = shared_from_this(), executor] {
+    asio::co_spawn(
+        executor, [self, executor] { return self->dial(executor); }, asio::detached);
   });
+}
+
+asio::awaitable<void> peer_pool::dial(asio::any_io_executor executor) {
+  auto stream = co_await keeper_->dial(executor, peer_, options_.connect_timeout);
+  // Nothing was sent, so the outcome is known, unlike after a timeout.
+  if (!stream)
+    co_return on_dial_failed(stream.error() == ec::timed_out ? ec::unavailable : stream.error());
+  std::make_shared<dialled_connection>(options_, threads_, std::move(*stream), shared_from_this())
+      ->negotiate();
+}
+
+void peer_pool::on_ready(std::shared_ptr<dialled_connection> connection, bulk_framing framing) {
+  const auto lock = std::scoped_lock{guard_};
+  is_dialling_ = false;
+  members_.push_back({std::move(connection), framing});
+  send_waiting();
+}
+
+void peer_pool::on_dial_failed(ec why) {
+  auto lock = std::unique_lock{guard_};
+  is_dialling_ = false;
+  dial_failed_at_ = clock::now();
+  if (!members_.empty()) return;
+  const auto waiting = take_all_waiting();
+  lock.unlock();
+  fail_all(waiting, why);
+}
+
+void peer_pool::on_ended(const dialled_connection* connection, std::size_t bytes) {
+  const auto lock = std::scoped_lock{guard_};
+  for (auto& one : members_)
+    if (one.connection.get() == connection) --one.exchanges;
+  window_.on_end(bytes);
+  send_waiting();
+}
+
+void peer_pool::on_unsent(const dialled_connection* connection, const bulk_exchange_ptr& exchange) {
+  on_closed(connection);
+  on_ended(connection, exchange->bytes);
+  if (clock::now() >= exchange->waits_until) return exchange->done(ec::unavailable);
+  add(exchange);
+}
+
+void peer_pool::on_closed(const dialled_connection* connection) {
+  const auto lock = std::scoped_lock{guard_};
+  std::erase_if(members_, [&](const member& one) { return one.connection.get() == connection; });
+  send_waiting();
+}
+
+void peer_pool::review_by(clock::time_point due) {
+  if (due >= timer_due_) return;
+  timer_.expires_at(timer_due_ = due);
+  timer_.async_wait([self = shared_from_this()](const boost::system::error_code& cancelled) {
+    if (!cancelled) self->end_overdue();
+  });
+}
+
+void peer_pool::end_overdue() {
+  auto lock = std::unique_lock{guard_};
+  const auto now = clock::now();
+  auto next_due = timer_due_ = bulk_connection::never;
+  const auto overdue = window_.remove_if([&](const bulk_exchange_ptr& one) {
+    if (one->waits_until > now) next_due = std::min(next_due, one->waits_until);
+    return one->waits_until <= now;
+  });
+  review_by(next_due);
+  send_waiting();
+  const auto why = members_.empty() ? ec::unavailable : ec::timed_out;
+  lock.unlock();
+  fail_all(overdue, why);
+}
+
+std::vector<bulk_exchange_ptr> peer_pool::take_all_waiting() {
+  timer_.cancel();
+  timer_due_ = bulk_connection::never;
+  return window_.remove_if([](const bulk_exchange_ptr&) { return true; });
+}
+
+// The threads close the streams, and the connections then end their exchanges.
+void peer_pool::close_soon() {
+  auto lock = std::unique_lock{guard_};
+  is_closed_ = true;
+  const auto waiting = take_all_waiting();
+  lock.unlock();
+  fail_all(waiting, ec::stopping);
 }
 
 }  // namespace dunlin::links

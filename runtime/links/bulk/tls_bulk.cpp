@@ -1,108 +1,19 @@
 #include "runtime/links/bulk/tls_bulk.hpp"
 
-#include "runtime/links/bulk/bulk_frames.hpp"
+#include "runtime/links/bulk/accepted_connection.hpp"
 #include "runtime/links/bulk/peer_pool.hpp"
-#include "runtime/links/doorkeeper.hpp"
-
-#include <boost/asio/co_spawn.hpp>
-#include <boost/asio/detached.hpp>
 
 #include <algorithm>
-#include <atomic>
+#include <array>
 #include <mutex>
 
 namespace dunlin::links {
 
-namespace asio = boost::asio;
 using namespace sockets;
 
 namespace {
 
 constexpr std::size_t connections_limit = 16;
-
-// One incoming connection: a request, its answer, the next.
-class session final : public std::enable_shared_from_this<session> {
-public:
-  session(const tls_bulk_options& options, std::shared_ptr<io_threads> threads,
-          byte_stream_ptr stream, node_id peer, doorkeeper::place held,
-          std::shared_ptr<const bulk_port::handler> requests)
-      : options_(options),
-        threads_(std::move(threads)),
-        held_(std::move(held)),
-        peer_(std::move(peer)),
-        requests_(std::move(requests)),
-        stream_(std::move(stream)) {}
-
-  void start() {
-    asio::co_spawn(
-        stream_->executor(), [self = shared_from_this()] { return self->serve(); }, asio::detached);
-  }
-
-  void answer(bulk_message reply) {
-    if (threads_->stopping()) return;
-    asio::co_spawn(
-        stream_->executor(),
-        [self = shared_from_this(), reply = std::move(reply)] { return self->send(reply); },
-        asio::detached);
-  }
-
-  void close_soon() {
-    if (!threads_->stopping()) stream_->close_soon();
-  }
-
-private:
-  asio::awaitable<void> serve() {
-    const auto self = shared_from_this();
-    stream_->expires_after(options_.accepted_idle_timeout);
-    const auto lengths = co_await read_lengths(*stream_);
-    if (!lengths) co_return stream_->close();
-    stream_->expires_after(options_.transfer_timeout);
-    auto request = co_await read_rest(*stream_, *lengths);
-    if (!request) co_return stream_->close();
-    stream_->expires_never();
-    hand_over(std::move(*request));
-  }
-
-  void hand_over(bulk_message request);
-
-  asio::awaitable<void> send(bulk_message reply) {
-    const auto self = shared_from_this();
-    stream_->expires_after(options_.transfer_timeout);
-    const auto failed = co_await write_message(*stream_, reply);
-    if (failed) co_return stream_->close();
-    start();
-  }
-
-  const tls_bulk_options& options_;
-  const std::shared_ptr<io_threads> threads_;
-  const doorkeeper::place held_;
-  const node_id peer_;
-  const std::shared_ptr<const bulk_port::handler> requests_;
-  const byte_stream_ptr stream_;
-};
-
-// A handler that forgets its request must not leave the peer waiting to its deadline.
-class promise {
-public:
-  explicit promise(std::shared_ptr<session> to) : session_(std::move(to)) {}
-  ~promise() {
-    if (!kept_) session_->close_soon();
-  }
-  void keep(bulk_message reply) {
-    DUNLIN_ASSERT(fits(reply));
-    if (!kept_.exchange(true)) session_->answer(std::move(reply));
-  }
-
-private:
-  const std::shared_ptr<session> session_;
-  std::atomic<bool> kept_ = false;
-};
-
-void session::hand_over(bulk_message request) {
-  auto made = std::make_shared<promise>(shared_from_this());
-  (*requests_)(peer_, std::move(request),
-               [made](bulk_message reply) { made->keep(std::move(reply)); });
-}
 
 class tls_bulk final : public tls_bulk_port {
 public:
@@ -112,27 +23,29 @@ public:
         threads_(std::move(threads)),
         keeper_(std::move(keeper)) {
     for (const auto& [peer, where] : options_->peers)
-      pools_.emplace(peer, make_pool(peer));
+      add_pools(peer);
   }
   ~tls_bulk() override { stop(); }
 
   result<void> serve(handler requests) override {
-    auto shared = std::make_shared<const handler>(std::move(requests));
+    const auto service = std::make_shared<bulk_service>(std::move(requests), options_->limits);
     return keeper_->listen(
-        [this, shared](byte_stream_ptr stream, const node_id& peer, doorkeeper::place held) {
-          std::make_shared<session>(*options_, threads_, std::move(stream), peer, std::move(held),
-                                    shared)
+        [this, service](byte_stream_ptr stream, const node_id& peer, doorkeeper::place place) {
+          std::make_shared<accepted_connection>(*options_, threads_, std::move(stream), peer,
+                                                std::move(place), service)
               ->start();
         });
   }
 
   void exchange(const node_id& peer, bulk_message request, std::chrono::milliseconds timeout,
                 std::function<void(result<bulk_message>)> done) override {
-    const auto pool = pool_of(peer);
+    const auto pool = pool_of(peer, lane_of(request));
     if (!pool) return done(ec::not_found);
-    if (!fits(request)) return done(ec::invalid_argument);
-    if (threads_->stopping()) return done(ec::stopping);
-    pool->exchange(std::move(request), timeout, std::move(done));
+    if (!request.fits()) return done(ec::invalid_argument);
+    const auto bytes = request.body_bytes();
+    pool->add(std::make_shared<bulk_exchange>(bulk_exchange{std::move(request), bytes, timeout,
+                                                            bulk_connection::clock::now() + timeout,
+                                                            std::move(done)}));
   }
 
   void stop() override { threads_->stop(); }
@@ -142,28 +55,31 @@ public:
     if (threads_->stopping()) return;
     keeper_->add_peer(peer, where);
     const auto lock = std::scoped_lock{guard_};
-    if (auto& slot = pools_[peer]; !slot) slot = make_pool(peer);
+    if (!pools_.contains(peer)) add_pools(peer);
   }
 
 private:
-  std::shared_ptr<peer_pool> make_pool(const node_id& peer) {
-    auto pool = std::make_shared<peer_pool>(peer, *options_, threads_, keeper_);
-    threads_->track(pool);
-    return pool;
+  void add_pools(const node_id& peer) {
+    for (std::size_t lane = 0; lane < bulk_lanes; ++lane) {
+      auto& pool = pools_[peer][lane];
+      pool = std::make_shared<peer_pool>(peer, static_cast<bulk_lane>(lane), *options_, threads_,
+                                         keeper_);
+      threads_->track(pool);
+    }
   }
 
-  std::shared_ptr<peer_pool> pool_of(const node_id& peer) const {
+  std::shared_ptr<peer_pool> pool_of(const node_id& peer, bulk_lane lane) const {
     const auto lock = std::scoped_lock{guard_};
     const auto found = pools_.find(peer);
-    return found == pools_.end() ? nullptr : found->second;
+    return found == pools_.end() ? nullptr : found->second[static_cast<std::size_t>(lane)];
   }
 
-  // Before the threads, so that it outlives every session and pool.
+  // Before the threads, so that it outlives every connection and pool.
   const std::shared_ptr<const tls_bulk_options> options_;
   const std::shared_ptr<io_threads> threads_;
   const std::shared_ptr<doorkeeper> keeper_;
   mutable std::mutex guard_;  // of pools_
-  std::map<node_id, std::shared_ptr<peer_pool>> pools_;
+  std::map<node_id, std::array<std::shared_ptr<peer_pool>, bulk_lanes>> pools_;
 };
 
 }  // namespace
