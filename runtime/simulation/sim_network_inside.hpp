@@ -1,6 +1,7 @@
 /// What sim_network keeps; for its own sources only.
 #pragma once
 
+#include "runtime/links/bulk/bulk_window.hpp"
 #include "runtime/simulation/sim_network.hpp"
 
 #include <deque>
@@ -73,6 +74,10 @@ struct sim_network::node {
   node_bulk bulk;
   std::function<void(links::wire_ptr)> listener;
   links::bulk_port::handler handler;
+  std::map<std::pair<node_id, links::bulk_lane>,
+           links::bulk_window<std::shared_ptr<exchange_state>>>
+      windows;
+  std::shared_ptr<links::bulk_budget> served, answers;  ///< of the life that serves
   std::string certificate;
   std::chrono::microseconds extra_delay{0};
   std::uint64_t life = 1;
@@ -89,6 +94,10 @@ struct sim_network::exchange_state {
   links::bulk_message request;
   std::function<void(result<links::bulk_message>)> done;  ///< null once called
   bool answered = false;
+  links::bulk_lane lane{};
+  std::size_t bytes = 0;  ///< of the request's body
+  std::chrono::milliseconds timeout{};
+  enum class stage : std::uint8_t { outside, waiting, sent } in_window = stage::outside;
 };
 
 }  // namespace dunlin::simulation

@@ -1,4 +1,4 @@
-/// A blocking TCP client that says exactly the bytes a test wants, on loopback.
+/// A blocking TCP connection that says exactly the bytes a test wants, on loopback.
 #pragma once
 
 #include <arpa/inet.h>
@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -66,6 +67,9 @@ public:
   const std::string& heard() const { return heard_; }
 
 private:
+  friend class raw_listener;
+  raw_socket() : descriptor_(-1) {}
+
   bool more(int deadline_ms) {
     if (ended_) return false;
     pollfd wait{descriptor_, POLLIN, 0};
@@ -81,6 +85,38 @@ private:
   bool connected_ = false;
   bool ended_ = false;
   std::string heard_;
+};
+
+/// Listens on a free port, for tests that play the server.
+class raw_listener {
+public:
+  raw_listener() {
+    at_.sin_family = AF_INET;
+    at_.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    auto* address = reinterpret_cast<sockaddr*>(&at_);
+    socklen_t size = sizeof at_;
+    if (::bind(descriptor_, address, size) == 0 && ::listen(descriptor_, 8) == 0)
+      ::getsockname(descriptor_, address, &size);
+  }
+  raw_listener(const raw_listener&) = delete;
+  raw_listener& operator=(const raw_listener&) = delete;
+  ~raw_listener() { ::close(descriptor_); }
+
+  std::uint16_t port() const { return ntohs(at_.sin_port); }
+
+  /// Returns a socket that is not connected if nobody comes in time.
+  std::unique_ptr<raw_socket> accept(int deadline_ms = 5000) {
+    auto made = std::unique_ptr<raw_socket>(new raw_socket);
+    pollfd wait{descriptor_, POLLIN, 0};
+    if (::poll(&wait, 1, deadline_ms) > 0)
+      made->descriptor_ = ::accept(descriptor_, nullptr, nullptr);
+    made->connected_ = made->descriptor_ >= 0;
+    return made;
+  }
+
+private:
+  const int descriptor_ = ::socket(AF_INET, SOCK_STREAM, 0);
+  sockaddr_in at_{};
 };
 
 }  // namespace dunlin::tests

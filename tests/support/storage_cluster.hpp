@@ -47,7 +47,11 @@ public:
   void exchange(const node_id& peer, links::bulk_message request, std::chrono::milliseconds,
                 std::function<void(result<links::bulk_message>)> done) override {
     ++exchanges;
-    if (request.body) bytes_out += request.body->size();
+    bytes_out += request.body_bytes();
+    if (!request.front.empty())
+      request = {request.head,
+                 std::make_shared<const std::string>(std::string(request.front) +
+                                                     (request.body ? *request.body : ""))};
     if (reach_.hung.contains(peer)) return;
     if (reach_.down.contains(peer) || !handlers_.contains(peer)) return done(ec::peer_lost);
     if (overloads > 0 && overloads-- > 0) return done(ec::overloaded);

@@ -50,9 +50,16 @@ link_outcome checked(const bulk_message& message) {
     return {
         make_error(static_cast<ec>(answer.head.failure().code()), answer.head.failure().detail())};
   answer.body = message.body;
-  if (crc32c(view(answer.body)) != answer.head.crc32c())
-    return {make_error(ec::damaged, "on the bulk link")};
-  return {{}, std::move(answer)};
+  if (crc32c(view(answer.body)) == answer.head.crc32c()) return {{}, std::move(answer)};
+  if (!answer.head.unverified()) return {make_error(ec::damaged, "on the bulk link")};
+  // The read is sent again as a pending one is, and the node then verifies its copy.
+  link_outcome again;
+  again.answer.head.set_pending(true);
+  return again;
+}
+
+read_lanes::lane lane_of(const v1::ReadHint& hint) {
+  return hint.background() ? read_lanes::background : read_lanes::clients;
 }
 
 void deliver(page_link_pointer self, std::uint64_t call, link_outcome outcome) {
@@ -76,8 +83,9 @@ void send_over_bulk(page_link_pointer self, std::uint64_t call, const exchange_p
   const auto& head = wish.transfer.head;
   const auto is_background = head.operation() == v1::OpenTransfer::READ && head.hint().background();
   self->state.bulk->exchange(
-      wish.node, {head.SerializeAsString(), wish.transfer.body, is_background}, wish.timeout,
-      [me, call](const result<bulk_message>& got) {
+      wish.node,
+      {head.SerializeAsString(), wish.transfer.body, is_background, wish.front, wish.lender},
+      wish.timeout, [me, call](const result<bulk_message>& got) {
         if (!got) return caf::anon_send(me, bulk_answered{call, got.error(), {}, {}});
         auto outcome = checked(*got);
         caf::anon_send(
@@ -102,7 +110,7 @@ void send_reads(page_link_pointer self, read_lanes& lanes) {
       begin_exchange(self, *call, read.wish);
       continue;
     }
-    lanes.on_answer(read.wish.transfer.head.hint().background());
+    lanes.on_answer(*call);
     deliver(self, *call, {make_error(ec::timed_out, "the node is too busy")});
   }
 }
@@ -114,23 +122,28 @@ void end_exchange(page_link_pointer self, std::uint64_t call, link_outcome outco
   if (found == reads.by_call.end()) return deliver(self, call, std::move(outcome));
   auto& read = found->second;
   auto& peer = reads.peers[read.wish.node];
-  const auto is_background = read.wish.transfer.head.hint().background();
-  peer.lanes.on_answer(is_background);
+  const auto& hint = read.wish.transfer.head.hint();
+  const auto lane = lane_of(hint);
+  read.wish.transfer.head.clear_reader_verifies();
+  // Only a full queue refuses these reads, and this node's own reads may have filled it.
+  const auto is_crowded_out = outcome.failure && code_of(outcome.failure) == ec::overloaded &&
+                              (hint.insists() || hint.background());
+  if (is_crowded_out && peer.lanes.put_aside(call, lane)) return send_reads(self, peer.lanes);
+  peer.lanes.on_answer(call);
   if (is_silence && self->clock().now() - peer.heard >= read.silence_max) {
     for (const auto waiting : peer.lanes.clear())
       deliver(self, waiting, outcome);
     return deliver(self, call, std::move(outcome));
   }
-  // The node has answered others, so this read has spent its time waiting for a connection.
-  if (is_silence) read.wish.timeout = std::min(2 * read.wish.timeout, 4 * read.silence_max);
-  // A read that insists is refused only by a full queue. This node's own reads may have filled it.
-  const auto is_crowded_out = outcome.failure && code_of(outcome.failure) == ec::overloaded &&
-                              read.wish.transfer.head.hint().insists() && !is_background &&
-                              peer.lanes.are_connections_taken();
-  if (is_silence || is_crowded_out || outcome.answer.head.pending())
-    peer.lanes.add_again(call, is_background);
-  else
+  if (is_silence) {
+    // The node has answered others, so this read has spent its time waiting in the bulk link.
+    read.wish.timeout = std::min(2 * read.wish.timeout, 4 * read.silence_max);
+    peer.lanes.add(call, lane);
+  } else if (outcome.answer.head.pending()) {
+    peer.lanes.add(call, hint.background() ? lane : read_lanes::resumed);
+  } else {
     deliver(self, call, std::move(outcome));
+  }
   send_reads(self, peer.lanes);
 }
 
@@ -143,7 +156,7 @@ void begin_read(page_link_pointer self, std::uint64_t call, exchange_page wish) 
   head.set_pending_after_ms(static_cast<std::uint32_t>(silence_max.count() / 2));
   // A read that carries its grant has no ticket by which the node could recognize it again.
   if (head.ticket().empty()) head.set_ticket(self->state.self_node + ' ' + std::to_string(call));
-  lanes.add(call, head.hint().background());
+  lanes.add(call, lane_of(head.hint()));
   reads.by_call.emplace(call, linked_reads::read{std::move(wish), silence_max, deadline});
   send_reads(self, lanes);
 }
@@ -160,13 +173,9 @@ page_link_service::behavior_type page_link(page_link_pointer self, node_id self_
         auto& state = self->state;
         if (wish.node == state.self_node && !state.local)
           return make_error(ec::unavailable, "no storage role here");
-        auto& head = wish.transfer.head;
-        // Writers of large objects bring the checksum, because all pages of a node pass this actor.
-        if (head.operation() == v1::OpenTransfer::WRITE && head.crc32c() == 0)
-          head.set_crc32c(crc32c(view(wish.transfer.body)));
         auto promise = self->make_response_promise<page_answer>();
         state.open.emplace(++state.calls, promise);
-        if (head.operation() == v1::OpenTransfer::READ)
+        if (wish.transfer.head.operation() == v1::OpenTransfer::READ)
           begin_read(self, state.calls, std::move(wish));
         else
           begin_exchange(self, state.calls, wish);

@@ -47,9 +47,19 @@ page_server_actor::behavior_type page_server(self_pointer self, page_transfers_a
   };
 }
 
-result<void> serve_pages(bulk_port& bulk, page_server_actor server,
-                         std::function<std::optional<page_answer>(const v1::PageTransfer&)>) {
-  return bulk.serve([server](const node_id& peer, bulk_message request, bulk_port::answer reply) {
+static std::optional<page_answer> answer_from(const answer_at_hand& at_hand,
+                                              const bulk_message& request) {
+  v1::PageTransfer head;
+  if (!at_hand || request.body || !head.ParseFromString(request.head)) return std::nullopt;
+  if (head.operation() != v1::OpenTransfer::READ || !head.reader_verifies()) return std::nullopt;
+  return at_hand(head);
+}
+
+result<void> serve_pages(bulk_port& bulk, page_server_actor server, answer_at_hand at_hand) {
+  return bulk.serve([server, at_hand = std::move(at_hand)](
+                        const node_id& peer, bulk_message request, bulk_port::answer reply) {
+    if (const auto answer = answer_from(at_hand, request))
+      return reply({answer->head.SerializeAsString(), answer->body});
     caf::anon_send(server, bulk_call{peer, std::move(request), std::move(reply)});
   });
 }

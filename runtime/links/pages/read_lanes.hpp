@@ -1,9 +1,11 @@
-/// READ LANES: decides which page reads of this node may be on their way to one storage node.
-/// Clients' reads go first, and background reads never take all connections. Pure.
+/// READ LANES: decides which page reads of this node may be on their way to one storage node. The
+/// others wait here, where no timeout runs. Clients' reads never wait for background reads. Pure.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <vector>
@@ -12,59 +14,61 @@ namespace dunlin::links {
 
 class read_lanes {
 public:
-  /// The bulk link has four connections to each peer.
-  static constexpr std::size_t connections = 4, background_max = 2;
+  enum lane : std::uint8_t {
+    clients,
+    resumed,  ///< clients' reads that the node has queued, and that must not hold up new ones
+    background,
+  };
+  /// 64 reads keep twelve disks busy, and are half of what one disk queues. The first two numbers
+  /// add up to what the bulk link sends at once.
+  static constexpr std::array<std::size_t, 3> sent_max{64, 192, 64};
 
-  /// Reads are numbered in the order of their arrival, and the oldest goes first.
-  void add(std::uint64_t read, bool is_background) { lane(is_background).waiting.insert(read); }
+  /// Reads are numbered in the order of their arrival, and the oldest of a lane goes first.
+  void add(std::uint64_t read, lane to) { waiting_[to].insert(read); }
 
-  /// A read that must be sent again keeps its place. Because the node is behind, clients' reads
-  /// now wait here too, where no timeout runs, and not for a connection.
-  void add_again(std::uint64_t read, bool is_background) {
-    add(read, is_background);
-    is_behind_ = is_behind_ || !is_background;
-  }
-
-  /// Returns the next read to send. on_answer() must follow for each.
+  /// Returns the next read to send. on_answer() or a successful put_aside() must follow for each.
   std::optional<std::uint64_t> take() {
-    if (clients_.waiting.empty() && clients_.sent == 0) is_behind_ = false;
-    if (!clients_.waiting.empty() && (!is_behind_ || clients_.sent < connections))
-      return clients_.take();
-    if (!background_.waiting.empty() && background_.sent < background_max)
-      return background_.take();
+    for (const auto from : {resumed, clients, background}) {
+      if (waiting_[from].empty() || sent_[from].size() >= sent_max[from]) continue;
+      return *sent_[from].insert(waiting_[from].extract(waiting_[from].begin())).position;
+    }
     return std::nullopt;
   }
 
-  void on_answer(bool is_background) { --lane(is_background).sent; }
+  void on_answer(std::uint64_t read) {
+    for (auto& one : sent_)
+      one.erase(read);
+    if (aside_.empty()) return;
+    const auto oldest = aside_.extract(aside_.begin());
+    add(oldest.key(), oldest.mapped());
+  }
 
-  /// Returns whether the answer to another read will free a connection.
-  bool are_connections_taken() const { return clients_.sent >= connections; }
+  /// Keeps a read that a full queue has refused until the answer to another one makes room. Returns
+  /// false if no other read is on its way.
+  bool put_aside(std::uint64_t read, lane of) {
+    if (sent_[clients].size() + sent_[resumed].size() + sent_[background].size() <= 1) return false;
+    for (auto& one : sent_)
+      one.erase(read);
+    aside_.emplace(read, of);
+    return true;
+  }
 
   /// Removes and returns the reads that wait.
   std::vector<std::uint64_t> clear() {
     std::vector<std::uint64_t> all;
-    for (auto* one : {&clients_, &background_}) {
-      all.insert(all.end(), one->waiting.begin(), one->waiting.end());
-      one->waiting.clear();
+    for (auto& one : waiting_) {
+      all.insert(all.end(), one.begin(), one.end());
+      one.clear();
     }
+    for (const auto& one : aside_)
+      all.push_back(one.first);
+    aside_.clear();
     return all;
   }
 
 private:
-  struct line {
-    std::set<std::uint64_t> waiting;
-    std::size_t sent = 0;
-
-    std::uint64_t take() {
-      ++sent;
-      return waiting.extract(waiting.begin()).value();
-    }
-  };
-
-  line& lane(bool is_background) { return is_background ? background_ : clients_; }
-
-  line clients_, background_;
-  bool is_behind_ = false;
+  std::array<std::set<std::uint64_t>, 3> waiting_, sent_;
+  std::map<std::uint64_t, lane> aside_;
 };
 
 }  // namespace dunlin::links

@@ -283,13 +283,40 @@ TEST_F(SimBulk, TellsACrashedNodeNothing) {
   EXPECT_THAT(outcomes, IsEmpty());
 }
 
-TEST_F(SimBulk, IsBoundedInOpenExchanges) {
+TEST_F(SimBulk, IsBoundedInOpenAndWaitingExchanges) {
   answers = false;
-  for (int i = 0; i < 300; ++i)
-    ask(std::to_string(i));
+  for (int i = 0; i < 1300; ++i)
+    ask(std::to_string(i), i < 256 ? 1s : 2s);
   pass(10ms);
   EXPECT_EQ(seen.size(), 256u);
-  EXPECT_EQ(std::count(outcomes.begin(), outcomes.end(), "overloaded"), 44);
+  EXPECT_EQ(outcomes, std::vector<std::string>(20, "overloaded"));
+  pass(1500ms);
+  EXPECT_EQ(seen.size(), 512u);
+  pass(3s);
+  EXPECT_EQ(seen.size(), 512u);
+  EXPECT_EQ(outcomes.size(), 1300u);
+}
+
+TEST_F(SimBulk, IsBoundedInBytesAndLetsReadsPassWrites) {
+  std::vector<links::bulk_port::answer> held;
+  std::ignore = network.bulk("b").serve(
+      [&](const node_id&, const links::bulk_message&, auto reply) { held.push_back(reply); });
+  const auto page = std::make_shared<const std::string>(4u << 20, 'p');
+  const auto write = [&](const node_id& from) {
+    for (int i = 0; i < 20; ++i)
+      network.bulk(from).exchange("b", {"", page}, 1s, [this](result<links::bulk_message> got) {
+        if (!got) outcomes.emplace_back(to_string(got.error()));
+      });
+    pass(10ms);
+  };
+  write("a");
+  ask("read");
+  pass(10ms);
+  EXPECT_EQ(held.size(), 16u + 1);
+  for (int peer = 0; peer < 8; ++peer)
+    write(std::to_string(peer));
+  EXPECT_EQ(held.size(), 128u + 1);
+  EXPECT_EQ(outcomes, std::vector<std::string>(20, "overloaded"));
 }
 
 TEST_F(SimBulk, RefusesAHeadThatNoPeerWouldTake) {

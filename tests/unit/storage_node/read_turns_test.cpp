@@ -1,5 +1,4 @@
 #include "actors/storage_node/read_turns.hpp"
-#include "runtime/links/pages/read_lanes.hpp"
 
 #include <gtest/gtest.h>
 
@@ -65,20 +64,6 @@ TEST_F(ReadTurns, OnlyAReaderThatFinishesNothingIsSilent) {
   EXPECT_TRUE(turns.is_silent(0, now));
   EXPECT_FALSE(turns.are_all_silent(now));
   EXPECT_TRUE(turns.are_all_silent(now + 7s));
-}
-
-TEST(ReadLanes, BackgroundReadsLeaveConnectionsForClients) {
-  links::read_lanes lanes;
-  for (std::uint64_t read = 1; read <= 5; ++read)
-    lanes.add(read, true);
-  EXPECT_EQ(lanes.take(), 1U);
-  EXPECT_EQ(lanes.take(), 2U);
-  EXPECT_FALSE(lanes.take());
-  lanes.add(6, false);
-  EXPECT_EQ(lanes.take(), 6U);
-  lanes.on_answer(true);
-  lanes.add_again(2, true);
-  EXPECT_EQ(lanes.take(), 2U);
 }
 
 }  // namespace dunlin
