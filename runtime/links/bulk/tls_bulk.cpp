@@ -86,7 +86,7 @@ private:
 
 result<std::unique_ptr<tls_bulk_port>> make_tls_bulk(tls_bulk_options options, metrics& counts) {
   options.connections_max = std::clamp<std::size_t>(options.connections_max, 1, connections_limit);
-  auto threads = std::make_shared<io_threads>(options.threads);
+  auto threads = std::make_shared<io_threads>(options.threads, "bulk");
   auto keeper = doorkeeper::make({.port = "bulk",
                                   .self = options.self,
                                   .listen = options.listen,
