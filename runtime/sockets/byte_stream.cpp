@@ -16,6 +16,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstdint>
 #include <limits>
 
 namespace dunlin::sockets {
@@ -34,6 +35,15 @@ constexpr std::size_t record_plain_bytes = 16u << 10;
 constexpr auto without_pieces = [](const boost::system::error_code& error, std::size_t) {
   return error ? 0 : std::numeric_limits<std::size_t>::max();
 };
+
+/// OpenSSL copies each record to a few bytes behind the start of a memory page. AMD processors copy
+/// several times slower if the source lies at the start of a page too, as large buffers do. A short
+/// first record moves all further ones to the middle of a page.
+std::size_t leading_record_bytes(asio::const_buffer from) {
+  constexpr std::size_t page = 4096;
+  if (from.size() < 2 * record_plain_bytes) return 0;
+  return (page / 2 - reinterpret_cast<std::uintptr_t>(from.data())) % page;
+}
 
 }  // namespace
 
@@ -241,6 +251,10 @@ asio::awaitable<byte_stream::outcome> byte_stream::write_all(
 
 /// Leaves what is not worth a packet of its own to flush().
 asio::awaitable<byte_stream::outcome> byte_stream::write_encrypted(asio::const_buffer from) {
+  if (const auto lead = leading_record_bytes(from); lead > 0) {
+    if (!encrypt(from.data(), lead)) co_return outcome{ec::closed, 0};
+    from += lead;
+  }
   while (from.size() > 0) {
     const auto room = long_step_bytes - std::min(output_.size(), long_step_bytes);
     const auto size = std::min(from.size(), (room / record_plain_bytes + 1) * record_plain_bytes);
