@@ -224,7 +224,7 @@ std::vector<std::string> unusable_addresses(const topology::cluster& of) {
 }
 
 std::uint64_t open_files_of(const topology::cluster& of, const topology::node& node) {
-  constexpr std::uint64_t of_partition = 4, of_peer = 4, of_itself = 256;
+  constexpr std::uint64_t of_partition = 4, of_peer = 24, of_itself = 256;
   auto files = of_itself + of_peer * of.nodes.size();
   if (node.roles.contains(topology::role::access)) files += of.options.connections_max;
   if (node.roles.contains(topology::role::access) &&
