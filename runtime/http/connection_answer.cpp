@@ -105,8 +105,10 @@ asio::awaitable<bool> connection::send_slices(std::string_view head, const byte_
     for (std::size_t at = 0; at < slice.bytes.size(); at += slice_bytes)
       parts.push_back(slice.bytes.substr(at, slice_bytes));
   for (std::size_t at = 0; at < parts.size();) {
+    const auto is_head = at == 0 && !head.empty();
     const auto first = parts[at++];
-    const auto has_room = at < parts.size() && first.size() < slice_bytes;
+    const auto has_room =
+        at < parts.size() && (is_head || first.size() + parts[at].size() <= slice_bytes);
     const auto second = has_room ? parts[at++] : std::string_view{};
     stream_->expires_after(options_.answer_timeout);
     const auto sent = co_await stream_->write(asio::buffer(first), asio::buffer(second));

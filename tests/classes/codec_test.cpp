@@ -84,6 +84,21 @@ TEST(Codec, ARangeAsksOnlyForItsFragmentsUntilOneIsSlow) {
   EXPECT_EQ(read.next(), (ranges{{0}, {3}, {4}, {5}}));
 }
 
+TEST(Codec, AReadHandsOnTheBuffersOfItsFragments) {
+  const code of{4, 2};
+  const auto fragments = of.encode(noise(400));
+  stripe_core read(of, 400, 0, 400);
+  for (const auto& one : read.next())
+    read.on_fetched(one, verified_bytes{fragments[one.column], crc32c(*fragments[one.column])});
+  EXPECT_EQ(read.next(), ranges());
+  const auto& slices = read.outcome()->value().slices();
+  ASSERT_EQ(slices.size(), 4U);
+  for (std::size_t column = 0; column < 4; ++column) {
+    EXPECT_EQ(slices[column].owner, fragments[column]);
+    EXPECT_EQ(slices[column].bytes, fragments[column]->substr(0, 100));
+  }
+}
+
 TEST(Codec, WrongFragmentsNeverBecomeData) {
   const code of{4, 2};
   const auto data = noise(400);

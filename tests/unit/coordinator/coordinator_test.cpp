@@ -1,6 +1,7 @@
 #include "actors/coordinator/coordinator.hpp"
 
 #include "runtime/ask_for_page.hpp"
+#include "actors/storage_node/page_reads.hpp"
 #include "runtime/observe/log.hpp"
 #include "tests/support/storage_cluster.hpp"
 
@@ -276,6 +277,23 @@ TEST_F(Coordinator, ReadsPastADamagedReplicaAndPutsItRight) {  // K4
   EXPECT_EQ(*read(layout, bytes.size()), bytes);
   cluster.world.advance(5s);
   EXPECT_EQ(cluster.get("a", layout.runs(0).first_page()), bytes);
+}
+
+TEST_F(Coordinator, DamageOnTheWayIsNotHeldAgainstTheDiskAndIsReadAgain) {
+  const auto layout = *write("some bytes");
+  ASSERT_TRUE(cluster.at("a").store->free(layout.runs(0).first_page(), 1));
+  cluster.reach.down.insert("c");
+  auto& other = cluster.at("b");
+  auto garbled = 0;
+  ASSERT_TRUE(links::serve_pages(*other.bulk, other.server, [&](const v1::PageTransfer& head) {
+    auto answer = answer_from_memory(other.service.pages, head);
+    answer.value().body = std::make_shared<const std::string>("same bytes");
+    ++garbled;
+    return answer;
+  }));
+  EXPECT_EQ(read(layout, 10).value(), "some bytes");
+  EXPECT_EQ(garbled, 1);
+  EXPECT_EQ(other.store->status().damaged_total, 0u);
 }
 
 TEST_F(Coordinator, ReadsPastAMissingReplicaAndPutsItRight) {  // K4

@@ -1,5 +1,6 @@
 // What a store answers without waiting for its disk: the right bytes, or nothing.
 #include "messages/page_id.hpp"
+#include "runtime/disk/crc32c.hpp"
 #include "runtime/extents/extent_store.hpp"
 #include "tests/support/map_store.hpp"
 #include "tests/support/memory_disk.hpp"
@@ -82,6 +83,31 @@ TEST_F(PagesAtHand, DamageIsLeftToTheOrdinaryReadAndItsRepairIsSeen) {
   EXPECT_EQ(store->read(id(1), 4, 5).error(), ec::damaged);
   write(1, "the bytes");
   EXPECT_EQ(at_hand(1, 0, 9), "the bytes");
+}
+
+TEST_F(PagesAtHand, EveryRangeComesWithItsChecksumAndOnlyWholeBlocksComeUnverified) {
+  const auto bytes = random.bytes(200'000);
+  write(1, bytes);
+  for (const std::size_t offset : {0, 1, 65'536, 131'071, 196'608})
+    for (const std::size_t end : {65'536, 65'537, 196'608, 199'999, 200'000}) {
+      if (end <= offset) continue;
+      const auto wanted = bytes.substr(offset, end - offset);
+      const auto range = store->range_at_hand(id(1), offset, end - offset, verifier::receiver);
+      ASSERT_TRUE(range && *range->bytes == wanted) << offset << " to " << end;
+      EXPECT_EQ(range->crc32c, crc32c(wanted));
+      EXPECT_EQ(range->is_verified, offset % 65'536 != 0 || end == 65'537 || end == 199'999);
+      EXPECT_EQ(store->read(id(1), offset, end - offset)->crc32c, crc32c(wanted));
+    }
+}
+
+TEST_F(PagesAtHand, AnUnverifiedRangeHasTheChecksumOfWhatWasWritten) {
+  write(1, "the bytes");
+  extent().now.at(extent().now.find("the bytes")) = 'T';
+  EXPECT_FALSE(store->range_at_hand(id(1), 0, 0, verifier::store));
+  const auto range = store->range_at_hand(id(1), 0, 0, verifier::receiver);
+  ASSERT_TRUE(range);
+  EXPECT_EQ(*range->bytes, "The bytes");
+  EXPECT_EQ(range->crc32c, crc32c("the bytes"));
 }
 
 TEST_F(PagesAtHand, ARepeatedShortReadChecksOnlyItsSectors) {

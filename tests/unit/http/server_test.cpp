@@ -169,6 +169,25 @@ TEST_F(HttpServer, WritesALongBodyInPartsToASlowReader) {
   EXPECT_EQ(client.hear_bytes(head + (8u << 20)).size(), head + (8u << 20));
 }
 
+TEST_F(HttpServer, SendsTheSlicesOfAChainInOrder) {
+  const auto large = bytes(std::string(600'000, 'x') + "y|trailer");
+  const auto small = bytes("abcdef");
+  byte_chain chain;
+  chain.append({small, std::string_view(*small).substr(1, 2)});
+  chain.append({large, std::string_view(*large).substr(0, 600'001)});
+  chain.append({small, *small});
+  verb = [&](http::exchange_ptr asked) {
+    asked->respond({200, {}, chain.size()}, bytes(""), [asked, chain](result<void>) {
+      asked->write_chain(chain, [asked](result<void>) {});
+    });
+  };
+  start();
+  raw_socket client{server->port()};
+  client.say(get("/chain"));
+  EXPECT_TRUE(
+      client.hear("abcdef").ends_with("\r\n\r\nbc" + std::string(600'000, 'x') + "yabcdef"));
+}
+
 TEST_F(HttpServer, ReadsNoMoreThanAsked) {
   std::vector<std::size_t> sizes;
   verb = [&](http::exchange_ptr asked) {
