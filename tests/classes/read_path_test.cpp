@@ -9,6 +9,8 @@
 namespace dunlin::testkit {
 namespace {
 
+constexpr std::size_t stripe_bytes = 64U << 10U;  // as test_world has it
+
 /// Counts the messages of these types that any actor takes.
 struct read_messages {
   int tickets = 0, exchanges = 0, transfers = 0, pieces = 0;
@@ -40,7 +42,7 @@ std::uint64_t damage_seen_by(test_world& world, const node_id& node) {
 TEST(ReadPath, AFragmentCostsOneExchangeAndNoTicket) {
   test_world world;
   world.use(four_and_two());
-  world.put("key", 8U << 20U);
+  world.put("key", 8 * stripe_bytes);
   const auto seen = messages_of_reading(world);
   EXPECT_EQ(seen.tickets, 0);
   EXPECT_EQ(seen.exchanges, 32);
@@ -51,7 +53,7 @@ TEST(ReadPath, AFragmentCostsOneExchangeAndNoTicket) {
 
 TEST(ReadPath, ACopyCostsOneExchangeAndNoTicket) {
   test_world world;
-  world.put("key", 1U << 20U);
+  world.put("key", 16 * stripe_bytes);
   const auto seen = messages_of_reading(world);
   EXPECT_EQ(seen.tickets, 0);
   EXPECT_EQ(seen.exchanges, 16);
@@ -67,7 +69,7 @@ TEST(ReadPath, ANodeReadsItsOwnFragmentsWithoutAnExchange) {
   int spared = 0;
   for (int number = 0; number < 8; ++number) {
     const auto key = std::to_string(number);
-    world.put(key, 100'000);
+    world.put(key, stripe_bytes);
     read_messages seen;
     auto& driver = world.cluster.time().driver();
     driver.set_observer([&](auto, caf::scheduled_actor& next) { seen.count(next); });
@@ -75,6 +77,7 @@ TEST(ReadPath, ANodeReadsItsOwnFragmentsWithoutAnExchange) {
     driver.set_observer(nullptr);
     spared += 3 - seen.exchanges;
   }
+  EXPECT_EQ(world.stored(), (shares{{"3+1", 8 * stripe_bytes}}));
   EXPECT_GT(spared, 0);
 }
 
@@ -97,7 +100,7 @@ TEST(ReadPath, TheNodeWithADamagedFragmentCountsAndRepairsIt) {
 TEST(ReadPath, ANodeOfRelease19IsAskedForTickets) {
   test_world world;
   world.use(four_and_two());
-  world.put("key", 1U << 20U);
+  world.put("key", stripe_bytes);
   const auto old =
       classes::nodes_of(world.cluster.layout(), read_ledger(world.cluster).named.begin()->first)[0];
   world.cluster.crash(old);
