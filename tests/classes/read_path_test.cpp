@@ -69,7 +69,7 @@ TEST(ReadPath, ANodeReadsItsOwnFragmentsWithoutAnExchange) {
   int spared = 0;
   for (int number = 0; number < 8; ++number) {
     const auto key = std::to_string(number);
-    world.put(key, stripe_bytes);
+    world.put(key, 3 * stripe_bytes / 4);  // three fragments of the usual size
     read_messages seen;
     auto& driver = world.cluster.time().driver();
     driver.set_observer([&](auto, caf::scheduled_actor& next) { seen.count(next); });
@@ -77,7 +77,7 @@ TEST(ReadPath, ANodeReadsItsOwnFragmentsWithoutAnExchange) {
     driver.set_observer(nullptr);
     spared += 3 - seen.exchanges;
   }
-  EXPECT_EQ(world.stored(), (shares{{"3+1", 8 * stripe_bytes}}));
+  EXPECT_EQ(world.stored(), (shares{{"3+1", 6 * stripe_bytes}}));
   EXPECT_GT(spared, 0);
 }
 
