@@ -98,7 +98,8 @@ TEST(ClassPolicy, ADownloadOutlastsItsPages) {
   world.cluster.store().latency = 3ms;
   world.order(moving_to("data", "base"));
   // The markers of the bucket and of the owner stay.
-  world.await("the deletion", [&] { return world.cluster.store().objects.size() == 2; });
+  ASSERT_TRUE(world.cluster.time().run_until(
+      [&] { return world.cluster.store().objects.size() == 2; }, 2min));
   ASSERT_FALSE(got);
   world.await("the download", [&] { return got.has_value(); });
   EXPECT_TRUE(got == world.written["key"]);

@@ -154,7 +154,11 @@ TEST_F(BalancedCluster, B5_WhereAllAccessNodesAreAwayForAMomentAClientWaitsForTh
 
 TEST_F(BalancedCluster, WhenAnAccessNodeDiesAGetIsAskedAgainOnceAndAPutIsNot) {
   start();
-  ASSERT_EQ(put("/box/k", "body").status, 200);
+  // The GET must wait for a disk, or a node that leads the partition would answer before it dies.
+  const std::string body(100'000, 'b');
+  ASSERT_EQ(put("/box/k", body).status, 200);
+  for (const auto* name : access)
+    cluster->slow_disk(name, 1ms);
   simulation::client_options once;
   once.tries = 1;
   std::vector<std::string> asked;
@@ -165,7 +169,7 @@ TEST_F(BalancedCluster, WhenAnAccessNodeDiesAGetIsAskedAgainOnceAndAPutIsNot) {
   });
   const auto answer = call(client(once), ask("GET", "/box/k"));
   EXPECT_EQ(answer.status, 200);
-  EXPECT_EQ(answer.body, "body");
+  EXPECT_TRUE(answer.body == body);
   ASSERT_EQ(asked.size(), 2u);
   EXPECT_NE(asked[0], asked[1]);
   EXPECT_EQ(cluster->asked().repeated(), 1u);
