@@ -56,7 +56,8 @@ class ReadCosts(unittest.TestCase):
         self.check("copies", 3, 0)
 
     def test_fragments_are_checksummed_once_and_not_joined(self):
-        for order in ("class", "add", self.cluster.file, "coded", "--code", "2+1"), ("bucket", "create", self.cluster.file, "coded", "--class", "coded"):
+        file = self.cluster.file
+        for order in ("class", "add", file, "coded", "--code", "2+1"), ("bucket", "create", file, "coded", "--class", "coded"):
             done = dunlin(*order)
             self.assertEqual(done.returncode, 0, done.stderr)
         self.check("coded", 1.5, 1)
