@@ -2,12 +2,14 @@
 
 #include "actors/storage_node/compare_core.hpp"
 #include "messages/error.hpp"
+#include "messages/page_id.hpp"
 #include "runtime/crypto/hash.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/thread_name.hpp"
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 namespace dunlin {
 
@@ -33,7 +35,7 @@ static caf::result<Reply> with_store(reader_pointer self, Work work) {
 }
 
 static constexpr std::size_t list_max = 1000;
-/// Each item is read from its page's header, so a slow disk gives the sweeper shorter lists.
+/// An old row has its item only in the page's header, so a slow disk gives shorter lists.
 static constexpr std::chrono::milliseconds items_time_max{200};
 
 static v1::Item to_message(const extents::page_item& item) {
@@ -45,12 +47,17 @@ static v1::Item to_message(const extents::page_item& item) {
 }
 
 static void add_page(extents::page_store& store, const v1::ListPages& wish,
-                     const extents::held_page& page, v1::ListPagesReply& reply) {
+                     const extents::held_page& page, std::int64_t now_ms,
+                     v1::ListPagesReply& reply) {
   auto& held = *reply.add_pages();
   held.set_page(page.page);
   held.set_length(page.length);
   if (!wish.with_items()) return;
-  if (const auto item = store.item_of(page.page)) *held.mutable_item() = to_message(*item);
+  held.set_age_ms(static_cast<std::uint64_t>(std::max<std::int64_t>(now_ms - page.written_ms, 0)));
+  if (wish.from_index() && page.item)
+    *held.mutable_item() = to_message(*page.item);
+  else if (const auto item = store.item_of(page.page))
+    *held.mutable_item() = to_message(*item);
 }
 
 static caf::result<v1::ListPagesReply> list_pages(caf::scheduled_actor* self,
@@ -63,9 +70,10 @@ static caf::result<v1::ListPagesReply> list_pages(caf::scheduled_actor* self,
   if (items_max == 0) items_max = list_max;
   // One more than asked for tells whether there are more.
   const auto batch = std::min(items_max + 1, list_max);
+  const auto now_ms = clock.now_ms();
   const auto newest_ms = wish.older_than_s() == 0
                              ? std::numeric_limits<std::int64_t>::max()
-                             : clock.now_ms() - std::int64_t{wish.older_than_s()} * 1000;
+                             : now_ms - std::int64_t{wish.older_than_s()} * 1000;
   v1::ListPagesReply reply;
   // Goes on past young pages: an answer without a page would leave the caller no place to go on
   // from.
@@ -80,7 +88,7 @@ static caf::result<v1::ListPagesReply> list_pages(caf::scheduled_actor* self,
         reply.set_truncated(true);
         return reply;
       }
-      add_page(store, wish, page, reply);
+      add_page(store, wish, page, now_ms, reply);
     }
     if (listed->size() < batch) return reply;
     after = listed->back().page;
@@ -126,9 +134,36 @@ static v1::ListPagesReply hash_of(extents::page_store& store, const std::string&
   return reply;
 }
 
+static v1::ListPagesReply owners_of(extents::page_store& store, const v1::ListPages& wish) {
+  v1::ListPagesReply reply;
+  for (const auto& page : wish.owners_of()) {
+    const auto item = store.item_of(page);
+    if (!item) continue;
+    auto& held = *reply.add_pages();
+    held.set_page(page);
+    *held.mutable_item() = to_message(*item);
+  }
+  return reply;
+}
+
+static v1::ListPagesReply sums_of(extents::extent_store& store, const v1::ListPages& wish) {
+  v1::ListPagesReply reply;
+  for (const auto& page : wish.sums_of()) {
+    const auto sum = store.sums_of(page);
+    if (!sum && sum.error() == ec::not_found)
+      reply.add_absent(static_cast<std::uint32_t>(reply.sums_size()));
+    reply.add_sums(sum ? *sum : 0);
+  }
+  return reply;
+}
+
 static caf::result<v1::ListPagesReply> survey(caf::scheduled_actor* self, const wall_clock& clock,
-                                              extents::page_store& store,
+                                              extents::extent_store& store,
                                               const v1::ListPages& wish) {
+  if (std::cmp_greater(std::max(wish.owners_of_size(), wish.sums_of_size()), list_max))
+    return make_error(ec::invalid_argument, "too many pages");
+  if (!wish.owners_of().empty()) return owners_of(store, wish);
+  if (!wish.sums_of().empty()) return sums_of(store, wish);
   if (!wish.hash_of().empty()) return hash_of(store, wish.hash_of());
   if (auto digests = answer_from_digests(store, wish)) return std::move(*digests);
   return list_pages(self, clock, store, wish);
@@ -148,21 +183,33 @@ static missing_pages missing_of(extents::page_store& store, const find_missing& 
   return missing;
 }
 
-static caf::result<checked_page> check(extents::extent_store& store, const check_next& wish) {
-  const auto after = wish.after ? *wish.after : store.read_through();
+static caf::result<checked_pages> check(caf::scheduled_actor* self, extents::extent_store& store,
+                                        const check_next& wish) {
+  // A client's read may wait for the step.
+  constexpr std::size_t step_pages_max = 64;
+  constexpr std::chrono::milliseconds step_time_max{50};
+  auto after = wish.after ? *wish.after : scrub_place{store.read_through(), store.left_to_read()};
+  // New pages lie behind the old ones, so a round without a limit could follow the writer for ever.
+  // Only a walk by ids, whose positions are pages, meets old pages until its end.
+  if (after.left == 0 || after.position.size() == page_id_bytes)
+    after.left = store.held() + (store.held() / 10) + 1;
   // A bookmark is not worth the index, which a write to a full disk would cost.
   if (wish.after && !store.status().full)
-    if (const auto done = store.set_read_through(after); !done) return make_error(done.error());
-  const auto next = store.pages_after(after, 1);
+    if (const auto done = store.set_read_through(after.position, after.left); !done)
+      return make_error(done.error());
+  const auto next =
+      store.walk(after.position, std::min({wish.pages_max, step_pages_max, after.left}));
   if (!next) return make_error(next.error());
-  checked_page found;
-  if (next->empty()) return found;
-  found.page = next->front().page;
-  found.replica_set = next->front().replica_set;
-  const auto bytes = store.read(found.page, 0, 0);
-  // Freed meanwhile is as good as whole.
-  found.whole = bytes || bytes.error() == ec::not_found;
-  if (bytes) found.sha256 = crypto::sha256::of(*bytes->bytes);
+  const auto deadline = self->clock().now() + step_time_max;
+  checked_pages found;
+  for (const auto& one : *next) {
+    const auto read = store.verify(one.page);
+    // Freed meanwhile is as good as whole.
+    const auto is_whole = read || read.error() == ec::not_found;
+    found.pages.push_back({one.page, one.replica_set, is_whole, read ? read->sums : 0});
+    found.place = --after.left == 0 ? scrub_place{} : scrub_place{one.position, after.left};
+    if (self->clock().now() >= deadline) break;
+  }
   return found;
 }
 
@@ -185,7 +232,8 @@ extent_reader_actor::behavior_type extent_reader(reader_pointer self, late_store
                                          [&](auto& store) { return missing_of(store, wish); });
       },
       [self](const check_next& wish) {
-        return with_store<checked_page>(self, [&](auto& store) { return check(store, wish); });
+        return with_store<checked_pages>(self,
+                                         [&](auto& store) { return check(self, store, wish); });
       },
   };
 }

@@ -42,15 +42,24 @@ struct missing_pages {
   std::vector<std::string> pages;
 };
 
-/// Reads the page behind `after`; nothing: behind the last that was read so in another life.
+struct scrub_place {
+  std::string position;    ///< of the last page that was read; empty: a new round begins
+  std::uint64_t left = 0;  ///< pages, after which the round ends; 0: not set yet
+};
+/// Reads and verifies the next pages in the order in which they lie on the disk.
 struct check_next {
-  std::optional<std::string> after;
+  std::optional<scrub_place> after;  ///< nothing: where the last life was
+  std::size_t pages_max = 1;         ///< fewer are read if they take long
 };
 struct checked_page {
-  std::string page;  ///< empty: there is none, a new round begins
+  std::string page;
   std::uint32_t replica_set = 0;
   bool whole = false;
-  std::string sha256{};  ///< empty: it could not be read
+  std::uint64_t sum = 0;  ///< the digest of its block checksums; 0: it could not be read
+};
+struct checked_pages {
+  std::vector<checked_page> pages;
+  scrub_place place;
 };
 
 struct open_own_disk {};
@@ -94,7 +103,7 @@ using extent_reader_actor =
     caf::typed_actor<caf::replies_to<read_page>::with<extents::page_range>,
                      caf::replies_to<v1::ListPages>::with<v1::ListPagesReply>,
                      caf::replies_to<find_missing>::with<missing_pages>,
-                     caf::replies_to<check_next>::with<checked_page>>;
+                     caf::replies_to<check_next>::with<checked_pages>>;
 
 using page_surveyor_actor =
     caf::typed_actor<caf::replies_to<find_doubles>::with<extents::found_doubles>>;
@@ -171,5 +180,5 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::read_page)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::find_missing)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::missing_pages)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::check_next)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::checked_page)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::checked_pages)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::extents::page_range)

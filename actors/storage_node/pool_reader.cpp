@@ -74,7 +74,7 @@ extent_reader_actor::behavior_type pool_reader(pool_reader_pointer self,
       },
       [survey](const find_missing& wish) { return survey->answer(wish); },
       // Each disk is scrubbed by its own reader.
-      [](const check_next&) -> caf::result<checked_page> { return make_error(ec::unsupported); },
+      [](const check_next&) -> caf::result<checked_pages> { return make_error(ec::unsupported); },
   };
 }
 

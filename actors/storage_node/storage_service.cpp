@@ -49,6 +49,7 @@ storage_service spawn_storage_service(caf::actor_system& system, storage_service
     made.pages = parts.store;
     made.writer = made.disks.front().writer;
   }
+  options.repair.fetches.disks = made.disks.size();
   const auto repaired = std::make_shared<std::atomic<std::uint64_t>>(0);
   made.repair = system.spawn(
       repair, std::move(options.repair),

@@ -112,7 +112,9 @@ public:
   result<std::vector<walked_page>> walk(const std::string& after, std::size_t items_max);
   /// The position that whoever reads all pages has reached; survives restarts.
   std::string read_through();
-  result<void> set_read_through(const std::string& position);
+  /// How many more pages that reader wanted to read before it begins anew. 0: unknown.
+  std::uint64_t left_to_read();
+  result<void> set_read_through(const std::string& position, std::uint64_t left = 0);
   /// Reads the whole page. As item_of() does, it completes the row of an earlier release.
   result<verified_page> verify(const std::string& page);
   /// Returns the page's sums_digest() from the index, or 0 if an earlier release wrote the row.

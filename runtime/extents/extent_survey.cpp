@@ -112,10 +112,19 @@ std::string extent_store::read_through() {
   return row && (row->size() == page_id_bytes || is_position_key(*row)) ? *row : std::string();
 }
 
-result<void> extent_store::set_read_through(const std::string& position) {
+std::uint64_t extent_store::left_to_read() {
+  const lock held(mutex_);
+  const auto left = guarded(health_, [&]() -> result<std::uint64_t> {
+    return decode_through(index_->get(table::extents, read_left_key).value_or(""));
+  });
+  return left ? *left : 0;
+}
+
+result<void> extent_store::set_read_through(const std::string& position, std::uint64_t left) {
   const lock held(mutex_);
   return guarded(health_, [&]() -> result<void> {
     index_->put(table::extents, read_through_key, position);
+    index_->put(table::extents, read_left_key, encode_through(left));
     row_written(held);
     commit(held);
     return {};

@@ -95,7 +95,7 @@ std::optional<group_counts> decode_counts(std::string_view value);
 
 /// While this row exists, the pages from its value on may have no position_key().
 inline constexpr std::string_view unordered_from_key = "unordered from";
-inline constexpr std::string_view read_through_key = "read through";
+inline constexpr std::string_view read_through_key = "read through", read_left_key = "read left";
 
 // ---- files ----
 

@@ -242,7 +242,7 @@ TEST(DiskThreads, EachDiskIsScrubbedWhileAnotherHangs) {
   it.run_for(100s);
   for (std::size_t place = 1; place < 4; ++place) {
     const auto reads = it.drives[place].bytes.counted().reads - before[place];
-    const auto pages = reads / 2;  // a header, and the bytes
+    const auto pages = reads / 3;  // the bytes, and the header before and after them
     EXPECT_GE(pages, it.pages_on(place));
     EXPECT_LE(pages, it.pages_on(place) + 4);
   }

@@ -51,7 +51,9 @@ TEST_F(FailedIndex, EndsWhoLooksForMissingPages) {
   expect_end_of<missing_pages>(reader_, find_missing{{page_}});
 }
 
-TEST_F(FailedIndex, EndsWhoScrubs) { expect_end_of<checked_page>(reader_, check_next{page_}); }
+TEST_F(FailedIndex, EndsWhoScrubs) {
+  expect_end_of<checked_pages>(reader_, check_next{scrub_place{page_}});
+}
 
 TEST_F(FailedIndex, EndsWhoFrees) {
   v1::FreePages wish;
