@@ -1,6 +1,7 @@
 #include "actors/storage_node/compare_core.hpp"
 
 #include "messages/page_id.hpp"
+#include "messages/set_id.hpp"
 #include "runtime/observe/planted.hpp"
 
 #include <algorithm>
@@ -77,24 +78,38 @@ void compare_core::doubt(std::uint32_t replica_set, time now) {
   }
 }
 
+static std::size_t lane_of(std::uint32_t set) {
+  return (classes::is_coded(set) ? set / classes::columns_max : set) % compare_core::lanes;
+}
+
+/// Each set has its own order of the peers, so that the first peer does not give all copies.
+static std::uint64_t place_of_peer(const compare_core::question& one) {
+  if (one.what == compare_core::question::kind::sets) return 0;
+  return page_hash(one.peer + std::to_string(one.replica_set));
+}
+
 std::optional<compare_core::question> compare_core::next(time now) {
   if (asked_ != 0) return {};
   const auto place = [&](const question& one) {
     return std::tuple{one.what != question::kind::sets, rank_of(ranks_, one.replica_set),
-                      one.replica_set};
+                      last_turns_[lane_of(one.replica_set)], one.replica_set};
+  };
+  const auto place_of_round = [&](const round& one) {
+    return std::pair{place(one.questions.front()), place_of_peer(one.questions.front())};
   };
   auto ready = rounds_.end();
   for (auto one = rounds_.begin(); one != rounds_.end(); ++one) {
     if (one->not_before > now) continue;
     const auto first = std::ranges::min_element(one->questions, {}, place);
     std::rotate(one->questions.begin(), first, std::next(first));
-    if (ready == rounds_.end() || place(one->questions.front()) < place(ready->questions.front()))
-      ready = one;
+    if (ready == rounds_.end() || place_of_round(*one) < place_of_round(*ready)) ready = one;
   }
   if (ready == rounds_.end()) return {};
   std::rotate(rounds_.begin(), ready, std::next(ready));
   asked_ = rounds_.front().number;
-  return rounds_.front().questions.front();
+  const auto& chosen = rounds_.front().questions.front();
+  if (chosen.what != question::kind::sets) last_turns_[lane_of(chosen.replica_set)] = ++turns_;
+  return chosen;
 }
 
 /// Null: the peer came anew meanwhile, and the answer is of no use.

@@ -7,6 +7,7 @@
 #include "messages/page_digest.hpp"
 #include "messages/vocabulary.hpp"
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -26,12 +27,15 @@ public:
   using time = std::chrono::nanoseconds;
   using shared_sets = std::map<node_id, std::vector<std::uint32_t>>;  ///< with each peer
 
+  static constexpr std::size_t lanes = 16;
+
   struct limits {
     time settle = std::chrono::seconds(2);  ///< pages on their way arrive meanwhile
     time back_off_first = std::chrono::seconds(1);
     time back_off_max = std::chrono::seconds(30);
     time again = std::chrono::minutes(10);  ///< a peer that stays is compared so often
     std::uint64_t list_max = 256;           ///< pages that are listed at once
+    std::uint64_t sparse_list_max = 1000;   ///< the same, after a list that showed few gaps
   };
 
   /// Effect: what to ask a peer now.
@@ -49,6 +53,7 @@ public:
     std::vector<std::uint32_t> sets;
     std::uint32_t replica_set = 0;
     std::string after, last;
+    bool is_sparse = false;             ///< few pages of the list before were missing
     std::uint64_t behind = 0;           ///< so many copies fewer are here, as far as digests tell
     std::vector<std::string> suspects;  ///< missing a moment ago: see whether they still are
   };
@@ -67,7 +72,8 @@ public:
   void set_order(set_ranks ranks) { ranks_ = std::move(ranks); }
 
   /// At most one at a time. All peers are asked about their sets first, because the answers decide
-  /// the order. Then one set after the other is compared with all its peers.
+  /// the order. Then up to `lanes` sets of the lowest rank take turns, so that their pages come
+  /// from the disks of many peers. Each set is compared with one peer after the other.
   std::optional<question> next(time now);
 
   /// It is answered; what is to be asked `then` comes first for its set, suspects after a while.
@@ -105,6 +111,8 @@ private:
   std::set<node_id> open_;
   std::deque<round> rounds_;  // the first is at work
   std::uint64_t rounds_begun_ = 0;
+  std::uint64_t turns_ = 0;
+  std::array<std::uint64_t, lanes> last_turns_{};
   std::uint64_t asked_ = 0;  // round of the question that is out; 0: none
 };
 

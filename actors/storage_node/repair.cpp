@@ -101,13 +101,13 @@ repair_actor::behavior_type repair(self_pointer self, repair_options options, re
         for (const auto& range : freed.pages.ranges())
           self->state.fetches.forget(range.first_page(), range.pages());
       },
-      [self](const checked_page& own) { repairing::compare_content(self, own); },
+      [self](const checked_pages& own) { repairing::compare_contents(self, own); },
       [self](const get_repair_progress&) { return progress(self->state); },
       [self](caf::tick_atom) { repairing::work(self); },
       [self](look_atom) {
         self->delayed_send(self, self->state.options.look_interval, look_atom::value);
         look_at_disks(self);
-        repairing::review_differing(self);
+        repairing::review_contents(self);
         std::erase_if(self->state.unrepairable,
                       [&](const auto& page) { return !self->state.fetches.is_known(page, 1); });
         repairing::look_for_peers(self);

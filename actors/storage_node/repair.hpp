@@ -48,8 +48,8 @@ using look_atom = caf::atom_constant<caf::atom("look")>;
 using repair_actor =
     caf::typed_actor<caf::replies_to<v1::RepairPages>::with<v1::RepairPagesReply>,
                      caf::reacts_to<damaged_page>, caf::reacts_to<pages_freed>,
-                     // The scrubber has read this page: compare its content with a peer's.
-                     caf::reacts_to<checked_page>,
+                     // The scrubber has read these pages: compare their contents with peers'.
+                     caf::reacts_to<checked_pages>,
                      caf::replies_to<get_repair_progress>::with<repair_progress>,
                      // INTERNAL: something may be due.
                      caf::reacts_to<caf::tick_atom>,
@@ -67,13 +67,23 @@ struct repair_options {
   std::chrono::milliseconds look_interval{1000};  ///< for peers that have come
   std::chrono::milliseconds control_timeout{3000};
   std::chrono::milliseconds page_timeout{10'000};
-  std::size_t waiting_max = 512;  ///< untried pages; above it no further ones are looked for
+  /// Untried pages, above which no further ones are looked for. They are the lists of several sets.
+  std::size_t waiting_max = 3072;
   std::shared_ptr<notices> board;
   /// Returns whether a set is known not to be this node's any more. Null: none is.
   std::function<bool(std::uint32_t)> has_left{};
   /// These two start the search for the objects that are lost. They may be null.
   std::function<void()> on_lost_disk{};
   std::function<void(const std::string& page, bool is_damaged)> on_lost_page{};
+};
+
+/// How far the comparison of contents is. The numbers in the maps of pages are their sets.
+struct content_checks {
+  std::map<node_id, std::vector<checked_page>> unasked;  ///< for the next message to each peer
+  std::size_t messages = 0;                              ///< that have no answer yet
+  std::map<std::string, std::uint32_t> doubted;          ///< pages that wait for SHA-256
+  std::size_t hashing = 0;
+  std::map<std::string, std::uint32_t> differing;  ///< pages of which a peer has other bytes
 };
 
 struct repair_state {
@@ -92,8 +102,7 @@ struct repair_state {
   std::map<node_id, std::uint64_t> connected;  // at the last look
   std::chrono::nanoseconds next_tick{};        // of the earliest tick that is on its way; 0: none
   std::uint64_t losses = 0;                    // of the store, at the last look
-  std::map<std::string, checked_page> differing;  // pages of which a peer has other bytes
-  std::size_t hashes_asked = 0;
+  content_checks contents;
   shared_map newest;                   // from which `sets` was made
   std::set<std::string> unrepairable;  // some pages of which all nodes together have too little
 };

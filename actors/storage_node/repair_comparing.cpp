@@ -169,6 +169,8 @@ std::vector<question> rest_of(const question& what, const v1::ListPagesReply& re
   if (!reply.truncated() || reply.pages().empty()) return {};
   auto rest = what;
   rest.after = reply.pages().rbegin()->page();
+  // After the loss of one disk among many, short lists would not keep the fetches busy.
+  rest.is_sparse = 4 * missing < static_cast<std::size_t>(reply.pages_size());
   rest.behind -= std::min<std::uint64_t>(rest.behind, missing);
   return {std::move(rest)};
 }
@@ -199,7 +201,9 @@ void ask_pages(self_pointer self, const question& what) {
   wish.set_replica_set(what.replica_set);
   wish.set_after(what.after);
   wish.set_last(what.last);
-  wish.set_items_max(static_cast<std::uint32_t>(self->state.options.comparing.list_max));
+  const auto& limits = self->state.options.comparing;
+  wish.set_items_max(
+      static_cast<std::uint32_t>(what.is_sparse ? limits.sparse_list_max : limits.list_max));
   ask_peer(self, what, std::move(wish), [self, what](const v1::ListPagesReply& reply) {
     std::vector<std::string> listed;
     for (const auto& page : reply.pages())

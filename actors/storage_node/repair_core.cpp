@@ -8,9 +8,10 @@
 namespace dunlin {
 
 /// A page that keeps failing must not take the window from those that can be had.
-std::uint32_t repair_core::rank(const range& what) const {
+repair_core::line_id repair_core::line_of(const range& what) const {
   constexpr std::uint32_t urgent_retries = 3;
-  return what.attempt > urgent_retries ? last_rank : rank_of(ranks_, what.replica_set);
+  return {what.attempt > urgent_retries ? last_rank : rank_of(ranks_, what.replica_set),
+          what.replica_set};
 }
 
 void repair_core::put(const std::string& first_page, range what) {
@@ -21,7 +22,7 @@ void repair_core::put(const std::string& first_page, range what) {
   }
   pages_ += what.pages;
   if (what.attempt > 0) tried_ += what.pages;
-  due_[rank(what)].emplace(what.not_before, first_page);
+  due_[line_of(what)].emplace(what.not_before, first_page);
   ranges_.emplace(first_page, std::move(what));
 }
 
@@ -29,7 +30,7 @@ repair_core::range repair_core::take(ranges::iterator at) {
   auto what = std::move(at->second);
   pages_ -= what.pages;
   if (what.attempt > 0) tried_ -= what.pages;
-  const auto line = due_.find(rank(what));
+  const auto line = due_.find(line_of(what));
   line->second.erase({what.not_before, at->first});
   if (line->second.empty()) due_.erase(line);
   ranges_.erase(at);
@@ -115,9 +116,17 @@ repair_core::time repair_core::prepay(std::uint32_t replica_set, time now) {
 }
 
 std::optional<std::string> repair_core::first_due(time now) const {
-  for (const auto& [rank, line] : due_)
-    if (line.begin()->first <= now) return line.begin()->second;
-  return std::nullopt;
+  std::optional<std::string> first;
+  std::uint32_t first_rank = 0;
+  for (const auto& [id, line] : due_) {
+    const auto& [rank, set] = id;
+    if (first && rank != first_rank) break;
+    if (line.begin()->first > now) continue;
+    if (set > last_set_) return line.begin()->second;
+    if (!first) first = line.begin()->second;
+    first_rank = rank;
+  }
+  return first;
 }
 
 std::vector<repair_core::fetch> repair_core::next(time now) {
@@ -127,6 +136,7 @@ std::vector<repair_core::fetch> repair_core::next(time now) {
     if (!due) break;
     const auto& page = *due;
     auto what = take(ranges_.find(page));
+    last_set_ = what.replica_set;
     if (in_flight_.insert(page).second)
       effects.push_back(
           {page, what.replica_set, what.source, what.attempt, now, prepay(what.replica_set, now)});
@@ -161,11 +171,23 @@ void repair_core::join_neighbours(std::string& first_page, range& what, time now
   what.pages += take(before).pages;
 }
 
+/// Hard disks need many waiting reads to be all busy. The window grows while pages come quickly,
+/// and shrinks when they only wait longer, before a rebuild takes its sources for slow.
+std::size_t repair_core::rebuild_window(time took) {
+  constexpr std::uint64_t page_min = 1U << 20U;  // a shorter page costs a seek too
+  constexpr std::uint64_t bytes_min = 48U << 20U, bytes_for_node = 64U << 20U,
+                          bytes_for_disk = 16U << 20U;
+  constexpr time quick = std::chrono::milliseconds(600);
+  const auto page = std::max(large_page_, page_min);
+  const auto wanted =
+      took < quick ? rebuild_bytes_ + page : rebuild_bytes_ - std::min(rebuild_bytes_, page);
+  rebuild_bytes_ = std::clamp(wanted, bytes_min, bytes_for_node + (limits_.disks * bytes_for_disk));
+  return rebuild_bytes_ / page;
+}
+
 void repair_core::pace(const fetch& what, std::uint64_t bytes, time now, bool spare,
                        std::uint32_t sources) {
   constexpr std::uint64_t windows_a_second = 64, pages_remembered = 64;
-  // At 256 MiB/s, so many fragments of 256 KiB cover the 47 ms that reading and syncing may take.
-  constexpr std::uint64_t rebuilds_max = 48, rebuild_bytes_max = 48U << 20U;
   constexpr int rest_to_work = 3;
   constexpr time rest_max = std::chrono::milliseconds(250);
   if (what.prepaid == time{}) free_at_ = std::max(free_at_, now);
@@ -177,9 +199,7 @@ void repair_core::pace(const fetch& what, std::uint64_t bytes, time now, bool sp
   window_ = limits_.in_flight_max;
   // Sizes are known only afterwards: one small page among large ones must not open the window.
   large_page_ = std::max(bytes, large_page_ - (large_page_ / pages_remembered));
-  if (is_rebuilding_)
-    window_ =
-        std::max<std::size_t>(window_, std::min(rebuild_bytes_max / large_page_, rebuilds_max));
+  if (is_rebuilding_) window_ = std::max(window_, rebuild_window(now - what.began));
   if (!spare) return;
   window_ = std::clamp<std::size_t>(limits_.bytes_per_second / windows_a_second / large_page_, 1,
                                     window_);
@@ -202,7 +222,7 @@ bool repair_core::on_done(const fetch& what, outcome how, std::uint64_t bytes, t
 void repair_core::schedule_all() {
   due_.clear();
   for (const auto& [page, what] : ranges_)
-    due_[rank(what)].emplace(what.not_before, page);
+    due_[line_of(what)].emplace(what.not_before, page);
 }
 
 void repair_core::set_order(set_ranks ranks) {
@@ -220,7 +240,7 @@ void repair_core::hurry() {
 std::optional<repair_core::time> repair_core::wake_at() const {
   if (in_flight_.size() >= window_ || due_.empty()) return {};
   auto first = time::max();
-  for (const auto& [rank, line] : due_)
+  for (const auto& [id, line] : due_)
     first = std::min(first, line.begin()->first);
   return std::max(first, free_at_);
 }

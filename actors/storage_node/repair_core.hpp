@@ -30,6 +30,7 @@ public:
     /// The bytes of missing pages that are stored, however many are fetched for them. With zero,
     /// they count against `bytes_per_second`, and have the smaller window.
     std::uint64_t rebuilt_per_second = 0;
+    std::size_t disks = 1;  ///< of this node; the window for missing pages grows with them
   };
 
   /// Effect: verify the page here, else fetch it from whoever has it, `source` first.
@@ -70,7 +71,7 @@ public:
   /// These pages are freed: no comparison may bring them back.
   void forget(const std::string& first_page, std::uint64_t pages);
 
-  /// Pages that wait are begun in this order from now on.
+  /// Pages that wait are begun in this order from now on. Sets of one rank take turns.
   void set_order(set_ranks ranks);
 
   /// What to begin now.
@@ -110,22 +111,25 @@ private:
     std::uint32_t attempt = 0;
     time not_before{};
   };
-  using ranges = std::map<std::string, range>;  // by first page
+  using ranges = std::map<std::string, range>;              // by first page
+  using line_id = std::pair<std::uint32_t, std::uint32_t>;  // the rank, and the set
   void put(const std::string& first_page, range what);
-  std::uint32_t rank(const range& what) const;
+  line_id line_of(const range& what) const;
   void schedule_all();
   std::optional<std::string> first_due(time now) const;
   range take(ranges::iterator at);
   void stop_waiting(const std::string& first_page, std::uint64_t pages);
   void join_neighbours(std::string& first_page, range& what, time now);
   void pace(const fetch& what, std::uint64_t bytes, time now, bool spare, std::uint32_t sources);
+  std::size_t rebuild_window(time took);
   time prepay(std::uint32_t replica_set, time now);
   time back_off(std::uint32_t attempt) const;
 
   limits limits_;
   ranges ranges_;
   set_ranks ranks_;
-  std::map<std::uint32_t, std::set<std::pair<time, std::string>>> due_;  // every range, by rank
+  std::map<line_id, std::set<std::pair<time, std::string>>> due_;  // every range
+  std::uint32_t last_set_ = 0;  // of the page that was begun last
   std::set<std::string> in_flight_;
   time page_cost_{};            // of the last page of a kind that pays in advance
   bool is_rebuilding_ = false;  // the last page counted against `rebuilt_per_second`
@@ -135,6 +139,7 @@ private:
   time free_at_{};           // what has come until now has used the rate up until then
   std::size_t window_ = limits_.in_flight_max;  // pages in flight at most
   std::uint64_t large_page_ = 0;                ///< bytes, of those that came lately
+  std::uint64_t rebuild_bytes_ = 0;  ///< that may be fetched for the missing pages in flight
 };
 
 }  // namespace dunlin

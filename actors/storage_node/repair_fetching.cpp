@@ -1,8 +1,9 @@
-// The half of repair that puts one page right: verify, else ticket, bytes, write.
+// The half of repair that puts one page right: verify, else fetch and write.
 #include "actors/storage_node/repair_turns.hpp"
 #include "messages/error.hpp"
 #include "messages/page_id.hpp"
 #include "runtime/ask.hpp"
+#include "runtime/ask_for_page.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
@@ -42,11 +43,11 @@ void no_more_sources(self_pointer self, const search& of) {
   end(self, of.what, outcome::failed);
 }
 
-auto failing(self_pointer self, const search_ptr& of, const char* step) {
-  return [self, of, step](const caf::error& error) {
+auto failing(self_pointer self, const search_ptr& of) {
+  return [self, of](const caf::error& error) {
     log::debug("storage_node.repair_delayed", {{"page", page_text(of->what.page)},
                                                {"source", of->sources[of->asked - 1]},
-                                               {"step", step},
+                                               {"step", "read"},
                                                {"error", render(error)}});
     if (code_of(error) != ec::not_found) of->unsure = true;
     if (code_of(error) != ec::not_found && code_of(error) != ec::damaged) of->silent = true;
@@ -61,33 +62,21 @@ void write(self_pointer self, const search_ptr& of, const page_answer& answer) {
   store(self, of->what, answer, 1);
 }
 
-void exchange(self_pointer self, const search_ptr& of, const v1::Ticket& ticket) {
-  exchange_page wish{of->sources[of->asked - 1], {}, self->state.options.page_timeout};
-  wish.transfer.head.set_ticket(ticket.secret());
-  wish.transfer.head.set_operation(v1::OpenTransfer::READ);
-  wish.transfer.head.set_page(of->what.page);
-  *wish.transfer.head.mutable_hint() = background_hint();
-  ask(
-      self, self->state.link, read_wait_max(background_hint()), std::move(wish),
-      [self, of](const page_answer& answer) { write(self, of, answer); },
-      failing(self, of, "read"));
-}
-
 void ask_next(self_pointer self, const search_ptr& of) {
   auto& state = self->state;
   if (of->asked == of->sources.size()) return no_more_sources(self, *of);
-  const auto peer = state.options.storage_at(of->sources[of->asked++]);
-  const auto fail = failing(self, of, "ticket");
-  if (!peer) return fail(make_error(ec::unavailable));
-  v1::OpenTransfer wish;
-  wish.set_operation(v1::OpenTransfer::READ);
-  wish.set_first_page(of->what.page);
-  wish.set_pages(1);
-  wish.set_replica_set(of->what.replica_set);
-  wish.set_lifetime_ms(static_cast<std::uint32_t>(read_wait_max(background_hint()).count()));
-  ask(
-      self, peer, state.options.control_timeout, std::move(wish),
-      [self, of](const v1::Ticket& ticket) { exchange(self, of, ticket); }, fail);
+  const auto& source = of->sources[of->asked++];
+  const auto peer = state.options.storage_at(source);
+  // The bulk link might wait out its timeout. The last look at the peers may be a second old.
+  const auto is_connected =
+      state.connected.contains(source) || state.options.peers().contains(source);
+  if (!peer || !is_connected) return failing(self, of)(make_error(ec::unavailable));
+  exchange_page wish{source, {}, state.options.page_timeout};
+  wish.transfer.head.set_page(of->what.page);
+  *wish.transfer.head.mutable_hint() = background_hint();
+  ask_for_page(
+      self, state.link, peer, of->what.replica_set, std::move(wish),
+      [self, of](const page_answer& answer) { write(self, of, answer); }, failing(self, of));
 }
 
 /// The named source first, then the others of the set; those out of reach last.

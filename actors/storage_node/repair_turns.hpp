@@ -34,9 +34,10 @@ void rebuild(self_pointer self, const repair_core::fetch& what);
 void compare(self_pointer self, const compare_core::question& what);
 void look_for_peers(self_pointer self);
 
-/// Compares a page with the copy of the next node of its set. repair_contents.cpp
-void compare_content(self_pointer self, const checked_page& own);
-/// Checks whether a difference is still there, and keeps the node's status up to date.
-void review_differing(self_pointer self);
+/// Compares each page with the copy of the next node of its set. repair_contents.cpp
+void compare_contents(self_pointer self, const checked_pages& own);
+/// Sends the comparisons that wait, checks whether a difference is still there, and keeps the
+/// node's status up to date.
+void review_contents(self_pointer self);
 
 }  // namespace dunlin::repairing

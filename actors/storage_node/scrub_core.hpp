@@ -15,17 +15,20 @@ public:
   scrub_core() = default;
   scrub_core(time interval, time now) : interval_(interval), counted_at_(now) {}
 
-  /// Whether one of the `held` pages is to be read now; it counts as read.
-  bool take(std::uint64_t held, time now) {
+  /// Returns how many of the `held` pages are to be read now.
+  std::size_t due(std::uint64_t held, time now) {
     // After a long pause the rate stays even, and the round takes longer.
     const auto passed = std::min<time>(now - counted_at_, std::chrono::seconds(10));
     counted_at_ = now;
     // A tenth is left for pages that come meanwhile.
     due_ += static_cast<double>(held) * 1.1 * static_cast<double>(passed.count()) /
             static_cast<double>(interval_.count());
-    if (due_ < 1) return false;
-    due_ -= 1;
-    return true;
+    return static_cast<std::size_t>(due_);
+  }
+
+  /// A step that has read nothing counts as one page, so that it is not repeated at once.
+  void on_step(std::size_t pages) {
+    due_ -= std::min(due_, std::max(static_cast<double>(pages), 1.0));
   }
 
 private:

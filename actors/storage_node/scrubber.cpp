@@ -23,33 +23,37 @@ static void end_round(scrubber_state& state) {
   state.damaged = 0;
 }
 
-static void on_read(self_pointer self, const checked_page& found) {
+static void on_read(self_pointer self, const checked_pages& found) {
   auto& state = self->state;
-  state.at = found.page;
-  if (found.page.empty()) {
-    end_round(state);
-    return look_later(self);
-  }
-  ++state.read;
-  if (!found.whole) {
+  state.at = found.place;
+  state.core.on_step(found.pages.size());
+  state.read += found.pages.size();
+  for (const auto& one : found.pages) {
+    if (one.whole) continue;
     DUNLIN_REACHED("storage.scrub_found_damage");
     ++state.damaged;
-    log::warn("storage_node.page_damaged", {{"page", page_text(found.page)}});
-    self->send(state.repair, damaged_page{found.page, found.replica_set});
+    log::warn("storage_node.page_damaged", {{"page", page_text(one.page)}});
+    self->send(state.repair, damaged_page{one.page, one.replica_set});
   }
-  if (!found.sha256.empty()) self->send(state.repair, found);
-  read_next(self);
+  if (!found.pages.empty()) self->send(state.repair, found);
+  if (!found.place.position.empty()) return read_next(self);
+  end_round(state);
+  look_later(self);
 }
 
 static void read_next(self_pointer self) {
   auto& state = self->state;
   const auto store = state.store.get();
-  if (!store || !state.core.take(store->held(), self->clock().now().time_since_epoch()))
-    return look_later(self);
+  const auto due =
+      store ? state.core.due(store->held(), self->clock().now().time_since_epoch()) : 0;
+  if (due == 0) return look_later(self);
   ask(
-      self, state.reader, state.options.timeout, check_next{state.at},
-      [self](const checked_page& found) { on_read(self, found); },
-      [self](const caf::error&) { look_later(self); });
+      self, state.reader, state.options.timeout, check_next{state.at, due},
+      [self](const checked_pages& found) { on_read(self, found); },
+      [self](const caf::error&) {
+        self->state.core.on_step(0);
+        look_later(self);
+      });
 }
 
 scrubber_actor::behavior_type scrubber(self_pointer self, scrubber_options options,

@@ -1,5 +1,5 @@
-/// SCRUBBER: reads every page of one disk again, one after the other, before a second copy goes bad
-/// unseen. What is not whole is repair's. Where it is survives restarts.
+/// SCRUBBER: reads every page of one disk again, in the order in which they lie there, before a
+/// second copy goes bad unseen. What is not whole is repair's. Where it is survives restarts.
 #pragma once
 
 #include "actors/storage_node/extent_actors.hpp"
@@ -31,7 +31,7 @@ struct scrubber_state {
   extent_reader_actor reader;
   repair_actor repair;
   scrub_core core;
-  std::optional<std::string> at;  // the last page read; nothing: where the last life was
+  std::optional<scrub_place> at;  // nothing: where the last life was
   std::uint64_t read = 0;         // in this round and life
   std::uint64_t damaged = 0;
 };

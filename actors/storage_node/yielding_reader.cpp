@@ -51,6 +51,10 @@ caf::result<Reply> pass_on_in_turn(yielding_pointer self, const Wish& wish) {
   return promise;
 }
 
+bool reads_headers(const v1::ListPages& wish) {
+  return (wish.with_items() && !wish.from_index()) || !wish.owners_of().empty();
+}
+
 extent_reader_actor::behavior_type yielding_reader(yielding_pointer self,
                                                    extent_reader_actor reader,
                                                    std::shared_ptr<const client_activity> clients) {
@@ -60,12 +64,12 @@ extent_reader_actor::behavior_type yielding_reader(yielding_pointer self,
       [self](const read_page& wish) { return pass_on_in_turn<extents::page_range>(self, wish); },
       [self](const v1::ListPages& wish) -> caf::result<v1::ListPagesReply> {
         // Other lists come from the index alone.
-        if (!wish.with_items() && wish.hash_of().empty())
+        if (!reads_headers(wish) && wish.hash_of().empty())
           return self->delegate(self->state.reader, wish);
         return pass_on_in_turn<v1::ListPagesReply>(self, wish);
       },
       [self](const find_missing& wish) { return self->delegate(self->state.reader, wish); },
-      [self](const check_next& wish) { return pass_on_in_turn<checked_page>(self, wish); },
+      [self](const check_next& wish) { return pass_on_in_turn<checked_pages>(self, wish); },
   };
 }
 

@@ -69,11 +69,35 @@ TEST(CompareCore, FollowsDifferencesToTheirEndAndCountsThem) {
   core.on_answered(asked, {asked}, 2s);
   EXPECT_EQ(core.behind(), 22u);
   asked = *core.next(2s);
+  EXPECT_EQ(asked.replica_set, 2U);  // the sets take turns
+  core.on_answered(asked, {}, 2s);
+  asked = *core.next(2s);
   EXPECT_EQ(asked.after, "x");
   core.on_answered(asked, {}, 2s);
-  core.on_answered(*core.next(2s), {}, 2s);
   EXPECT_TRUE(core.uncompared().empty());
   EXPECT_EQ(core.behind(), 0u);
+}
+
+TEST(CompareCore, EachSetIsListedAtOnePeerAtATimeAndNotAllAtTheSame) {
+  compare_core core;
+  core.on_peers({{"b", 1}, {"c", 1}}, {{"b", {1}}, {"c", {1}}}, 0s);
+  for (int peer = 0; peer < 2; ++peer) {
+    const auto first = *core.next(2s);
+    std::vector<question> lists;
+    for (std::uint32_t set = 0; set < 12; ++set)
+      lists.push_back(pages_of(first, set));
+    core.on_answered(first, lists, 2s);
+  }
+  std::set<std::pair<std::uint32_t, node_id>> sources;
+  std::set<node_id> peers;
+  for (int list = 0; list < 60; ++list) {
+    const auto asked = *core.next(2s);
+    sources.emplace(asked.replica_set, asked.peer);
+    peers.insert(asked.peer);
+    core.on_answered(asked, {asked}, 2s);
+  }
+  EXPECT_EQ(sources.size(), 12U);
+  EXPECT_EQ(peers.size(), 2U);
 }
 
 TEST(CompareCore, NeverGivesAPeerUpAndGoesOnWithOthers) {

@@ -1,7 +1,7 @@
 // How a storage node finds out what it lacks, and says so (K4, decision 19).
 #include "tests/unit/storage_node/newcomer.hpp"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 namespace dunlin {
 
@@ -227,21 +227,106 @@ TEST_F(Comparing, EveryPageIsReadAgainInItsTimeAndADamagedOneReplaced) {
   EXPECT_EQ(late.status().repairs_total(), 3u);
 }
 
-TEST_F(Comparing, ScrubbingGoesOnWhereTheLastLifeWas) {
+TEST_F(Comparing, ScrubbingFollowsTheDiskAndGoesOnWhereTheLastLifeWas) {
+  put_at_peers(1, 100);
   late.store.set(late.open_store());
+  put_here(1, 100);
+  std::vector<std::string> read;
+  late.on_list = [&](v1::ListPages& wish) {
+    read.insert(read.end(), wish.sums_of().begin(), wish.sums_of().end());
+  };
   auto options = late.options();
   options.scrubbing.interval = 100s;
   late.start(options);
-  cluster.world.advance(5s, 50ms);
-  put_here(1, 100);
   cluster.world.advance(50s, 50ms);
-  const auto before = late.store.get()->read_through();
-  EXPECT_GT(before, std::string(1, '\x40'));
+  const auto first_life = read.size();
+  ASSERT_GT(first_life, 40U);
+  for (std::size_t n = 0; n < first_life; ++n)
+    ASSERT_EQ(read[n], id(n + 1));
   late.service.stop();
   cluster.world.run();
   late.store.set(nullptr);
   late.store.set(late.open_store());
-  EXPECT_EQ(late.store.get()->read_through(), before);
+  read.clear();
+  late.start(options);
+  cluster.world.advance(5s, 50ms);
+  EXPECT_THAT(read.at(0), ::testing::AnyOf(id(first_life - 1), id(first_life), id(first_life + 1)));
+}
+
+TEST_F(Comparing, AScrubReturnsToOldPagesThoughNewOnesKeepComingAndTheNodeRestarts) {
+  put_at_peers(1, 1);
+  late.store.set(late.open_store());
+  put_here(1, 100);
+  auto& extent = late.disk.files().rbegin()->second->now;
+  auto options = late.options();
+  options.scrubbing.interval = 100s;
+  late.start(options);
+  for (std::uint64_t second = 1; second < 300; ++second) {
+    put_here(1000 + (2 * second), 1001 + (2 * second));
+    for (const auto old : {960 + (2 * second), 961 + (2 * second)})
+      ASSERT_TRUE(late.store.get()->free(id(old), 1));
+    if (second == 150) extent[4096 + 60] = static_cast<char>(extent[4096 + 60] ^ 1);
+    cluster.world.advance(1s, 250ms);
+    if (second % 40 != 0) continue;
+    late.service.stop();
+    cluster.world.run();
+    late.start(options);
+  }
+  EXPECT_TRUE(holds_all(1, 100));
+}
+
+/// This node has 1,000 pages, and scrubs them in ten seconds. It compares them with "b".
+struct ComparingContents : Comparing {
+  void scrub_once(bool is_peer_old = false) {
+    put_at_peers(1, 1000);
+    late.store.set(late.open_store());
+    put_here(1, 1000);
+    late.on_list = [this, is_peer_old](v1::ListPages& wish) {
+      messages += wish.sums_of().empty() ? 0 : 1;
+      compared.insert(wish.sums_of().begin(), wish.sums_of().end());
+      if (!wish.hash_of().empty()) hashed.insert(wish.hash_of());
+      if (is_peer_old) wish.clear_sums_of();
+    };
+    auto options = late.options();
+    options.scrubbing.interval = 10s;
+    options.repair.board = board;
+    late.start(options);
+    cluster.world.advance(13s, 50ms);
+  }
+  /// Gives this node and its peers other bytes under one id. The scrub comes to it first.
+  void add_differing_page() {
+    cluster.put("b", id(5000), "theirs");
+    const auto store = late.open_store();
+    ASSERT_TRUE(store->append({id(5000), 0, {}, std::make_shared<const std::string>("mine!!")}));
+    ASSERT_TRUE(store->sync());
+  }
+  std::size_t troubles() const { return board->all(notices::weight::trouble).size(); }
+
+  std::shared_ptr<notices> board = std::make_shared<notices>();
+  int messages = 0;
+  std::set<std::string> compared, hashed;
+};
+
+TEST_F(ComparingContents, APeerComparesManyPagesInOneMessageAndHashesNone) {
+  scrub_once();
+  EXPECT_EQ(compared.size(), 1000U);
+  EXPECT_LE(messages, 13);
+  EXPECT_TRUE(hashed.empty());
+  EXPECT_EQ(troubles(), 0U);
+}
+
+TEST_F(ComparingContents, OnlyAPageWithOtherChecksumsIsHashedAndReported) {
+  add_differing_page();
+  scrub_once();
+  EXPECT_EQ(hashed, std::set{id(5000)});
+  EXPECT_EQ(troubles(), 1U);
+}
+
+TEST_F(ComparingContents, APeerOfAnEarlierReleaseHashesEachPage) {
+  add_differing_page();
+  scrub_once(true);
+  EXPECT_EQ(hashed.size(), 1001U);
+  EXPECT_EQ(troubles(), 1U);
 }
 
 TEST_F(Comparing, TheLastCopyStaysThoughItIsDamaged) {

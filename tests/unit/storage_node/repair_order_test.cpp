@@ -45,6 +45,17 @@ TEST(RepairOrder, WaitingPagesFollowANewOrder) {
   }
 }
 
+TEST(RepairOrder, SetsOfOneRankTakeTurns) {
+  repair_core core({.in_flight_max = 7});
+  core.set_order({{1, 0}, {2, 1}, {3, 0}});
+  for (const auto set : {1U, 2U, 3U})
+    ASSERT_TRUE(core.add(set, numbered_page(std::uint64_t{10} * set), 3, "b"));
+  std::vector<std::uint32_t> sets;
+  for (const auto& begun : core.next(0s))
+    sets.push_back(begun.replica_set);
+  EXPECT_EQ(sets, (std::vector<std::uint32_t>{1, 3, 1, 3, 1, 3, 2}));
+}
+
 TEST(RepairOrder, AnUrgentPageThatKeepsFailingLetsTheOthersPass) {
   repair_core core({.in_flight_max = 1});
   core.set_order({{1, 1}, {2, 0}});
@@ -125,6 +136,29 @@ TEST(RepairBudget, TheDefaultRestoresSixteenTerabytesInLessThanEighteenHours) {
     EXPECT_LT(16e12 / restored / 60, 18);
     EXPECT_LT(restored / 60, 1.02 * (256U << 20U));
   }
+}
+
+/// Returns the pages in flight after many rounds in which each page takes that long.
+std::size_t window_of(std::size_t disks, std::uint64_t page_bytes, repair_core::time takes) {
+  repair_core core({.rebuilt_per_second = 1ULL << 50U, .disks = disks});
+  core.add(1, numbered_page(0), 1'000'000, "b");
+  repair_core::time now{};
+  for (int round = 0; round < 10; ++round) {
+    const auto flying = core.next(now);
+    now += takes;
+    for (const auto& one : flying)
+      core.on_done(one, repair_core::outcome::here, page_bytes, now);
+    now += 1ms;
+  }
+  return core.next(now).size();
+}
+
+TEST(RepairBudget, TheWindowCountsBytesAndGrowsWithTheDisksWhileThePeersKeepUp) {
+  EXPECT_EQ(window_of(1, 1U << 20U, 100ms), 80U);
+  EXPECT_EQ(window_of(12, 1U << 20U, 100ms), 256U);
+  EXPECT_EQ(window_of(12, 4U << 20U, 100ms), 64U);
+  EXPECT_EQ(window_of(12, 100, 100ms), 256U);
+  EXPECT_EQ(window_of(12, 1U << 20U, 2s), 48U);
 }
 
 TEST(RepairBudget, CopiesThatOnlyMoveKeepTheirOwn) {
