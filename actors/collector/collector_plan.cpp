@@ -137,6 +137,23 @@ std::vector<held_item> group(const v1::ListPagesReply& listed, std::uint32_t rep
   return groups;
 }
 
+std::vector<held_item> take_misfiled(held_item& held, const v1::ListPagesReply& headers) {
+  const auto hinted = held.item.SerializeAsString();
+  held.pages.clear();
+  held.is_verified = true;
+  std::vector<held_item> others;
+  for (auto& one : group(headers, held.replica_set)) {
+    if (one.item.SerializeAsString() == hinted) {
+      held.pages = std::move(one.pages);
+      continue;
+    }
+    // The sweep may have counted this item already, and a second count would loosen the brake.
+    one.goes_on = one.is_verified = true;
+    others.push_back(std::move(one));
+  }
+  return others;
+}
+
 std::uint32_t held_item::named_set() const {
   return planted(bug::fence_by_own_column) ? replica_set : classes::first_column(replica_set);
 }

@@ -54,6 +54,7 @@ struct held_item {
   std::uint32_t replica_set = 0;
   std::vector<std::string> pages;  ///< ascending
   bool goes_on = false;            ///< the list before ended with pages of it
+  bool is_verified = false;        ///< the pages' headers name the item, and not only the index
 
   /// Rows and fences name a coded set by its first column, whichever one this node holds.
   std::uint32_t named_set() const;
@@ -62,6 +63,10 @@ struct held_item {
 /// ours. `before`: the item of the last page of the list before, serialized.
 std::vector<held_item> group(const v1::ListPagesReply& listed, std::uint32_t replica_set,
                              const std::string& before = {});
+
+/// Splits the pages of `held` by the items in their headers, which `headers` gives. Pages without
+/// a readable header are left out. Returns the pages of other items, and keeps the rest in `held`.
+std::vector<held_item> take_misfiled(held_item& held, const v1::ListPagesReply& headers);
 
 /// What the item's versions or upload name; of an upload, parts behind that number.
 v1::RoutedQuery ask_about(const held_item& held, std::uint32_t parts_after);

@@ -123,6 +123,40 @@ static void act(self_pointer self, const collector::sweep_ledger::deeds& todo) {
       [self](const caf::error& why) { leave_item(self, why); });
 }
 
+static void judge(self_pointer self, bool is_bucket_gone) {
+  auto& state = self->state;
+  act(self, state.ledger.judge(now(self), state.items.back(), state.old_in_batch, is_bucket_gone));
+}
+
+static void take_headers(self_pointer self, bool is_bucket_gone) {
+  auto& state = self->state;
+  const auto others = collector::take_misfiled(state.items.back(), state.headers);
+  if (!others.empty()) log::warn("collector.index_names_other_item", {{"items", others.size()}});
+  state.items.insert(std::prev(state.items.end()), others.begin(), others.end());
+  if (state.items.back().pages.empty()) return end_item(self);
+  judge(self, is_bucket_gone);
+}
+
+/// The index only hints at a page's item. A page counts as unnamed when its header agrees.
+static void read_headers(self_pointer self, std::size_t first, bool is_bucket_gone) {
+  constexpr std::size_t headers_at_once = 16;  // each costs a seek
+  auto& state = self->state;
+  const auto& pages = state.items.back().pages;
+  if (first == 0) state.headers.Clear();
+  if (first == pages.size()) return take_headers(self, is_bucket_gone);
+  const auto end = std::min(pages.size(), first + headers_at_once);
+  v1::ListPages wish;
+  for (auto page = first; page < end; ++page)
+    wish.add_owners_of(pages[page]);
+  ask(
+      self, state.options.storage, state.options.timeout, wish,
+      [self, end, is_bucket_gone](const v1::ListPagesReply& read) {
+        self->state.headers.MergeFrom(read);
+        read_headers(self, end, is_bucket_gone);
+      },
+      [self](const caf::error& why) { leave_item(self, why); });
+}
+
 static void decide(self_pointer self, const v1::QueryReply& reply) {
   auto& state = self->state;
   auto& held = state.items.back();
@@ -144,7 +178,8 @@ static void decide(self_pointer self, const v1::QueryReply& reply) {
     return end_item(self);
   }
   const auto gone = reply.status() == v1::CommandReply::SEALED;
-  act(self, state.ledger.judge(now(self), held, state.old_in_batch, gone));
+  if (held.pages.empty() || held.is_verified) return judge(self, gone);
+  read_headers(self, 0, gone);
 }
 
 /// A read first: nearly all pages are in use, and a fence costs a log entry.
@@ -162,9 +197,6 @@ static void look_up(self_pointer self) {
 static void begin_set(orphan_sweeper_state& state) {
   state.after.clear();
   state.last_item.clear();
-  state.old.clear();
-  state.old_after.clear();
-  state.old_more = true;
 }
 
 /// A sweep takes a quarter of the time of a reader and a leader, so its rate follows theirs. Sweeps
@@ -225,40 +257,6 @@ static void ask_about_batch(self_pointer self) {
       });
 }
 
-static void add_to_batch(orphan_sweeper_state& state, collector::held_item held) {
-  if (state.parts_set == held.replica_set) state.parts.keep_known(held);
-  if (held.pages.empty()) return;
-  for (const auto& page : held.pages)
-    if (state.old.contains(page)) state.old_in_batch.insert(page);
-  const auto owner = state.ledger.owner(held.item);
-  state.batch.add(std::move(held), owner);
-}
-
-static void end_list(self_pointer self) {
-  // A page that is freed between its list and its query looks like an orphan to the brake.
-  constexpr std::chrono::seconds gathering_max{5};
-  auto& state = self->state;
-  for (auto& held : std::exchange(state.listed, {}))
-    add_to_batch(state, std::move(held));
-  if (!state.more) {
-    state.sets.pop_back();
-    begin_set(state);
-  }
-  if (state.sets.empty() || state.batch.is_full() || now(self) - state.batch_begun >= gathering_max)
-    return ask_about_batch(self);
-  list_pages(self);
-}
-
-static v1::ListPages list_after(self_pointer self, const std::string& after,
-                                std::chrono::seconds age) {
-  v1::ListPages wish;
-  wish.set_replica_set(self->state.sets.back());
-  wish.set_after(after);
-  wish.set_items_max(self->state.options.sweep_pages);
-  wish.set_older_than_s(static_cast<std::uint32_t>(age.count()));
-  return wish;
-}
-
 /// Of pages that the last sweep could look at. If there was none, or it could not remember all that
 /// it found, a day more: uploads that broke off are no news then, and nobody's fault.
 static std::chrono::seconds old_age(self_pointer self) {
@@ -268,41 +266,51 @@ static std::chrono::seconds old_age(self_pointer self) {
   return age + std::chrono::ceil<std::chrono::seconds>(state.begun - *state.last_begun);
 }
 
-/// Until it is known of every page of the list, up to `last`, whether it is old.
-static void list_old(self_pointer self, const std::string& last) {
+static void add_to_batch(self_pointer self, const v1::ListPagesReply& listed) {
   auto& state = self->state;
-  if (!state.old_more || state.old_after >= last) return end_list(self);
-  ask(
-      self, state.options.storage, state.options.timeout,
-      list_after(self, state.old_after, old_age(self)),
-      [self, last](const v1::ListPagesReply& listed) {
-        auto& state = self->state;
-        for (const auto& page : listed.pages())
-          state.old.insert(page.page());
-        state.old_more = listed.truncated() && listed.pages_size() > 0;
-        if (state.old_more) state.old_after = listed.pages().rbegin()->page();
-        list_old(self, last);
-      },
-      [self](const caf::error&) { break_off(self); });
+  const auto old_from = old_age(self);
+  std::set<std::string> old;
+  for (const auto& page : listed.pages())
+    if (std::chrono::milliseconds(page.age_ms()) >= old_from) old.insert(page.page());
+  for (auto& held : collector::group(listed, state.sets.back(), state.last_item)) {
+    if (state.parts_set == held.replica_set) state.parts.keep_known(held);
+    if (held.pages.empty()) continue;
+    for (const auto& page : held.pages)
+      if (old.contains(page)) state.old_in_batch.insert(page);
+    const auto owner = state.ledger.owner(held.item);
+    state.batch.add(std::move(held), owner);
+  }
+}
+
+static void on_listed(self_pointer self, const v1::ListPagesReply& listed) {
+  // A page that is freed between its list and its query looks like an orphan to the brake.
+  constexpr std::chrono::seconds gathering_max{5};
+  auto& state = self->state;
+  add_to_batch(self, listed);
+  if (listed.truncated() && listed.pages_size() > 0) {
+    state.last_item = listed.pages().rbegin()->item().SerializeAsString();
+    state.after = listed.pages().rbegin()->page();
+  } else {
+    state.sets.pop_back();
+    begin_set(state);
+  }
+  if (state.sets.empty() || state.batch.is_full() || now(self) - state.batch_begun >= gathering_max)
+    return ask_about_batch(self);
+  list_pages(self);
 }
 
 static void list_pages(self_pointer self) {
-  auto& state = self->state;
-  auto wish = list_after(self, state.after, state.options.orphan_age);
+  const auto& state = self->state;
+  v1::ListPages wish;
+  wish.set_replica_set(state.sets.back());
+  wish.set_after(state.after);
+  wish.set_items_max(state.options.sweep_pages);
+  wish.set_older_than_s(static_cast<std::uint32_t>(state.options.orphan_age.count()));
   wish.set_with_items(true);
+  wish.set_from_index(true);
   ask(
       self, state.options.storage, state.options.timeout, wish,
-      [self](const v1::ListPagesReply& listed) {
-        auto& state = self->state;
-        state.old.erase(state.old.begin(), state.old.upper_bound(state.after));
-        state.more = listed.truncated() && listed.pages_size() > 0;
-        state.listed = collector::group(listed, state.sets.back(), state.last_item);
-        if (listed.pages_size() == 0) return end_list(self);
-        state.last_item = listed.pages().rbegin()->item().SerializeAsString();
-        const auto last = listed.pages().rbegin()->page();
-        if (state.more) state.after = last;
-        list_old(self, last);
-      },
+      [self](const v1::ListPagesReply& listed) { on_listed(self, listed); },
       [self](const caf::error&) { break_off(self); });
 }
 

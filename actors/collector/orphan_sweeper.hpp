@@ -23,23 +23,17 @@ struct orphan_sweeper_state {
   std::optional<std::chrono::milliseconds> last_begun;  ///< of the last one that was whole
 
   bool sweeping = false;
-  std::vector<std::uint32_t> sets;           ///< the last one is being listed
-  std::string after;                         ///< in its pages
-  std::string last_item;                     ///< of the list before, serialized
-  bool more = false;                         ///< pages follow this list
-  std::vector<collector::held_item> listed;  ///< of this list
-
-  // The same pages once more, without those that were too young for the last sweep.
-  std::set<std::string> old;  ///< from this list on
-  std::string old_after;
-  bool old_more = false;
+  std::vector<std::uint32_t> sets;  ///< the last one is being listed
+  std::string after;                ///< in its pages
+  std::string last_item;            ///< of the list before, serialized
 
   // A batch takes several lists, also of several sets.
   collector::sweep_batch batch;
   std::chrono::milliseconds batch_begun{};
-  std::set<std::string> old_in_batch;
+  std::set<std::string> old_in_batch;       ///< pages that were old enough for the last sweep
   std::vector<collector::held_item> items;  ///< that need their own query; the last one is at work
   std::uint32_t parts_after = 0;            ///< in the parts of its upload
+  v1::ListPagesReply headers;               ///< of its unnamed pages, as far as they have been read
   collector::named_parts parts;             ///< of the uploads in `parts_set`
   std::optional<std::uint32_t> parts_set;
 };

@@ -15,6 +15,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 
 namespace dunlin::testing_collector {
 
@@ -108,7 +109,10 @@ inline partition_router_actor::behavior_type paper_router(partition_router_actor
 }
 
 struct paper_node {
-  std::map<std::string, v1::Item> pages;
+  std::map<std::string, v1::Item> pages;        ///< with the items in their headers
+  std::map<std::string, v1::Item> wrong_hints;  ///< what the index says instead
+  std::set<std::string> bad_headers;
+  std::uint64_t headers_read = 0;
   std::map<std::string, std::int64_t> written_ms;
   const std::int64_t* now_ms = nullptr;
   bool reachable = true;
@@ -132,8 +136,32 @@ struct paper_node {
         written_ms[page] = *now_ms - std::chrono::milliseconds(ago).count();
       }
   }
-  bool is_older(const std::string& page, std::uint32_t than_s) const {
-    return written_ms.at(page) + std::int64_t{than_s} * 1000 <= *now_ms;
+  void add_by_header(const std::string& page, v1::ListPagesReply& to) {
+    ++headers_read;
+    if (!pages.contains(page) || bad_headers.contains(page)) return;
+    auto& held = *to.add_pages();
+    held.set_page(page);
+    *held.mutable_item() = pages.at(page);
+  }
+  v1::ListPagesReply list(const v1::ListPages& wish) {
+    v1::ListPagesReply reply;
+    for (const auto& page : wish.owners_of())
+      add_by_header(page, reply);
+    if (!wish.owners_of().empty()) return reply;
+    age_asked_s = wish.older_than_s();
+    for (auto at = pages.upper_bound(wish.after()); at != pages.end(); ++at) {
+      const auto& page = at->first;
+      const auto age_ms = *now_ms - written_ms.at(page);
+      if (age_ms < std::int64_t{wish.older_than_s()} * 1000) continue;
+      reply.set_truncated(reply.pages_size() == static_cast<int>(wish.items_max()));
+      if (reply.truncated()) break;
+      headers_read += wish.from_index() ? 0 : 1;
+      auto& held = *reply.add_pages();
+      held.set_page(page);
+      held.set_age_ms(static_cast<std::uint64_t>(age_ms));
+      *held.mutable_item() = wrong_hints.contains(page) ? wrong_hints.at(page) : at->second;
+    }
+    return reply;
   }
 };
 
@@ -152,18 +180,7 @@ inline storage_node_actor::behavior_type paper_storage(storage_node_actor::point
             reply.set_freed(reply.freed() + node->pages.erase(page_at(range.first_page(), i)));
         return reply;
       },
-      [=](const v1::ListPages& wish) -> caf::result<v1::ListPagesReply> {
-        if (wish.with_items()) node->age_asked_s = wish.older_than_s();
-        v1::ListPagesReply reply;
-        for (auto page = node->pages.upper_bound(wish.after()); page != node->pages.end(); ++page) {
-          if (!node->is_older(page->first, wish.older_than_s())) continue;
-          reply.set_truncated(reply.pages_size() == static_cast<int>(wish.items_max()));
-          if (reply.truncated()) break;
-          reply.add_pages()->set_page(page->first);
-          *reply.mutable_pages()->rbegin()->mutable_item() = page->second;
-        }
-        return reply;
-      },
+      [=](const v1::ListPages& wish) { return node->list(wish); },
       [](const v1::RepairPages&) -> caf::result<v1::RepairPagesReply> {
         return make_error(ec::unsupported);
       },

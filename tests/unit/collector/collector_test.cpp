@@ -86,6 +86,43 @@ TEST_F(OrphanSweeper, DoesNotFenceWhatARepliedReadShowsInUse) {
   EXPECT_EQ(nodes["n1"].pages.size(), 1u);
 }
 
+TEST_F(OrphanSweeper, ReadsNoHeaderOfAPageThatIsNamed) {
+  partitions.run(testing_machine::put("a", 1, 40 << 20));
+  nodes["n1"].write(layout(1, 40 << 20), item("a"));
+  nodes["n1"].write(layout(2, 20 << 20), item("a"));
+  spawn(orphan_sweeper);
+  pass(150s);
+  EXPECT_EQ(nodes["n1"].headers_read, 20U);
+  pass(20min);
+  EXPECT_EQ(nodes["n1"].pages.size(), 40U);
+}
+
+TEST_F(OrphanSweeper, GoesByTheHeaderIfTheIndexNamesAnotherItem) {
+  auto& node = nodes["n1"];
+  partitions.run(testing_machine::put("a", 1));
+  node.write(layout(1, 10), item("a"));
+  node.write(layout(2, 10), item("never committed"));
+  node.write(layout(3, 10), item("b"));
+  for (const auto& one : node.pages)
+    node.wrong_hints[one.first] = item("b");
+  spawn(orphan_sweeper);
+  pass(20min);
+  ASSERT_EQ(node.pages.size(), 1U);
+  EXPECT_EQ(node.pages.begin()->second.key(), "a");
+}
+
+TEST_F(OrphanSweeper, KeepsAPageWhoseHeaderBecomesUnreadableAfterItsFence) {
+  auto& node = nodes["n1"];
+  node.write(layout(1, 10), item("never committed"));
+  spawn(orphan_sweeper);
+  for (int step = 0; step < 1200 && !partitions.commands.contains("fence_pages"); ++step)
+    pass(1s);
+  ASSERT_TRUE(partitions.commands.contains("fence_pages"));
+  node.bad_headers.insert(layout(1, 10).runs(0).first_page());
+  pass(20min);
+  EXPECT_EQ(node.pages.size(), 1U);
+}
+
 TEST_F(OrphanSweeper, KeepsPartsOfOpenUploadsAndGarbageInItsGrace) {
   auto upload = item("k");
   upload.set_upload_id(id16(7));
