@@ -67,8 +67,8 @@ struct exchange_page {
 };
 
 /// PAGE LINK: one a node; takes a page transfer to a storage node: straight to the local one,
-/// without a socket, else over the bulk link. Fills the checksum of what is written, checks that of
-/// what was read (damaged). The peer's failures come back as errors. A write is answered within
+/// without a socket, else over the bulk link. Verifies the checksum of what was read from a peer
+/// (damaged). The peer's failures come back as errors. A write is answered within
 /// about `timeout`. A read fails when the node has been silent for `timeout`, and otherwise waits
 /// for at most read_wait_max().
 using page_link_actor = caf::typed_actor<caf::replies_to<exchange_page>::with<page_answer>>;

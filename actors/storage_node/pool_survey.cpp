@@ -50,10 +50,9 @@ bool misses_a_moved_page(const v1::ListPages& wish, const disk_lists& said,
 
 result<v1::ListPagesReply> merge_lists(const v1::ListPages& wish, std::size_t items_max,
                                        const disk_lists& said) {
+  if (!said.failures.empty()) return said.failures.begin()->second;
+  if (said.is_opening) return ec::unavailable;
   v1::ListPagesReply merged;
-  merged.set_is_partial(said.is_opening || !said.failures.empty());
-  if (merged.is_partial() && !wish.may_be_partial())
-    return said.failures.empty() ? ec::unavailable : said.failures.begin()->second;
   std::map<std::string, v1::HeldPage> pages;
   auto last = wish.last();  // The merged list is complete up to it.
   const auto cut_at = [&](const std::string& page) {
@@ -145,8 +144,7 @@ caf::result<v1::ListPagesReply> pool_survey::answer(const v1::ListPages& wish) {
     return make_error(ec::invalid_argument, "too many pages");
   if (!wish.owners_of().empty()) return owners(wish);
   if (!wish.sums_of().empty()) return sums(wish);
-  if (was_opening_ && !wish.may_be_partial())
-    return make_error(ec::unavailable, "a disk is being opened");
+  if (was_opening_) return make_error(ec::unavailable, "a disk is being opened");
   if (auto digests = answer_from_digests(pool_, wish)) return std::move(*digests);
   return list(wish);
 }

@@ -1,7 +1,7 @@
 #include "actors/coordinator/coordinator.hpp"
 
-#include "runtime/ask_for_page.hpp"
 #include "actors/storage_node/page_reads.hpp"
+#include "runtime/ask_for_page.hpp"
 #include "runtime/observe/log.hpp"
 #include "tests/support/storage_cluster.hpp"
 
