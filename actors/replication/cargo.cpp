@@ -1,7 +1,7 @@
 #include "actors/replication/cargo.hpp"
 
-#include "actors/replication/crew.hpp"
 #include "actors/replication/replica_keys.hpp"
+#include "actors/replication/sender_pool.hpp"
 #include "actors/replication/shipped_keys.hpp"
 #include "runtime/crypto/cipher.hpp"
 #include "runtime/side_by_side.hpp"

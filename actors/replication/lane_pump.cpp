@@ -1,6 +1,6 @@
 #include "actors/replication/lane_pump.hpp"
 
-#include "actors/replication/crew.hpp"
+#include "actors/replication/sender_pool.hpp"
 
 namespace dunlin::replication {
 namespace {

@@ -1,8 +1,8 @@
 #include "actors/replication/replicator.hpp"
 
-#include "actors/replication/crew.hpp"
 #include "actors/replication/orders.hpp"
 #include "actors/replication/receiver.hpp"
+#include "actors/replication/sender_pool.hpp"
 #include "actors/replication/stages.hpp"
 #include "runtime/jobs/ownership.hpp"
 

@@ -1,7 +1,7 @@
 #include "actors/replication/site.hpp"
 
-#include "actors/replication/crew.hpp"
 #include "actors/replication/receiver.hpp"
+#include "actors/replication/sender_pool.hpp"
 #include "runtime/jobs/metadata.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/rpc/xdr.hpp"
@@ -56,7 +56,7 @@ Lag bucket_survey::standby_lag() const {
 
 site::site(replicator_shell::pointer self, replicator_options given)
     : options(std::move(given)),
-      senders(std::make_shared<crew>(*this)),
+      senders(std::make_shared<sender_pool>(*this)),
       budget_(options.bytes_per_second, budget_burst),
       work(self, options.cluster, options.job_states) {}
 

@@ -34,7 +34,7 @@ struct bucket_survey {
   Lag standby_lag() const;
 };
 
-class crew;
+class sender_pool;
 class open_uploads;
 
 class site {
@@ -85,7 +85,7 @@ public:
   std::uint64_t shipped_keys = 0, shipped_bytes = 0;  ///< that the job report lacks so far
   std::function<void()> on_pair_changed;
   std::function<NodeState()> own_state;
-  std::shared_ptr<crew> senders;
+  std::shared_ptr<sender_pool> senders;
   std::shared_ptr<open_uploads> uploads;  ///< to other stores; made at the first one
 
 private:

@@ -1,4 +1,4 @@
-#include "actors/replication/crew.hpp"
+#include "actors/replication/sender_pool.hpp"
 
 #include "actors/replication/cargo.hpp"
 #include "messages/bucket_hash.hpp"
@@ -17,7 +17,7 @@ constexpr milliseconds transfer_patience = 2s, shunned_for = 10s;
 }  // namespace
 
 /// This node comes first. Each node orders the others differently, so all of them get work.
-std::vector<node_id> crew::members() const {
+std::vector<node_id> sender_pool::members() const {
   const auto& self = at_.options.cluster->node;
   auto all = at_.options.helper_at ? at_.options.workers() : std::vector<node_id>();
   std::erase_if(all, [&](const node_id& node) {
@@ -30,12 +30,12 @@ std::vector<node_id> crew::members() const {
   return all;
 }
 
-std::size_t crew::width() const {
+std::size_t sender_pool::width() const {
   const auto nodes = size();
   return own_.held() < 2 * nodes ? nodes : 1;
 }
 
-task<Answer> crew::send(std::string region, Call write) {
+task<Answer> sender_pool::send(std::string region, Call write) {
   while (own_.held() >= own_transfers_max)
     co_await at_.pause(10ms);
   const auto permit = own_.take();
@@ -58,7 +58,7 @@ task<Answer> crew::send(std::string region, Call write) {
   }
 }
 
-task<Answer> crew::send_from(node_id node, Transfer order) {
+task<Answer> sender_pool::send_from(node_id node, Transfer order) {
   order.set_id(at_.random_id());
   const auto report = co_await hand_over(node, order);
   if (report && report->has_answer()) co_return report->answer();
@@ -71,7 +71,8 @@ task<Answer> crew::send_from(node_id node, Transfer order) {
   co_return answer;
 }
 
-task<std::optional<TransferReport>> crew::hand_over(const node_id& to, const Transfer& order) {
+task<std::optional<TransferReport>> sender_pool::hand_over(const node_id& to,
+                                                           const Transfer& order) {
   for (const auto helper = at_.options.helper_at(to); helper;) {
     auto asking = at_.work.request<TransferReport>(helper, 2 * transfer_patience, order);
     auto report = co_await asking;
@@ -81,7 +82,7 @@ task<std::optional<TransferReport>> crew::hand_over(const node_id& to, const Tra
   co_return std::nullopt;
 }
 
-task<TransferReport> crew::help(Transfer order) {
+task<TransferReport> sender_pool::help(Transfer order) {
   const auto key = fmt::format("transfer {}", order.id());
   TransferReport running;
   running.set_running(true);
@@ -89,7 +90,7 @@ task<TransferReport> crew::help(Transfer order) {
                            send_for_another(std::move(order)), running);
 }
 
-task<TransferReport> crew::send_for_another(Transfer order) {
+task<TransferReport> sender_pool::send_for_another(Transfer order) {
   if (!order.call().write().has_source()) throw refusal("the transfer is not understood");
   if (foreign_.held() >= foreign_transfers_max) throw jobs::failure{"this node is busy"};
   const auto permit = foreign_.take();
@@ -101,7 +102,7 @@ task<TransferReport> crew::send_for_another(Transfer order) {
   co_return report;
 }
 
-task<Answer> crew::send_itself(Transfer order) {
+task<Answer> sender_pool::send_itself(Transfer order) {
   const auto buffer = co_await at_.take_buffer();
   auto& write = *order.mutable_call()->mutable_write();
   const auto source = write.source();

@@ -1,14 +1,14 @@
-/// CREW: the access nodes that read and send the pages of this node's buckets (decision 0084). Such
-/// a write changes no row at the destination, so it may be repeated or arrive late.
+/// SENDER POOL: the access nodes that read and send the pages of this node's buckets (decision
+/// 0084). Such a write changes no row at the destination, so it may be repeated or arrive late.
 #pragma once
 
 #include "actors/replication/site.hpp"
 
 namespace dunlin::replication {
 
-class crew {
+class sender_pool {
 public:
-  explicit crew(site& at) : at_(at) {}
+  explicit sender_pool(site& at) : at_(at) {}
 
   /// Returns the number of nodes that take transfers now, including this one.
   std::size_t size() const { return members().size(); }
