@@ -10,8 +10,6 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include <chrono>
-#include <functional>
-#include <optional>
 
 namespace dunlin::links {
 
@@ -47,9 +45,7 @@ page_server_actor::behavior_type page_server(
 
 /// Lets `server` answer what peers ask over `bulk`. A read that its reader verifies is first
 /// offered to `at_hand`, on the thread of the connection.
-result<void> serve_pages(
-    bulk_port& bulk, page_server_actor server,
-    std::function<std::optional<page_answer>(const v1::PageTransfer&)> at_hand = {});
+result<void> serve_pages(bulk_port& bulk, page_server_actor server, answer_at_hand at_hand = {});
 
 }  // namespace dunlin::links
 
