@@ -69,6 +69,9 @@ void read_stripe(caf::scheduled_actor* self, object_reader_state& reader, const 
       .at_hand = parts.fragments_at_hand};
   job.hint.set_position(job.hint.position() + what.planned);
   const auto up = reader.context->up();
+  job.is_up = [&reader, up](const node_id& node) {
+    return up.contains(node) || reader.context->up().contains(node);
+  };
   const auto slow = reader.pace().slow_nodes(hop_time(self));
   coding::fetch_stripe(self, std::move(job), [&](const node_id& node) {
     return !up.contains(node) || slow.contains(node) || reader.suspects.contains(node);

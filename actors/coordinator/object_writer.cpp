@@ -192,12 +192,15 @@ static void send_to_node(self_pointer self, const core::send_page& wish,
         answer({});
       },
       [self, wish, pause, timeout, answer](const caf::error& error) {
+        const auto& node = self->state.attempts.at(wish.attempt).set.nodes[wish.replica];
+        auto& pace = self->state.context->parts.paces->writes;
+        if (code_of(error) == ec::overloaded && pause > pace.patience())
+          pace.note_slow(node, now(self));
         if (code_of(error) == ec::overloaded && 2 * pause < timeout)
           return call_later(self, pause, [self, wish, pause, answer] {
             if (self->state.core->current(wish.attempt, wish.replica))
               send_to_node(self, wish, 2 * pause, answer);
           });
-        const auto& node = self->state.attempts.at(wish.attempt).set.nodes[wish.replica];
         log::debug("coordinator.replica_failed", {{"node", node}, {"error", render(error)}});
         // The next writers ask for a ticket, so a full or dead node is sent no pages in vain.
         self->state.context->parts.frees->forget(node);

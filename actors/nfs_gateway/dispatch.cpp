@@ -139,7 +139,8 @@ task<Error> run_patiently(compound& c, const operation& what) {
   for (auto pause = retry_pause_min;; pause = std::min(2 * pause, retry_pause_max)) {
     try {
       require_room(c, 0);
-      if (c.turn && (what.code == op::write || what.code == op::copy || what.code == op::setxattr))
+      if (c.turn && (what.code == op::write || what.code == op::copy || what.code == op::allocate ||
+                     what.code == op::setxattr))
         co_await require_space(c);
       co_await what.run(c);
       co_return judge_reply_size(c);

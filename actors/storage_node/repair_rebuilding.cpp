@@ -51,6 +51,11 @@ void rebuild(self_pointer self, const repair_core::fetch& what) {
   if (state.options.has_left && state.options.has_left(set))
     return end(self, what, repair_core::outcome::gone);
   const auto column = planted(bug::sibling_fragment_copied) ? 0 : classes::column_of(set);
+  const auto is_up = [self](const node_id& node) {
+    const auto& options = self->state.options;
+    return node == options.self || self->state.connected.contains(node) ||
+           options.peers().contains(node);
+  };
   coding::fetch_stripe(self,
                        {.core = {coding::code_of_set(*state.newest, set), column},
                         .map = state.newest,
@@ -61,7 +66,8 @@ void rebuild(self_pointer self, const repair_core::fetch& what) {
                         .timeout = state.options.page_timeout,
                         .slow_after = state.options.look_interval,
                         .done = std::bind_front(take_rebuilt, self, what),
-                        .hint = background_hint()},
+                        .hint = background_hint(),
+                        .is_up = is_up},
                        [&](const node_id& node) { return !state.connected.contains(node); });
 }
 

@@ -95,8 +95,8 @@ struct space_rounds {
       }
     } while (!after.empty());
     if (!is_of_all) co_return;
-    if (owns("")) co_await erase_old_days(at);
     all_due = began + at.options.settings.space_interval;
+    if (owns("")) co_await erase_old_days(at);
   }
 
   office& at;

@@ -60,7 +60,7 @@ result<void> open_links(process_ports& made, const topology::cluster& of,
   auto identity = crypto::make_identity(*bundle);
   if (!identity) return failed("node.bundle_not_read", self.name, identity.error());
   made.identity = std::move(*identity);
-  // Plain transport still signs its hello: it gives up secrecy, not identity.
+  // Plain transport still signs the hello of a control link. Its bulk port admits any process.
   const auto tls = of.options.plain_transport ? std::nullopt : std::optional(*bundle);
 
   links::tls_wire_options wire;
@@ -82,7 +82,7 @@ result<void> open_links(process_ports& made, const topology::cluster& of,
   bulk.wildcard = wire.wildcard;
   bulk.peers = addresses(of, &topology::node::bulk);
   bulk.identity = tls;
-  bulk.threads = socket_threads();
+  bulk.threads = std::max(socket_threads(), 2);  // a hanging disk may hold one
   auto transfers = links::make_tls_bulk(bulk, *made.counts);
   if (!transfers) return failed("node.bulk_not_made", self.bulk.text(), transfers.error());
   made.bulk = std::move(*transfers);

@@ -43,6 +43,7 @@ struct fragment_fetch {
   void start() const {
     if (job->core.outcome()) return;
     if (sources.empty()) return end(worst);
+    if (job->is_up && !job->is_up(sources.front())) return fail(ec::unavailable);
     exchange_page wish{sources.front(), {}, job->timeout};
     auto& head = wish.transfer.head;
     head.set_page(job->page);

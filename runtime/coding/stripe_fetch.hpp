@@ -29,6 +29,8 @@ struct stripe_fetch {
   std::string trace_id{};
   node_id own_node{};
   answer_at_hand at_hand{};  ///< reads the fragments of `own_node`; it may be null
+  /// A node without a control link is not asked: it may be dead, or not belong to the cluster.
+  std::function<bool(const node_id&)> is_up{};
   bool has_used_link = false;
   std::optional<v1::Item> item{};  ///< as the fragments name it
 };

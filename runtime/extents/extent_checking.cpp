@@ -21,10 +21,15 @@ bool extent_store::check_some() {
     for (std::size_t step = 0; step < checked_extents_max && !unchecked_.empty(); ++step) {
       const auto number = unchecked_.front();
       unchecked_.pop_front();
-      if (const auto done = check_extent(number); !done)
-        log::warn("extents.file_unreadable",
-                  {{"file", extent_name(number)}, {"reason", to_string(done.error())}});
+      const auto done = check_extent(number);
+      if (done) continue;
+      log::warn("extents.file_unreadable",
+                {{"file", extent_name(number)}, {"reason", to_string(done.error())}});
+      unreadable_.push_back(number);
+      const lock counting(counts_mutex_);
+      ++damaged_;
     }
+    is_checked_ = unchecked_.empty() && unreadable_.empty();
     return !unchecked_.empty() || unverified_from_.has_value();
   });
   return goes_on && *goes_on;
@@ -87,6 +92,19 @@ result<void> extent_store::check_extent(std::uint32_t number) {
   return restore_start(**data, number, known.salt != 0 ? std::optional(known.salt) : std::nullopt);
 }
 
+bool extent_store::are_in_their_files(const std::vector<held_page>& pages) {
+  std::map<std::uint32_t, std::uint64_t> ends;
+  for (const auto& one : pages)
+    if (const auto where = find(lock(mutex_), one.page))
+      ends[where->extent] = std::max(ends[where->extent], where->last());
+  return std::ranges::all_of(ends, [this](const auto& end) {
+    const auto data = disk_.open(path_of(end.first), disk::mode::read_write);
+    if (!data) return false;
+    const auto size = (*data)->size();
+    return size && *size >= end.second;
+  });
+}
+
 /// Forgets the pages that do not end within `size` bytes. With 0 it forgets the extent too.
 void extent_store::forget_behind(const lock& held, std::uint32_t number, std::uint64_t size) {
   std::map<std::string, std::string> rows;
@@ -95,6 +113,13 @@ void extent_store::forget_behind(const lock& held, std::uint32_t number, std::ui
     if (key.starts_with(prefix)) rows.emplace(key, page);
     return key.starts_with(prefix);
   });
+  if (!is_ordered_)  // A full disk has no room for the rows by position.
+    index_->scan(table::pages, page_key({}), [&](std::string_view key, std::string_view value) {
+      const auto page = page_of_key(key);
+      if (const auto where = decode_place(value); page && where && where->extent == number)
+        rows.emplace(position_key(*where), *page);
+      return page.has_value();
+    });
   std::uint64_t lost = 0;
   for (const auto& [key, page] : rows) {
     const auto where = find(held, page);

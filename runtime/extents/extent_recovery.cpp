@@ -259,7 +259,10 @@ result<void> extent_store::scan_extent(const lock& held, file& data, std::uint32
   }
   if (good_end == from) return {};
   put_indexed_through(held, number, good_end);
-  return data.sync();
+  // A row must not outlive its page, and a later start would not finish a partly indexed extent.
+  if (auto done = data.sync(); !done) return done;
+  commit_if_many(held);
+  return {};
 }
 
 result<bool> extent_store::index_found_page(const lock& held, file& data, const page_header& header,
@@ -279,10 +282,6 @@ result<bool> extent_store::index_found_page(const lock& held, file& data, const 
   if (auto renewed = renew_as_read(data, where.offset, *bytes); !renewed) return renewed.error();
   // An older copy of the same page was damaged and replaced; its place is only lost space.
   put_row(held, header.page, where, encode_listing(header));
-  if (rows_waiting_ < options_.rows_per_commit) return true;
-  // The row must not outlive the page.
-  if (auto done = data.sync(); !done) return done.error();
-  commit(held);
   return true;
 }
 

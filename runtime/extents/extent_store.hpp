@@ -133,6 +133,8 @@ public:
   bool holds(const std::string& page) override;
   result<page_item> item_of(const std::string& page) override;
 
+  /// It answers `unavailable` instead of a page that a start has not yet found to be lost, because
+  /// another node may free its copy of each listed page.
   result<std::vector<held_page>> list(std::uint32_t replica_set, const std::string& after,
                                       std::size_t items_max) override;
   range_digests digests_of(std::uint32_t replica_set) override;
@@ -158,6 +160,9 @@ private:
 
   extent_store(disk& where, std::unique_ptr<kv_store> index, const wall_clock& clock,
                random_source& random, extent_options options);
+
+  std::vector<held_page> list_rows(std::uint32_t replica_set, const std::string& after,
+                                   std::size_t items_max);
 
   // index; a lock parameter says that the caller holds mutex_
   using lock = std::unique_lock<std::mutex>;
@@ -210,6 +215,7 @@ private:
   result<void> check_extent(std::uint32_t number);
   void forget_behind(const lock&, std::uint32_t number, std::uint64_t size);
   bool order_some_rows();
+  bool are_in_their_files(const std::vector<held_page>& pages);
 
   // the writer's thread, in extent_writing.cpp
   static constexpr std::size_t free_batch = 1024;
@@ -264,7 +270,8 @@ private:
 
   std::atomic<std::shared_ptr<page_filter>> filter_;  // null: any page may be held
   std::atomic<std::uint64_t> losses_ = 0;
-  std::atomic<bool> is_ordered_ = true;  // every page has its row by position
+  std::atomic<bool> is_ordered_ = true;   // every page has its row by position
+  std::atomic<bool> is_checked_ = false;  // every extent has been compared with the index
 
   // of the writer's thread
   std::uint32_t active_ = 0;  // extent that grows, made in this life; 0: none
@@ -274,6 +281,7 @@ private:
   std::map<std::string, pending_page> pending_;
   bool has_listed_ = false;
   std::deque<std::uint32_t> unchecked_;               // extents, the missing ones first
+  std::vector<std::uint32_t> unreadable_;             // extents whose check has failed
   std::optional<std::uint64_t> unverified_from_ = 0;  // in the index's files
   std::set<std::uint32_t> sparse_;                    // what the present pass empties
   std::string gather_from_;

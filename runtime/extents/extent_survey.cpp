@@ -8,22 +8,30 @@ namespace dunlin::extents {
 
 result<std::vector<held_page>> extent_store::list(std::uint32_t replica_set,
                                                   const std::string& after, std::size_t items_max) {
-  const lock held(mutex_);
   return guarded(health_, [&]() -> result<std::vector<held_page>> {
-    std::vector<held_page> pages;
-    const auto from = set_key(replica_set, after);
-    index_->scan(table::pages, from, [&](std::string_view key, std::string_view value) {
-      if (key == from) return true;
-      auto page = page_of_set_key(replica_set, key);
-      if (!page) return false;
-      if (auto row = decode_listing(value))
-        pages.push_back({std::move(*page), row->length, row->written_ms, std::move(row->item)});
-      else if (const auto where = find(held, *page))
-        pages.push_back({std::move(*page), where->length, where->written_ms});
-      return pages.size() < items_max;
-    });
+    const bool was_checked = is_checked_;
+    auto pages = list_rows(replica_set, after, items_max);
+    if (!was_checked && !are_in_their_files(pages)) return ec::unavailable;
     return pages;
   });
+}
+
+std::vector<held_page> extent_store::list_rows(std::uint32_t replica_set, const std::string& after,
+                                               std::size_t items_max) {
+  const lock held(mutex_);
+  std::vector<held_page> pages;
+  const auto from = set_key(replica_set, after);
+  index_->scan(table::pages, from, [&](std::string_view key, std::string_view value) {
+    if (key == from) return true;
+    auto page = page_of_set_key(replica_set, key);
+    if (!page) return false;
+    if (auto row = decode_listing(value))
+      pages.push_back({std::move(*page), row->length, row->written_ms, std::move(row->item)});
+    else if (const auto where = find(held, *page))
+      pages.push_back({std::move(*page), where->length, where->written_ms});
+    return pages.size() < items_max;
+  });
+  return pages;
 }
 
 result<std::uint64_t> extent_store::sums_of(const std::string& page) {

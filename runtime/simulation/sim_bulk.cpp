@@ -35,7 +35,7 @@ void sim_network::exchange(const node_id& from, const node_id& to, links::bulk_m
   open->to = to;
   open->from_life = at(from).life;
   open->lane = links::lane_of(request);
-  open->bytes = request.body_bytes();
+  open->bytes = held_bytes(request);
   open->timeout = timeout;
   open->request = as_received(std::move(request));
   open->done = std::move(done);

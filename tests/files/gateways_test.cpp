@@ -77,7 +77,7 @@ TEST_F(Files, AllGatewaysShareTheCallsAndBytesOfOneConnection) {
   EXPECT_EQ(reached_places().at("nfs.session_adopted"), adoptions);
 }
 
-TEST_F(Files, WritersInSeveralGatewaysWaitForOneFold) {
+TEST_F(Files, FoldsKeepTheWritesOfSeveralGateways) {
   virtual_mount direct(cluster, "direct", 1);
   const auto file = run(direct.client.open(run(direct.client.mount("home")), "file"));
   const auto folds = reached_places().at("nfs.cell_folded");

@@ -31,6 +31,12 @@ inline bulk_lane lane_of(const bulk_message& request) {
   return request.body_bytes() > 0 ? bulk_lane::writes : bulk_lane::reads;
 }
 
+/// Returns what a request keeps in memory. A fragment keeps its whole stripe.
+inline std::size_t held_bytes(const bulk_message& request) {
+  const auto lent = request.lender ? request.lender->size() : request.front.size();
+  return lent + (request.body ? request.body->size() : 0);
+}
+
 /// Counts messages against a bound. The first message always has room.
 class bulk_budget {
 public:

@@ -42,7 +42,7 @@ public:
     const auto pool = pool_of(peer, lane_of(request));
     if (!pool) return done(ec::not_found);
     if (!request.fits()) return done(ec::invalid_argument);
-    const auto bytes = request.body_bytes();
+    const auto bytes = held_bytes(request);
     pool->add(std::make_shared<bulk_exchange>(bulk_exchange{std::move(request), bytes, timeout,
                                                             bulk_connection::clock::now() + timeout,
                                                             std::move(done)}));

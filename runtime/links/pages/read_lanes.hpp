@@ -2,6 +2,7 @@
 /// others wait here, where no timeout runs. Clients' reads never wait for background reads. Pure.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -38,9 +39,14 @@ public:
   void on_answer(std::uint64_t read) {
     for (auto& one : sent_)
       one.erase(read);
-    if (aside_.empty()) return;
-    const auto oldest = aside_.extract(aside_.begin());
-    add(oldest.key(), oldest.mapped());
+    // A node may have room for a client's read while it refuses older background reads.
+    for (const auto is_background : {false, true}) {
+      const auto oldest = std::ranges::find_if(
+          aside_, [&](const auto& one) { return (one.second == background) == is_background; });
+      if (oldest == aside_.end()) continue;
+      add(oldest->first, oldest->second);
+      aside_.erase(oldest);
+    }
   }
 
   /// Keeps a read that a full queue has refused until the answer to another one makes room. Returns

@@ -258,6 +258,18 @@ TEST_F(ExtentIndex, ACutExtentLosesOnlyThePagesBehindTheCut) {
   expect_counts_of_the_rows();
 }
 
+TEST_F(ExtentIndex, ALostPageIsNotListedBeforeTheChecksReachItsExtent) {
+  fill(50);
+  const auto set = store->bytes_by_set().begin()->first;
+  start();
+  const auto whole = store->list(set, "", 100).value().size();
+  disk.content(path(2)).now.resize(step_bytes);
+  start();
+  EXPECT_EQ(store->list(set, "", 100).error(), ec::unavailable);
+  finish_checks();
+  EXPECT_LT(store->list(set, "", 100).value().size(), whole);
+}
+
 TEST_F(ExtentIndex, TheDamagedStartOfAnOlderExtentIsRestored) {
   fill(50);
   const auto whole = disk.content(path(2)).now;
