@@ -27,9 +27,11 @@ constexpr auto outcome_of = asio::as_tuple(asio::use_awaitable);
 
 // A TLS record with its frame: what every stream has room for.
 constexpr std::size_t record_bytes = 17u << 10;
-// Of a long message so much is encrypted before it is sent, or received before it is decrypted.
+// Of a message of unknown length, so much is received before it is decrypted.
 constexpr std::size_t long_step_bytes = 256u << 10;
-constexpr std::size_t record_plain_bytes = 16u << 10;
+constexpr std::size_t record_plain_bytes = 16u << 10, record_header_bytes = 5;
+// From this length on, records move between OpenSSL's buffer and the socket without a copy.
+constexpr std::size_t direct_bytes_min = 128u << 10;
 
 // By default Asio moves at most 64 KiB with one system call.
 constexpr auto without_pieces = [](const boost::system::error_code& error, std::size_t) {
@@ -120,13 +122,15 @@ byte_stream::outcome byte_stream::received(const boost::system::error_code& erro
 }
 
 /// The session has used up its input. The buffer is large only while long messages are read.
-asio::awaitable<byte_stream::outcome> byte_stream::take_input(std::size_t wanted) {
+asio::awaitable<byte_stream::outcome> byte_stream::take_input(std::size_t wanted,
+                                                              std::size_t bytes_max) {
   const auto room = std::min(wanted + record_bytes, long_step_bytes);
   if (wanted > input_.size() && room > input_.size()) input_ = unfilled(room);
   if (wanted <= record_bytes && input_.size() > record_bytes) unfilled(record_bytes).swap(input_);
   receiving_ = true;
   auto [error, bytes] = co_await socket_.async_read_some(
-      asio::buffer(input_), asio::bind_cancellation_slot(stop_receiving_.slot(), outcome_of));
+      asio::buffer(input_, bytes_max),
+      asio::bind_cancellation_slot(stop_receiving_.slot(), outcome_of));
   const auto outcome = received(error, bytes);
   at_end_ = false;  // an end without the session's own may be a cut
   if (!error) {
@@ -152,11 +156,34 @@ asio::awaitable<byte_stream::outcome> byte_stream::read_some(asio::mutable_buffe
   co_return outcome{};
 }
 
+/// Also takes the header of the next record, which saves OpenSSL a system call for it. An error
+/// counts as nothing received: take_input() will meet it again.
+std::size_t byte_stream::receive_record(char* to, std::size_t size) {
+  std::array<iovec, 2> parts{{{to, size}, {input_.data(), record_header_bytes}}};
+  msghdr message{};
+  message.msg_iov = parts.data();
+  message.msg_iovlen = parts.size();
+  const auto got = ::recvmsg(socket_.native_handle(), &message, MSG_DONTWAIT);
+  const auto bytes = static_cast<std::size_t>(std::max<ssize_t>(got, 0));
+  if (bytes > size) session_->lend_input({input_.data(), bytes - size});
+  return std::min(bytes, size);
+}
+
+asio::awaitable<byte_stream::outcome> byte_stream::read_records(asio::mutable_buffer into) {
+  const tls_session::source from = std::bind_front(&byte_stream::receive_record, this);
+  for (interrupted_ = false;;) {
+    if (const auto got = decrypt(into, from)) co_return *got;
+    if (interrupted_) co_return outcome{ec::timed_out, 0};
+    if (const auto taken = co_await take_input(0, record_header_bytes); !taken) co_return taken;
+  }
+}
+
 /// Nothing: the session wants more input.
-std::optional<byte_stream::outcome> byte_stream::decrypt(asio::mutable_buffer into) {
+std::optional<byte_stream::outcome> byte_stream::decrypt(asio::mutable_buffer into,
+                                                         const tls_session::source& from) {
   const auto lock = std::scoped_lock{session_guard_};
   std::size_t bytes = 0;
-  const auto state = session_->read(static_cast<char*>(into.data()), into.size(), bytes);
+  const auto state = session_->read(static_cast<char*>(into.data()), into.size(), bytes, from);
   at_end_ = state == tls_session::state::broken && session_->peer_has_ended();
   if (timed_out_) return outcome{ec::timed_out, bytes};
   if (state == tls_session::state::done) return outcome{std::nullopt, bytes};
@@ -207,7 +234,9 @@ asio::awaitable<byte_stream::outcome> byte_stream::read(asio::mutable_buffer int
   }
   std::size_t bytes = 0;
   while (bytes < into.size()) {
-    const auto some = co_await read_some(into + bytes);
+    auto reading =
+        into.size() >= direct_bytes_min ? read_records(into + bytes) : read_some(into + bytes);
+    const auto some = co_await std::move(reading);
     bytes += some.bytes;
     if (!some) co_return outcome{some.error, bytes};
   }
@@ -216,10 +245,10 @@ asio::awaitable<byte_stream::outcome> byte_stream::read(asio::mutable_buffer int
 
 /// Also sends what the session itself had to say since the last time. `at_once`: what the socket
 /// takes does not pass output_.
-bool byte_stream::encrypt(const void* from, std::size_t size, bool at_once) {
+bool byte_stream::encrypt(const void* from, std::size_t size, bool at_once, int flags) {
   const auto lock = std::scoped_lock{session_guard_};
-  const auto sink = [this, at_once](std::string_view record) {
-    if (at_once && output_.empty()) record.remove_prefix(send_some(record));
+  const auto sink = [this, at_once, flags](std::string_view record) {
+    if (at_once && output_.empty()) record.remove_prefix(send_some(record, flags));
     output_ += record;
   };
   broken_ = broken_ || !session_->write(from, size, sink);
@@ -240,7 +269,7 @@ asio::awaitable<byte_stream::outcome> byte_stream::write_all(
   }
   const auto size = asio::buffer_size(parts);
   // A string that grows by itself would copy a step several times.
-  const auto step = std::min(size, long_step_bytes + record_bytes);
+  const auto step = std::min(size, direct_bytes_min + record_bytes);
   output_.reserve(step + step / 256 + 64 * parts.size());
   for (const auto& part : parts)
     if (const auto written = co_await write_encrypted(part); !written) co_return written;
@@ -251,19 +280,20 @@ asio::awaitable<byte_stream::outcome> byte_stream::write_all(
 
 /// Leaves what is not worth a packet of its own to flush().
 asio::awaitable<byte_stream::outcome> byte_stream::write_encrypted(asio::const_buffer from) {
+  const auto is_direct = from.size() >= direct_bytes_min;
   if (const auto lead = leading_record_bytes(from); lead > 0) {
     if (!encrypt(from.data(), lead)) co_return outcome{ec::closed, 0};
     from += lead;
   }
-  while (from.size() > 0) {
-    const auto room = long_step_bytes - std::min(output_.size(), long_step_bytes);
-    const auto size = std::min(from.size(), (room / record_plain_bytes + 1) * record_plain_bytes);
-    if (!encrypt(from.data(), size)) co_return outcome{ec::closed, 0};
-    from += size;
-    if (output_.size() < long_step_bytes) continue;
-    if (const auto flushed = co_await flush(); !flushed) co_return flushed;
+  for (; is_direct && from.size() > record_plain_bytes; from += record_plain_bytes) {
+    if (!output_.empty()) output_.erase(0, send_some(output_, MSG_MORE));
+    if (!output_.empty())
+      if (const auto flushed = co_await flush(); !flushed) co_return flushed;
+    if (!encrypt(from.data(), record_plain_bytes, true, MSG_MORE)) co_return outcome{ec::closed, 0};
   }
-  co_return outcome{};
+  if (!encrypt(from.data(), from.size())) co_return outcome{ec::closed, 0};
+  if (output_.size() < direct_bytes_min) co_return outcome{};
+  co_return co_await flush();
 }
 
 asio::awaitable<byte_stream::outcome> byte_stream::flush() {
@@ -298,11 +328,11 @@ asio::awaitable<byte_stream::outcome> byte_stream::write_passing(std::string_vie
 }
 
 /// An error counts as nothing sent: flush() will meet it again, where it can be told.
-std::size_t byte_stream::send_some(std::string_view bytes) {
+std::size_t byte_stream::send_some(std::string_view bytes, int flags) {
   const auto lock = std::scoped_lock{descriptor_guard_};
   if (closed_) return 0;
-  const auto sent =
-      ::send(socket_.native_handle(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  const auto sent = ::send(socket_.native_handle(), bytes.data(), bytes.size(),
+                           MSG_DONTWAIT | MSG_NOSIGNAL | flags);
   return sent > 0 ? static_cast<std::size_t>(sent) : 0;
 }
 

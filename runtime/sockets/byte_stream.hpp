@@ -74,13 +74,16 @@ private:
   void arm(std::chrono::milliseconds time, bool closes);
   outcome done(const boost::system::error_code& error, std::size_t bytes) const;
   outcome received(const boost::system::error_code& error, std::size_t bytes);
-  asio::awaitable<outcome> take_input(std::size_t wanted = 0);
+  asio::awaitable<outcome> take_input(std::size_t wanted = 0, std::size_t bytes_max = SIZE_MAX);
+  asio::awaitable<outcome> read_records(asio::mutable_buffer into);
+  std::size_t receive_record(char* to, std::size_t size);
   asio::awaitable<void> flush_and_end(std::shared_ptr<byte_stream> self);
-  bool encrypt(const void* from, std::size_t size, bool at_once = false);
+  bool encrypt(const void* from, std::size_t size, bool at_once = false, int flags = 0);
   asio::awaitable<outcome> write_encrypted(asio::const_buffer from);
-  std::optional<outcome> decrypt(asio::mutable_buffer into);
+  std::optional<outcome> decrypt(asio::mutable_buffer into,
+                                 const tls_session::source& from = nullptr);
   std::optional<outcome> receive(asio::mutable_buffer into);
-  std::size_t send_some(std::string_view bytes);
+  std::size_t send_some(std::string_view bytes, int flags = 0);
 
   tls_context context_;
   tls_prelude prelude_;

@@ -30,9 +30,10 @@ int take_record(BIO* output, const char* from, std::size_t size, std::size_t* ta
 }
 
 int give_input(BIO* input, char* to, std::size_t size, std::size_t* given) {
-  auto& unread = *static_cast<std::string_view*>(BIO_get_data(input));
-  *given = unread.copy(to, size);
-  unread.remove_prefix(*given);
+  auto& state = *static_cast<tls_session::input_state*>(BIO_get_data(input));
+  *given = state.unread.copy(to, size);
+  state.unread.remove_prefix(*given);
+  if (*given == 0 && state.source != nullptr) *given = (*state.source)(to, size);
   BIO_clear_retry_flags(input);
   if (*given == 0) BIO_set_retry_read(input);
   return *given > 0 ? 1 : 0;
@@ -91,7 +92,7 @@ tls_session::state tls_session::state_after(int outcome) {
   if (outcome > 0) return state::done;
   const auto why = SSL_get_error(ssl_.get(), outcome);
   if (why != SSL_ERROR_WANT_READ) return state::broken;
-  if (!input_.empty()) add_input("", 0);  // Lent bytes are given back now.
+  if (!input_.unread.empty()) add_input("", 0);  // Lent bytes are given back now.
   return state::wants_more;
 }
 
@@ -100,8 +101,10 @@ tls_session::state tls_session::handshake() {
   return state_after(SSL_do_handshake(ssl_.get()));
 }
 
-tls_session::state tls_session::read(char* to, std::size_t size, std::size_t& bytes) {
+tls_session::state tls_session::read(char* to, std::size_t size, std::size_t& bytes,
+                                     const source& from) {
   bytes = 0;
+  input_.source = from ? &from : nullptr;
   forget_errors();
   // Each call of OpenSSL yields one record at most.
   while (!is_broken_) {
@@ -109,8 +112,9 @@ tls_session::state tls_session::read(char* to, std::size_t size, std::size_t& by
     const auto outcome = state_after(SSL_read_ex(ssl_.get(), to + bytes, size - bytes, &more));
     is_broken_ = outcome == state::broken;
     bytes += more;
-    if (outcome != state::done || bytes == size || input_.empty()) break;
+    if (outcome != state::done || bytes == size || (input_.unread.empty() && !from)) break;
   }
+  input_.source = nullptr;
   if (bytes > 0) return state::done;
   return is_broken_ ? state::broken : state::wants_more;
 }
@@ -142,13 +146,13 @@ void tls_session::end() {
 }
 
 void tls_session::add_input(const char* from, std::size_t size) {
-  copied_input_ = std::string(input_).append(from, size);
-  input_ = copied_input_;
+  copied_input_ = std::string(input_.unread).append(from, size);
+  input_.unread = copied_input_;
 }
 
 void tls_session::lend_input(std::string_view bytes) {
-  if (!input_.empty()) return add_input(bytes.data(), bytes.size());
-  input_ = bytes;
+  if (!input_.unread.empty()) return add_input(bytes.data(), bytes.size());
+  input_.unread = bytes;
 }
 
 void tls_session::take_output(std::string& to) { to += std::exchange(output_.kept, {}); }

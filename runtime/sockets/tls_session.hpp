@@ -25,8 +25,10 @@ public:
   /// The next step of the handshake. Whatever it answers, there may be output, be it an alert.
   state handshake();
 
+  /// Puts further input into the session's own buffer, and returns its length, or 0 without any.
+  using source = std::function<std::size_t(char* to, std::size_t size)>;
   /// Plain bytes into `to`, as many as are there; wants_more: none yet. Broken at the end, too.
-  state read(char* to, std::size_t size, std::size_t& bytes);
+  state read(char* to, std::size_t size, std::size_t& bytes, const source& from = nullptr);
   /// Takes a piece of output while it is there.
   using sink = std::function<void(std::string_view)>;
   /// All of it is turned into output. With a sink it gets that, after what waited to be taken.
@@ -57,6 +59,10 @@ public:
     const tls_session::sink* sink = nullptr;  // of whoever writes now
     std::string kept;                         // to be taken
   };
+  struct input_state {
+    const tls_session::source* source = nullptr;  // of whoever reads now
+    std::string_view unread;
+  };
 
 private:
   state state_after(int outcome);
@@ -65,8 +71,8 @@ private:
     void operator()(SSL* one) const;
   };
   const tls_context context_;
-  output_state output_;     // its address is known to the session
-  std::string_view input_;  // what has not been read yet; its address is known, too
+  output_state output_;  // its address is known to the session
+  input_state input_;    // its address is known, too
   std::string copied_input_;
   bool is_broken_ = false;  // for reading
   const std::unique_ptr<SSL, free_ssl> ssl_;

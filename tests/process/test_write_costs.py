@@ -87,7 +87,6 @@ ssize_t pwrite(int to, const void *from, size_t size, off_t at) { return add(WRI
 @unittest.skipUnless(COMPILER, "there is no C compiler")
 class WriteCosts(unittest.TestCase):
     plain_transport = "true"
-    copies_for_tls = 0
 
     @classmethod
     def setUpClass(cls):
@@ -122,7 +121,7 @@ class WriteCosts(unittest.TestCase):
         # The margin is for heads, metadata and heartbeats. One more pass or copy would add 1.
         self.assertAlmostEqual(summed, 4, delta=0.25)
         self.assertGreater(received + moved, copies_expected - 0.01, "the library has missed some calls")
-        self.assertLess(received + moved, copies_expected + self.copies_for_tls + 0.4)
+        self.assertLess(received + moved, copies_expected + 0.4)
         self.assertTrue(self.s3.get_object(Bucket="data", Key="key")["Body"].read() == self.body)
 
     def put_in_chunks(self):
@@ -150,9 +149,7 @@ class WriteCosts(unittest.TestCase):
 
 
 class WriteCostsWithTls(WriteCosts):
-    """Both ends of each of the two links copy the encrypted records, so that one system call moves many of them."""
     plain_transport = "false"
-    copies_for_tls = 4
 
 
 if __name__ == "__main__":
