@@ -13,15 +13,20 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../
 from tests.support.cluster import Cluster, content, dunlin, wait_for  # noqa: E402
 
 COMPILER = next(filter(shutil.which, ("cc", "clang", "clang-19")), None)
-# Each read of an extent takes as many tenths of a second as the file $DELAY has bytes.
+# Each read of an extent takes as many tenths of a second as the file $DELAY has bytes. No read is answered from the cache.
 SLOW_READS = r"""
 #define _GNU_SOURCE
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+ssize_t preadv2(int file, const void *parts, int count, off_t at, int flags) {
+  errno = EAGAIN;
+  return -1;
+}
 ssize_t pread(int file, void *to, size_t size, off_t at) {
   char link[64], path[4096] = "";
   struct stat delay;

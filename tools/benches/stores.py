@@ -15,7 +15,8 @@ from .wrk import Failed, drive_spread, put_each
 SIZES = {"4KiB": (4 << 10, 300), "64KiB": (64 << 10, 64), "8MiB": (8 << 20, 16)}  # bytes, keys
 CONNECTIONS = 16
 LARGE_PUT_SECONDS = 10  # What is on its way when a step ends is not counted.
-CODED, CODED_TARGET = "dunlin, 4+2 without TLS", 1.2
+CODED = "dunlin, 4+2 without TLS"
+LARGE_TARGETS = {(CODED, "minio", "PUT"): 1.2, (CODED, "minio", "GET"): 1.1, ("dunlin", "minio", "PUT"): 1.0}
 
 
 class Store(NamedTuple):
@@ -61,7 +62,7 @@ def compare(stores: dict[str, Store], method: str, size_name: str, seconds: int,
     for ours, peer in ("dunlin", "minio"), ("dunlin", "garage"), (CODED, "minio"):
         if ours in rates:
             share = ratio(rates[ours], rates[peer])
-            target = CODED_TARGET if (ours, method) == (CODED, "PUT") else None
+            target = LARGE_TARGETS.get((ours, peer, method)) if size_name == "8MiB" else None
             yield figure(f"{title}: {ours} / {peer}", share, "x", target, target and (share or 0) >= target, conditions())
 
 

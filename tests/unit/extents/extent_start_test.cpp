@@ -321,6 +321,7 @@ TEST_F(ExtentIndex, DamageAnywhereInTheIndexIsFoundAndTold) {
 TEST_F(ExtentIndex, ListsGiveOwnersAndSumsWithoutReadingAnExtent) {
   fill(50);
   start();
+  finish_checks();
   const auto sums = store->verify(pages[4]).value().sums;
   disk.taken = {};
   const auto listed = store->list(0, "", 100).value();

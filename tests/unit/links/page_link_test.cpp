@@ -124,6 +124,19 @@ TEST_F(PageLink, RepeatsACrowdedOutReadWhenAnotherOneHasMadeRoom) {
   EXPECT_EQ(outcomes, (std::vector<std::string>{"page", "overloaded"}));
 }
 
+TEST_F(PageLink, ARefusedReadOfAClientDoesNotWaitForOlderBackgroundReads) {
+  v1::PageTransfer background, insisting;
+  background.mutable_hint()->set_background(true);
+  insisting.mutable_hint()->set_insists(true);
+  read(1, background);
+  read(2, insisting);
+  refuse(0);
+  refuse(1);
+  deliver(2);
+  ASSERT_EQ(bulk.sent.size(), 5u);
+  EXPECT_EQ(bulk.sent[3].head.page(), "1");
+}
+
 TEST_F(PageLink, AsksTheNodeToVerifyACopyThatDoesNotMatchItsChecksum) {
   v1::PageTransfer head;
   head.set_reader_verifies(true);
