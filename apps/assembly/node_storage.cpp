@@ -28,6 +28,12 @@ void plan_opening(const node_context& of, storage_service_options& options,
   extents::extent_options how;
   if (of.options.tuning.extent_bytes_max > 0)
     how.extent_bytes_max = of.options.tuning.extent_bytes_max;
+  how.on_unreadable_extent =
+      [board = of.board, reports = std::make_shared<std::atomic<int>>()](const std::string& file) {
+        const auto name = "pages of an extent " + std::to_string(++*reports);
+        board->post(name, notices::weight::trouble, "it cannot read the extent " + file);
+        return std::shared_ptr<void>(board.get(), [board, name](void*) { board->withdraw(name); });
+      };
   of.board->post("pages", notices::weight::trouble, "its pages are still being opened");
   const auto on_opened =
       [board = of.board, suspects = of.suspects, is_new = of.options.may_found,

@@ -26,10 +26,13 @@ bool extent_store::check_some() {
       log::warn("extents.file_unreadable",
                 {{"file", extent_name(number)}, {"reason", to_string(done.error())}});
       unreadable_.push_back(number);
+      if (!unreadable_report_ && options_.on_unreadable_extent)
+        unreadable_report_ = options_.on_unreadable_extent(extent_name(number));
       const lock counting(counts_mutex_);
       ++damaged_;
     }
     is_checked_ = unchecked_.empty() && unreadable_.empty();
+    if (is_checked_) unreadable_report_.reset();
     return !unchecked_.empty() || unverified_from_.has_value();
   });
   return goes_on && *goes_on;
@@ -94,9 +97,11 @@ result<void> extent_store::check_extent(std::uint32_t number) {
 
 bool extent_store::are_in_their_files(const std::vector<held_page>& pages) {
   std::map<std::uint32_t, std::uint64_t> ends;
-  for (const auto& one : pages)
-    if (const auto where = find(lock(mutex_), one.page))
-      ends[where->extent] = std::max(ends[where->extent], where->last());
+  for (const auto& one : pages) {
+    const auto where = find(lock(mutex_), one.page);
+    if (!where) return false;  // The checks may have found it lost since it was listed.
+    ends[where->extent] = std::max(ends[where->extent], where->last());
+  }
   return std::ranges::all_of(ends, [this](const auto& end) {
     const auto data = disk_.open(path_of(end.first), disk::mode::read_write);
     if (!data) return false;

@@ -65,9 +65,11 @@ std::chrono::milliseconds extent_store::tend(std::chrono::milliseconds now) {
   if (is_filtering || is_checking) return checking_pause;
   if (gather_at_.count() == 0) gather_at_ = now + gathering_look;
   if (now < gather_at_) return gather_at_ - now;
-  unchecked_.assign(unreadable_.begin(), unreadable_.end());
-  unreadable_.clear();
-  if (gather_from_.empty()) sparse_ = sparse_extents();
+  if (gather_from_.empty()) {
+    unchecked_.assign(unreadable_.begin(), unreadable_.end());
+    unreadable_.clear();
+    sparse_ = sparse_extents();
+  }
   auto wait = gathering_look;
   if (!sparse_.empty())
     wait = gather_some() && !gather_from_.empty() ? gathering_pause : gathering_rest;

@@ -54,6 +54,7 @@ result<void> extent_store::recover() {
   return guarded(health_, [&]() -> result<void> {
     beside_ = index_->background();
     verify_index();
+    is_ordered_ = !index_->get(table::extents, unordered_from_key);
     const auto is_counted = load_counts(lock(mutex_));
     if (!is_counted) return is_counted.error();
     if (auto done = *is_counted ? recover_newest() : count_anew(lock(mutex_)); !done) return done;

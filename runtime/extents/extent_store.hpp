@@ -53,6 +53,9 @@ struct extent_options {
   std::uint64_t verified_bytes_max = 1U << 20U;
   /// Is called, on any thread, when the index turns out to be damaged. It may be null.
   std::function<void()> on_damaged_index{};
+  /// Is called when an extent cannot be read. The store keeps the result until it can read all of
+  /// them, or is closed. It may be null.
+  std::function<std::shared_ptr<void>(const std::string& file)> on_unreadable_extent{};
 };
 
 struct walked_page {
@@ -280,8 +283,9 @@ private:
   std::uint64_t active_end_ = 0;
   std::map<std::string, pending_page> pending_;
   bool has_listed_ = false;
-  std::deque<std::uint32_t> unchecked_;               // extents, the missing ones first
-  std::vector<std::uint32_t> unreadable_;             // extents whose check has failed
+  std::deque<std::uint32_t> unchecked_;    // extents, the missing ones first
+  std::vector<std::uint32_t> unreadable_;  // extents whose check has failed
+  std::shared_ptr<void> unreadable_report_;
   std::optional<std::uint64_t> unverified_from_ = 0;  // in the index's files
   std::set<std::uint32_t> sparse_;                    // what the present pass empties
   std::string gather_from_;

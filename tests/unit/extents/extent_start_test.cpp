@@ -30,6 +30,7 @@ struct counted_file : testing::memory_file {
 
 struct counted_disk : testing::memory_disk {
   result<std::unique_ptr<file>> open(const std::string& path, mode how) override {
+    if (path == unreadable) return ec::io_error;
     if (auto opened = memory_disk::open(path, how); !opened) return opened;
     ++taken.files;
     return std::unique_ptr<file>(std::make_unique<counted_file>(*this, files().at(path), taken));
@@ -40,6 +41,7 @@ struct counted_disk : testing::memory_disk {
     return names;
   }
   steps taken;
+  std::string unreadable;
 };
 
 struct counted_index : kv_store {
@@ -268,6 +270,26 @@ TEST_F(ExtentIndex, ALostPageIsNotListedBeforeTheChecksReachItsExtent) {
   EXPECT_EQ(store->list(set, "", 100).error(), ec::unavailable);
   finish_checks();
   EXPECT_LT(store->list(set, "", 100).value().size(), whole);
+}
+
+TEST_F(ExtentIndex, AnUnreadableExtentIsReportedUntilItCanBeRead) {
+  std::weak_ptr<void> report;
+  options.on_unreadable_extent = [&](const std::string& file) {
+    auto made = std::make_shared<std::string>(file);
+    report = made;
+    return made;
+  };
+  fill(50);
+  disk.unreadable = path(2);
+  start();
+  finish_checks();
+  EXPECT_FALSE(report.expired());
+  EXPECT_EQ(store->list(0, "", 100).error(), ec::unavailable);
+  disk.unreadable.clear();
+  store->tend(std::chrono::minutes(1));
+  store->tend(std::chrono::minutes(2));
+  EXPECT_TRUE(report.expired());
+  EXPECT_EQ(store->list(0, "", 100).value().size(), 25U);
 }
 
 TEST_F(ExtentIndex, TheDamagedStartOfAnOlderExtentIsRestored) {
