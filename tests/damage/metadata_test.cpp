@@ -131,6 +131,33 @@ TEST_F(DamagedMetadataWithSlowCopies, AFollowerIsRepairedWhileTheLeaderTakesChec
   expect_repair();
 }
 
+class DamagedMetadataWithShortLogs : public DamagedMetadata {
+protected:
+  static constexpr int laggard_bytes = 2048;
+  DamagedMetadataWithShortLogs() : DamagedMetadata(short_shape()) {}
+
+  static knobs short_shape() {
+    auto shape = shape_with("");
+    shape.tuning.laggard_bytes_max = laggard_bytes;
+    shape.tuning.snapshot_piece_bytes = 2048;
+    return shape;
+  }
+};
+
+TEST_F(DamagedMetadataWithShortLogs, AFollowerKeepsItsLogForAsLongAsTheCopyTakes) {
+  const auto cuts_before = reached_places()["partition.log_cut_without_state"];
+  flip_key(others[0]);
+  ASSERT_EQ(cluster.call(leader, "PUT", "/work/" + keys[7], "", keys[7]).status, 200);
+  int written = 0;
+  for (; written < 200'000 && !is_metadata_sound(cluster, 1); written += 500) {
+    ASSERT_EQ(cluster.call(leader, "PUT", "/work/filler", "", std::string(500, 'x')).status, 200);
+    cluster.time().run_for(60ms);
+  }
+  EXPECT_GT(written, 2 * laggard_bytes) << "the copy was too quick";
+  EXPECT_EQ(reached_places()["partition.log_cut_without_state"], cuts_before);
+  expect_repair();
+}
+
 TEST_F(DamagedMetadata, AnIdleFollowerFindsItInTheBackground) {
   flip_key(others[0]);
   EXPECT_TRUE(cluster.time().run_until([&] { return found_at(others[0]) > 0; }, 90s));

@@ -6,6 +6,7 @@
 #include "apps/backup/calls.hpp"
 #include "apps/backup/moment.hpp"
 #include "apps/backup/restoring.hpp"
+#include "messages/clock_jump.hpp"
 #include "messages/cluster_map.hpp"
 #include "messages/files/protocol.hpp"
 #include "runtime/crypto/hash.hpp"
@@ -318,8 +319,27 @@ void backup_workload::restore() {
   }
 }
 
+// After a clock has gone back, a partition's time stands still until the clocks reach it again. So
+// does the lease of a backup that was broken off.
+static std::chrono::milliseconds standstill_of_leases(virtual_cluster& cluster,
+                                                      std::int64_t now_ms) {
+  std::int64_t ahead_ms = 0;
+  for (const auto id : cluster.partitions())
+    for (const auto& name : cluster.partition_nodes(id))
+      try {
+        const auto store = cluster.disk_may_fail(name) ? nullptr : cluster.state(name, id);
+        const auto state = store ? state_of(*store) : v1::PartitionState{};
+        if (state.has_moment()) ahead_ms = std::max(ahead_ms, state.leader_time_ms() - now_ms);
+      } catch (const store_error&) {  // the replica is damaged
+        continue;
+      }
+  return std::chrono::milliseconds(std::min(ahead_ms, clock_step_max_ms));
+}
+
 void backup_workload::finish() {
   damaged_ = false;
+  if (const auto wait = standstill_of_leases(cluster(), now_ms()); wait > 0ms)
+    cluster().time().run_for(wait);
   for (auto turn = 0; turn < 4 && restored_.size() < to_restore_.size(); ++turn)
     work(200s);
   if (restored_.size() < to_restore_.size())

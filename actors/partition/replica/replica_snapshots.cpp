@@ -18,6 +18,7 @@ static constexpr std::size_t identity_bytes = 16;
 void replica_turns::open_state() {
   machine_ = std::make_unique<partition_machine>(*options_.store, options_.id, options_.first_hash,
                                                  options_.last_hash, options_.release);
+  state_bytes_ = options_.store->used_bytes();
   remember_changes();
   tell_of_checksums();
 }
@@ -101,6 +102,7 @@ void replica_turns::checkpoint() {
   if (applied == checkpointed_ && !shrunk_ && mends_ == mends::durable) return;
   shrunk_ = false;
   bytes_since_checkpoint_ = 0;
+  state_bytes_ = options_.store->used_bytes();
   if (options_.keeper) {
     checkpointing_ = true;
     if (mends_ == mends::waiting) mends_ = mends::in_checkpoint;

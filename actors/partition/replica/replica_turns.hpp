@@ -264,6 +264,7 @@ private:
   std::chrono::milliseconds copy_next_{};
   // The size of the copied state. It is 0 once the followers have caught up with the log too.
   std::uint64_t catch_up_bytes_ = 0;
+  std::uint64_t state_bytes_ = 0;  // at the last checkpoint, since a damaged store tells nothing
   // As a follower.
   raft::snapshot_ptr fetching_;    // the keeper is at it; null: it is not
   bool installing_ = false;        // there is no machine
