@@ -27,7 +27,7 @@ constexpr auto outcome_of = asio::as_tuple(asio::use_awaitable);
 
 // A TLS record with its frame: what every stream has room for.
 constexpr std::size_t record_bytes = 17u << 10;
-// Of a message of unknown length, so much is received before it is decrypted.
+// The stream receives at most this much of a message before it decrypts it.
 constexpr std::size_t long_step_bytes = 256u << 10;
 constexpr std::size_t record_plain_bytes = 16u << 10, record_header_bytes = 5;
 // From this length on, records move between OpenSSL's buffer and the socket without a copy.

@@ -17,7 +17,8 @@ from .minio import PROGRAM, install_minio
 from .wrk import Failed, headers_of, put_each
 
 ROUNDS = 7
-FEW_PAGES, PAGE_BYTES, WRITERS = 5000, 17 << 10, 16  # a shorter object would have no page
+# With fewer pages, the logs that a start reads are still growing towards their limits.
+FEW_PAGES, PAGE_BYTES, WRITERS = 25_000, 17 << 10, 16  # a shorter object would have no page
 KEYS = {"AWS_ACCESS_KEY_ID": secrets.token_hex(10), "AWS_SECRET_ACCESS_KEY": secrets.token_hex(20), "AWS_DEFAULT_REGION": "us-east-1"}
 
 
