@@ -1,39 +1,15 @@
 """Counts the checksum passes and the copies for each byte of a large read, over three real nodes without TLS."""
 import pathlib
 import struct
-import subprocess
 import sys
-import tempfile
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.process.test_write_costs import COMPILER, COUNTING_CALLS  # noqa: E402
-from tests.support.cluster import Cluster, content, dunlin, wait_for  # noqa: E402
-
-SIZE = 8 << 20
+from tests.process.test_write_costs import SIZE, CountedCluster  # noqa: E402
+from tests.support.cluster import dunlin, wait_for  # noqa: E402
 
 
-@unittest.skipUnless(COMPILER, "there is no C compiler")
-class ReadCosts(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        library, cls.counts = folder / "counting_calls.so", folder / "counts"
-        cls.counts.write_bytes(bytes(32))
-        subprocess.run([COMPILER, "-shared", "-fPIC", "-fno-builtin", "-x", "c", "-o", library, "-"], input=COUNTING_CALLS, text=True, check=True)
-        counted = ["env", f"LD_PRELOAD={library}", f"COUNTS={cls.counts}", "ASAN_OPTIONS=verify_asan_link_order=0"]
-        cls.cluster = Cluster(3, partitions=1, wrap=lambda name: counted)
-        cls.addClassCleanup(cls.cluster.close)
-        topology = pathlib.Path(cls.cluster.file)
-        topology.write_text(topology.read_text().replace("[cluster]\n", '[cluster]\nplain_transport = true\n'))
-        assert dunlin("init", topology).returncode == 0
-        for name in cls.cluster.names:
-            cls.cluster.start_node(name)
-        cls.cluster.wait_verdict("ok")
-        cls.s3 = cls.cluster.s3("n1", read_timeout=60)
-        cls.addClassCleanup(cls.s3.close)
-        cls.body = content(1, SIZE)
-
+class ReadCosts(CountedCluster):
     def cost_of_a_read(self, bucket):
         before = struct.unpack("4L", self.counts.read_bytes())
         self.assertTrue(self.s3.get_object(Bucket=bucket, Key="key")["Body"].read() == self.body)

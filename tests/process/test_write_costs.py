@@ -85,7 +85,8 @@ ssize_t pwrite(int to, const void *from, size_t size, off_t at) { return add(WRI
 
 
 @unittest.skipUnless(COMPILER, "there is no C compiler")
-class WriteCosts(unittest.TestCase):
+class CountedCluster(unittest.TestCase):
+    """Three nodes that count their work. It has no tests of its own."""
     plain_transport = "true"
 
     @classmethod
@@ -105,8 +106,14 @@ class WriteCosts(unittest.TestCase):
         cls.cluster.wait_verdict("ok")
         cls.s3 = cls.cluster.s3("n1", read_timeout=60)
         cls.addClassCleanup(cls.s3.close)
-        cls.s3.create_bucket(Bucket="data")
         cls.body = content(1, SIZE)
+
+
+class WriteCosts(CountedCluster):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.s3.create_bucket(Bucket="data")
 
     def check(self, put, copies_expected):
         before = struct.unpack("4L", self.counts.read_bytes())
