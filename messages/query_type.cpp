@@ -30,6 +30,7 @@ std::string_view type_of(const v1::PartitionQuery& query) {
     case q::kWeigh:
     case q::kGetNews:
     case q::kGetChangeAge:
+    case q::kRenewLeases:
     case q::BODY_NOT_SET: break;
   }
   return {};

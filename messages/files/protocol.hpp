@@ -27,6 +27,8 @@ inline constexpr std::uint32_t release_of_guards = 19;
 inline constexpr std::uint32_t release_of_encrypted_files = 20, release_of_allocation = 20;
 /// This release brought snapshots, ACLs, quotas of directories, delegations and larger files.
 inline constexpr std::uint32_t release_of_shared_files = 21;
+/// This release brought packed patches, the index of locks and delayed closes.
+inline constexpr std::uint32_t release_of_small_operations = 22;
 
 inline std::uint32_t release_of(const Command& command) {
   if (has_new_permissions(command) || command.has_snapshot() ||

@@ -236,7 +236,8 @@ static status::Status dispatch(const context& at, const v1::PartitionQuery& quer
     case v1::PartitionQuery::kListPolicies: return answer(at, query.list_policies(), reply);
     case v1::PartitionQuery::kWorld: return answer(at, query.world(), reply);
     case v1::PartitionQuery::kModule: return answer(at, query.module(), reply);
-    case v1::PartitionQuery::kGetChangeAge: break;
+    case v1::PartitionQuery::kGetChangeAge:
+    case v1::PartitionQuery::kRenewLeases:
     case v1::PartitionQuery::BODY_NOT_SET: break;
   }
   return status::INVALID;

@@ -16,8 +16,9 @@ namespace dunlin {
 // in pieces; 9: history, loads; 10: cluster facts, bound pages, versions restored below newer
 // ones; 11: ACLs, websites, five more checksums, modules; 12: file buckets; 13: files across
 // partitions; 14: storage classes; 15: events; 16: replication; 17: tenants, pools; 18: the list
-// of lost objects; 19: signed handles, ordered replicas; 20: key services, sealed secrets, sums.
-constinit const std::uint32_t newest_release = 21;
+// of lost objects; 19: signed handles, ordered replicas; 20: key services, sealed secrets, sums;
+// 21: snapshots, delegations, ACLs of files; 22: packed patches, indexed locks, delayed closes.
+constinit const std::uint32_t newest_release = 22;
 
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
