@@ -14,6 +14,15 @@ namespace dunlin {
 /// Parsed once when it comes to a node; shared by all who are served it, never changed.
 using cached_record = std::shared_ptr<const v1::CachedRecord>;
 
+/// A leader's promise that nobody sees a change of an item while this node still serves it
+/// (docs/decisions/0091).
+class read_lease {
+public:
+  virtual ~read_lease() = default;
+  /// Returns whether the item has stayed the same from its read until now. Any thread may ask.
+  virtual bool holds() const = 0;
+};
+
 /// What near caches say of one key.
 struct cache_answer {
   std::uint64_t tick = 0;  ///< of the record; of an absent one: of the look that saw so
@@ -25,6 +34,7 @@ struct cache_answer {
   std::chrono::milliseconds age_max{};  ///< that the cache allows; 0 in validated mode
   /// Takes the place of `record` for a type that caches the replies of a module.
   std::shared_ptr<const google::protobuf::Message> reply{};
+  std::shared_ptr<const read_lease> lease{};  ///< null: the leader has lent none
 };
 
 /// What became of a write.

@@ -20,7 +20,7 @@ dunlin_test_program(unit SUITES)
 add_subdirectory(cluster)
 dunlin_test_program(cluster CASES)
 foreach(folder files classes events regions tenants simulation snapshots file_state file_access file_limits self_service
-    watches)
+    watches small_operations)
   add_subdirectory(${folder})
 endforeach()
 dunlin_test_program(feature CASES)

@@ -29,8 +29,13 @@ public:
   virtual answer<v1::CommandReply> execute(v1::Route to, v1::Command command) = 0;
   virtual answer<v1::QueryReply> ask(v1::Route to, v1::PartitionQuery query) = 0;
 
-  /// Reads an item of a type in messages/cache_types.hpp. With `confirmed` its leader is asked.
+  /// Reads an item of a type in messages/cache_types.hpp. With `confirmed` the answer is
+  /// current, because the leader has been asked or has lent a lease.
   virtual answer<cache_answer> look_up(std::string_view type, std::string key, bool confirmed) = 0;
+  /// Returns the item if this node has a lease on it. It sends no message.
+  virtual std::optional<cache_answer> leased(std::string_view /*type*/, std::string_view /*key*/) {
+    return std::nullopt;
+  }
   /// Takes a ticket before a command that changes the item. end_write() must always follow.
   virtual answer<std::uint64_t> begin_write(std::string_view type, std::string key) = 0;
   virtual answer<void> end_write(std::string_view type, cache_written what) = 0;
