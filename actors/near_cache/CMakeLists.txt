@@ -4,4 +4,4 @@ dunlin_library(near_cache_core LEAN GROUP cache_cores
 dunlin_library(cached_type GROUP near_cache SOURCES cached_type.cpp mirror_listing.cpp near_cache_status.cpp partial_values.cpp
   LINK dunlin::near_cache_core dunlin::protocol dunlin::file_messages ALONE mirror_listing.cpp)
 dunlin_library(near_cache GROUP near_cache SOURCES near_cache.cpp
-  LINK dunlin::cached_type dunlin::messages dunlin::observe)
+  LINK dunlin::cached_type dunlin::client dunlin::messages dunlin::observe)

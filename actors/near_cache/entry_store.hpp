@@ -28,6 +28,7 @@ struct cache_entry {
   time proven_at{};         ///< no newer value had been committed then, as a leader said
   time kept_at{};           ///< start of its time to live
   std::uint64_t since = 0;  ///< last ticket when `read` was set
+  std::shared_ptr<entry_lease> lease{};
 };
 
 /// Tickets that are open on one key, and who waits.

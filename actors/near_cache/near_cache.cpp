@@ -3,6 +3,7 @@
 #include "actors/near_cache/partial_values.hpp"
 #include "messages/error.hpp"
 #include "runtime/ask.hpp"
+#include "runtime/client/lease_board.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <algorithm>
@@ -53,16 +54,24 @@ void sample(self_pointer self, const reader_type& reader, const core::serve& wha
                           what.partition, what.item.tick, exact_time(self), set.staleness_max});
 }
 
+cache_answer answer_of(const cached_type& type, const cached_item& item, partition_id partition) {
+  cache_answer answer{item.tick, nullptr, partition};
+  if (item.value && type.holds)
+    answer.record = to_record(*item.value);
+  else if (item.value)
+    answer.reply = std::static_pointer_cast<const google::protobuf::Message>(item.value->data);
+  return answer;
+}
+
 void perform(self_pointer self, const core::serve& what) {
   auto reader = take_reader(self, what.reader);
   if (!reader) return;
-  cache_answer answer{what.item.tick,  nullptr,        what.partition,
-                      what.from_cache, what.confirmed, what.age};
   const auto& state = self->state;
-  if (const auto& value = what.item.value; value && state.options.type->holds)
-    answer.record = to_record(*value);
-  else if (value)
-    answer.reply = std::static_pointer_cast<const google::protobuf::Message>(value->data);
+  auto answer = answer_of(*state.options.type, what.item, what.partition);
+  answer.from_cache = what.from_cache;
+  answer.confirmed = what.confirmed;
+  answer.age = what.age;
+  answer.lease = state.lease;
   if (const auto& set = state.core->parameters(); set.mode == cache_mode::bounded)
     answer.age_max = set.staleness_max;
   if (what.from_cache) {
@@ -79,17 +88,44 @@ void perform(self_pointer self, const core::fail& what) {
   if (auto reader = take_reader(self, what.reader)) reader->promise.deliver(make_error(what.why));
 }
 
+struct leased_entry final : entry_lease, cluster_io::lease_board::item {
+  using item::item;
+  bool take_use() override { return item::take_use(); }
+};
+
+/// Lets the node serve the entry, if the core has kept this very reply.
+void keep_lease(self_pointer self, const std::string& key, const v1::QueryReply& reply,
+                cluster_io::lease_board::time asked_at) {
+  auto& state = self->state;
+  const auto& type = *state.options.type;
+  auto lease = state.options.leases->take(reply.lease(), asked_at);
+  auto* entry = state.core->entry_read_at(key, reply.partition(), reply.tick());
+  if (!lease || !entry) return;
+  auto made = std::make_shared<leased_entry>(state.options.leases, type.name, key, std::move(lease),
+                                             answer_of(type, entry->item, entry->partition));
+  state.lease = made->answer().lease;
+  entry->lease = std::move(made);
+}
+
 void perform(self_pointer self, const core::ask& what) {
   const auto& options = self->state.options;
   auto query = options.type->ask(what.key, what.known);
   query.mutable_query()->set_trace_id(self->state.trace_id);
   query.set_timeout_ms(static_cast<std::uint32_t>(options.fetch_timeout.count()));
+  std::optional<cluster_io::lease_board::time> asked_at;
+  if (options.leases && self->state.core->parameters().mode == cache_mode::validated) {
+    *query.mutable_query()->mutable_lease_for() = options.leases->name();
+    asked_at = options.leases->now();
+  }
   ask(
       self, options.router, options.fetch_timeout + grace, std::move(query),
-      [self, ticket = what.ticket](const v1::QueryReply& reply) {
+      [self, what, asked_at](const v1::QueryReply& reply) {
         auto& state = self->state;
-        perform_all(self,
-                    state.core->on_answer(now(self), ticket, state.options.type->read(reply)));
+        const auto said = state.options.type->read(reply);
+        auto effects = state.core->on_answer(now(self), what.ticket, said);
+        if (asked_at && reply.has_lease() && !std::holds_alternative<ec>(said))
+          keep_lease(self, what.key, reply, *asked_at);
+        perform_all(self, std::move(effects));
       },
       [self, ticket = what.ticket](const caf::error& why) {
         perform_all(self, self->state.core->on_answer(now(self), ticket, code_of(why)));
@@ -112,6 +148,7 @@ void arm(self_pointer self) {
 
 void end_turn(self_pointer self) {
   self->state.trace_id.clear();
+  self->state.lease = nullptr;
   arm(self);
 }
 
@@ -169,6 +206,9 @@ void start_listing(self_pointer self) {
 
 caf::result<cache_answer> look_up(self_pointer self, const cache_look_up& wish) {
   auto& state = self->state;
+  if (state.options.leases)
+    if (auto held = state.options.leases->find(state.options.type->name, wish.key))
+      return std::move(*held);
   auto promise = self->make_response_promise<cache_answer>();
   const auto reader = ++state.last_reader;
   state.readers.emplace_hint(
@@ -249,6 +289,19 @@ core::effects drop(self_pointer self, const cache_dropped& what) {
 }
 
 // ---- operators ----
+
+v1::CacheStatus status_of(const near_cache_state& state) {
+  const auto type = state.options.type->name;
+  auto count = state.core->figures();
+  if (state.options.leases) {
+    const auto hits = state.options.leases->hits(type);
+    count.leased_hits = hits.all;
+    count.lookups += hits.all;
+    count.hits += hits.all;
+    count.negative_hits += hits.absent;
+  }
+  return near_cache_status(*state.core, count, type, state.options.service, state.ages);
+}
 
 bool sensible(const set_cache& wish) {
   const auto negative = [](const auto& given) { return given && *given < core::time{0}; };
@@ -344,11 +397,7 @@ near_cache_shell::behavior_type near_cache(self_pointer self, near_cache_options
         return accepted{};
       },
       [self](const change_caches& wish) { return change(self, wish); },
-      [self](const v1::GetCacheStatus&) {
-        const auto& state = self->state;
-        return near_cache_status(*state.core, state.options.type->name, state.options.service,
-                                 state.ages);
-      },
+      [self](const v1::GetCacheStatus&) { return status_of(self->state); },
       [self](caf::tick_atom, std::int64_t armed_for) {
         if (!self->state.timer.fires(armed_for)) return;
         give_up_writes(self);

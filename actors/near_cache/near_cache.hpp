@@ -30,11 +30,16 @@
 
 namespace dunlin {
 
+namespace cluster_io {
+class lease_board;
+}
+
 struct near_cache_options {
   const cached_type* type = nullptr;  ///< of the table in cached_type.hpp
   std::uint64_t service = 0;          ///< its number on the node
   near_cache_parameters parameters;
   partition_router_actor router;
+  std::shared_ptr<cluster_io::lease_board> leases;  ///< null: it asks for none
   std::chrono::milliseconds fetch_timeout{15'000};
   /// A ticket that is out for longer belongs to a writer that is gone.
   std::chrono::milliseconds write_patience{120'000};
@@ -83,7 +88,8 @@ struct near_cache_state {
   };
   listing list;
   cache_ages ages;
-  std::string trace_id;  ///< of the reader whose turn it is
+  std::string trace_id;                     ///< of the reader whose turn it is
+  std::shared_ptr<const read_lease> lease;  ///< on the answer that is being handed out
   sample_gate gate{0};
   wake_timer timer;
   static inline const char* name = "near_cache";

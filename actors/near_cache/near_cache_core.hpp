@@ -96,6 +96,8 @@ public:
   // ---- readers ----
   effects look_up(time now, std::string_view key, reader_id reader, wants what = wants::served);
   effects on_answer(time now, ticket_id ticket, const answer& said);
+  /// Returns the entry that is held as it was read at this tick, so that it can be given a lease.
+  cache_entry* entry_read_at(std::string_view key, partition_id partition, std::uint64_t read);
 
   // ---- writers: a ticket before the leader is asked, its end before the client is answered ----
   /// 0 at the bound: the write may go on, its value is not kept. Where changes do not carry values,

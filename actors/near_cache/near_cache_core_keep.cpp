@@ -107,6 +107,14 @@ void near_cache_core::take_in(time now, cache_slot& slot, ticket_id id, candidat
               {what.partition, what.read, std::move(what.item), what.proven_at, now, last_ticket_});
 }
 
+cache_entry* near_cache_core::entry_read_at(std::string_view key, partition_id partition,
+                                            std::uint64_t read) {
+  auto* slot = store_.find(key);
+  const auto is_it =
+      slot && slot->held && slot->entry.partition == partition && slot->entry.read == read;
+  return is_it ? &slot->entry : nullptr;
+}
+
 bool near_cache_core::expired(time now, const cache_slot& slot) const {
   return now - slot.entry.kept_at >= parameters_.time_to_live;
 }
@@ -132,7 +140,7 @@ void near_cache_core::drop_all(std::vector<cache_slot*> slots, cache_death why) 
 void near_cache_core::hold_bounds(effects& out) {
   const auto items_max = parameters_.items_max;
   const auto absents_max = std::max<std::size_t>(1, items_max / 4);
-  for (;;) {
+  for (auto spared = store_.items();;) {
     const auto many_absent = store_.absents() > absents_max;
     const auto to_come = mirroring_ ? store_.wanted() + prefetching_ : 0;
     const auto items = store_.items() + to_come;
@@ -140,6 +148,11 @@ void near_cache_core::hold_bounds(effects& out) {
     auto* victim = many_absent || mirroring_ ? store_.least_used_absent() : store_.least_used();
     if (!victim) {
       leave_mirror(out);
+      continue;
+    }
+    if (spared > 0 && victim->entry.lease && victim->entry.lease->take_use()) {
+      --spared;
+      store_.use(*victim);
       continue;
     }
     die(*victim, cache_death::eviction);

@@ -30,6 +30,7 @@ void add_counts(figures& to, const near_cache_figures& count) {
   to.add("lookups_total", count.lookups);
   to.add("hits_total", count.hits);
   to.add("negative_hits_total", count.negative_hits);
+  to.add("leased_hits_total", count.leased_hits);
   to.add("misses_total", count.misses);
   to.add("shared_total", count.shared);
   to.add("fetches_total", count.fetches);
@@ -68,11 +69,11 @@ std::uint64_t cache_ages::percentile(std::uint64_t percent) const {
   return 0;
 }
 
-v1::CacheStatus near_cache_status(const near_cache_core& core, std::string_view type,
-                                  std::uint64_t service, const cache_ages& ages) {
+v1::CacheStatus near_cache_status(const near_cache_core& core, const near_cache_figures& count,
+                                  std::string_view type, std::uint64_t service,
+                                  const cache_ages& ages) {
   v1::CacheStatus status;
   const auto& set = core.parameters();
-  const auto count = core.figures();
   status.set_service(service);
   status.set_type(std::string(type));
   status.set_mode(set.mode == cache_mode::validated ? "validated" : "bounded");

@@ -27,7 +27,8 @@ struct cache_ages {
   std::uint64_t percentile(std::uint64_t percent) const;
 };
 
-v1::CacheStatus near_cache_status(const near_cache_core& core, std::string_view type,
-                                  std::uint64_t service, const cache_ages& ages);
+v1::CacheStatus near_cache_status(const near_cache_core& core, const near_cache_figures& count,
+                                  std::string_view type, std::uint64_t service,
+                                  const cache_ages& ages);
 
 }  // namespace dunlin

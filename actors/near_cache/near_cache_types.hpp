@@ -33,6 +33,14 @@ struct cached_item {
   std::optional<cached_value> value;  ///< none: there is no such item
 };
 
+/// Lets others serve an entry without the cache, for as long as the cache keeps this.
+class entry_lease {
+public:
+  virtual ~entry_lease() = default;
+  /// Returns whether the entry has been served in this way since the last call.
+  virtual bool take_use() = 0;
+};
+
 /// What a change says about the item since then (CacheUpdate.now).
 struct changed {};  ///< it has to be asked for
 struct removed {};  ///< there is no such item
@@ -95,6 +103,7 @@ struct near_cache_figures {
   std::uint64_t lookups = 0;
   std::uint64_t hits = 0;              ///< served without asking; negative ones included
   std::uint64_t negative_hits = 0;     ///< of these: "there is no such item"
+  std::uint64_t leased_hits = 0;       ///< of the hits: served under a lease
   std::uint64_t misses = 0;            ///< lookups that found nothing held
   std::uint64_t shared = 0;            ///< lookups that waited for a request made for others
   std::uint64_t fetches = 0;           ///< requests to leaders for what is not held

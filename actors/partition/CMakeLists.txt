@@ -20,6 +20,7 @@ add_subdirectory(file_limits)
 add_subdirectory(damage)
 add_subdirectory(sizes)
 add_subdirectory(rest)
+add_subdirectory(leases)
 
 dunlin_library(announcer_core GROUP partition
   SOURCES announcer/announcer_core.cpp announcer/change_memory.cpp announcer/gathered_updates.cpp announcer/queue_selection.cpp
@@ -30,5 +31,5 @@ dunlin_library(leader_core GROUP partition
   LINK dunlin::vocabulary dunlin::planted dunlin::protocol)
 
 dunlin_library(partition GROUP partition
-  SOURCES announcer/announcer.cpp announcer/announcer_figures.cpp replica/body_salvage.cpp leader/leader_desk.cpp leader/leader_duties.cpp leader/leader_rows.cpp replica/log_writer.cpp leader/partition_leader.cpp replica/partition_replica.cpp raft/raft_codec.cpp replica/replica_announcing.cpp replica/replica_applying.cpp replica/replica_damage.cpp replica/replica_disk.cpp replica/replica_leading.cpp replica/replica_mending.cpp replica/replica_moving.cpp replica/replica_resting.cpp replica/replica_snapshots.cpp replica/replica_turns.cpp replica/state_files.cpp replica/state_keeper.cpp
-  LINK dunlin::raft dunlin::rest_board dunlin::partition_machine dunlin::announcer_core dunlin::leader_core dunlin::messages dunlin::observe dunlin::disk dunlin::crypto dunlin::scheduling ALONE replica/log_writer.cpp leader/partition_leader.cpp)
+  SOURCES announcer/announcer.cpp announcer/announcer_figures.cpp replica/body_salvage.cpp leader/leader_desk.cpp leader/leader_duties.cpp leader/leader_rows.cpp replica/log_writer.cpp leader/partition_leader.cpp replica/partition_replica.cpp raft/raft_codec.cpp replica/replica_announcing.cpp replica/replica_applying.cpp replica/replica_damage.cpp replica/replica_disk.cpp replica/replica_leading.cpp replica/replica_lending.cpp replica/replica_mending.cpp replica/replica_moving.cpp replica/replica_resting.cpp replica/replica_snapshots.cpp replica/replica_turns.cpp replica/state_files.cpp replica/state_keeper.cpp
+  LINK dunlin::raft dunlin::lease_table dunlin::rest_board dunlin::partition_machine dunlin::announcer_core dunlin::leader_core dunlin::messages dunlin::observe dunlin::disk dunlin::crypto dunlin::scheduling ALONE replica/log_writer.cpp leader/partition_leader.cpp)

@@ -45,6 +45,7 @@ client_setup setup_of(const s3_gateway_options& options, const s3_gateway_parts&
                          parts.at_hand};
   made.random = parts.random;
   made.map = parts.map;
+  made.leases = parts.leases;
   made.suspects = parts.suspects;
   made.send_callback = parts.send_callback;
   made.keys = parts.keys;

@@ -35,6 +35,10 @@
 
 namespace dunlin {
 
+namespace cluster_io {
+class lease_board;
+}
+
 namespace s3 {
 class hasher_pool;
 }
@@ -77,6 +81,7 @@ struct s3_gateway_parts {
   /// What the node's other services hold of the types that this one changes: they forget it at
   /// once.
   std::multimap<std::string, near_cache_actor, std::less<>> beside{};
+  std::shared_ptr<cluster_io::lease_board> leases{};
   /// Which service it is.
   s3::task<s3::outcome> (*handle)(s3::services&) = s3::handle;
   std::string name = "s3";          ///< in metrics and log

@@ -15,7 +15,7 @@ dunlin_library(node NODE COLD SOURCES node.cpp ballast.cpp home.cpp node_balance
     dunlin::operator_registrar dunlin::operator_module dunlin::watch_desk
     dunlin::storage dunlin::partition dunlin::partition_router dunlin::storage_node dunlin::coordinator
     dunlin::sealing_manager dunlin::sealing_module dunlin::user_module
-    dunlin::collector dunlin::message_queue dunlin::cache_subscriber dunlin::near_cache dunlin::coherence_sampler dunlin::s3_gateway dunlin::management dunlin::access_node dunlin::node_manager dunlin::balance_source dunlin::admission dunlin::balancer dunlin::proxy)
+    dunlin::collector dunlin::message_queue dunlin::cache_subscriber dunlin::near_cache dunlin::lease_holder dunlin::coherence_sampler dunlin::s3_gateway dunlin::management dunlin::access_node dunlin::node_manager dunlin::balance_source dunlin::admission dunlin::balancer dunlin::proxy)
 
 # The ports of a node in a process.
 dunlin_library(assembly NODE GROUP assembly SOURCES leg_port.cpp process_ports.cpp spare_memory.cpp

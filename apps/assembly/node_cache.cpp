@@ -1,5 +1,6 @@
 // Message queues and near caches: who announces to whom, who hears, within which bounds.
 #include "actors/events/batch_carrier.hpp"
+#include "actors/lease_holder/lease_holder.hpp"
 #include "actors/watch_desk/watch_desk.hpp"
 #include "apps/assembly/folder_guard.hpp"
 #include "apps/assembly/node_parts.hpp"
@@ -258,9 +259,32 @@ near_cache_actor cache_part::of(std::uint64_t service, std::string_view type) co
   return found == caches.end() ? near_cache_actor() : near_cache_actor(found->second);
 }
 
-near_caches start_caches(const node_context& of, const partition_router_actor& router,
-                         const coherence_sampler_actor& sampler, std::uint64_t service,
-                         const std::set<std::string, std::less<>>& types) {
+static void start_leases(const node_context& of, const partition_router_actor& router,
+                         cache_part& made) {
+  if (!of.self.roles.contains(role::access) || !of.cluster.options.read_lease ||
+      !of.ports.clock->since_boot() || of.plays_earlier_release())
+    return;
+  v1::LeaseHolder name;
+  name.set_node(of.self.name);
+  name.set_life(of.ports.random->next());
+  made.leases = std::make_shared<cluster_io::lease_board>(
+      std::move(name), [clock = of.ports.clock] { return clock->since_boot().value(); });
+  const auto service = of.cluster.options.caches_shared ? services::all : services::s3;
+  for (const auto type : {cached::object, cached::file}) {
+    cluster_io::lease_board::watcher on_hit;
+    if (const auto& watch = of.options.watch_caches)
+      on_hit = [watch, service, type](std::string_view key, const cache_answer& answer) {
+        watch(service, std::string(type), cache_served{std::string(key), answer});
+      };
+    made.leases->add_type(type, std::move(on_hit));
+  }
+  made.lease_holder = spawn_lease_holder(of.system, made.leases, router);
+  of.links->serve(lease_holder_role, 0, made.lease_holder);
+}
+
+static near_caches start_caches(const node_context& of, const partition_router_actor& router,
+                                const cache_part& shared, std::uint64_t service,
+                                const std::set<std::string, std::less<>>& types) {
   near_caches made;
   for (const auto& type : types) {
     near_cache_options options;
@@ -268,7 +292,8 @@ near_caches start_caches(const node_context& of, const partition_router_actor& r
     options.service = service;
     options.parameters = parameters_of(fitted_settings(of, type));
     options.router = router;
-    if (cached::is_announced(type)) options.sampler = sampler;
+    if (cached::is_announced(type)) options.sampler = shared.sampler;
+    if (type == cached::object || type == cached::file) options.leases = shared.leases;
     // So that one that is much asked does not take all of the node's samples.
     options.samples_a_second = (of.cluster.options.cache_samples_a_second + 3) / 4;
     // Those who measure want each change once.
@@ -289,8 +314,9 @@ cache_part start_caches(const node_context& of, const partition_router_actor& ro
   cache_part made;
   const auto wanted = services_of(of.cluster, of.self);
   if (!wanted.empty()) made.sampler = start_sampler(of, router);
+  start_leases(of, router, made);
   for (const auto& [service, types] : wanted)
-    made.services.emplace(service, start_caches(of, router, made.sampler, service, types));
+    made.services.emplace(service, start_caches(of, router, made, service, types));
   if (made.services.empty() || of.cluster.nodes_with(role::queue).empty()) return made;
   if (of.self.roles.contains(role::access)) made.watches = start_watch_desk(of);
   made.subscriber = start_subscriber(of, made);

@@ -65,6 +65,9 @@ struct node_context {
   std::shared_ptr<folder_guard> folder;
   std::shared_ptr<connection_table> connections;
   std::shared_ptr<replication::hold_board> holds = std::make_shared<replication::hold_board>();
+  /// The number of rows that the node's leaders have lent leases on.
+  std::shared_ptr<std::atomic<std::size_t>> lent_rows =
+      std::make_shared<std::atomic<std::size_t>>();
   std::shared_ptr<jobs::registry> job_states;
   std::shared_ptr<cluster_io::suspect_board> suspects =
       std::make_shared<cluster_io::suspect_board>();
@@ -152,19 +155,17 @@ using near_caches = std::map<std::string, near_cache_shell, std::less<>>;  ///< 
 /// subscription a node costs queues and network a third of one a service, and what it hears is
 /// spread here (docs/decisions/0012).
 struct cache_part {
-  std::map<std::uint64_t, near_caches> services;  ///< by number; shared ones are services::all's
-  cache_subscriber_shell subscriber;              ///< null: nobody tells anything
-  coherence_sampler_actor sampler;                ///< null: nobody measures
-  watching::desk watches;                         ///< of access nodes that have a subscriber
+  std::map<std::uint64_t, near_caches> services;    ///< by number; shared ones are services::all's
+  cache_subscriber_shell subscriber;                ///< null: nobody tells anything
+  coherence_sampler_actor sampler;                  ///< null: nobody measures
+  watching::desk watches;                           ///< of access nodes that have a subscriber
+  std::shared_ptr<cluster_io::lease_board> leases;  ///< null: the node holds none
+  lease_holder_actor lease_holder;
   /// What the service looks things up in; empty: it has none, and asks.
   const near_caches& of(std::uint64_t service) const;
   /// Its cache of one type; null: it has none.
   near_cache_actor of(std::uint64_t service, std::string_view type) const;
 };
-/// Of one service.
-near_caches start_caches(const node_context& of, const partition_router_actor& router,
-                         const coherence_sampler_actor& sampler, std::uint64_t service,
-                         const std::set<std::string, std::less<>>& types);
 /// Of all that the node's roles have.
 cache_part start_caches(const node_context& of, const partition_router_actor& router);
 

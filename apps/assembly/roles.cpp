@@ -93,6 +93,7 @@ result<void> start_near_caches(node_state& node) {
                 cache);
       if (node.of.options.opened_cache) node.of.options.opened_cache(service, type, cache);
     }
+  node.keep("lease holder", node.caches.lease_holder);
   node.keep("cache subscriber", node.caches.subscriber);
   node.keep("watch desk", node.caches.watches.actor);
   node.keep("coherence sampler", node.caches.sampler);

@@ -1,6 +1,7 @@
 #include "messages/body_name.hpp"
 #include "messages/query_type.hpp"
 #include "runtime/client/call.hpp"
+#include "runtime/client/lease_board.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <caf/send.hpp>
@@ -47,7 +48,18 @@ answer<v1::QueryReply> actor_client::ask(v1::Route to, v1::PartitionQuery query)
       [](const v1::QueryReply& reply) { return reply; }, name);
 }
 
+std::optional<cache_answer> actor_client::leased(std::string_view type, std::string_view key) {
+  auto held = with_->leases ? with_->leases->find(type, key) : std::nullopt;
+  if (held && with_->hops && !trace_id_.empty()) {
+    auto step = hop_since({hop::kind::cache, type}, hop_time(actor_));
+    step.detail = "leased";
+    with_->hops->add(std::move(step));
+  }
+  return held;
+}
+
 answer<cache_answer> actor_client::look_up(std::string_view type, std::string key, bool confirmed) {
+  if (auto held = leased(type, key)) return coro::ready(result<cache_answer>(std::move(*held)));
   // It gives up after the router, with the router's error.
   return call<cache_answer, cache_answer>(cache(type), with_->metadata_timeout + 2 * grace,
                                           cache_look_up{std::move(key), confirmed, trace_id_},

@@ -18,6 +18,8 @@
 
 namespace dunlin::cluster_io {
 
+class lease_board;
+
 using callback_sender = std::function<void(const node_id& to, const std::string& callback)>;
 
 /// The clients of one service share this, on any thread. Calls to a null actor fail as unavailable.
@@ -42,6 +44,7 @@ struct setup {
   std::shared_ptr<kms::keyring> keys{};
   kms::service_actor key_service{};
   callback_sender send_callback{};
+  std::shared_ptr<lease_board> leases{};
 };
 
 class actor_client : public virtual cluster_client {
@@ -61,6 +64,7 @@ public:
   answer<v1::CommandReply> execute(v1::Route to, v1::Command command) override;
   answer<v1::QueryReply> ask(v1::Route to, v1::PartitionQuery query) override;
   answer<cache_answer> look_up(std::string_view type, std::string key, bool confirmed) override;
+  std::optional<cache_answer> leased(std::string_view type, std::string_view key) override;
   answer<std::uint64_t> begin_write(std::string_view type, std::string key) override;
   answer<void> end_write(std::string_view type, cache_written what) override;
   answer<void> open_write(v1::Item item) override;

@@ -70,6 +70,14 @@ public:
   using visitor = std::function<bool(std::string_view key, std::string_view value)>;
   virtual void scan(table where, std::string_view from, const visitor& visit) = 0;
 
+  /// As scan(), but it ends behind the last key with the prefix. `from` begins with the prefix.
+  virtual void scan_prefix(table where, std::string_view prefix, std::string_view from,
+                           const visitor& visit) {
+    scan(where, from, [&](std::string_view key, std::string_view value) {
+      return key.starts_with(prefix) && visit(key, value);
+    });
+  }
+
   /// Entries with from > key or key <= from, descending; for "newest at or below".
   virtual void scan_back(table where, std::string_view from, const visitor& visit) = 0;
 

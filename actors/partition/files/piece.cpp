@@ -38,8 +38,8 @@ void piece::perform(std::uint32_t shard, Read& read) const {
       read.add_rows()->set_payload(found->payload());
     return;
   }
-  rows(shard).scan(where, read.prefix() + read.from(), [&](auto suffix, const auto& record) {
-    if (!suffix.starts_with(read.prefix())) return false;
+  const auto first = read.prefix() + read.from();
+  rows(shard).scan_prefix(where, read.prefix(), first, [&](auto suffix, const auto& record) {
     auto& found = *read.add_rows();
     found.set_suffix(std::string(suffix.substr(read.prefix().size())));
     found.set_payload(record.payload());

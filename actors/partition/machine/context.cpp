@@ -101,9 +101,7 @@ void context::bury(const v1::Item& item, const v1::Layout& layout) {
 }
 
 void each(kv_store& store, table where, std::string_view prefix, const kv_store::visitor& visit) {
-  store.scan(where, prefix, [&](std::string_view key, std::string_view value) {
-    return key.starts_with(prefix) && visit(key, value);
-  });
+  store.scan_prefix(where, prefix, prefix, visit);
 }
 
 bool small_enough(const google::protobuf::MessageLite& record, std::size_t apart) {

@@ -60,13 +60,13 @@ std::optional<v1::ModuleRecord> module_reader::get(table where, std::string_view
   return reading_.get<v1::ModuleRecord>(where, prefix_ + std::string(suffix));
 }
 
-void module_reader::scan(
-    table where, std::string_view from,
-    const std::function<bool(std::string_view, const v1::ModuleRecord&)>& visit) const {
-  reading_.store.scan(
-      where, prefix_ + std::string(from), [&](std::string_view row, std::string_view value) {
-        return row.starts_with(prefix_) &&
-               visit(row.substr(prefix_.size()), context::parse<v1::ModuleRecord>(value));
+void module_reader::scan_prefix(table where, std::string_view prefix, std::string_view from,
+                                const visitor& visit) const {
+  const auto first = prefix_ + std::string(from);
+  reading_.store.scan_prefix(
+      where, std::string_view(first).substr(0, prefix_.size() + prefix.size()), first,
+      [&](std::string_view row, std::string_view value) {
+        return visit(row.substr(prefix_.size()), context::parse<v1::ModuleRecord>(value));
       });
 }
 

@@ -22,9 +22,13 @@ public:
 
   std::optional<v1::ModuleRecord> get(table where, std::string_view suffix) const;
   /// Visits the rows from that suffix on, in order, until `visit` returns false.
-  void scan(
-      table where, std::string_view from,
-      const std::function<bool(std::string_view suffix, const v1::ModuleRecord&)>& visit) const;
+  using visitor = std::function<bool(std::string_view suffix, const v1::ModuleRecord&)>;
+  void scan(table where, std::string_view from, const visitor& visit) const {
+    scan_prefix(where, {}, from, visit);
+  }
+  /// The same for the suffixes with a prefix, with which `from` begins too.
+  void scan_prefix(table where, std::string_view prefix, std::string_view from,
+                   const visitor& visit) const;
   /// Returns the leader's time, which is the same on every replica.
   std::int64_t now_ms() const { return reading_.state.leader_time_ms(); }
   std::uint64_t tick() const { return reading_.state.tick(); }

@@ -9,6 +9,7 @@
 #include "actors/partition/machine/history.hpp"
 #include "actors/partition/machine/loans.hpp"
 #include "actors/partition/machine/modules.hpp"
+#include "actors/partition/machine/observed_rows.hpp"
 #include "actors/partition/machine/replication_watch.hpp"
 #include "actors/partition/machine/undo_log.hpp"
 #include "messages/cache_types.hpp"
@@ -24,7 +25,8 @@ static constexpr std::string_view state_key = "state";
 
 partition_machine::partition_machine(kv_store& store, partition_id id, std::uint64_t first_hash,
                                      std::uint64_t last_hash, std::uint32_t knows)
-    : sums_(std::make_unique<bucket_sums>(store)),
+    : observed_(std::make_unique<observed_rows>(store)),
+      sums_(std::make_unique<bucket_sums>(*observed_)),
       formers_(std::make_unique<former_rows>(*sums_)),
       notes_(std::make_unique<change_notes>(*formers_)),
       undo_(std::make_unique<undo_log>(*notes_)),
@@ -261,6 +263,14 @@ v1::QueryReply partition_machine::answer(const v1::PartitionQuery& query) const 
     for (auto& bucket : *reply.mutable_buckets())
       bucket.set_deleting_ms(context_->believed(bucket.deleting_ms()));
   return reply;
+}
+
+void partition_machine::observe(row_observer* observer) { observed_->observe(observer); }
+
+std::string partition_machine::basis_of_answers() const {
+  const auto& state = context_->state;
+  return context_->own_range().SerializeAsString() + (state.replicates() ? 'r' : '-') +
+         std::to_string(state.release());
 }
 
 void partition_machine::describe(v1::ReplicaStatus& to) const {

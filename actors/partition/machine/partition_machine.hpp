@@ -25,9 +25,11 @@ struct context;
 class change_notes;
 class bucket_sums;
 class former_rows;
+class observed_rows;
 class replication_watch;
 class undo_log;
 }  // namespace machine
+class row_observer;
 
 /// The newest release whose commands this code applies. Each release that brings a command, or a
 /// field of one that changes what becomes of it, has the next number; release_needed() names what
@@ -98,6 +100,11 @@ public:
       std::function<void(std::uint64_t tick, std::string_view type, std::string_view key)>;
   void on_announced(announcement_listener listener);
 
+  /// The observer, which may be null, hears of all later reads and writes of rows.
+  void observe(row_observer* observer);
+  /// Encodes all that the answers about objects and files depend on besides their rows.
+  std::string basis_of_answers() const;
+
   /// An announced item as caches would hold it.
   struct item_now {
     std::uint64_t tick = 0;                  ///< of the record; of the partition if there is none
@@ -134,6 +141,7 @@ public:
   v1::QueryReply weigh(const std::vector<std::string>& items) const;
 
 private:
+  std::unique_ptr<machine::observed_rows> observed_;
   std::unique_ptr<machine::bucket_sums> sums_;
   std::unique_ptr<machine::former_rows> formers_;
   std::unique_ptr<machine::change_notes> notes_;

@@ -16,6 +16,10 @@ public:
   void scan(table where, std::string_view from, const visitor& visit) override {
     rows_.scan(where, from, visit);
   }
+  void scan_prefix(table where, std::string_view prefix, std::string_view from,
+                   const visitor& visit) override {
+    rows_.scan_prefix(where, prefix, from, visit);
+  }
   void scan_back(table where, std::string_view from, const visitor& visit) override {
     rows_.scan_back(where, from, visit);
   }

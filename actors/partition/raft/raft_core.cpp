@@ -71,6 +71,7 @@ void raft_core::tick_leader() {
   }
   if (lacks_state_) leave_leadership();
   if (!leads()) return;
+  voters_wait_for_leases_ = false;
   accept_newcomer();
   follow_order();
   count_quiet_tick();

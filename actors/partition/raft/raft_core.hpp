@@ -57,6 +57,19 @@ public:
   /// Nobody else can have been elected by now.
   bool has_lease() const;
 
+  // ---- lent leases (docs/decisions/0091) ----
+
+  /// Nobody else can be elected for `valid` by any clock, which is over after `wait` by this one.
+  struct lent_lease {
+    lease_time valid{}, wait{};
+  };
+  /// Lends what is left of the lease, if anything. This replica then helps no other to lead and
+  /// changes no voter until that has ended or is returned.
+  lent_lease lend();
+  /// A hand-over or a change of voters waits for on_leases_returned().
+  bool wants_leases_back() const;
+  void on_leases_returned();
+
   // ---- rest (docs/decisions/0054) ----
 
   /// Whether the owner could take over the heartbeats or the election timer now.
@@ -276,6 +289,8 @@ private:
   void ask_for_lease(message& heartbeat) const;
   void promise_lease(const message& heartbeat, message& reply);
   bool is_promised() const;
+  bool has_lent() const;
+  bool asks_leases_back();
   void take_promise(const message& reply, progress& peer) const;
 
   // raft_rest.cpp
@@ -314,6 +329,7 @@ private:
   std::map<node_id, ballot> ballots_;
   std::uint64_t own_vote_token_ = 0;  // counts when this is stored; 0: nothing waits
   lease_time promised_until_{};
+  lease_time lent_until_{};
   std::uint64_t ordered_ = 0;
   std::vector<node_id> ordered_voters_;
   bool lets_rest_ = false;
@@ -329,7 +345,8 @@ private:
   bool timeout_now_sent_ = false;
   bool lets_newcomers_in_ = true;
   bool asks_for_lease_ = false;
-  index_t quiet_index_ = 0;  // the log has ended here for so many ticks
+  bool voters_wait_for_leases_ = false;  // since the last tick
+  index_t quiet_index_ = 0;              // the log has ended here for so many ticks
   int quiet_ticks_ = 0;
   term_t handed_over_in_ = 0;  // the newest term in which it told another to campaign
   std::uint64_t read_id_ = 0;

@@ -1,5 +1,6 @@
 // Elections: pre-vote, votes, and the hand-over of leadership.
 #include "actors/partition/raft/raft_core.hpp"
+#include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <algorithm>
@@ -194,6 +195,7 @@ void raft_core::step_aside(const node_id& only_for) {
 void raft_core::continue_transfer(const node_id& peer) {
   if (peer != transferee_ || timeout_now_sent_) return;
   if (peers_.at(peer).match() != log_.last_index()) return;
+  if (has_lent() && !planted<"hand_over_keeps_leases">()) return;
   timeout_now_sent_ = true;
   handed_over_in_ = hard_.term;
   send(make(message_kind::timeout_now, peer));

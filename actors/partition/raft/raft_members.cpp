@@ -46,6 +46,7 @@ void raft_core::accept_newcomer() {
     if (counts(peer) || !next.voters.contains(peer.first) || !peer.second.active ||
         peer.second.match() < commit_of_window_)
       continue;
+    if (asks_leases_back()) return;
     DUNLIN_REACHED("raft.newcomer_accepted");
     next.voters[peer.first] = peer.second.life;
     return append_configuration(next);

@@ -75,7 +75,7 @@ void raft_core::enter_joint() {
     return name == config_.self ||
            (keeps_up(peers_.at(name)) && peers_.at(name).life == next.voters.at(name));
   };
-  if (!raft_roster::is_majority(next.voters, is_there)) return;
+  if (!raft_roster::is_majority(next.voters, is_there) || asks_leases_back()) return;
   // The entry is needed all the same: with it no earlier order can be carried out any more.
   if (next.voters == now.voters) next.outgoing.clear();
   DUNLIN_REACHED("raft.regrouping_began");
@@ -86,6 +86,7 @@ void raft_core::enter_joint() {
 void raft_core::leave_joint() {
   auto next = roster_.in_force();
   if (next.voters.contains(config_.self)) {
+    if (asks_leases_back()) return;
     next.outgoing.clear();
     return append_configuration(next);
   }

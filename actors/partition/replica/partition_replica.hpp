@@ -19,10 +19,13 @@
 #include "actors/partition/raft/raft_core.hpp"
 #include "actors/partition/replica/replica_messages.hpp"
 #include "actors/partition/replica/state_keeper.hpp"
+#include "messages/lease_holder.hpp"
 #include "messages/replication/holds.hpp"
+#include "runtime/observe/metrics.hpp"
 #include "runtime/observe/notices.hpp"
 #include "runtime/storage/kv_store.hpp"
 
+#include <atomic>
 #include <deque>
 #include <functional>
 
@@ -31,6 +34,13 @@ namespace dunlin {
 namespace rest {
 class rest_board;
 }
+
+/// How leaders lend their read leases (docs/decisions/0091).
+struct lending_options {
+  std::function<lease_holder_actor(const node_id&)> holder_at;  ///< null: they lend none
+  metrics* counts = nullptr;                                    ///< outlives the actor
+  std::shared_ptr<std::atomic<std::size_t>> rows_of_node;       ///< that all its leaders have lent
+};
 
 struct partition_replica_options {
   partition_id id = 0;
@@ -54,6 +64,7 @@ struct partition_replica_options {
   std::chrono::milliseconds heartbeat{100};
   std::chrono::milliseconds election{1000};
   bool read_lease = true;
+  lending_options lending;
   std::shared_ptr<rest::rest_board> rest;  ///< of the node; null: the replica never rests
   /// All small bodies are verified once in so long, if there are not too many; 0: never.
   std::chrono::milliseconds scrub_interval{0};

@@ -145,7 +145,7 @@ void replica_turns::offer_rows() {
     offer.rows.push_back(row_of(*machine_, options_.announcing, one));
   offer_room_ -= fresh.size();
   offered_through_ = std::max(offered_through_, fresh.back().tick());
-  self_->send(announcer_, std::move(offer));
+  send_after_recalls(announcer_, std::move(offer));
 }
 
 void replica_turns::on_announced(const rows_announced& done) try {

@@ -51,6 +51,7 @@ void replica_turns::apply(const raft::entry& e) {
     inherited_through_ = machine_->tick();
   }
   bytes_since_checkpoint_ += raft::bytes_of(e);
+  check_basis_of_leases();
   answer_applied(e, std::move(replies));
   uncommitted_bytes_ += commit_weight(e, batch);
   if (++uncommitted_entries_ >= options_.commit_entries_max ||

@@ -15,6 +15,7 @@ void replica_turns::follow_role() {
   const auto leads = core_->leads() && !core_->lacks_state();
   if (leader_ && (!leads || led_term_ != core_->term())) {
     log::info("partition.leadership_lost", {{"partition", options_.id}, {"term", led_term_}});
+    stop_lending();
     self_->send(leader_,
                 leadership_lost{core_->leads() ? core_->transfer_target() : core_->leader()});
     leader_ = nullptr;
@@ -46,6 +47,7 @@ void replica_turns::follow_role() {
       std::min<std::size_t>(options.comparing.bytes_max, options_.entry_bytes_max / 2);
   leader_ = self_->spawn<caf::linked>(partition_leader, std::move(options));
   start_announcing();
+  start_lending();
   if (options_.took_office) options_.took_office(leader_, announcer_);
 }
 
@@ -109,7 +111,7 @@ void replica_turns::answer_applied(const raft::entry& e, std::vector<v1::Command
   proposals_.erase(found);
   // Another term's entry in its place: the leader of that term has been told that it is over.
   if (leader_ && ours.term == e.term && ours.term == led_term_)
-    self_->send(leader_, round_applied{ours.round, std::move(replies)});
+    send_after_recalls(leader_, round_applied{ours.round, std::move(replies)});
 }
 
 caf::result<v1::QueryReply> replica_turns::on_query(const v1::PartitionQuery& wish) {
@@ -119,6 +121,7 @@ caf::result<v1::QueryReply> replica_turns::on_query(const v1::PartitionQuery& wi
     if (!reply) return make_error(reply.error());
     return std::move(*reply);
   }
+  if (wish.has_renew_leases()) return renew_leases(wish);
   if (core_->leads() && is_held(replication::bucket_read_by(wish))) return standby_unheard();
   if (resting_ && core_->leads() && !core_->has_lease()) {
     core_->take_leases(options_.rest->account(options_.id));
@@ -155,14 +158,23 @@ void replica_turns::answer(waiting_reads::read& one) {
     return;
   }
   auto reply = one.query.has_get_change_age() ? change_age(one.query.get_change_age())
-                                              : machine_->answer(one.query);
+                                              : answer_with_lease(one.query);
   if (reply.status() == v1::CommandReply::BODY_DAMAGED)
     return mend_and_answer(reply.damaged_row(), std::move(one));
   // A map from before layouts were kept does not say who votes here.
   if (reply.cluster_map().epoch() > 0 && reply.cluster_map().root_nodes_size() == 0)
     reply.mutable_cluster_map()->mutable_root_nodes()->Assign(options_.voters.begin(),
                                                               options_.voters.end());
-  one.promise.deliver(std::move(reply));
+  if (!holds_output()) {
+    one.promise.deliver(std::move(reply));
+    return;
+  }
+  hold_output([this, promise = one.promise, reply = std::move(reply)](bool may_leave) mutable {
+    if (may_leave)
+      promise.deliver(std::move(reply));
+    else
+      promise.deliver(stopped_ ? make_error(ec::stopping) : not_leader());
+  });
 }
 
 }  // namespace dunlin

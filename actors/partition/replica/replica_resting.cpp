@@ -16,7 +16,7 @@ namespace dunlin {
 bool replica_turns::is_fit_to_rest() const {
   const auto has_order = !duty_.ordered.empty() && duty_.order > core_->in_force().order;
   return options_.rest && machine_ && !retiring_ && !has_order && !full() && !disk_.is_silent() &&
-         unstored_.all().empty();
+         unstored_.all().empty() && !holds_output();
 }
 
 void replica_turns::rest_if_agreed() {

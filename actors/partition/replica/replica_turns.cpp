@@ -82,6 +82,7 @@ void replica_turns::end(const caf::error& reason) {
   if (std::exchange(stopped_, true)) return;
   leave_rest_board();
   reads_.fail_all(make_error(ec::stopping));
+  stop_lending();
   if (leader_) self_->send(leader_, leadership_lost{});
   stop_announcing();
   self_->quit(reason);
@@ -191,8 +192,11 @@ void replica_turns::on_step_aside(const node_id& successor) {
 
 void replica_turns::turn() {
   try {
-    while (!stopped_ && core_->has_ready())
-      perform(core_->take_ready());
+    do {
+      while (!stopped_ && core_->has_ready())
+        perform(core_->take_ready());
+      follow_leases();
+    } while (!stopped_ && core_->has_ready());
   } catch (const store_error& error) {
     return on_store_error("apply", error);
   }

@@ -7,6 +7,7 @@
 #include "actors/partition/replica/body_room.hpp"
 #include "actors/partition/replica/disk_watch.hpp"
 #include "actors/partition/replica/partition_replica.hpp"
+#include "actors/partition/replica/replica_lending.hpp"
 #include "actors/partition/replica/request_tally.hpp"
 #include "actors/partition/replica/unstored_steps.hpp"
 #include "actors/partition/replica/waiting_reads.hpp"
@@ -112,6 +113,29 @@ private:
   void answer_applied(const raft::entry& e, std::vector<v1::CommandReply> replies);
   void answer_reads(const raft::ready& work);
   void answer(waiting_reads::read& one);
+
+  // replica_lending.cpp
+  leases::time lease_now() const;
+  void start_lending();
+  void stop_lending();
+  /// While this is true, whatever shows the state must leave through hold_output().
+  bool holds_output() const;
+  void hold_output(replica_lending::output output);
+  std::optional<v1::LeaseGrant> lend(const v1::LeaseHolder& to,
+                                     std::span<const leases::row_hash> rows);
+  v1::QueryReply answer_with_lease(const v1::PartitionQuery& query);
+  caf::result<v1::QueryReply> renew_leases(const v1::PartitionQuery& wish);
+  void check_basis_of_leases();
+  void send_recall(const leases::lease_table::recall& one);
+  void on_lease_timer(leases::time armed_for);
+  void follow_leases();
+  template <class To, class Message>
+  void send_after_recalls(const To& to, Message message) {
+    if (!holds_output()) return self_->send(to, std::move(message));
+    hold_output([this, to, message = std::move(message)](bool may_leave) {
+      if (may_leave) self_->send(to, message);
+    });
+  }
 
   // replica_resting.cpp
   bool is_fit_to_rest() const;
@@ -224,6 +248,7 @@ private:
   gauge* outbox_rows_ = nullptr;                      // of the registry; null: never shown
   std::uint64_t outbox_shown_ = 0;
   waiting_reads reads_;
+  std::unique_ptr<replica_lending> lending_;  // of led_term_; null: none
 
   std::string scrub_from_;  // empty: between two rounds
   std::chrono::milliseconds scrub_next_{};

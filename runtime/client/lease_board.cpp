@@ -1,0 +1,224 @@
+#include "runtime/client/lease_board.hpp"
+
+#include "runtime/observe/reached.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace dunlin::cluster_io {
+
+namespace {
+
+/// Each hit pays for one renewal, so leases never cost more messages than they save.
+constexpr int unspent_hits_max = 16;
+/// A recovery from a minority can lower the term. By this time, no earlier grant is still valid.
+constexpr std::chrono::seconds silence_max{10};
+
+using recall_flag = std::atomic<bool>;
+
+auto order_of(const v1::LeaseSession& id) { return std::pair(id.term(), id.number()); }
+
+}  // namespace
+
+/// All leases that end at the same time. One that has been replaced never holds again.
+struct lease_board::session {
+  std::atomic<time::rep> until = 0;
+  std::unordered_map<std::uint64_t, std::weak_ptr<recall_flag>> rows;
+  std::size_t sweep_at = 0;
+
+  std::shared_ptr<recall_flag> flag_of(std::uint64_t row) {
+    constexpr std::size_t sweep_min = 1024;
+    if (rows.size() >= sweep_at) {
+      std::erase_if(rows, [](const auto& one) { return one.second.expired(); });
+      sweep_at = std::max(sweep_min, 2 * rows.size());
+    }
+    auto& known = rows[row];
+    auto flag = known.lock();
+    if (!flag) known = flag = std::make_shared<recall_flag>(false);
+    return flag;
+  }
+};
+
+/// What the node knows of one partition's leader.
+struct lease_board::lender {
+  partition_id partition = 0;
+  v1::LeaseSession id;
+  std::uint64_t recalls = 0;
+  std::shared_ptr<session> current = std::make_shared<session>();
+  time heard_at{};
+  std::optional<time> renew_at;
+  std::atomic<int> unspent_hits = 0;
+  std::atomic<bool> is_renewing = false;
+
+  void drop_leases() {
+    current->until = 0;
+    current->rows.clear();
+    current = std::make_shared<session>();
+    renew_at.reset();
+  }
+};
+
+class lease_board::lease final : public read_lease {
+public:
+  // A grant sets its recalls before it moves the end, so they are read in the other order.
+  bool holds() const override {
+    return board->now().count() < during->until &&
+           std::ranges::none_of(rows, [](const auto& is_recalled) { return is_recalled->load(); });
+  }
+
+  std::shared_ptr<const lease_board> board;
+  std::shared_ptr<lender> from;
+  std::shared_ptr<const session> during;
+  std::vector<std::shared_ptr<const recall_flag>> rows;
+};
+
+lease_board::item::item(std::shared_ptr<lease_board> board, std::string_view type, std::string key,
+                        std::shared_ptr<const lease> under, cache_answer answer)
+    : board_{std::move(board)},
+      type_{type},
+      key_{std::move(key)},
+      lease_{std::move(under)},
+      answer_{std::move(answer)} {
+  answer_.from_cache = answer_.confirmed = true;
+  answer_.lease = lease_;
+  auto& table = board_->items_.at(type_);
+  const std::scoped_lock lock(table.guard);
+  table.all.erase(key_);
+  table.all.emplace(key_, this);
+}
+
+lease_board::item::~item() {
+  auto& table = board_->items_.find(type_)->second;
+  const std::scoped_lock lock(table.guard);
+  if (const auto found = table.all.find(key_); found != table.all.end() && found->second == this)
+    table.all.erase(found);
+}
+
+lease_board::lease_board(v1::LeaseHolder name, std::function<time()> clock)
+    : name_{std::move(name)}, clock_{std::move(clock)} {}
+
+void lease_board::add_type(std::string_view type, watcher watch) {
+  items_[type].watch = std::move(watch);
+}
+
+std::optional<cache_answer> lease_board::find(std::string_view type, std::string_view key) {
+  const auto of_type = items_.find(type);
+  if (of_type == items_.end()) return std::nullopt;
+  auto& table = of_type->second;
+  std::shared_lock lock(table.guard);
+  const auto found = table.all.find(key);
+  if (found == table.all.end() || !found->second->lease_->holds()) return std::nullopt;
+  auto& held = *found->second;
+  held.is_used_.store(true, std::memory_order_relaxed);
+  auto answer = held.answer_;
+  auto& from = *held.lease_->from;
+  lock.unlock();
+  DUNLIN_REACHED("lease.hit");
+  earn_renewal(from);
+  ++table.hits;
+  if (!answer.record && !answer.reply) ++table.absent_hits;
+  if (table.watch) table.watch(key, answer);
+  return answer;
+}
+
+lease_board::hit_counts lease_board::hits(std::string_view type) const {
+  const auto& table = items_.at(type);
+  return {table.hits, table.absent_hits};
+}
+
+void lease_board::earn_renewal(lender& from) {
+  if (from.unspent_hits < unspent_hits_max) ++from.unspent_hits;
+  if (!from.is_renewing && !from.is_renewing.exchange(true) && wake_) wake_(from.partition);
+}
+
+lease_board::lender& lease_board::lender_of(partition_id partition) {
+  auto& known = lenders_[partition];
+  if (!known) {
+    known = std::make_shared<lender>();
+    known->partition = partition;
+  }
+  return *known;
+}
+
+/// Returns false if they are of an earlier session, or of another life of this node.
+bool lease_board::take_recalls(lender& from, const v1::LeaseRecalls& recalls) {
+  const auto listed = static_cast<std::uint64_t>(recalls.rows_size());
+  if (recalls.life() != name_.life() || listed > recalls.count()) return false;
+  if (order_of(recalls.session()) != order_of(from.id)) {
+    if (order_of(recalls.session()) < order_of(from.id) && now() - from.heard_at < silence_max)
+      return false;
+    from.drop_leases();
+    from.id = recalls.session();
+    from.recalls = recalls.count();
+  }
+  from.heard_at = now();
+  const auto before = recalls.count() - listed;
+  if (from.recalls < before) from.drop_leases();
+  for (auto i = std::max(from.recalls, before) - before; i < listed; ++i)
+    if (const auto row = from.current->rows.extract(recalls.rows(static_cast<int>(i))))
+      if (const auto is_recalled = row.mapped().lock()) *is_recalled = true;
+  from.recalls = std::max(from.recalls, recalls.count());
+  return true;
+}
+
+std::optional<v1::RenewLeases> lease_board::take(const v1::LeaseRecalls& recalls) {
+  const std::scoped_lock lock(guard_);
+  auto& from = lender_of(recalls.partition());
+  if (!take_recalls(from, recalls)) return std::nullopt;
+  v1::RenewLeases taken;
+  *taken.mutable_session() = from.id;
+  taken.set_recalls(from.recalls);
+  return taken;
+}
+
+std::shared_ptr<const lease_board::lease> lease_board::take(const v1::LeaseGrant& grant,
+                                                            time asked_at) {
+  const std::scoped_lock lock(guard_);
+  const auto partition = grant.recalls().partition();
+  auto& from = lender_of(partition);
+  if (!take_recalls(from, grant.recalls()) || grant.recalls().count() < from.recalls)
+    return nullptr;
+  const time valid{static_cast<time::rep>(grant.valid_us())};
+  if ((asked_at + valid).count() > from.current->until) {
+    from.current->until = (asked_at + valid).count();
+    from.renew_at = asked_at + valid / 2;
+  }
+  if (grant.rows().empty()) return nullptr;
+  auto made = std::make_shared<lease>();
+  made->board = shared_from_this();
+  made->from = lenders_.at(partition);
+  made->during = from.current;
+  made->rows.reserve(static_cast<std::size_t>(grant.rows_size()));
+  for (const auto row : grant.rows())
+    made->rows.push_back(from.current->flag_of(row));
+  return made;
+}
+
+std::optional<lease_board::time> lease_board::next_renewal(partition_id partition) {
+  const std::scoped_lock lock(guard_);
+  auto& from = lender_of(partition);
+  if (from.renew_at && from.unspent_hits > 0) return from.renew_at;
+  from.is_renewing = false;
+  return std::nullopt;
+}
+
+v1::RenewLeases lease_board::begin_renewal(partition_id partition) {
+  const std::scoped_lock lock(guard_);
+  auto& from = lender_of(partition);
+  --from.unspent_hits;
+  // The leader's own lease may not have moved on yet, so another try follows before the end.
+  constexpr std::chrono::milliseconds pause_min{10};
+  const auto left = time{from.current->until} - now();
+  from.renew_at = now() + std::max<time>(left / 2, pause_min);
+  v1::RenewLeases wish;
+  *wish.mutable_session() = from.id;
+  wish.set_recalls(from.recalls);
+  return wish;
+}
+
+void lease_board::give_up_renewal(partition_id partition) {
+  const std::scoped_lock lock(guard_);
+  lender_of(partition).unspent_hits = 0;
+}
+
+}  // namespace dunlin::cluster_io
