@@ -58,19 +58,11 @@ struct lease_board::lender {
   }
 };
 
-class lease_board::lease final : public read_lease {
-public:
-  // A grant sets its recalls before it moves the end, so they are read in the other order.
-  bool holds() const override {
-    return board->now().count() < during->until &&
-           std::ranges::none_of(rows, [](const auto& is_recalled) { return is_recalled->load(); });
-  }
-
-  std::shared_ptr<const lease_board> board;
-  std::shared_ptr<lender> from;
-  std::shared_ptr<const session> during;
-  std::vector<std::shared_ptr<const recall_flag>> rows;
-};
+// A grant sets its recalls before it moves the end, so they are read in the other order.
+bool lease_board::lease::holds() const {
+  return board_->now().count() < during_->until &&
+         std::ranges::none_of(is_recalled_, [](const auto& flag) { return flag->load(); });
+}
 
 lease_board::item::item(std::shared_ptr<lease_board> board, std::string_view type, std::string key,
                         std::shared_ptr<const lease> under, cache_answer answer)
@@ -111,7 +103,7 @@ std::optional<cache_answer> lease_board::find(std::string_view type, std::string
   auto& held = *found->second;
   held.is_used_.store(true, std::memory_order_relaxed);
   auto answer = held.answer_;
-  auto& from = *held.lease_->from;
+  auto& from = *held.lease_->from_;
   lock.unlock();
   DUNLIN_REACHED("lease.hit");
   earn_renewal(from);
@@ -185,12 +177,12 @@ std::shared_ptr<const lease_board::lease> lease_board::take(const v1::LeaseGrant
   }
   if (grant.rows().empty()) return nullptr;
   auto made = std::make_shared<lease>();
-  made->board = shared_from_this();
-  made->from = lenders_.at(partition);
-  made->during = from.current;
-  made->rows.reserve(static_cast<std::size_t>(grant.rows_size()));
+  made->board_ = shared_from_this();
+  made->from_ = lenders_.at(partition);
+  made->during_ = from.current;
+  made->is_recalled_.reserve(static_cast<std::size_t>(grant.rows_size()));
   for (const auto row : grant.rows())
-    made->rows.push_back(from.current->flag_of(row));
+    made->is_recalled_.push_back(from.current->flag_of(row));
   return made;
 }
 

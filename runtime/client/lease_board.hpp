@@ -21,10 +21,24 @@
 namespace dunlin::cluster_io {
 
 class lease_board : public std::enable_shared_from_this<lease_board> {
+  struct session;
+  struct lender;
+
 public:
   /// It counts from the machine's start, and goes on during a suspension.
   using time = std::chrono::microseconds;
-  class lease;
+
+  class lease final : public read_lease {
+  public:
+    bool holds() const override;
+
+  private:
+    friend lease_board;
+    std::shared_ptr<const lease_board> board_;
+    std::shared_ptr<lender> from_;
+    std::shared_ptr<const session> during_;
+    std::vector<std::shared_ptr<const std::atomic<bool>>> is_recalled_;  // for each of its rows
+  };
 
   /// An item is served for as long as its near cache keeps this.
   class item {
@@ -78,8 +92,6 @@ public:
   void give_up_renewal(partition_id partition);
 
 private:
-  struct session;
-  struct lender;
   struct item_table {
     std::shared_mutex guard;
     std::unordered_map<std::string_view, item*> all;

@@ -151,5 +151,39 @@ TEST_F(RaftLease, IsOverForTheTermOnceAnotherWasToldToCampaign) {
   EXPECT_THAT(bench.at("a").reads, SizeIs(1));
 }
 
+TEST_F(RaftLease, IsLentOnlyForWhatIsLeftOfIt) {
+  now += 150ms;
+  const auto lent = bench.core("a").lend();
+  EXPECT_EQ(lent.valid, 250ms);
+  EXPECT_EQ(lent.wait, 500ms);
+  now += 250ms;
+  EXPECT_EQ(bench.core("a").lend().valid, 0ms);
+}
+
+TEST_F(RaftLease, BindsALeaderThatHasLentItAndSteppedDown) {
+  bench.core("a").lend();
+  bench.cut("b");
+  bench.cut("c");
+  message news = letter(message_kind::pre_vote_reply, "c", "a", 2);
+  news.reject = true;
+  bench.core("a").step(news);
+  ASSERT_FALSE(bench.core("a").leads());
+  now += 799ms;
+  EXPECT_FALSE(votes_for_c("a"));
+  now += 1ms;
+  EXPECT_TRUE(votes_for_c("a"));
+}
+
+TEST_F(RaftLease, DelaysAHandOverUntilItIsReturned) {
+  bench.core("a").lend();
+  ASSERT_TRUE(bench.core("a").transfer("b"));
+  bench.settle();
+  ASSERT_TRUE(bench.core("a").wants_leases_back());
+  EXPECT_EQ(bench.core("a").lend().valid, 0ms);
+  bench.core("a").on_leases_returned();
+  bench.settle();
+  EXPECT_TRUE(bench.core("b").leads());
+}
+
 }  // namespace
 }  // namespace dunlin::raft
