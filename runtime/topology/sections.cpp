@@ -21,7 +21,7 @@ namespace dunlin::topology {
 std::span<const file_section> file_sections() {
   static const std::vector<file_section> all{
       {read_cluster_section},
-      {read_metadata_section},
+      {read_metadata_section, describe_metadata},
       {read_wal_section},
       {read_objects_section, describe_objects},
       {read_s3_section},

@@ -20,7 +20,17 @@ void read_metadata_section(file_reader& file) {
     given.split_bytes = bytes;
   if (auto rate = recommended_healing.split_rate; from.number("split_rate", rate, 0, 10'000'000))
     given.split_rate = rate;
+  auto& memory = to.sections.edit<metadata_memory>();
+  from.size("page_cache", memory.page_cache, 2U << 20U, std::uint64_t(1) << 40U);
+  from.size("row_memory", memory.rows, 64U << 10U, std::uint64_t(1) << 36U);
   from.finish();
+}
+
+void describe_metadata(const settings& what, std::map<std::string, std::string>& into) {
+  const auto& memory = what.sections.get<metadata_memory>();
+  if (memory.page_cache != metadata_memory{}.page_cache)
+    into["metadata.page_cache"] = show_size(memory.page_cache);
+  if (memory.rows != metadata_memory{}.rows) into["metadata.row_memory"] = show_size(memory.rows);
 }
 
 void read_wal_section(file_reader& file) {

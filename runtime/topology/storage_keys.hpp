@@ -22,7 +22,14 @@ struct write_settings {
   std::uint64_t memory = 96U << 20U;
 };
 
+/// The memory of a database node for the rows of all its replicas.
+struct metadata_memory {
+  std::uint64_t page_cache = 16U << 20U;  ///< SQLite's
+  std::uint64_t rows = 32U << 20U;        ///< changed and recently used ones
+};
+
 void read_metadata_section(file_reader& file);
+void describe_metadata(const settings& what, std::map<std::string, std::string>& into);
 void read_wal_section(file_reader& file);
 void read_objects_section(file_reader& file);
 void describe_objects(const settings& what, std::map<std::string, std::string>& into);
