@@ -7,7 +7,9 @@
 #include "messages/query_type.hpp"
 #include "runtime/disk/path.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/storage/row_memory.hpp"
 #include "runtime/storage/sqlite_store.hpp"
+#include "runtime/topology/storage_keys.hpp"
 
 #include <fmt/format.h>
 
@@ -17,14 +19,14 @@ namespace dunlin::assembly {
 
 namespace {
 
-// Pages that all partitions of a node keep in memory, once they hold as much: a page that is not
-// there is read from the file for every row that it holds.
-constexpr std::uint64_t cache_bytes_of_node = 16u << 20;
+const topology::metadata_memory& memory_settings(const node_context& of) {
+  return of.cluster.options.sections.get<topology::metadata_memory>();
+}
 
 sqlite_options store_options(const node_context& of) {
   sqlite_options options;
-  const auto share = cache_bytes_of_node / (of.cluster.options.partitions + 1);
-  options.cache_bytes = std::clamp<std::uint64_t>(share, 1u << 20, 8u << 20);
+  const auto share = memory_settings(of).page_cache / (of.cluster.options.partitions + 1);
+  options.cache_bytes = std::max<std::uint64_t>(share, 1u << 20);
   options.adds_checksums = true;
   options.reserve_bytes = disk_reserve(of.ports.storage);
   // Rows that can name pages hold short contents themselves.
@@ -177,6 +179,7 @@ result<partition_replica_actor> start_replica(const node_context& of, const layo
   options.writer = log.writer;
   options.keeper = made.keeper;
   options.rest = made.rest;
+  options.memory = made.memory;
   const auto mark = read_mark(of.ports.storage, mark_of(state_file(seat)));
   if (!mark) return mark.error();
   options.installed = *mark;
@@ -285,6 +288,9 @@ std::uint64_t disk_reserve(disk& storage) {
 result<void> start_database(const node_context& of, const links::page_link_service& link,
                             const log_part& log, database_part& made) {
   made.keeper = start_keeper(of, link);
+  // The rows that are not written yet must fit well into what the disk keeps free.
+  made.memory =
+      std::make_shared<row_memory>(memory_settings(of).rows, disk_reserve(of.ports.storage) / 4);
   made.entry_bytes_max = log.log->entry_bytes_max();
   DUNLIN_ASSERT(of.founded);
   const auto done = host_replicas(of, *of.founded, log, made, [](auto, const auto&) {});

@@ -123,6 +123,7 @@ using leader_listener =
 struct database_part {
   state_keeper_actor keeper;
   std::shared_ptr<rest::rest_board> rest;  ///< null: its partitions never rest
+  std::shared_ptr<row_memory> memory;
   leader_listener leader_known;
   std::function<void(partition_id, const partition_actor&, const std::string& target)>
       events_waiting;

@@ -24,7 +24,11 @@ partition_replica_actor::behavior_type partition_replica(replica_turns::self_poi
   auto& it = *turns;  // lives as long as the behaviour: the state holds it
   return {
       [&it](const v1::PartitionCommand& wish) { return it.on_command(wish); },
-      [&it](const v1::PartitionQuery& wish) { return it.on_query(wish); },
+      [&it](const v1::PartitionQuery& wish) {
+        auto reply = it.on_query(wish);
+        it.watch_cache();
+        return reply;
+      },
       [&it](const v1::RaftMessage& incoming) { it.on_message(incoming); },
       [&it](const v1::GetReplicaStatus&) { return it.status(); },
       [&it](const log_stored& done) { it.on_stored(done); },

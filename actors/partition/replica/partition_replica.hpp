@@ -4,10 +4,11 @@
 /// announcer beside it. Ends, with the reason as its exit reason,
 /// when its store or the node's log fails: memory and disk may disagree, so the node must stop.
 ///
-/// The store is committed lazily, since the log is the durability: every 512 entries or with the
-/// next heartbeat. It is checkpointed every few MiB of applied log, by the state keeper in the
-/// background; the log is then cut up to what every voter has on disk, and further where it has
-/// grown beyond what is kept for those who lag: they get a snapshot (docs/decisions/0009).
+/// Changed rows stay in memory, since the log is the durability (docs/decisions/0092). The store is
+/// committed when many have changed, after a heartbeat without entries, and at least every 5 s. It
+/// is checkpointed every few MiB of applied log, by the state keeper in the background; the log is
+/// then cut up to what every voter has on disk, and further where it has grown beyond what is kept
+/// for those who lag: they get a snapshot (docs/decisions/0009).
 ///
 /// While it takes a snapshot itself it has no state: it answers as one that does not lead. The same
 /// holds from the moment when it finds its state damaged until a snapshot has replaced that state.
@@ -34,6 +35,7 @@ namespace dunlin {
 namespace rest {
 class rest_board;
 }
+struct row_memory;
 
 /// How leaders lend their read leases (docs/decisions/0091).
 struct lending_options {
@@ -68,7 +70,8 @@ struct partition_replica_options {
   std::shared_ptr<rest::rest_board> rest;  ///< of the node; null: the replica never rests
   /// All small bodies are verified once in so long, if there are not too many; 0: never.
   std::chrono::milliseconds scrub_interval{0};
-  std::size_t commit_entries_max = 512;
+  std::size_t commit_entries_max = 4096;
+  std::shared_ptr<row_memory> memory;      ///< of the node; null: the replica has its own
   std::size_t entry_bytes_max = 1u << 20;  ///< of one log entry; never more than the log takes
   std::size_t inflight_bytes_max = 0;  ///< appends on the way to one follower; 0: the core's own
   std::size_t inflight_messages_max = 0;
@@ -87,7 +90,8 @@ struct partition_replica_options {
   std::chrono::milliseconds compare_interval{0};
   /// After a copy of the state could not be made.
   std::chrono::milliseconds copy_interval{10'000};
-  /// Sees the store that is open from now on; null: none, it is being replaced.
+  /// Sees the store that is open from now on, with the rows that are only in memory. Null: there is
+  /// none, it is being replaced.
   std::function<void(std::shared_ptr<kv_store>)> store_changed;
   /// Whether the disk has room for what commands add to the store; asked now and then. Null:
   /// always.

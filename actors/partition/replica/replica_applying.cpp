@@ -2,8 +2,10 @@
 #include "actors/partition/replica/replica_turns.hpp"
 
 #include "actors/partition/raft/raft_codec.hpp"
+#include "runtime/ask.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/scheduling/long_turn.hpp"
+#include "runtime/storage/buffered_store.hpp"
 
 #include <utility>
 
@@ -12,17 +14,13 @@ namespace dunlin {
 // Applying more than this takes longer than waking another thread.
 static constexpr std::size_t long_apply_bytes = 8u << 10;
 
-// A commit writes every page that the entries touched, at worst one a command, and what comes
-// meanwhile waits: about two milliseconds.
-static constexpr std::size_t commit_bytes_max = 64u << 10;
+// After a restart, the replica applies the entries since its last commit again.
+static constexpr std::chrono::milliseconds commit_interval_max{5000};
 
-// The contents of files fill consecutive pages, which cost little.
-static std::size_t commit_weight(const raft::entry& e, const v1::CommandBatch& batch) {
-  std::size_t contents = 0;
-  for (const auto& command : batch.commands())
-    contents += command.envelope().module().body_bytes();
-  return raft::bytes_of(e) - std::min(contents, raft::bytes_of(e)) / 8 * 7;
-}
+// A cache that is not read for one to two of these is freed.
+static constexpr std::chrono::milliseconds cache_watch_interval{5000};
+// A single query leaves less behind, which is not worth waking a resting replica for.
+static constexpr std::uint64_t unwatched_cache_bytes = 4U << 10U;
 
 void replica_turns::apply_all(const raft::ready& work) {
   std::size_t bytes = 0;
@@ -53,12 +51,8 @@ void replica_turns::apply(const raft::entry& e) {
   bytes_since_checkpoint_ += raft::bytes_of(e);
   check_basis_of_leases();
   answer_applied(e, std::move(replies));
-  uncommitted_bytes_ += commit_weight(e, batch);
-  if (++uncommitted_entries_ >= options_.commit_entries_max ||
-      uncommitted_bytes_ >= commit_bytes_max) {
-    commit();
-    if (has_state() && options_.keeper && options_.store->wants_checkpoint()) checkpoint();
-  }
+  ++uncommitted_entries_;
+  commit_in_steps();
 }
 
 // After a power failure too it must be known at once who counts: without it a majority might wait
@@ -74,14 +68,46 @@ std::optional<raft::configuration> replica_turns::accepted() const {
   return raft::configuration_of(machine_->configuration());
 }
 
+// One step follows each entry, so that requests are answered in between.
+void replica_turns::commit_in_steps() {
+  if (!has_state()) return;
+  const auto is_due = uncommitted_entries_ >= options_.commit_entries_max || rows_->wants_commit();
+  if (!is_due || !rows_->prepare_commit()) return;
+  commit();
+  // A checkpoint begins with a commit, which costs nothing now.
+  if (has_state() && options_.keeper &&
+      (rows_->wants_checkpoint() || bytes_since_checkpoint_ >= options_.checkpoint_bytes))
+    checkpoint();
+}
+
+// While entries keep coming, they change many of the same rows again.
+void replica_turns::commit_at_tick() {
+  if (!machine_) return;
+  const auto is_quiet = std::exchange(applied_at_tick_, machine_->applied()) == machine_->applied();
+  if (is_quiet || full() || shrunk_ || now() - committed_at_ >= commit_interval_max) commit();
+  watch_cache();
+}
+
 void replica_turns::commit() try {
-  uncommitted_bytes_ = 0;
+  committed_at_ = now();
   if (std::exchange(uncommitted_entries_, 0) == 0 || !machine_) return;
   scheduling::others_may_go_on();
   options_.store->commit();
   store_changed_ = true;
 } catch (const store_error& error) {
   on_store_error("commit", error);
+}
+
+// It has its own timer, because a replica that is only read has no ticks.
+void replica_turns::watch_cache() {
+  if (!has_state() || rows_->cached_bytes() <= unwatched_cache_bytes ||
+      std::exchange(watches_cache_, true))
+    return;
+  call_later(self_, cache_watch_interval, [this] {
+    watches_cache_ = false;
+    if (has_state()) rows_->release_unused_memory();
+    watch_cache();
+  });
 }
 
 }  // namespace dunlin

@@ -37,7 +37,7 @@ void replica_turns::lose_state(const char* step, const std::string& detail) {
   core_->lose_state();
   fetching_ = nullptr;
   installing_ = checkpointing_ = shrunk_ = false;
-  uncommitted_entries_ = uncommitted_bytes_ = 0;
+  uncommitted_entries_ = 0;
   copy_.clear();
   copy_floor_ = catch_up_bytes_ = 0;
   verifying_ = std::make_shared<verification>();

@@ -4,6 +4,7 @@
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/observe/reached.hpp"
+#include "runtime/storage/buffered_store.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -46,7 +47,8 @@ std::uint64_t replica_turns::find_room_for_bodies() const {
   // Little at a time, since the node's other partitions count on the same disk.
   const auto most = std::min<std::uint64_t>(1u << 20, options_.laggard_bytes_max / 4);
   if (!options_.room_for_objects) return most;
-  return std::min(most, options_.room_for_objects() + options_.store->spare_bytes());
+  const auto room = options_.room_for_objects() + options_.store->spare_bytes();
+  return std::min(most, room - std::min(room, rows_->changed_bytes()));
 }
 
 bool replica_turns::take_room_for_body(const v1::Command& command) try {

@@ -2,11 +2,14 @@
 // and takes such a state itself (decision 9, docs/decisions/0009).
 #include "actors/partition/replica/replica_turns.hpp"
 
+#include "actors/partition/machine/catalog.hpp"
 #include "messages/error.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
+#include "runtime/storage/buffered_store.hpp"
 
 #include <algorithm>
+#include <bitset>
 #include <utility>
 
 namespace dunlin {
@@ -15,7 +18,21 @@ static constexpr std::size_t identity_bytes = 16;
 
 // ---- starting ----
 
+/// The contents of objects and files are always read from the store. They are long, and their
+/// scrubbing must see what is stored.
+static std::bitset<tables_max> tables_of_contents() {
+  std::bitset<tables_max> all;
+  for (const auto& spec : machine::catalog())
+    all[spec.number()] = spec.pages == machine::pages_of::row;
+  return all.set(static_cast<std::size_t>(table::bodies));
+}
+
 void replica_turns::open_state() {
+  auto rows = std::make_shared<buffered_store>(std::move(options_.store), options_.memory,
+                                               tables_of_contents());
+  rows_ = rows.get();
+  options_.store = std::move(rows);
+  if (options_.store_changed) options_.store_changed(options_.store);
   machine_ = std::make_unique<partition_machine>(*options_.store, options_.id, options_.first_hash,
                                                  options_.last_hash, options_.release);
   state_bytes_ = options_.store->used_bytes();
@@ -246,7 +263,6 @@ void replica_turns::on_installed(const state_installed& done) try {
     return lose_state("install", "a snapshot");
   }
   options_.store = done.store;
-  if (options_.store_changed) options_.store_changed(options_.store);
   open_state();
   installing_ = false;
   const auto at = std::exchange(fetching_, nullptr)->at;

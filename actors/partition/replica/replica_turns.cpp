@@ -163,7 +163,7 @@ void replica_turns::on_tick() {
   if (!stopped_) verify_bodies();
   if (!stopped_) give_back_room();
   if (!stopped_) watch_checksums();
-  if (!stopped_) commit();
+  if (!stopped_) commit_at_tick();
   rest_if_agreed();
   tick_while_needed();
 }

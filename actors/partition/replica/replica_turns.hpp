@@ -19,6 +19,8 @@
 
 namespace dunlin {
 
+class buffered_store;
+
 class replica_turns {
 public:
   using self_pointer = partition_replica_actor::stateful_pointer<partition_replica_state>;
@@ -36,6 +38,9 @@ public:
   void on_stored(const log_stored& done);
   void on_tick();
   void on_step_aside(const node_id& successor);
+  // replica_applying.cpp
+  /// Frees the cached rows once they are not read any more. It follows whatever may have read some.
+  void watch_cache();
   // replica_moving.cpp
   void on_duty(const replica_duty& duty);
   void on_force(const v1::ForceVoters& order);
@@ -93,6 +98,8 @@ private:
   void apply(const raft::entry& e);
   void configure(const raft::entry& e, const v1::RaftConfiguration& members);
   std::optional<raft::configuration> accepted() const;
+  void commit_in_steps();
+  void commit_at_tick();
   void commit();
 
   // replica_moving.cpp
@@ -277,7 +284,10 @@ private:
   std::chrono::milliseconds step_aside_next_{}, step_aside_wait_{};
 
   std::size_t uncommitted_entries_ = 0;
-  std::size_t uncommitted_bytes_ = 0;
+  buffered_store* rows_ = nullptr;  // is options_.store while there is a machine
+  raft::index_t applied_at_tick_ = 0;
+  std::chrono::milliseconds committed_at_{};
+  bool watches_cache_ = false;
   std::uint64_t bytes_since_checkpoint_ = 0;
   raft::index_t checkpointed_ = 0;  // the store survives a crash up to here
   bool checkpointing_ = false;      // asked, not yet answered

@@ -141,6 +141,7 @@ void replica_world::start(const node_id& name) {
   options.self = name;
   options.voters = names_;
   options.store = store;
+  options.store_changed = [&node](const std::shared_ptr<kv_store>& open) { node.store = open; };
   options.recovered = node.log->take_recovered(partition);
   options.peer = [this](const node_id& peer) {
     return nodes_.contains(peer) ? nodes_.at(peer).relay : partition_actor{};
