@@ -127,7 +127,7 @@ void draw_sizes(drawer& from, knobs& to) {
   to.checkpoint_bytes =
       from.one_of<std::uint64_t>("checkpoint bytes", {32u << 10, 4u << 10, 128u << 10, 8u << 20});
   auto& tuning = to.tuning;
-  tuning.commit_entries_max = from.one_of<std::size_t>("commit entries", {512, 1, 16});
+  tuning.commit_entries_max = from.one_of<std::size_t>("commit entries", {4096, 1, 16});
   tuning.entry_bytes_max =
       from.one_of<std::size_t>("entry bytes", {1u << 20, 128u << 10, 64u << 10});
   tuning.inflight_bytes_max =
@@ -498,6 +498,9 @@ knobs draw_knobs(std::uint64_t seed) {
                           "[kms]\naddress = \"http://127.0.0.1:8200\"\ncache_time = \"1s\"\n\n");
   draw_audit(from, drawn.topology);
   drawn.tuning.processors = from.one_of<unsigned>("processors", {4, 1, 8});
+  const auto row_memory = from.one_of<int>("row memory", {32 << 20, 512 << 10, 64 << 10});
+  drawn.topology.insert(drawn.topology.find("read_lease = "),
+                        fmt::format("row_memory = {}\n", row_memory));
   drawn.told = std::move(from.told);
   return drawn;
 }
