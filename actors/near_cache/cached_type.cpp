@@ -122,18 +122,27 @@ v1::RoutedQuery ask_file(const std::string& key, std::uint64_t known) {
   files::Query wish;
   wish.ParseFromString(key.substr(bucket_id.size()));
   wish.set_known_tick(known);
+  const auto shard = wish.has_asked_shard() ? wish.asked_shard() : files::shard_of(wish.inode());
+  wish.clear_asked_shard();
   v1::RoutedQuery query;
-  *query.mutable_query() =
-      files::protocol.query(bucket_id, files::shard_key(files::shard_of(wish.inode())), wish);
+  *query.mutable_query() = files::protocol.query(bucket_id, files::shard_key(shard), wish);
   query.mutable_route()->set_bucket_id(bucket_id);
   return query;
 }
 
+/// A missing name, and the rows with which another partition goes on, follow from rows alone. A
+/// query that a leader revalidates has neither reply, so `unchanged` never renews an error.
+bool is_kept(const files::Reply& said) {
+  return said.error() == files::OK || said.error() == files::ERR_NOENT ||
+         (said.error() == files::ERR_ELSEWHERE && !said.members().empty());
+}
+
+/// An absent item stands for any other error, which the reader must get from the partition.
 core::answer read_file(const v1::QueryReply& reply) {
   const auto said = std::make_shared<files::Reply>();
   if (reply.status() != v1::CommandReply::OK || !said->ParseFromString(reply.payload()))
     return ec::unavailable;
-  if (said->error() != files::OK) return absent(reply);
+  if (!is_kept(*said)) return absent(reply);
   if (said->unchanged()) return core::unchanged{reply.partition(), reply.tick()};
   const std::shared_ptr<const google::protobuf::Message> value = said;
   return core::found{reply.partition(), reply.tick(), reply.tick(), {value, said->SpaceUsedLong()}};
