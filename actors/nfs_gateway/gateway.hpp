@@ -9,6 +9,7 @@
 #include "runtime/audit/record.hpp"
 #include "runtime/clock.hpp"
 #include "runtime/files/batcher.hpp"
+#include "runtime/files/lease_pacer.hpp"
 #include "runtime/observe/goal_watch.hpp"
 #include "runtime/observe/metrics.hpp"
 #include "runtime/rpc/service.hpp"
@@ -73,8 +74,9 @@ struct gateway_commons {
   std::atomic<bool> knows_signing = false;
   /// The ids of buckets whose partitions have all agreed to release 21.
   synchronized<std::set<std::string>> buckets_with_acls;
-  /// Until then, the gateways assume that the file cache is in validated mode.
-  std::atomic<milliseconds> validates_until{};
+  /// The mode of the file cache, as its last answer has shown it. The first read finds it out.
+  std::atomic<bool> cache_is_bounded = true;
+  files::lease_pacer pacer;
   synchronized<std::map<std::string, bucket_release>> releases;  ///< by bucket id
   /// Bucket ids by account and by the tag that stateids carry.
   synchronized<std::map<std::string, std::string>> buckets_by_tag;
