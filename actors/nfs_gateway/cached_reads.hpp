@@ -1,5 +1,7 @@
-/// CACHED READS: inodes, names and maps through the node's `file` cache (F13). Every refusal comes
-/// from the partition, and a client never gets anything older than what it has seen or changed.
+/// CACHED READS: inodes, names and maps through the node's `file` cache (F13). In the mode
+/// `validated`, the cache answers from leased items, so every reply is current. In the mode
+/// `bounded`, a client never gets anything older than what it has seen or changed. Apart from a
+/// missing name under a lease, every refusal comes from the partition.
 #pragma once
 
 #include "actors/nfs_gateway/compound.hpp"
@@ -11,6 +13,8 @@ using shared_reply = std::shared_ptr<const Reply>;
 task<void> load_inode(compound& c, file_ref& file);
 /// Looks up a name in the current directory.
 task<shared_reply> find_name(compound& c, std::string name);
+/// Answers Query.read_link for the current file.
+task<shared_reply> find_link_target(compound& c);
 /// Answers Query.read for the current file. The map may cover more than the span.
 task<shared_reply> map_for_reading(compound& c, Query& query);
 

@@ -83,10 +83,8 @@ task<void> ops::setattr(compound& c) {
 
 task<void> ops::readlink(compound& c) {
   require(c.file().in != nullptr, ERR_WRONG_TYPE);
-  Query query;
-  query.mutable_read_link();
-  const auto reply = co_await ask(c, c.file(), query);
-  c.out.opaque(reply.target());
+  const auto reply = co_await find_link_target(c);
+  c.out.opaque(reply->target());
 }
 
 }  // namespace dunlin::nfs

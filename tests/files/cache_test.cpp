@@ -24,6 +24,11 @@ protected:
     wish.type = "file";
     wish.set = set_cache{.validated = false};
     cluster.instruct("a1", wish);
+    // The gateway learns of the mode from the next answer of the cache.
+    for (int round = 0; round < 2; ++round) {
+      run(reader.stat(root));
+      cluster.time().run_for(600ms);
+    }
   }
 
   std::string read() {
@@ -45,14 +50,19 @@ protected:
 };
 
 TEST_F(FileCache, F13_AMapIsRevalidatedUntilAWriteOrAFoldReplacesIt) {
+  allow_staleness();
+  answers.clear();
   EXPECT_EQ(read(), "old");
   run(writer.mkdir(root, "unrelated"));
+  cluster.time().run_for(2s);
   EXPECT_EQ(read(), "old");
   ASSERT_EQ(answers.size(), 2u);
+  EXPECT_FALSE(answers[1].from_cache);
   EXPECT_EQ(answers[0].reply, answers[1].reply);
 
   for (std::uint64_t offset = 1; offset < 10; ++offset)
     run(writer.write(written, offset, "+"));
+  cluster.time().run_for(2s);
   EXPECT_EQ(read(), "o+++++++++");
   cluster.time().run_for(35s);
   opened = run(reader.open(root, "file", {.access = files::share_read}));
