@@ -32,6 +32,9 @@ inline std::string files_topology() {
 
 class Files : public testing::Test {
 protected:
+  explicit Files(const std::string& topology = files_topology())
+      : cluster(seeds(1).front(), topology) {}
+
   void SetUp() override {
     std::cout << "DUNLIN_SEED=" << cluster.seed() << "\n";
     for (const auto* name : {"a1", "a2"})
@@ -64,7 +67,7 @@ protected:
     return cluster.call("a1", method, "/home/" + key, "", body, std::move(headers));
   }
 
-  virtual_cluster cluster{seeds(1).front(), files_topology()};
+  virtual_cluster cluster;
   virtual_mount mount{cluster, "client"};
   nfs::client& client = mount.client;
   std::string bucket_id;
