@@ -84,7 +84,8 @@ task<shared_reply> bounded_map(compound& c, const Query& read) {
 milliseconds lease_delay(compound& c, const volume& in, milliseconds now) {
   const auto session = c.session->lock();
   const auto last = session->committed_at.find(in.id);
-  const auto is_changing = last != session->committed_at.end() && now - last->second < changing_span;
+  const auto is_changing =
+      last != session->committed_at.end() && now - last->second < changing_span;
   return is_changing ? lease_pacer::interval : milliseconds();
 }
 
