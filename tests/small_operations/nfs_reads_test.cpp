@@ -201,10 +201,7 @@ TEST_F(NfsReads, F13_AReadNoticesAChangeOfItsOpenThroughAnotherNode) {
   change_under_lease(reads, [&] { through_a2([&] { run(reader.call(downgrade)); }); });
   EXPECT_EQ(read_status(opened), files::ERR_ACCESS);
   set_mode(file, 0644);
-  change_under_lease(reads, [&] {
-    through_a2([&] { run(reader.close(opened)); });
-    cluster.time().run_for(50ms);  // a2 answers before it sends the CLOSE
-  });
+  change_under_lease(reads, [&] { through_a2([&] { run(reader.close(opened)); }); });
   EXPECT_EQ(read_status(opened), files::ERR_BAD_STATEID);
 }
 
