@@ -145,6 +145,7 @@ void run_query(const view& in, const Query& query, Reply& reply) {
       *reply.mutable_usage() = in.get(rows::usage.beside(root_inode)).value_or(Usage());
       return;
     case Query::kGetObject: return get_object(in, query.get_object(), reply);
+    case Query::kKeyStep: return take_key_step(in, query, reply);
     case Query::kListObjects:
       return list_objects(in, query.list_objects(), *reply.mutable_listing(),
                           query.snapshot_path());
