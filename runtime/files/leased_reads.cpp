@@ -52,6 +52,7 @@ task<leased_reply> read_leased(cluster_client& cluster, const std::string& bucke
     }
     // These rows are about to change, and with them the key of the next step.
     if (!said->lease) break;
+    found.earlier_leases.push_back(std::move(said->lease));
     DUNLIN_REACHED("files.leased_step_followed");
     key = key_of_next_step(bucket_id, query, *reply);
   }

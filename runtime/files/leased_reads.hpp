@@ -8,6 +8,7 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace dunlin::files {
 
@@ -19,6 +20,8 @@ struct leased_reply {
   std::shared_ptr<const Reply> reply{};
   /// It covers the rows of the last partition that the query has needed. It may be null.
   std::shared_ptr<const read_lease> lease{};
+  /// These cover the rows of the partitions before the last.
+  std::vector<std::shared_ptr<const read_lease>> earlier_leases{};
   bool is_bounded = false;  ///< the cache was asked, and is in the mode `bounded`
 };
 
