@@ -84,6 +84,8 @@ public:
   s3::confirm_limit& confirmations() override { return *parts_->confirmations; }
   policy::document_shelf& documents() override { return *parts_->documents; }
   std::int64_t now_ms() const override { return parts_->clock->now_ms(); }
+  std::chrono::milliseconds steady_time() const override { return cache_time(self_); }
+  files::lease_pacer* file_pacer() override { return parts_->file_pacer.get(); }
   void cut() override { exchange_->cut(); }
 
   s3::async<result<std::string>> read_body(std::size_t size) override {

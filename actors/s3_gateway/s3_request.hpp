@@ -15,6 +15,7 @@
 #include "messages/watch/desk.hpp"
 #include "runtime/audit/recorder.hpp"
 #include "runtime/clock.hpp"
+#include "runtime/files/lease_pacer.hpp"
 #include "runtime/http/exchange.hpp"
 #include "runtime/jobs/context.hpp"
 #include "runtime/map_board.hpp"
@@ -107,6 +108,7 @@ struct s3_gateway_parts {
   watching::desk watches{};
   std::shared_ptr<std::atomic<std::uint32_t>> forwarded_watches =
       std::make_shared<std::atomic<std::uint32_t>>(0);
+  std::shared_ptr<files::lease_pacer> file_pacer = std::make_shared<files::lease_pacer>();
 };
 
 /// How access_node starts and refuses requests, without knowing this folder. The first turn follows

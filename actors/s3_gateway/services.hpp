@@ -27,6 +27,10 @@
 #include <string_view>
 #include <vector>
 
+namespace dunlin::files {
+class lease_pacer;
+}
+
 namespace dunlin::identity {
 class service;
 }
@@ -76,6 +80,10 @@ public:
   virtual confirm_limit& confirmations() = 0;       ///< of the node
   virtual policy::document_shelf& documents() = 0;  ///< of the node
   virtual std::int64_t now_ms() const = 0;
+  /// Returns a time that nobody can set.
+  virtual std::chrono::milliseconds steady_time() const { return {}; }
+  /// Belongs to the node. Null: files are not read from leased items.
+  virtual files::lease_pacer* file_pacer() { return nullptr; }
 
   /// The HTTP exchange (runtime/http/exchange.hpp).
   virtual async<result<std::string>> read_body(std::size_t size) = 0;

@@ -131,6 +131,15 @@ void remove_object(transaction& tx, const v1::RemoveVersions::One& wish) {
   }
 }
 
+void describe_object(const view& in, const Inode& file, v1::ObjectRecord object,
+                     const Query::Span& span, Reply& reply) {
+  *reply.mutable_object() = std::move(object);
+  *reply.mutable_inode()->mutable_ctime() = file.ctime();
+  reply.mutable_inode()->set_used(file.used());
+  reply.mutable_inode()->set_content_key(file.content_key());
+  *reply.mutable_map() = map_of(in, file, span);
+}
+
 }  // namespace
 
 std::optional<v1::ObjectRecord> as_object(const view& in, const Inode& file) {
@@ -264,11 +273,18 @@ void find_shard_for_key(const view& in, const std::string& key, Reply& reply) {
 void get_object(const view& in, const Query::GetObject& wish, Reply& reply) {
   walked_path path(in, wish.key());
   if (!path.object) return reply.set_error(ERR_NOENT);
-  *reply.mutable_object() = std::move(*path.object);
-  *reply.mutable_inode()->mutable_ctime() = path.file.ctime();
-  reply.mutable_inode()->set_used(path.file.used());
-  reply.mutable_inode()->set_content_key(path.file.content_key());
-  *reply.mutable_map() = map_of(in, path.file, wish.span());
+  describe_object(in, path.file, std::move(*path.object), wish.span(), reply);
+}
+
+void take_key_step(const view& in, const Query& query, Reply& reply) {
+  const auto& step = query.key_step();
+  const auto entry = find_entry(in, query.inode(), step.name());
+  if (!entry || entry->directory() != step.wants_directory()) return reply.set_error(ERR_NOENT);
+  if (!step.has_span()) return reply.mutable_inode()->set_number(entry->number());
+  const auto file = in.named_inode(entry->number());
+  auto object = as_object(in, file);
+  if (!object) return reply.set_error(ERR_NOENT);
+  describe_object(in, file, std::move(*object), step.span(), reply);
 }
 
 }  // namespace dunlin::files

@@ -4,6 +4,7 @@
 #include "actors/s3_gateway/events/verbs.hpp"
 #include "actors/s3_gateway/files/content_type.hpp"
 #include "actors/s3_gateway/files/file_encryption.hpp"
+#include "actors/s3_gateway/files/leased_paths.hpp"
 #include "actors/s3_gateway/files/snapshot_keys.hpp"
 #include "actors/s3_gateway/object_read.hpp"
 #include "actors/s3_gateway/version_id.hpp"
@@ -74,20 +75,27 @@ task<files::SnapshotList> ask_for_snapshots(context& c) {
   return with_s3_errors(files::list_snapshots(c.world, c.bucket.id()));
 }
 
-task<files::Reply> map_file(context& c, const files::Query::Span& span) {
+task<shared_reply> map_file(context& c, const files::Query::Span& span) {
   files::Query query;
   query.mutable_get_object()->set_key(c.where.key);
   *query.mutable_get_object()->mutable_span() = span;
   query.set_decrypts(true);
+  shared_reply reply;
   if (const auto key = snapshot_key_of(c, c.where.key)) {
     const auto all = co_await ask_for_snapshots(c);
     const auto* snapshot = files::find_snapshot(all, key->name);
-    if (!snapshot) co_return files::Reply();
+    if (!snapshot) co_return std::make_shared<const files::Reply>();
     query.set_snapshot(snapshot->id());
     query.mutable_get_object()->set_key(key->path);
+  } else {
+    auto reading = with_s3_errors(get_with_leases(c, query));
+    reply = co_await reading;
   }
-  auto reply = co_await ask_files(c, query);
-  c.file_map.reset(reply.release_map());
+  if (!reply) {
+    auto asked = co_await ask_files(c, query);
+    reply = std::make_shared<const files::Reply>(std::move(asked));
+  }
+  c.file_map = {reply, reply->has_map() ? &reply->map() : nullptr};
   co_return reply;
 }
 
@@ -296,22 +304,23 @@ task<cache_answer> find_file(context& c) {
   if (version && version->id() != 0) throw error("NoSuchVersion");
   if (files::settings_of(c.bucket).restoring()) throw error("ServiceUnavailable");
   const auto span = likely_span(c);
-  auto reply = co_await map_file(c, span);
+  const auto reply = co_await map_file(c, span);
   cache_answer said;
   said.confirmed = true;
-  said.tick = reply.object().tick();
-  if (!reply.has_object()) co_return said;
-  c.file_changed_ms = reply.inode().ctime().seconds() * 1000;
-  add_missing_type(*reply.mutable_object(), c.where.key);
-  // An empty file counts as encrypted if its first write would be.
-  if (auto keys = keys_of_files(c);
-      reply.inode().content_key() != 0 || (reply.inode().used() == 0 && keys.encrypts())) {
-    auto finding = with_s3_errors(keys.content_key(reply.inode().content_key()));
-    auto key = co_await finding;
-    *reply.mutable_object()->mutable_encryption() = std::move(key);
-  }
+  said.tick = reply->object().tick();
+  if (!reply->has_object()) co_return said;
+  const auto& file = reply->inode();
+  c.file_changed_ms = file.ctime().seconds() * 1000;
   auto record = std::make_shared<v1::CachedRecord>();
-  record->set_allocated_object(reply.release_object());
+  auto& object = *record->mutable_object() = reply->object();
+  add_missing_type(object, c.where.key);
+  // An empty file counts as encrypted if its first write would be.
+  if (file.content_key() != 0 || (file.used() == 0 && keys_of_files(c).encrypts())) {
+    auto keys = keys_of_files(c);
+    auto finding = with_s3_errors(keys.content_key(file.content_key()));
+    auto key = co_await finding;
+    *object.mutable_encryption() = std::move(key);
+  }
   said.record = std::move(record);
   co_return said;
 }
@@ -324,9 +333,9 @@ task<buffer> read_file(context& c, const v1::ObjectRecord& record, byte_range ra
     span.set_length(range.length);
     const auto now = co_await map_file(c, span);
     // An MD5 alone would also match other bytes that were made to collide with it.
-    const auto is_same = now.object().etag() == record.etag() &&
-                         now.object().modified_ms() == record.modified_ms() &&
-                         now.object().size() == record.size();
+    const auto is_same = now->object().etag() == record.etag() &&
+                         now->object().modified_ms() == record.modified_ms() &&
+                         now->object().size() == record.size();
     if (!is_same) throw unreadable{ec::stale};
   }
   const auto length = std::min({range.length, bytes_max, c.file_map->end() - range.offset});

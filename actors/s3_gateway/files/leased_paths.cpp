@@ -1,0 +1,97 @@
+#include "actors/s3_gateway/files/leased_paths.hpp"
+
+#include "runtime/files/leased_reads.hpp"
+#include "runtime/observe/reached.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+#include <vector>
+
+namespace dunlin::s3 {
+
+namespace {
+
+/// Reads the items of one request, and keeps the leases on which the later ones depend.
+class path_reader {
+public:
+  explicit path_reader(context& c) : c_(c), now_(c.world.steady_time()) {}
+
+  /// Returns the directory's entry, or the reply that ends the walk. Null: it has no lease.
+  task<shared_reply> pass(const files::Query& query) {
+    auto found = co_await read(query);
+    if (!keep(found) || found.reply->error() != files::OK) co_return found.reply;
+    if (!found.lease) co_return nullptr;
+    leases_.push_back(std::move(found.lease));
+    co_return found.reply;
+  }
+
+  task<shared_reply> finish(const files::Query& query) {
+    auto found = co_await read(query);
+    if (keep(found) || leases_.empty()) co_return found.reply;
+    // The file is busy, but its directories need not be read again.
+    auto asking = files::call(c_.world, c_.bucket.id(), query);
+    auto reply = co_await asking;
+    if (reply.error() != files::OK && reply.error() != files::ERR_NOENT) co_return nullptr;
+    co_return std::make_shared<const files::Reply>(std::move(reply));
+  }
+
+  /// Returns whether all that led to the last reply has been true from its read until now.
+  bool is_unchanged() const {
+    return std::ranges::all_of(leases_, [](const auto& one) { return one->holds(); });
+  }
+
+private:
+  task<files::leased_reply> read(const files::Query& query) {
+    return files::read_leased(c_.world, c_.bucket.id(), query, *c_.world.file_pacer(), now_);
+  }
+
+  /// Returns false if there is no reply.
+  bool keep(files::leased_reply& found) {
+    if (!found.reply) return false;
+    std::ranges::move(found.earlier_leases, std::back_inserter(leases_));
+    return true;
+  }
+
+  context& c_;
+  std::chrono::milliseconds now_;
+  std::vector<std::shared_ptr<const read_lease>> leases_;
+};
+
+task<shared_reply> walk_names(path_reader& path, const files::Query::GetObject& wish,
+                              std::vector<std::string> names) {
+  files::Query query;
+  query.set_inode(files::root_inode);
+  auto& step = *query.mutable_key_step();
+  step.set_wants_directory(true);
+  for (auto name = names.begin(); name + 1 != names.end(); ++name) {
+    step.set_name(std::move(*name));
+    auto directory = co_await path.pass(query);
+    if (!directory || directory->error() != files::OK) co_return directory;
+    query.set_inode(directory->inode().number());
+  }
+  DUNLIN_REACHED("gateway.directories_leased");
+  step.set_name(std::move(names.back()));
+  step.set_wants_directory(wish.key().ends_with('/'));
+  *step.mutable_span() = wish.span();
+  query.set_decrypts(true);
+  auto file = co_await path.finish(query);
+  co_return file;
+}
+
+}  // namespace
+
+task<shared_reply> get_with_leases(context& c, const files::Query& query) {
+  if (!c.world.file_pacer()) co_return nullptr;
+  // One partition answers a whole key with one query, which no walk can beat.
+  std::vector<std::string> names;
+  if (files::piece_with(c.world, c.bucket.id(), files::shard_count - 1) > 0)
+    names = files::components_of(query.get_object().key());
+  path_reader path(c);
+  auto reading = names.size() > 1 ? walk_names(path, query.get_object(), std::move(names))
+                                  : path.finish(query);
+  auto reply = co_await reading;
+  co_return path.is_unchanged() ? reply : nullptr;
+}
+
+}  // namespace dunlin::s3
