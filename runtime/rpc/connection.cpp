@@ -154,6 +154,15 @@ void connection::set_last_call(std::function<std::string()> make) {
   post([make = std::move(make)](connection& self) { self.last_call_ = make; });
 }
 
+std::shared_ptr<void> connection::delay_move() {
+  ++move_delays_;
+  return {nullptr, [weak = weak_from_this()](void*) {
+            const auto self = weak.lock();
+            if (self && --self->move_delays_ == 0 && self->was_asked_to_move_)
+              self->post(&connection::hand_over_if_idle);
+          }};
+}
+
 void connection::send_callback(std::string record) {
   ++unwritten_callbacks_;
   hold(record.size(), 0);
@@ -229,6 +238,7 @@ void connection::hand_over(std::uint64_t forwarded, std::chrono::milliseconds wi
                            std::function<void(result<std::string>)> done) {
   post([forwarded, within, done = std::move(done), kept = shared_from_this()](connection& self) {
     if (self.is_closed_ || self.handed_over_) return done(ec::refused);
+    self.was_asked_to_move_ = true;
     self.forwarded_ = forwarded;
     self.handed_over_ = done;
     self.stream_->call_after(within, [weak = self.weak_from_this()] {
@@ -242,6 +252,7 @@ void connection::hand_over_if_idle() {
   if (!handed_over_ || open_calls_ > 0 || !unscanned_.empty() || account_.bytes_in() < forwarded_)
     return;
   if (scanner_.is_inside() || account_.bytes_in() > forwarded_) return end_hand_over(ec::refused);
+  if (move_delays_ > 0) return;
   if (const auto make = std::exchange(last_call_, nullptr))
     if (auto record = make(); !record.empty()) send_callback(std::move(record));
   if (unwritten_callbacks_ > 0) return;

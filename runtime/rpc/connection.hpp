@@ -54,6 +54,7 @@ public:
   void call_back(std::string record, std::function<void(std::string)> done) override;
   void set_last_call(std::function<std::string()> make) override;
   bool is_open() const override { return takes_callbacks_; }
+  std::shared_ptr<void> delay_move() override;
 
 private:
   using task = sockets::asio::awaitable<void>;
@@ -92,6 +93,8 @@ private:
   std::function<std::string()> last_call_;
   std::atomic<bool> takes_callbacks_ = true;
   std::atomic<std::size_t> held_bytes_ = 0;
+  std::atomic<std::size_t> move_delays_ = 0;
+  std::atomic<bool> was_asked_to_move_ = false;
   std::uint64_t forwarded_ = 0;
   std::function<void(result<std::string>)> handed_over_;
   bool is_reading_ = false, is_writing_ = false, is_closed_ = false;

@@ -28,6 +28,8 @@ public:
   /// Before the connection moves to another node, it sends the call that `make` returns, if any.
   virtual void set_last_call(std::function<std::string()> make) = 0;
   virtual bool is_open() const = 0;
+  /// The connection does not move to another node while the result lives.
+  virtual std::shared_ptr<void> delay_move() = 0;
 };
 
 struct call {
