@@ -54,6 +54,8 @@ public:
 
   /// Returns false if the operation must not run.
   bool admit(Reply& reply) {
+    // The client has gone on since a delayed close, so the seqid of its state guards it instead.
+    if (is_overtaken_close()) return true;
     if (is_superseded() && !planted(bug::former_node_not_fenced)) {
       reply.set_error(ERR_SEQ_MISORDERED);
       return false;
@@ -68,7 +70,8 @@ public:
   }
 
   void keep(const Reply& reply) {
-    if (!command_.has_stamp() || is_internal(reply.error()) || awaits_recall(command_, reply))
+    if (!command_.has_stamp() || is_internal(reply.error()) || awaits_recall(command_, reply) ||
+        is_overtaken_close() || (command_.delayed() && reply.error() != OK))
       return;
     auto next = slot_;
     next.set_session(stamp_.session());
@@ -78,6 +81,7 @@ public:
     step.set_operation(stamp_.operation());
     *step.mutable_reply() = reply;
     step.mutable_reply()->set_transaction(command_.chain().id());
+    step.mutable_reply()->clear_ordinary_open();  // it may have changed before a repeat comes
     tx_.put(at_, next);
     // The janitor finds the slots of expired clients by this row.
     const auto holder = rows::holder.beside(command_.inode()) / owner();
@@ -88,6 +92,8 @@ private:
   std::uint64_t owner() const {
     return stamp_.host() != 0 ? stamp_.host() : command_.caller().client();
   }
+
+  bool is_overtaken_close() const { return command_.delayed() && is_superseded(); }
 
   bool is_superseded() const {
     if (stamp_.host() != 0) return false;

@@ -2,6 +2,9 @@
 #include "actors/partition/files/delegations.hpp"
 #include "actors/partition/files/file_events.hpp"
 #include "actors/partition/files/operations.hpp"
+#include "runtime/observe/reached.hpp"
+
+#include <algorithm>
 
 namespace dunlin::files {
 
@@ -38,12 +41,23 @@ void require_open_permission(const Caller& who, const Inode& file, std::uint32_t
   if ((access & share_write) != 0) require(permits(who, file, may_write), ERR_ACCESS);
 }
 
-State open_of_owner(transaction& tx, const Command& command, const Inode& file) {
+bool is_closed(const State& state, const Command::Open& wish) {
+  return std::ranges::any_of(wish.closed(), [&](const StateId& one) {
+    return one.number() == state.number() && one.seqid() == state.seqid();
+  });
+}
+
+State open_of_owner(transaction& tx, const Command& command, Inode& file) {
   const auto own = states_in(tx, rows::open, file.number(), command.caller().client());
   // Only this error makes Linux look up a name again after its file was replaced.
   require(file.links() > 0, ERR_STALE);
-  for (const auto& one : own)
-    if (one.owner() == command.open().owner()) return one;
+  for (const auto& one : own) {
+    if (one.owner() != command.open().owner()) continue;
+    if (!is_closed(one, command.open())) return one;
+    DUNLIN_REACHED("files.open_met_delayed_close");
+    drop_state(tx, one);
+    file = tx.inode(file.number());  // a close continues a truncation
+  }
   require(own.size() < open_owners_max, ERR_NOSPC);
   return new_state(tx, command.caller(), file.number(), command.open().owner());
 }
@@ -74,6 +88,12 @@ void require_shareable(const transaction& tx, const Command::Open& wish, const S
       found->with.add_other_clients(other.client());
   }
   if (found) throw *found;
+}
+
+/// Nobody but its client waits for the end of an ordinary open.
+bool is_ordinary(transaction& tx, const State& state) {
+  return tx.stored().partition().state.release() >= release_of_small_operations &&
+         state.deny() == 0 && !state.unconfirmed() && file_notifier(tx).rules().all().empty();
 }
 
 std::uint32_t share_bit(std::uint32_t access, std::uint32_t deny) {
@@ -126,6 +146,7 @@ void open_file(transaction& tx, const Command& command, Reply& reply) {
     state.set_shares(state.shares() | share_bit(wish.access(), wish.deny()));
   *reply.mutable_state() = store_state(tx, state);
   reply.set_unconfirmed(state.unconfirmed());
+  reply.set_ordinary_open(is_new && is_ordinary(tx, state));
   weigh_delegations(tx, command, access, reply);
   if (!truncates) return;
   Attributes empty;
@@ -144,6 +165,11 @@ void downgrade(transaction& tx, const Command& command, Reply& reply) {
   *reply.mutable_state() = store_state(tx, state);
 }
 
-void close_file(transaction& tx, const Command& command) { drop_state(tx, find_open(tx, command)); }
+void close_file(transaction& tx, const Command& command) {
+  // A later OPEN of the owner or the end of the client may have dropped it.
+  const auto at = rows::state_of(command.caller().client(), command.state().number());
+  if (command.delayed() && !tx.get(at)) return;
+  drop_state(tx, find_open(tx, command));
+}
 
 }  // namespace dunlin::files
