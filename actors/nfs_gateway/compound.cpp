@@ -1,6 +1,7 @@
 #include "actors/nfs_gateway/compound.hpp"
 
 #include "actors/nfs_gateway/auditing.hpp"
+#include "actors/nfs_gateway/closes.hpp"
 #include "actors/nfs_gateway/owners.hpp"
 #include "actors/nfs_gateway/permissions.hpp"
 #include "actors/nfs_gateway/snapshot_calls.hpp"
@@ -64,21 +65,6 @@ void describe_denial(compound& c, const Reply::Conflict& other) {
   c.error_value = std::move(out.bytes);
 }
 
-class batched_line final : public bucket_line {
-public:
-  batched_line(compound& c, const volume& in) : bucket_line(c.cluster, in.id), c_(c) {}
-
-  task<Reply> send(std::uint32_t shard, const Command& command) override {
-    return c_.node.commands.send(c_.batching, bucket_id, shard, command);
-  }
-  task<Reply> send(std::uint32_t shard, const Query& query) override {
-    return c_.node.queries.send(c_.batching, bucket_id, shard, query);
-  }
-
-private:
-  compound& c_;
-};
-
 template <class Message>
 task<Reply> call_about(compound& c, const file_ref& about, Message& message) {
   require(about.in != nullptr, ERR_ISDIR);
@@ -87,7 +73,9 @@ task<Reply> call_about(compound& c, const file_ref& about, Message& message) {
   message.set_inode(about.number);
   *message.mutable_caller() = caller_in(c, about.in.get());
   c.batching.yield = c.node.yield && c.node.open_requests > 1 ? &c.node.yield : nullptr;
-  batched_line line(c, *about.in);
+  if (message.state().number() != 0 && c.node.shared->unsent_closes > 0)
+    co_await finish_close(c, *about.in, message.state());
+  batched_line line(c.node, c.batching, about.in->id);
   auto reply = co_await coordinate(line, message);
   // A command has ended the silent clients in its way already.
   for (int left = query_evictions_max; std::is_same_v<Message, Query> && reply.has_conflict();
@@ -174,9 +162,13 @@ task<Reply> ask(compound& c, const file_ref& about, Query& query) {
   return call_about(c, about, query);
 }
 
-task<Reply> change(compound& c, const file_ref& about, Command& command) {
+void stamp_command(const compound& c, Command& command) {
   (*command.mutable_stamp() = c.stamp).set_operation(c.position);
   stamp_minor_zero(c, command);
+}
+
+task<Reply> change(compound& c, const file_ref& about, Command& command) {
+  stamp_command(c, command);
   if (about.in && needs_preparation(command)) co_await prepare_permissions(c, *about.in, command);
   note_for_audit(c, about, command);
   if (about.in) tune(c.cluster, about.in->settings, command);

@@ -83,6 +83,9 @@ task<void> attach_client(compound& c);
 /// counts as a repeat only if it also comes from the same port. minor_zero.cpp defines it.
 void stamp_minor_zero(const compound& c, Command& command);
 
+/// Names the running operation in its command.
+void stamp_command(const compound& c, Command& command);
+
 /// These add the caller, and throw the reply's error unless it is an internal one.
 task<Reply> ask(compound& c, const file_ref& about, Query& query);
 /// The partition runs the command once, also if the client repeats it through another node.

@@ -3,6 +3,7 @@
 /// several gateways, and any of them can serve any call (docs/decisions/0083).
 #pragma once
 
+#include "actors/nfs_gateway/close_tables.hpp"
 #include "actors/nfs_gateway/consolidator.hpp"
 #include "actors/nfs_gateway/reporter.hpp"
 #include "actors/nfs_gateway/session_table.hpp"
@@ -67,6 +68,10 @@ struct bucket_release {
 /// What all gateways of a node share. Thread safe.
 struct gateway_commons {
   session_table sessions;
+  /// It may be locked under the lock of a session.
+  synchronized<delayed_closes> closes;
+  std::atomic<std::size_t> unsent_closes = 0;  ///< the size of `closes`
+  std::atomic<bool> is_draining = false;       ///< each further CLOSE waits for its partition
   synchronized<consolidator> fragments;
   /// The near cache has vouched for these a moment ago. They are indexed by name.
   synchronized<std::map<std::string, recent_volume>> volumes;
@@ -102,6 +107,8 @@ struct gateway {
   std::shared_ptr<gateway_commons> shared = std::make_shared<gateway_commons>();
   /// Runs send_callbacks() beside the requests.
   std::function<void(const session_table::entry&)> start_callbacks = [](const auto&) {};
+  /// Has send_close() run for each delayed close when it is due. Without it no close is delayed.
+  std::function<void()> start_closing{};
 
   std::size_t open_requests = 0;
   files::batcher<files::Command> commands{};
@@ -124,6 +131,9 @@ task<void> renew_leases(gateway& node, cluster_client& cluster);
 void take_callback(gateway& node, const files::Callback& callback);
 /// Sends what waits on the session's back channel, unless another gateway is doing that.
 task<void> send_callbacks(gateway& node, cluster_client& cluster, session_table::entry session);
+
+/// Sends a close from `delayed_closes::take_due()` until its partition answers, for up to an hour.
+task<void> send_close(gateway& node, cluster_client& cluster, delayed_close close);
 
 /// Adds `gateway_commons::usage` to the sums in the buckets.
 task<void> report_usage(gateway& node, cluster_client& cluster);

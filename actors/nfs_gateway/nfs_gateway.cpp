@@ -1,6 +1,7 @@
 #include "actors/nfs_gateway/nfs_gateway.hpp"
 
 #include "actors/nfs_gateway/call_spreader.hpp"
+#include "runtime/files/clients.hpp"
 #include "runtime/jobs/context.hpp"
 #include "runtime/nfs/wire.hpp"
 #include "runtime/unix_users/directory.hpp"
@@ -24,7 +25,7 @@ struct gateway_pool {
   std::shared_ptr<gateway_commons> commons = std::make_shared<gateway_commons>();
   reporter reports;
   std::atomic<bool> is_renewing = false, is_consolidating = false, is_troubled = false,
-                    is_reporting = false;
+                    is_reporting = false, is_closing = false;
 };
 
 class gateway_actor final : public gateway_shell::base {
@@ -43,7 +44,8 @@ public:
                 return [me = gateway_shell(this), step] { caf::anon_send(me, errand_turn{step}); };
               },
               pool_->commons,
-              [this](const session_table::entry& session) { work_->start(call_back(session)); }} {}
+              [this](const session_table::entry& session) { work_->start(call_back(session)); },
+              [this] { start_closing(); }} {}
 
   const char* name() const override { return "nfs_gateway"; }
 
@@ -101,6 +103,12 @@ private:
     if (!pool_->is_consolidating && has_fragments())
       start_once(pool_->is_consolidating, &gateway_actor::consolidate);
     if (has_trouble()) start_once(pool_->is_troubled, &gateway_actor::outlast_trouble);
+    start_closing();
+  }
+
+  void start_closing() {
+    if (!pool_->is_closing && node_.shared->unsent_closes > 0)
+      start_once(pool_->is_closing, &gateway_actor::close_files);
   }
 
   using chore = task<void> (gateway_actor::*)();
@@ -112,6 +120,24 @@ private:
     co_await running;
     is_running = false;
     start_chores();
+  }
+
+  /// Each close has its own task, because a partition that is down must not delay the others.
+  task<void> close_files() {
+    while (node_.shared->unsent_closes > 0) {
+      const auto now = node_.now();
+      const auto next = node_.shared->closes.lock()->next_due(now + files::close_delay);
+      auto pausing = work_->sleep(std::max(next - now, milliseconds(0)));
+      co_await pausing;
+      auto due = node_.shared->closes.lock()->take_due(node_.now());
+      for (auto& one : due)
+        work_->start(close_file(std::move(one)));
+    }
+  }
+
+  task<void> close_file(delayed_close close) {
+    auto cluster = new_client();
+    co_await send_close(node_, cluster, std::move(close));
   }
 
   bool has_fragments() const { return !node_.shared->fragments.lock()->empty(); }
@@ -185,7 +211,12 @@ running_gateways spawn_gateways(caf::actor_system& system, std::size_t count,
     const auto& chosen = (*all)[spreader->choose(request.record.size() + request.reply_room)];
     caf::anon_send(chosen, std::move(request));
   };
-  return {std::move(actors), {accept, bytes_to_read}};
+  return {std::move(actors), {accept, bytes_to_read}, [weak = std::weak_ptr(pool->commons)] {
+            const auto shared = weak.lock();
+            if (!shared) return std::size_t{0};
+            shared->is_draining = true;
+            return shared->unsent_closes.load();
+          }};
 }
 
 }  // namespace dunlin::nfs

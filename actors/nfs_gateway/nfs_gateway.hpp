@@ -15,6 +15,8 @@ using callback_actor = caf::typed_actor<caf::reacts_to<files::Callback>>;
 struct running_gateways {
   std::vector<caf::actor> actors;
   rpc::service calls;
+  /// Makes each further CLOSE wait for its partition. Returns how many are answered but not stored.
+  std::function<std::size_t()> drain_closes;
 };
 
 running_gateways spawn_gateways(caf::actor_system& system, std::size_t count,

@@ -48,7 +48,8 @@ task<bool> is_upgraded(compound& c);
 task<std::optional<Mount>> mount_for_callbacks(compound& c);
 
 // state_ops.cpp
-/// Sends the command about the current file, and writes the stateid of its reply.
+/// Sends the command about the current file, and writes the stateid of its reply. The open that it
+/// names is no longer ordinary.
 task<void> change_state(compound& c, Command& command);
 
 }  // namespace dunlin::nfs

@@ -155,8 +155,13 @@ task<bool> take_owner_turn(compound& c, std::uint32_t code) {
   }
   require(fits, ERR_BAD_SEQID);
   owner_table::owner known;
-  if (const auto session = c.session->lock(); const auto* found = session->owners.find(turn.owner))
+  if (const auto session = c.session->lock();
+      const auto* found = session->owners.find(turn.owner)) {
     known = *found;
+    if (!turn.begins_anew &&
+        session->owners.judge(turn.owner, turn.sequence, turn.request) == owner_table::order::ahead)
+      session->opens.note_other_node(c.node.now());
+  }
   // A concurrent request may have advanced the owner, and the partition then answers the repeat.
   if (turn.is_repeat && known.request == turn.request) {
     repeat_reply(c, known);

@@ -108,6 +108,7 @@ void take_slot(compound& c, served_session& session, std::uint32_t number) {
   using order = served_session::order;
   const auto is = session.judge(c.slot, number);
   require(is != order::behind, ERR_SEQ_MISORDERED);
+  if (is == order::ahead) session.opens.note_other_node(c.node.now());
   auto& slot = session.slots[c.slot];
   const std::pair sender(user_tag(c), c.security);
   require(is != order::repeated || slot.user_and_security == sender, ERR_SEQ_FALSE_RETRY);

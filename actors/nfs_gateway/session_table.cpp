@@ -49,6 +49,7 @@ session_table::entry session_table::put(const files::Session& record, millisecon
   session->use(renewed_at);
   session->inform(renewed_at);  // the client may have used another node
   session->read_opens.clear();
+  session->opens.forget_all();
   return kept;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/nfs_gateway/back_channel.hpp"
+#include "actors/nfs_gateway/close_tables.hpp"
 #include "actors/nfs_gateway/owner_table.hpp"
 #include "runtime/synchronized.hpp"
 
@@ -60,6 +61,7 @@ struct served_session {
   std::map<std::pair<std::string, std::uint32_t>, std::uint64_t> seen_changes;
   /// Opens for reading that the partition need not check again, by bucket id and inode.
   std::map<std::pair<std::string, std::uint64_t>, files::StateId> read_opens;
+  ordinary_opens opens;
   std::set<locked_file> locked_files;  ///< for NFSv4.0, as the next
   owner_table owners;
 };

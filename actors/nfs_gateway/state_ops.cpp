@@ -1,5 +1,6 @@
 // Opens and delegations. Their state is replicated, so there is no grace period and nothing to
 // reclaim.
+#include "actors/nfs_gateway/closes.hpp"
 #include "actors/nfs_gateway/operations.hpp"
 
 namespace dunlin::nfs {
@@ -177,6 +178,8 @@ task<Error> visit_state(compound& c, bool frees) {
 }  // namespace
 
 task<void> change_state(compound& c, Command& command) {
+  if (const auto& in = c.file().in)
+    c.session->lock()->opens.forget({in->id, command.state().number()});
   const auto reply = co_await change(c, c.file(), command);
   write_state(c, reply.state());
 }
@@ -203,7 +206,7 @@ task<void> ops::open(compound& c) {
   if (is_delegated) co_await require_delegation(c, claimed);
   wish.set_checks_own(true);
   const auto calls_back = co_await add_wishes(c, command, is_delegated ? wants_none : delegation);
-  const auto reply = co_await change(c, c.file(), command);
+  const auto reply = co_await send_open(c, command);
   if (reply.created()) {
     const auto usage = c.node.shared->usage.lock();
     auto& used = (*usage)[c.file().in->id];
@@ -257,7 +260,7 @@ task<void> ops::close(compound& c) {
   c.in.u32();
   *command.mutable_state() = read_state(c);
   forget_open(c);
-  co_await change(c, c.file(), command);
+  if (!delay_close(c, command)) co_await change(c, c.file(), command);
   c.file().state.reset();
   c.out.u32(UINT32_MAX).u32(0).u64(0);  // the stateid that is never valid
 }

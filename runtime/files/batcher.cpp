@@ -36,20 +36,27 @@ struct batcher<Message>::batch {
 
 template <class Message>
 task<Reply> batcher<Message>::send(batch_member& by, const std::string& bucket_id,
-                                   std::uint32_t shard, const Message& message) {
-  const auto bytes = message.ByteSizeLong();
+                                   std::uint32_t shard, const Message& message,
+                                   std::span<companion> companions) {
+  auto bytes = message.ByteSizeLong();
+  for (const auto& one : companions)
+    bytes += one.message.ByteSizeLong();
   const key kind{bucket_id, piece_with(by.cluster, bucket_id, shard), body_bytes_in(message) > 0};
   auto& open = open_[kind];
-  if (!open || open->members.size() == batch_members_max || open->bytes + bytes > batch_bytes_max) {
+  if (!open || open->members.size() + companions.size() >= batch_members_max ||
+      open->bytes + bytes > batch_bytes_max) {
     open = std::make_shared<batch>();
     open->sent_by = by.request;
   }
   const auto ours = open;
-  const auto position = static_cast<int>(ours->members.size());
+  const auto first = static_cast<int>(ours->members.size());
+  const auto position = first + static_cast<int>(companions.size());
+  for (const auto& one : companions)
+    ours->members.push_back(&one.message);
   ours->members.push_back(&message);
   ours->bytes += bytes;
   by.sent_by = ours->sent_by;
-  if (position > 0) {
+  if (first > 0) {
     coro::async<bool> answer([&](auto done) { ours->waiting.push_back(std::move(done)); });
     co_await answer;
   } else {
@@ -62,6 +69,8 @@ task<Reply> batcher<Message>::send(batch_member& by, const std::string& bucket_i
       open_.erase(found);
     if (ours->members.size() > 1) co_await ours->send(by.cluster, bucket_id, shard);
   }
+  for (auto at = first; at < std::min(position, ours->reply.batch_size()); ++at)
+    companions[at - first].reply = std::move(*ours->reply.mutable_batch(at));
   // One member may need a later release than the partition has.
   if (ours->silence && ours->silence->code != ec::unsupported) throw *ours->silence;
   if (position < ours->reply.batch_size()) {

@@ -6,6 +6,8 @@
 #include "runtime/files/calls.hpp"
 
 #include <map>
+#include <optional>
+#include <span>
 
 namespace dunlin::files {
 
@@ -20,9 +22,15 @@ struct batch_member {
 template <class Message>
 class batcher {
 public:
+  /// A small message that shares the batch of another one, and runs before it.
+  struct companion {
+    Message message;
+    std::optional<Reply> reply{};  ///< absent: it may or may not have run
+  };
+
   /// Behaves like files::send(). The first member of a batch sends it.
   task<Reply> send(batch_member& by, const std::string& bucket_id, std::uint32_t shard,
-                   const Message& message);
+                   const Message& message, std::span<companion> companions = {});
 
 private:
   struct batch;

@@ -11,6 +11,8 @@ namespace {
 constexpr std::chrono::milliseconds nfs_recall_patience{2'000}, recall_patience{10'000};
 constexpr std::chrono::milliseconds recall_pause_min{4}, recall_pause_max{250};
 constexpr int evictions_max = 16;
+/// A delayed close of any node has reached its partition after this time, unless something fails.
+constexpr auto close_patience = 10 * close_delay;
 /// The slot has kept the refusal, so each further attempt counts as another operation.
 constexpr std::uint32_t operations_per_attempt = 256;
 
@@ -109,6 +111,8 @@ task<Reply> settle_with_clients(bucket_line& line, Command command, Reply reply,
                                 command_runner run) {
   auto patience = command.has_stamp() ? nfs_recall_patience : recall_patience;
   auto pause = recall_pause_min;
+  // An open in the way of a denial may be closed already, as far as its client knows.
+  auto awaits_closes = command.open().deny() != 0;
   for (int evictions = 0;;) {
     auto passing = coro::side_by_side(reply.callbacks_size(), [&](std::size_t index) {
       return pass_on(line, reply.callbacks(static_cast<int>(index)), reply.error() == ERR_DELAY);
@@ -124,7 +128,11 @@ task<Reply> settle_with_clients(bucket_line& line, Command command, Reply reply,
       if (!reply.has_conflict()) co_return reply;
       const auto is_cleared =
           co_await clear_conflict(line.cluster, line.bucket_id, reply.conflict());
-      if (!is_cleared) co_return reply;
+      if (!is_cleared) {
+        if (!std::exchange(awaits_closes, false)) co_return reply;
+        auto pausing = line.cluster.pause(close_patience);
+        co_await pausing;
+      }
       // The partition has given up the pages of the refused command, so the client sends them
       // again.
       if (++evictions == evictions_max ||

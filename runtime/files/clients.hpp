@@ -8,6 +8,9 @@
 
 namespace dunlin::files {
 
+/// An access node sends a close at most so long after it has answered it.
+inline constexpr std::chrono::milliseconds close_delay{10};
+
 /// Returns nothing for a client that has expired, rebooted or unmounted.
 task<std::optional<Client>> find_client(cluster_client& cluster, std::uint64_t id);
 
