@@ -143,7 +143,10 @@ public:
     if (parts_.balance.lines) parts_.balance.lines->drain();
   }
 
+  std::size_t drain_closes() override { return parts_.drain_closes ? parts_.drain_closes() : 0; }
+
   void begin_drain() override {
+    drain_closes();
     for (const auto& hook : hooks(&role_description::drain))
       hook.run(parts_);
     of_.folder->advance();  // so that every copy made while it ran is older

@@ -248,6 +248,9 @@ public:
   /// Clients of this node's balancer that are still there; drain_lines() closes the idle ones.
   virtual std::size_t lines() const = 0;
   virtual void drain_lines() = 0;
+  /// Makes each further NFS CLOSE wait for its partition. Returns how many the node has answered
+  /// and still has to send.
+  virtual std::size_t drain_closes() = 0;
 
   /// Ends every actor of the node. What was acknowledged is on disk at any time: nothing is
   /// flushed.

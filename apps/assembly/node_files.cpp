@@ -125,6 +125,7 @@ result<void> keep_nfs_gateway(node_state& node) {
     node.keep("nfs gateway", one);
   of.links->serve("nfs_callbacks", 0,
                   caf::actor_cast<nfs::callback_actor>(gateways.actors.front()));
+  node.drain_closes = std::move(gateways.drain_closes);
   node.nfs = std::make_shared<rpc::server>(
       rpc::server_options{set.nfs.connections_max, of.ports.counts, of.ports.book, of.ports.direct,
                           of.board, nfs_bytes_max(node)},

@@ -42,6 +42,7 @@ struct node_state {
   balance_part balance;
   node_manager_shell manager;
   std::shared_ptr<rpc::server> nfs;
+  std::function<std::size_t()> drain_closes;  ///< null without an NFS gateway
 
   /// Whether the node must first learn from others what it is to hold.
   bool asks_others() const {

@@ -94,6 +94,12 @@ void drain(node& running, process_ports& ports) {
   for (; running.lines() + at_gate() > 0 && monotonic_now() < end;
        std::this_thread::sleep_for(50ms))
     running.drain_lines();
+  // The other nodes may be stopping too, and then no partition answers.
+  for (const auto limit = monotonic_now() + 1s;
+       running.drain_closes() > 0 && monotonic_now() < limit;)
+    std::this_thread::sleep_for(10ms);
+  if (const auto left_open = running.drain_closes(); left_open > 0)
+    log::warn("nfs.closes_not_sent", {{"count", left_open}});
 }
 
 /// The same process, from the beginning: a supervisor knows it by its id.
