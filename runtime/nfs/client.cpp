@@ -253,18 +253,30 @@ task<remote_file> client::open(const remote_file& at, std::string_view name,
   name.empty() ? out.u32(claim_handle) : out.u32(claim_name).opaque(name);
   what.add(op::getfh);
   return parsed(call(what), [](response& got) {
-    const auto state = any_version_of(got.next());
+    const auto seqid = rpc::reader(got.next()).u32();
+    const auto state = any_version_of(got.in);
     got.in.fixed(change_info_bytes + 4);
     read_bitmap(got.in);
     const auto delegation = delegation_in(got.in);
-    return remote_file{got.next().text(), state, delegation};
+    return remote_file{got.next().text(), state, delegation, seqid};
   });
 }
 
-task<void> client::close(const remote_file& file) {
-  auto what = on(file);
-  what.add(op::close).u32(0).fixed(file.state);
-  return run(what);
+task<void> client::close(remote_file file) {
+  const auto request_with = [&](const std::string& state) {
+    auto what = on(file);
+    what.add(op::close).u32(0).fixed(state);
+    return what;
+  };
+  if (file.seqid != 0) try {
+      auto closing = run(request_with(rpc::writer().u32(file.seqid).bytes + file.state.substr(4)));
+      co_await closing;
+      co_return;
+    } catch (const files::refusal& why) {
+      if (why.code != files::ERR_OLD_STATEID) throw;
+    }
+  auto closing = run(request_with(file.state));
+  co_await closing;
 }
 
 task<void> client::return_delegation(const remote_file& file) {

@@ -40,6 +40,7 @@ struct remote_file {
   std::string handle;
   std::string state = std::string(16, '\0');  ///< a stateid; by default the anonymous one
   std::string delegation{};                   ///< a stateid, if open() has got one
+  std::uint32_t seqid = 0;  ///< as open() has got it; `state` has 0, which means the current one
 };
 
 struct open_options {
@@ -80,7 +81,8 @@ public:
   /// With an empty name it opens `at` itself.
   task<remote_file> open(const remote_file& at, std::string_view name,
                          const open_options& how = {});
-  task<void> close(const remote_file& file);
+  /// Names the open's seqid, as Linux does. If that is too old, a second request names none.
+  task<void> close(remote_file file);
   task<std::string> read(const remote_file& file, std::uint64_t offset, std::uint32_t length);
   task<void> write(const remote_file& file, std::uint64_t offset, std::string_view bytes);
   task<void> truncate(const remote_file& file, std::uint64_t size);
