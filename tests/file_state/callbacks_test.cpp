@@ -66,6 +66,7 @@ protected:
   /// Makes the file, and returns it with the holder's delegation and without an open.
   nfs::remote_file delegated(called_client& to, const std::string& name) {
     run(client.close(run(client.open(root, name, {.mode = 0666}))));
+    cluster.time().run_for(50ms);  // the close reaches the partition
     const auto file = run(to.client.open(root, name, to_be_delegated));
     EXPECT_NE(file.delegation, "") << name;
     run(to.client.close(file));

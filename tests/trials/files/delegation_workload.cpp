@@ -83,6 +83,7 @@ task<void> delegation_workload::change_under_delegation(nfs::remote_file directo
       .create = std::nullopt, .access = files::share_read, .wish = nfs::wants_read};
   const auto created = co_await writer_->client.open(directory, name, to_create);
   co_await writer_->client.close(created);
+  co_await pause_(1ms * (random_() % 200));  // a delayed close prevents the delegation
   const auto opened = co_await reader_->client.open(directory, name, to_read);
   is_recalled_ = false;
   if (!opened.delegation.empty()) held_ = opened;
