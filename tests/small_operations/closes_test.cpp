@@ -341,7 +341,7 @@ protected:
   std::uint64_t entries() {
     const auto id = cluster.partition_of(bucket_id);
     const auto status = cluster.status(cluster.leader_of(id));
-    for (const auto& one : status.partitions())
+    for (const auto& one : status.replicas())
       if (one.partition() == id) return one.commit();
     throw std::runtime_error{"the leader does not list its partition"};
   }
