@@ -5,6 +5,7 @@ dunlin_library(nfs_core
     owners.cpp permissions.cpp
     snapshot_calls.cpp
     close_tables.cpp closes.cpp
+    packing.cpp packing_queue.cpp
     back_channel.cpp callbacks.cpp client_ids.cpp leases.cpp lock_ops.cpp owner_order.cpp owner_table.cpp
   LINK dunlin::unix_users dunlin::file_client dunlin::tenancy dunlin::kerberos dunlin::observe fmt::fmt)
 dunlin_library(nfs_gateway GROUP endpoints SOURCES nfs_gateway.cpp LINK dunlin::jobs dunlin::nfs_core dunlin::client)

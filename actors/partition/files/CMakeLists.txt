@@ -3,6 +3,7 @@ dunlin_library(file_module
     chain_steps.cpp execution.cpp graph.cpp lending.cpp piece.cpp reshaping.cpp row_source.cpp survey.cpp xattrs.cpp file_events.cpp
     quota_limits.cpp quota_marks.cpp
     uploads.cpp
+    cell_editor.cpp packs.cpp
     epochs.cpp former_rows.cpp snapshots.cpp
     delegations.cpp
   LINK dunlin::lifecycle dunlin::partition_machine dunlin::file_client)
