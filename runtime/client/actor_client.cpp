@@ -145,6 +145,12 @@ coro::task<result<byte_chain>> actor_client::next_chain(std::size_t size) {
   co_return co_await reading;
 }
 
+std::unique_ptr<cluster_client> actor_client::another_reader() const {
+  auto made = std::make_unique<actor_client>(actor_, with_, trace_id_, turned_, read_hint);
+  made->patience_ = patience_;
+  return made;
+}
+
 coro::async<bool> actor_client::pause(std::chrono::milliseconds span) {
   return coro::async<bool>{[this, span](auto done) {
     call_later(actor_, span, [done, turned = turned_] {

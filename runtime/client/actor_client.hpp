@@ -73,6 +73,7 @@ public:
   answer<void> open_read(v1::Layout layout, std::uint64_t offset, std::uint64_t length) override;
   answer<buffer> next(std::size_t size) override;
   coro::task<result<byte_chain>> next_chain(std::size_t size) override;
+  std::unique_ptr<cluster_client> another_reader() const override;
   void report_unreadable(const suspect& read) override {
     if (with_->suspects) with_->suspects->report(read);
   }

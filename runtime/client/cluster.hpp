@@ -11,6 +11,7 @@
 #include "runtime/task.hpp"
 
 #include <chrono>
+#include <memory>
 
 namespace dunlin::kms {
 struct keyring;
@@ -55,6 +56,8 @@ public:
     if (!bytes) co_return bytes.error();
     co_return byte_chain(*bytes);
   }
+  /// Returns a client whose reads run beside this one's, or null if all reads must take turns.
+  virtual std::unique_ptr<cluster_client> another_reader() const { return nullptr; }
   /// Has the object checked, and put on the list of lost objects if it is lost.
   virtual void report_unreadable(const suspect& /*read*/) {}
 
