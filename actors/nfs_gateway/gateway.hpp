@@ -5,6 +5,7 @@
 
 #include "actors/nfs_gateway/close_tables.hpp"
 #include "actors/nfs_gateway/consolidator.hpp"
+#include "actors/nfs_gateway/packing_queue.hpp"
 #include "actors/nfs_gateway/reporter.hpp"
 #include "actors/nfs_gateway/session_table.hpp"
 #include "runtime/audit/record.hpp"
@@ -85,10 +86,7 @@ struct gateway_commons {
   synchronized<std::map<std::string, bucket_release>> releases;  ///< by bucket id
   /// Bucket ids by account and by the tag that stateids carry.
   synchronized<std::map<std::string, std::string>> buckets_by_tag;
-  /// The steps that resume the waiting writers of each running fold, by bucket, inode and cell.
-  synchronized<std::map<std::tuple<std::string, std::uint64_t, std::uint64_t>,
-                        std::vector<std::function<void()>>>>
-      folds;
+  synchronized<packing_queue> crowded_cells;
   /// The Kerberos contexts that this node has loaded, by handle.
   synchronized<std::map<std::string, std::shared_ptr<gss_context>>> contexts;
   std::atomic<milliseconds> kerberos_quiet_until{};
@@ -137,6 +135,9 @@ task<void> send_close(gateway& node, cluster_client& cluster, delayed_close clos
 
 /// Adds `gateway_commons::usage` to the sums in the buckets.
 task<void> report_usage(gateway& node, cluster_client& cluster);
+
+/// Packs or folds a cell that was taken from `gateway_commons::crowded_cells`.
+task<void> pack_in_background(gateway& node, cluster_client& cluster, packing_queue::job cell);
 
 /// Rewrites a run from `gateway_commons::fragments`, slowly.
 task<void> consolidate_run(gateway& node, cluster_client& cluster, consolidator::run run);

@@ -109,6 +109,16 @@ private:
   void start_closing() {
     if (!pool_->is_closing && node_.shared->unsent_closes > 0)
       start_once(pool_->is_closing, &gateway_actor::close_files);
+    while (auto cell = node_.shared->crowded_cells.lock()->take())
+      work_->start(pack(std::move(*cell)));
+  }
+
+  /// Writers may come to wait for it, so its reads do not yield to those of clients.
+  task<void> pack(packing_queue::job cell) {
+    auto cluster = new_client();
+    auto packing = pack_in_background(node_, cluster, std::move(cell));
+    co_await packing;
+    start_chores();
   }
 
   using chore = task<void> (gateway_actor::*)();
