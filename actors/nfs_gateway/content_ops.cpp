@@ -1,6 +1,6 @@
 // The operations on the bytes of one file.
 #include "actors/nfs_gateway/operations.hpp"
-#include "runtime/files/folding.hpp"
+#include "actors/nfs_gateway/packing.hpp"
 #include "runtime/files/segments.hpp"
 #include "runtime/observe/reached.hpp"
 
@@ -12,7 +12,7 @@ namespace {
 constexpr std::uint64_t write_verifier = 1;
 constexpr std::uint64_t shared_read_bytes_min = 64U << 10U;
 constexpr milliseconds commit_trusted{1000}, slow_read{100};
-constexpr int folds_per_write_max = 64;
+constexpr int packs_per_write_max = 4, folds_per_write_max = 64;
 
 keyring keys_in(compound& c, const file_ref& file) {
   return {c.cluster, file.in->name, file.in->id, file.in->settings};
@@ -39,53 +39,22 @@ void note_read(Usage& used, const Map& map, std::uint64_t length, milliseconds t
   used.set_read_file_mib(used.read_file_mib() + map.size() / cell_bytes);
 }
 
-/// One writer of this node folds the cell, and the others wait for it.
-task<void> make_room(compound& c, std::uint64_t cell) {
-  const auto& file = c.file();
-  const std::tuple place(file.in->id, file.number, cell);
-  coro::async<bool> joining([&](auto done) {
-    const auto folds = c.node.shared->folds.lock();
-    const auto entry = folds->try_emplace(place);
-    if (entry.second) return done(true);
-    entry.first->second.push_back(c.node.from_outside([done] { done(false); }));
-  });
-  const auto is_first = co_await joining;
-  if (!is_first) co_return;
-  std::optional<unanswered> silence;
-  auto outcome = OK;
-  try {
-    c.cluster.placement = classes::placement_in(file.in->policy);
-    auto keys = keys_in(c, file);
-    outcome = co_await fold_cell(keys, c.node.options.random->next(), file.number, cell);
-    DUNLIN_REACHED("nfs.cell_folded");
-    const auto usage = c.node.shared->usage.lock();
-    auto& used = (*usage)[file.in->id];
-    used.set_folds(used.folds() + 1);
-    c.node.options.counts
-        ->counter("dunlin_nfs_folds_total", "Attempts to merge the patches of a file, by status.",
-                  {{"status", Error_Name(outcome)}})
-        .add();
-    if (outcome == ERR_IO) silence.emplace(ec::damaged);
-  } catch (const unanswered& why) {
-    silence = why;
-  }
-  const auto waiting = c.node.shared->folds.lock()->extract(place);
-  for (const auto& resume : waiting.mapped())
-    resume();
-  if (silence) throw *silence;
-  if (outcome == ERR_MUST_ENCRYPT) co_await repeat_with_keys(c);
-}
-
 task<void> commit_write(compound& c, Command& command) {
   for (int folds = 0; folds < folds_per_write_max;) {
     const auto reply = co_await change(c, c.file(), command);
     if (reply.error() == OK) {
       c.file().known = reply.inode();
+      for (const auto cell : reply.crowded_cells())
+        c.node.shared->crowded_cells.lock()->note({c.file().in, c.file().number, cell});
       co_return;
     }
     if (reply.error() == ERR_UNFINISHED) continue;
     if (reply.error() == ERR_MUST_ENCRYPT) co_await repeat_with_keys(c);
-    co_await make_room(c, reply.cell());
+    // A hole can cut so many slices in two that it overfills a cell which is not crowded.
+    auto waiting = wait_for_room(c.node, c.cluster, {c.file().in, c.file().number, reply.cell()},
+                                 folds < packs_per_write_max ? cell_work::none : cell_work::fold);
+    const auto outcome = co_await waiting;
+    if (outcome == ERR_MUST_ENCRYPT) co_await repeat_with_keys(c);
     ++folds;
   }
   throw unanswered{ec::overloaded};

@@ -2,6 +2,7 @@
 
 #include "runtime/files/segments.hpp"
 
+#include <algorithm>
 #include <map>
 
 namespace dunlin::files {
@@ -73,19 +74,73 @@ private:
   Command command_;
 };
 
-}  // namespace
-
-task<Error> fold_cell(keyring& keys, std::uint64_t random, std::uint64_t inode,
-                      std::uint64_t cell) {
-  const auto found = co_await look_at_cell(keys.cluster, keys.bucket_id, inode, cell);
-  if (found.reply.map().pieces_size() < 2) co_return found.reply.error();
-  co_await keys.catch_up(found.reply.map());
+task<Error> fold_mapped(keyring& keys, std::uint64_t random, const mapped_cell& found) {
   auto key = co_await keys.new_segment_key();
   running_fold fold(keys, std::move(key));
   co_await fold.begin(random, found);
   co_await fold.copy(found);
   const auto outcome = co_await fold.commit();
   co_return outcome;
+}
+
+Cell slices_of(const Map& map) {
+  Cell cell;
+  for (const auto& piece : map.pieces()) {
+    auto& one = *cell.add_slices();
+    one.set_offset(static_cast<std::uint32_t>(piece.offset() % cell_bytes));
+    one.set_length(static_cast<std::uint32_t>(piece.length()));
+    one.set_segment(piece.segment());
+  }
+  return cell;
+}
+
+/// The pack has the patches in the order of the file, so that a read needs one short range of it.
+task<Error> pack_mapped(keyring& keys, std::uint64_t random, std::uint64_t inode,
+                        std::uint64_t cell, Map map) {
+  const auto small = small_segments(slices_of(map));
+  auto& pieces = *map.mutable_pieces();
+  const auto stays = [&](const Map::Piece& one) { return !small.contains(one.segment()); };
+  pieces.erase(std::remove_if(pieces.begin(), pieces.end(), stays), pieces.end());
+  if (pieces.empty()) co_return ERR_PRECONDITION;
+  std::stable_sort(
+      pieces.pointer_begin(), pieces.pointer_end(),
+      [](const auto* one, const auto* other) { return one->offset() < other->offset(); });
+  Command command;
+  command.set_inode(inode);
+  command.mutable_pack()->set_cell(cell);
+  for (const auto& piece : pieces) {
+    auto& source = *command.mutable_pack()->add_sources();
+    source.set_segment(piece.segment());
+    source.set_segment_offset(piece.segment_offset());
+    source.set_length(static_cast<std::uint32_t>(piece.length()));
+  }
+  auto bytes = co_await read_pieces(keys, map);
+  auto writing = paged_segment(keys, shard_of(inode), random, std::move(bytes));
+  auto segment = co_await writing;
+  *command.add_data() = std::move(segment);
+  const auto reply = co_await call(keys.cluster, keys.bucket_id, command);
+  co_return reply.error();
+}
+
+cell_work choose_work(const Map& map, const cell_wish& wish) {
+  if (map.pieces().empty()) return cell_work::none;
+  // A partition that takes no packs asks for a fold only by refusing a write.
+  if (map.pieces(0).segment() == 0) return map.pieces_size() > 1 ? cell_work::fold : wish.at_least;
+  return std::max(work_for(slices_of(map), wish.patches), wish.at_least);
+}
+
+}  // namespace
+
+task<cell_outcome> pack_or_fold(keyring& keys, std::uint64_t random, cell_wish wish) {
+  auto found = co_await look_at_cell(keys.cluster, keys.bucket_id, wish.inode, wish.cell);
+  cell_outcome done{choose_work(found.reply.map(), wish), found.reply.error()};
+  if (done.work == cell_work::none) co_return done;
+  co_await keys.catch_up(found.reply.map());
+  auto working = done.work == cell_work::fold ? fold_mapped(keys, random, found)
+                                              : pack_mapped(keys, random, wish.inode, wish.cell,
+                                                            std::move(*found.reply.mutable_map()));
+  done.status = co_await working;
+  co_return done;
 }
 
 // The later cells are read at later ticks. A patch from that time is copied, and also stays on top.

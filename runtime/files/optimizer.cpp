@@ -18,7 +18,7 @@ public:
         used_.folds() * 100 >= used_.writes() && now < patches_max) {
       settings_.set_patches(patches_max);
       add("patches", patches_max,
-          fmt::format("{} writes caused {} folds of up to 1 MiB each, and there were only {} reads",
+          fmt::format("{} writes caused {} packs or folds, and there were only {} reads",
                       used_.writes(), used_.folds(), used_.reads()));
     } else if (is_read_mostly() && used_.read_pieces() > 8 * used_.reads() && now > 8) {
       settings_.set_patches(8);

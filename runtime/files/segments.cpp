@@ -2,14 +2,14 @@
 
 #include "runtime/disk/crc32c.hpp"
 #include "runtime/rpc/xdr.hpp"
+#include "runtime/side_by_side.hpp"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <vector>
 
 namespace dunlin::files {
-
-/// A gap before the position becomes zeros.
-static void overwrite(std::string& all, std::size_t position, std::string_view bytes) {
-  if (all.size() < position) all.resize(position);
-  all.replace(position, bytes.size(), bytes);
-}
 
 static void describe_read(cluster_client& cluster, const Map& map, std::uint64_t offset) {
   cluster.read_hint.set_stream(map.stream());
@@ -24,34 +24,131 @@ static task<buffer> next_bytes_of(cluster_client& cluster, std::size_t bytes_max
   co_return bytes;
 }
 
-static task<void> read_piece(keyring& keys, const Map::Piece& piece, std::uint64_t offset,
-                             std::uint64_t length, std::string& into, std::size_t position) {
-  std::string secret;
-  if (piece.has_cipher()) secret = co_await keys.unwrap(piece.cipher());
-  const auto take = [&](std::string_view stored) {
-    if (secret.empty()) {
-      overwrite(into, position, stored);
-    } else {
-      std::string plain(stored);
-      apply_cipher(secret, piece.cipher(), offset, plain);
-      overwrite(into, position, plain);
+namespace {
+
+/// Some bytes of a piece, and their place in the result.
+struct wanted_part {
+  const Map::Piece* piece;
+  std::uint64_t segment_offset, length;
+  std::size_t position;
+};
+
+/// All that a read wants of one segment.
+struct segment_fetch {
+  const Map::Piece& piece() const { return *parts.front().piece; }
+
+  /// Takes stored bytes that begin at this offset of the segment.
+  void deliver(std::uint64_t offset, std::string_view stored, std::string& into) const {
+    for (const auto& part : parts) {
+      const auto begin = std::max(offset, part.segment_offset);
+      const auto end = std::min(offset + stored.size(), part.segment_offset + part.length);
+      if (begin >= end) continue;
+      auto bytes = stored.substr(begin - offset, end - begin);
+      std::string plain;
+      if (!secret.empty()) {
+        apply_cipher(secret, piece().cipher(), begin, plain.assign(bytes));
+        bytes = plain;
+      }
+      bytes.copy(&into[part.position + begin - part.segment_offset], bytes.size());
     }
-  };
-  if (piece.has_body()) {
-    const std::string_view body = piece.body().bytes();
-    if (offset + length > body.size() || crc32c(body) != piece.body().crc32c())
-      throw unanswered{ec::damaged};
-    co_return take(body.substr(offset, length));
   }
-  auto opening = answered(keys.cluster.open_read(piece.pages(), offset, length));
+
+  std::vector<wanted_part> parts;
+  std::string secret;
+};
+
+/// Leaves out what later pieces cover. The positions count from `start`.
+std::vector<wanted_part> visible_parts_of(const Map& map, std::uint64_t offset,
+                                          std::uint64_t length, std::size_t start) {
+  std::vector<wanted_part> parts;
+  std::map<std::uint64_t, std::uint64_t> gaps;  // the begin of each, by its end
+  if (length > 0) gaps[offset + length] = offset;
+  for (auto piece = map.pieces().rbegin(); piece != map.pieces().rend(); ++piece) {
+    const auto piece_end = piece->offset() + piece->length();
+    auto gap = gaps.upper_bound(piece->offset());
+    while (gap != gaps.end() && gap->second < piece_end) {
+      const auto [gap_end, gap_begin] = *gap;
+      const auto begin = std::max(gap_begin, piece->offset()), end = std::min(gap_end, piece_end);
+      parts.push_back({&*piece, piece->segment_offset() + begin - piece->offset(), end - begin,
+                       start + begin - offset});
+      gap = gaps.erase(gap);
+      if (gap_begin < begin) gaps[begin] = gap_begin;
+      if (end < gap_end) gaps[gap_end] = end;
+    }
+  }
+  return parts;
+}
+
+std::vector<segment_fetch> by_segment(const std::vector<wanted_part>& parts) {
+  std::vector<segment_fetch> all;
+  std::map<std::string, std::size_t> paged;  // a partition before release 22 names no segments
+  for (const auto& part : parts) {
+    const auto& piece = *part.piece;
+    auto at = all.size();
+    if (!piece.has_body())
+      at = paged
+               .try_emplace(piece.pages().SerializeAsString() + piece.cipher().SerializeAsString(),
+                            at)
+               .first->second;
+    if (at == all.size()) all.emplace_back();
+    all[at].parts.push_back(part);
+  }
+  return all;
+}
+
+void read_body(const segment_fetch& wanted, std::string& into) {
+  const auto& body = wanted.piece().body();
+  const auto& part = wanted.parts.front();
+  if (part.segment_offset + part.length > body.bytes().size() ||
+      crc32c(body.bytes()) != body.crc32c())
+    throw unanswered{ec::damaged};
+  wanted.deliver(0, body.bytes(), into);
+}
+
+/// Reads one range, from the first wanted byte to the last.
+task<void> read_pages(cluster_client& cluster, const Map& map, const segment_fetch& wanted,
+                      std::string& into) {
+  const auto& first = *std::ranges::min_element(wanted.parts, {}, &wanted_part::segment_offset);
+  auto offset = first.segment_offset, end = offset;
+  for (const auto& part : wanted.parts)
+    end = std::max(end, part.segment_offset + part.length);
+  describe_read(cluster, map, first.piece->offset() + offset - first.piece->segment_offset());
+  auto opening = answered(cluster.open_read(wanted.piece().pages(), offset, end - offset));
   co_await opening;
-  for (const auto end = position + length; position < end;) {
-    const auto bytes = co_await next_bytes_of(keys.cluster, end - position);
-    take(*bytes);
-    position += bytes->size();
+  while (offset < end) {
+    const auto bytes = co_await next_bytes_of(cluster, end - offset);
+    wanted.deliver(offset, *bytes, into);
     offset += bytes->size();
   }
 }
+
+/// The parts must not overlap in the result, which has its final size.
+task<void> read_parts(keyring& keys, const Map& map, std::vector<wanted_part> parts,
+                      std::string& into) {
+  auto all = by_segment(parts);
+  std::vector<const segment_fetch*> paged;
+  for (auto& one : all) {
+    if (one.piece().has_cipher()) one.secret = co_await keys.unwrap(one.piece().cipher());
+    if (one.piece().has_body())
+      read_body(one, into);
+    else
+      paged.push_back(&one);
+  }
+  std::vector<std::unique_ptr<cluster_client>> readers;
+  while (paged.size() > 1 && readers.size() < paged.size())
+    if (!readers.emplace_back(keys.cluster.another_reader())) break;
+  if (readers.empty() || !readers.back()) {
+    for (const auto* one : paged)
+      co_await read_pages(keys.cluster, map, *one, into);
+    co_return;
+  }
+  auto reading = coro::side_by_side(paged.size(), [&](std::size_t index) {
+    return read_pages(*readers[index], map, *paged[index], into);
+  });
+  co_await reading;
+}
+
+}  // namespace
 
 NewSegment small_segment(std::string_view bytes, segment_key key) {
   NewSegment segment;
@@ -101,15 +198,22 @@ task<void> read_mapped(keyring& keys, const Map& map, std::uint64_t offset, std:
                        std::string& into) {
   const auto start = into.size();
   into.reserve(start + length + 4);  // with room for XDR's padding
-  for (const auto& piece : map.pieces()) {
-    const auto begin = std::max(offset, piece.offset());
-    const auto end = std::min(offset + length, piece.offset() + piece.length());
-    describe_read(keys.cluster, map, begin);
-    if (begin < end)
-      co_await read_piece(keys, piece, piece.segment_offset() + begin - piece.offset(), end - begin,
-                          into, start + begin - offset);
-  }
   into.resize(start + length);
+  auto reading = read_parts(keys, map, visible_parts_of(map, offset, length, start), into);
+  co_await reading;
+}
+
+task<std::string> read_pieces(keyring& keys, const Map& map) {
+  std::vector<wanted_part> parts;
+  std::size_t length = 0;
+  for (const auto& piece : map.pieces()) {
+    parts.push_back({&piece, piece.segment_offset(), piece.length(), length});
+    length += piece.length();
+  }
+  std::string bytes(length, '\0');
+  auto reading = read_parts(keys, map, std::move(parts), bytes);
+  co_await reading;
+  co_return bytes;
 }
 
 task<buffer> read_shared(keyring& keys, const Map& map, std::uint64_t offset,

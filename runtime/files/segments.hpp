@@ -30,9 +30,12 @@ private:
 task<NewSegment> paged_segment(keyring& keys, std::uint32_t shard, std::uint64_t random,
                                std::string bytes);
 
-/// Appends a range that lies within the map.
+/// Appends a range that lies within the map. It fetches each segment once, side by side.
 task<void> read_mapped(keyring& keys, const Map& map, std::uint64_t offset, std::uint64_t length,
                        std::string& into);
+
+/// Returns the bytes of all pieces one after another, also those that later pieces cover.
+task<std::string> read_pieces(keyring& keys, const Map& map);
 
 /// Returns a range that is not empty. Plain text within one page is not copied.
 task<buffer> read_shared(keyring& keys, const Map& map, std::uint64_t offset, std::uint64_t length);

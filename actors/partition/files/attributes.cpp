@@ -90,7 +90,8 @@ void write_file(transaction& tx, const Command& command, Reply& reply) {
   if (command.data().empty())
     return require_io(tx, command.caller(), command.state(), file, share_write);
   begin_contents(tx, command, file);
-  write_segment(tx, file, command.write_at(), command.data(0));
+  for (const auto cell : write_segment(tx, file, command.write_at(), command.data(0)))
+    reply.add_crowded_cells(cell);
   if (command.caller().uid() != 0) drop_privileges(file);
   store_contents(tx, command, file);
 }

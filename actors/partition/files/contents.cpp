@@ -1,7 +1,8 @@
 #include "actors/partition/files/contents.hpp"
 
+#include "actors/partition/files/cell_editor.hpp"
 #include "actors/partition/machine/bucket_sums.hpp"
-#include "actors/partition/machine/versions.hpp"
+#include "runtime/files/crowding.hpp"
 #include "runtime/observe/planted.hpp"
 
 #include <algorithm>
@@ -10,20 +11,9 @@ namespace dunlin::files {
 
 namespace {
 
-constexpr std::uint64_t body_bytes_per_patch = 4096, cell_stored_bytes_max = 3 * cell_bytes;
-constexpr int log_writes_min = 16;
 constexpr std::uint32_t log_doublings_max = 4;
 
 using slice = Cell::Slice;
-
-std::uint32_t end_of(const slice& one) { return one.offset() + one.length(); }
-
-std::uint64_t length_of(const NewSegment& data) {
-  auto length = data.body().bytes().size();
-  for (const auto& run : data.pages().runs())
-    length += run.length();
-  return length;
-}
 
 auto sorted_spans(const Cell& cell) {
   std::vector<std::pair<std::uint32_t, std::uint32_t>> spans;
@@ -34,97 +24,15 @@ auto sorted_spans(const Cell& cell) {
   return spans;
 }
 
-std::uint64_t covered_bytes(const Cell& cell) {
-  std::uint32_t sum = 0, reached = 0;
-  for (const auto& [begin, end] : sorted_spans(cell)) {
-    if (end > reached) sum += end - std::max(begin, reached);
-    reached = std::max(reached, end);
-  }
-  return sum;
+bool takes_packs(const view& in) {
+  return in.stored().partition().state.release() >= release_of_small_operations;
 }
 
-bool is_crowded(const Cell& cell, const Tuning& tuning) {
-  const auto patches = tuning.patches() != 0 ? tuning.patches() : usual_patches;
-  std::uint64_t stored = 0, bodies = 0;
-  for (const auto& one : cell.slices()) {
-    stored += one.length();
-    if ((one.segment() & paged_bit) == 0) bodies += one.length();
-  }
-  return std::cmp_greater(cell.slices_size(), 1 + patches) ||
-         bodies > std::max(patches, usual_patches) * body_bytes_per_patch ||
-         stored > cell_stored_bytes_max;
+void require_room_in(const transaction& tx, const Cell& cell, std::uint64_t index) {
+  const auto patches = tx.tuning().patches();
+  if (takes_packs(tx) ? is_overfull(cell, patches) : is_overfull_without_packs(cell, patches))
+    throw crowded_cell{index};
 }
-
-void require_cipher_if_due(const transaction& tx, const NewSegment& data) {
-  if (data.has_cipher())
-    return require(data.cipher().content_key() != 0 && !tx.command().has_rewrap(), ERR_INVAL);
-  const auto rules = machine::rules_of(tx.stored().partition(), tx.stored().bucket_id());
-  require(!rules.encrypted_files(), ERR_MUST_ENCRYPT);
-}
-
-std::uint64_t add_segment(transaction& tx, const Inode& file, const NewSegment& data,
-                          std::uint64_t slices) {
-  require(data.has_body() != data.has_pages(), ERR_INVAL);
-  require_cipher_if_due(tx, data);
-  const auto id = data.has_body() ? tx.next_tick() : data.id();
-  const auto at = rows::segment.beside(file.number()) / id;
-  // A random id that is taken already makes the writer draw another one.
-  require(data.has_body() || ((id & paged_bit) != 0 && !tx.get(at)), ERR_FENCED);
-  Segment segment;
-  segment.set_slices(static_cast<std::uint32_t>(slices));
-  if (data.has_body()) *segment.mutable_body() = data.body();
-  segment.set_storage_class(data.storage_class());
-  if (data.has_cipher()) *segment.mutable_cipher() = data.cipher();
-  v1::ModuleRecord record;
-  if (!data.pages().runs().empty()) *record.mutable_pages() = data.pages();
-  if (data.has_lender()) *record.mutable_lender() = data.lender();
-  tx.put(at, segment, record);
-  return id;
-}
-
-/// The janitor gives borrowed pages back to their lender.
-void count_slices(transaction& tx, const Inode& file, std::uint64_t id, int step) {
-  const auto at = rows::segment.beside(file.number()) / id;
-  v1::ModuleRecord record;
-  auto segment = tx.get(at, &record);
-  if (segment) segment->set_slices(segment->slices() + step);
-  if (segment && segment->slices() > 0) return tx.put(at, *segment, record);
-  tx.erase(at);
-  if (record.has_lender())
-    tx.put(rows::debt / file.number() / id, loan_of(record.lender(), record.pages(), id));
-}
-
-/// Changes one cell, and keeps the counts of the inode and the segments right.
-class cell_editor {
-public:
-  cell_editor(transaction& tx, Inode& file, std::uint64_t index)
-      : cell(tx.get(rows::cell / file.number() / index).value_or(Cell())),
-        tx_(tx),
-        file_(file),
-        index_(index),
-        covered_(covered_bytes(cell)) {}
-
-  void drop_if(const std::function<bool(const slice&)>& is_dead) {
-    auto& all = *cell.mutable_slices();
-    for (const auto& one : all)
-      if (is_dead(one)) count_slices(tx_, file_, one.segment(), -1);
-    all.erase(std::remove_if(all.begin(), all.end(), is_dead), all.end());
-  }
-
-  void store() {
-    file_.set_used(file_.used() - covered_ + covered_bytes(cell));
-    const auto at = rows::cell / file_.number() / index_;
-    if (cell.slices().empty()) return tx_.erase(at);
-    tx_.put(at, cell);
-  }
-
-  Cell cell;
-
-private:
-  transaction& tx_;
-  Inode& file_;
-  std::uint64_t index_, covered_;
-};
 
 void cut_cell(transaction& tx, Inode& file, std::uint64_t index, std::uint32_t length) {
   cell_editor edit(tx, file, index);
@@ -152,21 +60,8 @@ void punch_cell(transaction& tx, Inode& file, std::uint64_t index, const slice& 
     if (const auto step = edit.cell.slices_size() - kept - 1; step != 0)
       count_slices(tx, file, one.segment(), step);
   }
-  if (is_crowded(edit.cell, tx.tuning())) throw crowded_cell{index};
+  require_room_in(tx, edit.cell, index);
   edit.store();
-}
-
-void log_write(transaction& tx, const Inode& file, std::uint64_t first, std::uint64_t last) {
-  auto log = tx.get(rows::write_log / file.number()).value_or(WriteLog());
-  auto& write = *log.add_writes();
-  write.set_tick(tx.next_tick());
-  write.set_first_cell(first);
-  write.set_last_cell(last);
-  if (log.writes_size() > log_writes_min << log.doublings()) {
-    log.set_floor(log.writes(0).tick());
-    log.mutable_writes()->DeleteSubrange(0, 1);
-  }
-  tx.put(rows::write_log / file.number(), log);
 }
 
 bool has_write_since(const WriteLog& log, std::uint64_t tick, std::uint64_t first,
@@ -237,6 +132,7 @@ std::size_t map_cell(const view& in, const Inode& file, const Cell& cell, std::u
     piece.set_offset(start + one->offset());
     piece.set_length(one->length());
     piece.set_segment_offset(one->segment_offset());
+    if (takes_packs(in)) piece.set_segment(one->segment());
     v1::ModuleRecord record;
     auto segment = in.get(rows::segment.beside(file.number()) / one->segment(), &record);
     piece.mutable_pages()->Swap(record.mutable_pages());
@@ -250,7 +146,8 @@ std::size_t map_cell(const view& in, const Inode& file, const Cell& cell, std::u
 
 }  // namespace
 
-void write_segment(transaction& tx, Inode& file, std::uint64_t offset, const NewSegment& data) {
+std::vector<std::uint64_t> write_segment(transaction& tx, Inode& file, std::uint64_t offset,
+                                         const NewSegment& data) {
   const auto length = length_of(data);
   require(length > 0 && length <= put_bytes_max, ERR_INVAL);
   require(offset <= file_bytes_max, ERR_FBIG);
@@ -261,6 +158,7 @@ void write_segment(transaction& tx, Inode& file, std::uint64_t offset, const New
   slice added;
   added.set_segment(add_segment(tx, file, data, last - first + 1));
   added.set_tick(file.content_tick());
+  std::vector<std::uint64_t> crowded;
   for (auto index = first; index <= last; ++index) {
     place_slice(added, index, offset, end);
     cell_editor edit(tx, file, index);
@@ -268,10 +166,13 @@ void write_segment(transaction& tx, Inode& file, std::uint64_t offset, const New
       return added.offset() <= one.offset() && end_of(one) <= end_of(added);
     });
     *edit.cell.add_slices() = added;
-    if (is_crowded(edit.cell, tx.tuning())) throw crowded_cell{index};
+    require_room_in(tx, edit.cell, index);
+    if (takes_packs(tx) && work_for(edit.cell, tx.tuning().patches()) != cell_work::none)
+      crowded.push_back(index);
     edit.store();
   }
   if (length >= cell_bytes) log_write(tx, file, first, last);
+  return crowded;
 }
 
 Error fold(transaction& tx, Inode& file, const Command::Fold& wish, const NewSegment& data) {
@@ -325,7 +226,7 @@ bool is_unchanged(const view& in, const Inode& file, std::uint64_t cell, std::ui
   if (since == 0 || file.change() > since) return false;
   if (in.get(rows::recoded.beside(file.number())).value_or(WriteLog()).floor() > since)
     return false;
-  // A fold replaces segments without changing the file.
+  // A fold or a pack replaces segments without changing the file.
   const auto log = in.get(rows::write_log / file.number()).value_or(WriteLog());
   return log.floor() <= since && !has_write_since(log, since, cell, cell);
 }

@@ -3,19 +3,28 @@
 
 #include "actors/partition/files/rows.hpp"
 
+#include <vector>
+
 namespace dunlin::files {
 
-/// Is thrown when a cell must be folded before it takes another patch.
+/// Is thrown when a cell must be packed or folded before it takes another patch.
 struct crowded_cell {
   std::uint64_t index;
 };
 
-void write_segment(transaction& tx, Inode& file, std::uint64_t offset, const NewSegment& data);
+/// Returns the cells that should be packed or folded soon.
+std::vector<std::uint64_t> write_segment(transaction& tx, Inode& file, std::uint64_t offset,
+                                         const NewSegment& data);
 
 /// Replaces the slices that some cells had at the read tick by one segment. Returns
 /// ERR_PRECONDITION unless the write log shows that the cells have received only patches since
 /// then.
 Error fold(transaction& tx, Inode& file, const Command::Fold& wish, const NewSegment& data);
+
+/// Lets the slices of a cell that still refer to the sources refer to the new segment. Segments
+/// never change, so this is right whatever has happened since the read. Returns ERR_PRECONDITION if
+/// no such slice is left.
+Error pack(transaction& tx, Inode& file, const Command::Pack& wish, const NewSegment& data);
 
 /// Returns whether the inode and the map of the cell are as they were at that tick.
 bool is_unchanged(const view& in, const Inode& file, std::uint64_t cell, std::uint64_t since);

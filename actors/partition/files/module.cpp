@@ -14,10 +14,11 @@ namespace {
 
 using machine::status;
 
-void fold_file(transaction& tx, const Command& command, Reply& reply) {
+void fold_or_pack(transaction& tx, const Command& command, Reply& reply) {
   auto file = tx.inode(command.inode());
   require(file.type() == REGULAR && command.data_size() == 1, ERR_INVAL);
-  reply.set_error(fold(tx, file, command.fold(), command.data(0)));
+  reply.set_error(command.has_pack() ? pack(tx, file, command.pack(), command.data(0))
+                                     : fold(tx, file, command.fold(), command.data(0)));
   tx.put(rows::inode / file.number(), file);
 }
 
@@ -88,7 +89,8 @@ void run_command(transaction& tx, const Command& command, Reply& reply) {
     case Command::kRemove: return remove_name(tx, command, reply);
     case Command::kSet: return set_attributes(tx, command, reply);
     case Command::kWriteAt: return write_file(tx, command, reply);
-    case Command::kFold: return fold_file(tx, command, reply);
+    case Command::kFold:
+    case Command::kPack: return fold_or_pack(tx, command, reply);
     case Command::kClose: return close_file(tx, command);
     case Command::kDowngrade: return downgrade(tx, command, reply);
     case Command::kLock: return lock_range(tx, command, reply);

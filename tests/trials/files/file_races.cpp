@@ -8,6 +8,9 @@
 
 #include <fmt/format.h>
 
+#include <array>
+#include <functional>
+
 namespace dunlin::testkit {
 
 using namespace std::chrono_literals;
@@ -101,10 +104,60 @@ void race_folds(std::uint64_t seed) {
     patch();
     at.store.before_command = [&] { random.next() % 2 == 0 ? patch() : cut(random.next() % 40); };
     files::keyring keys(at.store, "", at.store.bucket_id);
-    at_once(files::fold_cell(keys, random.next(), inode, 0));
+    at_once(files::pack_or_fold(keys, random.next(), {inode, 0, 0, files::cell_work::fold}));
     at.store.before_command = nullptr;
     expect_of_files(at_once(at.client.read(file, 0, span)) == expected,
                     "a file has other bytes after a fold");
+  }
+  at.expect_sound_rows();
+}
+
+void race_packs(std::uint64_t seed) {
+  constexpr std::size_t unit = 20, units = 12, span = unit * units;
+  mounted_locally at;
+  at.client.minor = 2;
+  const auto file = at_once(at.client.open(at.root, "file"));
+  const auto inode = at_once(at.client.stat(file)).number();
+  crypto::seeded_random random(seed);
+  std::string expected(span, '\0');
+  // Most patches begin where another one ends, so that packs join them.
+  const auto patch = [&] {
+    const auto offset = random.next() % (units - 1) * unit + (random.next() % 4 == 0 ? 7 : 0);
+    expected.replace(offset, unit, random.bytes(unit));
+    at_once(at.client.write(file, offset, expected.substr(offset, unit)));
+  };
+  const auto punch = [&] {
+    const auto offset = random.next() % (span - unit), length = 1 + random.next() % unit;
+    expected.replace(offset, length, length, '\0');
+    auto punching = nfs::on(file);
+    punching.add(nfs::op::deallocate).fixed(file.state).u64(offset).u64(length);
+    at_once(at.client.call(punching));
+  };
+  const auto cut = [&] {
+    expected.resize(random.next() % span);
+    at_once(at.client.truncate(file, expected.size()));
+    expected.resize(span);
+    at_once(at.client.truncate(file, span));
+  };
+  const auto copy = [&](files::cell_work work) {
+    files::keyring keys(at.store, "", at.store.bucket_id);
+    at_once(files::pack_or_fold(keys, random.next(), {inode, 0, 0, work}));
+  };
+  const auto pack = [&] { copy(files::cell_work::pack); };
+  const auto fold = [&] { copy(files::cell_work::fold); };
+  const std::array<std::function<void()>, 6> steps{patch, punch, punch, cut, pack, fold};
+  cut();
+  for (int round = 0; round < 12; ++round) {
+    for (int left = 8; left > 0; --left)
+      patch();
+    at.store.before_command = [&] {
+      for (auto left = random.next() % 4; left > 0; --left)
+        steps.at(random.next() % steps.size())();
+    };
+    round % 4 == 3 ? fold() : pack();
+    at.store.before_command = nullptr;
+    expect_of_files(at_once(at.client.read(file, 0, span)) == expected,
+                    "a file has other bytes after a pack");
   }
   at.expect_sound_rows();
 }
@@ -183,7 +236,7 @@ void race_lease_and_outage(std::uint64_t seed) {
 
 void run_file_races(std::uint64_t seed, findings& found) {
   for (const auto race :
-       {race_model_and_listings, race_folds, race_consolidations, race_former_node,
+       {race_model_and_listings, race_folds, race_packs, race_consolidations, race_former_node,
         race_lease_and_outage, race_takeovers, race_readers_and_clocks, race_crossed_moves,
         race_reshaping, race_conversion})
     try {

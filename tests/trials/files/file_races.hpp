@@ -12,7 +12,10 @@ namespace dunlin::testkit {
 void race_model_and_listings(std::uint64_t seed);
 /// Writes and truncations come between the read of a fold and its commit.
 void race_folds(std::uint64_t seed);
-/// The same for a consolidation of two cells.
+/// Writes, holes, truncations, folds and packs come between the read of a pack and its commit, and
+/// packs come within folds.
+void race_packs(std::uint64_t seed);
+/// Writes and truncations come within a consolidation of two cells.
 void race_consolidations(std::uint64_t seed);
 /// An access node stalls before a commit, while its client goes on through another node.
 void race_former_node(std::uint64_t seed);

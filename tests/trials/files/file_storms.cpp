@@ -1,4 +1,4 @@
-// The clients of the file workload that need transactions and loans.
+// The clients of the file workload that need transactions, loans and packs.
 #include "runtime/crypto/hash.hpp"
 #include "tests/trials/files/file_workload.hpp"
 
@@ -74,6 +74,33 @@ task<void> file_workload::crowd_a_directory(nfs::client& client, const nfs::remo
     for (const auto& name : lasting)
       expect_of_files(listed.count(name) == 1, "READDIR misses or repeats an entry");
   }
+}
+
+/// Two clients write alternate blocks of one cell, so that the packs and folds of their nodes meet.
+task<void> file_workload::patch_a_shared_cell(nfs::client& client, const nfs::remote_file& root) {
+  constexpr std::size_t blocks = 24, block_bytes = 96;
+  const auto start = patchers_++ * block_bytes;
+  auto opening = client.open(root, "patched");
+  const auto file = co_await opening;
+  std::string expected(2 * blocks * block_bytes, '\0');
+  while (!is_stopping_) {
+    for (int left = 8; left > 0; --left) {
+      const auto skipped = random_() % 2 * (random_() % block_bytes);
+      const auto offset = start + random_() % blocks * 2 * block_bytes + skipped;
+      const auto bytes = marked_bytes(random_(), block_bytes - skipped);
+      expected.replace(offset, bytes.size(), bytes);
+      auto writing = write_patiently(client, file, offset, bytes, pause_);
+      co_await writing;
+    }
+    auto reading = read_patiently(client, file, 0, pause_);
+    auto found = co_await reading;
+    found.resize(expected.size());
+    for (auto at = start; at < expected.size(); at += 2 * block_bytes)
+      expect_of_files(found.compare(at, block_bytes, expected, at, block_bytes) == 0,
+                      "a patch has other bytes after a pack or a fold");
+    co_await pause_(1ms * (random_() % 8000));
+  }
+  co_await client.close(file);
 }
 
 task<void> file_workload::split_bucket() {

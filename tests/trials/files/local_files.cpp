@@ -96,7 +96,13 @@ std::string local_files::serve(const std::string& record) {
   const auto said =
       at_once(nfs::serve(gateway(), *this, {.record = record, .peer = peer, .endpoint = endpoint}))
           .reply;
+  if (packs_after_calls) pack_crowded_cells();
   return said.tail ? said.head + *said.tail : said.head;
+}
+
+void local_files::pack_crowded_cells() {
+  while (const auto cell = gateway().shared->crowded_cells.lock()->take())
+    at_once(nfs::pack_in_background(gateway(), *this, *cell));
 }
 
 local_files::piece& local_files::piece_with(std::string_view key) {
@@ -177,6 +183,7 @@ auto local_files::open_write(v1::Item) -> answer<void> {
 
 auto local_files::write(buffer bytes) -> answer<void> {
   written_ += *bytes;
+  page_bytes_written += bytes->size();
   return given<void>({});
 }
 
@@ -192,6 +199,7 @@ auto local_files::finish_write() -> answer<v1::Layout> {
 
 auto local_files::open_read(v1::Layout layout, std::uint64_t offset, std::uint64_t length)
     -> answer<void> {
+  ++page_reads;
   unread_ = std::string_view(pages_.at(layout.runs(0).first_page())).substr(offset, length);
   return given<void>({});
 }

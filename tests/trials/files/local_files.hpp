@@ -53,6 +53,8 @@ public:
   nfs::client new_client(const std::string& name, std::uint64_t boot = 1);
   std::string serve(const std::string& record);
   nfs::gateway& gateway();
+  /// Does what the gateway would do in the background.
+  void pack_crowded_cells();
   v1::CommandReply apply(const v1::Route& to, const v1::Command& command);
 
   answer<v1::CommandReply> execute(v1::Route to, v1::Command command) override;
@@ -77,12 +79,12 @@ public:
   node_id node = "a1";
   std::string peer = "127.0.0.1:700", last_call, endpoint;
   std::chrono::milliseconds now{1};
-  bool has_leaders = true;
+  bool has_leaders = true, packs_after_calls = true;
   /// Runs once, before the next command is applied.
   std::function<void()> before_command;
   /// Runs before each command and query.
   std::function<void()> before_call;
-  std::uint64_t commands = 0;
+  std::uint64_t commands = 0, page_reads = 0, page_bytes_written = 0;
 
 private:
   piece& piece_with(std::string_view key);
