@@ -36,7 +36,8 @@ public:
   std::vector<waiter> finish(const job& done);
 
 private:
-  using place = std::tuple<std::string, std::uint64_t, std::uint64_t>;
+  /// The bucket, the inode, the cell and the account.
+  using place = std::tuple<std::string, std::uint64_t, std::uint64_t, std::string>;
   struct cell_state {
     volume_ptr in;
     bool is_running = false, is_noted_again = false;
@@ -48,7 +49,9 @@ private:
     std::uint64_t last_turn = 0;
   };
 
-  static place place_of(const job& one) { return {one.in->id, one.inode, one.cell}; }
+  static place place_of(const job& one) {
+    return {one.in->id, one.inode, one.cell, one.in->account};
+  }
   void begin(cell_state& cell);
 
   std::map<place, cell_state> cells_;
