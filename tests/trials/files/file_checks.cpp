@@ -2,6 +2,7 @@
 
 #include "actors/partition/files/graph.hpp"
 #include "messages/cluster_map.hpp"
+#include "runtime/files/crowding.hpp"
 
 #include <fmt/format.h>
 
@@ -117,7 +118,7 @@ public:
     std::map<std::uint64_t, std::uint32_t> used, counted;
     for (const auto& cell : all(files::rows::cell)) {
       const auto number = cell.number();
-      expect(cell.value.slices_size() <= 1 + static_cast<int>(files::patches_max),
+      expect(cell.value.slices_size() <= static_cast<int>(files::cell_slices_max),
              "has too many patches", number);
       for (const auto& slice : cell.value.slices()) {
         ++used[slice.segment()];

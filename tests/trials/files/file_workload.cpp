@@ -26,10 +26,12 @@ void file_workload::begin() {
   fill_object_bucket();
   tasks_.emplace_back(guarded(convert_bucket())).start();
   if (cluster_.shape().reshaped) tasks_.emplace_back(guarded(split_bucket())).start();
-  for (const auto work : {&file_workload::follow_model, &file_workload::count_under_lock,
-                          &file_workload::count_under_lock, &file_workload::read_through_cache,
-                          &file_workload::rename_in_storms, &file_workload::rename_in_storms,
-                          &file_workload::crowd_a_directory, &file_workload::follow_acl_model}) {
+  for (const auto work :
+       {&file_workload::follow_model, &file_workload::count_under_lock,
+        &file_workload::count_under_lock, &file_workload::read_through_cache,
+        &file_workload::rename_in_storms, &file_workload::rename_in_storms,
+        &file_workload::crowd_a_directory, &file_workload::follow_acl_model,
+        &file_workload::patch_a_shared_cell, &file_workload::patch_a_shared_cell}) {
     auto& mount = mounts_.emplace_back(cluster_, fmt::format("nfs-{}", mounts_.size()), random_());
     tasks_.emplace_back(guarded(run_client(mount, work), &mount)).start();
   }

@@ -34,6 +34,7 @@ private:
   coro::task<void> guarded(coro::task<void> work, virtual_mount* mount = nullptr);
   coro::task<void> rename_in_storms(nfs::client& client, const nfs::remote_file& root);
   coro::task<void> crowd_a_directory(nfs::client& client, const nfs::remote_file& root);
+  coro::task<void> patch_a_shared_cell(nfs::client& client, const nfs::remote_file& root);
   coro::task<void> split_bucket();
   void fill_object_bucket();
   coro::task<void> convert_bucket();
@@ -60,7 +61,7 @@ private:
   std::vector<coro::task<void>> tasks_;
   std::vector<std::string> mistakes_;
   std::vector<nfs::remote_file> storm_places_;
-  std::size_t ended_ = 0;
+  std::size_t ended_ = 0, patchers_ = 0;
   std::string counter_;  // one byte for each turn under the lock
   bool is_locked_ = false, is_stopping_ = false;
 };
