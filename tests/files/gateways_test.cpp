@@ -77,10 +77,10 @@ TEST_F(Files, AllGatewaysShareTheCallsAndBytesOfOneConnection) {
   EXPECT_EQ(reached_places().at("nfs.session_adopted"), adoptions);
 }
 
-TEST_F(Files, FoldsKeepTheWritesOfSeveralGateways) {
+TEST_F(Files, PacksKeepTheWritesOfSeveralGateways) {
   virtual_mount direct(cluster, "direct", 1);
   const auto file = run(direct.client.open(run(direct.client.mount("home")), "file"));
-  const auto folds = reached_places().at("nfs.cell_folded");
+  const auto packs = reached_places().at("nfs.cell_packed");
   constexpr std::size_t piece = 1000, writers = 60, rounds = 6;
   const auto bytes = crypto::seeded_random(1).bytes(piece * writers * rounds);
   for (std::size_t at = 0; at < bytes.size();) {
@@ -93,7 +93,7 @@ TEST_F(Files, FoldsKeepTheWritesOfSeveralGateways) {
       one.take();
     }
   }
-  EXPECT_GT(reached_places().at("nfs.cell_folded"), folds);
+  EXPECT_GT(reached_places().at("nfs.cell_packed"), packs);
   EXPECT_TRUE(run(direct.client.read(file, 0, bytes.size())) == bytes);
 }
 

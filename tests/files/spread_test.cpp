@@ -274,18 +274,21 @@ TEST_F(Spread, AnInterruptedConversionServesReadsAndIsReported) {
 
 TEST_F(Spread, F22_TheOptimizerProposesFromUseAndAppliesOnlyWhenSwitchedOn) {
   const auto file = run(client.open(root, "file"));
+  const auto copies = [] {
+    return reached_places().at("nfs.cell_folded") + reached_places().at("nfs.cell_packed");
+  };
   const auto folds_of_load = [&] {
-    const auto before = reached_places().at("nfs.cell_folded");
+    const auto before = copies();
     for (std::uint64_t write = 0; write < 600; ++write)
       run(client.write(file, write * 7, "x"));
     cluster.time().run_for(28s);
-    return reached_places().at("nfs.cell_folded") - before;
+    return copies() - before;
   };
   EXPECT_EQ(order(BucketOrder::TUNE).proposals_size(), 0);
   const auto untuned = folds_of_load();
   const auto report = order(BucketOrder::TUNE);
   EXPECT_THAT(report.proposals().at(0).reason(),
-              testing::HasSubstr(fmt::format("600 writes caused {} folds", untuned)));
+              testing::HasSubstr(fmt::format("600 writes caused {} packs or folds", untuned)));
   EXPECT_EQ(report.buckets(0).files().patches(), 0u);
   BucketOrder on;
   on.set_automatic(BucketOrder::ON);

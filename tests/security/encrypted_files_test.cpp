@@ -39,9 +39,13 @@ TEST_F(EncryptedFiles, NoPathOfNfsStoresPlainText) {
   write(file, model, cell_bytes - 70'001, 200'000);
   for (std::size_t patch = 0; patch < 45; ++patch)
     write(file, model, 77 + patch * 131, 100);
-  EXPECT_GT(cluster.counted("a1", "dunlin_nfs_folds_total", {{"status", "OK"}}) +
-                cluster.counted("a2", "dunlin_nfs_folds_total", {{"status", "OK"}}),
-            0);
+  for (std::size_t patch = 0; patch < 35; ++patch)
+    write(file, model, 9000 + patch, 3000);
+  cluster.time().run_for(1s);
+  for (const auto* name : {"dunlin_nfs_packs_total", "dunlin_nfs_folds_total"})
+    EXPECT_GT(cluster.counted("a1", name, {{"status", "OK"}}) +
+                  cluster.counted("a2", name, {{"status", "OK"}}),
+              0);
   auto punching = nfs::on(file);
   punching.add(nfs::op::deallocate).fixed(file.state).u64(cell_bytes + 5).u64(1001);
   run(client.call(punching));
