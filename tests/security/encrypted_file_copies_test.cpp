@@ -97,7 +97,7 @@ TEST_F(EncryptedBackups, BucketsAndSingleFilesComeBackWithoutPlainText) {
   const auto file = run(client.open(root, "file"));
   std::string model;
   write(file, model, cell_bytes - 100'000, 300'000);
-  for (std::size_t patch = 0; patch < 30; ++patch)
+  for (std::size_t patch = 0; patch < 120; ++patch)
     write(file, model, cell_bytes + 11 + patch * 1000, 100);
   write(file, model, 3 * cell_bytes, 100);
   model.resize(model.size() - 30);

@@ -4,6 +4,7 @@
 #include "runtime/files/segments.hpp"
 #include "tests/files/cluster_fixture.hpp"
 #include "tests/files/local_fixture.hpp"
+#include "tests/snapshots/cluster_fixture.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -310,6 +311,63 @@ TEST_F(PackingCluster, WritesGoOnWhileTheirPackWaitsForSlowDisks) {
   cluster.time().run_for(5s);
   EXPECT_EQ(counted("dunlin_nfs_packs_total"), 1);
   expect_as_written();
+}
+
+TEST_F(PackingCluster, AReadFetchesItsSegmentsSideBySide) {
+  model = random.bytes(cell_bytes);
+  constexpr std::size_t segment_bytes = cell_bytes / 8;
+  for (std::size_t at = 0; at < model.size(); at += segment_bytes)
+    run(client.write(file, at, std::string_view(model).substr(at, segment_bytes)));
+  for (const auto* name : {"d1", "d2", "d3"})
+    cluster.network().slow(name, 10ms);
+  const auto time_to_read = [&](std::uint32_t length) {
+    const auto began = cluster.wall_ms();
+    EXPECT_TRUE(run(client.read(file, 0, length)) == model.substr(0, length));
+    return cluster.wall_ms() - began;
+  };
+  const auto for_one = time_to_read(segment_bytes);
+  EXPECT_LT(time_to_read(cell_bytes), 2 * for_one);
+}
+
+using PackedSnapshots = SnapshotCluster;
+
+TEST_F(PackedSnapshots, ASnapshotKeepsItsPatchesAndPacksInAnEncryptedBucket) {
+  ASSERT_EQ(encrypt().status, 200);
+  const auto file = run(client.open(root, "file"));
+  std::string model;
+  write(file, model, 0, 200'000);
+  for (std::size_t patch = 0; patch < 50; ++patch)
+    write(file, model, patch * 1000, 100);
+  take("one");
+  const auto former = model;
+  for (std::size_t patch = 0; patch < 100; ++patch)
+    write(file, model, patch * 1000 + 50, 100);
+  cluster.time().run_for(1s);
+  EXPECT_LT(rows().of(tables::segments).size(), 60U);
+  EXPECT_TRUE(get("/home/.snapshot/one/file") == former);
+  EXPECT_TRUE(get("/home/file") == model);
+  EXPECT_THAT(find_plain_text(cluster), IsEmpty());
+}
+
+TEST(PackedStandby, ItServesAPackedFileAfterATakeover) {
+  standby_world world(seeds(1).front());
+  create_file_bucket(world, "home");
+  world.add_standby("home");
+  virtual_mount mount(world, "client");
+  const auto root = await_in(world, mount.client.mount("home"));
+  const auto file = await_in(world, mount.client.open(root, "file"));
+  const auto bytes = marked_bytes(1, 100'000);
+  for (std::size_t at = 0; at < bytes.size(); at += 1000)
+    await_in(world, mount.client.write(file, at, std::string_view(bytes).substr(at, 1000)));
+  world.time().run_for(1s);
+  double packs = 0;
+  for (const auto& name : world.access_nodes())
+    packs += world.counted(name, "dunlin_nfs_packs_total", {{"status", "OK"}});
+  EXPECT_GE(packs, 2);
+  world.await_shipped(first_site);
+  world.lose(first_site);
+  world.order_region(second_site, "promote", first_site);
+  EXPECT_TRUE(world.must(second_site, "GET", "/home/file").body == bytes);
 }
 
 class PackingInUpgrade : public PackingCluster {
