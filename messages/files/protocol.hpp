@@ -33,6 +33,7 @@ inline constexpr std::uint32_t release_of_small_operations = 22;
 inline std::uint32_t release_of(const Command& command) {
   if (command.delayed() || !command.open().closed().empty()) return release_of_small_operations;
   if (command.has_pack()) return release_of_small_operations;
+  if (command.reshape().all_agreed()) return release_of_small_operations;
   if (has_new_permissions(command) || command.has_snapshot() ||
       command.step().prepare().operation() == "snapshot" ||
       command.step().finish().snapshot() != 0 || command.has_set_quota() ||
