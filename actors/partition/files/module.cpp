@@ -174,6 +174,7 @@ machine::module_spec file_commands() {
     {tables::maps,     "file_maps",     since, placed::by_key, in_backups::yes, compared::yes, keeps_bucket::no,  pages_of::nothing, weighed_by_size, not_in_quota},
     {tables::segments, "file_segments", since, placed::by_key, in_backups::yes, compared::yes, keeps_bucket::no,  pages_of::row,     weighed_by_size, not_in_quota},
     {tables::holds,    "file_holds",    since, placed::by_key, in_backups::no,  compared::yes, keeps_bucket::no,  pages_of::nothing, not_weighed,     not_in_quota},
+    {tables::lock_index, "file_lock_index", since_release{release_of_small_operations}, placed::by_key, in_backups::no, compared::yes, keeps_bucket::no, pages_of::nothing, not_weighed, not_in_quota},
     {tables::intents,  "file_intents",  later, placed::by_key, in_backups::yes, compared::yes, keeps_bucket::yes, pages_of::nothing, not_weighed,     not_in_quota},
     {tables::tasks,    "file_tasks",    later, placed::by_key, in_backups::yes, compared::yes, keeps_bucket::no,  pages_of::nothing, not_weighed,     not_in_quota},
     {directory_sums_table, "directory_sums", since_release{release_of_shared_files}, placed::locally, in_backups::no, compared::yes, keeps_bucket::no, pages_of::nothing, not_weighed, not_in_quota},

@@ -11,6 +11,7 @@ inline constexpr table inodes{inode_table}, entries{23}, maps{24}, segments{segm
     holds{26}, clients{27}, intents{28}, tasks{task_table};
 inline constexpr table snapshots{snapshot_table}, epochs{epoch_table},
     former_rows{former_row_table};
+inline constexpr table lock_index{49};
 }  // namespace tables
 
 class piece {

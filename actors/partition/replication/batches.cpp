@@ -86,7 +86,9 @@ void mark_rows(context& at, const std::string& bucket_id, const v1::RowPlace& fr
 
 bool erase_rows(context& at, const std::string& bucket_id, PieceCommand::Erase what) {
   if (what == PieceCommand::STAGED) return unstage_rows(at, bucket_id, false);
-  if (what == PieceCommand::HOLDS) return erase_some(at, bucket_id, files::tables::holds);
+  if (what == PieceCommand::HOLDS)
+    return erase_some(at, bucket_id, files::tables::holds) ||
+           erase_some(at, bucket_id, files::tables::lock_index);
   at.store.erase(pending_index, cut_row(bucket_id));
   at.store.erase(pending_index, recovery_row(bucket_id));
   if (what == PieceCommand::PENDING)
@@ -95,7 +97,8 @@ bool erase_rows(context& at, const std::string& bucket_id, PieceCommand::Erase w
   return unstage_rows(at, bucket_id, false) ||
          std::ranges::any_of(catalog(), [&](const table_spec& spec) {
            const auto is_erased = (is_shipped(spec.id) && spec.id != table::parts) ||
-                                  spec.id == files::tables::holds || spec.id == loan_table ||
+                                  spec.id == files::tables::holds ||
+                                  spec.id == files::tables::lock_index || spec.id == loan_table ||
                                   spec.id == pending_table;
            return is_erased && erase_some(at, bucket_id, spec.id);
          });
