@@ -1,6 +1,6 @@
 // Advisory byte-range locks, which split and merge as in POSIX.
+#include "actors/partition/files/lock_index.hpp"
 #include "actors/partition/files/operations.hpp"
-#include "runtime/observe/planted.hpp"
 
 #include <algorithm>
 
@@ -11,23 +11,10 @@ namespace {
 constexpr int owner_ranges_max = 2048, waiters_max = 64;
 constexpr std::size_t file_lock_owners_max = 4096;
 
-/// Returns null if none of the locks conflicts.
-const Range* obstacle_in(const State& locks, const Range& wanted) {
-  for (const auto& range : locks.ranges())
-    if (range.first() <= wanted.last() && wanted.first() <= range.last() &&
-        (range.exclusive() || wanted.exclusive()))
-      return &range;
-  return nullptr;
-}
-
-void require_free(const std::vector<State>& held, std::uint64_t client, const std::string& owner,
+void require_free(const file_locks& held, std::uint64_t client, const std::string& owner,
                   const Range& wanted) {
-  for (const auto& other : held) {
-    const auto same_client = other.client() == client || planted(bug::lock_owner_without_client);
-    if (same_client && other.owner() == owner) continue;
-    if (const auto* range = obstacle_in(other, wanted))
-      throw conflict_with(ERR_DENIED, other, *range);
-  }
+  if (const auto other = held.in_the_way(client, owner, wanted))
+    throw conflict_with(ERR_DENIED, *other, *obstacle_in(*other, wanted));
 }
 
 void set_range(State& locks, const Range& changed, bool is_locked) {
@@ -63,10 +50,10 @@ StateId store_locks(transaction& tx, State& locks) {
 }
 
 State locks_of_owner(transaction& tx, const Command& command, const State& open,
-                     const std::vector<State>& held) {
-  for (const auto& one : held)
-    if (one.open() == open.number() && one.owner() == command.lock().owner()) return one;
-  require(held.size() < file_lock_owners_max, ERR_NOSPC);
+                     const file_locks& held) {
+  for (const auto& one : held.of_owner(open.client(), command.lock().owner()))
+    if (one.open() == open.number()) return one;
+  require(held.owners() < file_lock_owners_max, ERR_NOSPC);
   auto locks = new_state(tx, command.caller(), open.inode(), command.lock().owner());
   locks.set_open(open.number());
   return locks;
@@ -80,7 +67,7 @@ void lock_range(transaction& tx, const Command& command, Reply& reply) {
   auto locks = state_to_change(tx, command);
   require(command.lock().has_owner() == (locks.open() == 0) && !is_delegation(locks),
           ERR_BAD_STATEID);
-  const auto held = states_in(tx, rows::lock, command.inode());
+  const file_locks held(tx, command.inode());
   if (locks.open() == 0) locks = locks_of_owner(tx, command, locks, held);
   const auto open = tx.get(rows::state_of(locks.client(), locks.open())).value_or(State());
   require((open.access() & (range.exclusive() ? share_write : share_read)) != 0, ERR_OPENMODE);
@@ -100,8 +87,8 @@ void add_waiter(transaction& tx, const Command& command, const Reply::Conflict& 
   callback.set_owner(command.lock().has_owner() ? command.lock().owner()
                                                 : state_to_change(tx, command).owner());
   *callback.mutable_mount() = command.wishes().mount();
-  for (auto& locks : states_in(tx, rows::lock, command.inode(), holder.client())) {
-    if (locks.owner() != holder.owner() || !obstacle_in(locks, added.range())) continue;
+  for (auto& locks : file_locks(tx, command.inode()).of_owner(holder.client(), holder.owner())) {
+    if (!obstacle_in(locks, added.range())) continue;
     auto& all = *locks.mutable_waiters();
     const auto own = std::ranges::find_if(all, [&](const State::Waiter& one) {
       return one.callback().client() == callback.client() &&
@@ -130,13 +117,13 @@ void free_state(transaction& tx, const Command& command) {
 
 void test_lock(const view& in, const Query& query) {
   require_regular(in.inode(query.inode()));
-  require_free(states_in(in, rows::lock, query.inode()), query.caller().client(),
-               query.test_lock().owner(), query.test_lock().range());
+  require_free(file_locks(in, query.inode()), query.caller().client(), query.test_lock().owner(),
+               query.test_lock().range());
 }
 
 void release_owner(transaction& tx, const Command& command) {
-  for (const auto& locks : states_in(tx, rows::lock, command.inode(), command.caller().client())) {
-    if (locks.owner() != command.release_owner()) continue;
+  const file_locks held(tx, command.inode());
+  for (const auto& locks : held.of_owner(command.caller().client(), command.release_owner())) {
     require(locks.ranges().empty(), ERR_LOCKS_HELD);
     drop_state(tx, locks);
   }

@@ -1,5 +1,6 @@
 #include "actors/partition/files/rows.hpp"
 #include "actors/partition/files/epochs.hpp"
+#include "actors/partition/files/lock_index.hpp"
 #include "actors/partition/machine/event_rows.hpp"
 #include "messages/cache_types.hpp"
 
@@ -155,6 +156,7 @@ void transaction::commit() {
                             machine::context::parse<events::Event>(one->second.value().payload()));
     if (stored().partition().state.release() >= release_of_shared_files)
       serve_snapshots(shard, own);
+    if (has_indexes()) index_locks(source().here().rows(shard), own);
     all.emplace_back(source().here().rows(shard).key(), &own);
   }
   const auto code = writer_->commit(all, obeys_quota);
@@ -192,6 +194,7 @@ void transaction::discard() {
   changes_.clear();
   only_counted_.clear();
   chores.clear();
+  dropped_ranges = 0;
   new_snapshot = 0;
   new_attributes.reset();
 }

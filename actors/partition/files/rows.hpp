@@ -33,7 +33,7 @@ struct row : address {
 namespace rows {
 inline const row<Inode> inode{tables::inodes, ""};        // inode
 inline const row<Entry> by_cookie{tables::entries, "c"};  // leaf, cookie
-inline const row<Entry> by_name{tables::entries, "n"};    // leaf, name as S3 sorts it
+inline const row<Entry> by_name{tables::entries, "n"};    // directory or leaf, name as S3 sorts it
 inline const row<Xattrs> xattrs{tables::maps, "a"};       // inode
 inline const row<Cell> cell{tables::maps, "c", true};     // inode, index
 inline const row<Leaf> leaf{tables::maps, "e"};           // leaf
@@ -61,6 +61,14 @@ inline const row<Loan> debt{tables::tasks, "b", true};      // inode, segment
 inline const row<Decision> decision{tables::tasks, "d"};    // transaction
 inline const row<Decision> takeover{tables::tasks, "k"};    // transaction
 inline const row<Chore> split{tables::tasks, "s"};          // leaf; or directory, "q"
+
+/// The index of locks never travels, like the contents. Its rows begin with an inode.
+inline const row<Nothing> locked_block{tables::lock_index, "b",
+                                       true};  // kind, offset, client, state
+inline const row<LockCount> lock_count{tables::lock_index, "c", true};
+inline const row<Nothing> lock_of_open{tables::lock_index, "o", true};    // open, state
+inline const row<Nothing> unindexed_lock{tables::lock_index, "u", true};  // client, state
+inline const row<Nothing> lock_of_owner{tables::lock_index, "w", true};   // client, hash, state
 
 /// An inode follows. The shard 0 keeps these rows where release 12 has them.
 inline row<Nothing> chores(std::uint32_t shard) {
@@ -128,6 +136,9 @@ public:
   }
   bool has_events() const { return stored().partition().state.release() >= release_of_events; }
   bool has_guards() const { return stored().partition().state.release() >= release_of_guards; }
+  bool has_indexes() const {
+    return stored().partition().state.release() >= release_of_small_operations;
+  }
   std::uint64_t last_tick() const { return stored().tick(); }
   std::int64_t now_ms() const { return stored().now_ms(); }
   Time now() const;
@@ -212,6 +223,8 @@ public:
   bool obeys_quota = true;
   /// The touched inodes that count towards the quota of a directory.
   std::set<std::uint64_t> inodes_in_quotas;
+  /// The ranges of the dropped locks, whose rows the commit erases from the index.
+  std::size_t dropped_ranges = 0;
   /// The id of the snapshot that the command takes. The decision tells the other partitions.
   std::uint64_t new_snapshot = 0;
   /// The access node does this work next.

@@ -2,6 +2,7 @@
 
 #include "actors/partition/files/delegations.hpp"
 #include "actors/partition/files/file_events.hpp"
+#include "actors/partition/files/lock_index.hpp"
 #include "actors/partition/files/tree.hpp"
 
 namespace dunlin::files {
@@ -62,14 +63,19 @@ State state_to_change(const transaction& tx, const Command& command) {
   return state;
 }
 
-std::vector<State> states_in(const view& in, const row<Nothing>& index, std::uint64_t inode,
-                             std::uint64_t client) {
-  const auto of_file = index / inode;
-  const auto states = client == 0 ? rows::state.beside(inode) : rows::state.beside(inode) / client;
+std::vector<State> states_under(const view& in, const row<Nothing>& prefix,
+                                const row<State>& states) {
   std::vector<State> all;
-  for (const auto& one : in.scan(client == 0 ? of_file : of_file / client, SIZE_MAX))
+  for (const auto& one : in.scan(prefix, SIZE_MAX))
     if (auto state = in.get(states / one.rest)) all.push_back(std::move(*state));
   return all;
+}
+
+std::vector<State> states_in(const view& in, const row<Nothing>& index, std::uint64_t inode,
+                             std::uint64_t client) {
+  const auto states = rows::state.beside(inode);
+  return client == 0 ? states_under(in, index / inode, states)
+                     : states_under(in, index / inode / client, states / client);
 }
 
 State new_state(transaction& tx, const Caller& who, std::uint64_t inode, const std::string& owner) {
@@ -104,9 +110,10 @@ void drop_state(transaction& tx, const State& state) {
   if (is_delegation(state)) return forget_delegation(tx, state);
   for (const auto& one : state.waiters())
     if (tx.callbacks.size() < called_waiters_max) tx.callbacks.push_back(one.callback());
+  if (tx.has_indexes()) tx.dropped_ranges += state.ranges().size();
   if (state.open() != 0) return tx.erase(place_in(rows::lock, state));
-  for (const auto& locks : states_in(tx, rows::lock, state.inode(), state.client()))
-    if (locks.open() == state.number()) drop_state(tx, locks);
+  for (const auto& locks : locks_of_open(tx, state))
+    drop_state(tx, locks);
   report_close(tx, state);
   tx.erase(place_in(rows::open, state));
   tx.erase(place_in(rows::denial, state));
@@ -166,6 +173,7 @@ bool evict(transaction& tx, const Command& command) {
   for (const auto& one : tx.scan(states, batch_rows)) {
     // Across partitions, each event adds a member to the transaction.
     if (tx.size() >= (command.seed() != 0 && tx.has_events() ? 1 : batch_rows)) return true;
+    if (tx.dropped_ranges >= batch_rows) return true;
     if (tx.get(states / one.rest)) drop_state(tx, one.value);
   }
   if (!wish.with_slots()) return false;

@@ -36,6 +36,9 @@ void require_own_state(const transaction& tx, const State& state);
 /// Returns the command's state of the command's file, if the caller may change it.
 State state_to_change(const transaction& tx, const Command& command);
 
+/// Returns the states that the rows under the prefix name. The rest of each row follows `states`.
+std::vector<State> states_under(const view& in, const row<Nothing>& prefix,
+                                const row<State>& states);
 /// Returns the states of a file in one of the indexes `rows::open`, `rows::denial`,
 /// `rows::lock` and `rows::delegation`. Client 0 stands for all clients.
 std::vector<State> states_in(const view& in, const row<Nothing>& index, std::uint64_t inode,
