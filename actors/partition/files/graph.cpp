@@ -12,15 +12,45 @@ bool load_array(const view& in, graph_array& array) {
   return std::cmp_equal(array.value.leaves_size(), array_elements);
 }
 
-leaf_span checked_leaf(const view& in, std::uint64_t id, std::uint64_t hash) {
+/// A leaf that was read later than the root may have given names to the directory in between.
+leaf_span checked_leaf(const view& in, const graph_array& root, std::uint64_t id,
+                       std::uint64_t hash) {
   auto leaf = in.get(rows::leaf / id);
   if (leaf && hash < leaf->first() && leaf->heir() != 0) {
     id = leaf->heir();
     leaf = in.get(rows::leaf / id);
   }
   in.require_consistent(leaf && hash <= leaf->last() &&
+                        (leaf->sorted_below() <= root.value.sorted_below() ||
+                         planted<"listing_misses_moved_names">()) &&
                         (leaf->first() <= hash || planted(bug::leaf_interval_unchecked)));
   return {id, leaf->last()};
+}
+
+/// Visits all leaves. After it has missed the rows of one, it still tries the others.
+void each_leaf(const view& in, std::uint64_t directory,
+               const std::function<void(std::uint64_t)>& visit) {
+  gathering all;
+  auto path = arrays_to(in, directory, 0);
+  if (path.empty()) return visit(directory);
+  for (std::uint64_t hash = 0; hash <= last_hash;) {
+    if (hash % path.front().width() == 0) path = arrays_to(in, directory, hash);
+    const auto& [level, first, at, array] = path.back();
+    auto index = path.back().index_of(hash);
+    const auto id = array.leaves(index);
+    while (index < array.leaves_size() && array.leaves(index) == id)
+      ++index;
+    const auto end = first + index * path.back().width();
+    all.attempt([&] {
+      while (hash < end) {  // a leaf in the middle of a split has two parts
+        const auto leaf = checked_leaf(in, path.front(), id, hash);
+        visit(leaf.id);
+        hash = leaf.last + 1;
+      }
+    });
+    hash = end;
+  }
+  all.finish();
 }
 
 }  // namespace
@@ -44,32 +74,10 @@ std::vector<graph_array> arrays_to(const view& in, std::uint64_t directory, std:
 leaf_span leaf_at(const view& in, std::uint64_t directory, std::uint64_t hash) {
   const auto path = arrays_to(in, directory, hash);
   if (path.empty()) return {directory, last_hash, true};
-  return checked_leaf(in, path.back().value.leaves(path.back().index_of(hash)), hash);
-}
-
-void each_leaf(const view& in, std::uint64_t directory,
-               const std::function<void(std::uint64_t)>& visit) {
-  gathering all;
-  auto path = arrays_to(in, directory, 0);
-  if (path.empty()) return visit(directory);
-  for (std::uint64_t hash = 0; hash <= last_hash;) {
-    if (hash % path.front().width() == 0) path = arrays_to(in, directory, hash);
-    const auto& [level, first, at, array] = path.back();
-    auto index = path.back().index_of(hash);
-    const auto id = array.leaves(index);
-    while (index < array.leaves_size() && array.leaves(index) == id)
-      ++index;
-    const auto end = first + index * path.back().width();
-    all.attempt([&] {
-      while (hash < end) {  // a leaf in the middle of a split has two parts
-        const auto leaf = checked_leaf(in, id, hash);
-        visit(leaf.id);
-        hash = leaf.last + 1;
-      }
-    });
-    hash = end;
-  }
-  all.finish();
+  const auto id = path.back().value.leaves(path.back().index_of(hash));
+  auto leaf = checked_leaf(in, path.front(), id, hash);
+  if (hash < path.front().value.sorted_below()) leaf.names = directory;
+  return leaf;
 }
 
 bool is_empty(const view& in, std::uint64_t directory, std::uint64_t hash) {
@@ -101,10 +109,18 @@ std::string sorted_name(const Entry& entry) {
 
 name_cursor::name_cursor(const view& in, std::uint64_t directory, const std::string& from)
     : in_(in) {
+  const auto root = in.get(graph_array(directory, 0, 0).at);
+  const auto sorted_below = root ? root->sorted_below() : 0;
+  const auto arrays =
+      sorted_below > last_hash ? 0 : in.scan(rows::array / directory, batch_rows).size();
   // The first batches of all leaves must fit into one message, even with the longest names.
-  const auto arrays = in.scan(rows::array / directory, batch_rows).size();
   batch_ = arrays == 0 ? (in.source().here().is_whole() ? 32 : 128) : 3 + 32 / arrays;
-  each_leaf(in, directory, [&](std::uint64_t leaf) { load(leaf, from); });
+  const auto directory_has_names = arrays == 0 || sorted_below > 0;
+  if (directory_has_names) load(directory, from);
+  if (arrays == 0) return;
+  each_leaf(in, directory, [&](std::uint64_t leaf) {
+    if (leaf != directory || !directory_has_names) load(leaf, from);
+  });
 }
 
 void name_cursor::load(std::uint64_t leaf, const std::string& from) {

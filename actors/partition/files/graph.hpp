@@ -31,12 +31,10 @@ std::vector<graph_array> arrays_to(const view& in, std::uint64_t directory, std:
 struct leaf_span {
   std::uint64_t id, last;
   bool is_whole_directory = false;
+  /// The directory or the leaf, whichever has the name of that hash in `rows::by_name`.
+  std::uint64_t names = id;
 };
 leaf_span leaf_at(const view& in, std::uint64_t directory, std::uint64_t hash);
-
-/// Visits all leaves. After it has missed the rows of one, it still tries the others.
-void each_leaf(const view& in, std::uint64_t directory,
-               const std::function<void(std::uint64_t)>& visit);
 
 /// Looks at the leaf of the hash first.
 bool is_empty(const view& in, std::uint64_t directory, std::uint64_t hash = 0);
@@ -46,7 +44,8 @@ void erase_graph(transaction& tx, std::uint64_t directory);
 /// Returns the suffix in `rows::by_name`. S3 lists "a.txt" before the keys below "a/".
 std::string sorted_name(const Entry& entry);
 
-/// Merges the leaves of a directory in the order of sorted_name().
+/// Reads a directory in the order of sorted_name(). It merges the leaves, unless the directory has
+/// all the names itself (docs/decisions/0093).
 class name_cursor {
 public:
   name_cursor(const view& in, std::uint64_t directory, const std::string& from);
@@ -66,7 +65,7 @@ private:
 };
 
 // reshaping.cpp
-/// Takes one step of a split or a join, if the leaf needs one.
+/// Takes one step of a split, of a join or of sorting the names, if one is needed.
 void reshape(transaction& tx, const Chore& wish);
 /// Asks the access node to look at the leaf of the hash.
 void add_reshaping(transaction& tx, Chore::Kind kind, std::uint64_t directory, std::uint64_t hash);

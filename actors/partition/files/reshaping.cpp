@@ -1,4 +1,5 @@
-// The splits and joins of a directory's graph. Each step is an ordinary transaction.
+// The splits and joins of a directory's graph, and the move of its names from the leaves to the
+// directory. Each step is an ordinary transaction.
 #include "actors/partition/files/graph.hpp"
 #include "actors/partition/files/quotas.hpp"
 #include "runtime/observe/reached.hpp"
@@ -9,6 +10,8 @@ namespace {
 
 /// A decision must hold the rows of one step.
 constexpr std::size_t moved_entries_max = 256, moved_bytes_max = 48U << 10U;
+
+std::size_t moved_bytes(const Entry& entry) { return 128 + 4 * entry.name().size(); }
 
 class reshaper {
 public:
@@ -56,11 +59,12 @@ private:
   }
 
   void split() {
-    const auto needs_array = path_.empty() || elements() == 1;
+    const auto needs_root = path_.empty();
+    const auto needs_array = needs_root || elements() == 1;
     if ((needs_array && path_.size() == array_levels) || !is_overfull()) return;
     if (needs_array) {
       DUNLIN_REACHED("files.array_added");
-      if (!path_.empty()) point_to(0, leaf_);
+      if (!needs_root) point_to(0, leaf_);
       path_.emplace_back(wish_.inode(), path_.size(), wish_.hash());
       parent().value.mutable_leaves()->Resize(array_elements, 0);
       point_to(id_, leaf_);
@@ -71,24 +75,27 @@ private:
     Leaf heir;
     heir.set_first(leaf_.first());
     move_entries(heir);
+    if (needs_root && tx_.has_indexes()) add_reshaping(tx_, Chore::SORT, wish_.inode(), 0);
   }
 
   /// Returns the lowest hash that the old leaf still owns after this batch.
   std::uint64_t move_batch() {
     const auto some = tx_.scan(rows::by_cookie / id_, moved_entries_max);
+    const auto sorted_below = path_.front().value.sorted_below();
     // Other entries than the planned ones may be the first by the time of the decision.
     for (const auto id : {id_, leaf_.heir()}) {
       tx_.source().claim(rows::by_cookie / id);
-      tx_.source().claim(rows::by_name / id);
+      if (sorted_below < leaf_.goal()) tx_.source().claim(rows::by_name / id);
     }
     std::size_t bytes = 0, count = 0;
     for (const auto& one : some) {
-      bytes += 128 + 4 * one.value.name().size();
+      bytes += moved_bytes(one.value);
       if (one.number() >= leaf_.goal()) break;
       if (bytes > moved_bytes_max || ++count == moved_entries_max) return one.number();
       tx_.erase(rows::by_cookie / id_ / one.rest);
-      tx_.erase(rows::by_name / id_ / sorted_name(one.value));
       tx_.put(rows::by_cookie / leaf_.heir() / one.rest, one.value);
+      if (one.number() < sorted_below) continue;
+      tx_.erase(rows::by_name / id_ / sorted_name(one.value));
       tx_.put(rows::by_name / leaf_.heir() / sorted_name(one.value), one.value);
     }
     return leaf_.goal();
@@ -148,12 +155,53 @@ private:
   Leaf leaf_;
 };
 
+/// Gives the directory a batch of the leaf's names. Returns the first hash that is left.
+std::uint64_t take_names(transaction& tx, std::uint64_t directory, const leaf_span& from,
+                         std::uint64_t hash) {
+  const auto some = tx.scan(rows::by_cookie / from.id, moved_entries_max, keys::number(hash));
+  // Other entries than the planned ones may be the first by the time of the decision.
+  for (const auto id : {from.id, directory})
+    tx.source().claim(rows::by_name / id);
+  std::size_t bytes = 0, count = 0;
+  for (const auto& one : some) {
+    bytes += moved_bytes(one.value);
+    if (bytes > moved_bytes_max || ++count == moved_entries_max) return one.number();
+    tx.erase(rows::by_name / from.id / sorted_name(one.value));
+    tx.put(rows::by_name / directory / sorted_name(one.value), one.value);
+  }
+  return from.last + 1;
+}
+
+void sort_names(transaction& tx, const Chore& wish) {
+  if (!wish.all_agreed()) return;
+  const auto directory = wish.inode();
+  const auto at = graph_array(directory, 0, 0).at;
+  auto root = tx.get(at);
+  if (!root || root->sorted_below() > last_hash) return;
+  const auto from = leaf_at(tx, directory, root->sorted_below());
+  if (from.id == directory) {
+    root->set_sorted_below(from.last + 1);
+  } else {
+    root->set_sorted_below(take_names(tx, directory, from, root->sorted_below()));
+    auto leaf = tx.get(rows::leaf / from.id).value();
+    leaf.set_sorted_below(root->sorted_below());
+    tx.put(rows::leaf / from.id, leaf);
+  }
+  tx.put(at, *root);
+  if (root->sorted_below() <= last_hash)
+    tx.chores.push_back(wish);
+  else
+    DUNLIN_REACHED("files.names_sorted");
+}
+
 }  // namespace
 
 void reshape(transaction& tx, const Chore& wish) {
   require(wish.hash() <= last_hash, ERR_INVAL);
   if (wish.kind() == Chore::MARK) return mark_entries(tx, wish.inode());
   require_directory(tx.inode(wish.inode()));
+  // Release 21 takes a kind that it does not know for a join.
+  if (wish.kind() == Chore::SORT && tx.has_indexes()) return sort_names(tx, wish);
   reshaper(tx, wish).take_step();
 }
 
