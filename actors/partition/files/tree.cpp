@@ -40,14 +40,14 @@ Inode new_inode(transaction& tx, Type type, std::uint32_t shard) {
 void add_entry(transaction& tx, std::uint64_t directory, const std::string& name, Inode& file) {
   require_unreserved(tx, name);
   const auto hash = cookie_of(name);
-  const auto leaf = leaf_at(tx, directory, hash).id;
-  require(!tx.get(rows::by_cookie / leaf / hash), ERR_NOSPC);  // another name has the same hash
+  const auto leaf = leaf_at(tx, directory, hash);
+  require(!tx.get(rows::by_cookie / leaf.id / hash), ERR_NOSPC);  // another name has the same hash
   Entry entry;
   entry.set_name(name);
   entry.set_number(file.number());
   entry.set_directory(file.type() == DIRECTORY);
-  tx.put(rows::by_cookie / leaf / hash, entry);
-  tx.put(rows::by_name / leaf / sorted_name(entry), entry);
+  tx.put(rows::by_cookie / leaf.id / hash, entry);
+  tx.put(rows::by_name / leaf.names / sorted_name(entry), entry);
   const auto parent = tx.named_inode(directory);
   enter_quota(tx, parent, file);
   file.set_links(file.links() + 1);
@@ -64,7 +64,7 @@ Inode take_entry(transaction& tx, std::uint64_t directory, const Entry& entry, b
   const auto hash = cookie_of(entry.name());
   const auto leaf = leaf_at(tx, directory, hash);
   tx.erase(rows::by_cookie / leaf.id / hash);
-  tx.erase(rows::by_name / leaf.id / sorted_name(entry));
+  tx.erase(rows::by_name / leaf.names / sorted_name(entry));
   auto parent = tx.named_inode(directory);
   // S3 must list a directory that stays without its last key, or it could never delete it.
   if (parent.implied() && !is_replaced && is_empty(tx, directory, hash)) {
