@@ -9,6 +9,8 @@
 namespace dunlin::files {
 
 inline constexpr std::uint32_t shard_count = 256, shard_shift = 48;
+/// The hashes of names choose the leaves of a directory, and so their shards.
+inline constexpr std::uint64_t last_hash = INT64_MAX;
 
 constexpr std::uint32_t shard_of(std::uint64_t number) {
   return (number >> shard_shift) % shard_count;

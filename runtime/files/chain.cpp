@@ -2,6 +2,7 @@
 
 #include "runtime/client/standby_wait.hpp"
 #include "runtime/crypto/hash.hpp"
+#include "runtime/files/agreement.hpp"
 #include "runtime/files/clients.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
@@ -263,6 +264,12 @@ task<void> do_chores(bucket_line& line, const Command& cause, const Reply& outco
       command.mutable_tidy();
       if (left.back().kind() != Chore::TIDY) *command.mutable_reshape() = left.back();
       left.pop_back();
+      if (command.reshape().kind() == Chore::SORT && !command.reshape().all_agreed()) {
+        const auto may_sort =
+            co_await have_all_agreed(line.cluster, line.bucket_id, release_of_small_operations);
+        if (!may_sort) continue;
+        command.mutable_reshape()->set_all_agreed(true);
+      }
       const auto reply = co_await run_anywhere(line, command);
       left.insert(left.end(), reply.chores().begin(), reply.chores().end());
     }

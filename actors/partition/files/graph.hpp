@@ -8,7 +8,6 @@
 namespace dunlin::files {
 
 inline constexpr std::uint32_t array_elements = 16, array_levels = 2;
-inline constexpr std::uint64_t last_hash = INT64_MAX;
 
 struct graph_array {
   graph_array(std::uint64_t directory, std::uint32_t level, std::uint64_t hash);
