@@ -10,12 +10,20 @@ namespace {
 constexpr milliseconds pause_time_max = 10s, report_interval = 1s, idle_report_interval = 5s;
 constexpr milliseconds cut_lead_min = 8ms, cut_lead_max = 2s;
 
-bool needs_shared_files(const PieceReply& page) {
+void expect_release(const PieceReply& page, std::uint32_t of_standby) {
+  if (of_standby >= files::release_of_small_operations) return;
   for (const auto& parcel : page.parcels())
-    for (const auto& one : parcel.entries())
-      if (!one.id().empty() && files::row_needs_shared_files(one.id()[0], one.row().payload()))
-        return true;
-  return false;
+    for (const auto& one : parcel.entries()) {
+      if (one.id().empty()) continue;
+      const auto needed = files::release_of_row(one.id()[0], std::string_view(one.id()).substr(1),
+                                                one.row().payload());
+      if (needed <= of_standby) continue;
+      throw jobs::failure{
+          needed == files::release_of_shared_files
+              ? "snapshots, ACLs, directory quotas and files above 64 TiB need release 21 at the "
+                "standby"
+              : "directories with several leaves need release 22 at the standby"};
+    }
 }
 
 class standby_shipper : public std::enable_shared_from_this<standby_shipper> {
@@ -140,10 +148,7 @@ private:
       if (page.time_ms() <= cut_ms)
         throw jobs::failure{"the clocks of the bucket's partitions differ too much"};
       is_exact = is_exact && !page.missed_cut();
-      if (route.release < files::release_of_shared_files && needs_shared_files(page))
-        throw jobs::failure{
-            "snapshots, ACLs, directory quotas and files above 64 TiB need release 21 at the "
-            "standby"};
+      expect_release(page, route.release);
       co_await session_->send_keys_of(page);
       auto sending = send_cargo(at_, route, {page.parcels().begin(), page.parcels().end()});
       const auto said = co_await sending;

@@ -36,10 +36,11 @@ void note_restore(surroundings& in, const std::string& bucket, std::int64_t take
 }
 
 void restore_run::expect_release(const reviver& by, const v1::SavedVersion& one) {
-  if (!needs_shared_files(one.row())) return;
-  const auto shard = by.bucket_id + one.key();
+  const auto release = release_of(one.row());
+  if (release == 0) return;
+  const auto shard = std::pair(by.bucket_id + one.key(), release);
   if (const std::scoped_lock held{guard}; upgraded_shards.contains(shard)) return;
-  expect_shared_files(in, by.bucket_id, one.key());
+  expect_agreement(in, by.bucket_id, one.key(), release);
   const std::scoped_lock held{guard};
   upgraded_shards.insert(shard);
 }

@@ -32,8 +32,9 @@ struct restore_run {
   std::optional<v1::SavedSettings> settings{};  ///< are read when they are first needed
   std::set<std::string> missed{};               ///< what has been told about settings
   std::set<std::string> kms_keys{};             ///< those that have been looked up
-  std::set<std::string> upgraded_shards{};      ///< bucket ids with keys; they have release 21
-  std::mutex guard{};                           ///< protects `done` while the workers run
+  /// Bucket ids with keys, and a release that their partition has agreed to.
+  std::set<std::pair<std::string, std::uint32_t>> upgraded_shards{};
+  std::mutex guard{};  ///< protects `done` while the workers run
   restored done{};
   crew workers{in.jobs(), [this] { in.heed(); }};  // last: its jobs use the others
 

@@ -55,7 +55,8 @@ inline std::uint32_t release_of(const Command& command) {
 }
 
 inline constexpr std::uint32_t usual_leaf_entries = 4096, usual_patches = 32, patches_max = 128;
-inline constexpr std::uint32_t inode_table = 22, segment_table = 25, task_table = 29;
+inline constexpr std::uint32_t inode_table = 22, map_table = 24, segment_table = 25,
+                               task_table = 29;
 inline constexpr std::uint32_t snapshot_table = 46, epoch_table = 47, former_row_table = 48;
 /// The ids of segments with pages have this bit. The ids of the others are ticks.
 inline constexpr std::uint64_t paged_bit = 1ULL << 63U;

@@ -7,7 +7,7 @@
 namespace dunlin::files {
 
 namespace tables {
-inline constexpr table inodes{inode_table}, entries{23}, maps{24}, segments{segment_table},
+inline constexpr table inodes{inode_table}, entries{23}, maps{map_table}, segments{segment_table},
     holds{26}, clients{27}, intents{28}, tasks{task_table};
 inline constexpr table snapshots{snapshot_table}, epochs{epoch_table},
     former_rows{former_row_table};
