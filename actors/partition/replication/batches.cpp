@@ -87,8 +87,8 @@ void mark_rows(context& at, const std::string& bucket_id, const v1::RowPlace& fr
 bool erase_rows(context& at, const std::string& bucket_id, PieceCommand::Erase what) {
   if (what == PieceCommand::STAGED) return unstage_rows(at, bucket_id, false);
   if (what == PieceCommand::HOLDS)
-    return erase_some(at, bucket_id, files::tables::holds) ||
-           erase_some(at, bucket_id, files::tables::lock_index);
+    return erase_some(at, bucket_id, files::tables::lock_index) ||
+           erase_some(at, bucket_id, files::tables::holds);
   at.store.erase(pending_index, cut_row(bucket_id));
   at.store.erase(pending_index, recovery_row(bucket_id));
   if (what == PieceCommand::PENDING)
