@@ -91,13 +91,17 @@ bool row_source::is_obeyed(const Intent& intent, std::uint32_t shard, bool has_o
 
 void row_source::require_free(const address& at,
                               const std::function<bool(const Member&)>& is_obstacle) {
-  if (is_plan() || (purpose_ == purpose::command && reads_unlocked)) return;
+  if (is_plan() || !may_have_intents_ || (purpose_ == purpose::command && reads_unlocked)) return;
   const auto [place, is_new] = intents_.try_emplace(at.shard);
   if (is_new) place->second = here_.intents(at.shard);
   const auto has_own = std::ranges::count(place->second, own_id_, &Intent::id) > 0;
   for (const auto& one : place->second)
     if (is_obeyed(one, at.shard, has_own) && is_obstacle(one.locks()))
       throw busy{at.shard, one.id()};
+}
+
+void row_source::look_for_intents() {
+  may_have_intents_ = here_.has(here_.next_with_rows(tables::intents, here_.described().first()));
 }
 
 void row_source::require_unfrozen(std::uint32_t shard) {

@@ -49,6 +49,9 @@ public:
   /// Throws `busy` while another transaction takes a snapshot of the shard.
   void require_unfrozen(std::uint32_t shard);
 
+  /// Looks for intents in the whole partition at once, for a query that visits many shards.
+  void look_for_intents();
+
   const piece& here() const { return here_; }
   bool is_plan() const { return purpose_ == purpose::plan; }
   /// Returns whether some rows may be from another moment than the others.
@@ -76,7 +79,7 @@ private:
 
   const piece& here_;
   purpose purpose_;
-  bool takes_notes_ = false;
+  bool takes_notes_ = false, may_have_intents_ = true;
   std::string_view own_id_;
   const google::protobuf::RepeatedPtrField<Piece>* horizons_ = nullptr;
   std::map<std::uint32_t, const Member*> given_;
