@@ -133,6 +133,7 @@ private:
 
 void list_objects(const view& in, const v1::ListObjects& wish, v1::QueryReply& reply,
                   const std::string& top) {
+  in.source().look_for_intents();
   tree_lister(in, wish, reply).list_page(top);
 }
 
