@@ -46,6 +46,7 @@ public:
       *give.mutable_range()->mutable_give() = is_.range();
       co_await tell(is_.giver(), give);
       co_await copy();
+      co_await require_takers_release(map);
       co_await change(decide_cut);
     }
     co_return false;
@@ -56,6 +57,17 @@ private:
     const auto now = at_.work.now();
     return refused_ || now - moved_at_ > stall_max ||
            (chased_since_ && now - *chased_since_ > chase_max);
+  }
+
+  /// The giver's release may have rows, or rules for a whole bucket, that an earlier one would
+  /// break.
+  coro::task<void> require_takers_release(v1::ClusterMap map) {
+    const auto said = co_await at_.survey_all(map);
+    const auto release_of = [&](partition_id id) {
+      return said.release(*maps::find_partition(map, id));
+    };
+    if (release_of(is_.taker()) < release_of(is_.giver()))
+      throw jobs::failure{fmt::format("partition {} is not upgraded yet", is_.taker())};
   }
 
   v1::Command command() const {
