@@ -6,7 +6,7 @@ dunlin_library(trials NODE COLD
     files/acl_model.cpp files/chain_races.cpp files/file_storms.cpp files/file_checks.cpp files/file_model.cpp files/file_races.cpp files/file_workload.cpp files/plain_text.cpp files/virtual_mount.cpp files/reader_crowd.cpp
     files/volume_checks.cpp files/volume_scene.cpp files/volume_workload.cpp
     files/snapshot_checks.cpp files/snapshot_workload.cpp
-    files/delegation_workload.cpp
+    files/delegation_workload.cpp files/index_races.cpp
     class_checks.cpp classes/class_orders.cpp classes/class_scenes.cpp classes/class_workload.cpp classes/class_world.cpp
     damage/damage_trial.cpp damage/damage_world.cpp
     events/event_ledger.cpp events/event_workload.cpp

@@ -17,12 +17,14 @@ public:
       : wrong_(wrong) {
     for (const auto& [where, stored] : rows.tables)
       for (const auto& [key, value] : stored)
-        if (where >= files::tables::inodes && where <= files::tables::tasks &&
+        if (((where >= files::tables::inodes && where <= files::tables::tasks) ||
+             where == files::tables::lock_index) &&
             key.starts_with(keys::bucket(bucket_id))) {
           const auto tail = keys::read_tail(key).value();
           rows_[{where, std::string(tail.rest), files::shard_with_key(tail.key)}] =
               machine::context::parse<v1::ModuleRecord>(value).payload();
         }
+    check_lock_index();  // it follows a transaction only when that is finished
     for (const auto& kind : {files::rows::decision, files::rows::takeover})
       for (const auto& one : all(kind))
         finish(one.value);
@@ -40,6 +42,7 @@ public:
     std::map<std::uint64_t, std::map<std::uint64_t, std::uint64_t>> spans;
     for (const auto& one : all(files::rows::array)) {
       const files::graph_array array(one.number(), one.number(1) % 16, one.number(1));
+      if (array.level == 0) sorted_below_[one.number()] = one.value.sorted_below();
       for (auto hash = array.first; const auto named : one.value.leaves()) {
         for (auto id = named; id != 0; id = leaves_[id].heir()) {
           directories_[id] = one.number();
@@ -93,9 +96,10 @@ public:
       by_name.insert(one.rest + one.value.SerializeAsString());
     for (const auto& one : all(files::rows::by_cookie)) {
       const auto& entry = one.value;
-      by_cookie.insert(keys::number(one.number()) + entry.name() + (entry.directory() ? "/" : "") +
-                       entry.SerializeAsString());
       const auto directory = directory_of(one.number());
+      const auto names = one.number(1) < sorted_below_[directory] ? directory : one.number();
+      by_cookie.insert(keys::number(names) + entry.name() + (entry.directory() ? "/" : "") +
+                       entry.SerializeAsString());
       if (const auto leaf = leaves_.find(one.number()); leaf != leaves_.end())
         expect(leaf->second.first() <= one.number(1) && one.number(1) <= leaf->second.last(),
                "has an entry in a wrong leaf", directory);
@@ -162,6 +166,72 @@ private:
     return found;
   }
 
+  /// The index must name each state of its file, and its blocks must cover exactly their ranges.
+  void check_lock_index() {
+    namespace rows = files::rows;
+    std::map<std::uint64_t, files::LockCount> counts;
+    for (const auto& one : all(rows::lock_count))
+      counts[one.number()];
+    std::set<std::string> expected, stored;
+    for (const auto& kind : {rows::lock_of_open, rows::lock_of_owner, rows::unindexed_lock})
+      for (const auto& one : all(kind))
+        stored.insert(kind.suffix + one.rest);
+    auto covered = ranges_of_blocks();
+    for (const auto& one : all(rows::state)) {
+      const auto& locks = one.value;
+      const auto file = locks.inode(), client = locks.client(), number = locks.number();
+      if (locks.open() == 0 || !counts.contains(file)) continue;
+      auto& count = counts[file];
+      count.set_owners(count.owners() + 1);
+      expected.insert((rows::lock_of_open / file / locks.open() / number).suffix);
+      expected.insert(
+          (rows::lock_of_owner / file / client / files::cookie_of(locks.owner()) / number).suffix);
+      if (stored.erase((rows::unindexed_lock / file / client / number).suffix) > 0) continue;
+      count.set_ranges(count.ranges() + locks.ranges_size());
+      for (const auto& range : locks.ranges())
+        expect(covered.erase(
+                   {file, client, number, range.exclusive(), range.first(), range.last()}) > 0,
+               "has a lock that its index lacks", file);
+    }
+    if (!covered.empty()) wrong_.emplace_back("the index of locks has a range that nobody holds");
+    if (expected != stored) wrong_.emplace_back("the index of locks names the wrong states");
+    for (const auto& one : all(rows::lock_count))
+      expect(one.value.owners() > 0 &&
+                 one.value.SerializeAsString() == counts[one.number()].SerializeAsString(),
+             "has a wrong count of locks", one.number());
+  }
+
+  /// The inode, the client, the state, whether it is exclusive, and the first and last offsets.
+  using held_range =
+      std::tuple<std::uint64_t, std::uint64_t, std::uint64_t, bool, std::uint64_t, std::uint64_t>;
+
+  std::set<held_range> ranges_of_blocks() const {
+    std::set<held_range> blocks, joined;
+    for (const auto& one : all(files::rows::locked_block)) {
+      const auto kind = static_cast<unsigned char>(one.rest.at(8));
+      const files::scanned<files::Nothing> block{one.rest.substr(9), {}};
+      blocks.emplace(one.number(), block.number(1), block.number(2), kind < 64, block.number(),
+                     block.number() + ((1ULL << kind % 64) - 1));
+    }
+    for (auto block : blocks) {
+      if (!joined.empty()) {
+        const auto longer = *joined.rbegin();
+        const auto has_gap = std::get<4>(block) > std::get<5>(longer) &&
+                             std::get<4>(block) - 1 > std::get<5>(longer);
+        const auto holder = [](const held_range& of) {
+          return std::tuple(std::get<0>(of), std::get<1>(of), std::get<2>(of), std::get<3>(of));
+        };
+        if (holder(longer) == holder(block) && !has_gap) {
+          joined.erase(longer);
+          std::get<4>(block) = std::get<4>(longer);
+          std::get<5>(block) = std::max(std::get<5>(block), std::get<5>(longer));
+        }
+      }
+      joined.insert(block);
+    }
+    return joined;
+  }
+
   void finish(const files::Decision& decision) {
     for (const auto& member : decision.members()) {
       if (rows_.erase({files::tables::intents, decision.id(), member.shard()}) == 0) continue;
@@ -210,7 +280,8 @@ private:
 
   std::map<std::tuple<table, std::string, std::uint32_t>, std::string> rows_;  // with their shards
   std::map<std::uint64_t, files::Leaf> leaves_;
-  std::map<std::uint64_t, std::uint64_t> directories_;  // by leaf
+  std::map<std::uint64_t, std::uint64_t> directories_;   // by leaf
+  std::map<std::uint64_t, std::uint64_t> sorted_below_;  // by directory
   std::vector<std::string>& wrong_;
   std::map<std::uint64_t, files::Inode> inodes_;
   std::set<std::uint64_t> chores_;

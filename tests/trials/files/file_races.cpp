@@ -5,6 +5,7 @@
 #include "tests/trials/files/chain_races.hpp"
 #include "tests/trials/files/file_checks.hpp"
 #include "tests/trials/files/file_model.hpp"
+#include "tests/trials/files/index_races.hpp"
 
 #include <fmt/format.h>
 
@@ -238,7 +239,7 @@ void run_file_races(std::uint64_t seed, findings& found) {
   for (const auto race :
        {race_model_and_listings, race_folds, race_packs, race_consolidations, race_former_node,
         race_lease_and_outage, race_takeovers, race_readers_and_clocks, race_crossed_moves,
-        race_reshaping, race_conversion})
+        race_reshaping, race_conversion, race_locks, race_sorting})
     try {
       race(seed);
     } catch (const std::runtime_error& wrong) {
