@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <set>
 
 namespace dunlin::testkit {
@@ -21,11 +22,11 @@ void indexed_files::set_release(std::uint32_t release, std::size_t first_piece) 
   }
 }
 
-std::uint64_t indexed_files::make_file(const std::string& name) {
+std::uint64_t indexed_files::make_file(const std::string& name, files::Type type) {
   files::Command command;
   command.set_inode(files::root_inode);
   command.mutable_create()->set_name(name);
-  command.mutable_create()->set_type(files::REGULAR);
+  command.mutable_create()->set_type(type);
   command.mutable_tuning()->set_leaf_entries(leaf_entries);
   const auto reply = at_once(files::call(store, store.bucket_id, command));
   expect_of_files(reply.error() == files::OK, "a file was not created");
@@ -57,10 +58,13 @@ v1::QueryReply indexed_files::list(const v1::ListObjects& wish, std::uint64_t sn
 std::vector<std::string> indexed_files::list_all(std::uint32_t page_items, std::uint64_t snapshot) {
   v1::ListObjects wish;
   wish.set_items_max(page_items);
+  wish.set_delimiter("/");
   for (std::vector<std::string> all;;) {
     const auto page = list(wish, snapshot);
+    std::vector<std::string> keys;
     for (const auto& one : page.objects())
-      all.push_back(one.key());
+      keys.push_back(one.key());
+    std::ranges::merge(keys, page.common_prefixes(), std::back_inserter(all));
     if (!page.truncated()) return all;
     if (!page.next_after().empty()) wish.set_after(page.next_after());
     wish.set_resume_after(page.resume_after());
@@ -238,8 +242,12 @@ void race_sorting(std::uint64_t seed) {
   at.set_release(files::release_of_small_operations - 1);
   std::set<std::string> names;
   const auto add = [&](int count) {
-    while (count-- > 0)
-      at.make_file(*names.insert(std::to_string(seed + names.size())).first);
+    while (count-- > 0) {
+      // A listing reads no inodes for directories, so it need not return to the first partition.
+      const auto name = std::to_string(seed + names.size());
+      at.make_file(name, files::DIRECTORY);
+      names.insert(name + '/');
+    }
   };
   const auto expect_listed = [&] {
     expect_of_files(std::ranges::equal(at.list_all(20), names),

@@ -14,10 +14,11 @@ public:
 
   /// Restarts the partitions from that index on, as if they had agreed to the release.
   void set_release(std::uint32_t release, std::size_t first_piece = 0);
-  std::uint64_t make_file(const std::string& name);
+  std::uint64_t make_file(const std::string& name, files::Type type = files::REGULAR);
   void run_janitor();
   bool has_sorted_root();
   v1::QueryReply list(const v1::ListObjects& wish, std::uint64_t snapshot = 0);
+  /// Lists the root with the delimiter "/".
   std::vector<std::string> list_all(std::uint32_t page_items, std::uint64_t snapshot = 0);
 
   /// Nobody is evicted for a conflict, although these clients have no sessions.
