@@ -317,7 +317,7 @@ TEST(SortedNames, ListingsAndSnapshotsStayCompleteAfterEachStep) {
   const auto before = names;
   files::Command take;
   take.set_inode(files::root_inode);
-  take.mutable_snapshot()->mutable_take()->set_name("before");
+  take.mutable_snapshot()->mutable_take()->mutable_wish()->set_name("before");
   ASSERT_EQ(at_once(files::call(at.store, at.store.bucket_id, take)).error(), files::OK);
   const auto snapshot = at_once(files::list_snapshots(at.store, at.store.bucket_id)).all(0).id();
 
