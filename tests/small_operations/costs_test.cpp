@@ -1,6 +1,7 @@
 // A LOCK and a page of a listing cost the same at any size (docs/decisions/0093). The tests count
 // what the state machines ask of their stores, so no cache below them can hide a growth.
 #include "actors/partition/files/lock_index.hpp"
+#include "messages/files/newer_rows.hpp"
 #include "tests/trials/files/file_checks.hpp"
 #include "tests/trials/files/index_races.hpp"
 
@@ -240,6 +241,13 @@ std::vector<std::string> fill_root(indexed_files& at, std::uint64_t first, std::
   return names;
 }
 
+std::uint64_t take_snapshot(indexed_files& at) {
+  files::Command command;
+  command.mutable_snapshot()->mutable_take()->mutable_wish()->set_name("before");
+  command.mutable_snapshot()->mutable_take()->set_snapshots_max(1);
+  return at_once(files::call(at.store, at.store.bucket_id, command)).snapshots().all(0).id();
+}
+
 /// A continuation token, a marker and start-after all arrive as `after`.
 named_costs costs_of_pages(indexed_files& at, std::uint64_t size) {
   cost_meter meter(at);
@@ -310,16 +318,12 @@ TEST(SortedNames, WaitForAllPartitionsToAgree) {
 
 TEST(SortedNames, ListingsAndSnapshotsStayCompleteAfterEachStep) {
   indexed_files at(2);
-  at.leaf_entries = 1'000;
+  at.leaf_entries = 800;
   at.set_release(release_with_indexes - 1);
   auto names = fill_root(at, 0, 1'200);
   at.set_release(release_with_indexes);
   const auto before = names;
-  files::Command take;
-  take.set_inode(files::root_inode);
-  take.mutable_snapshot()->mutable_take()->mutable_wish()->set_name("before");
-  ASSERT_EQ(at_once(files::call(at.store, at.store.bucket_id, take)).error(), files::OK);
-  const auto snapshot = at_once(files::list_snapshots(at.store, at.store.bucket_id)).all(0).id();
+  const auto snapshot = take_snapshot(at);
 
   // Other work runs before each call of the janitor that finds no transaction open.
   auto is_inside = false;
@@ -353,6 +357,31 @@ TEST(SortedNames, ListingsAndSnapshotsStayCompleteAfterEachStep) {
 TEST(SortedNames, AListingNoticesNamesThatMoveBetweenItsSteps) {
   for (std::uint64_t seed = 1; seed <= 6; ++seed)
     EXPECT_NO_THROW(race_sorting(seed)) << seed;
+}
+
+TEST(SortedNames, StandbysAndRestoresNeedTheirRelease) {
+  indexed_files at;
+  const auto needed_by = [&](table where) {
+    std::uint32_t needed = 0;
+    const auto stored = rows_of(at.store.bucket_rows);
+    for (const auto& [key, value] : stored.of(where))
+      needed =
+          std::max(needed, files::release_of_row(
+                               static_cast<std::uint32_t>(where), keys::read_tail(key).value().rest,
+                               machine::context::parse<v1::ModuleRecord>(value).payload()));
+    return needed;
+  };
+  at.leaf_entries = 4;
+  at.set_release(release_with_indexes - 1);
+  fill_root(at, 0, 10);
+  EXPECT_EQ(needed_by(files::tables::maps), 0U);
+  at.set_release(release_with_indexes);
+  at.run_janitor();
+  EXPECT_EQ(needed_by(files::tables::maps), release_with_indexes);
+
+  take_snapshot(at);
+  fill_root(at, 10, 40);
+  EXPECT_EQ(needed_by(files::tables::former_rows), release_with_indexes);
 }
 
 TEST(SortedNames, ACreationNeedsNoMoreLogEntries) {
