@@ -77,7 +77,8 @@ std::string differs(const node_id& name, const expectation& wanted, const std::s
   if (tick > 0 && !said->record) return fmt::format("{} knows none, the leader {}", what, tick);
   if (tick > 0 && said->tick != tick)
     return fmt::format("{} says tick {}, the leader {}", what, said->tick, tick);
-  if (wanted.how.validated && said->from_cache) return what + " does not ask the leader";
+  if (wanted.how.validated && said->from_cache && !said->lease)
+    return what + " has no lease, and does not ask the leader";
   return {};
 }
 
