@@ -6,6 +6,7 @@
 #include "tests/trials/events/event_workload.hpp"
 #include "tests/trials/files/file_races.hpp"
 #include "tests/trials/files/volume_scene.hpp"
+#include "tests/trials/leases/lease_scenes.hpp"
 #include "tests/trials/regions/region_trial.hpp"
 #include "tests/trials/separate_trial.hpp"
 #include "tests/trials/tenants/tenant_trial.hpp"
@@ -24,6 +25,7 @@ void run_scenes(std::uint64_t seed, findings& found) {
   run_class_scene(seed, found);
   run_event_scene(seed, found);
   run_watch_scene(seed, found);
+  run_lease_scene(seed, found);
 }
 
 }  // namespace

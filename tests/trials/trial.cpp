@@ -59,6 +59,7 @@ public:
   explicit trial(const trial_options& what)
       : before_(reached_places()), mix_(what), moments_(what.seed + 99) {
     mix_.faults.on_strike([this](fault what) {
+      mix_.leases.meet_fault();
       // Right then or a moment later, when those who are left have agreed on something.
       if (moments_() % (unseats_leaders(what) ? hurries_about_leaders : hurries_every) > 0) return;
       const std::chrono::milliseconds wait(moments_() % 1000), length(1000 + moments_() % 1500);
@@ -226,6 +227,7 @@ private:
     mix_.kms.begin();
     mix_.volumes.begin(mix_.files.bucket_id());
     mix_.snapshots.begin();
+    mix_.leases.begin();
     set_loads(std::nullopt);
     return true;
   }
@@ -275,13 +277,15 @@ private:
     mix_.snapshots.stop();
     mix_.files.stop();
     mix_.delegations.stop();
+    mix_.leases.stop();
     mix_.files.expect_no_old_intents();
     const auto finished = [this] {
       return mix_.volumes.finished() && mix_.clients.finished() && mix_.races.finished() &&
              mix_.buckets.finished() && mix_.users.finished() && mix_.policies.finished() &&
              mix_.versions.finished() && mix_.quotas.finished() && mix_.pieces.finished() &&
              mix_.tickets.finished() && mix_.operators.finished() && mix_.files.finished() &&
-             mix_.kms.finished() && mix_.snapshots.finished() && mix_.delegations.finished();
+             mix_.kms.finished() && mix_.snapshots.finished() && mix_.delegations.finished() &&
+             mix_.leases.finished();
     };
     if (!mix_.cluster->time().run_until(finished, 120s))
       mix_.found.add("progress", "the workloads are not through 120 s after the last fault");

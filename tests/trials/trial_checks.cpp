@@ -63,6 +63,7 @@ void check_answers(trial_mix& mix) {
   mix.found.add_all("files", mix.files.mistakes());
   mix.found.add_all("snapshots", mix.snapshots.finish(mix.files.bucket_id()));
   mix.found.add_all("delegations", mix.delegations.mistakes());
+  mix.found.add_all("leases", mix.leases.mistakes());
   mix.kms.read_all();
   mix.found.add_all("kms", mix.kms.mistakes());
   mix.found.add_all("operators", mix.operators.mistakes());

@@ -22,6 +22,7 @@
 #include "tests/trials/findings.hpp"
 #include "tests/trials/growth_workload.hpp"
 #include "tests/trials/kms_workload.hpp"
+#include "tests/trials/leases/lease_workload.hpp"
 #include "tests/trials/lookup_workload.hpp"
 #include "tests/trials/operator_workload.hpp"
 #include "tests/trials/piece_workload.hpp"
@@ -85,6 +86,7 @@ struct trial_mix {
   watch_workload watches{*cluster};
   snapshot_workload snapshots{*cluster};
   delegation_workload delegations{*cluster};
+  lease_workload leases{*cluster};
   std::size_t actors = 0;  ///< of a cluster at rest
   trial_report report;
 };

@@ -4,6 +4,7 @@
 #include "actors/partition/machine/pending_rows.hpp"
 #include "apps/testkit/faults/chaos.hpp"
 #include "tests/trials/findings.hpp"
+#include "tests/trials/leases/lease_workload.hpp"
 #include "tests/trials/regions/proxy_reader.hpp"
 #include "tests/trials/regions/site_clients.hpp"
 #include "tests/trials/regions/two_way_workload.hpp"
@@ -36,6 +37,7 @@ public:
     settle();
     lose_first_site();
     return_first_site();
+    found_.add_all("leases", leases_.mistakes());
     found_.add_all("proxy", proxy_.mistakes());
     found_.add_all("raft", world_.violations());
     found_.add_all("error lines", world_.error_lines());
@@ -149,6 +151,7 @@ private:
                           .pause_min = 500ms,
                           .pause_max = 6s});
     registers.begin();
+    leases_.begin({"n1", "n2", "n3", "w1"}, {"/plain/quiet", "/tree/quiet/key"});
     faults.begin();
     for (int step = 0; step < 150; ++step) {
       world_.time().run_for(100ms);
@@ -162,11 +165,16 @@ private:
     faults.end();
     clients_.stop();
     two_ways_.stop();
+    leases_.stop();
     report_.faults.insert(faults.counts().begin(), faults.counts().end());
     report_.story = faults.story();
     // Each request has a time limit, and none may outlive its workload.
     const auto has_ended = world_.time().run_until(
-        [&] { return clients_.finished() && registers.finished() && two_ways_.finished(); }, 30min);
+        [&] {
+          return clients_.finished() && registers.finished() && two_ways_.finished() &&
+                 leases_.finished();
+        },
+        30min);
     DUNLIN_ASSERT(has_ended);
     found_.add_all("owners", registers.check_all());
     found_.add_all("two ways", two_ways_.check());
@@ -283,7 +291,22 @@ private:
     return said.status == 200;
   }
 
+  void read_quiet_items() {
+    for (std::size_t item = 0; item < leases_.items().size(); ++item)
+      leases_.items().read_everywhere(item);
+  }
+
+  /// A failover may lose late writes, so the quiet items change only long before it and after it.
+  void change_quiet_items() {
+    auto& items = leases_.items();
+    for (std::size_t item = 0; item < items.size(); ++item) {
+      items.change(item, "w1");
+      world_.time().run_until([&] { return !items.is_changing(item); }, 40s);
+    }
+  }
+
   void lose_first_site() {
+    read_quiet_items();
     clients_.begin({first_site});
     clients_.mount();
     clients_.hurry(2s);
@@ -304,6 +327,7 @@ private:
         complete_ms[one.bucket()] = is_synchronous_[one.bucket()] ? INT64_MAX : one.complete_ms();
     found_.add_all("standby", check_files(world_.rows_in(second_site), world_.id_of("tree")));
     world_.await_shipped(second_site);
+    change_quiet_items();
     for (const auto& [path, at_ms] : clients_.written) {
       if (has_path(second_site, path))
         arrived_.insert(path);
@@ -333,6 +357,7 @@ private:
     world_.bring_back(first_site);
     if (world_.s3(first_site, one_in(2) ? "PUT" : "GET", "/plain/late").status == 200)
       found_.add("owners", "the lost region serves its bucket again");
+    read_quiet_items();
     world_.network().heal_all();
     world_.order_region(second_site, "readmit", first_site);
     for (const auto* bucket : protected_buckets) {
@@ -359,6 +384,7 @@ private:
   std::mt19937_64 random_;
   site_clients clients_{world_};
   two_way_workload two_ways_{world_};
+  lease_workload leases_{world_};
   proxy_reader proxy_{world_, first_site};
   std::shared_ptr<bool> is_faulty_ = std::make_shared<bool>(true);
   std::shared_ptr<int> open_orders_ = std::make_shared<int>(0);
