@@ -19,10 +19,10 @@ from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
 from . import through
-from .common import chosen, ROOT, figure, guarded, install, processor_seconds, show, stop
+from .common import BUILD, chosen, figure, guarded, install, processor_seconds, show, stop
 from .fleet import DATABASE, Fleet, wait_for
 
-DRIVER = os.path.join(ROOT, "build/release/apps/bench/dunlin-balance")
+DRIVER = os.path.join(BUILD, "apps/bench/dunlin-balance")
 CAPACITIES = [1, 1, 1, 1, 1.5, 1.5, 0.5, 0.5]
 NAMES = [f"a{i + 1}" for i in range(len(CAPACITIES) + 1)]  # the last one, of capacity 1, is added while it runs
 SEEDS = (2, 3, 6)

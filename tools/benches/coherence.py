@@ -16,10 +16,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from . import fanout, gets
-from .common import DUNLIN, ROOT, chosen, conditions, cpu_ns, figure, guarded, install, show, stop
+from .common import BUILD, DUNLIN, chosen, conditions, cpu_ns, figure, guarded, install, show, stop
 
-REPLAY = os.path.join(ROOT, "build/release/apps/replay/dunlin-replay")
-FLOOD_TEST = os.path.join(ROOT, "build/release/tests/cluster_tests")
+REPLAY = os.path.join(BUILD, "apps/replay/dunlin-replay")
+FLOOD_TEST = os.path.join(BUILD, "tests/cluster_tests")
 TYPES = ("user", "bucket", "policy", "object")
 A, B = "A", "B"
 TRACES_NODES = {A: 8, B: 16}

@@ -12,7 +12,8 @@ import tempfile
 import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-DUNLIN = os.path.join(ROOT, "build/release/apps/dunlin/dunlin")
+BUILD = os.environ.get("DUNLIN_BUILD", os.path.join(ROOT, "build/release"))
+DUNLIN = os.path.join(BUILD, "apps/dunlin/dunlin")
 ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 

@@ -12,7 +12,7 @@ import tempfile
 import threading
 import time
 
-from .common import DUNLIN, ROOT, conditions, counted, figure, install, show
+from .common import BUILD, DUNLIN, conditions, counted, figure, install, show
 
 BASE = 21000
 PATIENCE_S = 60
@@ -173,7 +173,7 @@ def of_fifty(kind, runs):
 
 
 def rounds_of_ten_thousand():
-    test = os.path.join(ROOT, "build/release/tests/lean_tests")
+    test = os.path.join(BUILD, "tests/lean_tests")
     said = subprocess.run([test, "--gtest_filter=*TenThousand*"], capture_output=True, text=True, check=False).stdout
     return float(re.search(r"^rounds (\S+)", said, re.M)[1])
 

@@ -12,9 +12,9 @@ import subprocess
 import tempfile
 import time
 
-from .common import DUNLIN, ROOT, conditions, counted, cpu_ns, figure, guarded, install, stop
+from .common import BUILD, DUNLIN, conditions, counted, cpu_ns, figure, guarded, install, stop
 
-FANOUT = os.path.join(ROOT, "build/release/apps/fanout/dunlin-fanout")
+FANOUT = os.path.join(BUILD, "apps/fanout/dunlin-fanout")
 
 
 class Obedient:

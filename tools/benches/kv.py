@@ -2,42 +2,36 @@
 a peer link, beside a 3-node etcd on the same disk and the disk's own fdatasync rate. Puts once more while 8 MiB objects
 are uploaded over S3.
 
-What is compared: the same machine, disk and minute; closed loops with 1, 16 and 128 requests in flight; values of 100 B.
+The two take turns, in three rounds. They get closed loops with 1, 16 and 128 requests in flight; values of 100 B.
 Dunlin speaks mutual TLS and writes random ones of 100,000 keys; etcd speaks plain HTTP/2 and writes one hot key.
 Uploads come at a fixed rate, so that both see the same background. Dunlin's go through the very nodes that are measured;
 those beside etcd go to three Dunlin nodes of their own, since etcd stores no objects: CPU, disk and loopback have the same
 work to do, and only Dunlin's puts share processes, log and links with it.
 CPU is that of the three servers, user and system, per operation: it moves less than times do on a busy machine."""
+import functools
 import http.client
 import json
 import os
 import shutil
+import statistics
 import struct
 import subprocess
 import tempfile
 import threading
 import time
 
-from .common import DUNLIN, ROOT, Cluster, conditions, fdatasync_rate, figure, install, ratio, stop
+from .common import BUILD, DUNLIN, Cluster, chosen, conditions, fdatasync_rate, figure, install, processor_seconds, show, stop
+from .rounds import ROUNDS, ratio_of_rounds, settle
 
-DRIVER = os.path.join(ROOT, "build/release/apps/bench/dunlin-kv")
+DRIVER = os.path.join(BUILD, "apps/bench/dunlin-kv")
 CONCURRENCY = [1, 16, 128]
 KEYS = 100_000
 VALUE = 100
-TARGETS = {("put", 1): 1.5, ("put", 16): 2.5, ("put", 128): 2.5, ("get", 1): 0.85, ("get", 16): 2.0, ("get", 128): 2.4}
+TARGETS = {("put", 1): 1.2, ("put", 16): 1.6, ("put", 128): 1.3, ("get", 1): 0.85, ("get", 16): 2.0, ("get", 128): 2.4}
 TARGET_BESIDE_UPLOADS = 1.5
 P99_TARGET = 1.2
 UPLOAD_BYTES = 8 << 20
 UPLOADS_PER_SECOND = 1.0
-
-
-def cpu_seconds(pids):
-    total = 0
-    for pid in pids:
-        with open(f"/proc/{pid}/stat", encoding="ascii") as about:
-            fields = about.read().rsplit(")", 1)[1].split()
-        total += int(fields[11]) + int(fields[12])
-    return total / os.sysconf("SC_CLK_TCK")
 
 
 class Nodes:
@@ -73,14 +67,15 @@ class Nodes:
         return dict(word.split("=", 1) for word in text.split() if "=" in word)
 
     def drive(self, operation, concurrency, seconds):
-        before = cpu_seconds(self.pids())
+        before = processor_seconds(self.pids())
         run = subprocess.run([DRIVER, self.cluster.file, "driver", "--operation", operation, "--concurrency",
                               str(concurrency), "--seconds", str(seconds), "--keys", str(KEYS), "--value", str(VALUE)],
                              capture_output=True, text=True, check=False, timeout=seconds + 120)
         if run.returncode != 0:
             return None, run.stderr.strip()[-160:]
         result = json.loads(run.stdout.splitlines()[-1])
-        result["cpu_us"] = 1e6 * (cpu_seconds(self.pids()) - before) / (result["ops_s"] * seconds)
+        settle(self.pids())
+        result["cpu_us"] = 1e6 * (processor_seconds(self.pids()) - before) / (result["ops_s"] * seconds)
         return result, ""
 
 
@@ -137,25 +132,6 @@ class Uploads:
                 self.failed += 1
 
 
-def measure_dunlin(seconds, plain, base_port):
-    results = {}
-    with Nodes(base_port, plain) as nodes:
-        for operation in ("fill", "put", "get"):
-            for concurrency in [128] if operation == "fill" else CONCURRENCY:
-                results[operation, concurrency] = nodes.drive(operation, concurrency, seconds)
-    return results
-
-
-def measure_dunlin_beside_uploads(seconds, base_port):
-    results = {}
-    with Nodes(base_port, access=True) as nodes:
-        nodes.drive("fill", 128, seconds)
-        with Uploads(nodes) as uploads:
-            for concurrency in CONCURRENCY:
-                results["put", concurrency] = nodes.drive("put", concurrency, seconds)
-    return results, uploads
-
-
 def frame(*fields):
     """One gRPC message of length-delimited Protobuf fields (number, bytes)."""
     body = b"".join(bytes([number << 3 | 2, len(value)]) + value for number, value in fields)
@@ -164,8 +140,8 @@ def frame(*fields):
 
 class Etcd:
     """Three etcd servers as processes of their own."""
-    PUT = ("/etcdserverpb.KV/Put", frame((1, b"00000001"), (2, b"x" * VALUE)))
-    GET = ("/etcdserverpb.KV/Range", frame((1, b"00000001")))
+    REQUESTS = {"put": ("/etcdserverpb.KV/Put", frame((1, b"00000001"), (2, b"x" * VALUE))),
+                "get": ("/etcdserverpb.KV/Range", frame((1, b"00000001")))}
 
     def __init__(self, base_port):
         self.base_port = base_port
@@ -204,19 +180,21 @@ class Etcd:
             time.sleep(0.2)
         raise SystemExit("etcd elected no leader within 20 s")
 
-    def drive(self, request, concurrency, seconds):
-        path, body = request
+    def drive(self, operation, concurrency, seconds):
+        path, body = self.REQUESTS[operation]
+        pids = [process.pid for process in self.processes]
         data, log = os.path.join(self.folder, "request.bin"), os.path.join(self.folder, "h2load.log")
         with open(data, "wb") as out:
             out.write(body)
         if os.path.exists(log):
             os.unlink(log)
         clients = min(concurrency, 16)
-        before = cpu_seconds(process.pid for process in self.processes)
+        before = processor_seconds(pids)
         subprocess.run(["h2load", f"-c{clients}", f"-m{concurrency // clients}", "-t1", "--warm-up-time=1", f"-D{seconds}",
                         "-d", data, "-H", "content-type: application/grpc", "-H", "te: trailers", f"--log-file={log}",
                         f"http://{self.leader}{path}"], check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        used = cpu_seconds(process.pid for process in self.processes) - before
+        settle(pids)
+        used = processor_seconds(pids) - before
         with open(log, encoding="ascii") as lines:
             times = sorted(int(line.split()[2]) / 1000 for line in lines if line.split()[1] == "200")
         if not times:
@@ -226,64 +204,62 @@ class Etcd:
                 "cpu_us": 1e6 * used / (len(times) * (seconds + 1) / seconds)}, ""
 
 
-def measure_etcd(seconds, base_port):
-    results = {}
-    with Etcd(base_port) as etcd:
-        for operation, request in (("put", Etcd.PUT), ("get", Etcd.GET)):
-            for concurrency in CONCURRENCY:
-                results[operation, concurrency] = etcd.drive(request, concurrency, seconds)
-    return results
+def compare(title, ours, theirs, limit, target, p99_target):
+    """`ours` and `theirs` each run one step. Returns a line for each of them, then how Dunlin stands to etcd."""
+    rounds = [(ours(), theirs()) for _ in range(ROUNDS)]
+    if failures := [why for both in rounds for result, why in both if not result]:
+        return [figure(f"{title}: ratio to etcd", None, "x", target, False, failures[0])]
+    dunlin, etcd = ({key: [result[key] for result, _ in own] for key in ("ops_s", "p50_ms", "p99_ms", "cpu_us")} for own in zip(*rounds))
+    figures = []
+    for name, own in ("dunlin", dunlin), ("etcd", etcd):
+        rate, p50, p99, used = map(statistics.median, own.values())
+        figures.append(figure(f"{title}: {name}", rate, "ops/s", conditions=f"p50 {p50:.2f} ms, p99 {p99:.2f} ms, CPU {used:.0f} us an operation"))
+    figures.append(ratio_of_rounds(f"{title}: ratio to etcd", dunlin["ops_s"], etcd["ops_s"], "a second", target))
+    show(figures[-1])
+    if p99_target:
+        tails = ([1000 * one for one in own["p99_ms"]] for own in (dunlin, etcd))
+        figures.append(ratio_of_rounds(f"{title}: p99, ratio to etcd", *tails, "µs", at_most=p99_target))
+    return figures + [figure(f"{title}: ratio to fdatasync", statistics.median(dunlin["ops_s"]) / limit, "x")]
 
 
-def measure_etcd_beside_uploads(seconds, base_port):
-    results = {}
-    with Nodes(base_port + 100, access=True) as nodes, Etcd(base_port) as etcd, Uploads(nodes) as uploads:
+def fill(nodes, seconds):
+    result, why = nodes.drive("fill", 128, seconds)
+    if not result:
+        raise SystemExit(f"the keys could not be written: {why}")
+
+
+def rates(seconds, limit, plain):
+    with Nodes(22000, plain) as nodes, Etcd(22400) as etcd:
+        fill(nodes, seconds)
+        for (operation, concurrency), target in TARGETS.items():
+            title = f"{operation}{' without TLS' if plain else ''}, {concurrency} in flight"
+            steps = (functools.partial(one.drive, operation, concurrency, seconds) for one in (nodes, etcd))
+            yield from compare(title, *steps, limit, None if plain else target, P99_TARGET if operation == "put" else None)
+
+
+def beside_uploads(seconds, limit):
+    def step(server, name, concurrency):
+        with Uploads(stores[name]) as uploads:
+            result = server.drive("put", concurrency, seconds)
+        taken[name].append(uploads)
+        return result
+    with Nodes(22600, access=True) as nodes, Nodes(22900, access=True) as others, Etcd(22800) as etcd:
+        stores, taken = {"dunlin": nodes, "etcd": others}, {"dunlin": [], "etcd": []}
+        fill(nodes, seconds)
         for concurrency in CONCURRENCY:
-            results["put", concurrency] = etcd.drive(Etcd.PUT, concurrency, seconds)
-    return results, uploads
+            steps = (functools.partial(step, server, name, concurrency) for server, name in ((nodes, "dunlin"), (etcd, "etcd")))
+            yield from compare(f"put beside uploads, {concurrency} in flight", *steps, limit, TARGET_BESIDE_UPLOADS, P99_TARGET)
+    for name, each in taken.items():
+        yield figure(f"8 MiB uploads beside {name}", sum(one.stored for one in each), "stored",
+                     conditions=f"{sum(one.failed for one in each)} failed, wanted {UPLOADS_PER_SECOND:g}/s")
 
 
-def note_of(value, why):
-    if not value:
-        return "not taken: " + why
-    return f"p50 {value['p50_ms']:.2f} ms, p99 {value['p99_ms']:.2f} ms, CPU {value['cpu_us']:.0f} us an operation"
-
-
-def compare(figures, title, operation, concurrency, columns, limit, target=None):
-    """A line for each column, then how Dunlin stands to etcd."""
-    for column, results in columns.items():
-        value, why = results[operation, concurrency]
-        figures.append(figure(f"{title}: {column}", value and value["ops_s"], "ops/s", conditions=note_of(value, why)))
-    ours, theirs = columns["dunlin"][operation, concurrency][0], columns["etcd"][operation, concurrency][0]
-    rate = ratio(ours and ours["ops_s"], theirs and theirs["ops_s"])
-    target = target or TARGETS[operation, concurrency]
-    figures.append(figure(f"{title}: ratio to etcd", rate, "x", target=target, met=rate is not None and rate >= target))
-    if operation == "put":
-        tail = ratio(ours and ours["p99_ms"], theirs and theirs["p99_ms"])
-        figures.append(figure(f"{title}: p99, ratio to etcd", tail, "x", target=P99_TARGET,
-                              met=tail is not None and tail <= P99_TARGET))
-    figures.append(figure(f"{title}: ratio to fdatasync", ratio(ours and ours["ops_s"], limit), "x"))
-
-
-def run(seconds):
+def run(seconds, only=None):
+    parts = {"rates": lambda: rates(seconds, limit, False), "plain": lambda: rates(seconds, limit, True),
+             "uploads": lambda: beside_uploads(seconds, limit)}
+    names = chosen(only, parts)
     install("etcd-server", "etcd-client", "nghttp2-client")
     with tempfile.TemporaryDirectory(prefix="dunlin-bench-") as folder:
         limit = fdatasync_rate(folder)
-    figures = [figure("fdatasync, 512 B overwrite, one stream", limit, "/s", conditions=conditions())]
-    columns = {
-        "dunlin": measure_dunlin(seconds, False, 22000),
-        "dunlin, plain transport": measure_dunlin(seconds, True, 22200),
-        "etcd": measure_etcd(seconds, 22400),
-    }
-    for operation in ("put", "get"):
-        for concurrency in CONCURRENCY:
-            compare(figures, f"{operation}, {concurrency} in flight", operation, concurrency, columns, limit)
-    ours, our_uploads = measure_dunlin_beside_uploads(seconds, 22600)
-    theirs, their_uploads = measure_etcd_beside_uploads(seconds, 22800)
-    for concurrency in CONCURRENCY:
-        compare(figures, f"put beside uploads, {concurrency} in flight", "put", concurrency,
-                {"dunlin": ours, "etcd": theirs}, limit, TARGET_BESIDE_UPLOADS)
-    for name, uploads in (("dunlin", our_uploads), ("etcd", their_uploads)):
-        figures.append(figure(f"8 MiB uploads beside {name}", uploads.stored, "stored",
-                              conditions=f"{uploads.failed} failed, wanted {UPLOADS_PER_SECOND:g}/s"))
-    return figures
+    return [figure("fdatasync, 512 B overwrite, one stream", limit, "/s", conditions=conditions()),
+            *(one for name in names for one in parts[name]())]

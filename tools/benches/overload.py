@@ -11,10 +11,10 @@ import tempfile
 import threading
 import time
 
-from .common import DUNLIN, ROOT, Cluster, conditions, figure, ratio
+from .common import BUILD, DUNLIN, Cluster, conditions, figure, ratio
 from .signing import signed_headers
 
-DRIVER = os.path.join(ROOT, "build/release/apps/bench/dunlin-overload")
+DRIVER = os.path.join(BUILD, "apps/bench/dunlin-overload")
 BRIDGE = 32
 NODES = 3
 BYTES = 4096

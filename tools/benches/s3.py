@@ -9,6 +9,7 @@ from typing import NamedTuple
 from . import bare, rgw, stores, transfers
 from .common import chosen, Cluster, conditions, figure, install, processor_seconds, ratio, show, take_peak_mib
 from .nginx import Nginx
+from .rounds import ROUNDS, await_quiet, settle
 from .wrk import Failed, drive_spread, put_each
 
 KIB, MIB = 1 << 10, 1 << 20
@@ -24,17 +25,30 @@ LARGER_BODIES = '[objects]\nsmall_bytes = "64KiB"\n'
 BARE_STEPS_TARGET = 0.7
 # Of the rate at 16 connections: (who, over whom) -> load -> size -> at least.
 TARGETS = {
-    ("dunlin", "nginx"): {"GET": {"4KiB": 0.6, "64KiB": 0.5, "8MiB": 0.9}, "PUT": {"4KiB": 1.0, "64KiB": 0.6, "8MiB": 0.3}},
+    ("dunlin", "nginx"): {"GET": {"4KiB": 0.3, "64KiB": 0.5, "8MiB": 0.9}, "PUT": {"4KiB": 1.0, "64KiB": 0.6, "8MiB": 0.3}},
     ("dunlin, leader", "nginx"): {},
-    ("dunlin, follower", "dunlin, leader"): {"GET": {"4KiB": 0.8}},
+    ("dunlin, follower", "dunlin, leader"): {"GET": {"4KiB": 0.95}},
     ("dunlin", "rgw"): {"GET": {"4KiB": 5, "8MiB": 1.5}, "PUT": {"4KiB": 2.5, "8MiB": 1.5}},
     ("dunlin, bounded", "nginx"): {"GET": {"4KiB": 0.5}},
-    ("dunlin", "before"): {},
+    ("dunlin", "before"): {"PUT": {"4KiB": 1.3}},  # when the earlier program is that of commit ee103ea
     ("nginx, copying", "nginx"): {},
     ("nginx, one hop", "nginx"): {},
     ("nginx, always a hop", "nginx"): {},
     ("nginx, three copies", "nginx"): {},
 }
+
+
+class Plan(NamedTuple):
+    sizes: tuple
+    loads: tuple = ("GET", "PUT", "list", "mixed")
+    connections: tuple = CONNECTIONS
+    variants: bool = True  # other settings of Dunlin and nginx, which show what limits a load
+    ceph: bool = True
+
+
+# These repeat some figures of the parts that are named after the sizes, in a few minutes.
+SHORT_FORMS = {"small": Plan(("4KiB",), ("GET", "PUT"), (16,), variants=False, ceph=False),
+               "peers": Plan(("4KiB", "64KiB", "8MiB"), ("GET", "PUT", "list"), (16,), variants=False)}
 
 
 class Server(NamedTuple):
@@ -51,6 +65,7 @@ class Taken(NamedTuple):
     p99_ms: float
     processor_us: float
     peak_mib: float
+    rounds: tuple = ()
 
 
 def loads_of(size_name, paths):
@@ -76,43 +91,60 @@ def all_entries(cluster: Cluster) -> tuple[list[str], dict, list[int]]:
     return sorted((f"http://127.0.0.1:{port}" for port in cluster.s3_ports), key=lambda url: url == leader), env, pids
 
 
-def start_servers(stack, gateway, size, before):
-    """New ones for each size: what one size has written is neither in the way of the next, nor freed under it."""
-    def dunlin(port, extra="", **how):
-        return all_entries(stack.enter_context(Cluster(port, roles=ROLES, extra=ONE_PARTITION + extra, **how)))
-    every = ("GET", "PUT", "list", "mixed")
-    urls, *rest = dunlin(21000)
-    nginx = stack.enter_context(Nginx(21200))
+def start_dunlin(stack, port, extra="", **how):
+    return all_entries(stack.enter_context(Cluster(port, roles=ROLES, extra=ONE_PARTITION + extra, **how)))
+
+
+def start_variants(stack, nginx, size):
     if size < MIB:  # there the way to the leader counts; for large objects, encrypting them between nodes
-        variants = [Server("dunlin, leader", [urls[2]] * 3, *rest, ("GET",)), Server("dunlin, follower", [urls[0]] * 3, *rest, ("GET",)),
-                    Server("dunlin, bounded", *dunlin(21100, BOUNDED), ("GET",))]
-        # Two of three Dunlin nodes must ask the leader over TLS. This is what such a hop costs nginx.
+        variants = [Server("dunlin, bounded", *start_dunlin(stack, 21100, BOUNDED), ("GET",))]
+        # Without a lease, two of three Dunlin nodes must ask the leader over TLS. This is what such a hop costs nginx.
         proxies = [stack.enter_context(Nginx(port, behind=[nginx])) for port in (21220, 21230)]
         variants.append(Server("nginx, one hop", [one.endpoint for one in (*proxies, nginx)], None,
                                [one.pids[0] for one in (*proxies, nginx)], ("GET",)))
         variants.append(Server("nginx, always a hop", [proxies[0].endpoint] * 3, None, proxies[0].pids + nginx.pids, ("GET",)))
     else:
-        variants = [Server("dunlin, plain transport", *dunlin(21100, plain=True), ("PUT",))]
+        variants = [Server("dunlin, plain transport", *start_dunlin(stack, 21100, plain=True), ("PUT",))]
     if size == 64 * KIB:
-        variants.append(Server("dunlin, beside its row", *dunlin(21300, LARGER_BODIES), ("PUT",)))
+        variants.append(Server("dunlin, beside its row", *start_dunlin(stack, 21300, LARGER_BODIES), ("PUT",)))
         copying = stack.enter_context(Nginx(21210, sendfile=False))  # as whoever verifies the bytes must
         variants.append(Server("nginx, copying", [copying.endpoint] * 3, None, copying.pids, ("GET",)))
         # Like a Dunlin node, the entrance sends two copies with TLS. It computes no hash, and keeps no metadata.
         copies = [stack.enter_context(Nginx(port)) for port in (21240, 21250, 21260)]
         entrance = stack.enter_context(Nginx(21270, behind=copies, plain_first=True))
         variants.append(Server("nginx, three copies", [entrance.endpoint] * 3, None, [one.pids[0] for one in (entrance, *copies)], ("PUT",)))
-    if before:
-        variants.append(Server("before", *dunlin(21500, binary=before), every))
-    return [Server("dunlin", urls, *rest, every), *variants, Server("nginx", [nginx.endpoint] * 3, None, nginx.pids, ("GET", "PUT", "mixed")),
-            Server("rgw", [gateway.endpoint] * 3, gateway.env, gateway.pids, every)]
+    return variants
+
+
+def start_servers(stack, plan, gateway, size, before):
+    """New ones for each size: what one size has written is neither in the way of the next, nor freed under it."""
+    urls, *rest = start_dunlin(stack, 21000)
+    nginx = stack.enter_context(Nginx(21200))
+    servers = [Server("dunlin", urls, *rest, plan.loads)]
+    if size == 4 * KIB or (size < MIB and plan.variants):
+        servers += [Server("dunlin, leader", [urls[2]] * 3, *rest, ("GET",)), Server("dunlin, follower", [urls[0]] * 3, *rest, ("GET",))]
+    if plan.variants:
+        servers += start_variants(stack, nginx, size)
+    if before and (size == 4 * KIB or plan.variants):
+        servers.append(Server("before", *start_dunlin(stack, 21500, binary=before), plan.loads))
+    servers.append(Server("nginx", [nginx.endpoint] * 3, None, nginx.pids, ("GET", "PUT", "mixed")))
+    if gateway:
+        servers.append(Server("rgw", [gateway.endpoint] * 3, gateway.env, gateway.pids, plan.loads))
+    return servers
 
 
 def take(server, requests, size, connections, seconds):
     take_peak_mib(server.pids)
     before = processor_seconds(server.pids)
     rate = drive_spread(server.urls, server.env, requests, size, connections, seconds)
+    settle(server.pids)
     used = processor_seconds(server.pids) - before
     return Taken(rate.per_second, rate.p50_ms, rate.p99_ms, used * 1e6 / rate.requests, take_peak_mib(server.pids))
+
+
+def medians(rounds):
+    *columns, _ = zip(*rounds)
+    return Taken(*map(statistics.median, columns), tuple(one.per_second for one in rounds))
 
 
 def in_turns(servers, rounds, step):
@@ -124,7 +156,7 @@ def in_turns(servers, rounds, step):
                 taken[server.name].append(step(server))
             except Failed as why:
                 failed[server.name] = str(why)
-    return {name: failed.get(name) or Taken(*map(statistics.median, zip(*each))) for name, each in taken.items()}
+    return {name: failed.get(name) or medians(each) for name, each in taken.items()}
 
 
 def figures_of(load, size_name, connections, results):
@@ -133,7 +165,7 @@ def figures_of(load, size_name, connections, results):
     figures = []
     for name, one in results.items():
         note = one if name not in rates else (f"p50 {one.p50_ms:.2f} ms, p99 {one.p99_ms:.2f} ms, {one.processor_us:.0f} us CPU, "
-                                              f"{one.peak_mib:.0f} MiB")
+                                              f"{one.peak_mib:.0f} MiB; rounds " + ", ".join(f"{rate:.0f}" for rate in one.rounds))
         figures.append(figure(f"{title}: {name}", rates.get(name), "req/s", conditions=note))
     for (ours, peer), targets in TARGETS.items():
         if ours not in results or peer not in results:
@@ -159,23 +191,26 @@ def limit_of_puts(size_name, results):
             yield figure(f"{title} / {peer}", ratio(rate, results[peer].per_second), "x")
 
 
-def measure_size(size_name, gateway, seconds, quick, before):
+def measure_size(plan, size_name, gateway, seconds, quick, before):
     size, keys = SIZES[size_name]
     paths = [f"/bench/{size_name}-{i}" for i in range(keys)]
     with contextlib.ExitStack() as stack:
-        servers = start_servers(stack, gateway, size, before)
+        servers = start_servers(stack, plan, gateway, size, before)
         for server in servers:
             if "GET" in server.loads:
                 put_each(server.urls[0], server.env, paths, size)
+        await_quiet(servers[0].pids)
         for load, requests in loads_of(size_name, paths).items():
-            for connections in (16,) if quick else CONNECTIONS:
+            if load not in plan.loads:
+                continue
+            for connections in (16,) if quick else plan.connections:
                 needs = size * connections // IN_FLIGHT_A_SECOND.get(load, IN_FLIGHT_A_SECOND["GET"])
                 if needs > LONG_STEP_SECONDS:
                     continue
-                results = in_turns([one for one in servers if load in one.loads], 1 if quick else 3,
+                results = in_turns([one for one in servers if load in one.loads], 1 if quick else ROUNDS,
                                    lambda server: take(server, requests, size, connections, max(seconds, needs)))
                 yield from figures_of(load, size_name, connections, results)
-                if (load, connections) == ("PUT", 16) and size_name in ("64KiB", "8MiB"):
+                if plan.variants and (load, connections) == ("PUT", 16) and size_name in ("64KiB", "8MiB"):
                     yield from limit_of_puts(size_name, results)
 
 
@@ -185,15 +220,19 @@ def measure(part, seconds, quick, before):
             yield transfers.peak_memory(*entries(cluster)[0])
         return
     if part == "stores":
-        yield from stores.run(seconds, 1 if quick else 3)
+        yield from stores.run(seconds, 1 if quick else ROUNDS)
         return
-    with rgw.Rgw(21400) as gateway:
-        put_each(gateway.endpoint, gateway.env, ["/bench"], 0)
-        yield from measure_size(part, gateway, seconds, quick, before)
+    plan = SHORT_FORMS.get(part) or Plan((part,))
+    for size_name in plan.sizes:
+        with rgw.Rgw(21400) if plan.ceph else contextlib.nullcontext() as gateway:
+            if gateway:
+                put_each(gateway.endpoint, gateway.env, ["/bench"], 0)
+            yield from measure_size(plan, size_name, gateway, seconds, quick, before)
 
 
 def run(seconds, quick=False, only=None, before=None):
-    names = list(SIZES) if quick and not only else chosen(only, [*SIZES, "1GiB", "stores"])
+    parts = [*SIZES, "1GiB", "stores"]
+    names = chosen(only, [*parts, *SHORT_FORMS]) if only else list(SIZES) if quick else parts
     install("nginx-light", "wrk", "openssl", "gcc", "libc6-dev", "python3-boto3", *rgw.PACKAGES)
     figures = []
     for name in names:

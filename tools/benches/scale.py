@@ -5,9 +5,9 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
-from .common import ROOT, figure, show
+from .common import BUILD, figure, show
 
-PROGRAM = Path(ROOT, "build/release/apps/scale/dunlin-scale")
+PROGRAM = Path(BUILD, "apps/scale/dunlin-scale")
 SIZES = (10, 100, 1000)
 
 

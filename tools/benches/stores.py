@@ -3,6 +3,7 @@ import contextlib
 import json
 import statistics
 import sys
+import time
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -10,6 +11,7 @@ from .coding import coded
 from .common import Cluster, conditions, figure, install, ratio
 from .garage import Garage, install_garage
 from .minio import HOST_IN_NAMESPACE, Minio, install_minio, run_in_namespace
+from .rounds import QUIET_SECONDS
 from .wrk import Failed, drive_spread, put_each
 
 SIZES = {"4KiB": (4 << 10, 300), "64KiB": (64 << 10, 64), "8MiB": (8 << 20, 16)}  # bytes, keys
@@ -73,6 +75,7 @@ def measure(seconds: int, rounds: int) -> Iterator[dict]:
             stores = start_stores(stack, is_large)
             for one in stores.values():
                 put_each(one.urls[0], one.env, paths(one, size_name), size)
+            time.sleep(QUIET_SECONDS)
             yield from compare(stores, "GET", size_name, seconds, rounds)
             yield from compare(stores, "PUT", size_name, max(seconds, LARGE_PUT_SECONDS) if is_large else seconds, rounds)
 

@@ -13,6 +13,8 @@ from typing import Callable, ContextManager, Iterator
 
 from . import nfs
 from .common import Cluster, conditions, figure, guarded, install, show
+from .nfs_servers import client
+from .rounds import await_quiet
 from .wrk import drive, put_each
 
 PROCESSORS = 32
@@ -78,17 +80,17 @@ def s3_load(cluster: Cluster, method: str, size: int, connections: int, seconds:
     paths = [f"{BUCKETS[number % len(BUCKETS)]}/{size}-{number}" for number in range(connections)]
     if method == "GET":
         put_each(cluster.endpoint, cluster.env, paths, size)
+        await_quiet(nfs.server_of(cluster).pids)
     yield lambda: drive(cluster.endpoint, cluster.env, [(method, path) for path in paths], size, connections, seconds)
 
 
 @contextlib.contextmanager
-def nfs_load(name: str, size: int, in_flight: int, seconds: int) -> Iterator[Callable[[], object]]:
+def nfs_load(cluster: Cluster, name: str, size: int, in_flight: int, seconds: int) -> Iterator[Callable[[], object]]:
     """The driver has one session on one connection."""
-    with subprocess.Popen(nfs.command(nfs.PORTS[0], name, size, in_flight, seconds), stdout=subprocess.PIPE) as driver:
-        assert driver.stdout and driver.stdout.readline()
-        yield driver.wait
-    if driver.returncode != 0:
-        raise RuntimeError("the NFS client has failed")
+    server = nfs.server_of(cluster)
+    with client(server, server.ports[0], name, size, in_flight, seconds) as turn:
+        await_quiet(server.pids)
+        yield turn
 
 
 def loads(cluster: Cluster, seconds: int) -> Iterator[tuple[str, Load]]:
@@ -96,7 +98,7 @@ def loads(cluster: Cluster, seconds: int) -> Iterator[tuple[str, Load]]:
     for method, size, connections in S3_LOADS:
         yield f"S3 {method}{size_text(size)}", functools.partial(s3_load, cluster, method, size, connections, seconds)
     for name, size, in_flight in NFS_LOADS:
-        yield f"NFS {name}{size_text(size)}", functools.partial(nfs_load, name, size, in_flight, seconds)
+        yield f"NFS {name}{size_text(size)}", functools.partial(nfs_load, cluster, name, size, in_flight, seconds)
 
 
 def run(seconds: int) -> list[dict]:

@@ -7,6 +7,7 @@
 #        ganesha_up.sh crash STATE            SIGKILL; `up` with the same STATE is a server restart
 # STATE is a scratch folder (configuration, log, pid, the clients that may reclaim).
 # LEASE=90 GRACE=90 are seconds; GRACE=0: none. A grace ends at once if no client is on record.
+# GLUSTER=HOST serves that host's GlusterFS volume `export` instead of FOLDER (nfs-ganesha-gluster).
 # MINORS=0,1,2 adds 4.2, where Linux 6.12 gets errors and wrong bytes from its READ_PLUS.
 #
 # needs: root; apt-get install --no-install-recommends nfs-ganesha nfs-ganesha-vfs iproute2
@@ -33,11 +34,12 @@ stop() {
 }
 
 start() {
-  local port=$1 folder lease=${LEASE:-90} grace=${GRACE:-90} graceless=false
+  local port=$1 folder lease=${LEASE:-90} grace=${GRACE:-90} graceless=false backend="Name = VFS;"
   running && fail "it runs already"
   [ -z "$(ss -Hltn "sport = :$port")" ] || fail "port $port is taken"
   mkdir -p "$2" "$state/recovery"
   folder=$(realpath "$2")
+  [ -z "${GLUSTER:-}" ] || folder=/ backend="Name = GLUSTER; Hostname = \"$GLUSTER\"; Volume = export;"
   [ "$grace" != 0 ] || graceless=true grace=$lease
   cat >"$state/ganesha.conf" <<END
 NFS_CORE_PARAM {
@@ -53,7 +55,7 @@ NFSV4 {
 EXPORT {
   Export_Id = 1; Path = "$folder"; Pseudo = /export; Protocols = 4; Transports = TCP;
   Access_Type = RW; Squash = None; SecType = sys;
-  FSAL { Name = VFS; }
+  FSAL { $backend }
 }
 END
   printf '%s tpi_clts v loopback - - -\n' udp tcp udp6 tcp6 >"$state/netconfig"

@@ -1,8 +1,11 @@
-// dunlin-nfs PORT EXPORT LOAD BYTES IN_FLIGHT SECONDS: puts one kind of load on an NFSv4.1 server
-// at 127.0.0.1, and prints the operations per second. Every write asks for FILE_SYNC.
-// The first five loads print "prepared" before that, when they have made their files.
+// dunlin-nfs PORT EXPORT LOAD BYTES IN_FLIGHT SECONDS [turns]: puts one kind of load on an NFSv4.1
+// server at 127.0.0.1, and prints the operations per second. Every write asks for FILE_SYNC.
+// The first six loads print "prepared" before that, when they have made their files.
+// With `turns`, the first five run once for each line of the standard input, on the same files.
+// Each turn prints its operations and its seconds.
 //
 //   getattr, read, write   one session; each call in flight has a file of 16 MiB, at random offsets
+//   open                   opens files of BYTES by name, reads them and closes them
 //   create                 creates, writes and closes new files
 //   stream                 IN_FLIGHT clients write and read a file of BYTES, with 16 calls each
 //   idle                   IN_FLIGHT clients mount, print "mounted", and renew once a minute
@@ -22,6 +25,8 @@
 #include <malloc.h>
 #include <unistd.h>
 
+#include <iostream>
+
 namespace dunlin {
 namespace {
 
@@ -29,7 +34,7 @@ using namespace std::chrono_literals;
 namespace asio = boost::asio;
 using coro::task;
 
-constexpr std::uint64_t mib = 1U << 20U, file_bytes = 16 * mib;
+constexpr std::uint64_t mib = 1U << 20U, file_bytes = 16 * mib, small_files = 100;
 
 [[noreturn]] void fail(const std::string& why) {
   fmt::print(stderr, "dunlin-nfs: {}\n", why);
@@ -60,7 +65,10 @@ public:
         load_(words.at(2)),
         bytes_(std::stoull(words.at(3))),
         in_flight_(std::stoul(words.at(4))),
-        length_(std::stoul(words.at(5))) {}
+        length_(std::stoul(words.at(5))),
+        takes_turns_(words.size() > 6) {
+    if (takes_turns_ && words[6] != "turns") throw std::invalid_argument(words[6]);
+  }
 
   [[noreturn]] void run() {
     auto all = or_fail(measure());
@@ -87,7 +95,12 @@ private:
     }};
   }
 
-  std::string new_name() { return fmt::format("bench-{}-{}", ::getpid(), ++names_); }
+  std::string last_name() const { return fmt::format("bench-{}-{}", ::getpid(), names_); }
+
+  std::string new_name() {
+    ++names_;
+    return last_name();
+  }
 
   task<void> mount() {
     const auto channel = std::make_shared<rpc::channel>(
@@ -116,6 +129,14 @@ private:
       fail("a read gave other bytes");
   }
 
+  task<void> read_small_file(nfs::client& client) {
+    const nfs::open_options how{.create = std::nullopt, .access = files::share_read};
+    auto opening = client.open(root_, small_names_[random_.next() % small_files], how);
+    const auto file = co_await opening;
+    co_await read(client, file, 0, bytes_);
+    co_await client.close(file);
+  }
+
   task<void> create(nfs::client& client, std::string_view data) {
     auto opening = client.open(root_, new_name());
     const auto file = co_await opening;
@@ -131,6 +152,7 @@ private:
       const auto offset = random_.next() % (file_bytes / bytes_) * bytes_;
       if (load_ == "getattr") co_await client.stat(file);
       if (load_ == "read") co_await read(client, file, offset, bytes_);
+      if (load_ == "open") co_await read_small_file(client);
       if (load_ == "write") co_await client.write(file, offset, data);
       if (load_ == "create") co_await create(client, data);
     }
@@ -172,17 +194,35 @@ private:
     co_await working;
   }
 
+  /// No call is open between turns, so the only thread may wait for the next line.
+  task<void> take_turns() {
+    for (std::string line; std::getline(std::cin, line); operations_ = 0) {
+      began_ = monotonic_now();
+      auto working = together(in_flight_, std::bind_front(&driver::repeat, this));
+      co_await working;
+      fmt::print("{} {:.6f}\n", operations_, (monotonic_now() - began_) / 1.0s);
+      std::fflush(stdout);
+    }
+    std::_Exit(0);
+  }
+
   task<void> work_on_files() {
     const auto is_idle = load_ == "idle", streams = load_ == "stream";
     const auto filled = load_ == "read" || load_ == "write" ? file_bytes : 0;
-    if (!is_idle && !streams && filled == 0 && load_ != "getattr" && load_ != "create")
+    if (!is_idle && !streams && filled == 0 && load_ != "getattr" && load_ != "create" &&
+        load_ != "open")
       fail("there is no load " + load_);
     for (std::size_t i = 0; i < in_flight_; ++i) {
       if (i == 0 || is_idle || streams) co_await mount();
       if (!is_idle) co_await prepare_file(clients_.back(), filled);
     }
+    while (load_ == "open" && small_names_.size() < small_files) {
+      co_await create(clients_.front(), std::string_view(block_).substr(0, bytes_));
+      small_names_.push_back(last_name());
+    }
     if (!is_idle) fmt::print("prepared\n");
     std::fflush(stdout);
+    if (takes_turns_ && !is_idle && !streams) co_await take_turns();
     began_ = monotonic_now();
     auto working = is_idle   ? together(1, std::bind_front(&driver::idle, this))
                    : streams ? together(16 * in_flight_, std::bind_front(&driver::stream, this))
@@ -202,6 +242,7 @@ private:
   const std::string export_, load_;
   const std::uint64_t bytes_, in_flight_;
   const std::chrono::seconds length_;
+  const bool takes_turns_;
   std::shared_ptr<sockets::io_threads> thread_ = std::make_shared<sockets::io_threads>(1);
   asio::any_io_executor executor_ = thread_->executor_for_one();
   std::shared_ptr<sockets::stream_port> port_ =
@@ -211,6 +252,7 @@ private:
   std::deque<nfs::client> clients_;
   nfs::remote_file root_;
   std::vector<nfs::remote_file> files_;
+  std::vector<std::string> small_names_;
   std::chrono::nanoseconds began_{};
   std::uint64_t names_ = 0, operations_ = 0;
 };
@@ -224,5 +266,5 @@ int main(int argc, char** argv) try {
   ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
   dunlin::driver({argv + 1, argv + argc}).run();
 } catch (const std::logic_error&) {
-  dunlin::fail("usage: dunlin-nfs PORT EXPORT LOAD BYTES IN_FLIGHT SECONDS");
+  dunlin::fail("usage: dunlin-nfs PORT EXPORT LOAD BYTES IN_FLIGHT SECONDS [turns]");
 }
