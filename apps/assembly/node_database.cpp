@@ -1,3 +1,4 @@
+#include "actors/partition/leases/node_leases.hpp"
 #include "actors/partition/machine/catalog.hpp"
 #include "apps/assembly/folder_guard.hpp"
 #include "apps/assembly/node_inspection.hpp"
@@ -229,7 +230,7 @@ result<partition_replica_actor> start_replica(const node_context& of, const layo
     options.lending = {[links = of.links](const node_id& node) {
                          return links->at<lease_holder_actor>(node, lease_holder_role);
                        },
-                       of.ports.counts.get(), of.lent_rows};
+                       of.ports.counts.get(), made.lent};
   options.scrub_interval = of.cluster.options.scrub_interval;
   if (of.options.checkpoint_bytes > 0) options.checkpoint_bytes = of.options.checkpoint_bytes;
   if (of.options.observer)
@@ -288,6 +289,7 @@ std::uint64_t disk_reserve(disk& storage) {
 result<void> start_database(const node_context& of, const links::page_link_service& link,
                             const log_part& log, database_part& made) {
   made.keeper = start_keeper(of, link);
+  made.lent = std::make_shared<leases::node_leases>();
   // The rows that are not written yet must fit well into what the disk keeps free.
   made.memory =
       std::make_shared<row_memory>(memory_settings(of).rows, disk_reserve(of.ports.storage) / 4);

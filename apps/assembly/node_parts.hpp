@@ -65,9 +65,6 @@ struct node_context {
   std::shared_ptr<folder_guard> folder;
   std::shared_ptr<connection_table> connections;
   std::shared_ptr<replication::hold_board> holds = std::make_shared<replication::hold_board>();
-  /// The number of rows that the node's leaders have lent leases on.
-  std::shared_ptr<std::atomic<std::size_t>> lent_rows =
-      std::make_shared<std::atomic<std::size_t>>();
   std::shared_ptr<jobs::registry> job_states;
   std::shared_ptr<cluster_io::suspect_board> suspects =
       std::make_shared<cluster_io::suspect_board>();
@@ -124,6 +121,7 @@ struct database_part {
   state_keeper_actor keeper;
   std::shared_ptr<rest::rest_board> rest;  ///< null: its partitions never rest
   std::shared_ptr<row_memory> memory;
+  std::shared_ptr<leases::node_leases> lent;
   leader_listener leader_known;
   std::function<void(partition_id, const partition_actor&, const std::string& target)>
       events_waiting;

@@ -11,7 +11,8 @@ namespace {
 
 /// Each hit pays for one renewal, so leases never cost more messages than they save.
 constexpr int unspent_hits_max = 16;
-/// A recovery from a minority can lower the term. By this time, no earlier grant is still valid.
+/// After a recovery of the root partition, a new partition may get the id of a lost one, and begin
+/// with a lower term. By this time, no earlier grant is still valid.
 constexpr std::chrono::seconds silence_max{10};
 
 using recall_flag = std::atomic<bool>;

@@ -7,11 +7,15 @@
 
 namespace dunlin::leases {
 
-lease_table::lease_table(partition_id partition, std::uint64_t term,
-                         std::shared_ptr<row_count> of_node, limits bounds)
-    : partition_{partition}, term_{term}, of_node_{std::move(of_node)}, limits_{bounds} {}
+lease_table::lease_table(partition_id partition, std::uint64_t term, std::uint64_t random,
+                         std::shared_ptr<node_leases> of_node, limits bounds)
+    : partition_{partition},
+      term_{term},
+      of_node_{std::move(of_node)},
+      limits_{bounds},
+      last_session_{static_cast<session>(random % INT32_MAX)} {}
 
-lease_table::~lease_table() { *of_node_ -= rows_; }
+lease_table::~lease_table() { of_node_->rows -= rows_; }
 
 std::optional<lease_table::session> lease_table::find(const v1::LeaseHolder& who) const {
   const auto found = sessions_.find({who.node(), who.life()});
@@ -31,7 +35,8 @@ bool lease_table::serves(time now, const v1::LeaseHolder& who) const {
 
 // A holder does not say which items it has evicted, so the one with the most rows begins again.
 bool lease_table::make_room(time now, std::size_t rows) {
-  if (rows_ + rows <= limits_.rows_max && *of_node_ + rows <= limits_.node_rows_max) return true;
+  if (rows_ + rows <= limits_.rows_max && of_node_->rows + rows <= limits_.node_rows_max)
+    return true;
   const auto largest = std::ranges::max_element(
       holders_, {}, [](const auto& one) -> std::size_t { return one.second.rows; });
   if (has_rows()) {
@@ -62,7 +67,7 @@ std::optional<v1::LeaseGrant> lease_table::lend(time now, const v1::LeaseHolder&
     all.insert(place, number);
     ++one.rows;
     ++rows_;
-    ++*of_node_;
+    ++of_node_->rows;
   }
   return grant;
 }
@@ -83,7 +88,7 @@ void lease_table::acknowledge(const v1::LeaseHolder& who, const v1::RenewLeases&
 void lease_table::count_less(holder& one, std::size_t rows) {
   one.rows -= rows;
   rows_ -= rows;
-  *of_node_ -= rows;
+  of_node_->rows -= rows;
 }
 
 // Each later grant carries the recall, so only the lease that the holder has now can delay it.
@@ -92,7 +97,8 @@ void lease_table::await(time now, session number) {
   if (now >= one.until) return;
   unsent_.insert(number);
   if (!planted<"lease_effects_not_held">())
-    awaited_.emplace_hint(awaited_.end(), ++last_awaited_, awaited{number, one.recalls, one.until});
+    awaited_.emplace_hint(awaited_.end(), ++last_awaited_,
+                          awaited{number, one.recalls, now, one.until});
 }
 
 bool lease_table::recall_row(time now, row_hash row) {
@@ -160,6 +166,7 @@ std::set<node_id> lease_table::on_timer(time now) {
   std::set<node_id> silent;
   std::erase_if(awaited_, [&](const auto& entry) {
     if (now < entry.second.until) return false;
+    if (entry.second.until - entry.second.since < limits_.patience) return true;
     auto& one = holders_.at(entry.second.from);
     one.excluded_until = now + limits_.exclusion;
     silent.insert(one.name.node());

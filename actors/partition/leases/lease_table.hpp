@@ -2,12 +2,12 @@
 /// waits for (docs/decisions/0091). It serves one term, and knows no clock and no actor.
 #pragma once
 
+#include "actors/partition/leases/node_leases.hpp"
 #include "messages/dunlin/v1/partition.pb.h"
 #include "messages/vocabulary.hpp"
 
 #include <boost/container/small_vector.hpp>
 
-#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -21,16 +21,13 @@
 
 namespace dunlin::leases {
 
-using time = std::chrono::microseconds;
-/// The hash of a table and a prefix of keys. A collision only causes a needless recall.
-using row_hash = std::uint64_t;
-
 struct limits {
   std::size_t rows_max = 65'536;        ///< of a partition, counted once for each holder
   std::size_t node_rows_max = 524'288;  ///< of all partitions that a node leads
   std::size_t recalls_max = 256;        ///< that are kept for a holder until it has taken them
   time idle_max = std::chrono::seconds(60);
-  /// A holder that has let a recall go unanswered gets no lease for so long.
+  /// A holder that has let a recall go unanswered for `patience` gets no lease for `exclusion`.
+  time patience = std::chrono::milliseconds(100);
   time exclusion = std::chrono::seconds(30);
 };
 
@@ -41,14 +38,14 @@ struct duration {
 
 class lease_table {
 public:
-  using row_count = std::atomic<std::size_t>;
   struct recall {
     node_id to;
     v1::LeaseRecalls message;
   };
 
-  lease_table(partition_id partition, std::uint64_t term, std::shared_ptr<row_count> of_node,
-              limits bounds = {});
+  /// `random` keeps its sessions apart from those of a lost partition that had the same id.
+  lease_table(partition_id partition, std::uint64_t term, std::uint64_t random,
+              std::shared_ptr<node_leases> of_node, limits bounds = {});
   ~lease_table();
   lease_table(const lease_table&) = delete;
   lease_table& operator=(const lease_table&) = delete;
@@ -73,6 +70,7 @@ public:
   }
   bool is_waiting() const { return !awaited_.empty(); }
   bool has_rows() const { return rows_ > 0; }
+  node_leases& of_node() const { return *of_node_; }
 
   /// Stops waiting for leases that have ended, and forgets idle holders. Returns the nodes that
   /// have not answered a recall.
@@ -93,7 +91,7 @@ private:
   struct awaited {
     session from = 0;
     std::uint64_t recalls = 0;
-    time until{};
+    time since{}, until{};
   };
 
   std::optional<session> find(const v1::LeaseHolder& who) const;
@@ -107,11 +105,11 @@ private:
 
   partition_id partition_;
   std::uint64_t term_;
-  std::shared_ptr<row_count> of_node_;
+  std::shared_ptr<node_leases> of_node_;
   limits limits_;
   std::map<std::pair<node_id, std::uint64_t>, session> sessions_;  // by node and life
   std::map<session, holder> holders_;
-  session last_session_ = 0;
+  session last_session_;
   std::unordered_map<row_hash, boost::container::small_vector<session, 3>> lent_;  // ascending
   std::size_t rows_ = 0;
   std::set<session> unsent_;

@@ -7,35 +7,12 @@
 
 namespace dunlin::leases {
 
-namespace {
-
-constexpr std::size_t change_slots = 4096;
-
-std::uint32_t tag_of(row_hash row) { return static_cast<std::uint32_t>(row >> 32U) | 1U; }
-
-std::uint32_t wrapping_ms(time at) {
-  return static_cast<std::uint32_t>(std::chrono::floor<std::chrono::milliseconds>(at).count());
-}
-
-}  // namespace
-
 row_activity::row_activity(lease_table& lent, std::function<time()> clock, std::uint64_t seed)
-    : lent_{lent}, clock_{std::move(clock)}, seed_{seed} {}
+    : lent_{lent}, node_{lent.of_node()}, clock_{std::move(clock)}, seed_{seed} {}
 
 row_hash row_activity::hash_of(table where, std::string_view prefix) const {
   return XXH3_64bits_withSeed(prefix.data(), prefix.size(),
                               seed_ + static_cast<std::uint64_t>(where));
-}
-
-bool row_activity::is_busy(time now, row_hash row) const {
-  if (changes_.empty()) return false;
-  const auto& last = changes_[row % change_slots];
-  return last.tag == tag_of(row) && wrapping_ms(now) - last.at_ms < wrapping_ms(quiet_time);
-}
-
-void row_activity::note_change(time now, row_hash row) {
-  changes_.resize(change_slots);
-  changes_[row % change_slots] = {tag_of(row), wrapping_ms(now)};
 }
 
 void row_activity::begin_query() {
@@ -58,24 +35,24 @@ void row_activity::on_read(table where, std::string_view prefix) {
       place == lengths.end() || *place != length)
     lengths.insert(place, length);
   read_.push_back(hash_of(where, prefix));
-  if (read_.size() > query_rows_max || is_busy(query_began_, read_.back())) is_fit_ = false;
+  if (read_.size() > query_rows_max || node_.is_busy(query_began_, read_.back())) is_fit_ = false;
 }
 
 void row_activity::on_visit(table where, std::string_view key) {
-  if (is_busy(query_began_, hash_of(where, key))) is_fit_ = false;
+  if (node_.is_busy(query_began_, hash_of(where, key))) is_fit_ = false;
 }
 
 // A prefix counts as changed only once it was recalled, or each write would take many slots.
 void row_activity::on_write(table where, std::string_view key) {
-  const auto& lengths = lengths_.at(static_cast<std::size_t>(where));
-  if (lengths.empty()) return;
+  auto& lengths = lengths_.at(static_cast<std::size_t>(where));
   const auto now = clock_();
+  if (!lent_.has_rows() && now - query_began_ > quiet_time) lengths.clear();
   for (const auto length : lengths) {
     if (length > key.size()) break;
     const auto row = hash_of(where, key.substr(0, length));
-    if (lent_.recall_row(now, row) || is_busy(now, row)) note_change(now, row);
+    if (lent_.recall_row(now, row) || node_.is_busy(now, row)) node_.note_change(now, row);
   }
-  note_change(now, hash_of(where, key));
+  node_.note_change(now, hash_of(where, key));
 }
 
 }  // namespace dunlin::leases

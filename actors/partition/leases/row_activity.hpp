@@ -1,5 +1,5 @@
-/// ROW ACTIVITY: turns the reads of a query into the hashes that a lease names, finds the leases
-/// that a write breaks, and remembers which rows have changed lately (docs/decisions/0091).
+/// ROW ACTIVITY: turns the reads of a query into the hashes that a lease names, and finds the
+/// leases that a write breaks (docs/decisions/0091).
 #pragma once
 
 #include "actors/partition/leases/lease_table.hpp"
@@ -11,8 +11,6 @@
 
 namespace dunlin::leases {
 
-/// A row that has changed within this time is likely to change again, and gets no lease.
-inline constexpr time quiet_time = std::chrono::seconds(2);
 inline constexpr std::size_t query_rows_max = 256;
 
 class row_activity final : public row_observer {
@@ -29,22 +27,14 @@ public:
   void on_write(table where, std::string_view key) override;
 
 private:
-  /// A later change may take its slot. Forgetting one only causes a recall.
-  struct change {
-    std::uint32_t tag = 0;
-    std::uint32_t at_ms = 0;
-  };
-
   row_hash hash_of(table where, std::string_view prefix) const;
-  bool is_busy(time now, row_hash row) const;
-  void note_change(time now, row_hash row);
 
   lease_table& lent_;
+  node_leases& node_;
   std::function<time()> clock_;
   std::uint64_t seed_;
-  /// The lengths of all prefixes that queries have read in each table, in ascending order.
+  /// The lengths of all prefixes that queries have lately read in each table, in ascending order.
   std::array<std::vector<std::uint32_t>, tables_max> lengths_;
-  std::vector<change> changes_;  // empty until the first one
   std::vector<row_hash> read_;
   time query_began_{};
   bool is_fit_ = false;

@@ -26,7 +26,6 @@
 #include "runtime/observe/notices.hpp"
 #include "runtime/storage/kv_store.hpp"
 
-#include <atomic>
 #include <deque>
 #include <functional>
 
@@ -35,13 +34,16 @@ namespace dunlin {
 namespace rest {
 class rest_board;
 }
+namespace leases {
+class node_leases;
+}
 struct row_memory;
 
 /// How leaders lend their read leases (docs/decisions/0091).
 struct lending_options {
   std::function<lease_holder_actor(const node_id&)> holder_at;  ///< null: they lend none
   metrics* counts = nullptr;                                    ///< outlives the actor
-  std::shared_ptr<std::atomic<std::size_t>> rows_of_node;       ///< that all its leaders have lent
+  std::shared_ptr<leases::node_leases> of_node;
 };
 
 struct partition_replica_options {

@@ -12,10 +12,11 @@
 namespace dunlin {
 
 void replica_turns::follow_role() {
+  // A leader with a damaged state still recalls its leases, so that it can hand over at once.
+  if (!core_->leads() || led_term_ != core_->term()) stop_lending();
   const auto leads = core_->leads() && !core_->lacks_state();
   if (leader_ && (!leads || led_term_ != core_->term())) {
     log::info("partition.leadership_lost", {{"partition", options_.id}, {"term", led_term_}});
-    stop_lending();
     self_->send(leader_,
                 leadership_lost{core_->leads() ? core_->transfer_target() : core_->leader()});
     leader_ = nullptr;
@@ -165,16 +166,7 @@ void replica_turns::answer(waiting_reads::read& one) {
   if (reply.cluster_map().epoch() > 0 && reply.cluster_map().root_nodes_size() == 0)
     reply.mutable_cluster_map()->mutable_root_nodes()->Assign(options_.voters.begin(),
                                                               options_.voters.end());
-  if (!holds_output()) {
-    one.promise.deliver(std::move(reply));
-    return;
-  }
-  hold_output([this, promise = one.promise, reply = std::move(reply)](bool may_leave) mutable {
-    if (may_leave)
-      promise.deliver(std::move(reply));
-    else
-      promise.deliver(stopped_ ? make_error(ec::stopping) : not_leader());
-  });
+  deliver_after_recalls(std::move(one.promise), std::move(reply));
 }
 
 }  // namespace dunlin

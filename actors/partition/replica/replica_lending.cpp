@@ -4,6 +4,7 @@
 
 #include "actors/partition/replica/replica_turns.hpp"
 #include "actors/partition/rest/rest_board.hpp"
+#include "messages/error.hpp"
 #include "runtime/ask.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
@@ -18,8 +19,7 @@ void replica_turns::start_lending() {
   const auto& how = options_.lending;
   if (!how.holder_at || !options_.read_lease || !options_.clock->since_boot()) return;
   lending_ = std::make_unique<replica_lending>(
-      options_.id, led_term_, how.rows_of_node, [this] { return lease_now(); },
-      options_.random->next());
+      options_.id, led_term_, how.of_node, [this] { return lease_now(); }, options_.random->next());
   lending_->lent = &how.counts->counter("dunlin_partition_leases_lent_total",
                                         "Answers that leaders of this node have lent a lease on");
   lending_->renewed = &how.counts->counter("dunlin_partition_lease_renewals_total",
@@ -47,6 +47,20 @@ bool replica_turns::holds_output() const {
 
 void replica_turns::hold_output(std::function<void(bool may_leave)> output) {
   lending_->held.emplace_back(lending_->table.barrier(), std::move(output));
+}
+
+void replica_turns::deliver_after_recalls(caf::typed_response_promise<v1::QueryReply> promise,
+                                          v1::QueryReply reply) {
+  if (!holds_output()) {
+    promise.deliver(std::move(reply));
+    return;
+  }
+  hold_output([this, promise, reply = std::move(reply)](bool may_leave) mutable {
+    if (may_leave)
+      promise.deliver(std::move(reply));
+    else
+      promise.deliver(stopped_ ? make_error(ec::stopping) : not_leader());
+  });
 }
 
 std::optional<v1::LeaseGrant> replica_turns::lend(const v1::LeaseHolder& to,

@@ -16,9 +16,9 @@ struct replica_lending {
   using output = std::function<void(bool may_leave)>;
 
   replica_lending(partition_id partition, std::uint64_t term,
-                  std::shared_ptr<leases::lease_table::row_count> of_node,
-                  std::function<leases::time()> clock, std::uint64_t seed)
-      : table{partition, term, std::move(of_node)}, rows{table, std::move(clock), seed} {}
+                  std::shared_ptr<leases::node_leases> of_node, std::function<leases::time()> clock,
+                  std::uint64_t seed)
+      : table{partition, term, seed, std::move(of_node)}, rows{table, std::move(clock), seed} {}
 
   leases::lease_table table;
   leases::row_activity rows;

@@ -113,16 +113,19 @@ void replica_turns::tell_of_lost_bodies() {
                            " are damaged on every replica: see partition.body_lost in the log");
 }
 
-// The read has been confirmed, so any later state may answer it, also that of a follower.
+// The read has been confirmed, so any later state may answer it. Only a leader knows whether
+// that state has a change which waits for a recall.
 void replica_turns::mend_and_answer(const std::string& row, waiting_reads::read one) {
   mend(row, [this, row, one = std::move(one)](bool settled) mutable {
     auto reply = look_up(one.query);
     if (reply && reply->status() == v1::CommandReply::BODY_DAMAGED)
       reply = settled && reply->damaged_row() == row ? ec::damaged : ec::unavailable;
-    if (reply)
-      one.promise.deliver(std::move(*reply));
-    else
+    if (!reply)
       one.promise.deliver(make_error(reply.error(), "a small body is damaged"));
+    else if (leader_)
+      deliver_after_recalls(std::move(one.promise), std::move(*reply));
+    else
+      one.promise.deliver(not_leader());
   });
 }
 

@@ -136,6 +136,8 @@ private:
   void send_recall(const leases::lease_table::recall& one);
   void on_lease_timer(leases::time armed_for);
   void follow_leases();
+  void deliver_after_recalls(caf::typed_response_promise<v1::QueryReply> promise,
+                             v1::QueryReply reply);
   template <class To, class Message>
   void send_after_recalls(const To& to, Message message) {
     if (!holds_output()) return self_->send(to, std::move(message));

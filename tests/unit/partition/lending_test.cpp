@@ -50,8 +50,8 @@ struct Lending : testing::Test {
 
   time now = 100s;
   duration span{400ms, 800ms};
-  std::shared_ptr<lease_table::row_count> of_node = std::make_shared<lease_table::row_count>();
-  lease_table table{1, 5, of_node, {.rows_max = 20, .recalls_max = 4}};
+  std::shared_ptr<node_leases> of_node = std::make_shared<node_leases>();
+  lease_table table{1, 5, 0, of_node, {.rows_max = 20, .recalls_max = 4}};
   row_activity activity{table, [this] { return now; }, 1};
   memory_store rows;
   machine::observed_rows store{rows};
@@ -103,8 +103,18 @@ TEST_F(Lending, ASilentHolderIsWaitedForOnceAndThenExcluded) {
   EXPECT_TRUE(table.serves(now + limits().exclusion, board->name()));
 }
 
+TEST_F(Lending, AHolderIsNotExcludedIfItsLeaseEndsBeforeItCanAnswer) {
+  read("a");
+  now += span.wait - 1ms;
+  write("a");
+  ASSERT_TRUE(table.is_waiting());
+  now += 1ms;
+  EXPECT_THAT(table.on_timer(now), testing::IsEmpty());
+  EXPECT_FALSE(table.is_waiting());
+  EXPECT_TRUE(table.serves(now, board->name()));
+}
+
 TEST_F(Lending, ARowGetsNoLeaseUntilItIsQuiet) {
-  read("other");
   write("a");
   now += quiet_time - 1ms;
   EXPECT_EQ(read("a"), nullptr);
@@ -159,7 +169,7 @@ TEST_F(Lending, AFullTableRecallsAllOfItsLargestHolder) {
   EXPECT_TRUE(table.is_waiting());
   deliver_recalls();
   EXPECT_FALSE(first->holds());
-  EXPECT_EQ(*of_node, 0U);
+  EXPECT_EQ(of_node->rows, 0U);
   EXPECT_NE(read("one too many"), nullptr);
 }
 
@@ -176,7 +186,7 @@ TEST_F(Lending, AForgottenHolderCannotRenewWhatItHad) {
 TEST_F(Lending, ALaterLeaderEndsTheLeasesOfAnEarlierOne) {
   const auto lease = read("a");
   const auto late = grant_for_row("b");
-  lease_table successor{1, 6, of_node};
+  lease_table successor{1, 6, 0, of_node};
   const std::array<row_hash, 1> row{1};
   EXPECT_NE(take(successor.lend(now, board->name(), span, row), now), nullptr);
   EXPECT_FALSE(lease->holds());
