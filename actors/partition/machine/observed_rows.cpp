@@ -41,12 +41,14 @@ void observed_rows::scan_prefix(table where, std::string_view prefix, std::strin
 void observed_rows::report_scan(table where, std::string_view prefix, std::string_view from,
                                 const visitor& visit,
                                 const std::function<void(const visitor&)>& run) {
-  auto covered = prefix;
+  // The visitor may change the strings that the arguments refer to.
+  std::string covered(prefix);
+  const std::string first(from);
   run([&](std::string_view key, std::string_view value) {
     observer_->on_visit(where, key);
     if (visit(key, value)) return true;
-    const auto differs = std::mismatch(from.begin(), from.end(), key.begin(), key.end()).first;
-    covered = {from.begin(), differs};
+    const auto differs = std::mismatch(first.begin(), first.end(), key.begin(), key.end()).first;
+    covered.assign(first.begin(), differs);
     return false;
   });
   observer_->on_read(where, covered);
