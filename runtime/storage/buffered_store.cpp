@@ -10,11 +10,12 @@ namespace dunlin {
 namespace {
 
 /// A node of a map, and what the allocator adds to it and to its strings.
-constexpr std::uint64_t row_overhead_bytes = 144, change_overhead_bytes = 96;
+constexpr std::uint64_t row_overhead_bytes = 144;
 
-/// The work of writing is counted in bytes. A short row costs this much more, because it may be the
-/// only change of its page.
-constexpr std::uint64_t work_of_a_row = 1024;
+/// A changed key counts for more than its memory, because it may be the only change of its page.
+/// The same sum thus bounds the memory, the work of a commit and the room that it needs on the
+/// disk.
+constexpr std::uint64_t change_overhead_bytes = 1024;
 /// A commit of this much takes a few milliseconds, for which the owner answers nothing.
 constexpr std::uint64_t commit_work_max = 2U << 20U;
 constexpr std::uint64_t steps_of_a_commit = 8;
@@ -37,7 +38,10 @@ class buffered_store::reading {
 public:
   explicit reading(buffered_store& store) : store_(store) {
     const auto is_outermost = store.open_reads_++ == 0;
-    if (is_outermost && store.is_cache_full()) store.drop_cache();
+    // Freeing a small cache costs a pass over the changed rows, and hardly helps the node.
+    if (is_outermost && store.is_cache_full() &&
+        store.cached_bytes() >= store.cached_bytes_max_ / 16)
+      store.drop_cache();
     learns_ = is_outermost && !store.is_cache_full();
     store.was_read_ = true;
   }
@@ -57,7 +61,8 @@ buffered_store::buffered_store(std::shared_ptr<kv_store> below, std::shared_ptr<
     : below_(std::move(below)),
       memory_(memory ? std::move(memory) : std::make_shared<row_memory>()),
       uncached_(uncached),
-      commit_work_(std::clamp(memory_->changed.bytes_max() / 8, work_of_a_row, commit_work_max)),
+      commit_work_(
+          std::clamp(memory_->changed.bytes_max() / 8, change_overhead_bytes, commit_work_max)),
       cached_bytes_max_(std::min(memory_->cached.bytes_max() / 4, store_cache_bytes_max)),
       changed_(memory_->changed),
       cached_(memory_->cached) {}
@@ -247,37 +252,31 @@ void buffered_store::erase(table where, std::string_view key) {
 /// An earlier change of the key knows better whether it is stored.
 void buffered_store::note_change(table_rows& of, std::string_view key, bool may_be_stored) {
   if (!of.changes.emplace(key, may_be_stored).second) return;
-  ++changed_keys_;
   changed_.replace(0, key.size() + change_overhead_bytes);
 }
 
 buffered_store::change_map::iterator buffered_store::forget_change(table_rows& of,
                                                                    change_map::iterator change) {
-  --changed_keys_;
   changed_.replace(change->first.size() + change_overhead_bytes, 0);
   return of.changes.erase(change);
 }
 
 // ---- writing ----
 
-std::uint64_t buffered_store::unwritten_work() const {
-  return changed_.bytes() + changed_keys_ * work_of_a_row;
-}
-
 // The owner may be in the middle of a change, so this does not commit.
 void buffered_store::bound_changes() {
-  if (unwritten_work() <= 2 * commit_work_ && !memory_->changed.is_full()) return;
+  if (changed_bytes() <= 2 * commit_work_ && !memory_->changed.is_full()) return;
   DUNLIN_REACHED("rows.written_for_room");
   write_down_to(0);
 }
 
 bool buffered_store::wants_commit() const {
-  return left_work_ || written_work_ + unwritten_work() >= commit_work_;
+  return left_work_ || written_work_ + changed_bytes() >= commit_work_;
 }
 
 bool buffered_store::prepare_commit() {
   const auto step = commit_work_ / steps_of_a_commit;
-  const auto left = std::min(left_work_.value_or(UINT64_MAX), unwritten_work());
+  const auto left = std::min(left_work_.value_or(UINT64_MAX), changed_bytes());
   if (left <= step) return true;
   DUNLIN_REACHED("rows.written_in_steps");
   left_work_ = left - step;
@@ -296,21 +295,21 @@ void buffered_store::commit() {
 // It goes round in the order of the keys, so that the rows which change all the time are not
 // written in every step.
 void buffered_store::write_down_to(std::uint64_t work) {
-  const auto before = unwritten_work();
-  while (unwritten_work() > work) {
+  const auto before = changed_bytes();
+  while (changed_bytes() > work) {
     auto next = tables_.lower_bound(next_write_.first);
     if (next == tables_.end()) next = tables_.begin();
     if (next->first != next_write_.first) next_write_ = {next->first, {}};
     auto& of = next->second;
     auto at = of.changes.lower_bound(next_write_.second);
-    for (; at != of.changes.end() && unwritten_work() > work; at = forget_change(of, at))
+    for (; at != of.changes.end() && changed_bytes() > work; at = forget_change(of, at))
       write(next->first, of, at->first);
     if (at != of.changes.end())
       next_write_.second = at->first;
     else
       next_write_ = {static_cast<table>(static_cast<int>(next->first) + 1), {}};
   }
-  written_work_ += before - unwritten_work();
+  written_work_ += before - changed_bytes();
 }
 
 void buffered_store::write(table where, table_rows& of, const std::string& key) {

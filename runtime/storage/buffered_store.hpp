@@ -52,6 +52,7 @@ public:
 
   /// Frees the cache if nothing was read since the last call, or if the node is short of memory.
   void release_unused_memory();
+  /// Each changed row counts 1 KiB more than its size.
   std::uint64_t changed_bytes() const { return changed_.bytes(); }
   std::uint64_t cached_bytes() const { return cached_.bytes(); }
 
@@ -82,7 +83,6 @@ private:
 
   void note_change(table_rows& of, std::string_view key, bool may_be_stored);
   change_map::iterator forget_change(table_rows& of, change_map::iterator change);
-  std::uint64_t unwritten_work() const;
   void bound_changes();
   void write_down_to(std::uint64_t work);
   void write(table where, table_rows& of, const std::string& key);
@@ -94,7 +94,6 @@ private:
   memory_pool::share changed_, cached_;
 
   std::map<table, table_rows> tables_;
-  std::uint64_t changed_keys_ = 0;
   std::uint64_t written_work_ = 0;            // in the open transaction
   std::optional<std::uint64_t> left_work_;    // after the last step of prepare_commit()
   std::pair<table, std::string> next_write_;  // the next step continues here

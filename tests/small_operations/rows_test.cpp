@@ -142,7 +142,7 @@ TEST_F(BufferedStore, FreesACacheThatIsNotReadAndKeepsChangedRows) {
 }
 
 TEST(BufferedStores, AThousandStayWithinTheMemoryOfTheirNode) {
-  constexpr std::uint64_t bytes = 256U << 10U, one_row = 1000;
+  constexpr std::uint64_t bytes = 256U << 10U, one_row = 2000;
   const auto memory = std::make_shared<row_memory>(bytes);
   std::deque<buffered_store> stores;
   for (int i = 0; i < 1000; ++i)
