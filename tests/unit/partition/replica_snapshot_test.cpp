@@ -198,6 +198,7 @@ TEST_F(SlowInstall, TheLogThatWaitsForASnapshotDoesNotOutgrowTheState) {
   const auto& leader = world.at(world.leader());
   for (auto i = 0; i < 400; ++i) {
     put(std::string(500, 'y'));
+    leader.store.lock()->commit();  // The size leaves out the rows that are only in memory.
     ASSERT_LT(leader.log->live_bytes(), leader.store.lock()->used_bytes() + 30'000U);
   }
 }
