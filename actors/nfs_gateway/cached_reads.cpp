@@ -1,5 +1,6 @@
 #include "actors/nfs_gateway/cached_reads.hpp"
 
+#include "actors/nfs_gateway/closes.hpp"
 #include "messages/cache_types.hpp"
 #include "runtime/files/leased_reads.hpp"
 #include "runtime/observe/reached.hpp"
@@ -118,6 +119,9 @@ void add_visible_pieces(const Map& cell, std::uint64_t begin, std::uint64_t end,
 task<shared_reply> leased_map(compound& c, const Query& read) {
   if (c.minor == 0) co_await attach_client(c);
   const auto& file = c.file();
+  // A close that this node has answered recalls the lease only when the partition gets it.
+  if (read.state().number() != 0 && c.node.shared->unsent_closes > 0)
+    co_await finish_close(c, *file.in, read.state());
   Query check;
   check.set_inode(file.number);
   *check.mutable_caller() = caller_in(c, file.in.get());
