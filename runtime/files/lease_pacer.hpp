@@ -21,7 +21,7 @@ public:
   /// So many requests of all items may bring no lease in one interval.
   static constexpr int refusals_max = 64;
   /// An item counts as new again when it has been due for so long without a read.
-  static constexpr time memory{10'000};
+  static constexpr time memory{1000};
   static constexpr std::size_t items_max = 16'384;
 
   /// Notes a read of an item that has no lease. A new item is due only after `delay`.

@@ -2,6 +2,7 @@
 #include "runtime/files/lease_pacer.hpp"
 #include "tests/files/cluster_fixture.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <string>
 
@@ -35,26 +36,36 @@ protected:
     reads();
   }
 
-  /// Counts what a1 sends to other nodes in two seconds, in which it serves 20 times so many calls.
-  int messages_with(int repeats, const std::function<void()>& reads) {
-    int sent = 0;
-    cluster.network().set_meter(
-        [&](const node_id& from, std::size_t, const buffer&) { sent += from == "a1" ? 1 : 0; });
+  struct traffic {
+    int messages = 0;
+    int queries = 0;  ///< about the bucket's files
+  };
+
+  /// Counts what a1 sends to other nodes in 20 rounds of 100 ms, each with so many reads.
+  traffic traffic_with(int repeats, const std::function<void()>& reads) {
+    traffic sent;
+    cluster.network().set_meter([&](const node_id& from, std::size_t, const buffer& frame) {
+      if (from != "a1") return;
+      ++sent.messages;
+      const auto has = [&](const std::string& part) { return frame->find(part) != frame->npos; };
+      if (frame && has("PartitionQuery") && has(bucket_id)) ++sent.queries;
+    });
     for (int round = 0; round < 20; ++round) {
       const auto ends = cluster.time().now() + 100ms;
       for (int call = 0; call < repeats; ++call)
         reads();
-      cluster.time().run_for(ends - cluster.time().now());
+      cluster.time().run_for(std::max(ends - cluster.time().now(), 0ns));
     }
     cluster.network().set_meter({});
     return sent;
   }
 
-  /// Pings and renewals go on by themselves, so 180 further calls must not add to them.
+  /// Pings, gossip and renewals follow the clock, so three times the reads add next to nothing.
   void expect_no_messages(const std::function<void()>& reads) {
     settle(reads);
-    const auto with_few = messages_with(1, reads);
-    EXPECT_LE(messages_with(10, reads), with_few + 12);
+    const auto few = traffic_with(1, reads), many = traffic_with(3, reads);
+    EXPECT_EQ(few.queries + many.queries, 0);
+    EXPECT_LT(many.messages, few.messages + 20);
   }
 
   double recalls() const {
@@ -306,7 +317,7 @@ TEST_F(NfsReadsWithoutLeases, EachReadAsksTheLeaderAndFewPassTheCache) {
   const auto reads = [&] { EXPECT_EQ(read(file), "old"); };
   settle(reads);
   count_cache_answers();
-  EXPECT_GE(messages_with(10, reads), 200);
+  EXPECT_GE(traffic_with(10, reads).queries, 200);
   EXPECT_LE(cache_answers, 5);
 }
 
