@@ -1,5 +1,5 @@
 /// LEASED READS: queries of a file bucket that the node's `file` cache answers while it has a lease
-/// (docs/decisions/0091). A leased reply is the one that the leader would give at that moment.
+/// (docs/decisions/0091). Each leased step has the reply that its leader would give at that moment.
 #pragma once
 
 #include "runtime/files/calls.hpp"

@@ -44,11 +44,13 @@ protected:
   /// Counts what a1 sends to other nodes in 20 rounds of 100 ms, each with so many reads.
   traffic traffic_with(int repeats, const std::function<void()>& reads) {
     traffic sent;
+    // Each query of the file module has these bytes. Background jobs ask other modules.
+    const auto head = files::protocol.query(bucket_id, "", {}).module().SerializeAsString();
     cluster.network().set_meter([&](const node_id& from, std::size_t, const buffer& frame) {
       if (from != "a1") return;
       ++sent.messages;
       const auto has = [&](const std::string& part) { return frame->find(part) != frame->npos; };
-      if (frame && has("PartitionQuery") && has(bucket_id)) ++sent.queries;
+      if (frame && has("PartitionQuery") && has(head)) ++sent.queries;
     });
     for (int round = 0; round < 20; ++round) {
       const auto ends = cluster.time().now() + 100ms;
