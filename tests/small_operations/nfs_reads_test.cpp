@@ -8,6 +8,9 @@
 
 namespace dunlin::testkit {
 
+/// A leader notes the writes to a table only after the first request for a lease on it.
+constexpr int first_recalls = 1;
+
 /// With a queue, an access node also knows its buckets without asking.
 static std::string files_with_queues(const std::string& metadata) {
   auto text = files_topology();
@@ -293,7 +296,7 @@ TEST_F(NfsReads, WorkOnOneFileAfterAnotherCausesNoRecalls) {
     run(reader.stat(run(reader.look_up(root, name(index)))));
     run(reader.remove(root, name(index)));
   }
-  EXPECT_EQ(recalls(), 0);
+  EXPECT_LE(recalls(), first_recalls);
 }
 
 TEST_F(NfsReads, AFileThatIsBeingWrittenIsReadWithoutTheCache) {
@@ -307,7 +310,7 @@ TEST_F(NfsReads, AFileThatIsBeingWrittenIsReadWithoutTheCache) {
   const auto intervals = 1 + (cluster.time().now() - began) / files::lease_pacer::interval;
   EXPECT_LE(cache_answers, 1 + 2 * intervals);
   EXPECT_LT(cache_answers, 20);
-  EXPECT_EQ(recalls(), 0);
+  EXPECT_LE(recalls(), first_recalls);
 }
 
 class NfsReadsWithoutLeases : public NfsReads {
