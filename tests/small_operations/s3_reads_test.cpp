@@ -170,6 +170,8 @@ TEST_F(LeasedPaths, ARepeatedReadFourLevelsDeepNeedsNoMessage) {
   cluster.time().run_for(3s);
   expect_no_message(deep, 200);
   expect_no_message(deep, 200, "HEAD");
+  EXPECT_EQ(read(deep, "GET", {{"range", "bytes=1-2"}}).body, "ir");  // the second read leases it
+  cluster.time().run_for(5ms);
   expect_no_message(deep, 206, "GET", {{"range", "bytes=1-2"}});
   EXPECT_EQ(read(deep, "GET", {{"range", "bytes=1-2"}}).body, "ir");
   EXPECT_EQ(read(deep, "GET", {{"range", "bytes=-2"}}).body, "st");

@@ -12,6 +12,14 @@ namespace dunlin::s3 {
 
 namespace {
 
+/// Most ranges are read once, as the parts of a download. Only a repeated one is worth a lease.
+std::chrono::milliseconds lease_delay(const files::Query& query) {
+  const auto& span = query.has_key_step() ? query.key_step().span() : query.get_object().span();
+  const auto is_range =
+      span.offset() > 0 || (span.length() > 0 && span.length() < files::file_bytes_max);
+  return std::chrono::milliseconds(is_range ? 1 : 0);
+}
+
 /// Reads the items of one request, and keeps the leases on which the later ones depend.
 class path_reader {
 public:
@@ -43,7 +51,8 @@ public:
 
 private:
   task<files::leased_reply> read(const files::Query& query) {
-    return files::read_leased(c_.world, c_.bucket.id(), query, *c_.world.file_pacer(), now_);
+    return files::read_leased(c_.world, c_.bucket.id(), query, *c_.world.file_pacer(), now_,
+                              lease_delay(query));
   }
 
   /// Returns false if there is no reply.
