@@ -4,12 +4,25 @@
 
 namespace dunlin::testkit {
 
+/// No balancer chooses the node of a request, and with a queue the nodes know their buckets.
+static std::string files_without_balancer(const std::string& metadata) {
+  std::string text = "[cluster]\nname = \"files\"\n[metadata]\npartitions = 1\n" + metadata;
+  int port = 7000;
+  for (const std::string name : {"a1", "a2", "d1", "d2", "d3"}) {
+    const auto is_access = name.starts_with('a');
+    text += fmt::format("[[node]]\nname = \"{}\"\nroles = [{}]\n", name,
+                        is_access ? R"("access")" : R"("database", "storage", "queue")");
+    std::vector<std::string> keys{"control", "bulk", "admin"};
+    if (is_access) keys.insert(keys.end(), {"s3", "nfs"});
+    for (const auto& key : keys)
+      text += fmt::format("{} = \"127.0.0.1:{}\"\n", key, ++port);
+  }
+  return text;
+}
+
 class LeasedS3 : public Files {
 protected:
-  void SetUp() override {
-    Files::SetUp();
-    run(writer.mount("home"));
-  }
+  explicit LeasedS3(const std::string& metadata = "") : Files(files_without_balancer(metadata)) {}
 
   virtual_cluster::answer read(const std::string& path, const std::string& method = "GET",
                                const std::vector<http::header>& headers = {}) {
@@ -67,9 +80,9 @@ protected:
 
   nfs::remote_file directory_in(std::uint32_t half, const nfs::remote_file& parent,
                                 const std::string& name) {
-    for (;; run(writer.remove(parent, name))) {
-      auto made = run(writer.mkdir(parent, name));
-      if (files::shard_of(run(writer.stat(made)).number()) / 128 == half) return made;
+    for (;; run(client.remove(parent, name))) {
+      auto made = run(client.mkdir(parent, name));
+      if (files::shard_of(run(client.stat(made)).number()) / 128 == half) return made;
     }
   }
 
@@ -85,16 +98,16 @@ protected:
     put(deep, "second");
     EXPECT_EQ(read(deep).body, "second");
 
-    const auto opened = run(writer.open(d, "file"));
+    const auto opened = run(client.open(d, "file"));
     lease(deep);
-    run(writer.write(opened, 0, "SEC"));
+    run(client.write(opened, 0, "SEC"));
     EXPECT_EQ(read(deep).body, "SECond");
-    run(writer.close(opened));
+    run(client.close(opened));
 
     const std::string moved = "/home/a/moved/c/d/file";
     lease(moved, 404);
     ASSERT_EQ(read(deep).status, 200);
-    run(writer.rename(a, "b", a, "moved"));
+    run(client.rename(a, "b", a, "moved"));
     EXPECT_EQ(read(deep).status, 404);
     EXPECT_EQ(read(moved).body, "SECond");
 
@@ -103,7 +116,7 @@ protected:
     EXPECT_EQ(read(moved).status, 404);
 
     lease("/home/a/moved/c/d/");
-    run(writer.remove(c, "d"));
+    run(client.remove(c, "d"));
     EXPECT_EQ(read("/home/a/moved/c/d/").status, 404);
 
     lease(moved, 404);
@@ -112,8 +125,6 @@ protected:
   }
 
   const std::string deep = "/home/a/b/c/d/file";
-  virtual_mount writing{cluster, "writer", 1};
-  nfs::client& writer = writing.client;
   nfs::remote_file a, b, c, d;
 };
 
@@ -138,23 +149,32 @@ TEST_F(LeasedS3, ARepeatedReadOfAQuietObjectOrAMissingKeyNeedsNoMessage) {
 }
 
 TEST_F(LeasedS3, AChangeOfALeasedObjectIsSeenAtOnce) {
+  // An update from a queue would also remove the item, and hide a missed recall.
+  const auto change_and_read = [&](const std::string& method, const std::string& body) {
+    for (const auto* name : {"d1", "d2", "d3"})
+      cluster.lose_cache_updates(name, 1);
+    EXPECT_EQ(cluster.call("a1", method, "/plain/key", "", body).status / 100, 2);
+    auto answer = read("/plain/key");
+    for (const auto* name : {"d1", "d2", "d3"})
+      cluster.lose_cache_updates(name, 0);
+    return answer;
+  };
   put("/plain");
   lease("/plain/key", 404);
-  put("/plain/key", "first");
-  EXPECT_EQ(read("/plain/key").body, "first");
+  EXPECT_EQ(change_and_read("PUT", "first").body, "first");
   lease("/plain/key");
-  put("/plain/key", "second");
-  EXPECT_EQ(read("/plain/key").body, "second");
+  EXPECT_EQ(change_and_read("PUT", "second").body, "second");
   lease("/plain/key");
-  ASSERT_EQ(cluster.call("a1", "DELETE", "/plain/key").status, 204);
-  EXPECT_EQ(read("/plain/key").status, 404);
+  EXPECT_EQ(change_and_read("DELETE", "").status, 404);
 }
 
 TEST_F(LeasedS3, AFileInOnePartitionCostsOneQueryAndThenNoMessage) {
   make_tree();
   EXPECT_EQ(read("/home/a/").status, 200);
-  for (int round = 0; round < 3; ++round)
-    EXPECT_EQ(queries_of([&] { EXPECT_EQ(read(deep).body, "first"); }), 1);
+  for (const auto* body : {"second", "third", "fourth"}) {
+    put(deep, body);
+    EXPECT_EQ(queries_of([&] { EXPECT_EQ(read(deep).body, body); }), 1);
+  }
   cluster.time().run_for(3s);
   EXPECT_EQ(queries_of([&] { read(deep); }), 1);
   expect_no_message(deep, 200);
@@ -204,7 +224,7 @@ TEST_F(LeasedPaths, OnlyTheLastNameOfANewOrBusyFileIsSentAlthoughItsDirectoriesG
 TEST_F(LeasedPaths, FewReadsOfABusyDirectoryAskForALease) {
   constexpr int reads = 20, queries_of_whole_key = 5;
   ASSERT_EQ(read(deep).status, 200);
-  run(writer.rename(root, "a", root, "z"));
+  run(client.rename(root, "a", root, "z"));
   const auto all = queries_of([&] {
     for (int done = 0; done < reads; ++done)
       EXPECT_EQ(read("/home/z/b/c/d/file").body, "first");
@@ -220,7 +240,7 @@ TEST_F(LeasedPaths, ALastNameDoesNotCountIfItsDirectoryWasRenamedMeanwhile) {
   cluster.send("a2", "GET", "/home/a/b/c/d/late", "", "",
                [&](const auto& said) { status = said.status; });
   cluster.time().run_for(5ms);
-  run(writer.rename(a, "b", a, "moved"));
+  run(client.rename(a, "b", a, "moved"));
   put("/home/a/moved/c/d/late", "never had the old key");
   ASSERT_FALSE(status);
   cluster.network().heal_all();
@@ -260,8 +280,22 @@ TEST_F(LeasedPaths, ABoundedCacheMakesNoReadStale) {
     put(path, "second");
     EXPECT_EQ(read(path).body, "second");
   }
-  run(writer.rename(a, "b", a, "moved"));
+  run(client.rename(a, "b", a, "moved"));
   EXPECT_EQ(read(deep).status, 404);
+}
+
+class UnleasedPaths : public LeasedS3 {
+protected:
+  UnleasedPaths() : LeasedS3("read_lease = false\n") {}
+};
+
+TEST_F(UnleasedPaths, EachReadAsksAsOftenAsWithoutTheCache) {
+  split_at(128);
+  make_tree();
+  cluster.time().run_for(3s);
+  ASSERT_EQ(read(deep).body, "first");
+  for (int done = 0; done < 5; ++done)
+    EXPECT_EQ(queries_of([&] { EXPECT_EQ(read(deep).body, "first"); }), 5);
 }
 
 TEST_F(LeasedS3, AnEncryptedFileIsReadWithoutAMessage) {
