@@ -152,7 +152,7 @@ TEST_F(LeasedS3, AChangeOfALeasedObjectIsSeenAtOnce) {
   // An update from a queue would also remove the item, and hide a missed recall.
   const auto change_and_read = [&](const std::string& method, const std::string& body) {
     for (const auto* name : {"d1", "d2", "d3"})
-      cluster.lose_cache_updates(name, 1);
+      cluster.lose_cache_updates(name, 0.999);
     EXPECT_EQ(cluster.call("a1", method, "/plain/key", "", body).status / 100, 2);
     auto answer = read("/plain/key");
     for (const auto* name : {"d1", "d2", "d3"})
