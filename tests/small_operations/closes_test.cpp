@@ -174,6 +174,16 @@ TEST_F(DelayedCloses, ALaterOpenOfTheOwnerIsNewEvenIfItOvertakesTheClose) {
   EXPECT_EQ(closes("done"), 1);
 }
 
+TEST_F(DelayedCloses, AnOpenGoesOnWithoutItsListIfAPartitionIsNotUpgraded) {
+  ASSERT_FALSE(waits(open()));
+  auto late = store.gateway().shared->closes.lock()->take_due(store.now + close_delay);
+  store.before_command = [] { throw unanswered{ec::unsupported}; };
+  const auto joined = open();
+  EXPECT_EQ(joined.seqid, 2U);
+  at_once(nfs::send_close(store.gateway(), store, late.at(0)));
+  EXPECT_EQ(outcome(one.write(joined, 0, "x")), OK);
+}
+
 TEST_F(DelayedCloses, ALaterOpenThroughAnotherNodeSurvivesTheCloseAndEndsWithItsOwn) {
   ASSERT_FALSE(waits(open()));
   store.node = "a2";
@@ -334,6 +344,20 @@ TEST_F(DelayedClosesInPieces, EachCloseReachesItsPartitionAndSparesTheNextOpen) 
   send_closes();
   EXPECT_EQ(opens(), 0U);
   EXPECT_EQ(closes("done"), 24);
+}
+
+TEST_F(DelayedClosesInPieces, AnOpenThatAnotherPartitionHasDecidedIsNotOrdinary) {
+  const auto file = open();
+  std::set<bool> outcomes;
+  for (int number = 0; number < 12; ++number) {
+    const auto directory = at_once(one.mkdir(root, std::to_string(number)));
+    at_once(one.link(file, directory, "link"));
+    one.uid = 0;
+    const auto opened = at_once(one.open(directory, "link", only_reading));
+    outcomes.insert(waits(opened));
+    one.uid = 1000;
+  }
+  EXPECT_THAT(outcomes, ElementsAre(false, true));
 }
 
 class ClosesInACluster : public Files {

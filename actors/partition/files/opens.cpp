@@ -90,10 +90,12 @@ void require_shareable(const transaction& tx, const Command::Open& wish, const S
   if (found) throw *found;
 }
 
-/// Nobody but its client waits for the end of an ordinary open.
+/// Nobody but its client waits for the end of an ordinary open. Its close goes to the file's
+/// partition, and only that one knows its own release.
 bool is_ordinary(transaction& tx, const State& state) {
   return tx.stored().partition().state.release() >= release_of_small_operations &&
-         state.deny() == 0 && !state.unconfirmed() && file_notifier(tx).rules().all().empty();
+         tx.source().here().has(shard_of(state.inode())) && state.deny() == 0 &&
+         !state.unconfirmed() && file_notifier(tx).rules().all().empty();
 }
 
 std::uint32_t share_bit(std::uint32_t access, std::uint32_t deny) {
