@@ -449,6 +449,7 @@ TEST(ClosesThatWait, BesideAnOlderNodeAndWithAnEventRule) {
   EXPECT_TRUE(waits("before"));
   world.upgrade_n3();
   EXPECT_FALSE(waits("upgraded"));
+  world.time().run_for(5 * close_delay);
   world.notify(notification_rule("hook"), "home");
   EXPECT_TRUE(waits("reported"));
   EXPECT_THAT(world.heard(), ElementsAre("reported ObjectCreated:Put"));
