@@ -25,6 +25,7 @@ struct cell_sums {
         paged_bytes[one.segment()] += one.length();
       } else {
         body_bytes += one.length();
+        mapped_body_bytes += one.segment_offset() + one.length();
         ++small_segments;
       }
     }
@@ -33,6 +34,8 @@ struct cell_sums {
   }
 
   std::uint64_t slices, stored_bytes = 0, body_bytes = 0, small_segments = 0, large_segments = 0;
+  /// A map has each body from its start to the end of the slice, so holes make it longer.
+  std::uint64_t mapped_body_bytes = 0;
 };
 
 std::uint64_t patches_or_usual(std::uint32_t patches) {
@@ -79,7 +82,7 @@ cell_work work_for(const Cell& cell, std::uint32_t patches) {
   const auto wanted = patches_or_usual(patches);
   // One of the small segments may be the last pack, or all that a short file had before.
   const auto has_many_small =
-      is_long || sums.small_segments > wanted || sums.body_bytes >= body_bytes_for(patches);
+      is_long || sums.small_segments > wanted || sums.mapped_body_bytes >= body_bytes_for(patches);
   if (!has_many_small && sums.small_segments + sums.large_segments <= 1 + wanted)
     return cell_work::none;
   // Appends cover nothing.
@@ -92,7 +95,7 @@ bool is_overfull(const Cell& cell, std::uint32_t patches) {
   const cell_sums sums(cell);
   // A restore asks for more patches than a bucket can have.
   return sums.slices > std::max<std::uint64_t>(cell_slices_max, 1 + patches_or_usual(patches)) ||
-         sums.body_bytes > std::max(cell_body_bytes_max, body_bytes_for(patches)) ||
+         sums.mapped_body_bytes > std::max(cell_body_bytes_max, body_bytes_for(patches)) ||
          sums.stored_bytes > cell_stored_bytes_max;
 }
 

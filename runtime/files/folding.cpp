@@ -90,6 +90,7 @@ Cell slices_of(const Map& map) {
     one.set_offset(static_cast<std::uint32_t>(piece.offset() % cell_bytes));
     one.set_length(static_cast<std::uint32_t>(piece.length()));
     one.set_segment(piece.segment());
+    one.set_segment_offset(piece.segment_offset());
   }
   return cell;
 }

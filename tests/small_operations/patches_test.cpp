@@ -141,6 +141,36 @@ TEST_F(Packs, AHoleThatWouldCutTooManySlicesWaitsForAFold) {
   EXPECT_TRUE(is_as_written());
 }
 
+TEST_F(Packs, HolesAndTruncationsInBodiesDoNotMakeAMapLong) {
+  store.packs_after_calls = false;
+  store.gateway().options.small_bytes = body_bytes_max;
+  one.minor = 2;
+  Query query;
+  query.set_inode(inode);
+  query.set_read_cell(0);
+  const auto map_bytes = [&] {
+    return at_once(call(store, store.bucket_id, query)).ByteSizeLong();
+  };
+  write(0, body_bytes_max);
+  for (std::size_t at = 100; at < 25'000; at += 100) {
+    auto punching = nfs::on(file);
+    punching.add(op::deallocate).fixed(file.state).u64(at).u64(1);
+    at_once(one.call(punching));
+    model[at] = '\0';
+    ASSERT_LT(map_bytes(), 800U << 10U);
+  }
+  EXPECT_TRUE(is_as_written());
+  model.clear();
+  at_once(one.truncate(file, 0));
+  for (std::size_t size = 1; size < 100; ++size) {
+    write(model.size(), body_bytes_max);
+    model.resize(size);
+    at_once(one.truncate(file, size));
+  }
+  EXPECT_LT(map_bytes(), 10'000U);
+  EXPECT_TRUE(is_as_written());
+}
+
 TEST_F(Packs, APackWhoseSlicesAreGoneIsRefusedAndItsPageBecomesGarbage) {
   scatter(5);
   store.before_command = [&] { at_once(one.truncate(file, 0)); };

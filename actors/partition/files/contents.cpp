@@ -2,6 +2,7 @@
 
 #include "actors/partition/files/cell_editor.hpp"
 #include "actors/partition/machine/bucket_sums.hpp"
+#include "runtime/disk/crc32c.hpp"
 #include "runtime/files/crowding.hpp"
 #include "runtime/observe/planted.hpp"
 
@@ -118,6 +119,15 @@ void set_size(transaction& tx, Inode& file, std::uint64_t size) {
   *file.mutable_mtime() = tx.now();
 }
 
+/// Leaves out the tail that a hole or a truncation has cut off. A damaged body stays damaged.
+void shorten_body(v1::SmallBody& body, std::uint64_t length) {
+  if (length >= body.bytes().size()) return;
+  const auto is_intact = crc32c(body.bytes()) == body.crc32c();
+  body.mutable_bytes()->resize(length);
+  const auto sum = crc32c(body.bytes());
+  body.set_crc32c(is_intact ? sum : ~sum);
+}
+
 /// Returns the bytes that it adds to the map.
 std::size_t map_cell(const view& in, const Inode& file, const Cell& cell, std::uint64_t start,
                      Map& map) {
@@ -137,7 +147,10 @@ std::size_t map_cell(const view& in, const Inode& file, const Cell& cell, std::u
     auto segment = in.get(rows::segment.beside(file.number()) / one->segment(), &record);
     piece.mutable_pages()->Swap(record.mutable_pages());
     require(segment.has_value(), ERR_IO);  // a damaged backup was restored without it
-    if (segment->has_body()) piece.mutable_body()->Swap(segment->mutable_body());
+    if (segment->has_body()) {
+      piece.mutable_body()->Swap(segment->mutable_body());
+      shorten_body(*piece.mutable_body(), one->segment_offset() + one->length());
+    }
     if (segment->has_cipher()) piece.mutable_cipher()->Swap(segment->mutable_cipher());
     bytes += piece.ByteSizeLong();
   }
