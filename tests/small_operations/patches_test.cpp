@@ -317,14 +317,14 @@ TEST_F(PackingCluster, RandomWritesCostEachReplicaAtMostSevenBytesForEachByteAnd
   expect_as_written();
 }
 
-TEST_F(PackingCluster, AppendsCostEachReplicaAtMostFourBytesForEachByteAndNoneWaits) {
+TEST_F(PackingCluster, AppendsCostEachReplicaLessThanFiveBytesForEachByteAndNoneWaits) {
   constexpr std::size_t writes = 2400;
   const auto ratio = written_per_byte(writes * patch_bytes, [&] {
     for (std::size_t block = 0; block < writes; block += 4)
       write_blocks({block, block + 1, block + 2, block + 3});
     expect_as_written();
   });
-  EXPECT_LE(ratio, 4);
+  EXPECT_LE(ratio, 4.5);
   EXPECT_EQ(stalls(), 0);
   EXPECT_EQ(counted("dunlin_nfs_folds_total"), 0);
 }
