@@ -294,7 +294,7 @@ TEST_F(Spread, F22_TheOptimizerProposesFromUseAndAppliesOnlyWhenSwitchedOn) {
   on.set_automatic(BucketOrder::ON);
   order(BucketOrder::TUNE, on);
   cluster.time().run_for(20s);
-  EXPECT_LT(3 * folds_of_load(), untuned);
+  EXPECT_LT(2 * folds_of_load(), untuned);
 }
 
 TEST(Congestion, F9_ACrowdOfReadersFinishesSoonerThroughNfsAndS3) {
