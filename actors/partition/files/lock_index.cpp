@@ -163,9 +163,12 @@ file_locks::file_locks(const view& in, std::uint64_t inode)
       inode_(inode),
       count_(in.has_indexes() ? in.get(rows::lock_count / inode) : std::nullopt) {}
 
-std::size_t file_locks::owners() const {
-  return count_ ? count_->owners() : in_.scan(rows::lock / inode_, SIZE_MAX).size();
+const std::vector<State>& file_locks::unindexed() const {
+  if (!unindexed_) unindexed_ = states_in(in_, count_ ? rows::unindexed_lock : rows::lock, inode_);
+  return *unindexed_;
 }
+
+std::size_t file_locks::owners() const { return count_ ? count_->owners() : unindexed().size(); }
 
 std::vector<State> file_locks::of_owner(std::uint64_t client, const std::string& owner) const {
   auto all = count_ ? states_under(in_, rows::lock_of_owner / inode_ / client / cookie_of(owner),
@@ -181,8 +184,8 @@ std::optional<State> file_locks::in_the_way(std::uint64_t client, const std::str
     const auto same_client = other.client() == client || planted(bug::lock_owner_without_client);
     return !(same_client && other.owner() == owner) && obstacle_in(other, wanted);
   };
-  for (auto& other : states_in(in_, count_ ? rows::unindexed_lock : rows::lock, inode_))
-    if (is_obstacle(other)) return std::move(other);
+  for (const auto& other : unindexed())
+    if (is_obstacle(other)) return other;
   std::optional<State> found;
   if (!count_) return found;
   std::set<std::uint64_t> judged;

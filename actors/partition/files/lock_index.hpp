@@ -20,6 +20,8 @@ class file_locks {
 public:
   file_locks(const view& in, std::uint64_t inode);
 
+  /// Returns the states that only a look at each can judge. The first call reads them.
+  const std::vector<State>& unindexed() const;
   std::size_t owners() const;
   /// An owner has one state for each open under which it has locked.
   std::vector<State> of_owner(std::uint64_t client, const std::string& owner) const;
@@ -31,6 +33,7 @@ private:
   const view& in_;
   std::uint64_t inode_;
   std::optional<LockCount> count_;
+  mutable std::optional<std::vector<State>> unindexed_;
 };
 
 std::vector<State> locks_of_open(const transaction& tx, const State& open);
