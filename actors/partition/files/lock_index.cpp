@@ -77,6 +77,22 @@ std::set<std::string> index_rows_of(const State& locks, bool has_blocks) {
   return all;
 }
 
+/// A command changes only neighbouring ranges, and the blocks of the others stay as they are.
+void drop_common_ranges(State& one, State& other) {
+  const auto is_same = [](const Range& a, const Range& b) {
+    return a.first() == b.first() && a.last() == b.last() && a.exclusive() == b.exclusive();
+  };
+  auto &left = *one.mutable_ranges(), &right = *other.mutable_ranges();
+  while (!left.empty() && !right.empty() && is_same(*left.rbegin(), *right.rbegin())) {
+    left.RemoveLast();
+    right.RemoveLast();
+  }
+  const auto differing =
+      std::mismatch(left.begin(), left.end(), right.begin(), right.end(), is_same);
+  left.erase(left.begin(), differing.first);
+  right.erase(right.begin(), differing.second);
+}
+
 /// Brings the index of one shard up to date with the changes of a command.
 class lock_indexer {
 public:
@@ -125,19 +141,17 @@ private:
   void index_state(const std::string& listed, bool has_index, LockCount& count) {
     const scanned<Nothing> name{listed.substr(rows::lock.suffix.size()), {}};
     const auto at = rows::state_of(name.number(1), name.number(2));
+    auto was = has_index ? stored(at) : std::nullopt;
+    const auto had_blocks = was && !stored(place_in(rows::unindexed_lock, *was));
+    if (had_blocks) count.set_ranges(count.ranges() - was->ranges_size());
+    auto is = changed(at);
+    const auto has_blocks = is && count.ranges() + is->ranges_size() <= indexed_ranges_max;
+    if (has_blocks) count.set_ranges(count.ranges() + is->ranges_size());
+    count.set_owners(count.owners() + (is ? 1 : 0) - (was ? 1 : 0));
+    if (had_blocks && has_blocks) drop_common_ranges(*was, *is);
     std::set<std::string> before, after;
-    if (const auto was = has_index ? stored(at) : std::nullopt) {
-      const auto had_blocks = !stored(place_in(rows::unindexed_lock, *was));
-      before = index_rows_of(*was, had_blocks);
-      count.set_owners(count.owners() - 1);
-      if (had_blocks) count.set_ranges(count.ranges() - was->ranges_size());
-    }
-    if (const auto is = changed(at)) {
-      const auto has_blocks = count.ranges() + is->ranges_size() <= indexed_ranges_max;
-      after = index_rows_of(*is, has_blocks);
-      count.set_owners(count.owners() + 1);
-      if (has_blocks) count.set_ranges(count.ranges() + is->ranges_size());
-    }
+    if (was) before = index_rows_of(*was, had_blocks);
+    if (is) after = index_rows_of(*is, has_blocks);
     for (const auto& suffix : before)
       if (after.erase(suffix) == 0) changes_[{tables::lock_index, suffix}].reset();
     for (const auto& suffix : after)
