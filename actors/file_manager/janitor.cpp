@@ -1,6 +1,6 @@
 #include "actors/file_manager/janitor.hpp"
 
-#include "runtime/files/agreement.hpp"
+#include "runtime/files/sorting.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/planted.hpp"
 #include "runtime/rpc/xdr.hpp"
@@ -26,29 +26,6 @@ static task<void> finish_chores(cluster_client& cluster, const v1::BucketRecord&
       Command command;
       *command.mutable_reshape() = payload_of<Chore>(one);
       command.set_inode(command.reshape().inode());
-      tune(cluster, settings_of(bucket), command);
-      co_await call(cluster, bucket.id(), command);
-    }
-  }
-}
-
-/// Finds the directories whose leaves still have names, such as those of an earlier release.
-static task<void> sort_directories(cluster_client& cluster, const v1::BucketRecord& bucket) {
-  auto may_sort = false;
-  for (survey_pages pages{cluster, bucket.id(), Survey::ARRAYS}; pages.has_more;) {
-    const auto page = co_await pages.next();
-    for (const auto& one : page.found()) {
-      rpc::reader place(one.rest());
-      const auto directory = place.u64();
-      if (place.u64() != 0 || payload_of<LeafArray>(one).sorted_below() > last_hash) continue;
-      if (!may_sort)
-        may_sort = co_await have_all_agreed(cluster, bucket.id(), release_of_small_operations);
-      if (!may_sort) co_return;
-      Command command;
-      command.set_inode(directory);
-      command.mutable_reshape()->set_kind(Chore::SORT);
-      command.mutable_reshape()->set_inode(directory);
-      command.mutable_reshape()->set_all_agreed(true);
       tune(cluster, settings_of(bucket), command);
       co_await call(cluster, bucket.id(), command);
     }
@@ -224,7 +201,7 @@ task<void> janitor::clean_bucket(cluster_client& cluster, const v1::BucketRecord
     co_await chains.forget_decisions(cluster, bucket.id());
     co_await finish_chores(cluster, bucket);
     co_await return_loans(cluster, bucket.id());
-    co_await sort_directories(cluster, bucket);
+    co_await sort_directories(cluster, bucket.id());
     run.add(1);
   } catch (const jobs::failure& met) {
     // A large removal takes several rounds, and a bucket that is being deleted may be sealed.

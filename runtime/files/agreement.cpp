@@ -25,17 +25,4 @@ task<bool> knows_permissions(cluster_client& cluster, const std::string& bucket_
   co_return true;
 }
 
-task<bool> have_all_agreed(cluster_client& cluster, const std::string& bucket_id,
-                           std::uint32_t release) {
-  Query extent;
-  extent.mutable_survey()->set_kind(Survey::SPLITS);
-  for (std::uint32_t shard = 0; shard < shard_count;) {
-    extent.set_inode(first_number(shard));
-    const auto found = co_await send(cluster, bucket_id, shard, extent);
-    if (found.release() < release || found.piece().end() <= shard) co_return false;
-    shard = found.piece().end();
-  }
-  co_return true;
-}
-
 }  // namespace dunlin::files

@@ -1,4 +1,4 @@
-/// AGREEMENT: asks whether a bucket may use rows that all its partitions must understand.
+/// AGREEMENT: asks whether a bucket may have ACLs and an owner for uploads.
 #pragma once
 
 #include "runtime/files/calls.hpp"
@@ -8,9 +8,5 @@ namespace dunlin::files {
 /// Returns whether all partitions of the bucket have agreed to release 21, which is final. One
 /// would not be enough, because a transaction lets any partition judge the rows of another.
 task<bool> knows_permissions(cluster_client& cluster, const std::string& bucket_id);
-
-/// Returns whether all partitions of the bucket have agreed to the release. It changes nothing.
-task<bool> have_all_agreed(cluster_client& cluster, const std::string& bucket_id,
-                           std::uint32_t release);
 
 }  // namespace dunlin::files

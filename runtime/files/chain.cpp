@@ -2,8 +2,8 @@
 
 #include "runtime/client/standby_wait.hpp"
 #include "runtime/crypto/hash.hpp"
-#include "runtime/files/agreement.hpp"
 #include "runtime/files/clients.hpp"
+#include "runtime/files/sorting.hpp"
 #include "runtime/observe/log.hpp"
 #include "runtime/observe/reached.hpp"
 #include "runtime/rpc/xdr.hpp"
@@ -265,8 +265,7 @@ task<void> do_chores(bucket_line& line, const Command& cause, const Reply& outco
       if (left.back().kind() != Chore::TIDY) *command.mutable_reshape() = left.back();
       left.pop_back();
       if (command.reshape().kind() == Chore::SORT && !command.reshape().all_agreed()) {
-        const auto may_sort =
-            co_await have_all_agreed(line.cluster, line.bucket_id, release_of_small_operations);
+        const auto may_sort = co_await may_sort_names(line.cluster, line.bucket_id);
         if (!may_sort) continue;
         command.mutable_reshape()->set_all_agreed(true);
       }

@@ -4,6 +4,8 @@
 #include "messages/files/newer_rows.hpp"
 #include "tests/trials/files/file_checks.hpp"
 #include "tests/trials/files/index_races.hpp"
+#include "tests/trials/files/virtual_mount.hpp"
+#include "tests/trials/regions/standby_world.hpp"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -359,17 +361,20 @@ TEST(SortedNames, AListingNoticesNamesThatMoveBetweenItsSteps) {
     EXPECT_NO_THROW(race_sorting(seed)) << seed;
 }
 
+std::uint32_t release_needed_by(const partition_rows& stored, table where) {
+  std::uint32_t needed = 0;
+  for (const auto& [key, value] : stored.of(where))
+    needed = std::max(
+        needed,
+        files::release_of_row(static_cast<std::uint32_t>(where), keys::read_tail(key).value().rest,
+                              machine::context::parse<v1::ModuleRecord>(value).payload()));
+  return needed;
+}
+
 TEST(SortedNames, StandbysAndRestoresNeedTheirRelease) {
   indexed_files at;
   const auto needed_by = [&](table where) {
-    std::uint32_t needed = 0;
-    const auto stored = rows_of(at.store.bucket_rows);
-    for (const auto& [key, value] : stored.of(where))
-      needed =
-          std::max(needed, files::release_of_row(
-                               static_cast<std::uint32_t>(where), keys::read_tail(key).value().rest,
-                               machine::context::parse<v1::ModuleRecord>(value).payload()));
-    return needed;
+    return release_needed_by(rows_of(at.store.bucket_rows), where);
   };
   at.leaf_entries = 4;
   at.set_release(release_with_indexes - 1);
@@ -382,6 +387,39 @@ TEST(SortedNames, StandbysAndRestoresNeedTheirRelease) {
   take_snapshot(at);
   fill_root(at, 10, 40);
   EXPECT_EQ(needed_by(files::tables::former_rows), release_with_indexes);
+}
+
+TEST(SortedNames, WaitForTheStandbyWhichGoesOnMeanwhile) {
+  standby_world world(1, 1, {}, release_with_indexes - 1);
+  const auto upgrade = [&](const std::string& region) {
+    for (const auto& name : world.nodes_of(region)) {
+      world.crash(name);
+      world.set_release(name, release_with_indexes);
+      world.start(name);
+    }
+    world.time().run_for(std::chrono::seconds(10));
+  };
+  const auto is_sorted_after_a_while = [&] {
+    world.time().run_for(std::chrono::seconds(35));
+    world.await_shipped(first_site);
+    EXPECT_THAT(world.differences("tree"), testing::IsEmpty());
+    return release_needed_by(world.rows_in(second_site), files::tables::maps) ==
+           release_with_indexes;
+  };
+  upgrade(first_site);
+  create_file_bucket(world, "tree");
+  files::BucketOrder order;
+  order.set_action(files::BucketOrder::TUNE);
+  order.set_bucket("tree");
+  order.mutable_files()->set_leaf_entries(2);
+  ASSERT_EQ(order_bucket(world, world.running_node(first_site), order).refusal(), "");
+  world.add_standby("tree");
+  for (std::uint64_t one = 0; one < 8; ++one)
+    world.must(first_site, "PUT", "/tree/" + numbered_key(one), "x");
+  EXPECT_FALSE(is_sorted_after_a_while());
+
+  upgrade(second_site);
+  EXPECT_TRUE(is_sorted_after_a_while());
 }
 
 TEST(SortedNames, ACreationNeedsNoMoreLogEntries) {

@@ -112,7 +112,7 @@ void survey(const view& in, const Query& query, Reply& reply) {
   if (!here.has(shard)) throw elsewhere{shard};
   *reply.mutable_piece() = here.described();
   reply.set_release(in.stored().partition().state.release());
-  reply.set_has_standby(kind == Survey::RECALLS && has_standby(in));
+  reply.set_has_standby((kind == Survey::RECALLS || kind == Survey::SPLITS) && has_standby(in));
   std::size_t bytes = 0;
   for (auto from = query.survey().from(); here.has(shard); from.clear()) {
     if (!survey_shard(in, kind, shard, from, bytes, reply)) return;
