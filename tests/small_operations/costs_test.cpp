@@ -90,6 +90,9 @@ private:
 
 void expect_no_growth(const named_costs& small, const named_costs& large) {
   for (const auto& [name, cost] : small) {
+    testing::Test::RecordProperty(
+        name, fmt::format("calls {} and {}, rows {} and {}", cost.calls, large.at(name).calls,
+                          cost.rows, large.at(name).rows));
     EXPECT_LE(2 * large.at(name).calls, 3 * cost.calls) << name;
     EXPECT_LE(2 * large.at(name).rows, 3 * cost.rows) << name;
   }
@@ -320,7 +323,7 @@ TEST(SortedNames, WaitForAllPartitionsToAgree) {
 
 TEST(SortedNames, ListingsAndSnapshotsStayCompleteAfterEachStep) {
   indexed_files at(2);
-  at.leaf_entries = 800;
+  at.leaf_entries = 700;  // so that a leaf needs several steps
   at.set_release(release_with_indexes - 1);
   auto names = fill_root(at, 0, 1'200);
   at.set_release(release_with_indexes);
