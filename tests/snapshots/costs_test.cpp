@@ -27,6 +27,11 @@ public:
       return visit(key, value);
     });
   }
+  void scan_prefix(table where, std::string_view prefix, std::string_view from,
+                   const visitor& visit) override {
+    scan(where, from,
+         [&](auto key, auto value) { return key.starts_with(prefix) && visit(key, value); });
+  }
   void put(table where, std::string_view key, std::string_view value) override {
     ++sum_.writes;
     below().put(where, key, value);
