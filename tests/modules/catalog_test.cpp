@@ -74,10 +74,10 @@ void expect_pages(guest_cluster& cluster, const table_spec& spec) {
   EXPECT_GT(read, 0);
 }
 
-/// Opens and writes a file. The partition takes the rows of files in any bucket.
+/// Writes, opens and locks a file. The partition takes the rows of files in any bucket.
 void add_file(guest_cluster& cluster) {
   const auto id = cluster.id_of("work");
-  files::Command snapshot, put, open, prepare, abort;
+  files::Command snapshot, put, open, lock, prepare, abort;
   snapshot.mutable_snapshot()->mutable_take()->mutable_wish()->set_name("empty");
   snapshot.mutable_snapshot()->mutable_take()->set_snapshots_max(1);
   prepare.mutable_step()->mutable_prepare()->set_id("open");
@@ -92,8 +92,20 @@ void add_file(guest_cluster& cluster) {
   open.set_inode(files::root_inode);
   open.mutable_caller()->set_client(1);
   open.mutable_open()->set_name("file");
-  for (const auto& command : {snapshot, put, open, prepare, abort})
-    cluster.run(1, files::protocol.command(id, files::shard_key(0), command));
+  open.mutable_open()->set_access(files::share_read);
+  const auto run = [&](const files::Command& command) {
+    const auto reply = cluster.run(1, files::protocol.command(id, files::shard_key(0), command));
+    return machine::context::parse<files::Reply>(reply->payload());
+  };
+  run(snapshot);
+  run(put);
+  const auto opened = run(open);
+  lock.set_inode(opened.inode().number());
+  *lock.mutable_caller() = open.caller();
+  *lock.mutable_state() = opened.state();
+  lock.mutable_lock()->set_owner("owner");
+  for (const auto& command : {lock, prepare, abort})
+    run(command);
   files::LoanCommand lend;
   for (const auto& [row, value] : rows_in(cluster, 1, table::parts)) {
     lend.clear_loans();
