@@ -71,13 +71,10 @@ lookup_watch::knowledge lookup_watch::note_answer(const item& which, const cache
   if (!answer.reply) return of(answer.tick, answer.record != nullptr);
   auto content = dynamic_cast<const files::Reply&>(*answer.reply);
   content.mutable_map()->clear_tick();
-  const auto clear_moment = [](files::Piece& piece) {
-    piece.clear_tick();
-    piece.clear_time_ms();
-  };
-  clear_moment(*content.mutable_piece());
-  for (auto& member : *content.mutable_members())
-    clear_moment(*member.mutable_piece());
+  for (auto& member : *content.mutable_members()) {
+    member.mutable_piece()->clear_tick();
+    member.mutable_piece()->clear_time_ms();
+  }
   auto& newest = reply_ticks_[{which, content.SerializeAsString()}];
   newest = std::max(newest, answer.tick);
   return of(newest, true);
