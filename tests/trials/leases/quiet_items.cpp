@@ -113,9 +113,9 @@ task<void> quiet_items::run_read(item_state& one, node_id through) {
 
 // ---- changes ----
 
-// Contents carry the mark, so that the search for plain text would find them.
+// Only files carry the mark of plain text, because an object's bucket may have no encryption.
 quiet_items::value quiet_items::next_value(const item_state& one) {
-  const auto numbered = fmt::format("{:08}{}", one.changes, plain_mark);
+  const auto numbered = fmt::format("{:08}", one.changes);
   switch (one.kind) {
     case quiet_kind::object: return one.changes % 3 == 2 ? value() : numbered;
     case quiet_kind::attributes: return std::to_string(one.changes);
@@ -124,7 +124,7 @@ quiet_items::value quiet_items::next_value(const item_state& one) {
     case quiet_kind::contents:
     case quiet_kind::download: break;
   }
-  return numbered;
+  return numbered + std::string(plain_mark);
 }
 
 void quiet_items::change(std::size_t item, const node_id& through) {
