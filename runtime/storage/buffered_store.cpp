@@ -107,7 +107,8 @@ void buffered_store::scan(table where, std::string_view from, const visitor& vis
   const reading read(*this);
   const auto& of = tables_[where];
   const auto* end = of.complete.end_of(from);
-  if (end == nullptr) return scan_below(where, from, visit, read.learns());
+  // The visitor may change the string behind `from`, which is used again after the scan.
+  if (end == nullptr) return scan_below(where, std::string(from), visit, read.learns());
   for (auto at = of.rows.lower_bound(from);
        at != of.rows.end() && key_ranges::is_before(at->first, *end); ++at)
     if (!visit(at->first, at->second.value)) return;
