@@ -81,7 +81,7 @@ TEST(LeasedReads, AGrantThatArrivesAfterItsRecallIsNotUsed) {
 }
 
 TEST(LeasedReads, ASwitchToTheStandbyLeavesNoLeaseBehind) {
-  expect_linearizable(lease_scene::standby_switch, {});
+  expect_linearizable(lease_scene::standby_switch, {.earlier_changes = 0, .has_drift = true});
 }
 
 TEST(LeasedReads, ARegionThatHearsOfATakeoverKeepsNoLease) {

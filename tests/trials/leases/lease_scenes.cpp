@@ -73,11 +73,8 @@ void play_in_regions(void (*script)(standby_world&, lease_stage&), const lease_s
       stage, [&] { script(world, stage); }, found);
 }
 
-void play_lease_scene(lease_scene scene, lease_setting setting, findings& found) {
+void play_lease_scene(lease_scene scene, const lease_setting& setting, findings& found) {
   using namespace lease_scripts;
-  if (scene == lease_scene::change_learned_elsewhere) setting.earlier_changes = 0;
-  if (scene == lease_scene::change_learned_elsewhere || scene >= lease_scene::standby_switch)
-    setting.kind = quiet_kind::object;
   const auto in_cluster = [&](auto* script) { play_in_cluster(script, setting, found); };
   switch (scene) {
     case lease_scene::holder_cut_off: return in_cluster(cut_off_holder);
@@ -99,6 +96,9 @@ void play_lease_scene(lease_scene scene, lease_setting setting, findings& found)
 }  // namespace
 
 void run_lease_scene(lease_scene scene, lease_setting setting, findings& found) {
+  if (scene == lease_scene::change_learned_elsewhere) setting.earlier_changes = 0;
+  if (scene == lease_scene::change_learned_elsewhere || scene >= lease_scene::standby_switch)
+    setting.kind = quiet_kind::object;
   findings own;
   try {
     play_lease_scene(scene, setting, own);

@@ -24,8 +24,10 @@ void switch_to_standby(standby_world& world, lease_stage& stage) {
   const auto id = world.id_of("work");
   stage.slow_clocks({stage.holder});
   stage.lend();
+  // The holder must not hear that the bucket moves, or it would forward its reads anyway.
+  stage.cut_off({stage.holder});
   world.give(first_site, standby_order(ReplicationOrder::SWITCH, "work"), [](const auto&) {});
-  stage.flap_until([&] { return has_role(world, second_site, id, v1::StandbyRule::OWNER); },
+  stage.read_until([&] { return has_role(world, second_site, id, v1::StandbyRule::OWNER); },
                    "switch to its standby");
   stage.change();
 }
