@@ -26,6 +26,12 @@ constexpr std::size_t cached_value_bytes_max = 16U << 10U;
 /// Longer scans are listings and background walks, which rarely come back to a row.
 constexpr std::size_t cached_rows_of_a_scan = 64;
 
+/// A command reads the rows of its object several times, but the next one has another object, and
+/// near caches serve the popular ones. Searching among many cached rows would cost more than it
+/// saves.
+bool keeps_only_last_read(table where) { return where == table::objects; }
+constexpr std::size_t rows_of_last_read = 2;
+
 std::uint64_t memory_of_row(std::string_view key, const std::string& value) {
   return key.size() + value.capacity() + row_overhead_bytes;
 }
@@ -96,10 +102,11 @@ std::optional<std::string> buffered_store::load(table where, std::string_view ke
     });
   }
   auto& of = tables_[where];
+  if (keeps_only_last_read(where)) forget_last_read(of);
   if (!found)
     note_complete(of, key, std::move(next));
   else if (may_cache(where, *found))
-    cache(of, of.rows.end(), key, *found);
+    cache(where, of, of.rows.end(), key, *found);
   return found;
 }
 
@@ -118,6 +125,7 @@ void buffered_store::scan(table where, std::string_view from, const visitor& vis
 void buffered_store::scan_below(table where, std::string_view from, const visitor& visit,
                                 bool learns) {
   auto& of = tables_[where];
+  if (learns && keeps_only_last_read(where)) forget_last_read(of);
   auto at = of.rows.lower_bound(from);
   auto goes_on = true;
   const auto visit_own_before = [&](const std::string_view* key) {
@@ -127,7 +135,7 @@ void buffered_store::scan_below(table where, std::string_view from, const visito
   // The first stored key that may be missing in memory. None: there is none so far.
   std::optional<std::string> end;
   if (!learns) end = from;
-  auto room = cached_rows_of_a_scan;
+  auto room = keeps_only_last_read(where) ? rows_of_last_read : cached_rows_of_a_scan;
   below_->scan(where, from, [&](std::string_view key, std::string_view value) {
     visit_own_before(&key);
     const auto own = goes_on ? at : of.rows.lower_bound(key);
@@ -136,7 +144,7 @@ void buffered_store::scan_below(table where, std::string_view from, const visito
       at = std::next(own);
     } else if (!of.changes.contains(key)) {
       if (!end && (room-- == 0 || !may_cache(where, value))) end = key;
-      if (!end) cache(of, own, key, value);
+      if (!end) cache(where, of, own, key, value);
       goes_on = goes_on && visit(key, value);
     }
     if (!goes_on && !end) end = key_ranges::after(key);
@@ -170,10 +178,21 @@ bool buffered_store::may_cache(table where, std::string_view value) const {
          !is_cache_full();
 }
 
-void buffered_store::cache(table_rows& of, row_map::const_iterator before, std::string_view key,
-                           std::string_view value) {
+void buffered_store::cache(table where, table_rows& of, row_map::const_iterator before,
+                           std::string_view key, std::string_view value) {
   const auto made = of.rows.emplace_hint(before, key, row{std::string(value)});
   cached_.replace(0, memory_of_row(key, made->second.value));
+  if (keeps_only_last_read(where)) of.last_read.emplace_back(key);
+}
+
+void buffered_store::forget_last_read(table_rows& of) {
+  for (const auto& key : of.last_read)
+    if (const auto at = of.rows.find(key); at != of.rows.end() && !at->second.is_changed) {
+      cached_.replace(memory_of_row(key, at->second.value), 0);
+      of.rows.erase(at);
+    }
+  of.last_read.clear();
+  cached_.replace(std::exchange(of.complete, {}).bytes(), 0);
 }
 
 void buffered_store::note_complete(table_rows& of, std::string_view first, std::string end) {
@@ -216,6 +235,7 @@ void buffered_store::release_memory() {
 // ---- changing ----
 
 void buffered_store::put(table where, std::string_view key, std::string_view value) {
+  DUNLIN_ASSERT(open_reads_ == 0);
   auto& of = tables_[where];
   auto at = of.rows.lower_bound(key);
   if (at == of.rows.end() || at->first != key) {
@@ -233,6 +253,7 @@ void buffered_store::put(table where, std::string_view key, std::string_view val
 }
 
 void buffered_store::erase(table where, std::string_view key) {
+  DUNLIN_ASSERT(open_reads_ == 0);
   auto& of = tables_[where];
   const auto at = of.rows.find(key);
   if (at == of.rows.end()) {
@@ -319,7 +340,7 @@ void buffered_store::write(table where, table_rows& of, const std::string& key) 
   const auto& value = at->second.value;
   below_->put(where, key, value);
   changed_.replace(memory_of_row(key, value), 0);
-  if (may_cache(where, value)) {
+  if (may_cache(where, value) && !keeps_only_last_read(where)) {
     at->second.is_changed = false;
     return cached_.replace(0, memory_of_row(key, value));
   }

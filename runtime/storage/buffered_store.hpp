@@ -14,6 +14,7 @@
 #include <bitset>
 #include <map>
 #include <utility>
+#include <vector>
 
 namespace dunlin {
 
@@ -68,15 +69,17 @@ private:
   struct table_rows {
     row_map rows;
     change_map changes;
-    key_ranges complete;  ///< `rows` has all rows with these keys
+    key_ranges complete;                 ///< `rows` has all rows with these keys
+    std::vector<std::string> last_read;  ///< the cached rows of a table that keeps no others
   };
   class reading;
 
   std::optional<std::string> load(table where, std::string_view key);
   void scan_below(table where, std::string_view from, const visitor& visit, bool learns);
   bool may_cache(table where, std::string_view value) const;
-  void cache(table_rows& of, row_map::const_iterator before, std::string_view key,
+  void cache(table where, table_rows& of, row_map::const_iterator before, std::string_view key,
              std::string_view value);
+  void forget_last_read(table_rows& of);
   void note_complete(table_rows& of, std::string_view first, std::string end);
   bool is_cache_full() const;
   void drop_cache();
