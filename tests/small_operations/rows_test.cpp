@@ -21,14 +21,17 @@ using listed_rows = std::vector<std::pair<std::string, std::string>>;
 listed_rows list_rows(kv_store& store, table where, std::string_view from = {},
                       std::size_t rows_max = SIZE_MAX, bool backwards = false) {
   listed_rows all;
+  // Some callers keep their cursor in the string from which the scan began.
+  std::string cursor(from);
   const auto add = [&](std::string_view key, std::string_view value) {
     all.emplace_back(key, value);
+    std::ranges::fill(cursor, 'a');
     return all.size() < rows_max;
   };
   if (backwards)
-    store.scan_back(where, from, add);
+    store.scan_back(where, cursor, add);
   else
-    store.scan(where, from, add);
+    store.scan(where, cursor, add);
   return all;
 }
 
@@ -86,17 +89,45 @@ TEST_F(BufferedStore, WritesEachRowOnceAndInOrderButNotOneThatWasErasedAgain) {
 }
 
 TEST_F(BufferedStore, RemembersRowsAndEmptyRanges) {
-  below->rows.put(table::objects, "m", "1");
-  EXPECT_FALSE(store.get(table::objects, "b"));
-  EXPECT_EQ(store.get(table::objects, "m"), "1");
+  below->rows.put(table::uploads, "m", "1");
+  EXPECT_FALSE(store.get(table::uploads, "b"));
+  EXPECT_EQ(store.get(table::uploads, "m"), "1");
   EXPECT_THAT(list_rows(store, table::fences), testing::IsEmpty());
   EXPECT_EQ(below->reads, 3);
-  EXPECT_FALSE(store.get(table::objects, "l"));
-  EXPECT_EQ(store.get(table::objects, "m"), "1");
+  EXPECT_FALSE(store.get(table::uploads, "l"));
+  EXPECT_EQ(store.get(table::uploads, "m"), "1");
   store.put(table::fences, "f", "2");
   store.commit();
   EXPECT_EQ(list_rows(store, table::fences, "a"), (listed_rows{{"f", "2"}}));
   EXPECT_EQ(below->reads, 3);
+}
+
+TEST_F(BufferedStore, ReplacingAnObjectReadsOnceAndLeavesNoCacheBehind) {
+  const auto replace = [&](const std::string& key) {
+    below->rows.put(table::objects, key + "/2", "old");
+    EXPECT_EQ(list_rows(store, table::objects, key, 1), (listed_rows{{key + "/2", "old"}}));
+    EXPECT_EQ(store.get(table::objects, key + "/2"), "old");
+    store.erase(table::objects, key + "/2");
+    EXPECT_FALSE(store.get(table::objects, key + "/1"));
+    store.put(table::objects, key + "/1", "new");
+  };
+  for (int i = 100; i < 200; ++i)
+    replace(std::to_string(i));
+  store.commit();
+  EXPECT_EQ(below->reads, 100);
+  EXPECT_LT(store.cached_bytes(), 1000U);
+}
+
+// A partition that gives a range away moves its cursor in this way.
+TEST_F(BufferedStore, AVisitorMayOverwriteTheFirstKeyOfItsScan) {
+  for (const auto* key : {"b", "x"})
+    below->rows.put(table::uploads, key, "1");
+  std::string cursor = "w";
+  store.scan(table::uploads, cursor, [&](std::string_view, std::string_view) {
+    cursor[0] = 'a';
+    return true;
+  });
+  EXPECT_EQ(store.get(table::uploads, "b"), "1");
 }
 
 TEST_F(BufferedStore, ReadsWrittenBodiesFromTheOtherStore) {
@@ -131,8 +162,8 @@ TEST_F(BufferedStore, PreparesACommitInShortStepsWhileRowsGoOnChanging) {
 }
 
 TEST_F(BufferedStore, FreesACacheThatIsNotReadAndKeepsChangedRows) {
-  below->rows.put(table::objects, "read", "1");
-  store.get(table::objects, "read");
+  below->rows.put(table::uploads, "read", "1");
+  store.get(table::uploads, "read");
   store.put(table::objects, "changed", "2");
   store.release_unused_memory();
   EXPECT_GT(memory->cached.bytes(), 0U);
@@ -149,8 +180,8 @@ TEST(BufferedStores, AThousandStayWithinTheMemoryOfTheirNode) {
     stores.emplace_back(std::make_shared<memory_store>(), memory);
   for (int round = 0; round < 10; ++round)
     for (auto& one : stores) {
-      one.put(table::objects, std::to_string(round), std::string(300, 'x'));
-      ASSERT_EQ(std::ssize(list_rows(one, table::objects)), round + 1);
+      one.put(table::uploads, std::to_string(round), std::string(300, 'x'));
+      ASSERT_EQ(std::ssize(list_rows(one, table::uploads)), round + 1);
       ASSERT_LE(memory->changed.bytes() + memory->cached.bytes(), bytes + one_row);
     }
   stores.clear();
@@ -189,7 +220,7 @@ public:
   }
 
 private:
-  static constexpr std::array tables{table::meta, table::bodies, table{40}};
+  static constexpr std::array tables{table::objects, table::bodies, table{40}};
   using all_rows = std::array<listed_rows, tables.size()>;
 
   static all_rows contents(kv_store& store) {
