@@ -8,6 +8,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
+#include <functional>
 #include <optional>
 
 namespace dunlin::s3 {
@@ -196,11 +198,26 @@ std::string scope_of(const claim& claimed) {
   return claimed.date + "/" + claimed.region + "/" + claimed.service + "/aws4_request";
 }
 
-std::string signing_key(const claim& claimed, std::string_view secret) {
+std::string derive_signing_key(const claim& claimed, std::string_view secret) {
   auto key = crypto::hmac_sha256("AWS4" + std::string(secret), claimed.date);
   key = crypto::hmac_sha256(key, claimed.region);
   key = crypto::hmac_sha256(key, claimed.service);
   return crypto::hmac_sha256(key, "aws4_request");
+}
+
+/// A client signs with one key for a day, and deriving it costs more than the rest of a signature.
+/// Each thread keeps a few, with all that they were derived from.
+std::string signing_key(const claim& claimed, std::string_view secret) {
+  struct derived {
+    std::string date, region, service, secret, key;
+  };
+  thread_local std::array<derived, 64> recent;
+  auto& kept = recent[std::hash<std::string>()(claimed.access_key) % recent.size()];
+  if (kept.key.empty() || kept.date != claimed.date || kept.region != claimed.region ||
+      kept.service != claimed.service || !crypto::constant_time_equal(kept.secret, secret))
+    kept = {claimed.date, claimed.region, claimed.service, std::string(secret),
+            derive_signing_key(claimed, secret)};
+  return kept.key;
 }
 
 std::string authorization_of(const http::request& request, const target& where) {
