@@ -16,16 +16,21 @@ constexpr std::chrono::minutes other_node_memory{10};
 
 }  // namespace
 
-std::uint64_t ordinary_opens::begin_opening() {
-  ++openings_;
+std::uint64_t ordinary_opens::begin_opening(opening wish) {
+  openings_.push_back(std::move(wish));
   return changes_;
 }
 
-void ordinary_opens::add(key name, const open& made, std::uint64_t begun, milliseconds now) {
+void ordinary_opens::end_opening(const opening& wish) {
+  openings_.erase(std::ranges::find(openings_, wish));
+}
+
+void ordinary_opens::add(key name, const open& made, std::string owner, std::string verifier,
+                         std::uint64_t begun, milliseconds now) {
   if (all_.size() == ordinary_opens_max)
     std::erase_if(all_, [now](const auto& one) { return one.second.until <= now; });
   if (begun == changes_ && now >= unused_until_ && all_.size() < ordinary_opens_max)
-    all_[std::move(name)] = {made, now + ordinary_open_life};
+    all_[std::move(name)] = {made, std::move(owner), std::move(verifier), now + ordinary_open_life};
 }
 
 void ordinary_opens::forget(const key& name) {
@@ -45,8 +50,14 @@ void ordinary_opens::note_other_node(milliseconds now) {
 
 bool ordinary_opens::take(const key& name, const open& closed, milliseconds now) {
   const auto found = all_.extract(name);
-  // An OPEN that is running may have joined this open. The CLOSE must then fail as too old.
-  return found && found.mapped().is == closed && now < found.mapped().until && openings_ == 0;
+  if (!found) return false;
+  const auto& known = found.mapped();
+  // If a running OPEN has joined this open, the CLOSE must fail as too old.
+  const auto may_join = [&](const opening& one) {
+    return one.owner == known.owner && (!one.inode || one.inode == known.is.inode) &&
+           (!one.verifier || (!one.verifier->empty() && one.verifier == known.verifier));
+  };
+  return known.is == closed && now < known.until && std::ranges::none_of(openings_, may_join);
 }
 
 delayed_closes::key delayed_closes::key_of(const delayed_close& close) {

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -26,14 +27,23 @@ public:
 
     bool operator==(const open&) const = default;
   };
+  /// What a running OPEN asks for.
+  struct opening {
+    std::string owner;
+    std::optional<std::uint64_t> inode{};   ///< absent: it has a name, which may be any file's
+    std::optional<std::string> verifier{};  ///< present: it fails on a file that it has not created
+
+    bool operator==(const opening&) const = default;
+  };
   /// A bucket id, and the number of a state.
   using key = std::pair<std::string, std::uint64_t>;
 
   /// These two enclose each OPEN. The first returns what add() needs.
-  std::uint64_t begin_opening();
-  void end_opening() { --openings_; }
-  /// Does nothing if the open may have changed since its OPEN began.
-  void add(key name, const open& made, std::uint64_t begun, milliseconds now);
+  std::uint64_t begin_opening(opening wish);
+  void end_opening(const opening& wish);
+  /// Does nothing if the open may have changed since its OPEN began. `verifier` is the file's.
+  void add(key name, const open& made, std::string owner, std::string verifier, std::uint64_t begun,
+           milliseconds now);
   void forget(const key& name);
   void forget_all();
   /// The client also uses another node, whose requests this one cannot see.
@@ -45,11 +55,12 @@ public:
 private:
   struct entry {
     open is;
+    std::string owner, verifier;
     milliseconds until;
   };
 
   std::map<key, entry> all_;
-  std::size_t openings_ = 0;
+  std::vector<opening> openings_;
   std::uint64_t changes_ = 0;
   milliseconds unused_until_{};
 };

@@ -110,8 +110,11 @@ task<Reply> batched_line::send_with(std::vector<delayed_close> closes, std::uint
 task<Reply> send_open(compound& c, Command& command) {
   const auto session = c.session;
   const auto in = c.file().in;
+  ordinary_opens::opening wish{command.open().owner()};
+  if (!command.open().has_name()) wish.inode = c.file().number;
+  if (command.open().guarded()) wish.verifier = command.open().verifier();
   // Each close is either listed here, or sees that this OPEN is running.
-  const auto begun = session->lock()->opens.begin_opening();
+  const auto begun = session->lock()->opens.begin_opening(wish);
   if (in && c.node.shared->unsent_closes > 0)
     for (const auto& one : c.node.shared->closes.lock()->states_of(in->id, c.client))
       *command.mutable_open()->add_closed() = one;
@@ -119,20 +122,20 @@ task<Reply> send_open(compound& c, Command& command) {
   try {
     reply = co_await open_in_any_release(c, command);
   } catch (const refusal&) {
-    session->lock()->opens.end_opening();
+    session->lock()->opens.end_opening(wish);
     throw;
   } catch (const unanswered&) {
     const auto held = session->lock();
-    held->opens.end_opening();
+    held->opens.end_opening(wish);
     held->opens.forget_all();  // it may still join any of them
     throw;
   }
   const auto held = session->lock();
-  held->opens.end_opening();
+  held->opens.end_opening(wish);
   ordinary_opens::key name{in->id, reply.state().number()};
   if (reply.ordinary_open())
-    held->opens.add(std::move(name), open_of(command, reply.inode().number(), reply.state()), begun,
-                    c.node.now());
+    held->opens.add(std::move(name), open_of(command, reply.inode().number(), reply.state()),
+                    wish.owner, reply.inode().verifier(), begun, c.node.now());
   else
     held->opens.forget(name);
   co_return reply;

@@ -195,7 +195,7 @@ TEST_F(DelayedCloses, ALaterOpenThroughAnotherNodeSurvivesTheCloseAndEndsWithIts
   EXPECT_EQ(opens(), 0U);
 }
 
-TEST_F(DelayedCloses, ACloseWaitsWhileAnOpenOfItsSessionIsRunning) {
+TEST_F(DelayedCloses, ACloseWaitsWhileAnOpenThatMayJoinItIsRunning) {
   const auto file = open();
   auto status = OK;
   store.before_command = [&] {
@@ -206,6 +206,29 @@ TEST_F(DelayedCloses, ACloseWaitsWhileAnOpenOfItsSessionIsRunning) {
   const auto again = open();
   EXPECT_EQ(status, OK);
   EXPECT_EQ(again.seqid, 1U);
+}
+
+TEST_F(DelayedCloses, ACloseDoesNotWaitForOpensThatCannotJoinIt) {
+  const auto other = open("other");
+  const auto waits_during = [&](const std::function<void(const nfs::remote_file&)>& opening) {
+    const auto file = open("file", {.mode = 0666});
+    std::optional<bool> has_waited;
+    store.before_command = [&] {
+      one.uid = 1000;
+      has_waited = waits(file);
+    };
+    opening(file);
+    return has_waited.value();
+  };
+  EXPECT_FALSE(waits_during([&](const auto&) { at_once(one.open(other, "")); }));
+  EXPECT_FALSE(waits_during([&](const auto&) { open("guarded", {.create = nfs::guarded}); }));
+  EXPECT_FALSE(waits_during([&](const auto&) { open("exclusive", {.create = nfs::exclusive}); }));
+  EXPECT_FALSE(waits_during([&](const auto&) {
+    one.uid = 2000;  // the client has an owner for each user
+    open();
+  }));
+  EXPECT_TRUE(waits_during([&](const auto&) { open("any name may be a link"); }));
+  EXPECT_TRUE(waits_during([&](const auto& file) { at_once(one.open(file, "")); }));
 }
 
 TEST_F(DelayedCloses, AClientThatAlsoUsesAnotherNodeWaits) {
