@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT))
@@ -64,6 +65,17 @@ class Mounted(unittest.TestCase):
     def serving_node(self):
         return next(one["nodes"][0] for one in json.loads(self.bucket("sessions", "--json"))["clients"] if "NFSv4.1" in one["owner"])
 
+    def counted(self, metric: str, label: str) -> float:
+        """Returns the sum of the metric's series with this label, over both access nodes."""
+        token = pathlib.Path(self.cluster.folder, "data/admin-token").read_text().strip()
+        lines: list[str] = []
+        for name in "n2", "n3":
+            request = urllib.request.Request(f"http://127.0.0.1:{self.cluster.ports[name]['admin']}/metrics",
+                                             headers={"Authorization": f"Bearer {token}"})
+            with urllib.request.urlopen(request, timeout=10) as answer:
+                lines += answer.read().decode().splitlines()
+        return sum(float(line.split()[-1]) for line in lines if line.startswith(metric + "{") and label in line)
+
     def await_sign(self, guest, name):
         wait_for(name, 300, lambda: (self.share / name).exists() or guest.poll() is not None)
         if guest.poll() is not None:
@@ -115,6 +127,12 @@ class Applications(Mounted):
         self.s3.put_object(Bucket="home", Key="from/s3", Body=uploaded)
 
         lines = self.output(self.boot("applications.sh", *AS_USER, "sh")).splitlines()
+        with self.subTest("most closes are answered at once, and none is lost"):
+            closes = self.counted("dunlin_nfs_operations_total", 'operation="CLOSE"')
+            self.assertGreater(self.counted("dunlin_nfs_delayed_closes_total", 'outcome="done"'), closes / 2)
+            self.assertEqual(self.counted("dunlin_nfs_delayed_closes_total", 'outcome="failed"'), 0)
+        with self.subTest("a lease answers the questions about a quiet file"):
+            self.assertGreater(self.counted("dunlin_cache_leased_hits_total", 'type="file"'), 0)
         seen = {line[68:]: line[:64] for line in lines}
         self.assertEqual(seen["from/s3"], sha(uploaded))
         self.assertEqual(seen["repo/second name"], sha(file.read_bytes()))
