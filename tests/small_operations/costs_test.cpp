@@ -425,6 +425,50 @@ TEST(SortedNames, WaitForTheStandbyWhichGoesOnMeanwhile) {
   EXPECT_TRUE(is_sorted_after_a_while());
 }
 
+TEST(SortedNames, NoRangeGoesToAPartitionOfAnEarlierRelease) {
+  const std::vector<node_id> nodes{"n1", "n2", "n3"};
+  std::string topology = "[cluster]\nname = \"mixed\"\n[metadata]\npartitions = 1\nreplicas = 1\n";
+  for (int port = 7000; const auto& name : nodes) {
+    topology += fmt::format(
+        "[[node]]\nname = \"{}\"\nroles = [\"database\", \"storage\", \"access\"]\n", name);
+    for (const auto* key : {"control", "bulk", "admin", "s3"})
+      topology += fmt::format("{} = \"127.0.0.1:{}\"\n", key, ++port);
+  }
+  virtual_cluster cluster(1, topology);
+  const auto settle = [&] { cluster.time().run_for(std::chrono::seconds(40)); };
+  const auto node_of = [&](int index) { return cluster.layout().partitions(index).nodes(0); };
+  const auto upgrade = [&](const node_id& name) {
+    cluster.crash(name);
+    cluster.set_release(name, release_with_indexes);
+    cluster.start(name);
+    settle();
+  };
+  for (const auto& name : nodes)
+    cluster.set_release(name, release_with_indexes - 1);
+  cluster.start_all();
+  ASSERT_TRUE(cluster.wait_until_ready(std::chrono::seconds(30)));
+  create_file_bucket(cluster, "home");
+  v1::LayoutOrder split, merge;
+  split.set_action(v1::LayoutOrder::SPLIT);
+  split.set_bucket("home");
+  split.set_key(files::shard_key(128));
+  ASSERT_EQ(cluster.order("n1", split).refusal(), "");
+  settle();
+  const auto taker = node_of(0), giver = node_of(1);
+  ASSERT_NE(taker, giver);
+
+  upgrade(giver);
+  merge.set_action(v1::LayoutOrder::MERGE);
+  merge.set_partition(cluster.layout().partitions(1).id());
+  ASSERT_EQ(cluster.order("n1", merge).refusal(), "");
+  settle();
+  ASSERT_TRUE(cluster.layout().has_handover());
+  EXPECT_EQ(cluster.layout().handover().phase(), v1::Handover::COPYING);
+
+  upgrade(taker);
+  EXPECT_EQ(cluster.layout().partitions_size(), 1);
+}
+
 TEST(SortedNames, ACreationNeedsNoMoreLogEntries) {
   const auto entries = [](std::uint32_t release) {
     indexed_files at(3);
