@@ -1,6 +1,6 @@
 // Reads under lent leases stay linearizable. A scene fails if its holder never hits a lease.
 #include "runtime/observe/reached.hpp"
-#include "tests/trials/leases/lease_scenes.hpp"
+#include "tests/trials/lease_scenes/lease_scenes.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -11,7 +11,7 @@ dunlin_library(trials NODE COLD
     damage/damage_trial.cpp damage/damage_world.cpp
     events/event_ledger.cpp events/event_workload.cpp
     watches/virtual_cache.cpp watches/watch_scenes.cpp watches/watch_workload.cpp
-    leases/cluster_scripts.cpp leases/lease_scenes.cpp leases/lease_stage.cpp leases/lease_workload.cpp leases/quiet_files.cpp leases/quiet_items.cpp leases/standby_scripts.cpp
+    lease_scenes/cluster_scripts.cpp lease_scenes/lease_scenes.cpp lease_scenes/lease_stage.cpp leases/lease_workload.cpp leases/quiet_files.cpp leases/quiet_items.cpp lease_scenes/standby_scripts.cpp
     regions/proxy_reader.cpp regions/region_trial.cpp regions/site_clients.cpp regions/standby_world.cpp regions/two_way_workload.cpp
     tenants/file_scene.cpp tenants/pool_scene.cpp tenants/tenant_trial.cpp tenants/tenant_world.cpp scenes.cpp sealing_workload.cpp state_watch.cpp
     directed/cache_scripts.cpp directed/directed_trials.cpp directed/page_scripts.cpp directed/partition_scripts.cpp directed/steps.cpp

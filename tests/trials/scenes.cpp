@@ -6,7 +6,7 @@
 #include "tests/trials/events/event_workload.hpp"
 #include "tests/trials/files/file_races.hpp"
 #include "tests/trials/files/volume_scene.hpp"
-#include "tests/trials/leases/lease_scenes.hpp"
+#include "tests/trials/lease_scenes/lease_scenes.hpp"
 #include "tests/trials/regions/region_trial.hpp"
 #include "tests/trials/separate_trial.hpp"
 #include "tests/trials/tenants/tenant_trial.hpp"

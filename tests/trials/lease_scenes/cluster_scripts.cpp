@@ -3,7 +3,7 @@
 #include "runtime/observe/reached.hpp"
 #include "tests/trials/directed/steps.hpp"
 #include "tests/trials/events/event_ledger.hpp"
-#include "tests/trials/leases/lease_scripts.hpp"
+#include "tests/trials/lease_scenes/lease_scripts.hpp"
 #include "tests/trials/watches/virtual_cache.hpp"
 
 #include <memory>

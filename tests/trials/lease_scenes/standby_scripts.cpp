@@ -1,5 +1,5 @@
 #include "actors/partition/machine/key_codec.hpp"
-#include "tests/trials/leases/lease_scripts.hpp"
+#include "tests/trials/lease_scenes/lease_scripts.hpp"
 
 #include <string>
 

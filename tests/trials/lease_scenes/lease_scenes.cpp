@@ -1,7 +1,7 @@
-#include "tests/trials/leases/lease_scenes.hpp"
+#include "tests/trials/lease_scenes/lease_scenes.hpp"
 
 #include "tests/trials/directed/steps.hpp"
-#include "tests/trials/leases/lease_scripts.hpp"
+#include "tests/trials/lease_scenes/lease_scripts.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 /// The scripts of the lease scenes, which lease_scenes.hpp lists.
 #pragma once
 
-#include "tests/trials/leases/lease_stage.hpp"
+#include "tests/trials/lease_scenes/lease_stage.hpp"
 #include "tests/trials/regions/standby_world.hpp"
 
 namespace dunlin::testkit::lease_scripts {

@@ -2,7 +2,7 @@
 /// scenes share. A step that fails throws std::runtime_error.
 #pragma once
 
-#include "tests/trials/leases/lease_scenes.hpp"
+#include "tests/trials/lease_scenes/lease_scenes.hpp"
 #include "tests/trials/leases/quiet_items.hpp"
 
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "tests/trials/leases/lease_stage.hpp"
+#include "tests/trials/lease_scenes/lease_stage.hpp"
 
 #include "runtime/observe/reached.hpp"
 #include "tests/trials/directed/steps.hpp"
