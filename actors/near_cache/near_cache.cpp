@@ -4,7 +4,6 @@
 #include "messages/error.hpp"
 #include "runtime/ask.hpp"
 #include "runtime/client/lease_board.hpp"
-#include "runtime/client/recent_hits.hpp"
 #include "runtime/observe/log.hpp"
 
 #include <algorithm>
@@ -34,33 +33,6 @@ core::time now(self_pointer self) { return cache_time(self); }
 std::chrono::microseconds exact_time(self_pointer self) {
   return std::chrono::duration_cast<std::chrono::microseconds>(
       self->clock().now().time_since_epoch());
-}
-
-// ---- hits that clients repeat ----
-
-void offer_hits(self_pointer self) {
-  const auto& options = self->state.options;
-  if (!options.recent) return;
-  cluster_io::recent_hits::watcher on_hit;
-  if (options.watch)
-    on_hit = [watch = options.watch](std::string_view key, const cache_answer& answer) {
-      watch(cache_served{std::string(key), answer, {}, answer.age_max});
-    };
-  options.recent->add(self->id(), std::move(on_hit));
-}
-
-/// Precedes all that can replace or remove an entry, apart from its expiry and its eviction.
-void withdraw_hits(self_pointer self) {
-  if (const auto& recent = self->state.options.recent) recent->forget(self->id());
-}
-
-void count_repeated_hits(self_pointer self) {
-  auto& state = self->state;
-  if (!state.options.recent) return;
-  for (const auto& [age, times] : state.options.recent->take_ages(self->id())) {
-    state.ages.note(age, times);
-    state.repeated_hits += times;
-  }
 }
 
 // ---- effects ----
@@ -149,7 +121,6 @@ void perform(self_pointer self, const core::ask& what) {
       self, options.router, options.fetch_timeout + grace, std::move(query),
       [self, what, asked_at](const v1::QueryReply& reply) {
         auto& state = self->state;
-        withdraw_hits(self);
         const auto said = state.options.type->read(reply);
         auto effects = state.core->on_answer(now(self), what.ticket, said);
         if (asked_at && reply.has_lease() && !std::holds_alternative<ec>(said))
@@ -201,7 +172,6 @@ void take_page(self_pointer self, const v1::QueryReply& reply) {
   auto& state = self->state;
   auto page = find_mirror_listing(state.options.type->name)->read(state.list.at, reply);
   if (!page) return leave_listing(self, page.error());
-  withdraw_hits(self);
   perform_all(self,
               state.core->on_page(now(self), page->partition, page->read, std::move(page->items)));
   if (!page->done && state.core->mirroring()) return next_page(self);
@@ -265,7 +235,6 @@ cache_ticket begin_write(self_pointer self, const cache_begin_write& wish) {
 core::effects end_write(self_pointer self, const cache_written& what) {
   auto& state = self->state;
   auto& cache = *state.core;
-  withdraw_hits(self);
   switch (what.outcome) {
     case cache_outcome::lost: return cache.on_write_lost(now(self), what.ticket, what.key);
     case cache_outcome::refused: return cache.on_write_refused(now(self), what.ticket);
@@ -291,7 +260,6 @@ void give_up_writes(self_pointer self) {
   while (!writes.empty() && writes.front().until <= now(self)) {
     const auto gone = std::move(writes.front());
     writes.pop_front();
-    withdraw_hits(self);
     log::warn("near_cache.write_given_up", {{"type", self->state.options.type->name}});
     perform_all(self, self->state.core->on_write_lost(now(self), gone.ticket, gone.key));
   }
@@ -301,7 +269,6 @@ void give_up_writes(self_pointer self) {
 
 void hear(self_pointer self, const cache_changes& what) {
   auto& state = self->state;
-  withdraw_hits(self);
   for (const auto& one : what.all) {
     change_content content = changed{};
     if (one.removed)
@@ -317,7 +284,6 @@ void hear(self_pointer self, const cache_changes& what) {
 
 core::effects drop(self_pointer self, const cache_dropped& what) {
   auto& cache = *self->state.core;
-  withdraw_hits(self);
   if (what.whole) return cache.on_whole(now(self), what.partition, what.base_tick);
   return cache.on_drop(now(self), what.partition, what.base_tick, cache_death::gap);
 }
@@ -327,8 +293,6 @@ core::effects drop(self_pointer self, const cache_dropped& what) {
 v1::CacheStatus status_of(const near_cache_state& state) {
   const auto type = state.options.type->name;
   auto count = state.core->figures();
-  count.lookups += state.repeated_hits;
-  count.hits += state.repeated_hits;
   if (state.options.leases) {
     const auto hits = state.options.leases->hits(type);
     count.leased_hits = hits.all;
@@ -363,7 +327,6 @@ near_cache_parameters changed_by(near_cache_parameters parameters, const set_cac
 result<void> set(self_pointer self, const set_cache& wish) {
   if (!sensible(wish)) return ec::invalid_argument;
   auto& cache = *self->state.core;
-  withdraw_hits(self);
   // A mirror that was refused may fit now.
   if (!cache.mirroring()) self->state.list.wanted = true;
   perform_all(self, cache.set_parameters(now(self), changed_by(cache.parameters(), wish)));
@@ -372,7 +335,6 @@ result<void> set(self_pointer self, const set_cache& wish) {
 }
 
 void drop_everything(self_pointer self) {
-  withdraw_hits(self);
   self->state.list.wanted = true;
   perform_all(self, self->state.core->on_drop_all(now(self), cache_death::command));
   start_listing(self);
@@ -403,7 +365,6 @@ near_cache_shell::behavior_type near_cache(self_pointer self, near_cache_options
   self->state.core = std::make_unique<core>(options.parameters, now(self));
   self->state.gate = sample_gate{options.samples_a_second};
   self->state.options = std::move(options);
-  offer_hits(self);
   return {
       [self](const cache_look_up& wish) { return look_up(self, wish); },
       [self](const cache_begin_write& wish) { return begin_write(self, wish); },
@@ -436,14 +397,10 @@ near_cache_shell::behavior_type near_cache(self_pointer self, near_cache_options
         return accepted{};
       },
       [self](const change_caches& wish) { return change(self, wish); },
-      [self](const v1::GetCacheStatus&) {
-        count_repeated_hits(self);
-        return status_of(self->state);
-      },
+      [self](const v1::GetCacheStatus&) { return status_of(self->state); },
       [self](caf::tick_atom, std::int64_t armed_for) {
         if (!self->state.timer.fires(armed_for)) return;
         give_up_writes(self);
-        count_repeated_hits(self);
         perform_all(self, self->state.core->on_timer(now(self)));
         start_listing(self);
       },

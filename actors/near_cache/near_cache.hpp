@@ -32,8 +32,7 @@ namespace dunlin {
 
 namespace cluster_io {
 class lease_board;
-class recent_hits;
-}  // namespace cluster_io
+}
 
 struct near_cache_options {
   const cached_type* type = nullptr;  ///< of the table in cached_type.hpp
@@ -41,7 +40,6 @@ struct near_cache_options {
   near_cache_parameters parameters;
   partition_router_actor router;
   std::shared_ptr<cluster_io::lease_board> leases;  ///< null: it asks for none
-  std::shared_ptr<cluster_io::recent_hits> recent;  ///< null: nobody repeats its hits
   std::chrono::milliseconds fetch_timeout{15'000};
   /// A ticket that is out for longer belongs to a writer that is gone.
   std::chrono::milliseconds write_patience{120'000};
@@ -90,7 +88,6 @@ struct near_cache_state {
   };
   listing list;
   cache_ages ages;
-  std::uint64_t repeated_hits = 0;
   std::string trace_id;                     ///< of the reader whose turn it is
   std::shared_ptr<const read_lease> lease;  ///< on the answer that is being handed out
   sample_gate gate{0};

@@ -18,9 +18,9 @@ struct cache_ages {
   std::array<std::uint64_t, 16> below{};  ///< the n-th: less than 2^n ms; the last: any greater
   std::chrono::milliseconds greatest{};
 
-  void note(std::chrono::milliseconds age, std::uint64_t times = 1) {
+  void note(std::chrono::milliseconds age) {
     const auto bits = std::bit_width(static_cast<std::uint64_t>(age.count()));
-    below[std::min<std::size_t>(bits, below.size() - 1)] += times;
+    ++below[std::min<std::size_t>(bits, below.size() - 1)];
     greatest = std::max(greatest, age);
   }
   /// A bound of the age of `percent` of all, in ms.

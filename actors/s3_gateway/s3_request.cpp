@@ -46,7 +46,6 @@ client_setup setup_of(const s3_gateway_options& options, const s3_gateway_parts&
   made.random = parts.random;
   made.map = parts.map;
   made.leases = parts.leases;
-  made.recent = parts.recent;
   made.suspects = parts.suspects;
   made.send_callback = parts.send_callback;
   made.keys = parts.keys;

@@ -38,8 +38,7 @@ namespace dunlin {
 
 namespace cluster_io {
 class lease_board;
-class recent_hits;
-}  // namespace cluster_io
+}
 
 namespace s3 {
 class hasher_pool;
@@ -84,7 +83,6 @@ struct s3_gateway_parts {
   /// once.
   std::multimap<std::string, near_cache_actor, std::less<>> beside{};
   std::shared_ptr<cluster_io::lease_board> leases{};
-  std::shared_ptr<cluster_io::recent_hits> recent{};
   /// Which service it is.
   s3::task<s3::outcome> (*handle)(s3::services&) = s3::handle;
   std::string name = "s3";          ///< in metrics and log

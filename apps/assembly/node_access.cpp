@@ -99,7 +99,6 @@ request_starter start_requests(const node_context& of, const cache_part& caches,
   for (const auto& [type, cache] : own)
     parts.caches.emplace(type, cache);
   if (own.contains(cached::object)) parts.leases = caches.leases;
-  parts.recent = caches.recent;
   for (const auto& [other, theirs] : caches.services)
     for (const auto& [type, cache] : theirs)
       if (&theirs != &own) parts.beside.emplace(type, cache);

@@ -7,7 +7,6 @@
 #include "apps/assembly/node_rest.hpp"
 #include "messages/cache_types.hpp"
 #include "messages/services.hpp"
-#include "runtime/client/recent_hits.hpp"
 
 #include <algorithm>
 #include <set>
@@ -295,8 +294,6 @@ static near_caches start_caches(const node_context& of, const partition_router_a
     options.router = router;
     if (cached::is_announced(type)) options.sampler = shared.sampler;
     if (type == cached::object || type == cached::file) options.leases = shared.leases;
-    if (type == cached::user || type == cached::bucket || type == cached::policy)
-      options.recent = shared.recent;
     // So that one that is much asked does not take all of the node's samples.
     options.samples_a_second = (of.cluster.options.cache_samples_a_second + 3) / 4;
     // Those who measure want each change once.
@@ -318,7 +315,6 @@ cache_part start_caches(const node_context& of, const partition_router_actor& ro
   const auto wanted = services_of(of.cluster, of.self);
   if (!wanted.empty()) made.sampler = start_sampler(of, router);
   start_leases(of, router, made);
-  made.recent = std::make_shared<cluster_io::recent_hits>();
   for (const auto& [service, types] : wanted)
     made.services.emplace(service, start_caches(of, router, made, service, types));
   if (made.services.empty() || of.cluster.nodes_with(role::queue).empty()) return made;

@@ -160,7 +160,6 @@ struct cache_part {
   watching::desk watches;                           ///< of access nodes that have a subscriber
   std::shared_ptr<cluster_io::lease_board> leases;  ///< null: the node holds none
   lease_holder_actor lease_holder;
-  std::shared_ptr<cluster_io::recent_hits> recent;
   /// What the service looks things up in; empty: it has none, and asks.
   const near_caches& of(std::uint64_t service) const;
   /// Its cache of one type; null: it has none.

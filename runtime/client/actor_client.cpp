@@ -2,7 +2,6 @@
 #include "messages/query_type.hpp"
 #include "runtime/client/call.hpp"
 #include "runtime/client/lease_board.hpp"
-#include "runtime/client/recent_hits.hpp"
 #include "runtime/observe/reached.hpp"
 
 #include <caf/send.hpp>
@@ -51,31 +50,24 @@ answer<v1::QueryReply> actor_client::ask(v1::Route to, v1::PartitionQuery query)
 
 std::optional<cache_answer> actor_client::leased(std::string_view type, std::string_view key) {
   auto held = with_->leases ? with_->leases->find(type, key) : std::nullopt;
-  if (held) note_hit(type, "leased");
+  if (held && with_->hops && !trace_id_.empty()) {
+    auto step = hop_since({hop::kind::cache, type}, hop_time(actor_));
+    step.detail = "leased";
+    with_->hops->add(std::move(step));
+  }
   return held;
 }
 
 answer<cache_answer> actor_client::look_up(std::string_view type, std::string key, bool confirmed) {
   if (auto held = leased(type, key)) return coro::ready(result<cache_answer>(std::move(*held)));
-  const auto to = cache(type);
-  std::optional<recent_hits::question> asked;
-  if (with_->recent && to && !confirmed) {
-    const auto now = cache_time(actor_);
-    if (auto held = with_->recent->find(to.id(), key, now)) {
-      note_hit(type, "held");
-      return coro::ready(result<cache_answer>(std::move(*held)));
-    }
-    asked = with_->recent->begin(to.id(), now);
-  }
-  auto take = [this, type, asked, kept = asked ? key : std::string()](const cache_answer& answer) {
-    if (!answer.from_cache) count_query(type);
-    if (asked) with_->recent->keep(*asked, kept, answer);
-    return answer;
-  };
   // It gives up after the router, with the router's error.
-  return call<cache_answer, cache_answer>(to, with_->metadata_timeout + 2 * grace,
+  return call<cache_answer, cache_answer>(cache(type), with_->metadata_timeout + 2 * grace,
                                           cache_look_up{std::move(key), confirmed, trace_id_},
-                                          std::move(take), {hop::kind::cache, type});
+                                          [this, type](const cache_answer& answer) {
+                                            if (!answer.from_cache) count_query(type);
+                                            return answer;
+                                          },
+                                          {hop::kind::cache, type});
 }
 
 answer<std::uint64_t> actor_client::begin_write(std::string_view type, std::string key) {
@@ -89,7 +81,6 @@ answer<void> actor_client::end_write(std::string_view type, cache_written what) 
   const auto [first, last] = with_->beside.equal_range(type);
   for (auto other = first; other != last; ++other)
     caf::anon_send(other->second, cache_written{0, what.key});
-  if (first != last && with_->recent) with_->recent->forget_all();
   return call<void, accepted>(cache(type), with_->cache_timeout, std::move(what),
                               [](accepted) { return result<void>(); }, {});
 }
@@ -208,13 +199,6 @@ hop actor_client::hop_since(const call_name& name, std::chrono::nanoseconds bega
           .what = name.what,
           .began = began,
           .ended = hop_time(actor_)};
-}
-
-void actor_client::note_hit(std::string_view type, const char* detail) const {
-  if (!with_->hops || trace_id_.empty()) return;
-  auto step = hop_since({hop::kind::cache, type}, hop_time(actor_));
-  step.detail = detail;
-  with_->hops->add(std::move(step));
 }
 
 void actor_client::count_query(std::string_view type) const {

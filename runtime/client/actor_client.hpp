@@ -19,7 +19,6 @@
 namespace dunlin::cluster_io {
 
 class lease_board;
-class recent_hits;
 
 using callback_sender = std::function<void(const node_id& to, const std::string& callback)>;
 
@@ -46,8 +45,6 @@ struct setup {
   kms::service_actor key_service{};
   callback_sender send_callback{};
   std::shared_ptr<lease_board> leases{};
-  /// Belongs to the node. A service with `beside` needs it if any other service has it.
-  std::shared_ptr<recent_hits> recent{};
 };
 
 class actor_client : public virtual cluster_client {
@@ -106,7 +103,6 @@ private:
   template <class Reply>
   void end_step(const call_name& name, std::chrono::nanoseconds began, const Reply& reply);
   near_cache_actor cache(std::string_view type) const;
-  void note_hit(std::string_view type, const char* detail) const;
   void count_query(std::string_view type) const;
   bool take_at_hand(const v1::Layout& layout, std::uint64_t offset, std::uint64_t length);
   buffer next_at_hand(std::size_t size);

@@ -3,4 +3,4 @@ dunlin_test(test_near_cache LEAN
           updates_test.cpp
   LINK dunlin::near_cache_core)
 
-dunlin_test(test_near_cache_actor SOURCES cached_object_test.cpp cached_policy_test.cpp mirror_listing_test.cpp sample_gate_test.cpp near_cache_mirror_test.cpp near_cache_orders_test.cpp near_cache_shell_test.cpp recent_hits_test.cpp LINK dunlin::near_cache)
+dunlin_test(test_near_cache_actor SOURCES cached_object_test.cpp cached_policy_test.cpp mirror_listing_test.cpp sample_gate_test.cpp near_cache_mirror_test.cpp near_cache_orders_test.cpp near_cache_shell_test.cpp LINK dunlin::near_cache)
