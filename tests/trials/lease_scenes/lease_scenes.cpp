@@ -60,7 +60,11 @@ void play_in_cluster(void (*script)(lease_stage&), const lease_setting& setting,
 
 void play_in_regions(void (*script)(standby_world&, lease_stage&), const lease_setting& setting,
                      findings& found) {
-  standby_world world(setting.seed, 3);
+  // A node that has lost a cache update learns so from the next news, which must come late.
+  std::string slow_news = "[queue]\nnews_interval = '10s'\n";
+  for (const auto* type : {"bucket", "user", "policy"})
+    slow_news += fmt::format("[cache.{}]\nstaleness_max = '60s'\n", type);
+  standby_world world(setting.seed, 3, slow_news);
   world.must(first_site, "PUT", "/work");
   // Orders and requests between the regions need n1.
   const auto* holder = world.leader_of(1) == "n2" ? "n3" : "n2";

@@ -18,14 +18,20 @@ bool has_role(standby_world& world, const std::string& region, const std::string
   return false;
 }
 
+/// A holder that hears of the bucket's move forwards its reads, whatever leases it has. This one
+/// hears nothing and goes on renewing, so only a recall can stop it.
+void lend_to_deaf_holder(standby_world& world, lease_stage& stage) {
+  for (const auto& name : world.nodes_of(first_site))
+    world.lose_cache_updates(name, 0.999999);  // A node refuses the fraction 1.
+  stage.slow_clocks({stage.holder});
+  stage.lend();
+}
+
 }  // namespace
 
 void switch_to_standby(standby_world& world, lease_stage& stage) {
   const auto id = world.id_of("work");
-  stage.slow_clocks({stage.holder});
-  stage.lend();
-  // The holder must not hear that the bucket moves, or it would forward its reads anyway.
-  stage.cut_off({stage.holder});
+  lend_to_deaf_holder(world, stage);
   world.give(first_site, standby_order(ReplicationOrder::SWITCH, "work"), [](const auto&) {});
   stage.read_until([&] { return has_role(world, second_site, id, v1::StandbyRule::OWNER); },
                    "switch to its standby");
@@ -36,11 +42,11 @@ void switch_to_standby(standby_world& world, lease_stage& stage) {
 // therefore changes only after that.
 void promote_standby(standby_world& world, lease_stage& stage) {
   const auto id = world.id_of("work");
-  stage.slow_clocks({stage.holder});
   world.cut_apart();
   world.must(second_site, standby_order(ReplicationOrder::PROMOTE, "work"));
-  stage.lend();
-  stage.flap_until([&] { return has_role(world, first_site, id, v1::StandbyRule::STRANDED); },
+  lend_to_deaf_holder(world, stage);
+  world.network().heal_all();
+  stage.read_until([&] { return has_role(world, first_site, id, v1::StandbyRule::STRANDED); },
                    "tell the former owner of the takeover");
   stage.change();
 }
