@@ -36,6 +36,21 @@ std::chrono::milliseconds node_pace::delay_of_second_request(time waited, time n
   return {};
 }
 
+void node_pace::note_answer(const node_id& node, std::uint64_t stream, time sent_at, time now) {
+  // A node with one hanging disk answers its other reads at once, and must still be avoided.
+  if (now - sent_at < median_min_) return;
+  const std::scoped_lock held(guard_);
+  if (auto& newest = newest_queued_[node]; sent_at >= newest.sent_at) newest = {stream, sent_at};
+}
+
+bool node_pace::orders_reads(const node_id& node, std::uint64_t stream, time now) const {
+  const auto recent = now - patience();
+  const std::scoped_lock held(guard_);
+  const auto found = newest_queued_.find(node);
+  return found != newest_queued_.end() && found->second.stream == stream &&
+         found->second.sent_at > recent;
+}
+
 void node_pace::note_slow(const node_id& node, time now) {
   const std::scoped_lock held(guard_);
   std::erase_if(avoided_, [&](const auto& one) { return one.second.until + avoidance_max < now; });

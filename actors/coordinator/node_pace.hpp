@@ -5,6 +5,7 @@
 #include "messages/vocabulary.hpp"
 
 #include <chrono>
+#include <cstdint>
 #include <map>
 #include <mutex>
 #include <set>
@@ -25,6 +26,12 @@ public:
   /// to try again. Early second requests are rationed, because they would add to an overload.
   std::chrono::milliseconds delay_of_second_request(time waited, time now);
 
+  /// Notes an answered read of a file or object, which its ReadHint names as `stream`.
+  void note_answer(const node_id& node, std::uint64_t stream, time sent_at, time now);
+  /// Returns whether the node has a queue, and yet has answered a recent read of the stream. An
+  /// older read is then late because the node orders a crowd (docs/decisions/0047).
+  bool orders_reads(const node_id& node, std::uint64_t stream, time now) const;
+
   /// Others are preferred to the node for a while. That period doubles with each relapse.
   void note_slow(const node_id& node, time now);
   std::set<node_id> slow_nodes(time now) const;
@@ -34,11 +41,17 @@ private:
     time until{}, period{};
   };
 
+  struct queued_read {
+    std::uint64_t stream = 0;
+    time sent_at{};
+  };
+
   const time median_min_;
   mutable std::mutex guard_;
   time median_;
   time ration_used_until_{};
   std::map<node_id, avoidance> avoided_;
+  std::map<node_id, queued_read> newest_queued_;
 };
 
 /// A client waits for its reads, so a second request soon pays. Background reads queue on purpose.

@@ -74,15 +74,19 @@ static void perform(self_pointer self, const core::fetch& wish) {
   if (wish.has_spare) ask_another_later(self, wish, began, self->state.pace().patience());
   ask_for_page(
       self, parts.link, node, set, exchange_for(self, wish),
-      [self, answer, began](const page_answer& page) {
-        self->state.pace().note_duration(hop_time(self) - began);
+      [self, answer, began, from = wish.node](const page_answer& page) {
+        const auto now = hop_time(self);
+        self->state.pace().note_duration(now - began);
+        self->state.pace().note_answer(from, self->state.hint.stream(), began, now);
         answer(byte_chain(page.body));
       },
       [answer](const caf::error& error) { answer(code_of(error)); });
 }
 
 static void perform(self_pointer self, const core::overtaken& slow) {
-  self->state.pace().note_slow(slow.node, hop_time(self));
+  auto& pace = self->state.pace();
+  const auto now = hop_time(self);
+  if (!pace.orders_reads(slow.node, self->state.hint.stream(), now)) pace.note_slow(slow.node, now);
   if (const auto& counts = self->state.context->parts.counts)
     counts
         ->counter("dunlin_coordinator_overtaken_reads_total",

@@ -28,6 +28,18 @@ TEST(NodePace, RationsEarlySecondRequests) {
   EXPECT_EQ(pace.delay_of_second_request(100ms, 11s), 0ms);
 }
 
+TEST(NodePace, TellsANodeThatOrdersACrowdFromASlowOne) {
+  node_pace pace(100ms);
+  pace.note_answer("one disk hangs", 7, 9998ms, 10s);
+  pace.note_answer("slow", 7, 9s, 10s);
+  pace.note_answer("ordering", 7, 9950ms, 10s);
+  EXPECT_FALSE(pace.orders_reads("one disk hangs", 7, 10s));
+  EXPECT_FALSE(pace.orders_reads("slow", 7, 10s));
+  EXPECT_TRUE(pace.orders_reads("ordering", 7, 10s));
+  EXPECT_FALSE(pace.orders_reads("ordering", 8, 10s));
+  EXPECT_FALSE(pace.orders_reads("ordering", 7, 11s));
+}
+
 TEST(NodePace, AvoidsANodeLongerWithEachRelapseAndForgivesIt) {
   node_pace pace(100ms);
   const auto is_slow = [&](auto now) { return pace.slow_nodes(now).contains("a"); };
