@@ -13,6 +13,7 @@
 #include "runtime/files/export_rules.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace dunlin::nfs {
 
@@ -22,6 +23,8 @@ constexpr int trims_awaited_max = 4, query_evictions_max = 16;
 constexpr std::size_t recent_volumes_max = 1024;
 /// A change reaches the near cache in about this time.
 constexpr milliseconds volume_reuse{10};
+/// One request asks the cache so much earlier, so that the others do not all have to.
+constexpr milliseconds volume_renewal{2};
 
 /// Returns null if the client may not use the bucket.
 volume_ptr volume_for(const compound& c, const v1::BucketRecord& bucket) {
@@ -45,6 +48,9 @@ volume_ptr reuse_volume(compound& c, const std::string& name, const std::string&
     return nullptr;
   if (recent.admitted_peer != c.request.peer &&
       rule_for(recent.is->settings, c.request.peer) != recent.is->rule)
+    return nullptr;
+  if (c.node.now() + volume_renewal >= recent.until &&
+      !std::exchange(recent.is_being_renewed, true))
     return nullptr;
   recent.admitted_peer = c.request.peer;
   return recent.is;

@@ -57,6 +57,7 @@ struct recent_volume {
   volume_ptr is;
   milliseconds until{};
   std::string admitted_peer;
+  bool is_being_renewed = false;
 };
 
 /// Whether a bucket can have delegations, waiting locks and unconfirmed opens.
