@@ -313,6 +313,85 @@ TEST_F(NfsReads, AFileThatIsBeingWrittenIsReadWithoutTheCache) {
   EXPECT_LE(recalls(), first_recalls);
 }
 
+TEST_F(NfsReads, MinorZeroReadsFromALeaseUntilItsOpenIsClosed) {
+  auto& old = reading.client;
+  old.minor = 0;
+  // Returns the stateid with which the second result begins.
+  const auto state_from = [&](const nfs::request& what) {
+    auto got = run(old.call_without_session(what));
+    got.next();
+    return std::string(got.next().fixed(16));
+  };
+  nfs::request identify, confirm;
+  identify.add(nfs::op::setclientid).u64(1).opaque("old").u32(0).opaque("tcp").opaque("").u32(0);
+  auto known = run(old.call_without_session(identify));
+  const auto id = known.next().u64();
+  confirm.add(nfs::op::setclientid_confirm).u64(id).u64(known.in.u64());
+  run(old.call_without_session(confirm));
+  auto open = nfs::on(root), confirm_open = nfs::on(file), read = nfs::on(file),
+       close = nfs::on(file);
+  auto& how = open.add(nfs::op::open).u32(0).u32(files::share_read).u32(0).u64(id).opaque("owner");
+  how.flag(false).u32(nfs::claim_name).opaque("file");
+  confirm_open.add(nfs::op::open_confirm).fixed(state_from(open)).u32(1);
+  const auto state = state_from(confirm_open);
+  read.add(nfs::op::read).fixed(state).u64(0).u32(100);
+  close.add(nfs::op::close).u32(2).fixed(state);
+  const auto contents = [&] {
+    auto got = run(old.call_without_session(read));
+    got.next();
+    got.next().flag();
+    return got.in.text();
+  };
+  expect_no_messages([&] { EXPECT_EQ(contents(), "old"); });
+  change_under_lease(contents, [&] { run(writer.write(written, 0, "new")); });
+  EXPECT_EQ(contents(), "new");
+  // The lease of the client lasts 90 s, and nothing but these reads renews it.
+  for (int round = 0; round < 8; ++round) {
+    cluster.time().run_for(20s);
+    settle(contents);
+  }
+  change_under_lease(contents, [&] { run(old.call_without_session(close)); });
+  EXPECT_EQ(run(status_of(old.call_without_session(read))), files::ERR_BAD_STATEID);
+}
+
+/// The access nodes have release 22, and all replicas release 21.
+class NfsReadsInUpgrade : public NfsReads {
+protected:
+  void SetUp() override {
+    for (const auto* name : {"d1", "d2", "d3"})
+      cluster.set_release(name, files::release_of_small_operations - 1);
+    NfsReads::SetUp();
+  }
+};
+
+TEST_F(NfsReadsInUpgrade, NfsAndS3AskALeaderOfRelease21AndGetLeasesAfterItsUpgrade) {
+  split_at(128);
+  ASSERT_EQ(cluster.call("a2", "PUT", "/home/a/b/key", "", "first").status, 200);
+  std::string contents = "old", object = "first";
+  const auto reads = [&] {
+    EXPECT_EQ(read(run(reader.look_up(root, "file"))), contents);
+    EXPECT_EQ(run(reader.stat(file)).size(), contents.size());
+    EXPECT_EQ(s3("GET", "a/b/key").body, object);
+    EXPECT_EQ(s3("GET", "a/absent/key").status, 404);
+  };
+  settle(reads);
+  EXPECT_GE(traffic_with(1, reads).queries, 5 * 20);
+  run(writer.write(written, 0, contents = "newer"));
+  ASSERT_EQ(cluster.call("a2", "PUT", "/home/a/b/key", "", object = "second").status, 200);
+  reads();
+  EXPECT_EQ(recalls(), 0);
+  for (const auto* name : {"d1", "d2", "d3"}) {
+    cluster.crash(name);
+    cluster.set_release(name, newest_release);
+    cluster.start(name);
+    cluster.time().run_for(5s);
+    reads();
+  }
+  cluster.time().run_for(10s);
+  settle(reads);
+  EXPECT_EQ(traffic_with(1, reads).queries, 0);
+}
+
 class NfsReadsWithoutLeases : public NfsReads {
 protected:
   NfsReadsWithoutLeases() : NfsReads("read_lease = false\n") {}
