@@ -375,7 +375,8 @@ TEST_F(NfsReadsInUpgrade, NfsAndS3AskALeaderOfRelease21AndGetLeasesAfterItsUpgra
     EXPECT_EQ(s3("GET", "a/absent/key").status, 404);
   };
   settle(reads);
-  EXPECT_GE(traffic_with(1, reads).queries, 5 * 20);
+  // Each NFS call asks. A balancer may give the S3 requests to a2, which is not counted.
+  EXPECT_GE(traffic_with(1, reads).queries, 3 * 20);
   run(writer.write(written, 0, contents = "newer"));
   ASSERT_EQ(cluster.call("a2", "PUT", "/home/a/b/key", "", object = "second").status, 200);
   reads();
