@@ -1,7 +1,2 @@
-dunlin_test(test_small_closes NODE SOURCES closes_test.cpp LINK dunlin::trials)
-dunlin_test(test_small_rows NODE SOURCES rows_test.cpp LINK dunlin::trials)
-dunlin_test(test_small_patches NODE SOURCES patches_test.cpp LINK dunlin::trials)
-dunlin_test(test_small_costs NODE SOURCES costs_test.cpp LINK dunlin::trials)
-dunlin_test(test_small_nfs_reads NODE SOURCES nfs_reads_test.cpp LINK dunlin::trials)
-dunlin_test(test_small_s3_reads NODE SOURCES s3_reads_test.cpp LINK dunlin::trials)
-dunlin_test(test_small_leases NODE SOURCES leases_test.cpp LINK dunlin::trials)
+dunlin_test(test_small_operations NODE
+  SOURCES closes_test.cpp costs_test.cpp leases_test.cpp nfs_reads_test.cpp patches_test.cpp rows_test.cpp s3_reads_test.cpp LINK dunlin::trials)
