@@ -340,8 +340,9 @@ void backup_workload::finish() {
   damaged_ = false;
   if (const auto wait = standstill_of_leases(cluster(), now_ms()); wait > 0ms)
     cluster().time().run_for(wait);
-  for (auto turn = 0; turn < 4 && restored_.size() < to_restore_.size(); ++turn)
-    work(200s);
+  // A restore that is broken off sends all rows again, so a large bucket needs a longer turn.
+  for (auto span = 200s; span <= 1600s && restored_.size() < to_restore_.size(); span *= 2)
+    work(span);
   if (restored_.size() < to_restore_.size())
     return mistakes_.push_back("it does not end after the faults: " + broken_off_);
   if (keeps_history_) end_history();
