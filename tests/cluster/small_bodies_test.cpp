@@ -230,6 +230,24 @@ TEST_F(StoredBodies, ASnapshotDoesNotReplaceTheLastGoodCopy) {
   EXPECT_EQ(read().body, "bytes");
 }
 
+TEST_F(StoredBodies, ASnapshotDoesNotReplaceAGoodCopyThatIsOnlyInTheLog) {
+  start();
+  const auto away = follower(0);
+  const auto other = follower(1);
+  cluster.crash(away);
+  cluster.time().run_for(4s);
+  fill_log(1200);
+  damage(cluster.leader_of(1));
+  damage(other);
+  const auto snapshots = reached_places()["partition.snapshot_installed"];
+  ASSERT_TRUE(cluster.start(away));
+  ASSERT_FALSE(cluster.state(away, 1)->get(table::bodies, body_at(other).second));
+  ASSERT_TRUE(cluster.wait_until_ready(20s));
+  EXPECT_EQ(joined(check_states(cluster, 20s)), "");
+  EXPECT_GT(reached_places()["partition.snapshot_installed"], snapshots);
+  EXPECT_EQ(read().body, "bytes");
+}
+
 TEST_F(MovedBodies, ANewReplicaHasComeOnlyWhenWhatItMendedSurvivesThePower) {
   start();
   const node_id newcomer = "n1";

@@ -14,8 +14,8 @@ constexpr std::size_t bodies_a_step = 256;
 
 }  // namespace
 
-body_salvage::body_salvage(std::shared_ptr<kv_store> received, opener open_own)
-    : received_(std::move(received)), open_own_(std::move(open_own)) {}
+body_salvage::body_salvage(std::shared_ptr<kv_store> received, opener open_own, replayer replay)
+    : received_(std::move(received)), open_own_(std::move(open_own)), replay_(std::move(replay)) {}
 
 bool body_salvage::step() {
   const auto state = stored_state(*received_);
@@ -36,7 +36,11 @@ bool body_salvage::step() {
 // A state that cannot be read must not keep its successor out.
 std::string body_salvage::own_copy(const std::string& row) try {
   if (const auto open = std::exchange(open_own_, nullptr)) own_ = open();
-  return own_ ? own_->get(table::bodies, row).value_or("") : "";
+  if (!own_) return {};
+  if (auto held = own_->get(table::bodies, row)) return std::move(*held);
+  // Some of those entries may never have been committed, but only the right bytes mend a body.
+  if (const auto replay = std::exchange(replay_, nullptr)) replay(*own_);
+  return own_->get(table::bodies, row).value_or("");
 } catch (const store_error&) {
   own_ = nullptr;
   return {};

@@ -234,6 +234,23 @@ void replica_turns::refuse_fetch(const raft::snapshot& offered) {
   core_->on_snapshot_failed(offered.identity);
 }
 
+body_salvage::replayer replica_turns::log_replayer() const {
+  std::vector<raft::entry> rest;
+  for (auto index = core_->applied() + 1; const auto* one = core_->find(index); ++index)
+    rest.push_back(*one);
+  return [rest = std::move(rest), id = options_.id, first = options_.first_hash,
+          last = options_.last_hash, release = options_.release](kv_store& state) {
+    partition_machine machine(state, id, first, last, release);
+    std::vector<v1::CommandReply> replies;
+    for (const auto& one : rest)
+      if (v1::CommandBatch batch;
+          one.kind == raft::entry_kind::command && batch.ParseFromString(*one.data))
+        machine.apply(one.index, one.term, batch, replies);
+      else
+        machine.skip(one.index, one.term);
+  };
+}
+
 void replica_turns::on_fetched(const state_fetched& done) {
   commit();  // The state may be opened again.
   if (stopped_ || !fetching_ || fetching_->identity != done.identity) return;
@@ -251,7 +268,7 @@ void replica_turns::on_fetched(const state_fetched& done) {
   // Confirmed in a former leadership: the state that they wait for will not pass here.
   reads_.fail_all(make_error(ec::unavailable, "takes a snapshot"));
   close_state();
-  self_->send(options_.keeper, install_state{seat()});
+  self_->send(options_.keeper, install_state{seat(), log_replayer()});
 }
 
 void replica_turns::on_installed(const state_installed& done) try {

@@ -209,6 +209,7 @@ private:
   void follow_snapshots();
   void make_copy();
   void fetch(const raft::ready& work);
+  body_salvage::replayer log_replayer() const;
   void refuse_fetch(const raft::snapshot& offered);
   void open_state();
   void close_state();

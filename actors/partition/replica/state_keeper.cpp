@@ -270,17 +270,21 @@ static void reopen(self_pointer self, partition_id id, state_installed done) {
 }
 
 /// A step of it; true: it is over.
-static result<bool> salvage_bodies(self_pointer self, partition_id id) {
+static result<bool> salvage_bodies(self_pointer self, const install_state& wish) {
+  const auto id = wish.id;
   const auto& options = self->state.options;
   auto& at = *self->state.states.at(id).incoming;
   if (!options.open_received) return true;
   if (!at.salvage) {
     auto received = options.open_received(at.file->path());
     if (!received) return received.error();
-    at.salvage = std::make_unique<body_salvage>(std::move(*received), [&options, id] {
-      auto own = options.open(id);
-      return own ? std::move(*own) : nullptr;
-    });
+    at.salvage = std::make_unique<body_salvage>(
+        std::move(*received),
+        [&options, id] {
+          auto own = options.open(id);
+          return own ? std::move(*own) : nullptr;
+        },
+        wish.replay_log);
   }
   try {
     if (!at.salvage->step()) return false;
@@ -298,7 +302,7 @@ static void install(self_pointer self, const install_state& wish) {
   of.background.reset();
   const auto& file = *of.incoming->file;
   state_installed done{file.offered().identity, nullptr, {}};
-  const auto salvaged = salvage_bodies(self, wish.id);
+  const auto salvaged = salvage_bodies(self, wish);
   if (!salvaged) {
     done.refusal = salvaged.error();
     return reopen(self, wish.id, std::move(done));

@@ -92,6 +92,7 @@ struct drop_fetch {
 /// What was fetched takes the place of the state, which the owner has closed.
 struct install_state {
   partition_id id = 0;
+  body_salvage::replayer replay_log{};
 };
 /// The log knows of the state that was installed.
 struct forget_mark {
