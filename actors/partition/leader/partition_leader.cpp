@@ -107,9 +107,6 @@ static void flush(self_pointer self) {
 
 static void applied(self_pointer self, const round_applied& done) {
   auto& state = self->state;
-  // The next batch takes those rows away, but they are not worth a batch of their own.
-  if (done.unwanted_through != 0)
-    state.announced_told = state.announced_through = done.unwanted_through;
   if (done.round == duties::own_round) {
     duties::on_applied(self, done.replies);
     return flush(self);

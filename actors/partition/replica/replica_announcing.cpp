@@ -148,15 +148,6 @@ void replica_turns::offer_rows() {
   send_after_recalls(announcer_, std::move(offer));
 }
 
-// Without queues, a full outbox would write each change to SQLite only to drop it later. A queue
-// that is added then finds a gap in the ordinals, like one that replaces a lost queue.
-std::uint64_t replica_turns::unwanted_through() {
-  constexpr std::uint64_t nearly_full_rows = 4000;
-  discards_outbox_ = options_.announcing.queues.empty() &&
-                     (discards_outbox_ || machine_->outbox_rows() >= nearly_full_rows);
-  return discards_outbox_ ? machine_->tick() : 0;
-}
-
 void replica_turns::on_announced(const rows_announced& done) try {
   if (!announcer_ || done.term != led_term_) return;
   if (const auto& from = self_->current_sender(); from && from->id() != announcer_.id()) return;

@@ -112,7 +112,7 @@ void replica_turns::answer_applied(const raft::entry& e, std::vector<v1::Command
   proposals_.erase(found);
   // Another term's entry in its place: the leader of that term has been told that it is over.
   if (leader_ && ours.term == e.term && ours.term == led_term_)
-    send_after_recalls(leader_, round_applied{ours.round, std::move(replies), unwanted_through()});
+    send_after_recalls(leader_, round_applied{ours.round, std::move(replies)});
 }
 
 caf::result<v1::QueryReply> replica_turns::on_query(const v1::PartitionQuery& wish) {

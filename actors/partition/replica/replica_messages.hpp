@@ -24,7 +24,6 @@ struct round_refused {
 struct round_applied {
   std::uint64_t round = 0;
   std::vector<v1::CommandReply> replies;
-  std::uint64_t unwanted_through = 0;  ///< no queue will ask for the changes up to this tick
 };
 /// Somebody else leads now, or nobody.
 struct leadership_lost {

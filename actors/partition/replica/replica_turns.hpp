@@ -195,7 +195,6 @@ private:
   void start_announcing();
   void stop_announcing();
   void offer_rows();
-  std::uint64_t unwanted_through();
   void show_outbox(std::uint64_t rows);
   void remember_changes();
   v1::QueryReply change_age(const v1::GetChangeAge& of) const;
@@ -258,7 +257,6 @@ private:
   std::size_t offer_room_ = 0;                        // rows that it would take now
   gauge* outbox_rows_ = nullptr;                      // of the registry; null: never shown
   std::uint64_t outbox_shown_ = 0;
-  bool discards_outbox_ = false;
   waiting_reads reads_;
   std::unique_ptr<replica_lending> lending_;  // of led_term_; null: none
 

@@ -206,24 +206,6 @@ TEST_F(Announcing, WithoutQueuesTheOutboxKeepsItsRows) {
   EXPECT_EQ(outbox_rows(leader), 20u);
 }
 
-TEST_F(Announcing, WithoutQueuesAFullOutboxIsEmptiedUntilAQueueIsAdded) {
-  start({});
-  for (int i = 0; i < 42; ++i)
-    put(100, std::to_string(i) + "/");
-  put(1, "last");
-  EXPECT_EQ(outbox_rows(leader), 1U);
-
-  all.at["q1"] = world->world.system.spawn(queue, &all, "q1");
-  all.refusing.insert("q1");
-  caf::anon_send(world->at(leader).replica, replica_duty{.queues = {"q1"}});
-  world->advance(10ms);
-  put(10, "first/");
-  put(10, "second/");
-  all.refusing.clear();
-  world->advance(20s);
-  EXPECT_EQ(missing(4221), missing(4201)) << "the queue lacks a change that came after it";
-}
-
 TEST_F(Announcing, X2WhoeverLeadsKnowsHowLongAgoAnItemWasChanged) {
   start({"q1"});
   put(1);
