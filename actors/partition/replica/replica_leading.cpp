@@ -20,6 +20,8 @@ void replica_turns::follow_role() {
     self_->send(leader_,
                 leadership_lost{core_->leads() ? core_->transfer_target() : core_->leader()});
     leader_ = nullptr;
+    // A follower would answer them with changes whose leases nobody has recalled.
+    reads_.fail_all(not_leader());
     stop_announcing();
     proposals_.clear();
     forget_comers();

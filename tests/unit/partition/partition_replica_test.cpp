@@ -133,6 +133,25 @@ TEST_F(PartitionReplica, LeavesTheLeadershipWhenItsNodeStops) {
   expect_all(second, 1);
 }
 
+struct SlowLeader : PartitionReplica {
+  SlowLeader() : PartitionReplica{{.log_of_n1_takes = 300ms}} {}
+};
+
+TEST_F(SlowLeader, AnswersNoConfirmedReadAfterItsTerm) {
+  caf::anon_send(world.at(world.leader()).replica, step_aside{"n1"});
+  world.advance(2s);
+  ASSERT_EQ(world.leader(), "n1");
+  world.command("n1", put_object("k0"));
+  world.advance(20ms);
+  const auto read = world.get("n1", "k0");
+  world.advance(20ms);
+  ASSERT_GT(world.status("n1").commit(), world.status("n1").applied());
+  ASSERT_FALSE(read->done);
+  caf::anon_send(world.at("n1").replica, step_aside{"n2"});
+  world.advance(1s);
+  EXPECT_EQ(read->error, ec::not_leader);
+}
+
 TEST_F(PartitionReplica, EndsWhenTheLogFailsAndTheOthersGoOn) {
   const auto first = world.leader();
   world.at(first).disk->set_fault([](simulation::disk_call what, const std::string&) {

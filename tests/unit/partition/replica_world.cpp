@@ -64,14 +64,15 @@ static page_link_actor::behavior_type bulk(page_link_actor::pointer self, replic
   }};
 }
 
-/// Stands for a keeper whose disk needs so long to install a state.
-static caf::behavior slow_keeper(caf::event_based_actor* self, const state_keeper_actor& keeper,
-                                 std::chrono::milliseconds takes) {
+/// Stands for an actor whose disk needs so long for one kind of message.
+template <class Slow>
+static caf::behavior slow_actor(caf::event_based_actor* self, const caf::actor& real,
+                                std::chrono::milliseconds takes) {
   self->set_default_handler([=](caf::scheduled_actor*, caf::message_view& other) {
-    self->send(caf::actor_cast<caf::actor>(keeper), other.move_content_to_message());
+    self->send(real, other.move_content_to_message());
     return caf::result<caf::message>{caf::delegated<caf::message>{}};
   });
-  return {[=](const install_state& wish) { self->delayed_send(keeper, takes, wish); }};
+  return {[=](const Slow& wish) { self->delayed_send(real, takes, wish); }};
 }
 
 void replica_world::start_keeper(const node_id& name, partition_replica_options& to) {
@@ -101,7 +102,8 @@ void replica_world::start_keeper(const node_id& name, partition_replica_options&
   to.keeper = node.keeper;
   if (settings_.install_takes > 0ms)
     to.keeper = caf::actor_cast<state_keeper_actor>(
-        world.system.spawn(slow_keeper, node.keeper, settings_.install_takes));
+        world.system.spawn(slow_actor<install_state>, caf::actor_cast<caf::actor>(node.keeper),
+                           settings_.install_takes));
   to.laggard_bytes_max = settings_.laggard_bytes_max;
   to.installed = read_mark(*disk, mark_of("p1/db")).value();
 }
@@ -166,6 +168,10 @@ void replica_world::start(const node_id& name) {
   watch.restarted(name, partition_machine{*store, partition, 0, options.last_hash}.applied());
   node.writer = world.system.spawn(log_writer, node.log);
   options.writer = node.writer;
+  if (name == "n1" && settings_.log_of_n1_takes > 0ms)
+    options.writer = caf::actor_cast<log_writer_actor>(
+        world.system.spawn(slow_actor<log_append>, caf::actor_cast<caf::actor>(node.writer),
+                           settings_.log_of_n1_takes));
   node.store = store;
   store.reset();  // the replica's alone: it may replace it
   if (settings_.laggard_bytes_max > 0) start_keeper(name, options);

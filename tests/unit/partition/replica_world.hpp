@@ -40,6 +40,7 @@ public:
     std::chrono::milliseconds compare_interval{0};
     std::map<node_id, std::uint32_t> releases{};  ///< that nodes know at first, if not the newest
     std::chrono::milliseconds install_takes{0};   ///< of a snapshot that has arrived
+    std::chrono::milliseconds log_of_n1_takes{0};
   };
   explicit replica_world(settings with, std::vector<node_id> names = {"n1", "n2", "n3"});
   replica_world() : replica_world(settings{}) {}
