@@ -23,24 +23,37 @@ bool body_salvage::step() {
   partition_machine machine(*received_, state.partition(), 0, 0, state.release());
   auto found = machine.scrub_bodies(from_, bodies_a_step);
   for (const auto& row : found.damaged) {
-    if (!machine.mend_body(row, own_copy(row))) continue;
+    if (!machine.mend_body(row, own_copy(row))) {
+      is_damage_left_ = true;
+      continue;
+    }
     DUNLIN_REACHED("partition.body_salvaged");
     mended_ = true;
   }
   received_->commit();
   from_ = std::move(found.next);
-  if (from_.empty() && mended_) received_->checkpoint();
-  return from_.empty();
+  if (!from_.empty() || (is_damage_left_ && replay_own_log())) return false;
+  if (mended_) received_->checkpoint();
+  return true;
+}
+
+// The log may erase bodies too, so it comes after a whole pass. Some of its entries may never have
+// been committed, but only the right bytes mend a body.
+bool body_salvage::replay_own_log() {
+  const auto replay = std::exchange(replay_, nullptr);
+  if (!replay || !own_) return false;
+  try {
+    replay(*own_);
+  } catch (const store_error&) {
+    // The entries before the error may have stored what is missing.
+  }
+  return true;
 }
 
 // A state that cannot be read must not keep its successor out.
 std::string body_salvage::own_copy(const std::string& row) try {
   if (const auto open = std::exchange(open_own_, nullptr)) own_ = open();
-  if (!own_) return {};
-  if (auto held = own_->get(table::bodies, row)) return std::move(*held);
-  // Some of those entries may never have been committed, but only the right bytes mend a body.
-  if (const auto replay = std::exchange(replay_, nullptr)) replay(*own_);
-  return own_->get(table::bodies, row).value_or("");
+  return own_ ? own_->get(table::bodies, row).value_or("") : "";
 } catch (const store_error&) {
   own_ = nullptr;
   return {};

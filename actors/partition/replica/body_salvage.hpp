@@ -16,7 +16,7 @@ public:
   /// Null: it cannot be opened.
   using opener = std::function<std::shared_ptr<kv_store>()>;
 
-  /// Applies the rest of the own log to the own state, which is not committed afterwards.
+  /// Applies the own log to the own state, which is not committed afterwards.
   using replayer = std::function<void(kv_store&)>;
 
   /// `open_own` is called only if there is damage, and `replay` only if the own state lacks a body.
@@ -28,12 +28,15 @@ public:
 private:
   /// Empty: the own state has no good copy either.
   std::string own_copy(const std::string& row);
+  /// Returns whether a second pass may find more.
+  bool replay_own_log();
 
   std::shared_ptr<kv_store> received_, own_;
   opener open_own_;
   replayer replay_;
   std::string from_;
   bool mended_ = false;
+  bool is_damage_left_ = false;
 };
 
 }  // namespace dunlin

@@ -236,7 +236,7 @@ void replica_turns::refuse_fetch(const raft::snapshot& offered) {
 
 body_salvage::replayer replica_turns::log_replayer() const {
   std::vector<raft::entry> rest;
-  for (auto index = core_->applied() + 1; const auto* one = core_->find(index); ++index)
+  for (auto index = core_->first_index(); const auto* one = core_->find(index); ++index)
     rest.push_back(*one);
   return [rest = std::move(rest), id = options_.id, first = options_.first_hash,
           last = options_.last_hash, release = options_.release](kv_store& state) {
