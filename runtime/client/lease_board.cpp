@@ -9,7 +9,7 @@ namespace dunlin::cluster_io {
 
 namespace {
 
-/// Each hit pays for one renewal, so leases never cost more messages than they save.
+/// Each hit pays for one renewal, so renewals never cost more messages than the hits save.
 constexpr int unspent_hits_max = 16;
 /// After a recovery of the root partition, a new partition may get the id of a lost one, and begin
 /// with a lower term. By this time, no earlier grant is still valid.

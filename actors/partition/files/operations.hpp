@@ -70,7 +70,7 @@ void remove_objects(transaction& tx, const Command& command, Reply& reply);
 void change_draft(transaction& tx, const Command& command, Reply& reply);
 void find_shard_for_key(const view& in, const std::string& key, Reply& reply);
 void get_object(const view& in, const Query::GetObject& wish, Reply& reply);
-/// Of a directory on the way it returns only the number, and reads only the entry. A lease on that
+/// Returns only the number of a directory on the way, and reads only its entry. A lease on that
 /// reply therefore survives changes to the names beside and below it.
 void take_key_step(const view& in, const Query& query, Reply& reply);
 
