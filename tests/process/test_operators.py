@@ -50,7 +50,7 @@ class Operators(ClusterTest):
     def test_what_the_card_says_to_try_works_in_any_folder(self):
         lines = self.card.partition("Try it:")[2].partition("Stop it:")[0]
         done = subprocess.run(["bash", "-ec", lines], cwd=self.cluster.folder, capture_output=True, text=True, timeout=90,
-                              env={"PATH": "/usr/bin:/bin", "HOME": self.cluster.folder}, check=False)
+                              env={"PATH": os.environ["PATH"], "HOME": self.cluster.folder}, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(self.cluster.s3("n1").list_objects_v2(Bucket="first")["KeyCount"], 1)
 
