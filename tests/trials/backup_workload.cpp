@@ -100,7 +100,8 @@ partition_rows module_rows_of(const std::vector<v1::SavedVersion>& versions,
   return all;
 }
 
-/// The janitor goes on in a restored tree. This keeps the segments that both still have.
+/// The janitor goes on in a restored tree. This keeps the segments that both still have, without
+/// their counts of slices, since a snapshot may keep a segment that the janitor has released.
 void keep_common_segments(std::vector<v1::SavedVersion>& these,
                           const std::vector<v1::SavedVersion>& others) {
   const auto name_of = [](const v1::SavedVersion& one) {
@@ -110,6 +111,12 @@ void keep_common_segments(std::vector<v1::SavedVersion>& these,
     return one.row().table() != files::segment_table ||
            std::ranges::count(others, name_of(one), name_of) == 0;
   });
+  for (auto& one : these) {
+    auto& payload = *one.mutable_row()->mutable_record()->mutable_payload();
+    auto segment = machine::context::parse<files::Segment>(payload);
+    segment.clear_slices();
+    payload = segment.SerializeAsString();
+  }
 }
 
 v1::PartitionState state_in(const partition_rows& rows) {
@@ -382,6 +389,8 @@ void backup_workload::compare_with_copy(const v1::SavedBucket& bucket) {
     const auto wrong = first_difference(describe_files(module_rows_of(is, id), id),
                                         describe_files(module_rows_of(was, id), id));
     if (!wrong.empty()) mistakes_.push_back(fmt::format("{} has {}", name, wrong));
+    for (const auto& one : check_files(module_rows_of(is, id)))
+      mistakes_.push_back(fmt::format("in {}, {}", name, one));
     keep_common_segments(was, is);
     keep_common_segments(is, was);
   }
