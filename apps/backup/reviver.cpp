@@ -39,6 +39,14 @@ bool has_part(const reviver& by, const v1::Item& item, std::uint32_t number) {
   return !reply.has_upload() || (!reply.parts().empty() && reply.parts(0).number() == number);
 }
 
+/// A partition describes a row with pages as an upload with one part.
+bool has_row_with_pages(const reviver& by, const v1::Item& item) {
+  v1::PartitionQuery question;
+  naming(question.mutable_list_parts(), item).set_upload_id(item.upload_id());
+  const auto reply = ask(by.in, to_bucket(item.bucket_id()), question);
+  return !reply.parts().empty() && !reply.parts(0).layout().runs().empty();
+}
+
 void upload_parts(const reviver& by, const v1::Item& item, const v1::SavedVersion& version) {
   const auto to = to_bucket(item.bucket_id());
   v1::Command create;
@@ -100,6 +108,9 @@ bool reviver::revive_row(const v1::SavedVersion& version) const {
   command.mutable_revival()->set_above_tick(saved.tick());
   auto& row = *command.mutable_revival()->mutable_row() = version.row();
   const auto item = owner_of_row(row.table(), bucket_id, version.key(), row.suffix());
+  // No row would name the pages, and many such pages stop the sweeper.
+  if (!version.parts().empty() && !bucket_id.empty() && has_row_with_pages(*this, item))
+    return false;
   row.mutable_record()->clear_lender();
   drop_pending_events(row);
   naming(&row, item);

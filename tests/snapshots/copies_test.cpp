@@ -17,6 +17,34 @@ struct snapshot_archive {
   v1::SavedCluster saved = backup::take_backup(porters, archive, {"home"}).saved;
 };
 
+struct interrupted_porters : virtual_surroundings {
+  using virtual_surroundings::virtual_surroundings;
+
+  result<v1::PorterAnswer> call(const v1::PorterCall& what) override {
+    if (what.has_write() && ++writes == interrupted_write) throw std::runtime_error{"interrupted"};
+    return virtual_surroundings::call(what);
+  }
+
+  int writes = 0, interrupted_write = 0;
+};
+
+// Pages that no row names would make the sweeper believe that the partition has lost rows.
+TEST_F(SnapshotCluster, ARepeatedRestoreWritesNoPagesForRowsThatAreThere) {
+  for (const auto* name : {"a", "b", "c", "d"})
+    s3("PUT", name, large);
+  snapshot_archive from(cluster);
+  interrupted_porters porters(cluster);
+  const backup::restore_source source{from.archive, from.saved, {}};
+  backup::restore_bucket(porters, source, "home", "whole");
+  const auto needed = std::exchange(porters.writes, 0);
+  porters.interrupted_write = needed;
+  EXPECT_THROW(backup::restore_bucket(porters, source, "home", "copy"), std::runtime_error);
+  ASSERT_TRUE(backup::restore_bucket(porters, source, "home", "copy").is_complete());
+  EXPECT_EQ(porters.writes, needed + 1);
+  for (const std::string name : {"a", "b", "c", "d"})
+    EXPECT_TRUE(get("/copy/" + name) == large);
+}
+
 TEST_F(SnapshotCluster, ARestoredBucketHasItsSnapshots) {
   split_at(128);
   s3("PUT", "d/file", large);
