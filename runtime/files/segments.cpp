@@ -1,6 +1,7 @@
 #include "runtime/files/segments.hpp"
 
 #include "runtime/disk/crc32c.hpp"
+#include "runtime/files/visible_parts.hpp"
 #include "runtime/rpc/xdr.hpp"
 #include "runtime/side_by_side.hpp"
 
@@ -61,21 +62,11 @@ struct segment_fetch {
 std::vector<wanted_part> visible_parts_of(const Map& map, std::uint64_t offset,
                                           std::uint64_t length, std::size_t start) {
   std::vector<wanted_part> parts;
-  std::map<std::uint64_t, std::uint64_t> gaps;  // the begin of each, by its end
-  if (length > 0) gaps[offset + length] = offset;
-  for (auto piece = map.pieces().rbegin(); piece != map.pieces().rend(); ++piece) {
-    const auto piece_end = piece->offset() + piece->length();
-    auto gap = gaps.upper_bound(piece->offset());
-    while (gap != gaps.end() && gap->second < piece_end) {
-      const auto [gap_end, gap_begin] = *gap;
-      const auto begin = std::max(gap_begin, piece->offset()), end = std::min(gap_end, piece_end);
-      parts.push_back({&*piece, piece->segment_offset() + begin - piece->offset(), end - begin,
-                       start + begin - offset});
-      gap = gaps.erase(gap);
-      if (gap_begin < begin) gaps[begin] = gap_begin;
-      if (end < gap_end) gaps[gap_end] = end;
-    }
-  }
+  for_each_visible(map.pieces(), offset, offset + length,
+                   [&](const Map::Piece& piece, std::uint64_t begin, std::uint64_t end) {
+                     parts.push_back({&piece, piece.segment_offset() + begin - piece.offset(),
+                                      end - begin, start + begin - offset});
+                   });
   return parts;
 }
 

@@ -151,6 +151,17 @@ TEST(Scrub, AFileKeepsItsEntryThroughARenameAndLosesItWhenTheBytesAreOverwritten
   EXPECT_THAT(world.unreadable(), IsEmpty());
 }
 
+TEST(Scrub, AFileIsNotLostIfSeveralWritesCoverItsLostPages) {
+  scrub_world world;
+  world.put_and_lose("home", "file");
+  world.patch("file", 0, 50'000);
+  world.scrub();
+  EXPECT_THAT(world.listed(), ElementsAre("home/file"));
+  world.patch("file", 50'000, 50'000);
+  EXPECT_THAT(world.order(DamageOrder::CHECK).losses(), IsEmpty());
+  EXPECT_THAT(world.unreadable(), IsEmpty());
+}
+
 TEST(Scrub, AnotherNodeContinuesThroughASplitBucketOfManyPages) {
   scrub_world world;
   item_names lost;

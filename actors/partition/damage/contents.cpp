@@ -4,6 +4,7 @@
 #include "actors/partition/machine/row_seek.hpp"
 #include "actors/partition/machine/versions.hpp"
 #include "messages/classes/policy.hpp"
+#include "runtime/files/visible_parts.hpp"
 
 namespace dunlin::damage {
 namespace {
@@ -216,19 +217,24 @@ private:
     return true;
   }
 
-  /// A read of the whole cell needs all slices from the last one that covers it.
+  /// A read of the whole cell needs each segment from its first visible byte to its last.
   void add_cell(const v1::ModuleRecord& row, std::uint64_t index) {
     const auto cell = context::parse<files::Cell>(row.payload());
-    const auto end = std::min(files::cell_bytes, file_.size() - (index * files::cell_bytes));
-    auto one = cell.slices().begin();
-    for (auto above = one; above != cell.slices().end(); ++above)
-      if (above->offset() == 0 && above->length() >= end) one = above;
-    for (; one != cell.slices().end(); ++one) {
-      if ((one->segment() & files::paged_bit) == 0 || one->offset() >= end) continue;
+    std::map<std::uint64_t, std::pair<std::uint64_t, std::uint64_t>> needed;  // by segment
+    files::for_each_visible(
+        cell.slices(), 0, std::min(files::cell_bytes, file_.size() - (index * files::cell_bytes)),
+        [&](const files::Cell::Slice& one, std::uint64_t begin, std::uint64_t end) {
+          const auto first = one.segment_offset() + begin - one.offset();
+          auto& range = needed.try_emplace(one.segment(), first, first).first->second;
+          range = {std::min(range.first, first), std::max(range.second, first + end - begin)};
+        });
+    for (const auto& one : cell.slices()) {
+      const auto range = needed.extract(one.segment());
+      if (!range || (one.segment() & files::paged_bit) == 0) continue;
       if (const auto segment =
-              in_shard(file_.number()).get(files::tables::segments, keys::number(one->segment())))
-        add_span(segment->pages(), one->segment_offset(),
-                 std::min<std::uint64_t>(one->length(), end - one->offset()));
+              in_shard(file_.number()).get(files::tables::segments, keys::number(one.segment())))
+        add_span(segment->pages(), range.mapped().first,
+                 range.mapped().second - range.mapped().first);
     }
   }
 
