@@ -222,8 +222,10 @@ void version_workload::compare_listing() {
 void version_workload::read_all(std::chrono::seconds time_to_expire) {
   if (time_to_expire > 0s) await_expiry(time_to_expire);
   // Other checks count on it that nothing changes any more.
-  if (const auto taken = call("DELETE", "/kept", "lifecycle="); taken.status != 204)
-    wrong({"/kept"}, "taking the rules away", taken);
+  auto taken = call("DELETE", "/kept", "lifecycle=");
+  // The root partition may still be moving, and may have forgotten an idle router meanwhile.
+  if (taken.status == 503) taken = call("DELETE", "/kept", "lifecycle=");
+  if (taken.status != 204) wrong({"/kept"}, "taking the rules away", taken);
   cluster_.time().run_for(1s);
   compare_listing();
   for (const auto& [name, one] : ledger_) {
