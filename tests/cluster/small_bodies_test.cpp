@@ -113,6 +113,30 @@ TEST_F(StoredBodies, OneGoodCopyAnswersAReadAndMendsTheLeader) {
   EXPECT_EQ(troubles(), "");
 }
 
+TEST_F(StoredBodies, AMendedBodyIsNotShownWhileALeaseHasItsPredecessor) {
+  start();
+  cluster.time().run_for(3s);
+  const auto leader = cluster.leader_of(1);
+  for (int reads = 0; reads < 3; ++reads)
+    ASSERT_EQ(read().body, "bytes");
+  cluster.network().split({"n4"}, {"n1", "n2", "n3"});
+  int written = 0;
+  cluster.send(leader, "PUT", "/work/k", "", "other",
+               [&](const auto& got) { written = got.status; });
+  cluster.time().run_for(100ms);
+  ASSERT_EQ(body_at(leader).first, "other");
+  damage(leader);
+  std::string shown;
+  cluster.send(follower(0), "GET", "/work/k", "", "", [&](const auto& got) { shown = got.body; });
+  cluster.time().run_for(200ms);
+  ASSERT_EQ(body_at(leader).first, "other");
+  ASSERT_EQ(written, 0);
+  EXPECT_EQ(shown, "");
+  cluster.time().run_for(1s);
+  EXPECT_EQ(written, 200);
+  EXPECT_EQ(shown, "other");
+}
+
 TEST_F(StoredBodies, WhatNobodyReadsIsMendedWithinTheScrubInterval) {
   start();
   damage(follower(0));
