@@ -35,25 +35,6 @@ struct mounted_locally {
   nfs::remote_file root = at_once(client.mount("home"));
 };
 
-std::vector<std::string> listed_keys(local_files& store, const std::string& prefix,
-                                     const std::string& delimiter, std::uint32_t items) {
-  files::Query query;
-  auto& wish = *query.mutable_list_objects();
-  wish.set_prefix(prefix);
-  wish.set_delimiter(delimiter);
-  wish.set_items_max(items);
-  for (std::vector<std::string> all;;) {
-    const auto page = at_once(files::call(store, store.bucket_id, query)).listing();
-    std::vector<std::string> keys;
-    for (const auto& one : page.objects())
-      keys.push_back(one.key());
-    std::ranges::merge(keys, page.common_prefixes(), std::back_inserter(all));
-    if (!page.truncated()) return all;
-    if (!page.next_after().empty()) wish.set_after(page.next_after());
-    wish.set_resume_after(page.resume_after());
-  }
-}
-
 }  // namespace
 
 void race_model_and_listings(std::uint64_t seed) {
@@ -74,7 +55,7 @@ void race_model_and_listings(std::uint64_t seed) {
           expected.insert(cut == key.npos ? key : key.substr(0, cut + delimiter.size()));
       }
       expect_of_files(
-          std::ranges::equal(listed_keys(at.store, prefix, delimiter, 1 + seed % 5), expected),
+          std::ranges::equal(at.store.list_keys(prefix, delimiter, 1 + seed % 5), expected),
           fmt::format("S3 lists other keys below {:?} with delimiter {:?}", prefix, delimiter));
     }
 }

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 #include <set>
 
 namespace dunlin::testkit {
@@ -56,19 +55,7 @@ v1::QueryReply indexed_files::list(const v1::ListObjects& wish, std::uint64_t sn
 }
 
 std::vector<std::string> indexed_files::list_all(std::uint32_t page_items, std::uint64_t snapshot) {
-  v1::ListObjects wish;
-  wish.set_items_max(page_items);
-  wish.set_delimiter("/");
-  for (std::vector<std::string> all;;) {
-    const auto page = list(wish, snapshot);
-    std::vector<std::string> keys;
-    for (const auto& one : page.objects())
-      keys.push_back(one.key());
-    std::ranges::merge(keys, page.common_prefixes(), std::back_inserter(all));
-    if (!page.truncated()) return all;
-    if (!page.next_after().empty()) wish.set_after(page.next_after());
-    wish.set_resume_after(page.resume_after());
-  }
+  return store.list_keys("", "/", page_items, snapshot);
 }
 
 files::Reply indexed_files::send(std::uint64_t file, std::uint64_t client, files::Command command) {

@@ -5,6 +5,10 @@
 #include "messages/cache_types.hpp"
 #include "messages/subject.hpp"
 
+#include <algorithm>
+#include <iterator>
+#include <stdexcept>
+
 namespace dunlin::testkit {
 
 namespace {
@@ -122,6 +126,29 @@ piece_line local_files::line_to_pieces() {
           [this, to](const v1::PartitionQuery& query) {
             return given<v1::QueryReply>(answer_to(to, query));
           }};
+}
+
+std::vector<std::string> local_files::list_keys(const std::string& prefix,
+                                                const std::string& delimiter,
+                                                std::uint32_t page_items, std::uint64_t snapshot) {
+  files::Query query;
+  query.set_snapshot(snapshot);
+  auto& wish = *query.mutable_list_objects();
+  wish.set_prefix(prefix);
+  wish.set_delimiter(delimiter);
+  wish.set_items_max(page_items);
+  for (std::vector<std::string> all;;) {
+    const auto reply = at_once(files::call(*this, bucket_id, query));
+    if (reply.error() != files::OK) throw std::runtime_error{"a listing has failed"};
+    const auto& page = reply.listing();
+    std::vector<std::string> keys;
+    for (const auto& one : page.objects())
+      keys.push_back(one.key());
+    std::ranges::merge(keys, page.common_prefixes(), std::back_inserter(all));
+    if (!page.truncated()) return all;
+    if (!page.next_after().empty()) wish.set_after(page.next_after());
+    wish.set_resume_after(page.resume_after());
+  }
 }
 
 v1::CommandReply local_files::apply(const v1::Route& to, const v1::Command& command) {

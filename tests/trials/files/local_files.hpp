@@ -55,6 +55,9 @@ public:
   nfs::gateway& gateway();
   /// Does what the gateway would do in the background.
   void pack_crowded_cells();
+  /// Pages through an S3 listing, and returns its keys and common prefixes in order.
+  std::vector<std::string> list_keys(const std::string& prefix, const std::string& delimiter,
+                                     std::uint32_t page_items, std::uint64_t snapshot = 0);
   v1::CommandReply apply(const v1::Route& to, const v1::Command& command);
 
   answer<v1::CommandReply> execute(v1::Route to, v1::Command command) override;
