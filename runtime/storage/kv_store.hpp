@@ -114,9 +114,10 @@ public:
 class store_copy {
 public:
   virtual ~store_copy() = default;
-  /// Copies about `bytes_max` more. True: complete and durable. Throws store_error, which ends the
-  /// copy alone: ec::overloaded if the store wrote so much meanwhile that the copy had to give way.
-  virtual bool step(std::uint64_t bytes_max) = 0;
+  /// Copies about `bytes` more, or up to 16 times that to keep ahead of the store's writes. True:
+  /// complete and durable. Throws store_error, which ends the copy alone: ec::overloaded if the
+  /// store wrote so much meanwhile that the copy had to give way.
+  virtual bool step(std::uint64_t bytes) = 0;
 };
 
 /// The slow half of a store, for a thread of its own beside the owner of the kv_store. One thread

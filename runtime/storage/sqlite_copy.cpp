@@ -12,6 +12,8 @@ namespace {
 constexpr std::uint64_t cache_bytes = 64u << 10;  // pages pass through, none is wanted twice
 // A sync of much at once holds up every other sync of the disk, those of the log above all.
 constexpr std::uint64_t bytes_a_sync = 8u << 20;
+// A step that catches up is at most so many times as long: checkpoints wait for the same thread.
+constexpr std::uint64_t step_factor_max = 16;
 
 }  // namespace
 
@@ -51,6 +53,7 @@ void sqlite_copy::start(const std::string& from) {
   const auto more = std::max(config_.log_pages_of_copy, static_cast<std::uint32_t>(pages));
   shared_->pages_for_copies = std::max(shared_->pages_for_copies.load(), more);
   log_pages_max_ = std::uint64_t{config_.log_pages_max} + more;
+  log_pages_least_ = shared_->log_pages;
   auto made = storage_.open(path_, disk::mode::create);
   need(made, "make the file");
   made_ = std::move(*made);
@@ -69,17 +72,28 @@ void sqlite_copy::end() {
   if (std::exchange(made_, nullptr)) (void)storage_.remove(path_);  // at worst it takes room
 }
 
-bool sqlite_copy::step(std::uint64_t bytes_max) {
+// The log may grow by the size of the database. A copy that stays twice as fast as the log grows
+// therefore ends in time. At a fixed rate, a busy owner would make every attempt fail.
+std::uint64_t sqlite_copy::pages_of_step(std::uint64_t bytes) {
+  const std::uint64_t log_pages = shared_->log_pages;
+  log_pages_least_ = std::min(log_pages_least_, log_pages);  // The log may have started over.
+  const auto due = 2 * (log_pages - log_pages_least_);
+  const auto usual = std::clamp<std::uint64_t>(bytes / page_bytes_, 1, 1u << 20);
+  return std::clamp(due - std::min(due, copied_pages_), usual, step_factor_max * usual);
+}
+
+bool sqlite_copy::step(std::uint64_t bytes) {
   if (!backup_) throw store_error(ec::invalid_argument, "copy: it has ended");
   try {
     if (shared_->log_pages > log_pages_max_) {
       DUNLIN_REACHED("sqlite.copy_gave_way");
       throw store_error(ec::overloaded, "copy: the log grew over its bound meanwhile");
     }
-    const auto pages = std::clamp<std::uint64_t>(bytes_max / page_bytes_, 1, 1u << 20);
+    const auto pages = pages_of_step(bytes);
     const auto code = sqlite3_backup_step(backup_.get(), static_cast<int>(pages));
     if (code == SQLITE_DONE) return complete();
     if (code != SQLITE_OK) stop(code);
+    copied_pages_ += pages;
     sync_now_and_then(pages);
     return false;
   } catch (const store_error&) {

@@ -13,13 +13,14 @@ public:
               std::string to, const sqlite_options& config);
   ~sqlite_copy() override;
 
-  bool step(std::uint64_t bytes_max) override;
+  bool step(std::uint64_t bytes) override;
 
 private:
   struct finish {
     void operator()(sqlite3_backup* backup) const { sqlite3_backup_finish(backup); }
   };
   void start(const std::string& from);
+  std::uint64_t pages_of_step(std::uint64_t bytes);
   [[noreturn]] void stop(int sqlite_code);
   void sync_now_and_then(std::uint64_t pages);
   void let_go();
@@ -31,6 +32,8 @@ private:
   std::string path_;
   sqlite_options config_;
   std::uint64_t log_pages_max_ = 0;
+  std::uint64_t log_pages_least_ = 0;
+  std::uint64_t copied_pages_ = 0;
   std::unique_ptr<file> made_;  // the copy's file; null: not ours to remove, or complete
   std::uint64_t page_bytes_ = 0;
   std::uint64_t unsynced_pages_ = 0;

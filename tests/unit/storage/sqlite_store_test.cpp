@@ -38,6 +38,28 @@ TEST_F(SqliteStore, AnotherOpeningSeesWhatWasCommittedOnly) {
   EXPECT_EQ(store->get(table::objects, "b"), std::nullopt);
 }
 
+TEST_F(SqliteStore, ACopySpeedsUpForABusyWriterAndGivesWayOnlyBeyondItsLimit) {
+  config.log_pages_max = config.log_pages_of_copy = 50;
+  auto store = open();
+  for (int row = 0; row < 4000; ++row)
+    store->put(table::objects, std::to_string(row), std::string(400, 'x'));
+  store->commit();
+  const auto background = store->background();
+  int change = 0;
+  const auto copy_beside = [&](int commits_a_step, const std::string& path) {
+    background->checkpoint();
+    for (const auto copy = background->copy_to(path); !copy->step(4096);)
+      for (int commit = 0; commit < commits_a_step; ++commit) {
+        store->put(table::objects, "busy", std::to_string(++change));
+        store->commit();
+      }
+  };
+  copy_beside(6, "copy");
+  EXPECT_EQ(sqlite_store::open(storage, "copy", config).value()->get(table::objects, "busy"),
+            std::nullopt);
+  EXPECT_EQ(code_of([&] { copy_beside(100, "another"); }), ec::overloaded);
+}
+
 TEST_F(SqliteStore, ACommitWaitsForNoSync) {
   auto store = open();
   store->put(table::objects, "a", "0");
