@@ -132,9 +132,8 @@ void file_workload::fill_object_bucket() {
   if (encryption_ == encryption::from_the_start)
     headers.push_back({"x-amz-server-side-encryption", "AES256"});
   for (std::size_t index = 0; index < converted_keys.size(); ++index)
-    expect_of_files(cluster_.call(cluster_.access_nodes().front(), "PUT", converted_keys.at(index),
-                                  "", converted_body(index), headers)
-                            .status == 200,
+    expect_of_files(put_with_retries(cluster_, converted_keys.at(index), "", converted_body(index),
+                                     headers) == 200,
                     "no object to convert");
 }
 

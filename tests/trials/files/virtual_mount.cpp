@@ -78,6 +78,14 @@ std::string encryption_configuration(const std::string& algorithm, const std::st
          "</ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>";
 }
 
+int put_with_retries(virtual_cluster& cluster, const std::string& path, const std::string& query,
+                     const std::string& body, const std::vector<http::header>& headers) {
+  auto status = 503;
+  for (int attempt = 0; status == 503 && attempt < 3; ++attempt)
+    status = cluster.call(cluster.access_nodes().front(), "PUT", path, query, body, headers).status;
+  return status;
+}
+
 std::string create_file_bucket(virtual_cluster& cluster, const std::string& name,
                                bool is_encrypted) {
   files::BucketOrder order;

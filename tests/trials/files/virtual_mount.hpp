@@ -19,6 +19,10 @@ files::BucketReport order_bucket(virtual_cluster& cluster, const node_id& throug
 /// Creates a file bucket that is open to all simulated clients, and returns its id.
 std::string create_file_bucket(virtual_cluster& cluster, const std::string& name,
                                bool is_encrypted = false);
+/// Sends a PUT, repeats it after a 503, and returns the last status. The workload of look-ups cuts
+/// links even while a trial is being prepared, and a write quorum may need every node.
+int put_with_retries(virtual_cluster& cluster, const std::string& path, const std::string& query,
+                     const std::string& body, const std::vector<http::header>& headers = {});
 /// Returns the body of a PutBucketEncryption.
 std::string encryption_configuration(const std::string& algorithm = "AES256",
                                      const std::string& kms_key = {});

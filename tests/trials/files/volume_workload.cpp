@@ -34,8 +34,8 @@ void volume_workload::begin(std::string bucket_id) {
 void volume_workload::fill_expiring_bucket() {
   create_file_bucket(cluster_, "expiring");
   const auto put = [&](const std::string& path, const std::string& query, const std::string& body) {
-    const auto said = cluster_.call(cluster_.access_nodes().front(), "PUT", path, query, body);
-    if (said.status != 200) mistakes_.push_back(fmt::format("{} answers {}", path, said.status));
+    const auto status = put_with_retries(cluster_, path, query, body);
+    if (status != 200) mistakes_.push_back(fmt::format("{} answers {}", path, status));
   };
   for (const auto* key : {"kept", "old/a", "old/b/c", "older"})
     put(std::string("/expiring/") + key, "", "x");
