@@ -142,20 +142,31 @@ protected:
     shape.tuning.snapshot_piece_bytes = 2048;
     return shape;
   }
+
+  void expect_repair_under_load() {
+    const auto cuts_before = reached_places()["partition.log_cut_without_state"];
+    int written = 0;
+    for (; written < 200'000 && !is_metadata_sound(cluster, 1); written += 500) {
+      ASSERT_EQ(cluster.call(leader, "PUT", "/work/filler", "", std::string(500, 'x')).status, 200);
+      cluster.time().run_for(60ms);
+    }
+    EXPECT_GT(written, 2 * laggard_bytes) << "the copy was too quick";
+    EXPECT_EQ(reached_places()["partition.log_cut_without_state"], cuts_before);
+    expect_repair();
+  }
 };
 
 TEST_F(DamagedMetadataWithShortLogs, AFollowerKeepsItsLogForAsLongAsTheCopyTakes) {
-  const auto cuts_before = reached_places()["partition.log_cut_without_state"];
   flip_key(others[0]);
   ASSERT_EQ(cluster.call(leader, "PUT", "/work/" + keys[7], "", keys[7]).status, 200);
-  int written = 0;
-  for (; written < 200'000 && !is_metadata_sound(cluster, 1); written += 500) {
-    ASSERT_EQ(cluster.call(leader, "PUT", "/work/filler", "", std::string(500, 'x')).status, 200);
-    cluster.time().run_for(60ms);
-  }
-  EXPECT_GT(written, 2 * laggard_bytes) << "the copy was too quick";
-  EXPECT_EQ(reached_places()["partition.log_cut_without_state"], cuts_before);
-  expect_repair();
+  expect_repair_under_load();
+}
+
+TEST_F(DamagedMetadataWithShortLogs, AFollowerThatCannotOpenItsStateKeepsItsLogToo) {
+  cluster.crash(others[0]);
+  cluster.disk(others[0]).flip_bit(metadata_file(cluster, others[0], 1), 20, 0);
+  ASSERT_TRUE(cluster.start(others[0]));
+  expect_repair_under_load();
 }
 
 TEST_F(DamagedMetadata, AnIdleFollowerFindsItInTheBackground) {
@@ -229,7 +240,20 @@ TEST_F(DamagedMetadata, NothingIsThrownAwayWhenAllReplicasAreDamaged) {
   EXPECT_EQ(joined(cluster.own_ends()), "");
 }
 
-TEST_F(DamagedMetadata, AReplicaWithoutRoomForASnapshotStillStoresEntriesWithinABound) {
+class DamagedMetadataWithASmallWal : public DamagedMetadata {
+protected:
+  DamagedMetadataWithASmallWal() : DamagedMetadata(small_shape()) {}
+
+  static knobs small_shape() {
+    auto shape = shape_with("");
+    shape.wal_segment_bytes = 16U << 10U;
+    shape.wal_bytes_max = 8 * shape.wal_segment_bytes;
+    return shape;
+  }
+};
+
+TEST_F(DamagedMetadataWithASmallWal,
+       AReplicaWithoutRoomForASnapshotStillStoresEntriesWithinABound) {
   const auto cuts_before = reached_places()["partition.log_cut_without_state"];
   const auto reserve = std::min<std::uint64_t>(64u << 20, cluster.shape().disk_bytes / 20);
   cluster.crash(others[0]);
@@ -237,7 +261,7 @@ TEST_F(DamagedMetadata, AReplicaWithoutRoomForASnapshotStillStoresEntriesWithinA
   cluster.disk(others[0]).leave_free(reserve * 7 / 8);
   ASSERT_TRUE(cluster.start(others[0]));
   cluster.time().run_for(3s);
-  write(leader, 150);
+  write(leader, 800);  // These entries exceed the whole write-ahead log.
   cluster.crash(others[1]);
   cluster.time().run_for(5s);
   EXPECT_EQ(cluster.call(leader, "PUT", "/work/empty").status, 200);

@@ -110,9 +110,11 @@ void replica_turns::watch_checksums() try {
 }
 
 // A repair that does not end must not fill the log, which the node's other replicas share.
-// But the log must outlast the leader's copying, which takes longer for a larger state.
+// But the log must outlast the leader's copying, which takes longer for a larger state. A
+// state that could not be opened may have any size, so only a crowded log limits that replica.
 raft::index_t replica_turns::cut_index_without_state(bool force) const {
-  const auto kept = std::max(2 * options_.laggard_bytes_max, state_bytes_);
+  const auto kept =
+      state_bytes_ == 0 ? UINT64_MAX : std::max(2 * options_.laggard_bytes_max, state_bytes_);
   const auto bytes_max = force ? 0 : std::min(kept, log_share_.bytes.value_or(kept));
   if (core_->log_bytes() <= bytes_max) return 0;
   DUNLIN_REACHED("partition.log_cut_without_state");
