@@ -1,6 +1,5 @@
 #include "apps/embedded/local_cluster.hpp"
 
-#include "apps/embedded/free_ports.hpp"
 #include "apps/embedded/include/dunlin/client.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/monotonic.hpp"
@@ -38,10 +37,9 @@ std::string node_text(const std::string& name, std::string_view roles, const std
       name, roles, ports[0], ports[1], ports[2], ports[3]);
 }
 
-topology::cluster describe(const fs::path& folder, const local_shape& shape) {
-  const auto ports = free_ports(shape.ports());
-  if (ports.size() < shape.ports()) throw std::runtime_error("this machine has no free ports");
-  auto read = topology::read_text(shape.text(ports), (folder / "cluster.toml").string());
+topology::cluster describe(const fs::path& folder, const local_shape& shape,
+                           const free_ports& ports) {
+  auto read = topology::read_text(shape.text(ports.numbers()), (folder / "cluster.toml").string());
   if (!read.read) throw std::logic_error(read.mistakes.front().render());
   return std::move(*read.read);
 }
@@ -67,6 +65,14 @@ void log_into(const fs::path& folder) {
     const std::scoped_lock held{file->guard};
     file->out << line << std::endl;
   });
+}
+
+std::string last_error_in(const fs::path& folder) {
+  std::string found = "it has logged no error";
+  std::ifstream log{folder / "log"};
+  for (std::string line; std::getline(log, line);)
+    if (line.find(R"("level":"error")") != std::string::npos) found = line;
+  return found;
 }
 
 void local_shape::check() const {
@@ -119,7 +125,7 @@ local_cluster::local_cluster(const local_shape& wish, const std::string& folder_
     throw std::runtime_error(fmt::format("{} holds a cluster of {} nodes, not {}",
                                          folder.path().string(), former, wish.nodes));
   log_into(folder.path());
-  of = describe(folder.path(), wish);
+  of = describe(folder.path(), wish, ports.emplace(wish.ports()));
   crypto::system_random random;
   if (const auto made = assembly::init_cluster(of, random); !made.error.empty())
     throw std::runtime_error(made.error);
@@ -136,9 +142,8 @@ void local_cluster::start(int number) {
   if (place) return;
   auto started = member::start(of, node(number).name);
   if (!started)
-    throw std::runtime_error(fmt::format("node {} does not start ({}); {} says why", number,
-                                         to_string(started.error()),
-                                         (folder.path() / "log").string()));
+    throw std::runtime_error(fmt::format("node {} does not start ({}): {}", number,
+                                         to_string(started.error()), last_error_in(folder.path())));
   place = std::move(*started);
 }
 

@@ -3,11 +3,13 @@
 #pragma once
 
 #include "apps/assembly/cluster_files.hpp"
+#include "apps/embedded/free_ports.hpp"
 #include "apps/embedded/member.hpp"
 
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,6 +31,10 @@ inline constexpr const char* door_node = "door";
 
 /// What nodes say goes to FOLDER/log: stderr is the program's.
 void log_into(const std::filesystem::path& folder);
+
+/// Returns the last error of that log. Exceptions quote it, because a temporary folder ends with
+/// its cluster.
+std::string last_error_in(const std::filesystem::path& folder);
 
 /// The cluster's folder; it goes with this object if it was made for it.
 class home {
@@ -58,6 +64,7 @@ struct local_cluster {
   void wait_if_quorate() const;
 
   home folder;
+  std::optional<free_ports> ports;
   topology::cluster of;
   assembly::credentials keys;
   std::vector<std::unique_ptr<member>> members;

@@ -28,14 +28,16 @@ void move_to_folder(topology::cluster& of, const std::filesystem::path& folder) 
   }
 }
 
-void move_to_free_ports(std::vector<region_text>& regions) {
+std::size_t count_ports(const std::vector<region_text>& regions) {
   std::size_t count = 0;
-  for (auto copy : std::vector(regions))
+  for (auto copy : regions)
     move_to_loopback(
         copy.read, [&] { return static_cast<std::uint16_t>(++count); }, true);
-  const auto ports = free_ports(count);
-  if (ports.size() < count) throw std::runtime_error("this machine has too few free ports");
-  auto next = ports.begin();
+  return count;
+}
+
+void move_to_ports(std::vector<region_text>& regions, const free_ports& ports) {
+  auto next = ports.numbers().begin();
   for (auto& one : regions)
     move_to_loopback(
         one.read, [&] { return *next++; }, true);
@@ -44,10 +46,11 @@ void move_to_free_ports(std::vector<region_text>& regions) {
 class real_site final : public test_site {
 public:
   real_site(std::vector<region_text> regions, bool uses_real_services,
-            std::shared_ptr<shared_world> shared) {
+            std::shared_ptr<shared_world> shared)
+      : ports_(count_ports(regions)) {
     log_into(folder_.path());
     if (!uses_real_services) outside_.emplace();
-    move_to_free_ports(regions);
+    move_to_ports(regions, ports_);
     for (auto& one : regions)
       found(regions_.emplace_back(std::move(one.read)));
     for (const auto& node : worlds::joined(regions_).nodes)
@@ -109,17 +112,9 @@ private:
     auto started = member::start(region_of(name), name, options);
     if (!started)
       throw worlds::impossible(fmt::format("node {} does not start ({}): {}", name,
-                                           to_string(started.error()), last_error()));
+                                           to_string(started.error()),
+                                           last_error_in(folder_.path())));
     members_[name] = std::move(*started);
-  }
-
-  /// The folder and its log end with the cluster.
-  std::string last_error() const {
-    std::string found = "it has logged no error";
-    std::ifstream log{folder_.path() / "log"};
-    for (std::string line; std::getline(log, line);)
-      if (line.find(R"("level":"error")") != std::string::npos) found = line;
-    return found;
   }
 
   void open_world() {
@@ -140,6 +135,7 @@ private:
   }
 
   home folder_{""};
+  free_ports ports_;
   std::vector<topology::cluster> regions_;
   std::optional<real_stand_ins> outside_;
   std::map<node_id, std::unique_ptr<member>> members_;
