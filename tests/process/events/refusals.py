@@ -104,9 +104,14 @@ class Refusals(WithTargets):
             channel.queue_declare("missing", durable=True, auto_delete=True)
             channel.basic_publish("", "missing", b"{}")
         self.drain("missing")
+        # An event may arrive between the declaration and the test's own message.
         with rabbit().channel() as channel:
-            self.assertFalse(channel.basic_get("missing", auto_ack=True)[0].redelivered)
-        self.assertEqual(len(records(body for _, body in rabbit().take("missing"))), 30)
+            count = channel.queue_declare("missing", passive=True).method.message_count
+            taken = [channel.basic_get("missing", auto_ack=True) for _ in range(count)]
+        self.assertFalse(any(method.redelivered for method, _, _ in taken))
+        bodies = [body for _, _, body in taken]
+        bodies.remove(b"{}")
+        self.assertEqual(len(records(bodies)), 30)
 
     def test_stomp_creates_a_deleted_queue_again(self):
         self.command("events test", "deleted")
