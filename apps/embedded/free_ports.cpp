@@ -46,7 +46,7 @@ int claim(std::uint16_t port) {
 
 }  // namespace
 
-// After the delegation, an exception runs the destructor.
+// This constructor delegates, so that the destructor closes the claims if it throws.
 free_ports::free_ports(std::size_t count) : free_ports() {
   std::random_device random;
   std::uniform_int_distribution<std::uint16_t> any{first, last};
@@ -55,8 +55,12 @@ free_ports::free_ports(std::size_t count) : free_ports() {
     const auto port = any(random);
     const auto socket = claim(port);
     if (socket < 0) continue;
+    if (!is_free(port)) {
+      ::close(socket);
+      continue;
+    }
     claims_.push_back(socket);
-    if (is_free(port)) numbers_.push_back(port);
+    numbers_.push_back(port);
   }
 }
 

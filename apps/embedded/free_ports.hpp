@@ -7,8 +7,8 @@
 namespace dunlin::embedded {
 
 /// Different TCP ports of 127.0.0.1 on which nobody listened just now. While this object lives, no
-/// other one chooses them, in this process or another. So they stay free until a node binds them,
-/// and while it is stopped.
+/// other one chooses them, in this process or another. That covers the time before a node binds
+/// them, and while it is stopped. A program that knows nothing of these claims can still take one.
 class free_ports {
 public:
   /// Throws if the machine has too few.
