@@ -124,6 +124,7 @@ cat >"$job/run" <<END
 job=/root/run/job
 hostname $(quoted "$name")
 ip link set lo up && ip link set eth0 up && ip addr add 10.0.2.15/24 dev eth0
+mkdir -p /proc /dev && mount -o bind /root/proc /proc && mount -o bind /root/dev /dev
 mkdir -p /root/mnt /root/dev/shm && ln -s /proc/self/fd /root/dev/fd
 ln -s fd/0 /root/dev/stdin && ln -s fd/1 /root/dev/stdout && ln -s fd/2 /root/dev/stderr
 mkdir -p /etc && printf '10.0.2.100 server.test\\n10.0.2.15 %s\\n' $(quoted "$name") >/etc/hosts
@@ -134,14 +135,23 @@ daemon() {
 if [ -n "$kdc" ]; then
   cp /etc/hosts /root/share/krb5.conf /root/etc/
   daemon $(quoted "$rig/gssd/usr/sbin/rpc.gssd") -p /run/pipes -k /share/client.keytab
+  # If rpc.gssd looks while the kernel creates the first two pipes, it may open the legacy one. It
+  # then offers only obsolete ciphers and refuses the mount. So it is stopped until both pipes exist.
+  gssd=\$(pidof rpc.gssd) && kill -STOP \$gssd
+  { until [ -e /root/run/pipes/nfs/clnt0/krb5 ]; do sleep 0.05; done; kill -CONT \$gssd; } &
 fi
 if [ -n $(quoted "$domain") ]; then
   for table in passwd group; do cat /root/share/\$table >>/root/etc/\$table; done
   printf '[General]\\nDomain = %s\\n[Mapping]\\nNobody-Group = nogroup\\n' $(quoted "$domain") >/root/etc/idmapd.conf
   daemon $(quoted "$rig/gssd/usr/sbin/rpc.idmapd") -C -p /run/pipes
 fi
+# After a refusal, busybox silently mounts again read-only.
+has_asked_mode() {
+  case $(quoted ",$options,") in *,ro,*) return ;; esac
+  grep -q ' /root/mnt nfs4 rw' /proc/mounts || { echo "the first attempt to mount was refused" >&2; return 1; }
+}
 if mount -t nfs4 -o $(quoted "addr=10.0.2.100,clientaddr=0.0.0.0,$options" "server.test:$export") \\
-  /root/mnt 2>>\$job/err; then
+  /root/mnt 2>>\$job/err && has_asked_mode 2>>\$job/err; then
   : >\$job/mounted
   env -i HOME=/root LANG=C.UTF-8 $(quoted "HOST_PWD=$PWD") \\
     PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \\
