@@ -124,6 +124,7 @@ cat >"$job/run" <<END
 job=/root/run/job
 hostname $(quoted "$name")
 ip link set lo up && ip link set eth0 up && ip addr add 10.0.2.15/24 dev eth0
+# pidof and the check of the mount read /proc, and a background job needs /dev/null.
 mkdir -p /proc /dev && mount -o bind /root/proc /proc && mount -o bind /root/dev /dev
 mkdir -p /root/mnt /root/dev/shm && ln -s /proc/self/fd /root/dev/fd
 ln -s fd/0 /root/dev/stdin && ln -s fd/1 /root/dev/stdout && ln -s fd/2 /root/dev/stderr
@@ -138,7 +139,7 @@ if [ -n "$kdc" ]; then
   # If rpc.gssd looks while the kernel creates the first two pipes, it may open the legacy one. It
   # then offers only obsolete ciphers and refuses the mount. So it is stopped until both pipes exist.
   gssd=\$(pidof rpc.gssd) && kill -STOP \$gssd
-  { until [ -e /root/run/pipes/nfs/clnt0/krb5 ]; do sleep 0.05; done; kill -CONT \$gssd; } &
+  { until ls /root/run/pipes/nfs/*/krb5 >/dev/null 2>&1; do sleep 0.05; done; kill -CONT \$gssd; } &
 fi
 if [ -n $(quoted "$domain") ]; then
   for table in passwd group; do cat /root/share/\$table >>/root/etc/\$table; done
@@ -146,12 +147,12 @@ if [ -n $(quoted "$domain") ]; then
   daemon $(quoted "$rig/gssd/usr/sbin/rpc.idmapd") -C -p /run/pipes
 fi
 # After a refusal, busybox silently mounts again read-only.
-has_asked_mode() {
+is_mounted_as_asked() {
   case $(quoted ",$options,") in *,ro,*) return ;; esac
   grep -q ' /root/mnt nfs4 rw' /proc/mounts || { echo "the first attempt to mount was refused" >&2; return 1; }
 }
 if mount -t nfs4 -o $(quoted "addr=10.0.2.100,clientaddr=0.0.0.0,$options" "server.test:$export") \\
-  /root/mnt 2>>\$job/err && has_asked_mode 2>>\$job/err; then
+  /root/mnt 2>>\$job/err && is_mounted_as_asked 2>>\$job/err; then
   : >\$job/mounted
   env -i HOME=/root LANG=C.UTF-8 $(quoted "HOST_PWD=$PWD") \\
     PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \\
