@@ -188,6 +188,10 @@ admission_core::occupancy occupancy(const admission_state& state) {
           legs + (direct ? direct->held() : 0) >= state.options.legs_max};
 }
 
+bool is_own_balancer(const admission_state& state, const node_id& balancer) {
+  return state.options.has_own_balancer && balancer == state.options.self;
+}
+
 void tell_peers(self_pointer self) {
   auto& state = self->state;
   const auto word = state.core->publish(now(self), occupancy(state));

@@ -10,6 +10,9 @@ namespace dunlin {
 namespace {
 
 constexpr std::size_t digest_max = 31;
+/// A relay takes processor time on both nodes, so a small difference in load is not worth one. A
+/// node's own clients meet relative thresholds that are higher by this fraction.
+constexpr double own_margin = 0.5;
 
 std::string line_key(const admission_core::origin& of) {
   return "line/" + of.balancer + "/" + std::to_string(of.line);
@@ -88,6 +91,10 @@ balance::offer admission_core::weigh(time now, const offer& wish, occupancy here
   weighed.attempt = wish.attempt;
   weighed.last_resort = wish.last_resort;
   weighed.cooling = cooling(now, wish);
+  if (wish.own && settings_.accept.against == balance::scale::relative) {
+    weighed.loads = meter_.loads_measured();  // credits are guesses, and a relay surely costs
+    weighed.adjustment = (1 + weighed.adjustment) * (1 + own_margin) - 1;
+  }
   return weighed;
 }
 
@@ -149,7 +156,10 @@ rebalancer::decision admission_core::rebalance(
   if (draining_ || !balancing_.overloaded(at)) return {};
   at.part_below = peers_.part_below(now, settings_.rebalance.peers_level.value_or(at.fleet_level));
   at.part_willing = peers_.part_willing(now);
-  return balancing_.on_time(now, at, movable(), random);
+  auto all = movable();
+  if (!balancing_.overloaded(at, own_margin))
+    std::erase_if(all, [](const auto& one) { return one.own; });
+  return balancing_.on_time(now, at, all, random);
 }
 
 void admission_core::on_given_away(time now, std::uint64_t connection, const origin& from) {

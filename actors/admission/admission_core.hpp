@@ -49,6 +49,7 @@ public:
     double demand = 0;  ///< where it was before, in unit nodes; 0: unknown
     /// Whether others of its address are here. That takes a search, so it is seldom asked.
     std::function<bool()> shares_address = [] { return false; };
+    bool own = false;  ///< the client has dialled this node, so any other would need a relay
   };
   struct answer {
     balance::offer weighed;  ///< all that the verdict rests on

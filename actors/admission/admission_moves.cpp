@@ -76,7 +76,8 @@ std::vector<rebalancer::candidate> candidates(self_pointer self) {
   for (const auto& leg : state.options.legs->open())
     if (!state.moved_away.contains(leg.connection))
       made.push_back({leg.connection, now(self) - leg.agreed.accepted_at,
-                      state.core->demand(leg.connection), leg.agreed.moved});
+                      state.core->demand(leg.connection), leg.agreed.moved,
+                      is_own_balancer(state, leg.agreed.balancer)});
   return made;
 }
 
@@ -156,9 +157,8 @@ void drain_on(self_pointer self) {
   state.next_drain = at + drain_interval;
   auto open = state.options.legs->open();
   // A relay would end with this process, so the node's own clients gain nothing from a move.
-  const auto own = std::erase_if(open, [&](const auto& leg) {
-    return state.options.has_own_balancer && leg.agreed.balancer == state.options.self;
-  });
+  const auto own = std::erase_if(
+      open, [&](const auto& leg) { return is_own_balancer(state, leg.agreed.balancer); });
   const auto left = std::max(state.options.legs->taken(), own) - own;
   if (left == 0 || at >= state.drain_until) return finish_drain(self, left);
   // First those that can go at once.

@@ -40,7 +40,8 @@ admission_core::offer for_the_core(const admission_state& state, const v1::Offer
           offer.attempt(),
           offer.last_resort(),
           offer.demand(),
-          [&] { return state.options.legs->has_client(offer.client()); }};
+          [&] { return state.options.legs->has_client(offer.client()); },
+          is_own_balancer(state, offer.balancer())};
 }
 
 /// A connection's refusal is final. Its acceptance is checked once more when the load is credited,

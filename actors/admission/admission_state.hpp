@@ -59,6 +59,8 @@ using time = admission_state::time;
 time now(self_pointer self);
 /// Who rests between two requests at the entry does not fill it: it gives way.
 admission_core::occupancy occupancy(const admission_state& state);
+/// Whether this node serves the clients of `balancer` without a relay.
+bool is_own_balancer(const admission_state& state, const node_id& balancer);
 void tell_peers(self_pointer self);
 
 // ---- admission_offers.cpp ----

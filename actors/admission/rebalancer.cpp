@@ -17,10 +17,12 @@ constexpr std::uint32_t doublings_max = 8;
 
 }  // namespace
 
-bool rebalancer::overloaded(const view& at) const {
+bool rebalancer::overloaded(const view& at, double margin) const {
   const auto& by = settings_.rebalance;
   if (by.when) return balance::holds(*by.when, at.loads, 0);
-  return balance::level_of(at.loads) > std::max(at.fleet_level * by.trigger, by.floor);
+  const auto trigger = std::max(at.fleet_level * by.trigger, by.floor);
+  const auto raised = std::min(trigger * (1 + margin), settings_.accept.ceiling);
+  return balance::level_of(at.loads) > std::max(trigger, raised);
 }
 
 bool rebalancer::peers_have_room(const view& at) const {

@@ -31,6 +31,7 @@ public:
     time age{};          ///< here
     double demand = 0;   ///< in unit nodes
     bool moved = false;  ///< it came from another access node
+    bool own = false;    ///< its client has dialled this node, which would have to relay it
   };
   enum class act : std::uint8_t { nothing, move, close, throttle };
   struct decision {
@@ -53,8 +54,9 @@ public:
   void on_kept(time now, std::uint64_t connection);
   void on_gone(std::uint64_t connection);
 
-  /// Too much of its own (R3 a), whatever the peers and the time.
-  bool overloaded(const view& at) const;
+  /// Too much of its own (R3 a), whatever the peers and the time. `margin` raises a relative
+  /// trigger by that fraction, but not beyond the ceiling of acceptance.
+  bool overloaded(const view& at, double margin = 0) const;
 
 private:
   struct kept {

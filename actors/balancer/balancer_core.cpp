@@ -105,8 +105,10 @@ std::optional<node_id> balancer_core::choose(time now, search& way) {
   not_these.insert(way.excluded);
   auto within = not_these;
   within.insert(way.foreign.begin(), way.foreign.end());
-  if (way.attempt == 1 && selection_.knows(limits_.home) && !within.contains(limits_.home))
-    return limits_.home;
+  const auto may_ask_home = [&] {
+    return selection_.knows(limits_.home) && !within.contains(limits_.home);
+  };
+  if (way.attempt == 1 && may_ask_home()) return limits_.home;
   if (!way.last_resort && way.attempt <= settings_.accept.steps.size()) {
     auto fresh = within;
     fresh.insert(way.refused.begin(), way.refused.end());
@@ -120,6 +122,7 @@ std::optional<node_id> balancer_core::choose(time now, search& way) {
   // Each once: what is said of levels may be wrong, and then others have room (B8).
   if (!std::exchange(way.last_resort, true)) way.refused.clear();
   within.insert(way.refused.begin(), way.refused.end());
+  if (may_ask_home()) return limits_.home;  // a relay to a node without room only adds load
   if (auto found = selection_.pick_last(now, within, way.at_least)) return found;
   if (way.foreign.empty()) return std::nullopt;
   not_these.insert(way.refused.begin(), way.refused.end());

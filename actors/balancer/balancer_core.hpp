@@ -129,8 +129,8 @@ public:
     time ended_timeout{1'000};  ///< for the HandOver of a leg that has ended
     time switch_timeout{15'000};
     std::size_t moves_max = 64;  ///< at once; more are not ready
-    /// The balancer's own node, if it serves without a leg. It gets each first attempt. `refuse`
-    /// then comes without a wait, because this node takes whom nobody else does.
+    /// The balancer's own node, if it serves without a leg. It gets each first attempt and first
+    /// last resort. `refuse` then comes without a wait: this node takes whom nobody else does.
     node_id home{};
   };
 

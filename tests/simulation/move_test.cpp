@@ -206,6 +206,27 @@ TEST_F(OwnBalancers, BelowTheFirstThresholdAClientStaysThoughPeersHaveLessToDo) 
   expect_no_line();
 }
 
+TEST_F(OwnBalancers, ASmallDifferenceInLoadIsWorthNeitherARelayNorAMove) {
+  start_own(quick + "target = \"oldest\"\n");
+  for (const auto& levels : {std::vector{0.4, 0.1, 0.1}, std::vector{0.7, 0.5, 0.5}}) {
+    load(levels);
+    pass(3s);
+    const auto one = client();
+    EXPECT_EQ(server_of(one), "n1");
+    pass(10s);
+    EXPECT_EQ(server_of(one), "n1");
+  }
+  EXPECT_EQ(cluster->admission("n2").accepted() + cluster->admission("n3").accepted(), 0u);
+}
+
+TEST_F(OwnBalancers, NodesThatAreAllFullKeepTheirOwnClients) {
+  start_own();
+  load({1.1, 1.0, 1.0});
+  pass(3s);
+  EXPECT_EQ(server_of(client()), "n1");
+  EXPECT_EQ(cluster->admission("n1").last_resorts(), 1u);
+}
+
 TEST_F(OwnBalancers, ARefusedClientIsRelayedWithItsAddressButAHealthCheckIsNot) {
   start_own();
   overload(0);
