@@ -345,8 +345,7 @@ private:
     add(some_of(missing), "it cannot read files that the settings name: {}");
     add(some_of(keys_for_restart()), "it needs a restart for {}");
     add(file_refusal_, "the cluster has not taken the settings of its file: {}");
-    add(unusable_,
-        "it serves no S3 requests, because the cluster's settings do not fit its file: {}");
+    add(unusable_, "it serves no clients, because the cluster's settings do not fit its file: {}");
     if (!is_saved_) all.emplace_back("it cannot write the cluster's settings to its folder");
     if (state().work.now() - confirmed_ > silence_max)
       all.emplace_back("its settings may be outdated, because the root partition does not answer");

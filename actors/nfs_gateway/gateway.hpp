@@ -53,6 +53,9 @@ struct gateway_options {
   std::shared_ptr<request_watch> requests{};         ///< may be null
   std::shared_ptr<bucket_traffic> traffic{};         ///< may be null
   std::shared_ptr<audit::sink> audit_sink{};         ///< may be null
+  /// Calls wait while this is false, because the node may lack the cluster's rules of access and
+  /// audit. Null: they never do.
+  std::function<bool()> has_settings{};
 };
 
 struct gss_context;

@@ -50,6 +50,19 @@ task<std::optional<std::string>> read_gss_credential(compound& c, gss_call& gss,
   }
 }
 
+bool lacks_settings(const gateway& node) {
+  return node.options.has_settings && !node.options.has_settings();
+}
+
+task<void> await_settings(gateway& node) {
+  constexpr milliseconds patience{20'000}, pause{50};
+  for (const auto end = node.now() + patience; lacks_settings(node);) {
+    if (node.now() >= end) throw unanswered{ec::unavailable};
+    auto pausing = node.sleep(pause);
+    co_await pausing;
+  }
+}
+
 task<void> answer_call(compound& c) {
   const auto xid = c.in.u32();
   c.summary.xid = c.batching.request = c.batching.sent_by = xid;
@@ -61,6 +74,7 @@ task<void> answer_call(compound& c) {
     c.out.u32(call_denied).u32(rpc_mismatch).u32(rpc_version).u32(rpc_version);
     co_return;
   }
+  if (procedure == compound_procedure && lacks_settings(c.node)) co_await await_settings(c.node);
   gss_call gss;
   std::optional<std::string> verifier = "";
   if (has_gss_credential(c.in) && !c.node.options.keytab.empty())

@@ -5,6 +5,7 @@
 #include "apps/assembly/nfs_addresses.hpp"
 #include "apps/assembly/role_starts.hpp"
 #include "messages/cache_types.hpp"
+#include "messages/cluster_settings/desk.hpp"
 #include "messages/services.hpp"
 #include "runtime/kerberos/context.hpp"
 #include "runtime/observe/log.hpp"
@@ -110,7 +111,8 @@ result<void> keep_nfs_gateway(node_state& node) {
        .goals = node.offered.find<std::shared_ptr<goal_watch>>("goal watch"),
        .requests = node.offered.find<std::shared_ptr<request_watch>>("request watch"),
        .traffic = node.offered.find<std::shared_ptr<bucket_traffic>>(bucket_traffic::role_name),
-       .audit_sink = node.offered.find<std::shared_ptr<audit::sink>>(audit::sink_name)},
+       .audit_sink = node.offered.find<std::shared_ptr<audit::sink>>(audit::sink_name),
+       .has_settings = node.offered.find<std::function<bool()>>(cluster_settings::may_serve_name)},
       cluster);
   for (const auto& one : gateways.actors)
     node.keep("nfs gateway", one);

@@ -203,6 +203,9 @@ result<void> keep_settings_desk(node_state& node) {
   node.offer(cluster_settings::cache_changes_name, options.cache_changes);
   node.offer(cluster_settings::revision_name,
              std::shared_ptr<const std::atomic<std::uint64_t>>(state, &state->revision));
+  node.offer(cluster_settings::may_serve_name, std::function<bool()>([state] {
+               return state->has_caught_up && !state->must_not_serve;
+             }));
   node.offer("shares settings", std::shared_ptr<const std::atomic<bool>>(state, &state->is_shared));
   const auto desk = cluster_settings::spawn_settings_desk(of.system, std::move(options));
   node.keep_and_offer(cluster_settings::desk_role, cluster_settings::desk_actor(desk));

@@ -18,6 +18,8 @@ inline constexpr auto desk_role = "settings";
 /// Names a `std::shared_ptr<const std::atomic<std::uint64_t>>` with the revision that is in force
 /// on the node. It is 0 until the node has caught up.
 inline constexpr auto revision_name = "settings revision";
+/// Names a `std::function<bool()>` that tells whether the node's settings allow it to serve.
+inline constexpr auto may_serve_name = "may serve";
 /// Names a `std::shared_ptr<live<topology::key_values>>` with what `dunlin admin cache set` has
 /// changed on the node.
 inline constexpr auto cache_changes_name = "cache changes";

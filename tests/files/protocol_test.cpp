@@ -191,6 +191,16 @@ TEST_F(Nfs, TheServerKnowsTheSizeOfAReadBeforeItRuns) {
   EXPECT_EQ(nfs::bytes_to_read(store.last_call), 4711u);
 }
 
+TEST_F(Nfs, ACallWaitsUntilTheNodeHasTheClustersSettings) {
+  const auto known_from = store.now + 3s;
+  store.gateway().options.has_settings = [&] { return store.now >= known_from; };
+  store.before_call = [&] { EXPECT_GE(store.now, known_from); };
+  EXPECT_EQ(outcome(one.write(file, 0, "late")), OK);
+
+  store.gateway().options.has_settings = [] { return false; };
+  EXPECT_EQ(store.serve(store.last_call), "") << "the connection is closed";
+}
+
 TEST(RpcRecords, FragmentsAreJoinedAndBounded) {
   const auto stream = rpc::writer().opaque("abcd").opaque("").bytes + rpc::mark_of(2) + "ef";
   rpc::record_scanner scanner;
