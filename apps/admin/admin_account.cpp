@@ -1,9 +1,12 @@
 #include "apps/admin/handlers.hpp"
 
+#include "actors/s3_gateway/error.hpp"
 #include "actors/s3_gateway/target.hpp"
 #include "runtime/crypto/random.hpp"
 #include "runtime/observe/log.hpp"
+#include "runtime/policy/grant.hpp"
 #include "runtime/root_calls/root_calls.hpp"
+#include "runtime/topology/declared_keys.hpp"
 
 #include <fmt/format.h>
 #include <caf/stateful_actor.hpp>
@@ -13,6 +16,37 @@ namespace {
 
 using tenants::AccountOrder;
 using tenants::AccountReport;
+
+/// Returns the refusal of an order that would take declared access away, which would come back.
+std::string refusal_to_revoke(const AccountOrder& order,
+                              const topology::declarations& declared) try {
+  std::map<std::string, std::string> form;
+  if (order.action() == AccountOrder::IAM)
+    for (auto& one : s3::parse_parameters(order.form()))
+      form[one.name] = std::move(one.value);
+  const auto user = std::ranges::find_if(declared.users, [&](const auto& one) {
+    return one.name == form["UserName"] && one.tenant == order.tenant();
+  });
+  if (user == declared.users.end()) return {};
+  const auto has_policy_name = [&](const topology::declared_grant& one) {
+    return std::string(policy::grant_mark) + one.bucket == form["PolicyName"];
+  };
+  std::string what;
+  if (const auto& action = form["Action"]; action == "DeleteUser")
+    what = "user";
+  else if (action == "DeleteAccessKey" && form["AccessKeyId"] == user->access_key)
+    what = "key";
+  else if (action == "DeleteUserPolicy" && std::ranges::any_of(user->grants, has_policy_name))
+    what = "grant";
+  else
+    return {};
+  return fmt::format(
+      "the settings declare this {}, so it would come back: change or unset user.{}{} with `dunlin "
+      "settings`, or in the file that declares it",
+      what, user->tenant.empty() ? "" : user->tenant + "/", user->name);
+} catch (const s3::failure&) {  // the gateway refuses the form
+  return {};
+}
 
 coro::task<void> pass_to_s3(jobs::context& work, root_calls::gateway through, AccountOrder order,
                             root_calls::origin from, http::exchange_ptr exchange) {
@@ -47,6 +81,11 @@ void act_as_root(const admin_call& call) {
     return refuse(call.exchange, 400, "this node does not know that action");
   if (order.action() != AccountOrder::IAM && !s3::valid_bucket_name(order.bucket()))
     return refuse(call.exchange, 400, fmt::format("{:?} is not a bucket name", order.bucket()));
+  const auto cluster = call.options.in_force();
+  if (const auto why =
+          refusal_to_revoke(order, cluster.options.sections.get<topology::declarations>());
+      !why.empty())
+    return refuse(call.exchange, 409, why);
   const auto entry = call.options.roles.find<http::acceptor>("s3 entry");
   const auto& router = call.options.balance.router;
   const auto secrets =

@@ -46,6 +46,11 @@ class Declarations(unittest.TestCase):
         for words in ("key", "list", "shop"), ("kms", "list"), ("sealing", "status"):
             self.assertIs(json.loads(node.run(*words, "--json")[1].splitlines()[-1])["ok"], True, words)
 
+        for words in ("key", "delete", "shop", "shop"), ("grant", "remove", "shop", "uploads"), ("user", "delete", "shop"):
+            code, output = node.run(*words)
+            self.assertEqual((code, "would come back: change or unset user.shop" in output), (1, True), output)
+        self.assertEqual(put(FIRST), 200)
+
         self.assertEqual(node.stop(), 0)
         secret.write_text("\ufeff" + SECOND + "\r\n")
         start()
