@@ -42,10 +42,7 @@ std::optional<admin_api::BalanceStatus::Settings> newest(
 
 int nobody(const std::vector<balance_answer>& answers) {
   for (const auto& answer : answers)
-    if (answer.status)
-      return complain(
-          "this cluster does not balance connections: no node has the role balancer or a leg "
-          "address");
+    if (answer.status) return complain("no node that balances connections answers");
   return complain(answers.empty() ? "the cluster has no nodes" : answers.front().error);
 }
 
@@ -97,7 +94,7 @@ int change(const admin_words& words, json::object wish) {
   const auto to = open_client(*words.file);
   if (*words.expected >= 0) wish["expected_version"] = *words.expected;
   const auto told = tell_one(to, json::serialize(wish));
-  if (!told.status) return complain(told.error);
+  if (!told.status) return complain(told.error), told.refused == 400 ? called_wrongly : failed;
   const auto version = told.status->version();
   const auto deadline = monotonic_now() + effect_time;
   auto answers = ask_all<admin_api::BalanceStatus>(to.of, "/balance", to.token, 3s);

@@ -30,6 +30,8 @@ std::string reason_of(const http::call& call, const http::answer& reply) {
     return "it refuses our admin token: check DUNLIN_TOKEN, and that the admin-token file belongs "
            "to this cluster; if the node has missed a renewal, run `dunlin renew send`";
   const auto why = text_member(assembly::parse_json(reply.body), "error");
+  if (reply.status == 404 && why == "no such path")
+    return "the node has no such path, so it may run an earlier release: see `dunlin status`";
   return why.empty() ? fmt::format("it answers HTTP {}", reply.status) : why;
 }
 

@@ -14,8 +14,11 @@ static void check_backup_archive(table_reader& from, const backup_settings& of) 
   if (of.to.empty() || (of.to.starts_with('/') && of.to.size() <= to_bytes_max)) return;
   const auto path = of.to.find('/', std::string_view("https://").size());
   const auto url = parse_url(of.to.substr(0, path));
-  if (!url || path >= of.to.size() - 1 || of.to.size() > to_bytes_max ||
-      of.to.find_first_of("?#") != std::string::npos)
+  if (of.to.starts_with("s3://"))
+    from.refuse("to", "names no host",
+                "write https://HOST/BUCKET/PREFIX; that of AWS is s3.REGION.amazonaws.com");
+  else if (!url || path >= of.to.size() - 1 || of.to.size() > to_bytes_max ||
+           of.to.find_first_of("?#") != std::string::npos)
     from.refuse("to", "is neither an absolute folder nor the URL of a bucket",
                 "write for example /mnt/backups or https://s3.example.org/BUCKET/PREFIX");
   else if (!url->secure && !insecure && !url->at.loopback())

@@ -134,13 +134,30 @@ std::optional<std::string> key_on_line(const toml::node& in, std::uint32_t line)
                                                         : std::nullopt;
 }
 
+/// Returns ":LINE" of the key in the settings file, or of the innermost table there that holds it.
+std::string line_in_settings(const layers& from, const std::string& key) {
+  const auto file = toml::parse(from.settings);
+  std::vector<std::string> parts;
+  boost::split(parts, boost::trim_copy_if(key, boost::is_any_of(".")), boost::is_any_of("."));
+  const toml::node* found = &file;
+  for (const auto& part : parts) {
+    const toml::node_view view(found);
+    const auto index = std::strtoul(part.c_str(), nullptr, 10);
+    const auto* inner = (found->is_array() ? view[index] : view[part]).node();
+    if (inner == nullptr) break;
+    found = inner;
+  }
+  return found == &file ? "" : fmt::format(":{}", found->source().begin.line);
+}
+
 std::string origin_of(const layers& from, const toml::table& whole, std::uint32_t line) {
   auto key = key_on_line(whole, line).value_or("") + ".";
   if (key.starts_with(".node.0.")) boost::replace_first(key, ".0.", ".");
   for (auto one = from.overrides.rbegin(); one != from.overrides.rend() && key != "."; ++one)
     if (const auto said = "." + one->key + "."; said.starts_with(key) || key.starts_with(said))
       return one->origin;
-  return from.settings_file.empty() ? "the settings" : from.settings_file;
+  return from.settings_file.empty() ? "the settings"
+                                    : from.settings_file + line_in_settings(from, key);
 }
 
 /// Returns the mistake, if there is one.

@@ -81,7 +81,7 @@ class Balance(ClusterTest):
         self.assertEqual(again.returncode, 1)
         self.assertIn(f"version {version}", again.stderr)
         wrong = dunlin("admin", "balance", "set", self.cluster.file, "rebalance.triger=1.3")
-        self.assertEqual(wrong.returncode, 1)
+        self.assertEqual(wrong.returncode, 2)
         self.assertIn("did you mean 'trigger'", wrong.stderr)
         self.assertEqual(self.pids(), pids)
         self.cluster.kill("n4")

@@ -116,7 +116,11 @@ class OneNode(unittest.TestCase):
 
     def test_mistakes_are_named_before_anything_is_stored(self):
         node = ServedNode(self)
-        for variables, words in [({"DUNLIN_S3__DOMIAN": "x.test"}, "DUNLIN_S3__DOMIAN: unknown key 's3.domian'; did you mean 'domain'"),
+        (node.home / "typo.toml").write_text('[[bucket]]\nname = "first"\n\n[[bucket]]\nname = "second"\nversionning = true\n')
+        (node.home / "hostless.toml").write_text('[backup]\nto = "s3://offsite/dunlin"\n')
+        for variables, words in [({"DUNLIN_SETTINGS": str(node.home / "typo.toml")}, "typo.toml:6: unknown key"),
+                                 ({"DUNLIN_SETTINGS": str(node.home / "hostless.toml")}, "hostless.toml:2: backup.to names no host"),
+                                 ({"DUNLIN_S3__DOMIAN": "x.test"}, "DUNLIN_S3__DOMIAN: unknown key 's3.domian'; did you mean 'domain'"),
                                  ({"DUNLIN_NODE__WEIGHT": "heavy"}, "DUNLIN_NODE__WEIGHT: node.weight is text"),
                                  ({"DUNLIN_S3_DOMAIN": "x.test"}, "did you mean DUNLIN_S3__DOMAIN"),
                                  ({"DUNLIN_BUCKETS": "Upper"}, "not a valid bucket name"),
