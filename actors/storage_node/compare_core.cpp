@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 namespace dunlin {
 
@@ -26,15 +27,17 @@ void compare_core::drop(const node_id& peer) {
   });
 }
 
-void compare_core::begin(const node_id& peer, bool routine, time now) {
+void compare_core::begin(const node_id& peer, cause why, time now) {
   drop(peer);
-  if (!routine) open_.insert(peer);
+  if (why != cause::routine) open_.insert(peer);
   question first;
   first.peer = peer;
   first.round = ++rounds_begun_;
-  first.routine = routine;
+  first.routine = why == cause::routine;
+  first.is_early = why == cause::first_contact;
   first.sets = shared_.at(peer);
-  rounds_.push_back({first.round, peer, {std::move(first)}, now + limits_.settle, 0});
+  const auto not_before = first.is_early ? now : now + limits_.settle;
+  rounds_.push_back({first.round, peer, {std::move(first)}, not_before, 0});
 }
 
 bool compare_core::on_peers(const std::map<node_id, std::uint64_t>& connected, shared_sets shared,
@@ -57,9 +60,9 @@ bool compare_core::on_peers(const std::map<node_id, std::uint64_t>& connected, s
     const auto came = was == connected_.end() || was->second != at->second;
     any_came = any_came || came;
     if (came || others)
-      begin(peer, false, now);
+      begin(peer, came && !compared_at_.contains(peer) ? cause::first_contact : cause::change, now);
     else if (!runs(peer) && now >= compared_at_[peer] + limits_.again)
-      begin(peer, true, now);
+      begin(peer, cause::routine, now);
   }
   connected_ = connected;
   return any_came;
@@ -74,7 +77,7 @@ void compare_core::doubt(std::uint32_t replica_set, time now) {
              one.questions.front().what == question::kind::sets && !one.questions.front().routine;
     };
     if (connected_.contains(peer) && std::none_of(rounds_.begin(), rounds_.end(), is_new))
-      begin(peer, false, now);
+      begin(peer, cause::change, now);
   }
 }
 
@@ -123,6 +126,12 @@ void compare_core::on_answered(const question& what, std::vector<question> then,
   auto* const of = asked(what);
   if (of == nullptr) return;
   of->failures = 0;
+  if (std::exchange(of->questions.front().is_early, false)) {
+    if (then.empty()) open_.erase(of->peer);
+    of->not_before = now + limits_.settle;
+    return;
+  }
+  if (!what.routine && !then.empty()) open_.insert(of->peer);
   of->questions.pop_front();
   of->questions.insert(of->questions.begin(), then.begin(), then.end());
   if (!of->questions.empty()) {

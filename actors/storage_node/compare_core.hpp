@@ -50,6 +50,9 @@ public:
     std::uint64_t round = 0;
     /// The peer was compared before: what seems to be missing may be on its way here.
     bool routine = false;
+    /// The first of this process to the peer. Pages may still be on their way, so the same question
+    /// follows when they have settled. Until then, equal sets count as compared.
+    bool is_early = false;
     std::vector<std::uint32_t> sets;
     std::uint32_t replica_set = 0;
     std::string after, last;
@@ -98,7 +101,8 @@ private:
     time not_before{};
     std::uint32_t failures = 0;
   };
-  void begin(const node_id& peer, bool routine, time now);
+  enum class cause : std::uint8_t { first_contact, change, routine };
+  void begin(const node_id& peer, cause why, time now);
   void drop(const node_id& peer);
   bool runs(const node_id& peer) const;
   round* asked(const question& what);

@@ -153,7 +153,7 @@ std::optional<std::string> wait_until_ready(const topology::cluster& cluster, pi
     if (supervisor != 0 && has_ended(supervisor, WNOHANG))
       return "every node ended: " + view.reason;
     if (monotonic_now() > deadline) return view.serves ? std::nullopt : std::optional(view.reason);
-    std::this_thread::sleep_for(200ms);
+    std::this_thread::sleep_for(50ms);
   }
 }
 

@@ -18,10 +18,31 @@ static question pages_of(const question& of, std::uint32_t set, std::uint64_t be
   return made;
 }
 
+/// The early questions show differences, so the real ones are due at 2 s.
+static void meet(compare_core& core, const std::map<node_id, std::uint64_t>& connected,
+                 const compare_core::shared_sets& shared) {
+  EXPECT_TRUE(core.on_peers(connected, shared, 0s));
+  while (const auto asked = core.next(0s))
+    core.on_answered(*asked, {pages_of(*asked, 1)}, 0s);
+}
+
+TEST(CompareCore, EqualSetsCountAtOnceAndAreComparedAgainWhenPagesHaveSettled) {
+  compare_core core;
+  core.on_peers({{"b", 1}}, {{"b", {1}}}, 0s);
+  core.on_answered(core.next(0s).value(), {}, 0s);
+  EXPECT_TRUE(core.uncompared().empty());
+  EXPECT_FALSE(core.next(1s));
+  const auto again = core.next(2s).value();
+  EXPECT_EQ(again.what, kind::sets);
+  core.on_answered(again, {pages_of(again, 1)}, 2s);
+  EXPECT_EQ(core.uncompared(), std::set<node_id>{"b"});
+  EXPECT_EQ(core.next(2s).value().what, kind::pages);
+}
+
 TEST(CompareCore, KnowsWithWhomItHasYetToCompare) {
   compare_core core({}, {"b", "c", "x"});
   EXPECT_EQ(core.uncompared(), (std::set<node_id>{"b", "c", "x"}));  // before it knows a map
-  EXPECT_TRUE(core.on_peers({{"b", 1}}, {{"b", {1, 2}}, {"c", {2}}}, 0s));
+  meet(core, {{"b", 1}}, {{"b", {1, 2}}, {"c", {2}}});
   EXPECT_EQ(core.uncompared(), (std::set<node_id>{"b", "c"}));
   EXPECT_FALSE(core.next(1s));
   const auto asked = core.next(2s);
@@ -42,7 +63,7 @@ TEST(CompareCore, ComparesAPeerThatCameAgainOrSharesMore) {
     if (asked) core.on_answered(*asked, {}, now);
     return asked.has_value();
   };
-  core.on_peers({{"b", 1}}, {{"b", {1}}}, 0s);
+  meet(core, {{"b", 1}}, {{"b", {1}}});
   EXPECT_TRUE(compare(2s));
   core.on_peers({{"b", 2}}, {{"b", {1}}}, 10s);
   EXPECT_TRUE(compare(12s));
@@ -58,7 +79,7 @@ TEST(CompareCore, ComparesAPeerThatCameAgainOrSharesMore) {
 
 TEST(CompareCore, FollowsDifferencesToTheirEndAndCountsThem) {
   compare_core core;
-  core.on_peers({{"b", 1}}, {{"b", {1, 2}}}, 0s);
+  meet(core, {{"b", 1}}, {{"b", {1, 2}}});
   const auto first = *core.next(2s);
   core.on_answered(first, {pages_of(first, 1, 30), pages_of(first, 2, 12)}, 2s);
   EXPECT_EQ(core.behind(), 42u);
@@ -80,7 +101,7 @@ TEST(CompareCore, FollowsDifferencesToTheirEndAndCountsThem) {
 
 TEST(CompareCore, EachSetIsListedAtOnePeerAtATimeAndNotAllAtTheSame) {
   compare_core core;
-  core.on_peers({{"b", 1}, {"c", 1}}, {{"b", {1}}, {"c", {1}}}, 0s);
+  meet(core, {{"b", 1}, {"c", 1}}, {{"b", {1}}, {"c", {1}}});
   for (int peer = 0; peer < 2; ++peer) {
     const auto first = *core.next(2s);
     std::vector<question> lists;
@@ -102,7 +123,7 @@ TEST(CompareCore, EachSetIsListedAtOnePeerAtATimeAndNotAllAtTheSame) {
 
 TEST(CompareCore, NeverGivesAPeerUpAndGoesOnWithOthers) {
   compare_core core;
-  core.on_peers({{"b", 1}, {"c", 1}}, {{"b", {1}}, {"c", {1}}}, 0s);
+  meet(core, {{"b", 1}, {"c", 1}}, {{"b", {1}}, {"c", {1}}});
   core.on_failed(*core.next(2s), 2s);
   const auto other = core.next(2s);
   ASSERT_TRUE(other);
@@ -120,7 +141,7 @@ TEST(CompareCore, NeverGivesAPeerUpAndGoesOnWithOthers) {
 
 TEST(CompareCore, AnAnswerOfAPeersFormerLifeChangesNothing) {
   compare_core core;
-  core.on_peers({{"b", 1}}, {{"b", {1}}}, 0s);
+  meet(core, {{"b", 1}}, {{"b", {1}}});
   const auto old = *core.next(2s);
   core.on_peers({{"b", 2}}, {{"b", {1}}}, 2s);
   core.on_answered(old, {}, 2s);
@@ -130,7 +151,7 @@ TEST(CompareCore, AnAnswerOfAPeersFormerLifeChangesNothing) {
 
 TEST(CompareCore, ASetInDoubtIsComparedAnew) {
   compare_core core;
-  core.on_peers({{"b", 1}, {"c", 1}}, {{"b", {1}}, {"c", {2}}}, 0s);
+  meet(core, {{"b", 1}, {"c", 1}}, {{"b", {1}}, {"c", {2}}});
   core.on_answered(*core.next(2s), {}, 2s);
   core.on_answered(*core.next(2s), {}, 2s);
   core.doubt(1, 3s);
@@ -140,7 +161,7 @@ TEST(CompareCore, ASetInDoubtIsComparedAnew) {
 
 TEST(CompareCore, WhoStaysIsComparedAgainAndWhatIsOnItsWayGetsTime) {
   compare_core core;
-  core.on_peers({{"b", 1}}, {{"b", {1}}}, 0s);
+  meet(core, {{"b", 1}}, {{"b", {1}}});
   core.on_answered(*core.next(2s), {}, 2s);
   core.on_peers({{"b", 1}}, {{"b", {1}}}, 601s);
   EXPECT_FALSE(core.wake_at());
