@@ -339,6 +339,11 @@ result<void> keep_database(node_state& node) {
   DUNLIN_ASSERT(of.founded);
   const auto done = host_replicas(of, *of.founded, node.log, made, [](auto, const auto&) {});
   if (done && !maps::is_as_founded(*of.founded)) remove_former_seats(of, node.log, made);
+  of.links->on_peer([weak = std::weak_ptr(made.replicas)](const links::peer_event& event) {
+    if (const auto replicas = weak.lock(); replicas && !event.up)
+      for (const auto& [id, one] : replicas->all())
+        caf::anon_send(one.replica, link_lost{event.node});
+  });
   if (done) node.keep("layout seeker", start_asking(node.of, node.router));
   return done;
 }

@@ -42,6 +42,28 @@ void start_with_bucket(virtual_cluster& cluster) {
   ASSERT_EQ(cluster.call("n1", "PUT", "/work").status, 200);
 }
 
+std::chrono::nanoseconds failover_time(const std::string& metadata, std::chrono::seconds idle) {
+  virtual_cluster cluster{1, nodes_with_all_roles(3, metadata)};
+  start_with_bucket(cluster);
+  const auto leader = cluster.leader_of(1);
+  const node_id writer = leader == "n1" ? "n2" : "n1";
+  EXPECT_EQ(cluster.call(writer, "PUT", "/work/key", "", "old").status, 200);
+  cluster.time().run_for(idle);
+  const auto crashed_at = cluster.time().now();
+  cluster.crash(leader);
+  EXPECT_EQ(cluster.call(writer, "PUT", "/work/key", "", "new").status, 200);
+  return cluster.time().now() - crashed_at;
+}
+
+TEST(LeaderCrash, OnlyALeaseDelaysTheElectionAfterACrash) {
+  for (const auto idle : {0s, 5s}) {  // the partition rests after the second
+    EXPECT_LT(failover_time("", idle), 150ms);
+    const auto with_leases = failover_time("read_lease = true", idle);
+    EXPECT_GT(with_leases, 400ms);
+    EXPECT_LT(with_leases, 1100ms);
+  }
+}
+
 /// The node is cut off when it resumes, so that no peer can tell it of the change first.
 std::string read_after_freeze(const std::string& metadata, bool of_leader) {
   virtual_cluster cluster{1, nodes_with_all_roles(3, metadata)};

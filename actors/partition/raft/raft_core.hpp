@@ -42,6 +42,9 @@ public:
 
   void tick();
   void step(message incoming);
+  /// The link to the leader has closed, so its process has probably ended. A follower campaigns
+  /// without waiting for its timeout, as soon as it has no promise to keep.
+  void suspect_leader();
 
   /// Appends a command; answers its (term, index). Errors: not_leader, overloaded (uncommitted
   /// bytes), unavailable (a transfer is under way).

@@ -11,6 +11,14 @@ bool raft_core::in_lease() const {
   return !leader_.empty() && election_elapsed_ < config_.election_ticks;
 }
 
+// If only this link has failed, the others still hear the leader and ignore the pre-vote.
+void raft_core::suspect_leader() {
+  if (role_ != role::follower || leader_.empty()) return;
+  DUNLIN_REACHED("raft.leader_suspected");
+  election_elapsed_ = std::max(election_elapsed_, election_timeout_);
+  if (!is_promised()) campaign(false);
+}
+
 // Pre-vote: a node that could not win does not disturb the others with a new term.
 void raft_core::campaign(bool transfer) {
   if (role_ == role::candidate) DUNLIN_REACHED("raft.vote_split");
@@ -77,6 +85,9 @@ void raft_core::on_pre_vote(const message& m) {
     outruns_candidate_ = true;
     // It cannot win, we can: why wait for our own timeout?
     election_timeout_ = std::min(election_timeout_, election_elapsed_ + 1);
+  } else if (!covered && role_ == role::pre_candidate && !ballots_.contains(m.from)) {
+    // It has ignored our request if it still trusted the leader then.
+    ask_for_vote(m.from, message_kind::pre_vote, hard_.term + 1, false);
   }
   send(std::move(reply));
 }

@@ -46,6 +46,7 @@ partition_replica_actor::behavior_type partition_replica(replica_turns::self_poi
       [&it](const retire&) { it.on_retire(); },
       [&it](const v1::ForceVoters& order) { it.on_force(order); },
       [&it](const rest_call& call) { it.on_rest_call(call); },
+      [&it](const link_lost& news) { it.on_link_lost(news.peer); },
       [&it](caf::tick_atom) { it.on_tick(); },
   };
 }

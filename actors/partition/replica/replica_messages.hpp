@@ -39,6 +39,10 @@ struct rows_announced {
 struct step_aside {
   node_id successor{};  ///< empty: any
 };
+/// The node's link to this peer has closed.
+struct link_lost {
+  node_id peer;
+};
 /// What the node's newest map says of the partition.
 struct replica_duty {
   std::uint64_t order = 0;
@@ -67,7 +71,7 @@ using partition_replica_actor = partition_actor::extend<
     caf::reacts_to<state_installed>, caf::reacts_to<state_damaged>,
     // Best effort; nothing to do for one that does not lead.
     caf::reacts_to<step_aside>, caf::reacts_to<replica_duty>, caf::reacts_to<retire>,
-    caf::reacts_to<v1::ForceVoters>, caf::reacts_to<rest_call>,
+    caf::reacts_to<v1::ForceVoters>, caf::reacts_to<rest_call>, caf::reacts_to<link_lost>,
     // INTERNAL: a heartbeat interval has passed.
     caf::reacts_to<caf::tick_atom>>;
 
@@ -79,6 +83,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::round_applied)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::leadership_lost)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::rows_announced)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::step_aside)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::link_lost)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::replica_duty)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::retire)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(dunlin::rest_call)

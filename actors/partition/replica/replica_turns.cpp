@@ -200,6 +200,13 @@ void replica_turns::on_step_aside(const node_id& successor) {
   turn();
 }
 
+void replica_turns::on_link_lost(const node_id& peer) {
+  if (core_->leader() != peer || disk_.is_silent()) return;
+  wake();
+  core_->suspect_leader();
+  turn();
+}
+
 void replica_turns::turn() {
   try {
     do {

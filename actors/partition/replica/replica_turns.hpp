@@ -39,6 +39,7 @@ public:
   void on_stored(const log_stored& done);
   void on_tick();
   void on_step_aside(const node_id& successor);
+  void on_link_lost(const node_id& peer);
   // replica_applying.cpp
   /// Frees the cached rows once they are not read any more. It follows whatever may have read some.
   void watch_cache();

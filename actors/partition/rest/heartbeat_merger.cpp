@@ -38,6 +38,7 @@ void send_heartbeat(merger_pointer self, const node_id& to, const heartbeat& bea
   message.set_from(options.self);
   message.set_incarnation(options.incarnation);
   message.set_lease_from_us(beat.lease_from.count());
+  message.set_needs_no_promise(!options.read_lease);
   for (const auto& [partition, term] : beat.partitions) {
     message.add_partitions(partition);
     message.add_terms(term);
@@ -99,7 +100,7 @@ void answer_heartbeat(merger_pointer self, const MergedHeartbeat& said) {
   const auto& options = self->state.options;
   const auto peer = options.peer(said.from());
   if (!peer || said.partitions_size() != said.terms_size()) return;
-  heartbeat beat{raft::lease_time{said.lease_from_us()}, {}};
+  heartbeat beat{raft::lease_time{said.lease_from_us()}, {}, said.needs_no_promise()};
   beat.partitions.reserve(static_cast<std::size_t>(said.partitions_size()));
   for (int i = 0; i < said.partitions_size(); ++i)
     beat.partitions.emplace_back(said.partitions(i), said.terms(i));

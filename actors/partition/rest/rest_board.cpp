@@ -109,7 +109,7 @@ heartbeat_reply rest_board::on_heartbeat(const node_id& from, const heartbeat& s
       continue;
     }
     found->second.silent_ticks = 0;
-    found->second.promised_until = until;
+    if (!said.needs_no_promise) found->second.promised_until = until;
   }
   return reply;
 }

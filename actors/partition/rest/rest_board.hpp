@@ -39,6 +39,7 @@ struct sleeper {
 struct heartbeat {
   raft::lease_time lease_from{};
   std::vector<std::pair<partition_id, raft::term_t>> partitions;
+  bool needs_no_promise = false;  ///< the sender uses no leases, so its followers may vote at once
 };
 
 struct heartbeat_reply {

@@ -9,6 +9,8 @@
 #include <gmock/gmock.h>
 #include <caf/all.hpp>
 
+namespace leader_duties_test {
+
 using namespace dunlin;
 using namespace std::chrono_literals;
 using testing::ElementsAre;
@@ -75,6 +77,7 @@ partition_replica_actor::behavior_type own_replica(partition_replica_actor::poin
       [](const replica_duty&) {},
       [](const retire&) {},
       [](const rest_call&) {},
+      [](const link_lost&) {},
       [](const v1::ForceVoters&) {},
       [](const state_installed&) {},
       [](const state_damaged&) {},
@@ -370,3 +373,5 @@ TEST_F(LeaderDuties, ReplicasOfOtherReleasesAreNotCompared) {
   world.advance(25s, 500ms);
   EXPECT_THAT(troubles(), IsEmpty());
 }
+
+}  // namespace leader_duties_test

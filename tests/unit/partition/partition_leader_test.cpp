@@ -44,6 +44,7 @@ partition_replica_actor::behavior_type fake_replica(partition_replica_actor::poi
       [](const replica_duty&) {},
       [](const retire&) {},
       [](const rest_call&) {},
+      [](const link_lost&) {},
       [](const v1::ForceVoters&) {},
       [](const state_installed&) {},
       [](const state_damaged&) {},

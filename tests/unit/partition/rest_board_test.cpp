@@ -124,6 +124,14 @@ TEST_F(RestBoard, RefusesAnotherLeaderAndAnotherTerm) {
   EXPECT_EQ(b.account(1).promised_until, raft::lease_time{});
 }
 
+TEST_F(RestBoard, AFollowerIsFreeToVoteIfItsLeaderUsesNoLeases) {
+  const auto reply = b.on_heartbeat("a", {now, {{1, 3}}, true});
+  EXPECT_THAT(reply.refused, IsEmpty());
+  EXPECT_EQ(b.account(1).promised_until, raft::lease_time{});
+  b.on_heartbeat("a", {now, {{1, 3}}});
+  EXPECT_GT(b.account(1).promised_until, now);
+}
+
 TEST_F(RestBoard, TakesNoPromiseFromAHeartbeatThatDidNotNameThePartition) {
   a.leave(1);
   now += 100ms;

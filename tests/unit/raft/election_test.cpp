@@ -44,6 +44,30 @@ TEST_F(RaftElection, TwoThatAskAtOnceDoNotSplitTheVotes) {
   EXPECT_EQ(bench.core("a").term(), 2u);
 }
 
+TEST_F(RaftElection, FollowersThatLoseTheirLinksElectWithoutATick) {
+  bench.elect("c");
+  bench.drop = [](const message& m) { return m.to == "b"; };
+  ASSERT_TRUE(bench.core("c").propose(text("only a has it")));
+  bench.settle();
+  bench.drop = [](const message&) { return false; };
+  bench.cut("c");
+  for (const auto* name : {"a", "b"}) {
+    bench.core(name).suspect_leader();
+    bench.settle();
+  }
+  EXPECT_TRUE(bench.core("a").leads());
+  EXPECT_EQ(bench.core("a").term(), 2U);
+}
+
+TEST_F(RaftElection, OneLostLinkUnseatsNoLeader) {
+  bench.elect("c");
+  bench.core("a").suspect_leader();
+  bench.settle();
+  bench.tick_all();
+  EXPECT_EQ(bench.core("a").leader(), "c");
+  EXPECT_EQ(bench.core("c").term(), 1U);
+}
+
 TEST_F(RaftElection, OfTwoThatAskAtOnceTheLongerLogGoesOn) {
   bench.elect("c");
   bench.drop = [](const message& m) { return m.to == "a"; };

@@ -47,6 +47,18 @@ TEST_F(RaftLease, SparesAReadAllMessages) {
   EXPECT_THAT(bench.passed, IsEmpty());
 }
 
+TEST_F(RaftLease, FollowersThatSuspectTheLeaderKeepTheirPromises) {
+  bench.cut("a");
+  now += 799ms;
+  for (const auto* name : {"b", "c"})
+    bench.core(name).suspect_leader();
+  bench.tick("b");
+  EXPECT_THAT(bench.passed, IsEmpty());
+  now += 1ms;
+  bench.tick("b");
+  EXPECT_TRUE(bench.core("b").leads());
+}
+
 TEST_F(RaftLease, EndsAfterHalfOfWhatWasPromised) {
   now += 399ms;
   EXPECT_TRUE(leased());
