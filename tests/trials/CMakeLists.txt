@@ -16,6 +16,7 @@ dunlin_library(trials NODE COLD
     tenants/file_scene.cpp tenants/pool_scene.cpp tenants/tenant_trial.cpp tenants/tenant_world.cpp scenes.cpp sealing_workload.cpp state_watch.cpp
     directed/cache_scripts.cpp directed/directed_trials.cpp directed/page_scripts.cpp directed/partition_scripts.cpp directed/steps.cpp
     trial_checks.cpp rows/contents.cpp rows/identities.cpp rows/outbox.cpp rows/ticks.cpp growth_workload.cpp settings_workload.cpp
+    declaration_workload.cpp schedule_workload.cpp
   LINK dunlin::admin dunlin::cluster_settings_protocol dunlin::local_files dunlin::metadata_proxy dunlin::backup dunlin::bucket_cache dunlin::relay dunlin::testkit)
 
 dunlin_library(local_files COLD SOURCES files/local_files.cpp LINK dunlin::usage_module dunlin::importing_module dunlin::replication_module dunlin::event_module dunlin::class_module dunlin::file_module dunlin::nfs_client dunlin::nfs_core dunlin::piece_walk dunlin::storage)

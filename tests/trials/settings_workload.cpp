@@ -15,9 +15,8 @@ using cluster_settings::SettingsReport;
 /// A node that reaches the root partition follows a change within 10 s (docs/settings.md).
 static constexpr auto settings_bound = 12s;
 
-static void give_settings_order(virtual_cluster& in, const node_id& through,
-                                const SettingsOrder& order,
-                                const std::function<void(const SettingsReport&)>& done) {
+void give_settings_order(virtual_cluster& in, const node_id& through, const SettingsOrder& order,
+                         const std::function<void(const SettingsReport&)>& done) {
   using cluster_settings::desk_actor;
   const auto desk = in.runs(through)
                         ? in.roles(through).find<desk_actor>(cluster_settings::desk_role)

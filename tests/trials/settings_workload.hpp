@@ -10,6 +10,11 @@
 
 namespace dunlin::testkit {
 
+/// The report has a refusal if the node is down or does not answer.
+void give_settings_order(virtual_cluster& in, const node_id& through,
+                         const cluster_settings::SettingsOrder& order,
+                         const std::function<void(const cluster_settings::SettingsReport&)>& done);
+
 /// Sets keys, and unsets those with an empty value. Waits in virtual time, and throws if the
 /// cluster refuses.
 cluster_settings::SettingsReport change_settings(virtual_cluster& in,

@@ -97,6 +97,8 @@ public:
     every(400ms, [this] { mix_.events.work(); });
     every(500ms, [this] { mix_.audits.work(); });
     every(300ms, [this] { mix_.settings.work(); });
+    every(600ms, [this] { mix_.declarations.work(); });
+    every(350ms, [this] { mix_.schedule.work(); });
     if (mix_.cluster->shape().renewed) {
       mix_.renewals.equip();
       mix_.orders.on_newcomer([this] { mix_.renewals.equip(); });
@@ -137,6 +139,8 @@ public:
     await_progress();
     mix_.found.add_all("audit", mix_.audits.finish());
     mix_.found.add_all("settings", mix_.settings.finish());
+    mix_.found.add_all("declarations", mix_.declarations.finish());
+    mix_.found.add_all("schedule", mix_.schedule.finish(mix_.had_wrong_clocks()));
     mix_.found.add_all("renewal", mix_.renewals.mistakes());
     mix_.found.add_all("growth", mix_.growth.finish());
     await_moves(mix_);
@@ -236,6 +240,7 @@ private:
     mix_.volumes.begin(mix_.files.bucket_id());
     mix_.snapshots.begin();
     mix_.leases.begin();
+    mix_.declarations.begin();
     set_loads(std::nullopt);
     return true;
   }
@@ -268,8 +273,11 @@ private:
       mix_.cluster->time().run_for(1s);
       mix_.cluster->start_all();
     }
-    if (!mix_.cluster->wait_until_ready(15s))
-      mix_.found.add("progress", "not every node is ready 15 s after the last fault");
+    // A starting node compares the declarations first, and may wait for a crashed node's turn.
+    const auto bound = mix_.declarations.is_active() ? 35s : 15s;
+    if (!mix_.cluster->wait_until_ready(bound))
+      mix_.found.add("progress", fmt::format("not every node is ready {} s after the last fault",
+                                             bound.count()));
     if (mix_.faults.counts().contains("flip_metadata"))
       mix_.found.add_all("metadata", await_sound_metadata(*mix_.cluster, 60s));
     mix_.clients.stop();

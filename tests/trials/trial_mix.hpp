@@ -14,6 +14,7 @@
 #include "tests/trials/classes/class_workload.hpp"
 #include "tests/trials/client_workload.hpp"
 #include "tests/trials/copy_watch.hpp"
+#include "tests/trials/declaration_workload.hpp"
 #include "tests/trials/events/event_workload.hpp"
 #include "tests/trials/files/delegation_workload.hpp"
 #include "tests/trials/files/file_workload.hpp"
@@ -29,6 +30,7 @@
 #include "tests/trials/quota_workload.hpp"
 #include "tests/trials/race_workload.hpp"
 #include "tests/trials/scenes.hpp"
+#include "tests/trials/schedule_workload.hpp"
 #include "tests/trials/sealing_workload.hpp"
 #include "tests/trials/settings_workload.hpp"
 #include "tests/trials/state_watch.hpp"
@@ -48,6 +50,12 @@ struct trial_mix {
   /// Of a quorum of two, one copy may be damaged and the other on a node that nobody waits for.
   bool may_lack_good_copies() const {
     return faults.counts().contains("flip_bits") && copies.saw_a_node_lost();
+  }
+
+  bool had_wrong_clocks() const {
+    return std::ranges::any_of(faults.counts(), [](const auto& one) {
+      return one.first.starts_with("clock_") || one.first == "freeze";
+    });
   }
 
   trial_options what;
@@ -89,6 +97,8 @@ struct trial_mix {
   delegation_workload delegations{*cluster};
   lease_workload leases{*cluster};
   settings_workload settings{*cluster};
+  declaration_workload declarations{*cluster};
+  schedule_workload schedule{*cluster};
   std::size_t actors = 0;  ///< of a cluster at rest
   trial_report report;
 };
